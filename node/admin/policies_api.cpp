@@ -122,13 +122,14 @@ Task<HttpResponse> PoliciesApi::policies(std::string method, Json wish) {
                             "some nodes run a release that does not know policies: covey status "
                             "shows when all have been upgraded");
     const std::string ready(ready_made_policy(name));
-    if (!ready.empty() && !document.empty())
+    // Earlier releases let users give the name covey-admin to a document of their own.
+    if (!ready.empty() && !document.empty() && name != "covey-admin")
       co_return error_reply(ErrorCode::kInvalid, name + " is ready-made: give yours another name");
     if (document.empty()) document = ready;
     if (document.empty())
       co_return error_reply(ErrorCode::kInvalid,
-                            "ready-made are readonly, readwrite, writeonly and admin; any other "
-                            "policy needs its document");
+                            "ready-made are readonly, readwrite, writeonly, admin and covey-admin; "
+                            "any other policy needs its document");
     Status done = co_await policies.put(*user, name, std::move(document), call_deadline(clock_));
     if (!done) co_return error_reply(done.error());
   } else if (method == "DELETE") {
@@ -168,8 +169,12 @@ Task<HttpResponse> PoliciesApi::explain(Json wish) {
     doubt.asker.who = {false, {}, *user, sources_.users.display_name(*user).value_or(""), true};
     doubt.asker.policies = sources_.policies.of(*user);
   }
-  Status read = read_action(text_of(wish, "action"), doubt.what);
+  const std::string wanted = text_of(wish, "action");
+  const bool of_service = wanted.starts_with("covey:") || wanted.starts_with("iam:");
+  Status read = of_service ? Status() : read_action(wanted, doubt.what);
   if (read) read = read_context(part_of(wish, "with"), doubt);
+  if (read && of_service)
+    co_return reply(200, decision_json(decide_service(doubt.asker, wanted, "*")));
   if (!read) co_return error_reply(read.error());
   read_resource(text_of(wish, "resource"), doubt);
   const std::string_view action = doubt.what.action->name;

@@ -516,7 +516,8 @@ class Grammar {
     CLI::App* list = add(policy, "list", "list a user's policies", run_user_policy_list);
     CLI::App* get = add(policy, "get", "print a policy as it was given", run_user_policy_get);
     CLI::App* put = add(policy, "put",
-                        "give a user a policy: readonly, readwrite, writeonly, admin, or a "
+                        "give a user a policy: readonly, readwrite, writeonly, admin, covey-admin "
+                        "(admin, and administration in the console), or a "
                         "document from standard input. Once a policy allows a user something, "
                         "everything else must be granted, too, even in buckets that the user owns",
                         run_user_policy_put,

@@ -41,14 +41,15 @@ void RequestLog::use(const Config& config) {
 }
 
 bool RequestLog::wants(const RequestOutcome& outcome) const {
-  return outcome.changes_bucket || (outcome.to_bucket && bucket_logs_) ||
-         is_logged(level_, outcome) || trace_.wants(outcome) || objects_.wants(outcome);
+  return outcome.administers || (outcome.to_bucket && bucket_logs_) || is_logged(level_, outcome) ||
+         trace_.wants(outcome) || objects_.wants(outcome) || RecentErrors::wants(outcome);
 }
 
 void RequestLog::took(const RequestRecord& record) {
   if (record.outcome.to_bucket && bucket_logs_) bucket_logs_->add(record);
   if (objects_.wants(record.outcome)) objects_.add(record);
-  const bool logged = is_logged(level_, record.outcome), changes = record.outcome.changes_bucket;
+  if (RecentErrors::wants(record.outcome)) errors_.add(record, clock_.now());
+  const bool logged = is_logged(level_, record.outcome), changes = record.outcome.administers;
   if (!logged && !changes && !trace_.wants(record.outcome)) return;
   const std::string line = to_json_line(record, node_);
   if (logged) access_->add(line);

@@ -1,6 +1,6 @@
 // RequestLog: where the records of S3 requests go: to the access log, to who watches with
-// `covey trace`, to the object log, to the audit log what changes a bucket, and to the buckets that
-// keep logs of others.
+// `covey trace`, to the object log, to the audit log what changes a bucket or IAM, and to the
+// buckets that keep logs of others.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include "node/logs/bucket_logs.h"
 #include "node/logs/line_log.h"
 #include "node/logs/object_log.h"
+#include "node/logs/recent_errors.h"
 #include "node/logs/trace.h"
 #include "s3gw/ops/request_record.h"
 
@@ -38,6 +39,7 @@ class RequestLog final : public RequestWatcher {
   // Takes the settings over, and opens the log's file anew.
   void use(const Config& config);
   Trace& trace() { return trace_; }
+  const RecentErrors& errors() const { return errors_; }
   ObjectLog& objects() { return objects_; }
   // Null: nothing goes into buckets. `logs` outlives the requests.
   void use_bucket_logs(BucketLogs* logs) { bucket_logs_ = logs; }
@@ -55,6 +57,7 @@ class RequestLog final : public RequestWatcher {
   AuditLog& audit_;
   ObjectLog objects_;
   Trace trace_;
+  RecentErrors errors_;
   AccessLevel level_ = AccessLevel::kOff;
   std::unique_ptr<LineLog> access_;  // null: it was off since the start
   BucketLogs* bucket_logs_ = nullptr;

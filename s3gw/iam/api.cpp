@@ -7,6 +7,7 @@
 #include "proto/protocol.h"
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/iam/actions.h"
+#include "s3gw/iam/cluster_rights.h"
 #include "s3gw/ops/reply.h"
 
 namespace covey {
@@ -172,6 +173,20 @@ Status check_right(const Call& call, const IamAction& action) {
                       who.display_name + " admin");
 }
 
+// What a change is about, for the audit log: "UserName=alice PolicyName=holidays".
+std::string subjects_of(const Call& call) {
+  constexpr size_t kNameBytesMax = 256;
+  std::string subjects;
+  for (const char* name : {"UserName", "GroupName", "RoleName", "PolicyName", "PolicyArn",
+                           "AccessKeyId", "Url", "OpenIDConnectProviderArn"})
+    if (const std::string* value = call.param(name))
+      subjects.append(subjects.empty() ? "" : " ")
+          .append(name)
+          .append("=")
+          .append(*value, 0, kNameBytesMax);
+  return subjects;
+}
+
 }  // namespace
 
 std::string IamCall::text(std::string_view name) const {
@@ -254,11 +269,16 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
                        "all have been upgraded.");
   call.asker = asker_of(call);
   if (&service == &kIam) {
+    call.changes_iam = !action->name.starts_with("Get") && !action->name.starts_with("List");
     CO_TRY_STATUS(co_await deps_.users.confirm(call.soon()));
     CO_TRY_STATUS(check_right(call, *action));
   }
   IamCall inner{deps_, call, XmlWriter()};
   inner.xml.text().clear();
+  if (call.changes_iam) {
+    call.log_reason = subjects_of(call);
+    CO_TRY_STATUS(check_cluster_rights(inner, action->name));
+  }
   CO_TRY_STATUS(co_await action->handler(inner));
   const std::string result = inner.xml.take(), name(action->name);
   XmlWriter xml;

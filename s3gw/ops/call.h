@@ -61,6 +61,7 @@ struct Call {
   bool of_service = false;                                          // the request is for ServiceApi
   std::vector<std::pair<std::string, std::string>> error_elements;  // <Key>, <ArgumentName>, ...
   std::vector<std::pair<std::string, std::string>> error_headers;   // ETag of a 304 or 412, ...
+  bool changes_iam = false;                                         // for the audit log
   std::string log_reason;  // `reason` in the logs, if the request succeeds
 
   ObjectStore& store() { return gateway.store(); }

@@ -256,8 +256,8 @@ void Gateway::report_on(Call& call, const Error* error, HttpResponse& reply) {
   const std::string& method = call.http.method;
   RequestOutcome outcome;
   outcome.writes = method != "GET" && method != "HEAD" && method != "OPTIONS";
-  outcome.changes_bucket =
-      !call.bucket_name.empty() && call.key.empty() && (method == "PUT" || method == "DELETE");
+  outcome.administers = call.changes_iam || (!call.bucket_name.empty() && call.key.empty() &&
+                                             (method == "PUT" || method == "DELETE"));
   outcome.status = reply.status;
   const BucketState* logged = logged_bucket(call);
   outcome.to_bucket = logged != nullptr;

@@ -106,10 +106,8 @@ ReplyTask delete_bucket_policy(Call& call) {
 // Also of a bucket without a policy: its ACL may make it public.
 ReplyTask get_bucket_policy_status(Call& call) {
   const BucketState& bucket = *call.bucket;
-  const bool by_acl = bucket.ownership != Ownership::kBucketOwnerEnforced &&
-                      !bucket.public_access.ignore_acls && is_public(bucket.acl);
   XmlWriter xml("PolicyStatus");
-  xml.flag("IsPublic", by_acl || (bucket.policy && bucket.policy->is_public()));
+  xml.flag("IsPublic", is_public(bucket));
   co_return xml_reply(xml.take());
 }
 

@@ -12,8 +12,8 @@ namespace covey {
 
 // What is known of a request before there is a record of it.
 struct RequestOutcome {
-  bool writes = false;          // it may change something
-  bool changes_bucket = false;  // makes or deletes a bucket, or changes its settings
+  bool writes = false;       // it may change something
+  bool administers = false;  // changes a bucket, its settings, or something in IAM
   int status = 0;
   bool to_bucket = false;  // it leaves a line in a bucket's log
 };

@@ -40,6 +40,11 @@ constexpr std::string_view kAdmin = R"({
   "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]
 }
 )";
+constexpr std::string_view kCoveyAdmin = R"({
+  "Version": "2012-10-17",
+  "Statement": [{"Effect": "Allow", "Action": ["*", "covey:*"], "Resource": "*"}]
+}
+)";
 constexpr std::string_view kAllOfS3 = R"({
   "Version": "2012-10-17",
   "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]
@@ -57,15 +62,11 @@ constexpr std::string_view kReadIam = R"({
 )";
 
 constexpr std::pair<std::string_view, std::string_view> kReadyMade[] = {
-    {"readonly", kReadOnly},
-    {"readwrite", kReadWrite},
-    {"writeonly", kWriteOnly},
-    {"admin", kAdmin},
-    {"AmazonS3ReadOnlyAccess", kReadOnly},
-    {"AmazonS3FullAccess", kAllOfS3},
-    {"AdministratorAccess", kAdmin},
-    {"IAMFullAccess", kAllOfIam},
-    {"IAMReadOnlyAccess", kReadIam},
+    {"readonly", kReadOnly},          {"readwrite", kReadWrite},
+    {"writeonly", kWriteOnly},        {"admin", kAdmin},
+    {"covey-admin", kCoveyAdmin},     {"AmazonS3ReadOnlyAccess", kReadOnly},
+    {"AmazonS3FullAccess", kAllOfS3}, {"AdministratorAccess", kAdmin},
+    {"IAMFullAccess", kAllOfIam},     {"IAMReadOnlyAccess", kReadIam},
 };
 
 }  // namespace

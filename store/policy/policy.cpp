@@ -36,10 +36,17 @@ bool names_who(const PolicyStatement& statement, const PolicyUser& who) {
   return listed != statement.not_principal;
 }
 
+bool is_cluster_action(std::string_view lower) { return lower.starts_with("covey:"); }
+
 bool names_action(const PolicyStatement& statement, std::string_view lower, Reading& reading) {
-  const bool listed = std::any_of(
-      statement.actions.begin(), statement.actions.end(),
-      [&](const std::string& pattern) { return matches(pattern, lower, reading.steps); });
+  // Policies that allow "*" are older than these actions: an upgrade must not hand out the cluster.
+  const bool by_name_only = statement.allow && is_cluster_action(lower);
+  if (by_name_only && statement.not_action) return false;
+  const bool listed = std::any_of(statement.actions.begin(), statement.actions.end(),
+                                  [&](const std::string& pattern) {
+                                    return (!by_name_only || is_cluster_action(pattern)) &&
+                                           matches(pattern, lower, reading.steps);
+                                  });
   return listed != statement.not_action;
 }
 
@@ -102,6 +109,12 @@ bool Policy::is_public() const {
     return statement.allow && (everybody || statement.not_principal) &&
            std::none_of(statement.conditions.begin(), statement.conditions.end(),
                         [](const Condition& one) { return one.narrows(); });
+  });
+}
+
+bool Policy::administers() const {
+  return std::any_of(statements_.begin(), statements_.end(), [](const PolicyStatement& one) {
+    return std::any_of(one.actions.begin(), one.actions.end(), is_cluster_action);
   });
 }
 

@@ -63,6 +63,8 @@ class Policy {
 
   // It allows something to everybody, whoever that is. Source: AWS, "The meaning of 'public'".
   bool is_public() const;
+  // It names covey: actions, which administer the cluster. Only such a policy can allow them.
+  bool administers() const;
   bool readable() const { return readable_; }
   const std::vector<PolicyStatement>& statements() const { return statements_; }
 

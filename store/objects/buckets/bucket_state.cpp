@@ -74,6 +74,12 @@ static PublicAccessBlock parse_public_access(std::string_view text) {
   return block;
 }
 
+bool is_public(const BucketState& bucket) {
+  const bool by_acl = bucket.ownership != Ownership::kBucketOwnerEnforced &&
+                      !bucket.public_access.ignore_acls && is_public(bucket.acl);
+  return by_acl || (bucket.policy && bucket.policy->is_public());
+}
+
 void parse_settings(BucketState& bucket) {
   auto setting = [&bucket](const char* name) -> std::string_view {
     auto it = bucket.settings.find(name);

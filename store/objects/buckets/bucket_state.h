@@ -91,6 +91,8 @@ struct BucketState {
 using BucketRef = std::shared_ptr<const BucketState>;
 // Sets the members that are parsed from the settings.
 void parse_settings(BucketState& bucket);
+// Whether its policy or its ACL allows something to everybody.
+bool is_public(const BucketState& bucket);
 
 // A bucket as one request works on it. Replicas refuse a request that was decided on an older
 // generation than they know. The store then reads the bucket again, asks `permit` about the new
