@@ -143,6 +143,15 @@ Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
   return problem;
 }
 
+Json DiskWatch::json() const {
+  Json all = Json::array();
+  for (const One& disk : disks_)
+    all.push_back({{"folder", disk.folders.front()},
+                   {"size_bytes", disk.space.total_bytes},
+                   {"free_bytes", disk.space.free_bytes}});
+  return all;
+}
+
 uint64_t offered_bytes(const Config& config, const DiskSpace& disks) {
   return config.capacity_bytes == 0 ? disks.total_bytes
                                     : std::min(config.capacity_bytes, disks.total_bytes);

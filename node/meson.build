@@ -5,6 +5,7 @@ subdir('cluster')
 subdir('grpc')
 subdir('logs')
 subdir('admin')
+subdir('console')
 subdir('doctor')
 subdir('cli')
 
@@ -24,14 +25,14 @@ kms_dep = declare_dependency(link_with: kms_lib, include_directories: root_inc,
   dependencies: [base_os_dep, config_dep, crypt_dep, objects_dep, http_dep, iam_api_dep, httplib_dep, json_dep])
 
 node_lib = static_library('node', run_command(together, 'node',
-  'allocator.cpp', 'cluster_secrets.cpp', 'damaged_start.cpp', 'disk_watch.cpp', 'ending.cpp', 'external_keys.cpp', 'folder_keys.cpp',
+  'allocator.cpp', 'cluster_secrets.cpp', 'console_endpoint.cpp', 'damaged_start.cpp', 'disk_watch.cpp', 'ending.cpp', 'external_keys.cpp', 'folder_keys.cpp',
   'gossip_thread.cpp', 'invitations.cpp', 'join_box.cpp', 'known_nodes.cpp', 'known_peers.cpp', 'layout_admin.cpp', 'live_config.cpp',
   'local_metadata.cpp', 'member_file.cpp', 'memory_guard.cpp', 'metadata_place.cpp', 'node_folders.cpp', 'node_metrics.cpp',
   'node_views.cpp', 'offline.cpp', 'own_meta.cpp', 'own_problems.cpp', 'read_only_mode.cpp', 'rebuild.cpp', 'rebuild_command.cpp',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, logs_dep, admin_dep, doctor_dep, service_dep, cli_dep])
+                 witness_dep, kms_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep])
 # Of a template that several libraries use, the linker keeps the first copy that it sees. These libraries come first and whole, so
 # that requests never run a copy from a library with `seldom_run`.
 optimised_libs = [
@@ -40,5 +41,5 @@ optimised_libs = [
   ring_lib, swim_lib, node_grpc_lib, logs_lib, sync_lib, sync_seedable_lib, block_repair_lib, cluster_lib, table_lib, witness_lib]
 executable('covey', 'main.cpp', include_directories: root_inc, link_whole: optimised_libs, link_with: node_lib,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, logs_dep, admin_dep, doctor_dep, service_dep, cli_dep],
+                 witness_dep, kms_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep],
   install: true)

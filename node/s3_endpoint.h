@@ -51,13 +51,17 @@ class S3Endpoint {
   // For new connections. False: they had this certificate already, or there is no TLS here.
   bool use_certificate(std::shared_ptr<TlsContext> tls);
 
+  // For the console, on whose port S3 answers, too.
+  Gateway& gateway() { return *gateway_; }
+  HttpHandler& handler() { return gate_; }
+  HttpLimits limits() const;
+
   const RequestCounters& counters() const { return gateway_->counters(); }
   void tell_metrics(MetricText& out) const;
   std::vector<Problem> problems() const;  // of the certificate
 
  private:
   GatewaySettings gateway_settings();
-  HttpLimits limits() const;
 
   Deps deps_;
   std::unique_ptr<WebFetch> web_;

@@ -59,6 +59,7 @@ Server::Server(Config config, UvLoop& loop, Pool& cpu, Disk& disk, Rng& rng)
       jobs_(clock_) {
   settings_.on_change = [this](const Config& before) { use_settings(before); };
   settings_.use_certificate = [this](std::shared_ptr<TlsContext> tls) {
+    if (console_) console_->use_certificate(tls);
     return s3_ && s3_->use_certificate(std::move(tls));
   };
 }
@@ -291,7 +292,11 @@ Status Server::start_admin() {
           {.trace = [this](Json wish) { return answer_trace(*request_log_, std::move(wish)); },
            .give_name = [this](const NameRequest& wish) { return invitations_->give_name(wish); },
            .partitions = [this] { return layout_admin_->partitions(); },
-           .examine = [this] { return examiner_->report(); }}});
+           .examine = [this] { return examiner_->report(); }},
+      .activity = {.jobs = jobs_,
+                   .errors = request_log_->errors(),
+                   .disks = [this] { return disks_->json(); },
+                   .console_port = [this] { return console_ ? console_->port() : uint16_t{0}; }}});
   witness_->serve(PeerService::kAdmin, admin_->questions());
   admin_http_ = std::make_unique<HttpServer>(loop_, *admin_);
   TRY_STATUS(admin_http_->listen_unix(config_.admin_socket()));
@@ -368,6 +373,7 @@ Status Server::serve_s3() {
   jobs_.start(scope_, bucket_logs_->job());
   jobs_.start(scope_, request_log_->objects().job());
   if (external_keys_->has_service()) jobs_.start(scope_, external_keys_->job());
+  console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_);
   log_info("serving S3 on {}", config_.listen_s3);
   return {};
 }
@@ -436,6 +442,7 @@ std::vector<Problem> Server::problems() const {
   add(clock_problems(node, clock_.state()));
   add(read_only_->problems());
   if (s3_) add(s3_->problems());
+  if (console_) add(console_->problems());
   add(settings_.problems());
   add(external_keys_->problems());
   add(local_.problems());
@@ -460,7 +467,10 @@ Task<void> Server::stop() {
   local_.request_stop();
   TimePoint deadline = loop_.after(kDrainWithin);
   log_debug("stopping: requests");
+  Scope console_stop;  // neither port may take new requests while the other one drains
+  if (console_) console_stop.spawn(console_->stop(deadline));
   if (s3_) co_await s3_->stop(deadline);
+  co_await console_stop.join();
   if (metrics_http_) co_await metrics_http_->stop(deadline);
   if (admin_http_) co_await admin_http_->stop(deadline);
   log_debug("stopping: {} tasks", scope_.running());

@@ -10,6 +10,7 @@
 #include "node/cluster/ready_gate.h"
 #include "node/cluster_secrets.h"
 #include "node/config/config.h"
+#include "node/console_endpoint.h"
 #include "node/disk_watch.h"
 #include "node/doctor/examiner.h"
 #include "node/ending.h"
@@ -115,6 +116,7 @@ class Server {
   std::unique_ptr<RequestLog> request_log_;
   std::unique_ptr<BucketLogs> bucket_logs_;
   std::unique_ptr<S3Endpoint> s3_;
+  std::unique_ptr<ConsoleEndpoint> console_;
   std::unique_ptr<HttpServer> admin_http_, metrics_http_;
   Scope scope_;
   bool peers_started_ = false, cluster_started_ = false;

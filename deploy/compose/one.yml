@@ -4,7 +4,7 @@ services:
   covey:
     image: covey
     restart: unless-stopped
-    ports: ["3900:3900"]
+    ports: ["3900:3900", "3903:3903"]
     volumes: ["data:/data"]
     environment:
       COVEY_ACCESS_KEY: ${COVEY_ACCESS_KEY:-covey}

@@ -1,5 +1,5 @@
 # Three nodes on one machine: docker compose -f deploy/compose/three.yml up
-# S3 is on the ports 3900, 3901 and 3902; any one node may die. On three machines use the package.
+# S3 is on the ports 3900, 3901 and 3902, the console on 3903; any one node may die. On three machines use the package.
 x-node: &node
   image: covey
   restart: unless-stopped
@@ -13,7 +13,7 @@ services:
   node1:
     <<: *node
     hostname: node1
-    ports: ["3900:3900"]
+    ports: ["3900:3900", "3903:3903"]
     volumes: ["data1:/data", "cluster:/cluster"]
     environment:
       <<: *place

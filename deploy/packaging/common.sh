@@ -67,7 +67,7 @@ stage() { # folder binary root command that runs it...
   "$@" completion bash >"$at/bash/covey"
   "$@" completion zsh >"$at/zsh/_covey"
   "$@" completion fish >"$at/fish/covey.fish"
-  for file in "$root"/usr/share/doc/{lib*-dev,nlohmann-json3-dev,node-llhttp}/copyright; do
+  for file in "$root"/usr/share/doc/{lib*-dev,nlohmann-json3-dev,node-llhttp,libjs-cryptojs,node-qrcode-generator}/copyright; do
     printf '\n======== %s\n\n' "$(basename "$(dirname "$file")" -dev)"
     cat "$file"
   done >"$at/libraries.copyright"

@@ -79,6 +79,9 @@ const Admin::Route Admin::kRoutes[] = {
     {"doctor", "GET", kAtOnce, [](Admin& on, Asked&) { return on.box_.examine(); }},
     {"trace", "", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.ask(a.first, a.wish); }},
     {"who", "", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.ask(a.first, a.wish); }},
+    {"traces", "GET", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.traces(a.wish); }},
+    {"activity", "GET", kAtOnce,
+     [](Admin& on, Asked& a) { return on.trace_.activity(text_of(a.wish, "node")); }},
     {"keys", "", kNoKeys,
      [](Admin& on, Asked& a) { return on.store_->users.keys(a.method, a.first, a.wish); }},
     {"users", "", kNoS3,
@@ -103,14 +106,15 @@ Admin::Admin(AdminSources sources)
       view_(sources.clock, sources.peers, topology_, std::move(sources.nodes)),
       health_(clock_, topology_, view_, std::move(sources.retired)),
       numbers_(sources.clock, health_, std::move(sources.own)),
-      questions_(numbers_, std::move(sources.questions)),
+      activity_(clock_, std::move(sources.activity)),
+      questions_(numbers_, activity_, std::move(sources.questions)),
       upkeep_(clock_, view_, sources.upkeep),
       metrics_(topology_, health_, numbers_, upkeep_, std::move(sources.metrics)),
       status_(clock_, sources.cpu, topology_, view_, health_, std::move(sources.status)),
       layout_(topology_, std::move(sources.layout)),
       secret_(std::move(sources.secret)),
       box_(std::move(sources.box)),
-      trace_(clock_, sources.peers) {}
+      trace_(clock_, sources.peers, view_) {}
 
 Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const ServedStore& store)
     : names(store.users, store.iam),
@@ -129,6 +133,7 @@ void Admin::serve(const ServedStore& store) {
                  [&sizes = store.sizes, &quotas = store.quotas, &users = store.users] {
                    return quota_problems(sizes, quotas, users);
                  });
+  activity_.serve(store.requests);
   metrics_.serve(store.sizes, store.levels, store.requests);
 }
 
@@ -143,12 +148,19 @@ Task<HttpResponse> Admin::handle(HttpRequest& request) {
   if (path[0] == "metrics") co_return metrics_.answer();
   if (path[0] == "health") co_return health(path[1], true);
   auto body = co_await read_body(request);
-  const bool audited = is_act(request.method, request.target);
-  std::string sent;
-  if (audited && body) sent = *body;
+  co_return co_await answer(request, std::move(body));
+}
+
+Task<HttpResponse> Admin::answer(const HttpRequest& request, Result<std::string> body) {
+  const std::string sent = body ? *body : std::string();
   HttpResponse done = co_await dispatch(request.method, request.target, std::move(body));
-  if (audited) audit_(audit_line(request, sent, done, clock_.wall_now(), name_));
+  audit(request, sent, done);
   co_return done;
+}
+
+void Admin::audit(const HttpRequest& request, std::string_view body, const HttpResponse& response) {
+  if (is_act(request.method, request.target))
+    audit_(audit_line(request, body, response, clock_.wall_now(), name_));
 }
 
 Task<HttpResponse> Admin::dispatch(std::string method, std::string target,

@@ -1,6 +1,7 @@
 // Admin: the admin API, JSON over HTTP. Commands reach it through a Unix socket in the metadata
 // folder (mode 0600: root or the same user), so nothing is open by default. /metrics and /health
-// also answer on the admin port when one is configured.
+// also answer on the admin port when one is configured. The console passes signed requests on to
+// answer().
 //
 // Each group of requests has a class of its own, which names what it uses. The table in admin.cpp
 // says which request goes where.
@@ -45,6 +46,7 @@ struct AdminSources {
   SecretApi::Sources secret;
   BoxApi::Sources box;
   PeerQuestions::Sources questions;
+  Activity::Sources activity;
 };
 
 // What is there once this node serves S3.
@@ -75,13 +77,21 @@ class Admin final : public HttpHandler {
 
   Task<HttpResponse> handle(HttpRequest& request) override;
   HttpResponse refuse(HttpRequest& request, int status, std::string_view why) override;
+  // As handle(), for a request whose body was read. The sender may do everything.
+  Task<HttpResponse> answer(const HttpRequest& request, Result<std::string> body);
+  // Writes the request to the audit log, unless it is a question.
+  void audit(const HttpRequest& request, std::string_view body, const HttpResponse& response);
   // For PeerService::kAdmin.
   PeerHandler& questions() { return questions_; }
   // As HealthWatch.
   HttpResponse health(std::string_view what, bool in_detail) const {
     return health_.answer(what, in_detail);
   }
-  Task<Status> look() { return health_.look(); }
+  HealthWatch::Verdict last_health() const { return health_.last(); }
+  Task<Status> look() {
+    activity_.sample();
+    return health_.look();
+  }
 
   // Only what may be open to others: /metrics and /health.
   class Public final : public HttpHandler {
@@ -119,6 +129,7 @@ class Admin final : public HttpHandler {
   ClusterView view_;
   HealthWatch health_;
   OwnNumbers numbers_;
+  Activity activity_;
   PeerQuestions questions_;
   UpkeepApi upkeep_;
   Metrics metrics_;

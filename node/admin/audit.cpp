@@ -46,6 +46,7 @@ std::string audit_line(const HttpRequest& request, std::string_view body,
   line["node"] = node;
   line["remote"] = request.remote;
   if (auto user = request.header(kOperatorHeader)) line["user"] = user->substr(0, kTextBytesMax);
+  if (auto key = request.header(kSignerHeader)) line["signed_with"] = key->substr(0, kTextBytesMax);
   std::string target = request.target;
   if (target.starts_with("/v1/")) target.erase(0, 4);
   line["operation"] = request.method + " " + target.substr(0, kTextBytesMax);

@@ -11,6 +11,8 @@ namespace covey {
 
 // Who gave the command, as the command says.
 inline constexpr std::string_view kOperatorHeader = "x-covey-operator";
+// The access key that signed a request of the console.
+inline constexpr std::string_view kSignerHeader = "x-covey-signer";
 
 // Everything is an act of administration but what only reads.
 bool is_act(std::string_view method, std::string_view target);

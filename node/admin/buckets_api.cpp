@@ -29,6 +29,9 @@ Json bucket_json(const BucketState& bucket, const Users& users) {
   json["region"] = bucket.region;
   json["generation"] = bucket.generation;
   json["consistency"] = consistency_name(bucket.consistency);
+  json["public"] = is_public(bucket);
+  json["keeps_versions"] = bucket.versioning == Versioning::kEnabled;
+  json["locks_new_objects"] = bucket.lock.mode != Retention::kNone;
   json["grants"] = Json::array();
   for (const auto& [user, grant] : bucket.grants) {
     Json g;

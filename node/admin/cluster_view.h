@@ -17,6 +17,7 @@ class ClusterView {
               std::function<std::vector<NodeView>()> gossip)
       : clock_(clock), peers_(peers), topology_(topology), gossip_(std::move(gossip)) {}
 
+  std::vector<NodeView> gossip() const { return gossip_(); }
   // Gossip's view completed by what each reachable node says of itself.
   Task<std::vector<NodeView>> collect();
   // Sets the clock by those of the other members, as they just told.

@@ -10,9 +10,14 @@ Task<Status> HealthWatch::look() {
   std::vector<NodeView> nodes = co_await view_.collect();
   view_.compare_clocks(nodes);
   Health health = judge(nodes);
-  healthy_ = health.healthy, looked_ = true;
+  last_ = {health.healthy, health.summary}, looked_ = true;
   problems_.renew(std::move(health.problems), clock_.wall_now());
   co_return Status();
+}
+
+HealthWatch::Verdict HealthWatch::last() const {
+  const std::string why = retired_();
+  return why.empty() ? last_ : Verdict{false, "OUT OF SERVICE: " + why};
 }
 
 Health HealthWatch::judge(const std::vector<NodeView>& nodes) {
@@ -46,7 +51,8 @@ HttpResponse HealthWatch::answer(std::string_view what, bool in_detail) const {
 
 void HealthWatch::tell(MetricText& out) const {
   if (!looked_) return;
-  out.add("covey_healthy", "1: nothing is broken in the cluster, as this node sees it.", healthy_);
+  out.add("covey_healthy", "1: nothing is broken in the cluster, as this node sees it.",
+          last_.healthy);
   out.family("covey_problem", "What `covey status` lists, of all nodes. Always 1.");
   for (const Problem& problem : problems_.list())
     out.line({{"kind", problem.kind},

@@ -26,6 +26,12 @@ class HealthWatch {
 
   // Asks all nodes how they are. Call it every few seconds.
   Task<Status> look();
+  struct Verdict {
+    bool healthy = false;
+    std::string summary;
+  };
+  // What the last look() found.
+  Verdict last() const;
   // The problems have their times, and are merged.
   Health judge(const std::vector<NodeView>& nodes);
   // Fills in since when the problems are there.
@@ -45,7 +51,8 @@ class HealthWatch {
   std::function<std::string()> retired_;
   const SizeBook* sizes_ = nullptr;  // null until this node serves S3
   Problems problems_;                // of all nodes, as this one knows them
-  bool healthy_ = false, looked_ = false;
+  Verdict last_;
+  bool looked_ = false;
 };
 
 }  // namespace covey

@@ -3,7 +3,6 @@
 #include "node/admin/upkeep_api.h"
 
 namespace covey {
-namespace {
 
 Json job_json(const Jobs::View& job) {
   Json json;
@@ -19,8 +18,6 @@ Json job_json(const Jobs::View& job) {
   json["error"] = job.error;
   return json;
 }
-
-}  // namespace
 
 Task<HttpResponse> UpkeepApi::jobs() {
   Json json;

@@ -12,6 +12,8 @@ Task<Result<PeerMessage>> PeerQuestions::serve(NodeId, PeerMessage request) {
   } else if (asked.starts_with(kNameAsked)) {
     CO_TRY(NameRequest wish, decode_name_request(asked.substr(kNameAsked.size())));
     answer.head = encode(sources_.give_name(wish));
+  } else if (asked.starts_with(kActivityAsked)) {
+    answer.body = Blob::own(activity_.text(asked == kAllActivityAsked));
   } else if (asked == "partitions") {
     answer.head = sources_.partitions();
   } else if (asked.starts_with(kExamine)) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/admin/activity.h"
 #include "node/admin/own_numbers.h"
 #include "node/identity/names.h"
 #include "proto/peers.h"
@@ -14,7 +15,9 @@ namespace covey {
 // How a question begins. Any other one, such as "numbers", is answered with this node's numbers.
 inline constexpr std::string_view kTraceAsked = "trace ";
 inline constexpr std::string_view kNameAsked = "name ";  // with a NameRequest
-inline constexpr const char* kExamine = "examine";       // look at your box, for `covey doctor`
+inline constexpr std::string_view kActivityAsked = "activity";
+inline constexpr std::string_view kAllActivityAsked = "activity all";  // with the jobs that rest
+inline constexpr const char* kExamine = "examine";  // look at your box, for `covey doctor`
 
 class PeerQuestions final : public PeerHandler {
  public:
@@ -25,14 +28,15 @@ class PeerQuestions final : public PeerHandler {
     std::function<std::string()> partitions;  // what this node says of its partitions, for "check"
     std::function<Task<std::string>()> examine;
   };
-  // `numbers` outlives it.
-  PeerQuestions(OwnNumbers& numbers, Sources sources)
-      : numbers_(numbers), sources_(std::move(sources)) {}
+  // `numbers` and `activity` outlive it.
+  PeerQuestions(OwnNumbers& numbers, Activity& activity, Sources sources)
+      : numbers_(numbers), activity_(activity), sources_(std::move(sources)) {}
 
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
 
  private:
   OwnNumbers& numbers_;
+  Activity& activity_;
   Sources sources_;
 };
 

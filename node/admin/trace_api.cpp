@@ -1,5 +1,6 @@
 #include "node/admin/trace_api.h"
 
+#include "base/async/scope.h"
 #include "node/admin/peer_questions.h"
 #include "node/admin/reply.h"
 
@@ -9,6 +10,7 @@ namespace covey {
 // card.
 static constexpr Duration kAnswersWithin = std::chrono::seconds(4);
 static constexpr Duration kFoundWithin = std::chrono::seconds(25);
+static constexpr Duration kActivityWithin = std::chrono::milliseconds(1500);
 
 Task<HttpResponse> TraceApi::ask(std::string node, Json wish) {
   auto id = NodeId::from_hex(node);
@@ -23,6 +25,42 @@ Task<HttpResponse> TraceApi::ask(std::string node, Json wish) {
   HttpResponse response;
   response.set("Content-Type", "application/json");
   response.body = std::move(answer->body);
+  co_return response;
+}
+
+Task<HttpResponse> TraceApi::traces(const Json& wish) {
+  auto question = [text = std::string(kTraceAsked) + dump(wish)](const NodeId&) { return text; };
+  return ask_all(std::move(question), kAnswersWithin);
+}
+
+Task<HttpResponse> TraceApi::activity(std::string node) {
+  auto question = [node = std::move(node)](const NodeId& id) {
+    return std::string(id.hex() == node ? kAllActivityAsked : kActivityAsked);
+  };
+  return ask_all(std::move(question), kActivityWithin);
+}
+
+// The answers are JSON already. To parse those of a busy cluster would hold up the loop.
+Task<void> TraceApi::add_answer(NodeId node, std::string question, Duration within,
+                                std::string& answers) {
+  PeerMessage request;
+  request.head = std::move(question);
+  request.body_back = true;
+  auto answer =
+      co_await peers_.call(node, PeerService::kAdmin, std::move(request), clock_.after(within));
+  answers.append(answers.empty() ? "\"" : ",\"").append(node.hex()).append("\":");
+  answers.append(answer && !answer->body.empty() ? answer->body.view() : "null");
+}
+
+Task<HttpResponse> TraceApi::ask_all(QuestionFor question, Duration within) {
+  std::string answers;
+  Scope scope;
+  for (const NodeView& node : view_.gossip())
+    if (node.reachable()) scope.spawn(add_answer(node.id, question(node.id), within, answers));
+  co_await scope.join();
+  HttpResponse response;
+  response.set("Content-Type", "application/json");
+  response.body = Blob::own("{" + answers + "}\n");
   co_return response;
 }
 

@@ -13,6 +13,8 @@
 
 namespace covey {
 
+Json job_json(const Jobs::View& job);
+
 class UpkeepApi {
  public:
   struct Sources {

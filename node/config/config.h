@@ -49,8 +49,9 @@ struct Config {
   std::string listen_s3 = "0.0.0.0:3900";
   std::string listen_gossip = "0.0.0.0:3901";
   std::string listen_rpc = "0.0.0.0:3902";
-  std::string listen_admin;  // empty: only the Unix socket
-  std::string advertise;     // the address other nodes use; empty: detected
+  std::string listen_admin;    // empty: only the Unix socket
+  std::string listen_console;  // "off"; empty: see console_address.h
+  std::string advertise;       // the address other nodes use; empty: detected
 
   std::string region = "us-east-1";
   std::string s3_domain;             // empty: path style only

@@ -181,7 +181,8 @@ Mismatch same_port(const Config& config, const toml::table& table) {
   const std::pair<std::string_view, const std::string&> ports[] = {
       {"s3_listen", config.listen_s3},
       {"rpc_listen", config.listen_rpc},
-      {"admin_listen", config.listen_admin}};
+      {"admin_listen", config.listen_admin},
+      {"console_listen", config.listen_console}};
   for (const auto& [later, its] : ports)
     for (const auto& [earlier, others] : ports) {
       if (earlier == later) break;

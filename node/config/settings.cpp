@@ -35,6 +35,7 @@ Field text(std::string Config::*member, std::function<bool(const std::string&)> 
 }
 bool any_path(const std::string& s) { return !s.empty() && s.size() < 1024; }
 bool listen_address(const std::string& s) { return parse_listen(s).has_value(); }
+bool listen_address_or_off(const std::string& s) { return s == "off" || listen_address(s); }
 // A wrong seed stays in the list, and the lookup skips it: a node without seeds founds a cluster.
 bool tolerated_seed(const std::string& s) { return s.find(':') != s.npos; }
 // A path tells Vault from KES: Vault's is that of an engine.
@@ -138,8 +139,10 @@ const std::vector<Setting>& settings() {
        text(&Config::listen_gossip, listen_address)},
       {"rpc_listen", "address:port, like \"0.0.0.0:3902\"",
        text(&Config::listen_rpc, listen_address)},
-      {"admin_listen", "address:port, like \"127.0.0.1:3903\"; serves /metrics and /health",
+      {"admin_listen", "address:port, like \"127.0.0.1:3909\"; serves /metrics and /health",
        text(&Config::listen_admin, listen_address)},
+      {"console_listen", "address:port, like \"0.0.0.0:3903\", or \"off\"",
+       text(&Config::listen_console, listen_address_or_off)},
       {"region", "a region's name, like \"us-east-1\"", text(&Config::region, valid_name)},
       {"s3_domain", "a domain, like \"s3.example.net\", for bucket.s3.example.net",
        text(&Config::s3_domain, valid_name)},

@@ -69,12 +69,13 @@ std::string config_template(const ChosenSettings& c) {
       "# false: growth waits for an operator.\n#auto_layout = true\n"
       "# How patient the failure detector is: \"lan\", \"wan\" or \"edge\".\n"
       "#gossip_profile = \"edge\"\n#log_level = \"info\"\n";
-  out += "\n# Where this node listens: S3, gossip (UDP and TCP), calls between nodes (TCP).\n";
+  out += "\n# Where this node listens: S3, gossip (UDP), calls between nodes (TCP).\n";
   out += line("s3_listen", c.listen_s3, "0.0.0.0:3900") +
          line("gossip_listen", c.listen_gossip, "0.0.0.0:3901") +
          line("rpc_listen", c.listen_rpc, "0.0.0.0:3902");
+  out += "# The console for browsers, or \"off\".\n#console_listen = \"0.0.0.0:3903\"\n";
   out += "# /metrics and /health; commands use a Unix socket in meta_dir instead.\n";
-  out += line("admin_listen", c.listen_admin, "127.0.0.1:3903");
+  out += line("admin_listen", c.listen_admin, "127.0.0.1:3909");
   out +=
       "\n#region = \"us-east-1\"\n"
       "# For virtual-host style: bucket.s3.example.net\n#s3_domain = \"s3.example.net\"\n"

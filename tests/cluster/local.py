@@ -290,8 +290,8 @@ class LocalCluster:
 
     def port(self, k, what="s3"):
         if self.netns:
-            return self.base + {"s3": 0, "gossip": 1, "rpc": 2, "admin": 3}[what]
-        return self.base + {"s3": k - 1, "gossip": 100 + k, "rpc": 200 + k, "admin": 300 + k}[what]
+            return self.base + {"s3": 0, "gossip": 1, "rpc": 2, "admin": 3, "console": 4}[what]
+        return self.base + {"s3": k - 1, "gossip": 100 + k, "rpc": 200 + k, "admin": 300 + k, "console": 100 + k}[what]
 
     def client(self, k, timeout=20, connections=80, **config):
         """A boto3 client of node K that tries once."""

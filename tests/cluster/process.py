@@ -66,7 +66,7 @@ class OwnNode:
         self.lock.close()
 
     def port(self, what):
-        return self.base + {"s3": 0, "gossip": 101, "rpc": 201, "admin": 301}[what]
+        return self.base + {"s3": 0, "gossip": 101, "rpc": 201, "admin": 301, "console": 101}[what]
 
     def listen(self, what):
         return f'"127.0.0.1:{self.port(what)}"'

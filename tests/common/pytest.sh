@@ -2,13 +2,14 @@
 # Runs the tests that are written in Python. Sourced by tests/run, after report.sh.
 
 venv=$PWD/build/venv
-python_tools() {
-  if [[ ! -x $venv/bin/python || ! -f $venv/ready || tests/s3/requirements.txt -nt $venv/ready ]]; then
-    if ! { python3 -m venv "$venv" && "$venv/bin/pip" install --quiet --disable-pip-version-check -r tests/s3/requirements.txt; }; then
-      fail "the Python packages of tests/s3/requirements.txt could not be installed"
+python_tools() { # [suite with a requirements.txt]
+  local wanted=tests/${1:-s3}/requirements.txt ready=$venv/ready${1:+-$1}
+  if [[ ! -x $venv/bin/python || ! -f $ready || $wanted -nt $ready ]]; then
+    if ! { python3 -m venv "$venv" && "$venv/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"; }; then
+      fail "the Python packages of $wanted could not be installed"
       return 1
     fi
-    touch "$venv/ready"
+    touch "$ready"
   fi
 }
 

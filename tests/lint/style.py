@@ -15,7 +15,7 @@ REAL_WORLD = ("base/os/", "tests/")
 SECRETS = ("gossip/swim/seal.cpp", "node/identity/files.cpp", "node/identity/invitation.cpp",
            "node/folder_keys.cpp", "store/crypt/cluster_sealer.cpp", "store/crypt/encryption_keys.cpp",
            "store/iam/session.cpp", "store/iam/session_keys.cpp", "store/objects/encryption/encryption.cpp",
-           "store/objects/users/key_users.cpp")
+           "store/objects/users/key_users.cpp", "node/console/seal.cpp", "node/console/zip_downloads.cpp")
 OUTSIDE_TIME = ("node/grpc/",)
 CLOCK = re.compile(
     r"\b(steady_clock|system_clock|high_resolution_clock)\s*::\s*now\b"

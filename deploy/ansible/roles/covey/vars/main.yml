@@ -18,12 +18,14 @@ covey_way_back: >-
 # covey_patience, or less where a step has to end earlier.
 covey_wait: "{{ covey_patience }}"
 
+# As the node chooses it (docs/console.md). Where `admin_listen` has 3903, that port stays closed.
+covey_console_port: >-
+  {{ covey_settings.console_listen
+     | default(':3904' if covey_settings.admin_listen | default('') is search(':3903$') else ':3903') | split(':') | last }}
 # Gossip uses both.
-covey_ports:
-  - "{{ covey_s3_port }}/tcp"
-  - "{{ covey_gossip_port }}/udp"
-  - "{{ covey_gossip_port }}/tcp"
-  - "{{ covey_rpc_port }}/tcp"
+covey_ports: >-
+  {{ [covey_s3_port ~ '/tcp', covey_gossip_port ~ '/udp', covey_gossip_port ~ '/tcp', covey_rpc_port ~ '/tcp']
+     + ([] if covey_console_port == 'off' else [covey_console_port ~ '/tcp']) }}
 
 covey_disk_token: "{{ 'LABEL=' ~ covey_disk.label if covey_disk.label is defined else 'UUID=' ~ covey_disk.uuid }}"
 covey_data_dirs: >-

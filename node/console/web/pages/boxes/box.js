@@ -1,0 +1,59 @@
+// One box: may I unplug it? Its disks and jobs, and how it leaves or is replaced.
+import { size, t } from "../../core/language.js";
+import { api } from "../../core/requests.js";
+import { may, readActivity, session } from "../../core/session.js";
+import { action, isOld, watch } from "../../core/tasks.js";
+import { h } from "../../core/view.js";
+import { jobRow, jobTitle, usage } from "../../ui/cluster.js";
+import { button, details, english, failure, outcome, sentence } from "../../ui/parts.js";
+
+// Another box lacks copies that this one may be alone to have.
+const isNeeded = (box) => session.status.nodes.some((other) => other.member && other.id !== box.id && other.to_repair > 0) ||
+  session.status.problems.some((problem) => problem.kind === "rows-wait" && problem.node === box.name);
+
+function verdict(box, asked) {
+  const { value: check, error } = asked;
+  const say = (look, text) => h("p.verdict", { class: look }, text), no = say("broken", t("No. Do not unplug {name} now.", box));
+  if (!box.answers) return [say("broken", t("{name} does not answer.", box)), h("p", t("Check its power and network. It catches up by itself when it is back."))];
+  if (error) return failure(error);  // an old "yes" must not stay
+  // A box that has just left still hands over, which only the next status tells.
+  if (!check || isOld(asked) || (check.partitions === undefined && box.member)) return say("soft", t("Asking the boxes …"));
+  if (box.role === "out" && box.partitions_to_hand_over > 0) return [no, h("p", t("It still hands over its data. This page says when it is safe."))];
+  if (!check.safe || (box.member && isNeeded(box)))
+    return [no, h("p", check.without_quorum > 0 ? t("Without it, files could be neither read nor written.") : t("The boxes still copy or compare data. This page says when it is safe.")),
+      check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
+  return [say("well", t("Yes. {name} may be unplugged.", box)),
+    h("p", !check.partitions ? t("It holds no data that counts.") : t("The other boxes serve everything meanwhile, and it catches up by itself."), " ",
+      check.no_further_failure > 0 && t("Until it is back, no other box may fail.")),
+    box.self && h("p.soft", t("This page comes from that box. Open the console of another one meanwhile."))];
+}
+
+export function boxPanel(id, replace, signal) {
+  const check = watch(() => api("check-node", { node: id }), signal, 3000), activity = watch(() => readActivity(id), signal);
+  const act = action(() => Promise.all([session.watch.reload(), check.reload()]));
+
+  // The user sees the plan first. Dangers count as accepted only if they were shown.
+  const change = (edit, label) => () => act.run(() => planOrApply(edit, label, null));
+
+  async function planOrApply(edit, label, agreed) {
+    const plan = await api("plan-layout", edit), terms = JSON.stringify([plan.what, plan.dangers]);
+    if (plan.problems.length > 0) throw new Error(plan.problems.join("; "));
+    if (terms === agreed) return api("apply-layout", { ...edit, accepted: plan.dangers.length > 0 });
+    const text = [plan.what.map((line) => [english(line), ". "]), t("About {size} move between the boxes.", { size: size(plan.bytes_to_move) }),
+      plan.dangers.map((danger) => h("strong", " ", sentence(danger)))];
+    act.ask(text, label, () => planOrApply(edit, label, terms));
+  }
+
+  const ways = (box) => h("p.line",
+    may("ChangeLayout") && box.role === "member" && button(box.answers ? t("Move everything off {name}", box) : t("Go on without {name}", box), change({ remove: [id] }, t("Take it out of the cluster"))),
+    may("ChangeLayout") && ["waits", "out"].includes(box.role) && box.answers && button(t("Let it join"), change({ add: [id] }, t("Move data onto it"))),
+    may("InviteNode") && box.member && button(t("Replace it with a new box"), () => replace(box)));
+
+  return (box) => {
+    const known = activity.value?.[id];
+    return h("div.sheet.stack.wide", { key: id, tabindex: -1, autofocus: true },
+      h("div.stack", { "aria-live": "polite" }, verdict(box, check)), ways(box), outcome(act),
+      known && h("div.stack", h("h3", t("Disks")), known.disks.map((disk) => h("div", h("code", disk.folder), usage(disk.size_bytes - disk.free_bytes, disk.size_bytes)))),
+      known && details(t("Jobs"), h("ul.dense", known.jobs.filter((job) => jobTitle(job.name) || job.error || job.total_bytes > 0).map((job) => jobRow(job)))));
+  };
+}

@@ -1,0 +1,151 @@
+// Is my data safe?
+import { names, number, size, span, t } from "../core/language.js";
+import { signed } from "../core/requests.js";
+import { health, may, readActivity, session } from "../core/session.js";
+import { isOld, load, watch } from "../core/tasks.js";
+import { h } from "../core/view.js";
+import { changeRow, clusterMark, jobRow, mark, petalOf, stateOf, usage } from "../ui/cluster.js";
+import { button, command, details, english, heads, icon, lacking, section, sentence, to } from "../ui/parts.js";
+
+const PROBLEMS_SHOWN = 3, ROWS_SHOWN = 5, BUCKETS_SHOWN = 12, BY_ZONE_FROM = 10;
+const sum = (values) => values.reduce((a, b) => a + b, 0);
+
+// What the sentence of `covey status` means for the files.
+function meaning() {
+  const { status, me, watch: { error } } = session;
+  if (error || isOld(session.watch)) return t("This was the last answer. How the cluster is now is not known.");
+  if (!status) return may("GetStatus") ? t("Asking the boxes …") : me.healthy ? t("Nothing is broken.") : t("Something is broken. Tell who runs this cluster.");
+  const members = status.nodes.filter((box) => box.member), away = members.filter((box) => !box.answers).map((box) => box.name);
+  if (status.lost_objects > 0) return t("{n} file is damaged on every box.|{n} files are damaged on every box.", { n: status.lost_objects });
+  if (status.summary.startsWith("UNAVAILABLE")) return t("Too few boxes answer to read or write everything. Nothing is deleted. Start {boxes}.", { boxes: names(away) });
+  if (status.summary.startsWith("degraded")) return t("The other boxes serve your files. Bring {boxes} back before anything else fails.", { boxes: names(away) });
+  if (status.summary.startsWith("recovering")) return t("Your files are all there. A box fetches what it has missed.");
+  if (!status.healthy) return t("Something is broken. The list below says what to do.");
+  if (status.layout.copies === 1) return t("There is only one copy of your files. With three boxes any one of them may die.");
+  if (status.copies_to_repair > 0 || status.problems.some(({ kind }) => kind === "rows-wait")) return t("Your files are all there. Some copies are still being written.");
+  return t("Your data is safe: every file is kept on {n} boxes.", { n: status.layout.copies });
+}
+
+function hero() {
+  const { summary, healthy } = health(), [, word, rest] = summary.match(/^([^:]*:?)(.*)$/s);
+  return h("section.hero", clusterMark(session),
+    h("div", h("h1", { lang: "en" }, h("b", { class: session.watch.error || isOld(session.watch) ? "soft" : healthy ? "well" : "broken" }, word), rest), h("p", meaning())));
+}
+
+// A step is "some words: a command". One that names a user is left to the link, because the name
+// is not quoted for a shell.
+function step(text, problem) {
+  const found = text.match(/^(?:(.*?): )?((?:covey|systemctl|timedatectl|dmesg|journalctl) [^(]*)$/s);
+  return found && !problem.user ? command(found[2], found[1] && english(found[1])) : h("p", sentence(text));
+}
+
+function problemLink({ kind, user, bucket, node }) {
+  if (kind === "quota-nearly-used") return [user ? to("users", { user }) : to("settings", { bucket }), t("Raise the quota")];
+  if (kind === "node-down" && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("This box will not come back")];
+  return ["few-nodes", "uploads-refused", "lone-box"].includes(kind) && ["#boxes", t("Add a box")];
+}
+
+function problemRow(problem) {
+  const { severity, means } = problem, link = problemLink(problem);
+  const label = { note: t("Note"), warning: t("Warning"), broken: t("Broken") }[severity];
+  return h("li.problem", icon(severity, severity === "note" ? "moving" : severity, label), h("h3", { lang: "en" }, problem.what),
+    h("p.soft", means && sentence(means), " ", t("Began {time} ago.", { time: span(session.status.now_ms - problem.since_ms) })),
+    problem.kind === "node-down" && h("p", t("Check its power and network. It catches up by itself when it is back.")),
+    problem.next.map((text) => step(text, problem)), link && h("p.line", h("a.button", { href: link[0] }, link[1])));
+}
+
+function boxTable(boxes, activity) {
+  const age = (box) => (box.answers ? activity[box.id] && span(activity[box.id].uptime_ms) : box.last_seen_ms > 0 && t("silent for {time}", { time: span(box.last_seen_ms) }));
+  return h("table.boxes", heads([t("Name")], [t("Zone"), "not-phone"], [t("Stored")], [t("Runs for"), "right not-phone"]),
+    h("tbody", boxes.map((box) => h("tr",
+      h("td", mark([petalOf(box)]), h("a", { href: to("boxes", { box: box.id }) }, box.name)), h("td.not-phone", box.zone),
+      h("td", stateOf(box) || usage(box.used_bytes, box.capacity_bytes)), h("td.right.not-phone", age(box))))));
+}
+
+function zoneTable(boxes) {
+  const row = (zone) => {
+    const there = boxes.filter((box) => box.zone === zone), total = (name) => sum(there.map((box) => box[name]));
+    return h("tr", h("td", zone),
+      h("td", h("div.line", there.map((box) => h("span", mark([petalOf(box)]), h("a", { href: to("boxes", { box: box.id }) }, box.name), " ", stateOf(box))))),
+      h("td.not-phone", usage(total("used_bytes"), total("capacity_bytes"))));
+  };
+  return h("table.boxes", heads([t("Zone")], [t("Boxes")], [t("Stored"), "not-phone"]), h("tbody", [...new Set(boxes.map((box) => box.zone))].map(row)));
+}
+
+function room({ bytes, free_bytes: free, full_first: first, one_more_box: more }) {
+  return h("div.line",
+    h("div", h("p", h("span.big", size(free)), " ", t("left, of {all} in all.", { all: size(bytes) })),
+      h("p.soft", first && t("{box} is full first.", { box: first }), " ",
+        more?.bytes > bytes && t("One more box of {box} makes it {all}.", { box: size(more.capacity_bytes), all: size(more.bytes) }))),
+    may("InviteNode") && h("a.button.end", { href: "#boxes" }, t("Add a box")));
+}
+
+function errorRows(answers) {
+  const groups = new Map();
+  for (const one of answers.flatMap((answer) => answer.errors)) {
+    const cause = JSON.stringify([one.error, one.user, one.action, one.bucket]);
+    groups.set(cause, { ...one, count: one.count + (groups.get(cause)?.count ?? 0) });
+  }
+  return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, ROWS_SHOWN).map(({ count, error, user, action, bucket, key, reason }) => {
+    const resource = key ? `${bucket}/${key}` : bucket, explained = error === "AccessDenied" && user && action && may("ExplainAccess");
+    return h("li.line.small", h("span", number(count), " × ", h("strong", error), ": ", user || t("somebody without a valid key"), ", ", h("code", action, " ", resource)),
+      explained ? h("a", { href: to("users", { user, action, resource }) }, t("Why was that?")) : h("span.soft", english(reason)));
+  });
+}
+
+function lastHour(answers) {
+  const [requests, denied, failed] = ["requests", "denied", "failed"].map((name) =>
+    Array.from({ length: 60 }, (_, minute) => sum(answers.map((answer) => answer.hour[name][minute]))));
+  const most = Math.max(...requests);
+  if (most === 0) return h("p.soft", t("No requests yet."));
+  const bar = (count, minute, look) => {
+    const height = Math.max(3, (72 * count) / most);
+    return count > 0 && h("rect", { x: minute * 10, y: 72 - height, width: 7, height, class: look });
+  };
+  return [
+    h("p", h("span.big", number(sum(requests))), " ", t("request.|requests, up to {most} a minute.", { n: sum(requests), most }), " ",
+      t("{failed} failed, {denied} refused.", { failed: sum(failed), denied: sum(denied) })),
+    h("div", h("svg.hour", { viewBox: "0 0 600 72", preserveAspectRatio: "none", role: "img", "aria-label": t("Requests of each minute") },
+      requests.map((count, minute) => [bar(count, minute), bar(denied[minute] + failed[minute], minute, "error")])),
+    h("p.hour-ends", h("span", t("an hour ago")), h("span", t("now")))),
+    h("ul.stack", errorRows(answers)),
+  ];
+}
+
+function background(status, activity) {
+  const jobs = status.nodes.flatMap((box) => (activity[box.id]?.jobs ?? []).map((job) => [job, box]));
+  if (jobs.length === 0 && !status.change) return h("p.soft", t("Nothing runs now."));
+  jobs.sort(([a], [b]) => Boolean(b.error) - Boolean(a.error));
+  return [h("ul", status.change && changeRow(status.change), jobs.slice(0, ROWS_SHOWN).map(([job, box]) => jobRow(job, box))),
+    jobs.length > ROWS_SHOWN && h("p.soft", t("{n} more", { n: jobs.length - ROWS_SHOWN }))];
+}
+
+async function someBuckets() {
+  const { responseXML } = await signed("GET", "/", { query: { "max-buckets": BUCKETS_SHOWN } });
+  return [...responseXML.querySelectorAll("Bucket > Name")].map((name) => name.textContent);
+}
+
+export default function home(_, signal) {
+  const activity = watch(async () => (may("GetStatus") ? readActivity() : null), signal), buckets = load(someBuckets);
+  let problemsShown = PROBLEMS_SHOWN;
+
+  const problems = (all) => all.length === 0 ? h("p.soft", t("Nothing.")) : [
+    h("ul.stack.wide", all.slice(0, problemsShown).map(problemRow)),
+    all.length > problemsShown && button(t("{n} more", { n: all.length - problemsShown }), () => (problemsShown = Infinity))];
+
+  function view() {
+    const { status } = session, known = status && activity.value;
+    return [hero(), h("div.ledger",
+      status && section(t("Needs you"), problems(status.problems)),
+      status && section(t("Boxes"), status.nodes.length < BY_ZONE_FROM ? boxTable(status.nodes, activity.value ?? {}) : zoneTable(status.nodes)),
+      status?.room && section(t("Room"), room(status.room)),
+      buckets.value && section(t("Your files"), h("p.line",
+        buckets.value.map((bucket) => h("a.button", { href: to("files", { bucket }) }, icon("bucket"), bucket)),
+        h("a", { href: "#buckets" }, buckets.value.length > 0 ? t("All buckets") : t("Make a bucket")))),
+      known && section(t("Last hour"), lastHour(Object.values(known).filter(Boolean))),
+      known && section(t("Background"), background(status, known)),
+      !may("GetStatus") && section(t("Boxes"), details(t("You may not see the boxes"), lacking("covey:GetStatus", session.me))))];
+  }
+
+  return { title: () => t("Home"), view };
+}

@@ -1,0 +1,32 @@
+// Deletes a bucket. One that is not empty goes only after the user has typed its name.
+import { t } from "../../core/language.js";
+import { action } from "../../core/tasks.js";
+import { h, redraw } from "../../core/view.js";
+import { s3 } from "../../s3/client.js";
+import { list } from "../../s3/listing.js";
+import { remove } from "../../s3/objects.js";
+import { button, field, go, input, outcome, section, submit, warning } from "../../ui/parts.js";
+
+export function deleteSection(bucket, signal) {
+  const act = action(), form = { name: "" };
+  let count = 0, filled = false;
+
+  const erase = () => s3("DELETE", { bucket }).then(() => go("buckets"), (error) => (filled = error.code === "BucketNotEmpty") || Promise.reject(error));
+  const ask = () => act.ask(t("Delete the bucket {bucket} and its settings?", { bucket }), t("Delete for good"), erase);
+
+  function seen(more) {
+    count += more;
+    redraw();
+  }
+
+  const eraseAll = () => act.run(async () => {
+    if (form.name !== bucket) throw new Error(t("That is not the name of this bucket."));
+    await remove(bucket, list({ bucket, deep: true, versions: true, signal, seen }), true);
+    await erase();
+  });
+
+  return () => section(t("Delete the bucket"), outcome(act), !filled ? button(t("Delete {name}", { name: bucket }), ask, { class: "broken" })
+    : h("form.stack", { onsubmit: eraseAll }, warning(t("The bucket still holds files or old versions.")),
+      field(t("Type its name to delete all of them"), input(form, "name", { required: true, autofocus: true }), t("This cannot be undone.")),
+      submit(t("Delete everything for good"), act, "broken"), act.busy && h("p.soft", t("Working: {n} file so far …|Working: {n} files so far …", { n: count }))));
+}

@@ -1,0 +1,167 @@
+// One entry for each setting of a bucket:
+//   read(bucket) -> {document, ...}    write(bucket, document, stored)    form(draft, stored, bucket)
+// `action` is what reading it needs.
+import { t } from "../../core/language.js";
+import { api } from "../../core/requests.js";
+import { h } from "../../core/view.js";
+import { fromXml, readDocument, s3, sendDocument, toXml } from "../../s3/client.js";
+import { button, choice, field, icon, input, quiet, warning } from "../../ui/parts.js";
+import { quotaFields } from "../../ui/quota.js";
+
+const MINIMUM_SIZE = "x-amz-transition-default-minimum-object-size";  // a part of the lifecycle setting
+const isEmpty = (document) => Object.values(document).every((value) => value?.length === 0);
+const erase = (bucket, resource) => s3("DELETE", { bucket }, { query: { [resource]: "" } });
+
+// null: it is not set.
+const get = (bucket, resource) => s3("GET", { bucket }, { query: { [resource]: "" } })
+  .catch((error) => (error.status === 404 && error.code !== "NoSuchBucket" ? null : Promise.reject(error)));
+
+const xmlSetting = (resource, root, lists, erasable = true) => ({
+  async read(bucket) {
+    const answer = await get(bucket, resource), minimum = answer?.getResponseHeader(MINIMUM_SIZE);
+    return { document: answer ? fromXml(answer.responseXML.documentElement, lists) : {}, headers: minimum && { [MINIMUM_SIZE]: minimum } };
+  },
+  write: (bucket, document, stored) =>
+    erasable && isEmpty(document) ? erase(bucket, resource) : sendDocument("PUT", { bucket }, resource, toXml(root, document, lists), stored?.headers),
+});
+
+const count = (owner, name, label) =>
+  h("label.line", input(owner, name, { class: "days", type: "number", min: 1, required: true, oninput: ({ target }) => (owner[name] = Number(target.value)) }), label);
+const remover = (list, i) => quiet(icon("delete"), () => list.splice(i, 1), { "aria-label": t("Remove this rule"), title: t("Remove this rule") });
+
+const versions = {
+  ...xmlSetting("versioning", "VersioningConfiguration", {}, false),
+  title: () => t("Versions"), action: "s3:GetBucketVersioning",
+  form: (draft, { document }) => choice(t("Keep what is replaced or deleted"), t("So you can bring it back. It takes room until a rule deletes it."),
+    draft.Status === "Enabled", (on) => (draft.Status = on ? "Enabled" : document.Status && "Suspended")),
+};
+
+const lockXml = xmlSetting("object-lock", "ObjectLockConfiguration", {}, false);
+const lock = {
+  title: () => t("Lock"), action: "s3:GetBucketObjectLockConfiguration", read: lockXml.read,
+  async write(bucket, document, stored) {
+    if (document.ObjectLockEnabled && !stored.document.ObjectLockEnabled) await versions.write(bucket, { Status: "Enabled" });
+    await lockXml.write(bucket, document);
+  },
+  form(draft, { document }) {
+    const rule = draft.Rule?.DefaultRetention;
+    return [
+      choice(t("Files can be locked"), t("This switches versions on. Neither can be switched off again."), draft.ObjectLockEnabled,
+        (on) => Object.assign(draft, { ObjectLockEnabled: on ? "Enabled" : undefined, Rule: undefined }), { disabled: Boolean(document.ObjectLockEnabled) }),
+      draft.ObjectLockEnabled && choice(t("Lock every new file"), t("Protects against mistakes and ransomware."), rule,
+        (on) => (draft.Rule = on ? { DefaultRetention: { Mode: "GOVERNANCE", Days: 30 } } : undefined)),
+      rule && ("Years" in rule ? count(rule, "Years", t("years long")) : count(rule, "Days", t("days long"))),
+      rule && choice(t("Not even administrators can delete it"), null, rule.Mode === "COMPLIANCE", (on) => (rule.Mode = on ? "COMPLIANCE" : "GOVERNANCE")),
+      rule?.Mode === "COMPLIANCE" && warning(t("Nobody can free the room of these files before their time is over.")),
+    ];
+  },
+};
+
+function lifecycleRule(rule, i, rules) {
+  const filter = rule.Filter?.And ?? rule.Filter ?? rule, onlyPrefix = filter === rule || Object.keys(filter).every((name) => name === "Prefix");
+  const after = (owner, name, text) => owner?.[name] !== undefined && h("div.line", text, count(owner, name, t("days")));
+  const more = !onlyPrefix || rule.Transitions || rule.NoncurrentVersionTransitions || rule.Expiration?.Date || rule.NoncurrentVersionExpiration?.NewerNoncurrentVersions;
+  return h("li.stack.rule", { key: rule },
+    h("div.title", choice(rule.ID ?? t("Rule"), null, rule.Status === "Enabled", (on) => (rule.Status = on ? "Enabled" : "Disabled")), remover(rules, i)),
+    after(rule.Expiration, "Days", t("Delete files after")), after(rule.NoncurrentVersionExpiration, "NoncurrentDays", t("Delete old versions after")),
+    after(rule.AbortIncompleteMultipartUpload, "DaysAfterInitiation", t("Drop unfinished uploads after")),
+    (onlyPrefix || rule.Filter.And) && h("label.line", t("Name begins with"), input(filter, "Prefix", { size: 12, placeholder: t("any name") })),
+    more && h("p.soft.small", t("The JSON has more parts of this rule.")),
+    rule.Status === "Enabled" && rule.Expiration?.Days > 0 && onlyPrefix && !filter.Prefix && warning(t("This rule deletes every file of the bucket when it is that old.")));
+}
+
+const lifecycle = {
+  ...xmlSetting("lifecycle", "LifecycleConfiguration", {
+    "LifecycleConfiguration/Rule": "Rules", "Rule/Transition": "Transitions", "Rule/NoncurrentVersionTransition": "NoncurrentVersionTransitions", "And/Tag": "Tags",
+  }),
+  title: () => t("Automatic deletion"), action: "s3:GetLifecycleConfiguration",
+  form(draft) {
+    const adder = (label, name, rule) => button([icon("add"), label], () => {
+      const rules = (draft.Rules ??= []);
+      let ID = name;
+      for (let n = 2; rules.some((other) => other.ID === ID); ++n) ID = `${name}-${n}`;
+      rules.push({ ID, Status: "Enabled", ...rule });
+    });
+    return [draft.Rules?.length > 0 ? h("ul.stack", draft.Rules.map(lifecycleRule)) : h("p.soft", t("Nothing is deleted by itself.")),
+      h("p.line", adder(t("Rule for old versions"), "old-versions", { Filter: {}, NoncurrentVersionExpiration: { NoncurrentDays: 30 }, Expiration: { ExpiredObjectDeleteMarker: true } }),
+        adder(t("Rule for files"), "files", { Filter: { Prefix: "tmp/" }, Expiration: { Days: 7 } }))];
+  },
+};
+
+const block = {
+  ...xmlSetting("publicAccessBlock", "PublicAccessBlockConfiguration"),
+  title: () => t("Public access"), action: "s3:GetBucketPublicAccessBlock",
+  form(draft) {
+    const parts = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"], set = parts.filter((name) => draft[name]);
+    return choice(t("Block all public access"), set.length % parts.length ? t("Some of it is blocked now: see the JSON.") : t("No policy and no ACL can make files public."),
+      set.length === parts.length, (on) => parts.forEach((name) => (on ? (draft[name] = true) : delete draft[name])));
+  },
+};
+
+const statementsOf = (document) => [document.Statement ?? []].flat();
+const allowsEverybody = (one) => one.Effect === "Allow" && [one.Principal?.AWS ?? one.Principal].flat().includes("*");
+
+const policy = {
+  title: () => t("Who may read"), action: "s3:GetBucketPolicy",
+  async read(bucket) {
+    const [answer, status, blocks] = await Promise.all([get(bucket, "policy"), readDocument({ bucket }, "policyStatus").catch(() => ({})), block.read(bucket).catch(() => ({}))]);
+    return { document: answer ? JSON.parse(answer.responseText) : {}, isPublic: status.IsPublic, blocked: blocks.document?.BlockPublicPolicy };
+  },
+  write: (bucket, document) => (isEmpty(document) ? erase(bucket, "policy") : sendDocument("PUT", { bucket }, "policy", JSON.stringify(document))),
+  form(draft, stored, bucket) {
+    const open = { Sid: "PublicRead", Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: `arn:aws:s3:::${bucket}/*` };
+    const opens = (one) => allowsEverybody(one) && String(one.Action) === open.Action && String(one.Resource) === open.Resource && !one.Condition;
+    const others = statementsOf(draft).filter((one) => !opens(one)), isOpen = statementsOf(draft).some(opens);
+    const use = (Statement) => () => {
+      Object.assign(draft, { Version: draft.Version ?? "2012-10-17", Statement });
+      if (Statement.length === 0) for (const name in draft) delete draft[name];
+    };
+    const byAcl = stored.isPublic && !statementsOf(stored.document).some(allowsEverybody);
+    return [
+      choice(t("Only users who were let in"), t("The page of each user lets that user in."), !isOpen, use(others), { type: "radio", name: "read" }),
+      choice(t("Everybody, without a key"), stored.blocked ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
+        { type: "radio", name: "read", disabled: stored.blocked }),
+      isOpen && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
+      (byAcl || others.some(allowsEverybody)) && warning(t("Another statement or the bucket's ACL allows something to everybody.")),
+    ];
+  },
+};
+
+const cors = {
+  ...xmlSetting("cors", "CORSConfiguration", {
+    "CORSConfiguration/CORSRule": "CORSRules", "CORSRule/AllowedOrigin": "AllowedOrigins", "CORSRule/AllowedMethod": "AllowedMethods",
+    "CORSRule/AllowedHeader": "AllowedHeaders", "CORSRule/ExposeHeader": "ExposeHeaders",
+  }),
+  title: () => t("Other websites (CORS)"), action: "s3:GetBucketCORS",
+  form(draft) {
+    const row = (rule, i, rules) => h("li.stack.rule", { key: rule },
+      h("div.title", h("div.stack", rule.AllowedOrigins.map((_, k) => input(rule.AllowedOrigins, k, { required: true, placeholder: "https://app.example.org", "aria-label": t("Website") }))), remover(rules, i)),
+      h("div.line", ["GET", "HEAD", "PUT", "POST", "DELETE"].map((method) => choice(method, null, rule.AllowedMethods.includes(method),
+        (on) => (rule.AllowedMethods = on ? [...rule.AllowedMethods, method] : rule.AllowedMethods.filter((other) => other !== method))))));
+    const add = () => (draft.CORSRules ??= []).push({ AllowedOrigins: [""], AllowedMethods: ["GET", "HEAD"], AllowedHeaders: ["*"], ExposeHeaders: ["ETag"] });
+    return [draft.CORSRules?.length > 0 ? h("ul.stack", draft.CORSRules.map(row)) : h("p.soft", t("No script of another website may use this bucket.")),
+      button([icon("add"), t("Allow a website")], add)];
+  },
+};
+
+const quota = {
+  title: () => t("Quota"), action: "covey:ListBuckets",
+  read: (bucket) => api("bucket", { bucket }).then((held) => ({ document: held.quota, held })),
+  write: (bucket, document) => api("bucket-quota", { bytes: null, objects: null, ...document, bucket }),
+  form: (draft, { held }) => quotaFields(draft, held),
+};
+
+const encryption = {
+  ...xmlSetting("encryption", "ServerSideEncryptionConfiguration", { "ServerSideEncryptionConfiguration/Rule": "Rules", "BlockedEncryptionTypes/EncryptionType": "EncryptionType" }),
+  title: () => t("Encryption"), action: "s3:GetEncryptionConfiguration",
+  form(draft) {
+    const rule = draft.Rules?.[0]?.ApplyServerSideEncryptionByDefault;
+    const option = (SSEAlgorithm, label, hint) => choice(label, hint, rule?.SSEAlgorithm === SSEAlgorithm,
+      () => (draft.Rules = [{ ...draft.Rules?.[0], ApplyServerSideEncryptionByDefault: { SSEAlgorithm } }]), { type: "radio", name: "encryption" });
+    return [h("p.soft", rule ? t("A change holds for new files.") : t("New files are not encrypted.")), option("AES256", t("With the keys of the cluster")),
+      option("aws:kms", t("With a named key"), t("covey kms create NAME makes one.")),
+      rule?.SSEAlgorithm === "aws:kms" && field(t("Name of the key"), input(rule, "KMSMasterKeyID", { required: true }))];
+  },
+};
+
+export const SETTINGS = [versions, lock, lifecycle, policy, block, quota, cors, encryption];

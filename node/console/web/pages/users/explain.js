@@ -1,0 +1,63 @@
+// May alice do this here, and why? `covey access explain`.
+import { t } from "../../core/language.js";
+import { api } from "../../core/requests.js";
+import { load } from "../../core/tasks.js";
+import { h } from "../../core/view.js";
+import { s3 } from "../../s3/client.js";
+import { pretty } from "../../ui/json.js";
+import { details, failure, input, select, sentence } from "../../ui/parts.js";
+import { readPolicy } from "./iam.js";
+
+const OF_BUCKET = "the bucket's policy";
+
+// `policy` is OF_BUCKET, or a name or an ARN, maybe behind "group NAME: ".
+async function readStatement({ policy, statement }, user, bucket) {
+  const [, group, name] = policy.match(/^(?:group (.*?): )?(.*)$/);
+  const text = policy === OF_BUCKET ? (await s3("GET", { bucket }, { query: { policy: "" } })).responseText
+    : await readPolicy(group ? { kind: "Group", name: group } : { kind: "User", name: user }, name.startsWith("arn:") ? { arn: name } : { name });
+  return [JSON.parse(text).Statement].flat()[statement - 1];
+}
+
+async function ask(user, { action, resource }) {
+  const [bucket, ...rest] = resource.trim().replace(/^(s3:\/\/|arn:aws:s3:::|\/)/, "").split("/"), path = rest.join("/");
+  const question = { user: user.user_id, action, resource: path ? `${bucket}/${path}` : bucket };
+  if (action.startsWith("s3:ListBucket")) Object.assign(question, { resource: bucket, with: { "s3:prefix": path } });
+  // People ask about a folder, but policies speak of the files in it.
+  else if (/^s3:(Get|Put|Delete)Object/.test(action) && /(^|\/)$/.test(path)) question.resource = `${bucket}/${path}any-file`;
+  const answer = await api("explain", question);
+  return { ...answer, question, by: answer.statement && (await readStatement(answer, user.name, bucket).catch(() => null)) };
+}
+
+// The four questions of docs/policies.md, until one decides.
+function steps({ allowed, policy, reason }, name) {
+  const questions = [t("Does a policy deny it?"), t("Does a policy of {name} allow it?", { name }), t("May {name} do it as the bucket's owner?", { name }), t("Does the bucket let {name} in?", { name })];
+  const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the sender owns"), true].findIndex(Boolean);
+  const answer = (i) => (i === last ? h("span", { class: allowed ? "well" : "broken" }, allowed || i === 0 ? t("yes") : t("no")) : h("span.soft", i < last ? t("no") : t("not asked")));
+  return h("ol.why", questions.map((question, i) => h("li", { class: i > last && "unasked" }, h("span.soft", i + 1), h("span", question), answer(i))));
+}
+
+export function explainer(user, params, buckets) {
+  const form = { action: params.action ?? "s3:PutObject", resource: params.resource ?? "" }, { name } = user;
+  let answer = null;
+  const begin = () => {
+    const asked = { ...form };
+    answer = load(() => ask(user, asked));
+  };
+  if (params.action) begin();
+
+  const verdict = (value) => [
+    h("p.verdict", { class: value.allowed ? "well" : "broken" }, value.allowed ? t("Yes.") : t("No.")), h("p", sentence(value.reason)),
+    value.question.resource && steps(value, name), value.by && details(t("The statement that decides"), h("pre.json", pretty(value.by))),
+    h("p.soft.small", h("code", value.question.action, " ", value.question.resource), h("br"), t("Locks, quotas and conditions on the sender's address are not part of this answer."))];
+
+  function view() {
+    const actions = { [form.action]: form.action, "s3:PutObject": t("write to"), "s3:GetObject": t("read"), "s3:DeleteObject": t("delete"), "s3:ListBucket": t("look into") };
+    return h("section.sheet.stack",
+      h("form.ask", { onsubmit: begin }, h("label.line", t("May {name}", { name }), select(form, "action", Object.entries(actions).sort())),
+        input(form, "resource", { class: "mono", required: true, list: "bucket-names", placeholder: t("bucket/folder/file"), "aria-label": t("Bucket and file") }),
+        h("datalist", { id: "bucket-names" }, (buckets.value ?? []).slice(0, 200).map((bucket) => h("option", bucket.name + "/"))), h("button.first", t("Ask"))),
+      h("div.stack", { "aria-live": "polite" }, answer?.error ? failure(answer.error) : answer?.value && verdict(answer.value)));
+  }
+
+  return { view, reload: () => answer?.reload() };
+}

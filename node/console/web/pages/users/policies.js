@@ -1,0 +1,65 @@
+// The policies of a user, group or role, and the editor of one policy.
+import { t } from "../../core/language.js";
+import { action, load } from "../../core/tasks.js";
+import { h } from "../../core/view.js";
+import { parseObject, pretty } from "../../ui/json.js";
+import { button, failure, field, input, jsonInput, outcome, quiet, say, section, select, submit } from "../../ui/parts.js";
+import { NAME_PATTERN, givePolicy, iamList, policiesOf, readPolicy, takePolicy, writePolicy } from "./iam.js";
+
+export const EXAMPLE = pretty({
+  Version: "2012-10-17",
+  Statement: [{ Effect: "Allow", Action: ["s3:ListBucket", "s3:GetObject"], Resource: ["arn:aws:s3:::BUCKET", "arn:aws:s3:::BUCKET/*"] }],
+});
+
+const isReadyMade = (arn) => arn?.startsWith("arn:aws:iam::aws:");
+const meaningOf = (name) => ({
+  readonly: t("reads every bucket"), readwrite: t("reads and writes every bucket"), writeonly: t("uploads to every bucket"),
+  admin: t("all of S3 and IAM"), "covey-admin": t("everything, also the boxes"),
+})[name];
+
+// `policy` without a name: a new one, which may not have a name in `taken`.
+export function policyEditor(holder, policy, saved, taken = []) {
+  const form = load(async () => ({ name: policy.name, text: policy.name ? pretty(JSON.parse(await readPolicy(holder, policy))) : EXAMPLE })), act = action();
+  const save = () => act.run(async () => {
+    const { name, text } = form.value;
+    if (!policy.name && taken.includes(name)) throw new Error(t("This name is taken. Choose another one."));
+    parseObject(text);
+    await writePolicy(holder, { ...policy, name }, text);
+    await saved();
+    say(t("Saved."));
+  });
+  return () => !form.value ? failure(form.error) : h("form.stack", { key: form, onsubmit: save },
+    !policy.name && field(t("Name of the policy"), input(form.value, "name", { required: true, autofocus: true, pattern: NAME_PATTERN })),
+    jsonInput(form.value, "text", t("{name} as JSON", { name: policy.name ?? t("Policy") }), { readonly: isReadyMade(policy.arn) }), outcome(act),
+    !isReadyMade(policy.arn) && h("p.line", submit(t("Save"), act), policy.arn && h("span.soft.small", t("This changes it for everybody who has it."))));
+}
+
+export function policySection(holder, changed) {
+  const policies = load(() => policiesOf(holder)), offered = load(() => iamList("ListPolicies", { Scope: "All" }));
+  const reload = () => Promise.all([policies.reload(), changed?.()]), act = action(reload), form = { arn: "" };
+  let opened = null;  // {id, view}
+
+  const idOf = (policy) => policy.arn ?? policy.name ?? "";
+  const opener = (label, policy, look) => button(label, () => {
+    const saved = () => reload().then(() => (opened = null));
+    opened = opened?.id === idOf(policy) ? null : { id: idOf(policy), view: policyEditor(holder, policy, saved, policies.value.map(idOf)) };
+  }, { class: look, "aria-expanded": opened?.id === idOf(policy) });
+
+  const row = (policy) => h("li.stack", { key: idOf(policy) },
+    h("div.title", h("span.line", opener(policy.name, policy, "plain"), h("span.soft", isReadyMade(policy.arn) ? meaningOf(policy.name) : policy.arn && t("shared"))),
+      quiet(t("Take away"), () => act.ask(t("Take the policy {policy} from {name}?", { policy: policy.name, name: holder.name }), t("Take it away"), () => takePolicy(holder, policy)))),
+    opened?.id === idOf(policy) && opened.view());
+
+  const give = () => act.run(() => givePolicy(holder, form.arn).then(() => (form.arn = "")));
+  const options = () => (offered.value ?? []).filter((one) => !isReadyMade(one.Arn) || meaningOf(one.PolicyName))
+    .map(({ Arn, PolicyName }) => [Arn, isReadyMade(Arn) ? `${PolicyName}: ${meaningOf(PolicyName)}` : PolicyName]);
+
+  const view = () => section(t("Policies"), !policies.value ? failure(policies.error) : [
+    h("ul.stack", policies.value.map(row)), outcome(act),
+    h("form.line", { onsubmit: give }, select(form, "arn", [["", t("Choose a policy")], ...options()], { required: true, "aria-label": t("Choose a policy") }),
+      submit(t("Give it"), act), opener(t("Write one"), {}, "quiet")),
+    opened?.id === "" && opened.view(),
+    holder.kind !== "Role" && h("p.soft.small", t("Once a policy allows a user something, that user may do only what is granted, even in own buckets."))]);
+
+  return { view, reload };
+}

@@ -1,0 +1,102 @@
+// The parts that pages are made of. console.css has their looks.
+import { t } from "../core/language.js";
+import { h, redraw } from "../core/view.js";
+
+// The address of a page. Empty parameters are left out.
+export function to(page, params = {}) {
+  const query = String(new URLSearchParams(Object.entries(params).filter(([, value]) => value)));
+  return "#" + page + (query && "?" + query);
+}
+export const go = (page, params) => (location.hash = to(page, params));
+
+export const icon = (name, look, label) =>
+  h("svg.icon", { class: look, role: label && "img", "aria-label": label, "aria-hidden": !label }, h("use", { href: "/-/console/icons.svg#" + name }));
+
+export const button = (label, onclick, attributes) => h("button", { type: "button", onclick, ...attributes }, label);
+export const quiet = (label, onclick, attributes) => button(label, onclick, { class: "quiet", ...attributes });
+export const submit = (label, act, look) => h("button", { class: look, "aria-disabled": act.busy }, label, act.busy && " …");
+export const section = (title, ...content) => h("section", h("h2", title), h("div.stack", content));
+export const details = (summary, ...content) => h("details", h("summary", summary), h("div.stack", content));
+export const empty = (name, title, ...content) => h("section.empty", icon(name, name === "broken" && name), h("h2.lead", title), content);
+export const warning = (...content) => h("p.band.warning", icon("warning"), h("span", content));
+export const hidden = (text) => h("span.for-readers", text);
+export const heads = (...cells) => h("thead", h("tr", cells.map((cell) => cell && h("th", { scope: "col", class: cell[1] }, cell[0]))));
+export const facts = (...rows) => h("dl.facts", rows.filter((row) => row?.[1]).map(([name, value]) => [h("dt", name), h("dd", value)]));
+
+// The boxes speak English in every language, so that their sentences can be searched for.
+export const english = (text) => h("span", { lang: "en" }, text);
+export const sentence = (text) => english(text.replace(/^./, (c) => c.toUpperCase()).replace(/\.?$/, "."));
+
+// ---- forms: each control shows and changes `state[name]`
+
+export const input = (state, name, attributes) =>
+  h("input", { value: state[name] ?? "", oninput: (event) => (state[name] = event.target.value), autocomplete: "off", autocapitalize: "off", spellcheck: "false", ...attributes });
+
+export const select = (state, name, options, attributes) =>
+  h("select", { value: state[name], oninput: (event) => (state[name] = event.target.value), ...attributes },
+    options.map(([value, label]) => h("option", { key: value, value }, label ?? value)));
+
+export const jsonInput = (state, name, label, attributes) =>
+  h("textarea.json", {
+    value: state[name], rows: Math.min(state[name].split("\n").length, 24), spellcheck: "false", "aria-label": label,
+    oninput: (event) => (state[name] = event.target.value), ...attributes,
+  });
+
+export const field = (label, control, hint) => h("label.field", label, control, hint && h("small", hint));
+
+export const choice = (label, hint, checked, set, attributes) =>
+  h("label.choice", h("input", { type: "checkbox", checked: Boolean(checked), oninput: (event) => set(event.target.checked), ...attributes }),
+    h("span", label), hint && h("small", hint));
+
+// ---- what the console says
+
+export const said = { text: "", timer: 0 };
+
+export function say(text) {
+  clearTimeout(said.timer);
+  Object.assign(said, { text, timer: text && setTimeout(() => say(""), 5000) });
+  redraw();
+}
+
+function copy(event) {
+  getSelection().selectAllChildren(event.currentTarget.previousSibling);  // plain HTTP has no clipboard API
+  if (document.execCommand("copy")) say(t("Copied."));
+}
+
+export const command = (text, where) => h("p.command", where && h("span.where", where), h("code", text), quiet(t("Copy"), copy));
+export const shellWord = (text) => (/^\w[\w.@-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+export function errorText(error) {
+  if (error.status === undefined) return error.message;
+  if (error.status === 0) return t("This box does not answer. Check your network, or open the console of another box.");
+  if (error.denied && /^(Access Denied\.?|Forbidden)$/.test(error.message)) return t("Your key may not do this. Ask who runs this cluster.");
+  if (error.status === 503 && error.id) return t("Too few boxes answer, or they are too busy. Your files are where they were. Try again soon.");
+  return sentence(error.message || `HTTP ${error.status}`);
+}
+
+export const failure = (error) => error && h("p.band.broken", { role: "alert" }, icon("broken"), h("span", errorText(error)));
+
+// The question or the error of an action().
+export function outcome(act) {
+  const { question } = act;
+  if (!question) return failure(act.error);
+  return h("div.band.warning", { role: "alert", key: question }, h("span", question.text),
+    h("span.line.end", button(question.label, () => act.run(question.work), { class: "broken" }),
+      quiet(t("Cancel"), () => (act.question = null), { autofocus: true })));
+}
+
+// A page whose load() failed.
+export const unreadable = (title, data) =>
+  empty("broken", title, h("p", { role: "alert" }, errorText(data.error)),
+    h("p.line", button(t("Try again"), data.reload), h("a.button", { href: "#home" }, t("See how the cluster is"))),
+    data.error.id && details(t("For a bug report"), command(`${data.error.status} ${data.error.code}, request ${data.error.id}`)));
+
+export const lacking = (action, me) => [
+  h("p", t("Your policies do not name the action {action}. Who runs this cluster can allow it on any box:", { action })),
+  command(`covey user policy put ${shellWord(me.user)} covey-admin`),
+];
+
+export const plainHttpNote = () => location.protocol === "http:" &&
+  details(t("This connection is not encrypted"),
+    h("p.small", t("Your secret is never sent, and new secrets arrive sealed. But others on this network can read your files on their way, and somebody who can change this page on its way gets your key.")),
+    h("p.small", t("To switch TLS on, set tls_certificate and tls_key in covey.toml and restart the box.")));

@@ -1,0 +1,48 @@
+#include "node/console_endpoint.h"
+
+#include <fmt/format.h>
+
+#include "node/config/console_address.h"
+#include "node/live_config.h"
+
+namespace covey {
+
+static HttpLimits console_limits(HttpLimits limits) {
+  limits.connections_max = 256;  // a browser opens six; the rest of the node's files is for S3
+  return limits;
+}
+
+ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin)
+    : console_(s3.gateway(), s3.handler(), admin, config.name),
+      http_(loop, console_, console_limits(s3.limits())) {
+  const std::optional<Address> address = console_address(config);
+  if (!address) return;
+  http_.set_clock(s3.gateway().runtime().clock);
+  const Status listens = listen(config, *address);
+  if (listens) {
+    log_info("serving the console on {}://{}", http_.tls() ? "https" : "http", address->str());
+    return;
+  }
+  Problem problem;
+  problem.kind = "no-console", problem.node = config.name;
+  // Without the setting nobody has asked for a console.
+  problem.severity = config.listen_console.empty() ? Severity::kNote : Severity::kWarning;
+  problem.what = fmt::format("node {} has no console: {}", config.name, listens.error().message);
+  problem.means = "S3 works";
+  problem.next = {fmt::format(
+      "set console_listen in {} to a free port or to \"off\", then on {}: systemctl restart covey",
+      config.file, config.name)};
+  problems_.push_back(std::move(problem));
+}
+
+Status ConsoleEndpoint::listen(const Config& config, const Address& address) {
+  TRY(auto tls, load_tls(config));
+  http_.set_tls(std::move(tls));
+  return http_.listen(address);
+}
+
+void ConsoleEndpoint::use_certificate(std::shared_ptr<TlsContext> tls) {
+  if (tls && http_.tls()) http_.set_tls(std::move(tls));
+}
+
+}  // namespace covey

@@ -1,0 +1,91 @@
+"""The first page and the page of the boxes, while boxes die, join and leave."""
+import io
+import shlex
+
+import PIL.Image
+import pytest
+import zxingcpp
+from browsing import expect
+from local import wait_until
+from process import OwnNode, set_lines
+
+
+@pytest.fixture(autouse=True)
+def healthy(cluster):
+    cluster.heal()
+
+
+def test_requests_of_other_boxes_are_traced(cluster, tab, carol, bucket):
+    tab.click("Boxes", "Watch")
+
+    def traced():
+        cluster.client_of(*carol.key, 3).put_object(Bucket=bucket.name, Key="<b>traced", Body=b"")
+        return tab.row(f"PutObject {bucket.name}/<b>traced").filter(has_text="node3").count()
+
+    wait_until("the request is shown", traced, pause=0.5)
+    tab.click("Stop watching")
+    tab.check_looks("boxes-trace")
+
+
+def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
+    tab.shows("Your data is safe: every file is kept on 3 boxes")
+    expect(tab.main.locator("h1")).to_have_text(cluster.status(1)["summary"])
+    tab.shows("Last hour")
+    tab.click("node2")
+    tab.shows("Yes. node2 may be unplugged")
+    tab.shows(f"{cluster.dir}/node2")
+    tab.page.get_by_text("Jobs", exact=True).click()
+    tab.shows("Verifying every disk")
+    tab.check_looks("boxes")
+    cluster.kill(3)
+    tab.shows("No. Do not unplug node2 now")
+    expect(tab.page.locator(".strip")).to_contain_text("degraded")
+    tab.check_looks("boxes-no")
+    tab.click("Home")
+    tab.shows("The other boxes serve your files. Bring node3 back")
+    expect(tab.main.locator(".command code").first).to_have_text("systemctl restart covey")
+    tab.check_looks("home-away")
+    cluster.kill(2)
+    tab.shows("Nothing is deleted. Start node2 and node3")
+    tab.check_looks("home-cut")
+    tab.open("files", bucket=bucket.name)
+    tab.shows("This folder cannot be read now")
+    tab.click("Home")
+    cluster.kill(1)
+    tab.shows("How the cluster is now is not known")
+    expect(tab.page.locator(".strip a").first).to_have_attribute("href", f"http://127.0.0.1:{cluster.port(2, 'console')}/")
+    cluster.heal()
+    tab.shows("Your data is safe")
+
+
+@pytest.mark.long
+def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, tab, bucket, tmp_path):
+    bucket.put("kept", bytes(1 << 20))
+    tab.click("Boxes", "Invite a box")
+    [code] = zxingcpp.read_barcodes(PIL.Image.open(io.BytesIO(tab.page.locator(".qr").screenshot(caret="initial"))))
+    command = tab.main.locator(".command code")
+    expect(command).to_have_text(code.text)
+    with OwnNode(tmp_path / "old", made=shlex.split(code.text)[1:3], name="attic", capacity='"10GiB"') as old:
+        old.start()
+        tab.shows("attic has joined")
+        tab.check_looks("boxes-joined")
+        tab.click("May I unplug it?", within=tab.row("attic"))
+        tab.click("Move everything off attic")
+        tab.shows("move between the boxes")
+        tab.check_looks("boxes-drain")
+        tab.click("Take it out of the cluster")
+        tab.shows("It holds no data that counts")
+    assert [node["name"] for node in cluster.status(1)["nodes"] if node["member"]] == ["node1", "node2", "node3"]
+    cluster.kill(3)
+    tab.click("What to do", within=tab.row("node3"))
+    tab.shows("node3 does not answer.")
+    tab.click("Replace it with a new box")
+    expect(command).to_contain_text("--name node3 --zone zone3")
+    wait_until("gossip gives the box up", lambda: all(cluster.status(k)["nodes"][-1]["state"] == "dead" for k in (1, 2)))
+    with OwnNode(tmp_path / "new", made=shlex.split(command.inner_text())[1:3], name="node3", zone='"zone3"', capacity='"10GiB"') as new:
+        set_lines(new.config, **{f"{what}_listen": f'"127.0.0.1:{cluster.port(3, what)}"' for what in ("gossip", "rpc")})
+        new.start()
+        tab.shows("node3 has joined")
+        tab.click("Home")
+        tab.shows("Your data is safe")
+    assert bucket.get("kept") == bytes(1 << 20)

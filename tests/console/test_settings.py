@@ -1,0 +1,119 @@
+"""The forms of a bucket store what S3 clients read back, and keep what they cannot show."""
+import datetime
+import json
+
+import requests
+from browsing import expect, policy
+
+
+def save(tab):
+    tab.click("Save")
+    expect(tab.control("Discard")).to_be_hidden()
+
+
+def test_public_read_warns_and_keeps_other_statements(cluster, tab, bucket):
+    other = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject", "Resource": f"arn:aws:s3:::{bucket.name}/a  b/*"}
+    bucket.call("put_bucket_policy", Policy=policy(other))
+    bucket.put("file")
+    url = f"{cluster.endpoint(1)}/{bucket.name}/file"
+    tab.click("Buckets")
+    tab.shows("Owner and guests")
+    tab.click(bucket.name, "Settings")
+    tab.page.get_by_label("Everybody, without a key").check()
+    tab.shows("all files of the bucket are public")
+    assert requests.get(url).status_code == 403
+    save(tab)
+    assert requests.get(url).status_code == 200
+    tab.click("Buckets")
+    expect(tab.row(bucket.name)).to_contain_text("public")
+    tab.check_looks("buckets")
+    tab.page.go_back()
+    tab.page.get_by_label("Only users who were let in").check()
+    save(tab)
+    assert json.loads(bucket.call("get_bucket_policy")["Policy"])["Statement"] == [other]
+    tab.page.get_by_label("Block all public access").check()
+    save(tab)
+    expect(tab.page.get_by_label("Everybody, without a key")).to_be_disabled()
+
+
+def test_each_form_is_stored(cluster, tab, bucket):
+    label = tab.page.get_by_label
+    tab.open("settings", bucket=bucket.name)
+    label("Files can be locked").check()
+    label("Lock every new file").check()
+    label("days long").fill("12")
+    save(tab)
+    expect(label("Keep what is replaced")).to_be_checked()
+    assert bucket.call("get_object_lock_configuration")["ObjectLockConfiguration"]["Rule"] == {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 12}}
+    tab.click("Allow a website")
+    label("Website", exact=True).fill("https://app.example.org")
+    label("PUT", exact=True).check()
+    save(tab)
+    [rule] = bucket.call("get_bucket_cors")["CORSRules"]
+    assert (rule["AllowedOrigins"], set(rule["AllowedMethods"])) == (["https://app.example.org"], {"GET", "HEAD", "PUT"})
+    label("GiB at most").press_sequentially("1.5", delay=50)
+    save(tab)
+    assert json.loads(cluster.covey(1, "bucket", "show", bucket.name, "--json").stdout)["quota"] == {"bytes": 3 << 29, "objects": None}
+    label("With a named key").check()
+    label("Name of the key").fill("testkey-1")
+    save(tab)
+    assert "testkey-1" in bucket.put("file")["SSEKMSKeyId"]
+    tab.click("Rule for old versions")
+    tab.check_looks("settings")
+    save(tab)
+    assert bucket.call("get_bucket_lifecycle_configuration")["Rules"][0]["NoncurrentVersionExpiration"] == {"NoncurrentDays": 30}
+    tab.click(f"Delete {bucket.name}", "Delete for good")
+    tab.shows("The bucket still holds files")
+    label("Type its name").fill(bucket.name)
+    tab.click("Delete everything for good")
+    expect(tab.page.get_by_role("alert")).to_contain_text("file")
+    assert bucket.get("file") == b"x"  # it is locked
+
+
+def test_a_bucket_with_old_versions_goes_once_its_name_is_typed(tab, bucket):
+    bucket.put("before versions")
+    bucket.versioning("Enabled")
+    bucket.put("a/b")
+    bucket.call("delete_objects", Delete={"Objects": [{"Key": "a/b"}, {"Key": "only a marker"}]})
+    tab.open("settings", bucket=bucket.name)
+    tab.click(f"Delete {bucket.name}", "Delete for good")
+    for name, text in [("another", "That is not the name"), (bucket.name, "New bucket")]:
+        assert bucket.contents()
+        tab.page.get_by_label("Type its name").fill(name)
+        tab.click("Delete everything for good")
+        tab.shows(text)
+    assert bucket.name not in [one["Name"] for one in bucket.s3.list_buckets()["Buckets"]]
+
+
+def test_rules_of_programs_survive_the_form(tab, bucket):
+    bucket.call("put_bucket_lifecycle_configuration", TransitionDefaultMinimumObjectSize="varies_by_storage_class", LifecycleConfiguration={"Rules": [
+        {"ID": "007", "Status": "Enabled", "Expiration": {"Days": 400}, "Transitions": [{"Days": 30, "StorageClass": "STANDARD_IA"}],
+         "Filter": {"And": {"Prefix": "a&b <c>/", "ObjectSizeGreaterThan": 5, "Tags": [{"Key": "k", "Value": "1"}, {"Key": "l", "Value": "true"}]}}},
+        {"ID": "dated", "Status": "Disabled", "Filter": {"Tag": {"Key": "k", "Value": "v"}}, "Expiration": {"Date": datetime.datetime(2090, 1, 1)},
+         "NoncurrentVersionExpiration": {"NoncurrentDays": 3, "NewerNoncurrentVersions": 2}}]})
+    before = bucket.call("get_bucket_lifecycle_configuration")["Rules"]
+    tab.open("settings", bucket=bucket.name)
+    tab.click("Rule for files")
+    save(tab)
+    after = bucket.call("get_bucket_lifecycle_configuration")
+    assert after["Rules"] == [*before, {"ID": "files", "Status": "Enabled", "Filter": {"Prefix": "tmp/"}, "Expiration": {"Days": 7}}]
+    assert after["TransitionDefaultMinimumObjectSize"] == "varies_by_storage_class"
+
+
+def test_wrong_json_and_a_change_of_somebody_else_lose_nothing(tab, bucket):
+    tab.open("settings", bucket=bucket.name)
+    text = tab.page.get_by_label("Versions as JSON")
+    text.fill('{"Status": ')
+    tab.click("Save")
+    tab.shows("This is no JSON object")
+    expect(text).to_have_value('{"Status": ')
+    text.fill('{"Status": "Enabled"}')
+    expect(tab.page.get_by_label("Keep what is replaced")).to_be_checked()
+    bucket.versioning("Suspended")
+    tab.click("Save")
+    tab.shows("Somebody has changed this setting")
+    tab.click("Discard")
+    expect(text).to_have_value('{ "Status": "Suspended" }')
+    tab.click(f"Delete {bucket.name}", "Delete for good")
+    tab.shows("New bucket")
+    assert bucket.name not in [one["Name"] for one in bucket.s3.list_buckets()["Buckets"]]
