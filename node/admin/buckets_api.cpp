@@ -29,7 +29,9 @@ Json bucket_json(const BucketState& bucket, const Users& users) {
   json["region"] = bucket.region;
   json["generation"] = bucket.generation;
   json["consistency"] = consistency_name(bucket.consistency);
-  json["public"] = is_public(bucket);
+  const bool restricted =
+      bucket.public_access.restrict_buckets && bucket.policy && bucket.policy->is_public();
+  json["public"] = is_public(bucket) && !restricted;
   json["keeps_versions"] = bucket.versioning == Versioning::kEnabled;
   json["locks_new_objects"] = bucket.lock.mode != Retention::kNone;
   json["grants"] = Json::array();

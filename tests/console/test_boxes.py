@@ -27,6 +27,7 @@ def test_requests_of_other_boxes_are_traced(cluster, tab, carol, bucket):
     tab.check_looks("boxes-trace")
 
 
+@pytest.mark.long
 def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
     tab.shows("Your data is safe: every file is kept on 3 boxes")
     expect(tab.main.locator("h1")).to_have_text(cluster.status(1)["summary"])

@@ -87,6 +87,7 @@ def test_an_uploaded_page_cannot_read_the_key(new_tab, cluster, carol, bucket):
         tab.page.evaluate(f"location.href = '/{bucket.name}/page.svg'")
 
 
+@pytest.mark.long
 def test_pictures_films_sound_and_pdf_are_shown(tab, bucket):
     sound = io.BytesIO()
     with wave.open(sound, "wb") as writer:
@@ -106,6 +107,7 @@ def test_pictures_films_sound_and_pdf_are_shown(tab, bucket):
     tab.check_looks("files-pdf")
 
 
+@pytest.mark.long
 def test_text_and_the_schema_of_parquet_are_shown(tab, bucket):
     out = io.BytesIO()
     pyarrow.parquet.write_table(pyarrow.table({
@@ -175,6 +177,7 @@ def test_an_old_version_and_a_deleted_file_come_back_in_four_clicks(new_tab, car
     assert bucket.contents() == {"lakes/morning.jpg": picture("JPEG"), "lakes/route ü.gpx": b"route"}
 
 
+@pytest.mark.long
 def test_a_folder_comes_back_as_it_was(tab, carol):
     bucket = Bucket(carol, versions=True)
     before = dict.fromkeys(["changed", "deleted", "same", "sub/deleted"], b"then")
@@ -205,6 +208,7 @@ def test_a_folder_comes_back_as_it_was(tab, carol):
     assert bucket.contents() == {**before, "newer": b"now"}
 
 
+@pytest.mark.long
 def test_tags_and_locks_of_a_file(tab, carol):
     bucket = Bucket(carol, versions=True)
     bucket.call("put_object_lock_configuration", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
@@ -228,6 +232,7 @@ def test_tags_and_locks_of_a_file(tab, carol):
 
 
 @pytest.mark.parametrize("deleted", ["", "true"])
+@pytest.mark.long
 def test_pages_lose_no_name_where_folders_and_files_alternate(tab, bucket, deleted):
     names = [f"{first}{i:03}" for first in "ａ🐦" for i in range(110)]  # UTF-16 sorts these two the other way round
     with ThreadPoolExecutor(8) as pool:

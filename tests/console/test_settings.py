@@ -3,7 +3,7 @@ import datetime
 import json
 
 import requests
-from browsing import expect, policy
+from browsing import Bucket, expect, policy
 
 
 def save(tab):
@@ -55,6 +55,9 @@ def test_each_form_is_stored(cluster, tab, bucket):
     save(tab)
     assert json.loads(cluster.covey(1, "bucket", "show", bucket.name, "--json").stdout)["quota"] == {"bytes": 3 << 29, "objects": None}
     label("With a named key").check()
+    label("Name of the key").fill("mistyped")
+    tab.click("Save")
+    tab.shows("does not exist")
     label("Name of the key").fill("testkey-1")
     save(tab)
     assert "testkey-1" in bucket.put("file")["SSEKMSKeyId"]
@@ -117,3 +120,14 @@ def test_wrong_json_and_a_change_of_somebody_else_lose_nothing(tab, bucket):
     tab.click(f"Delete {bucket.name}", "Delete for good")
     tab.shows("New bucket")
     assert bucket.name not in [one["Name"] for one in bucket.s3.list_buckets()["Buckets"]]
+
+
+def test_a_bucket_is_shown_as_what_it_is(tab, carol):
+    bucket = Bucket(carol, consistency="available")
+    tab.open("settings", bucket=bucket.name)
+    expect(tab.section("Versions")).to_contain_text("cannot have this")
+    for choice, public in [("Everybody, without a key", True), ("Block all public access", False)]:
+        tab.page.get_by_label(choice).check()
+        save(tab)
+        assert carol.api("bucket", bucket=bucket.name).json()["public"] is public
+    expect(tab.main).not_to_contain_text("all files of the bucket are public")

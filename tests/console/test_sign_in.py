@@ -1,6 +1,7 @@
 """Signing in and out, where the secret is, users without rights, the keyboard, German."""
 import datetime
 
+import pytest
 from browsing import Bucket, User, allow, expect, policy
 from process import OwnNode, certificate, set_lines
 
@@ -81,10 +82,12 @@ def test_the_keyboard_alone_brings_a_version_back(new_tab, carol):
     assert bucket.get("notes") == b"old"
 
 
+@pytest.mark.long
 def test_german_follows_the_browser_and_fits_a_phone(new_tab, carol):
-    bucket, tab = Bucket(carol, versions=True), new_tab(locale="de-DE").sign_in(carol.key)
+    bucket, tab = Bucket(carol, "a" * 63, versions=True), new_tab(locale="de-DE").sign_in(carol.key)
     bucket.put("Größe.bin", bytes(1536))
-    for page, params, text in [("home", {}, "Ihre Daten sind sicher"), ("files", {"bucket": bucket.name}, "1,5 KiB"),
+    for page, params, text in [("home", {}, "Alle Buckets"), ("buckets", {}, "Geschützt durch"),
+                               ("files", {"bucket": bucket.name}, "1,5 KiB"),
                                ("settings", {"bucket": bucket.name}, "GiB höchstens"), ("users", {"user": "carol"}, "Zuweisen"),
                                ("boxes", {"box": "node2"}, "darf ausgeschaltet werden")]:
         tab.open(page, **params)
@@ -95,6 +98,7 @@ def test_german_follows_the_browser_and_fits_a_phone(new_tab, carol):
     expect(tab.page.locator("html")).to_have_attribute("lang", "en")
 
 
+@pytest.mark.long
 def test_a_first_box_with_tls_in_another_region(new_tab, tmp_path):
     cert, private = certificate(tmp_path, "box")
     with OwnNode(tmp_path / "node", tls_certificate=f'"{cert}"', tls_key=f'"{private}"', region='"home"') as node:

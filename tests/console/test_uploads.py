@@ -50,6 +50,7 @@ def bytes_in_parts(bucket):
     return sum(part["Size"] for part in bucket.call("list_parts", Key=upload["Key"], UploadId=upload["UploadId"]).get("Parts", []))
 
 
+@pytest.mark.long
 def test_files_and_folders_can_be_dragged_in(tab, bucket, tmp_path):
     files = {"loose ü.txt": b"loose", "trip/empty": b"", **{f"trip/raw/{i}": b"%d" % i for i in range(110)}}  # a browser reads 100 names at a time
     for name, body in files.items():
@@ -100,6 +101,7 @@ def test_an_upload_goes_on_after_the_line_broke(new_tab, carol, bucket, line, fi
     assert line.sent < mebibytes * MIB * 1.5  # to begin anew would take 1.6
 
 
+@pytest.mark.long
 def test_pause_and_a_new_page_keep_only_parts_that_still_fit(new_tab, carol, bucket, line, film):
     path, tab = film(81), new_tab(line.port).sign_in(carol.key, stay=True)
     tab.open("files", bucket=bucket.name)
@@ -125,6 +127,7 @@ def test_pause_and_a_new_page_keep_only_parts_that_still_fit(new_tab, carol, buc
     assert line.sent - before < 70 * MIB
 
 
+@pytest.mark.long
 def test_an_upload_that_was_overtaken_asks_and_leaves_no_parts(new_tab, carol, bucket, line, film):
     tab = new_tab(line.port).sign_in(carol.key)
     tab.open("files", bucket=bucket.name)

@@ -35,6 +35,7 @@ def test_why_may_alice_not_write_there(cluster, carol, new_tab):
         expect(tab.page.locator(".verdict")).to_have_text(verdict)
 
 
+@pytest.mark.long
 def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
     tab.click("Users")
     make(tab, "user", "erik")
@@ -44,9 +45,13 @@ def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
     key = tab.main.locator(".command code").all_inner_texts()
     assert key[1] not in answer.value.text()
     tab.page.get_by_label("Choose a bucket").select_option(bucket.name)
-    tab.page.get_by_label("Right").select_option("write")
-    tab.click("Let in")
-    expect(tab.control(bucket.name)).to_be_visible()
+    tab.page.get_by_label("Bucket and file").fill(bucket.name)
+    tab.click("Ask")
+    tab.shows("Nobody has let erik into this bucket")
+    for right, reason in [("read", "but not for this"), ("write", "erik was let into this bucket.")]:
+        tab.page.get_by_label("Right").select_option(right)
+        tab.click("Let in")
+        tab.shows(reason)
     erik = cluster.client_of(*key, 1)
     erik.put_object(Bucket=bucket.name, Key="mine", Body=b"x")
     tab.page.get_by_label("files at most").fill("7")
@@ -73,6 +78,7 @@ def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
     assert "erik" not in cluster.covey(1, "user", "list").stdout
 
 
+@pytest.mark.long
 def test_a_group_passes_a_shared_policy_on(cluster, tab, bucket):
     user = User(cluster, name="<script>alert(1)</script>")
     tab.click("Users")
@@ -124,3 +130,12 @@ def test_a_key_with_the_name_of_another_user_misleads_nothing(cluster, carol, ta
     expect(tab.control("covey-admin")).to_be_visible()
     assert signed(cluster.env["COVEY_CONSOLE"] + "/-/api/keys", (key["access_key"], key["secret_key"])).status_code == 200
     assert other.api("keys").status_code == 403
+
+
+def test_a_role_shows_whom_it_trusts(carol, tab):
+    arn = carol.aws("iam").get_user()["User"]["Arn"]
+    carol.aws("iam").create_role(RoleName="nightly", AssumeRolePolicyDocument=policy({"Effect": "Allow", "Principal": {"AWS": arn}, "Action": "sts:AssumeRole"}))
+    tab.click("Users", "nightly")
+    tab.shows(arn)
+    tab.click("End all sessions", "End them")
+    tab.shows("AWSRevokeOlderSessions")

@@ -40,6 +40,7 @@ export default {
   "Verifying the metadata": "Metadaten prüfen",
   "Automatic deletion": "Automatisches Löschen",
   "{parts}, about {time} left": "{parts}, noch etwa {time}",
+  "Comparing users and keys": "Benutzer und Schlüssel abgleichen",
   "runs": "läuft",
   "last ran on {date}": "lief zuletzt am {date}",
   "rests": "ruht",
@@ -71,8 +72,8 @@ export default {
   "files at most": "Dateien höchstens",
 
   // s3
-  "A browser cannot ask for this name. Use a program such as aws or rclone.":
-    "Ein Browser kann diesen Namen nicht abrufen. Nehmen Sie ein Programm wie aws oder rclone.",
+  "A browser cannot ask for the name “{name}”. Use a program such as aws or rclone.":
+    "Ein Browser kann den Namen „{name}“ nicht abrufen. Nehmen Sie ein Programm wie aws oder rclone.",
   "A zip file takes at most {n} of these files. Choose fewer, or use a program such as rclone.":
     "Eine Zip-Datei fasst höchstens {n} dieser Dateien. Wählen Sie weniger, oder nehmen Sie ein Programm wie rclone.",
   "There is no file in what you chose.": "Ihre Auswahl enthält keine Datei.",
@@ -417,7 +418,7 @@ export default {
   "Somebody has changed this setting meanwhile. Discard your change to see theirs.":
     "Jemand hat diese Einstellung inzwischen geändert. Verwerfen Sie Ihre Änderung, um den neuen Stand zu sehen.",
   "The form cannot show this JSON.": "Das Formular kann dieses JSON nicht zeigen.",
-  "This kind of bucket does not have it.": "Diese Art von Bucket hat das nicht.",
+  "A bucket in which every box goes on writing cannot have this.": "Ein Bucket, in den jede Box weiterschreibt, kann das nicht haben.",
   "Not saved yet.": "Noch nicht gespeichert.",
   "Discard": "Verwerfen",
   "{name} as JSON": "{name} als JSON",
@@ -454,7 +455,10 @@ export default {
   "Does a policy deny it?": "Verbietet es eine Richtlinie?",
   "Does a policy of {name} allow it?": "Erlaubt es eine Richtlinie von {name}?",
   "May {name} do it as the bucket's owner?": "Darf {name} es als Eigentümer des Buckets?",
-  "Does the bucket let {name} in?": "Lässt der Bucket {name} zu?",
+  "Does the bucket let {name} do it?": "Erlaubt der Bucket es {name}?",
+  "{name} was let into this bucket, but not for this. Change that under Buckets, below.": "{name} ist für diesen Bucket zugelassen, aber nicht dafür. Ändern Sie das unten bei Buckets.",
+  "{name} was let into this bucket.": "{name} ist für diesen Bucket zugelassen.",
+  "Nobody has let {name} into this bucket. You can do that under Buckets, below.": "{name} ist für diesen Bucket nicht zugelassen. Das können Sie unten bei Buckets ändern.",
   "yes": "ja",
   "no": "nein",
   "not asked": "nicht geprüft",
@@ -487,6 +491,7 @@ export default {
   "End all sessions": "Alle Sitzungen beenden",
   "Take it from {names} first.": "Entziehen Sie sie zuerst {names}.",
   "Policy": "Richtlinie",
+  "Who may take it": "Wer sie annehmen darf",
   "Who has it": "Wer sie hat",
   "Nobody.": "Niemand.",
   "New user": "Neuer Benutzer",

@@ -13,12 +13,12 @@ TEST_CASE("requests count for their minute, and leave after an hour") {
   hour.sample({7, 1, 0}, minute(1000));
   hour.sample({10, 1, 2}, minute(1059));
   const Json shown = hour.json(minute(1059));
-  CHECK_EQ(shown["requests"].size(), 60);
-  CHECK_EQ(shown["requests"][0].get<int>(), 7);
-  CHECK_EQ(shown["denied"][0].get<int>(), 1);
-  CHECK_EQ(shown["requests"][59].get<int>(), 3);
-  CHECK_EQ(shown["failed"][59].get<int>(), 2);
-  CHECK_EQ(hour.json(minute(1060))["requests"][0].get<int>(), 0);
+  EXPECT(shown["requests"].size() == 60);
+  EXPECT(shown["requests"][0].get<int>() == 7);
+  EXPECT(shown["denied"][0].get<int>() == 1);
+  EXPECT(shown["requests"][59].get<int>() == 3);
+  EXPECT(shown["failed"][59].get<int>() == 2);
+  EXPECT(hour.json(minute(1060))["requests"][0].get<int>() == 0);
 }
 
 TEST_CASE("recent errors are grouped, limited, and leave after an hour") {
@@ -30,16 +30,16 @@ TEST_CASE("recent errors are grouped, limited, and leave after an hour") {
     record.key = std::to_string(n);
     errors.add(record, minute(n));
   }
-  REQUIRE_EQ(errors.list(minute(89)).size(), 1);
-  CHECK_EQ(errors.list(minute(89))[0].count, 60);
-  CHECK_EQ(errors.list(minute(89))[0].key, "89");
-  CHECK_EQ(errors.list(minute(149)).size(), 0);
+  REQUIRE(errors.list(minute(89)).size() == 1);
+  EXPECT(errors.list(minute(89))[0].count == 60);
+  EXPECT(errors.list(minute(89))[0].key == "89");
+  EXPECT(errors.list(minute(149)).size() == 0);
   for (int n = 0; n < 100; ++n) {
     record.bucket = std::to_string(n);
     errors.add(record, minute(90));
   }
-  CHECK_EQ(errors.list(minute(90)).size(), RecentErrors::kGroupsMax);
-  CHECK_EQ(errors.list(minute(90))[0].bucket, "99");
+  EXPECT(errors.list(minute(90)).size() == RecentErrors::kGroupsMax);
+  EXPECT(errors.list(minute(90))[0].bucket == "99");
 }
 
 }  // namespace covey

@@ -18,13 +18,13 @@ TEST_CASE("the console's default keeps away from what older settings use") {
     const auto config = parse_config(one.first, "/etc/covey.toml");
     REQUIRE(config);
     const auto address = console_address(*config);
-    CHECK_EQ(address ? address->str() : "none", one.second);
+    EXPECT((address ? address->str() : "none") == one.second);
   }
 }
 
 TEST_CASE("a console on the S3 port or without a port is refused") {
-  CHECK_FALSE(parse_config("console_listen = '0.0.0.0:3900'", "/etc/covey.toml"));
-  CHECK_FALSE(parse_config("console_listen = 'on'", "/etc/covey.toml"));
+  EXPECT_FALSE(parse_config("console_listen = '0.0.0.0:3900'", "/etc/covey.toml"));
+  EXPECT_FALSE(parse_config("console_listen = 'on'", "/etc/covey.toml"));
 }
 
 }  // namespace covey

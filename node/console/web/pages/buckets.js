@@ -29,7 +29,8 @@ async function create({ name: bucket, available, versions }, known) {
 function row(bucket) {
   const tag = (name, text, look) => h("span.tag", { class: look }, icon(name), text);
   const about = (text) => (bucket.exact ? text : t("about {figure}", { figure: text }));
-  const name = h("td", h("a", { href: to("files", { bucket: bucket.name }) }, bucket.name), " ", bucket.public && tag("everybody", t("public"), "warning"));
+  const name = h("td.wraps", h("a", { href: to("files", { bucket: bucket.name }) }, bucket.name), " ", bucket.public && tag("everybody", t("public"), "warning"),
+    bucket.consistency === "available" && h("div.small.soft", t("Every box goes on writing")));
   if (!bucket.grants) return h("tr", name);
   return h("tr", name, h("td.not-phone.soft", names([bucket.owner_name, ...bucket.grants.map((grant) => grant.name)].filter(Boolean))),
     h("td.not-phone", bucket.locks_new_objects ? tag("lock", t("lock")) : bucket.keeps_versions ? tag("past", t("versions")) : "–"),

@@ -86,7 +86,9 @@ function errorRows(answers) {
     const cause = JSON.stringify([one.error, one.user, one.action, one.bucket]);
     groups.set(cause, { ...one, count: one.count + (groups.get(cause)?.count ?? 0) });
   }
-  return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, ROWS_SHOWN).map(({ count, error, user, action, bucket, key, reason }) => {
+  // Clients, and this console, ask for settings only to find out whether they may.
+  const isProbe = ({ action }) => /^s3:Get(?!Object)/.test(action);
+  return [...groups.values()].sort((a, b) => isProbe(a) - isProbe(b) || b.count - a.count).slice(0, ROWS_SHOWN).map(({ count, error, user, action, bucket, key, reason }) => {
     const resource = key ? `${bucket}/${key}` : bucket, explained = error === "AccessDenied" && user && action && may("ExplainAccess");
     return h("li.line.small", h("span", number(count), " × ", h("strong", error), ": ", user || t("somebody without a valid key"), ", ", h("code", action, " ", resource)),
       explained ? h("a", { href: to("users", { user, action, resource }) }, t("Why was that?")) : h("span.soft", english(reason)));
@@ -140,7 +142,7 @@ export default function home(_, signal) {
       status && section(t("Boxes"), status.nodes.length < BY_ZONE_FROM ? boxTable(status.nodes, activity.value ?? {}) : zoneTable(status.nodes)),
       status?.room && section(t("Room"), room(status.room)),
       buckets.value && section(t("Your files"), h("p.line",
-        buckets.value.map((bucket) => h("a.button", { href: to("files", { bucket }) }, icon("bucket"), bucket)),
+        buckets.value.map((bucket) => h("a.button.wraps", { href: to("files", { bucket }) }, icon("bucket"), bucket)),
         h("a", { href: "#buckets" }, buckets.value.length > 0 ? t("All buckets") : t("Make a bucket")))),
       known && section(t("Last hour"), lastHour(Object.values(known).filter(Boolean))),
       known && section(t("Background"), background(status, known)),

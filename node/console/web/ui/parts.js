@@ -80,7 +80,7 @@ export const failure = (error) => error && h("p.band.broken", { role: "alert" },
 export function outcome(act) {
   const { question } = act;
   if (!question) return failure(act.error);
-  return h("div.band.warning", { role: "alert", key: question }, h("span", question.text),
+  return h("div.band.warning", { role: "alert", key: question, onkeydown: ({ key }) => key === "Escape" && (act.question = null) }, h("span", question.text),
     h("span.line.end", button(question.label, () => act.run(question.work), { class: "broken" }),
       quiet(t("Cancel"), () => (act.question = null), { autofocus: true })));
 }

@@ -78,7 +78,7 @@ export default function filesPage(params, signal) {
 
   // A folder exists as soon as a file is in it, so the page only goes there.
   const folderForm = () => h("form.band", { onsubmit: () => go("files", { bucket, folder: folder + state.name.trim().replace(/\/*$/, "/") }) },
-    h("label.line", t("Name of the folder"), input(state, "name", { required: true, autofocus: true })), h("button", t("Open it")),
+    h("label.line", t("Name of the folder"), input(state, "name", { required: true, pattern: "(?!\\.\\.?(/|$)|/).*\\S.*", autofocus: true })), h("button", t("Open it")),
     h("span.small", t("The folder stays once a file is in it.")));
 
   const tools = () => h("div.line",

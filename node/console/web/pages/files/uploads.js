@@ -71,7 +71,7 @@ function row(upload) {
   if (state === "failed") text = h("span.small.broken", errorText(upload.error));
   return h("li.upload", { key: upload }, h("span", nameOf(upload.key)),
     h("progress", { class: state !== "sending" && "still", max: file.size || 1, value: stored, "aria-label": nameOf(upload.key) }), text,
-    h("span.line", quiet(stopped ? t("Go on") : t("Pause"), () => setState([upload], stopped ? "waiting" : "paused")),
+    h("span.line", quiet(state === "failed" ? t("Try again") : stopped ? t("Go on") : t("Pause"), () => setState([upload], stopped ? "waiting" : "paused")),
       // Rows move as files end, so a click may hit the wrong one: only a stopped upload can be dropped.
       stopped && quiet(t("Drop"), () => setState([upload], "dropped"))));
 }
@@ -90,7 +90,7 @@ export function uploadsView() {
       rows.length > 1 && h("span.line.end", moving.length > 0 ? quiet(t("Pause all"), () => setState(moving, "paused")) : quiet(t("Go on with all"), () => setState(stopped, "waiting")),
         moving.length === 0 && quiet(t("Drop all"), () => setState(all, "dropped")))),
     existing.length > 0 && h("div.band.warning", { role: "alert" },
-      h("span", t("{name} is there already. Without versions the old file would be gone.|{n} files are there already, such as {name}. Without versions the old files would be gone.", { n: existing.length, name: nameOf(existing[0].key) })),
+      h("span", t("{name} is there already. Without versions the old file would be gone.|{n} files are there already, such as {name}. Without versions the old files would be gone.", { n: existing.length, name: `${existing[0].bucket}/${existing[0].key}` })),
       h("span.line.end", button(t("Replace"), () => setState(existing, "waiting"), { class: "broken" }), button(t("Skip"), () => setState(existing, "dropped")))),
     h("ul.stack", rows.slice(0, ROWS_SHOWN).map(row)),
     h("p.small.soft", rows.length > ROWS_SHOWN && t("{n} more", { n: rows.length - ROWS_SHOWN }) + ". ",

@@ -2,9 +2,10 @@
 //   read(bucket) -> {document, ...}    write(bucket, document, stored)    form(draft, stored, bucket)
 // `action` is what reading it needs.
 import { t } from "../../core/language.js";
-import { api } from "../../core/requests.js";
+import { RequestError, api } from "../../core/requests.js";
 import { h } from "../../core/view.js";
 import { fromXml, readDocument, s3, sendDocument, toXml } from "../../s3/client.js";
+import { beginParts, dropParts } from "../../s3/objects.js";
 import { button, choice, field, icon, input, quiet, warning } from "../../ui/parts.js";
 import { quotaFields } from "../../ui/quota.js";
 
@@ -29,14 +30,24 @@ const count = (owner, name, label) =>
   h("label.line", input(owner, name, { class: "days", type: "number", min: 1, required: true, oninput: ({ target }) => (owner[name] = Number(target.value)) }), label);
 const remover = (list, i) => quiet(icon("delete"), () => list.splice(i, 1), { "aria-label": t("Remove this rule"), title: t("Remove this rule") });
 
+// An available bucket shows these settings as not set, and refuses only a change.
+const ofStrongBuckets = ({ read, write }) => ({
+  write,
+  async read(bucket) {
+    const found = await read(bucket), head = await s3("HEAD", { bucket }).catch(() => null);
+    if (head?.getResponseHeader("x-covey-consistency") === "available") throw new RequestError(501);
+    return found;
+  },
+});
+
 const versions = {
-  ...xmlSetting("versioning", "VersioningConfiguration", {}, false),
+  ...ofStrongBuckets(xmlSetting("versioning", "VersioningConfiguration", {}, false)),
   title: () => t("Versions"), action: "s3:GetBucketVersioning",
   form: (draft, { document }) => choice(t("Keep what is replaced or deleted"), t("So you can bring it back. It takes room until a rule deletes it."),
     draft.Status === "Enabled", (on) => (draft.Status = on ? "Enabled" : document.Status && "Suspended")),
 };
 
-const lockXml = xmlSetting("object-lock", "ObjectLockConfiguration", {}, false);
+const lockXml = ofStrongBuckets(xmlSetting("object-lock", "ObjectLockConfiguration", {}, false));
 const lock = {
   title: () => t("Lock"), action: "s3:GetBucketObjectLockConfiguration", read: lockXml.read,
   async write(bucket, document, stored) {
@@ -105,7 +116,7 @@ const policy = {
   title: () => t("Who may read"), action: "s3:GetBucketPolicy",
   async read(bucket) {
     const [answer, status, blocks] = await Promise.all([get(bucket, "policy"), readDocument({ bucket }, "policyStatus").catch(() => ({})), block.read(bucket).catch(() => ({}))]);
-    return { document: answer ? JSON.parse(answer.responseText) : {}, isPublic: status.IsPublic, blocked: blocks.document?.BlockPublicPolicy };
+    return { document: answer ? JSON.parse(answer.responseText) : {}, isPublic: status.IsPublic, ...blocks.document };
   },
   write: (bucket, document) => (isEmpty(document) ? erase(bucket, "policy") : sendDocument("PUT", { bucket }, "policy", JSON.stringify(document))),
   form(draft, stored, bucket) {
@@ -119,9 +130,9 @@ const policy = {
     const byAcl = stored.isPublic && !statementsOf(stored.document).some(allowsEverybody);
     return [
       choice(t("Only users who were let in"), t("The page of each user lets that user in."), !isOpen, use(others), { type: "radio", name: "read" }),
-      choice(t("Everybody, without a key"), stored.blocked ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
-        { type: "radio", name: "read", disabled: stored.blocked }),
-      isOpen && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
+      choice(t("Everybody, without a key"), stored.BlockPublicPolicy || stored.RestrictPublicBuckets ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
+        { type: "radio", name: "read", disabled: stored.BlockPublicPolicy }),
+      isOpen && !stored.RestrictPublicBuckets && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
       (byAcl || others.some(allowsEverybody)) && warning(t("Another statement or the bucket's ACL allows something to everybody.")),
     ];
   },
@@ -135,7 +146,7 @@ const cors = {
   title: () => t("Other websites (CORS)"), action: "s3:GetBucketCORS",
   form(draft) {
     const row = (rule, i, rules) => h("li.stack.rule", { key: rule },
-      h("div.title", h("div.stack", rule.AllowedOrigins.map((_, k) => input(rule.AllowedOrigins, k, { required: true, placeholder: "https://app.example.org", "aria-label": t("Website") }))), remover(rules, i)),
+      h("div.title", h("div.stack", rule.AllowedOrigins.map((_, k) => input(rule.AllowedOrigins, k, { required: true, pattern: "\\S*(\\*|://)[^\\s\\/]*|null", placeholder: "https://app.example.org", "aria-label": t("Website") }))), remover(rules, i)),
       h("div.line", ["GET", "HEAD", "PUT", "POST", "DELETE"].map((method) => choice(method, null, rule.AllowedMethods.includes(method),
         (on) => (rule.AllowedMethods = on ? [...rule.AllowedMethods, method] : rule.AllowedMethods.filter((other) => other !== method))))));
     const add = () => (draft.CORSRules ??= []).push({ AllowedOrigins: [""], AllowedMethods: ["GET", "HEAD"], AllowedHeaders: ["*"], ExposeHeaders: ["ETag"] });
@@ -151,8 +162,17 @@ const quota = {
   form: (draft, { held }) => quotaFields(draft, held),
 };
 
+const encryptionXml = xmlSetting("encryption", "ServerSideEncryptionConfiguration", { "ServerSideEncryptionConfiguration/Rule": "Rules", "BlockedEncryptionTypes/EncryptionType": "EncryptionType" });
 const encryption = {
-  ...xmlSetting("encryption", "ServerSideEncryptionConfiguration", { "ServerSideEncryptionConfiguration/Rule": "Rules", "BlockedEncryptionTypes/EncryptionType": "EncryptionType" }),
+  read: encryptionXml.read,
+  // S3 takes any name of a key, and then refuses every upload. An upload that is only begun tries the name first.
+  async write(bucket, document) {
+    const name = document.Rules?.[0]?.ApplyServerSideEncryptionByDefault?.KMSMasterKeyID, probe = { bucket, key: "covey-key-check" };
+    if (name)
+      await beginParts(probe, { "x-amz-server-side-encryption": "aws:kms", "x-amz-server-side-encryption-aws-kms-key-id": encodeURI(name) })
+        .then((uploadId) => dropParts(probe, uploadId), (error) => error.code?.startsWith("KMS.") && Promise.reject(error));
+    await encryptionXml.write(bucket, document);
+  },
   title: () => t("Encryption"), action: "s3:GetEncryptionConfiguration",
   form(draft) {
     const rule = draft.Rules?.[0]?.ApplyServerSideEncryptionByDefault;

@@ -49,7 +49,7 @@ function editor(setting, bucket, saved) {
   function view() {
     const title = setting.title(), { error } = stored, useForm = ({ target }) => target.closest("input, select, button") && (typed = null);
     if (error?.denied || error?.status === 405) return section(title, h("p.soft", t("Your key lacks the action {action} here.", { action: setting.action })));
-    if (error?.status === 501) return section(title, h("p.soft", t("This kind of bucket does not have it.")));
+    if (error?.status === 501) return section(title, h("p.soft", t("A bucket in which every box goes on writing cannot have this.")));
     if (!stored.value) return section(title, failure(error));
     return h("form", { "aria-label": title, onsubmit: () => dirty() && act.run(save) }, h("h2", title),
       h("div.stack", h("div.stack", { oninput: useForm, onclick: useForm }, form()), outcome(act),

@@ -28,9 +28,17 @@ async function ask(user, { action, resource }) {
   return { ...answer, question, by: answer.statement && (await readStatement(answer, user.name, bucket).catch(() => null)) };
 }
 
+// The boxes give these reasons in the words of the command line.
+function reasonOf({ reason }, name) {
+  if (reason.startsWith("covey bucket allow grants")) return t("{name} was let into this bucket, but not for this. Change that under Buckets, below.", { name });
+  if (reason.startsWith("covey bucket allow")) return t("{name} was let into this bucket.", { name });
+  if (/^no (policy, )?covey bucket allow/.test(reason)) return t("Nobody has let {name} into this bucket. You can do that under Buckets, below.", { name });
+  return sentence(reason);
+}
+
 // The four questions of docs/policies.md, until one decides.
 function steps({ allowed, policy, reason }, name) {
-  const questions = [t("Does a policy deny it?"), t("Does a policy of {name} allow it?", { name }), t("May {name} do it as the bucket's owner?", { name }), t("Does the bucket let {name} in?", { name })];
+  const questions = [t("Does a policy deny it?"), t("Does a policy of {name} allow it?", { name }), t("May {name} do it as the bucket's owner?", { name }), t("Does the bucket let {name} do it?", { name })];
   const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the sender owns"), true].findIndex(Boolean);
   const answer = (i) => (i === last ? h("span", { class: allowed ? "well" : "broken" }, allowed || i === 0 ? t("yes") : t("no")) : h("span.soft", i < last ? t("no") : t("not asked")));
   return h("ol.why", questions.map((question, i) => h("li", { class: i > last && "unasked" }, h("span.soft", i + 1), h("span", question), answer(i))));
@@ -46,7 +54,7 @@ export function explainer(user, params, buckets) {
   if (params.action) begin();
 
   const verdict = (value) => [
-    h("p.verdict", { class: value.allowed ? "well" : "broken" }, value.allowed ? t("Yes.") : t("No.")), h("p", sentence(value.reason)),
+    h("p.verdict", { class: value.allowed ? "well" : "broken" }, value.allowed ? t("Yes.") : t("No.")), h("p", reasonOf(value, name)),
     value.question.resource && steps(value, name), value.by && details(t("The statement that decides"), h("pre.json", pretty(value.by))),
     h("p.soft.small", h("code", value.question.action, " ", value.question.resource), h("br"), t("Locks, quotas and conditions on the sender's address are not part of this answer."))];
 

@@ -4,6 +4,7 @@ import { api } from "../../core/requests.js";
 import { may } from "../../core/session.js";
 import { action, load } from "../../core/tasks.js";
 import { h } from "../../core/view.js";
+import { pretty } from "../../ui/json.js";
 import { button, failure, go, outcome, quiet, say, section, select, submit, to } from "../../ui/parts.js";
 import { dropOldVersions, iam, iamList, named, policiesOf, takePolicy } from "./iam.js";
 import { policyEditor, policySection } from "./policies.js";
@@ -42,9 +43,10 @@ export function groupPanel({ name }, _, lists) {
   return { name, remove, sections: [memberships(holder, lists.user), policySection(holder).view] };
 }
 
-export function rolePanel({ name }) {
+export function rolePanel({ name, AssumeRolePolicyDocument: trust }) {
   const policies = policySection({ kind: "Role", name });
-  return { name, sections: [policies.view, sessionSection("role/" + name, policies.reload)] };
+  const trusted = () => section(t("Who may take it"), h("pre.json", pretty(JSON.parse(decodeURIComponent(trust)))));
+  return { name, sections: [trusted, policies.view, sessionSection("role/" + name, policies.reload)] };
 }
 
 export function policyPanel({ name, Arn: arn }) {
