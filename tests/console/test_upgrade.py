@@ -9,7 +9,7 @@ pytestmark = pytest.mark.long
 
 @pytest.fixture(scope="module")
 def cluster(request):
-    [commit] = [one for one in RELEASES if one.startswith("e842b0b")]
+    [commit] = [one["commit"] for one in RELEASES if one["commit"].startswith("e842b0b")]
     yield from running(request, LocalCluster("console"), built(commit))
 
 
