@@ -80,6 +80,8 @@ Job Resync::job() {
 Task<Status> Resync::look(Scope& scope) {
   follow_layout();
   follow_peers();
+  follow_connections();
+  follow_time();
   co_await bring_missed();
   co_await compare_roots();
   if (scope.stop_requested()) co_return Status();
@@ -142,9 +144,28 @@ void Resync::follow_peers() {
     }
     work_.spawn(sync_control(node));
   }
-  TimePoint at = runtime_.clock.now();
-  for (auto& [partition, state] : states_)
-    if (at - state.compared >= settings_.every) state.due = true;
+}
+
+// Gossip does not notice a quick restart or a short break of the line. But rows and their notices
+// are lost with the old connection, and a comparison in between leaves that peer out.
+void Resync::follow_connections() {
+  std::map<NodeId, uint64_t> before = std::exchange(connections_, {});
+  for (const NodeId& node : alive_) {
+    const uint64_t connection = connections_[node] = rows_.connection(node);
+    if (connection == 0 || connection == before[node]) continue;
+    for (auto& [partition, state] : states_)
+      if (replicas_of(topology_, partition).has(node)) state.reconnected = true;
+  }
+}
+
+void Resync::follow_time() {
+  const TimePoint now = runtime_.clock.now();
+  for (auto& [partition, state] : states_) {
+    if (state.running) continue;  // `compared` is about to be set
+    const Duration age = now - state.compared;
+    if (age >= settings_.every || (state.reconnected && age >= settings_.after_reconnect))
+      state.due = true;
+  }
 }
 
 Task<void> Resync::sync_control(NodeId node) {
@@ -239,7 +260,7 @@ Task<void> Resync::worker() {
 Task<void> Resync::work(PartitionId partition) {
   TimePoint deadline = runtime_.clock.after(settings_.work);
   // Whatever makes it due from here on is looked at in the next turn.
-  states_[partition].due = false;
+  states_[partition].due = states_[partition].reconnected = false;
   const uint64_t disturbed = states_[partition].disturbed;
   auto report = co_await rows_.catch_up(partition, deadline);
   bool caught_up = report && report->caught_up();

@@ -1,5 +1,5 @@
-// Resync: decides when partitions are compared. At start, when a peer comes back, when others
-// speak of rows that this node does not have, and from time to time.
+// Resync: decides when partitions are compared. At start, when a peer comes back or has a new
+// connection, when others speak of rows that this node does not have, and from time to time.
 //
 // Loop thread only.
 #pragma once
@@ -21,6 +21,9 @@ struct ResyncSettings {
   Duration tick = std::chrono::seconds(1);
   // A whole comparison with all replicas, and the collection of tombstones.
   Duration every = std::chrono::minutes(10);
+  // Replaces `every` after a new connection to a replica. The pause limits the work that a bad line
+  // causes.
+  Duration after_reconnect = std::chrono::seconds(30);
   // Rows that others said are committed are waited for that long before they are pulled.
   Duration missed_after = std::chrono::seconds(2);
   Duration retry = std::chrono::seconds(5);
@@ -64,8 +67,9 @@ class Resync {
     bool behind = true;  // not proven to be up to date since the start or a peer's return
     bool due = true;     // may be set again while it is worked on
     bool running = false;
-    bool blocks_due = true;  // blocks have to be compared too
-    uint64_t disturbed = 0;  // how often a peer came back: what was compared before may be old
+    bool blocks_due = true;    // blocks have to be compared too
+    bool reconnected = false;  // to a replica, since the last comparison began
+    uint64_t disturbed = 0;    // how often a peer came back: what was compared before may be old
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
@@ -75,6 +79,8 @@ class Resync {
   Task<void> end_work();
   void follow_layout();
   void follow_peers();
+  void follow_connections();
+  void follow_time();
   Task<void> sync_control(NodeId node);
   Task<void> bring_missed();
   Task<void> compare_roots();
@@ -97,6 +103,7 @@ class Resync {
   std::map<PartitionId, State> states_;
   std::set<PartitionId> left_;  // no replica of these any more
   std::set<NodeId> alive_;
+  std::map<NodeId, uint64_t> connections_;  // to the nodes of `alive_`, at the last look
   std::vector<CommitNotice> missed_;
   TimePoint missed_since_;
   size_t running_ = 0;

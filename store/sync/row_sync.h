@@ -62,6 +62,8 @@ class RowSync {
   // no comparison. Errors: kStale, kTimeout, kUnavailable.
   Task<Result<std::vector<bool>>> same_roots(NodeId node, std::vector<PartitionId> partitions,
                                              TimePoint deadline);
+  // As Peers::connection.
+  uint64_t connection(NodeId node) const { return peers_.connection(node); }
 
   // Before anything is asked for.
   void limit_unsettled(size_t rows) { catch_up_.unsettled_max = rows; }

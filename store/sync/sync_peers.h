@@ -25,6 +25,7 @@ class SyncPeers {
       : clock_(clock), topology_(topology), peers_(peers) {}
 
   NodeId self() const { return peers_.self(); }
+  uint64_t connection(NodeId node) const { return peers_.connection(node); }
   // The partition's replicas now. Errors: kInvalid (this node is none of them).
   Result<Replicas> place(PartitionId partition) const;
   // Whether the layout is still the one of `at`.

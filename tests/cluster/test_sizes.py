@@ -106,14 +106,26 @@ def test_sizes_are_what_a_listing_shows(cluster):
         node["name"] for node in cluster.status(1)["nodes"] if node["role"] == "member"].count("node4") and
         not cluster.status(1)["layout"]["changing"])
     cluster.wait_healthy()
-    for bucket, k in itertools.product(buckets, cluster.nodes):
-        there = listed(cluster, k, bucket)
-        assert there[0] > 0
-        wait_until(f"node {k} counts {there} in {bucket}", lambda b=bucket, k=k, t=there: counted(cluster, k, b) == t)
-    everything = [listed(cluster, 1, bucket) for bucket in buckets]
-    owner, = [user for user in shown(cluster, 1, "user", "list")
-              if cluster.env["AWS_ACCESS_KEY_ID"] in user["access_keys"]]
-    assert (owner["objects"], owner["bytes"]) == (sum(n for n, _, _ in everything), sum(size for _, size, _ in everything))
+
+    # A write that was never answered may still take effect when the replicas compare. So each try lists again.
+    def figures():
+        """Pairs of what is counted and what is listed."""
+        pairs = {(bucket, k): (counted(cluster, k, bucket), listed(cluster, k, bucket))
+                 for bucket, k in itertools.product(buckets, cluster.nodes)}
+        everything = [pairs[bucket, 1][1] for bucket in buckets]
+        assert all(objects > 0 for objects, _, _ in everything)
+        owner, = [user for user in shown(cluster, 1, "user", "list")
+                  if cluster.env["AWS_ACCESS_KEY_ID"] in user["access_keys"]]
+        pairs["owner"] = (owner["objects"], owner["bytes"]), (sum(n for n, _, _ in everything), sum(size for _, size, _ in everything))
+        return pairs
+
+    def agree():
+        wrong = {what: pair for what, pair in figures().items() if pair[0] != pair[1]}
+        if wrong:
+            print("counted and listed:", wrong)
+        return not wrong
+
+    wait_until("every count is what a listing shows", agree, pause=2)
 
 
 def refused(call):

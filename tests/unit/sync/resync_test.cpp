@@ -123,6 +123,54 @@ TEST_CASE("rows that others spoke of are brought over without comparing everythi
   EXPECT(c.nodes[2]->now->sync->totals().catch_ups == comparisons);
 }
 
+TEST_CASE("a row that was lost with a peer is pulled, although gossip never saw the peer die") {
+  Watched c;
+  c.watch(2);
+  c.loop.run_for(std::chrono::seconds(5));
+  c.net.cut(c.nodes[0]->id, c.nodes[2]->id);
+  c.put(0, "a", "v");
+  c.loop.run_for(std::chrono::seconds(1));
+  c.crash(0), c.start(0);
+  c.net.heal();
+  c.loop.run_for(std::chrono::seconds(2));
+  REQUIRE(c.marks(2).empty());
+  EXPECT(c.resync->progress().behind == 0);  // a line that breaks often must raise no alarm
+  c.loop.run_for(std::chrono::seconds(40));
+  EXPECT(c.marks(2).size() == 1);
+  EXPECT(c.marks(2) == c.marks(1));
+}
+
+TEST_CASE("a replica that a comparison could not reach is compared once it answers") {
+  Watched c;
+  c.put(0, "a", "v");
+  c.loop.run_for(std::chrono::seconds(1));
+  for (size_t i : {1, 2}) c.net.cut(c.nodes[0]->id, c.nodes[i]->id);
+  REQUIRE_FALSE(c.mutate(0, "doubt", "Pv").has_value());
+  c.crash(0);
+  c.net.heal();
+  c.nodes[2]->topology->dead.clear();
+  c.watch(2);
+  c.loop.run_for(std::chrono::seconds(20));
+  REQUIRE(c.resync->progress().behind == 0);
+  c.start(0);
+  REQUIRE(c.marks(0).size() == c.marks(2).size() + 1);
+  c.loop.run_for(std::chrono::seconds(40));
+  EXPECT(c.marks(0).size() == c.marks(2).size());
+  EXPECT(c.read(2, "doubt") == "v");
+}
+
+TEST_CASE("a peer that restarts all the time causes two comparisons a minute") {
+  Watched c;
+  c.watch(2);
+  c.loop.run_for(std::chrono::seconds(5));
+  const uint64_t before = c.nodes[2]->now->sync->totals().catch_ups;
+  for (int i = 0; i < 20; ++i) {
+    c.crash(0), c.start(0);
+    c.loop.run_for(std::chrono::seconds(3));
+  }
+  EXPECT(c.nodes[2]->now->sync->totals().catch_ups - before == 2 * kTestPartitions);
+}
+
 TEST_CASE("what a node left is not let go of while reads may still come under the layout before") {
   Watched c;
   c.put(0, "a", "+v");
