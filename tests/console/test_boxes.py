@@ -76,6 +76,10 @@ def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, 
         tab.check_looks("boxes-drain")
         tab.click("Take it out of the cluster")
         tab.shows("It holds no data that counts")
+        tab.click("Home")
+        expect(tab.section("Good to know")).to_contain_text("attic is no member")
+        tab.click("May I unplug it?")
+        tab.shows("Yes. attic may be unplugged")
     assert [node["name"] for node in cluster.status(1)["nodes"] if node["member"]] == ["node1", "node2", "node3"]
     cluster.kill(3)
     tab.click("What to do", within=tab.row("node3"))

@@ -181,12 +181,14 @@ def test_an_old_version_and_a_deleted_file_come_back_in_four_clicks(new_tab, car
 def test_a_folder_comes_back_as_it_was(tab, carol):
     bucket = Bucket(carol, versions=True)
     before = dict.fromkeys(["changed", "deleted", "same", "sub/deleted"], b"then")
-    for name in [*before, "gone before"]:
+    for name in before:
         bucket.put(name, b"then")
-    bucket.call("delete_object", Key="gone before")
+    for name in ["gone before", "emptied/file"]:
+        bucket.put(name, b"then")
+        bucket.call("delete_object", Key=name)
     then = datetime.datetime.now(zoneinfo.ZoneInfo("Europe/Berlin")).strftime("%Y-%m-%dT%H:%M:%S")
     time.sleep(1.1)  # S3 dates by the second
-    for name in ["changed", "newer"]:
+    for name in ["changed", "newer", "later/file"]:
         bucket.put(name, b"now")
     for name in ["deleted", "sub/deleted"]:
         bucket.call("delete_object", Key=name)
@@ -205,7 +207,7 @@ def test_a_folder_comes_back_as_it_was(tab, carol):
     bucket.versioning("Enabled")
     tab.click("Bring all of it back", "Bring them back")
     tab.shows("3 files are back")
-    assert bucket.contents() == {**before, "newer": b"now"}
+    assert bucket.contents() == {**before, "newer": b"now", "later/file": b"now"}
 
 
 @pytest.mark.long

@@ -1,7 +1,10 @@
 """The forms of a bucket store what S3 clients read back, and keep what they cannot show."""
 import datetime
 import json
+import re
 
+import botocore.exceptions
+import pytest
 import requests
 from browsing import Bucket, expect, policy
 
@@ -38,6 +41,7 @@ def test_public_read_warns_and_keeps_other_statements(cluster, tab, bucket):
 
 def test_each_form_is_stored(cluster, tab, bucket):
     label = tab.page.get_by_label
+    bucket.put("from before the lock")
     tab.open("settings", bucket=bucket.name)
     label("Files can be locked").check()
     label("Lock every new file").check()
@@ -66,11 +70,17 @@ def test_each_form_is_stored(cluster, tab, bucket):
     save(tab)
     assert bucket.call("get_bucket_lifecycle_configuration")["Rules"][0]["NoncurrentVersionExpiration"] == {"NoncurrentDays": 30}
     tab.click(f"Delete {bucket.name}", "Delete for good")
-    tab.shows("The bucket still holds files")
+    tab.shows("A locked file stays, and so does the bucket, but other files are deleted")
     label("Type its name").fill(bucket.name)
     tab.click("Delete everything for good")
-    expect(tab.page.get_by_role("alert")).to_contain_text("file")
-    assert bucket.get("file") == b"x"  # it is locked
+    expect(tab.page.get_by_role("alert")).to_have_text(re.compile("file cannot be deleted: .*object lock. 1 other file or version was deleted."))
+    assert bucket.contents() == {"file": b"x"}
+    with pytest.raises(botocore.exceptions.ClientError):
+        bucket.call("delete_object", Key="file", VersionId=bucket.call("head_object", Key="file")["VersionId"])
+    tab.click("Home")
+    refusal = tab.section("Last hour").get_by_role("listitem").filter(has_text="object lock")
+    expect(refusal.first).to_be_visible()
+    expect(refusal.get_by_role("link")).to_have_count(0)  # the policies would answer "Yes."
 
 
 def test_a_bucket_with_old_versions_goes_once_its_name_is_typed(tab, bucket):
@@ -110,6 +120,9 @@ def test_wrong_json_and_a_change_of_somebody_else_lose_nothing(tab, bucket):
     tab.click("Save")
     tab.shows("This is no JSON object")
     expect(text).to_have_value('{"Status": ')
+    text.fill('{"Status": "enabled"}')
+    tab.click("Save")
+    tab.shows("A name or a value in this JSON is wrong")
     text.fill('{"Status": "Enabled"}')
     expect(tab.page.get_by_label("Keep what is replaced")).to_be_checked()
     bucket.versioning("Suspended")
@@ -120,6 +133,26 @@ def test_wrong_json_and_a_change_of_somebody_else_lose_nothing(tab, bucket):
     tab.click(f"Delete {bucket.name}", "Delete for good")
     tab.shows("New bucket")
     assert bucket.name not in [one["Name"] for one in bucket.s3.list_buckets()["Buckets"]]
+
+
+def test_a_change_that_is_not_saved_is_not_dropped_unasked(tab, carol, bucket):
+    tab.click("Buckets", bucket.name, "Settings")
+    address, keeps = tab.page.url, tab.page.get_by_label("Keep what is replaced")
+    keeps.check()
+    for leave in [lambda: tab.click("Users"), lambda: tab.page.evaluate("history.back()")]:
+        leave()
+        tab.shows("A change on this page is not saved")
+        tab.check_looks("settings-unsaved")
+        tab.click("Cancel")
+        expect(keeps).to_be_checked()
+        expect(tab.page).to_have_url(address)
+    with tab.page.expect_event("dialog"):
+        tab.page.reload()
+    tab.enter(carol.key)
+    keeps.check()
+    tab.click("Buckets", "Leave without saving")
+    tab.shows("New bucket")
+    assert "Status" not in bucket.call("get_bucket_versioning")
 
 
 def test_a_bucket_is_shown_as_what_it_is(tab, carol):

@@ -20,7 +20,7 @@ def test_why_may_alice_not_write_there(cluster, carol, new_tab):
         with pytest.raises(botocore.exceptions.ClientError):
             cluster.client_of(*alice.key, k).put_object(Bucket="photos", Key="2026/<b>.jpg", Body=b"")
     tab = new_tab().sign_in(carol.key)
-    tab.shows("3 × AccessDenied: alice, s3:PutObject photos/2026/<b>.jpg")
+    tab.shows("3 × AccessDenied: alice, s3:PutObject photos, for example 2026/<b>.jpg")
     tab.shows("0 failed, 3 refused")
     tab.check_looks("home")
     tab.click("Why was that?")
@@ -85,6 +85,9 @@ def test_a_group_passes_a_shared_policy_on(cluster, tab, bucket):
     make(tab, "policy", "writers")
     for version in range(6):  # IAM keeps five
         tab.page.get_by_label("writers as JSON").fill(policy({"Sid": f"V{version}", **allow("s3:PutObject")}))
+        if version == 0:
+            tab.click("Home")
+            tab.shows("A change on this page is not saved")
         with tab.page.expect_response(lambda answer: "ListEntities" in (answer.request.post_data or "")):
             tab.click("Save")
     make(tab, "group", "family")

@@ -6,17 +6,36 @@ import { LANGUAGES, currentLanguage, language, span, t, useLanguage } from "./co
 import { RequestError } from "./core/requests.js";
 import { health, isWrongKey, session, signOut } from "./core/session.js";
 import { local } from "./core/storage.js";
+import { action } from "./core/tasks.js";
 import { drawNow, h, mount, redraw } from "./core/view.js";
 import home from "./pages/home.js";
 import signInPage from "./pages/sign-in.js";
 import { clusterMark, otherConsoles } from "./ui/cluster.js";
-import { button, english, icon, quiet, said, unreadable } from "./ui/parts.js";
+import { button, english, icon, outcome, quiet, said, unreadable } from "./ui/parts.js";
 
 // The other pages are fetched when they are opened.
 const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js" };
 const UNDER = { files: "buckets", settings: "buckets" };
 
-let shown = null;  // {name, page, leave}
+let shown = null;  // {name, page, leave, discarded}
+const leaving = action();
+
+// A form has this attribute while it holds a change that is not saved.
+function hasUnsaved() {
+  drawNow();
+  return Boolean(document.querySelector("[data-unsaved]"));
+}
+
+// A browser cannot be kept from changing the address, so the old address is put on top of the new one.
+function follow({ oldURL }) {
+  if (shown?.discarded || !hasUnsaved()) return show();
+  history.pushState(null, "", oldURL);
+  leaving.ask(t("A change on this page is not saved."), t("Leave without saving"), () => {
+    shown.discarded = true;
+    history.back();
+  });
+  drawNow();
+}
 
 async function pageOf(name) {
   if (!session.me) return () => signInPage(show);
@@ -38,6 +57,7 @@ async function show() {
   const open = await pageOf(name), leave = new AbortController();
   if (address !== location.hash) return;
   shown?.leave.abort();
+  leaving.question = null;
   shown = { name, leave, page: open(params, leave.signal) };
   scrollTo(0, 0);
   drawNow();
@@ -82,7 +102,8 @@ function view() {
   if (!shown) return null;
   const alarm = session.me && (!health().healthy || session.watch.error);
   document.title = `${alarm ? "⚠ " : ""}${shown.page.title()} · Covey`;
-  return [session.me && header(), session.me && strip(), h("main", { key: shown.page, tabindex: -1 }, shown.page.view()),
+  return [session.me && header(), session.me && strip(),
+    h("main", { key: shown.page, tabindex: -1, onsubmit: () => (leaving.question = null) }, outcome(leaving), shown.page.view()),
     h("div.said", { role: "status" }, said.text && h("p", said.text)), footer()];
 }
 
@@ -90,6 +111,7 @@ function view() {
 for (const type of ["dragover", "drop"]) addEventListener(type, (event) => event.dataTransfer.types.includes("Files") && event.preventDefault());
 mount(document.getElementById("console"), view);
 useLanguage(language).then(() => {
-  addEventListener("hashchange", show);
+  addEventListener("hashchange", follow);
+  addEventListener("beforeunload", (event) => hasUnsaved() && event.preventDefault());
   show();
 });

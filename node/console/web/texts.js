@@ -18,6 +18,8 @@ export default {
     "{box} antwortet seit {time} nicht. Diese Seite kann veraltet sein.",
   "Other boxes:": "Andere Boxen:",
 
+  "A change on this page is not saved.": "Eine Änderung auf dieser Seite ist nicht gespeichert.",
+  "Leave without saving": "Ohne Speichern verlassen",
   // core
   "{n} days": "{n} Tg.",
   "The answer was damaged on its way. Try again.": "Die Antwort wurde unterwegs beschädigt. Versuchen Sie es noch einmal.",
@@ -71,6 +73,11 @@ export default {
   "GiB at most": "GiB höchstens",
   "files at most": "Dateien höchstens",
 
+  "The user was let into this bucket, but not for this.": "Der Benutzer ist für diesen Bucket zugelassen, aber nicht hierfür.",
+  "Nobody has let the user into this bucket.": "Niemand hat den Benutzer für diesen Bucket zugelassen.",
+  "A name or a value in this JSON is wrong or missing. Upper and lower case count.": "Ein Name oder ein Wert in diesem JSON ist falsch oder fehlt. Groß- und Kleinschreibung zählt.",
+  "This command allows everything. A policy that names only {action} is enough.": "Dieser Befehl erlaubt alles. Eine Richtlinie, die nur {action} nennt, genügt.",
+  "Counting what buckets hold": "Inhalt der Buckets zählen",
   // s3
   "A browser cannot ask for the name “{name}”. Use a program such as aws or rclone.":
     "Ein Browser kann den Namen „{name}“ nicht abrufen. Nehmen Sie ein Programm wie aws oder rclone.",
@@ -82,6 +89,8 @@ export default {
   "The file was changed or cannot be read. Choose it again.":
     "Die Datei wurde geändert oder ist nicht lesbar. Wählen Sie sie noch einmal.",
 
+  "{name} cannot be deleted: {why}": "{name} lässt sich nicht löschen: {why}",
+  "{n} other file or version was deleted.|{n} other files or versions were deleted.": "{n} andere Datei oder Version wurde gelöscht.|{n} andere Dateien oder Versionen wurden gelöscht.",
   // pages/boxes
   "No. Do not unplug {name} now.": "Nein. Schalten Sie {name} jetzt nicht aus.",
   "{name} does not answer.": "{name} antwortet nicht.",
@@ -155,6 +164,9 @@ export default {
   "Took": "Dauer",
   "No requests yet.": "Noch keine Anfragen.",
 
+  "{n} part is left.|{n} parts are left.": "{n} Teil fehlt noch.|{n} Teile fehlen noch.",
+  "These figures count all files on the disk, also those of other programs.": "Diese Zahlen zählen alle Dateien auf der Platte, auch die anderer Programme.",
+  "Hardly any data has to move between the boxes.": "Zwischen den Boxen müssen kaum Daten bewegt werden.",
   // pages/buckets.js
   "This name is taken. Choose another one.": "Dieser Name ist vergeben. Wählen Sie einen anderen.",
   "The bucket was made, but it keeps no versions: {why}": "Der Bucket wurde angelegt, behält aber keine Versionen: {why}",
@@ -208,7 +220,7 @@ export default {
   "Delete {name}?|Delete these {n}?": "{name} löschen?|Diese {n} löschen?",
   "Delete it|Delete them": "Ja, löschen",
   "You may see its name, not what is in it.": "Sie dürfen den Namen sehen, aber nicht den Inhalt.",
-  "This file is deleted.": "Diese Datei ist gelöscht.",
+  "There is no such file now.": "Diese Datei gibt es zurzeit nicht.",
   "This file may be encrypted with a key that only its program has.":
     "Diese Datei ist vielleicht mit einem Schlüssel verschlüsselt, den nur ihr Programm hat.",
   "Download": "Herunterladen",
@@ -367,6 +379,8 @@ export default {
   "Last hour": "Letzte Stunde",
   "Background": "Hintergrund",
 
+  "for example": "zum Beispiel",
+  "Good to know": "Gut zu wissen",
   // pages/settings
   "Remove this rule": "Diese Regel entfernen",
   "Files can be locked": "Dateien können gesperrt werden",
@@ -435,6 +449,7 @@ export default {
   "Delete everything for good": "Alles endgültig löschen",
   "Delete {name}": "{name} löschen",
 
+  "Files of this bucket may be locked. A locked file stays, and so does the bucket, but other files are deleted all the same.": "Dateien dieses Buckets können gesperrt sein. Eine gesperrte Datei bleibt, und mit ihr der Bucket. Andere Dateien werden trotzdem gelöscht.",
   // pages/sign-in.js
   "This key and secret do not fit together. Copy both again.":
     "Schlüssel und Geheimnis passen nicht zusammen. Kopieren Sie beide noch einmal.",

@@ -31,7 +31,7 @@ export function number(value) {
   return String(Math.round(value * 10) / 10).replace(".", point).replace(/\B(?=(\d{3})+\b)/g, thousands);
 }
 
-export const date = (ms) => format(Intl.DateTimeFormat, { dateStyle: "medium", timeStyle: "short" }).format(ms);
+export const date = (ms, timeStyle = "short") => format(Intl.DateTimeFormat, { dateStyle: "medium", timeStyle }).format(ms);
 export const time = (ms, timeStyle = "short") => format(Intl.DateTimeFormat, { timeStyle }).format(ms);
 export const names = (all) => format(Intl.ListFormat, { type: "conjunction" }).format(all);
 

@@ -5,7 +5,7 @@ import { health, may, readActivity, session } from "../core/session.js";
 import { isOld, load, watch } from "../core/tasks.js";
 import { h } from "../core/view.js";
 import { changeRow, clusterMark, jobRow, mark, petalOf, stateOf, usage } from "../ui/cluster.js";
-import { button, command, details, english, heads, icon, lacking, section, sentence, to } from "../ui/parts.js";
+import { button, command, details, english, heads, icon, lacking, loggedReason, section, sentence, to } from "../ui/parts.js";
 
 const PROBLEMS_SHOWN = 3, ROWS_SHOWN = 5, BUCKETS_SHOWN = 12, BY_ZONE_FROM = 10;
 const sum = (values) => values.reduce((a, b) => a + b, 0);
@@ -42,6 +42,7 @@ function step(text, problem) {
 function problemLink({ kind, user, bucket, node }) {
   if (kind === "quota-nearly-used") return [user ? to("users", { user }) : to("settings", { bucket }), t("Raise the quota")];
   if (kind === "node-down" && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("This box will not come back")];
+  if (kind === "no-member") return [to("boxes", { box: node }), t("May I unplug it?")];
   return ["few-nodes", "uploads-refused", "lone-box"].includes(kind) && ["#boxes", t("Add a box")];
 }
 
@@ -89,9 +90,12 @@ function errorRows(answers) {
   // Clients, and this console, ask for settings only to find out whether they may.
   const isProbe = ({ action }) => /^s3:Get(?!Object)/.test(action);
   return [...groups.values()].sort((a, b) => isProbe(a) - isProbe(b) || b.count - a.count).slice(0, ROWS_SHOWN).map(({ count, error, user, action, bucket, key, reason }) => {
-    const resource = key ? `${bucket}/${key}` : bucket, explained = error === "AccessDenied" && user && action && may("ExplainAccess");
-    return h("li.line.small", h("span", number(count), " × ", h("strong", error), ": ", user || t("somebody without a valid key"), ", ", h("code", action, " ", resource)),
-      explained ? h("a", { href: to("users", { user, action, resource }) }, t("Why was that?")) : h("span.soft", english(reason)));
+    const resource = key ? `${bucket}/${key}` : bucket, ofRights = error === "AccessDenied" && !/object lock/i.test(reason);
+    const explained = ofRights && user && action && may("ExplainAccess");
+    // The count is that of the bucket. Only the last key is known.
+    const what = count > 1 && key ? [h("code", action, " ", bucket), ", ", t("for example"), " ", h("code", key)] : h("code", action, " ", resource);
+    return h("li.small", h("p", number(count), " × ", h("strong", error), ": ", user || t("somebody without a valid key"), (action || resource) && [", ", what]),
+      h("p", h("span.soft", loggedReason(reason)), " ", explained && h("a", { href: to("users", { user, action, resource }) }, t("Why was that?"))));
   });
 }
 
@@ -137,8 +141,10 @@ export default function home(_, signal) {
 
   function view() {
     const { status } = session, known = status && activity.value;
+    const isNote = ({ severity }) => severity === "note", notes = status?.problems.filter(isNote) ?? [];
     return [hero(), h("div.ledger",
-      status && section(t("Needs you"), problems(status.problems)),
+      status && section(t("Needs you"), problems(status.problems.filter((problem) => !isNote(problem)))),
+      notes.length > 0 && section(t("Good to know"), problems(notes)),
       status && section(t("Boxes"), status.nodes.length < BY_ZONE_FROM ? boxTable(status.nodes, activity.value ?? {}) : zoneTable(status.nodes)),
       status?.room && section(t("Room"), room(status.room)),
       buckets.value && section(t("Your files"), h("p.line",

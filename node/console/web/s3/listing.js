@@ -3,6 +3,8 @@
 import { textOf } from "../core/requests.js";
 import { s3 } from "./client.js";
 
+const FOLDER_VERSIONS_MAX = 200;
+
 // S3 sorts by UTF-8, which is the order of code points. "<" would compare UTF-16.
 function byKey({ key: a }, { key: b }) {
   let i = 0;
@@ -36,9 +38,9 @@ export async function* list({ bucket, prefix, after, deep, versions, signal, see
 
 // Of each key the newest version that `fits`. Its `since` is "deleted" or "changed" if the key now
 // shows something else.
-async function* pickVersions(options, fits) {
+async function* pickVersions(versions, fits) {
   let latest = null, picked = false;
-  for await (const entry of list({ ...options, versions: true })) {
+  for await (const entry of versions) {
     if (entry.key !== latest?.key) [latest, picked] = [entry, false];
     if (picked || !(entry.folder || fits(entry))) continue;
     picked = true;
@@ -46,10 +48,24 @@ async function* pickVersions(options, fits) {
   }
 }
 
+// A listing names each folder that ever held a file. One more request tells whether a folder held one
+// that `fits`. A folder with too many versions for that is taken to have held one.
+async function heldFiles({ bucket, key }, fits, { signal, seen }) {
+  const listing = list({ bucket, prefix: key, deep: true, versions: true, signal, seen, pageSize: FOLDER_VERSIONS_MAX });
+  const versions = await take(listing, FOLDER_VERSIONS_MAX).catch((error) => (error.denied ? null : Promise.reject(error)));
+  return !versions || versions.length === FOLDER_VERSIONS_MAX || (await take(pickVersions(versions, fits), 1)).length > 0;
+}
+
+async function* listPast(at, options) {
+  const fits = (version) => version.modified <= at;
+  for await (const entry of pickVersions(list({ ...options, versions: true }), fits))
+    if (!entry.folder || (await heldFiles(entry, fits, options))) yield entry;
+}
+
 // The files of now; as they were at the time `at`; or with the `deleted` ones.
 export function listFiles({ at, deleted, ...options }) {
-  if (at) return pickVersions(options, (version) => version.modified <= at);
-  return deleted ? pickVersions(options, (version) => !version.deleted) : list(options);
+  if (at) return listPast(at, options);
+  return deleted ? pickVersions(list({ ...options, versions: true }), (version) => !version.deleted) : list(options);
 }
 
 // The first `count` entries, or those before the first that `ends` the list.

@@ -1,7 +1,7 @@
 // What can be done with stored files.
 import { encode } from "../core/crypto.js";
 import { t } from "../core/language.js";
-import { RequestError, api, textOf } from "../core/requests.js";
+import { api, textOf } from "../core/requests.js";
 import { link, pathOf, readDocument, s3, sendDocument, toXml } from "./client.js";
 
 const COPY_BYTES_MAX = 5 * 1024 ** 3, DELETE_KEYS_MAX = 200;
@@ -43,21 +43,29 @@ export async function downloadZip(files, folder, name) {
   save("/-/zip/" + (await api("zip", lines)).ticket, name + ".zip");
 }
 
+// Returns the <Error> of each file that stays.
 async function removeKeys(bucket, keys) {
   const body = toXml("Delete", { Quiet: true, Object: keys });
-  const error = (await sendDocument("POST", { bucket }, "delete", body)).responseXML.querySelector("Error");
-  if (error) throw new RequestError(400, textOf(error, "Code"), `${textOf(error, "Message")}: ${textOf(error, "Key")}`);
+  return (await sendDocument("POST", { bucket }, "delete", body)).responseXML.querySelectorAll("Error");
 }
 
-// Old versions stay, unless `forGood`. Stops at the first file that cannot be deleted.
+// Old versions stay, unless `forGood`. Stops after the first request that leaves a file, and says how many are gone.
 export async function remove(bucket, files, forGood) {
   const keys = [];
+  let n = 0;
+  async function flush() {
+    const sent = keys.splice(0), errors = await removeKeys(bucket, sent);
+    n += sent.length - errors.length;
+    if (errors.length === 0) return;
+    const refusal = t("{name} cannot be deleted: {why}", { name: textOf(errors[0], "Key"), why: textOf(errors[0], "Message").replace(/\.?$/, ".") });
+    throw new Error(`${refusal} ${t("{n} other file or version was deleted.|{n} other files or versions were deleted.", { n })}`);
+  }
   for await (const { key, version } of files) {
     const VersionId = forGood ? version : null;
-    if (/[\0-\x1f\ufffe\uffff]/.test(key)) await s3("DELETE", { bucket, key, version: VersionId });  // XML cannot hold these characters
-    else if (keys.push({ Key: key, VersionId }) === DELETE_KEYS_MAX) await removeKeys(bucket, keys.splice(0));
+    if (/[\0-\x1f\ufffe\uffff]/.test(key)) await s3("DELETE", { bucket, key, version: VersionId }).then(() => ++n);  // XML cannot hold these characters
+    else if (keys.push({ Key: key, VersionId }) === DELETE_KEYS_MAX) await flush();
   }
-  if (keys.length > 0) await removeKeys(bucket, keys);
+  if (keys.length > 0) await flush();
 }
 
 export const beginParts = async (file, headers) =>

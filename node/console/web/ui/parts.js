@@ -27,6 +27,13 @@ export const facts = (...rows) => h("dl.facts", rows.filter((row) => row?.[1]).m
 export const english = (text) => h("span", { lang: "en" }, text);
 export const sentence = (text) => english(text.replace(/^./, (c) => c.toUpperCase()).replace(/\.?$/, "."));
 
+// The reason of an error in the logs, which speak of grants in the words of the command line.
+export function loggedReason(reason) {
+  if (!reason) return null;
+  if (reason.startsWith("covey bucket allow grants")) return t("The user was let into this bucket, but not for this.");
+  return /^no (policy, )?covey bucket allow/.test(reason) ? t("Nobody has let the user into this bucket.") : sentence(reason);
+}
+
 // ---- forms: each control shows and changes `state[name]`
 
 export const input = (state, name, attributes) =>
@@ -70,6 +77,7 @@ export function errorText(error) {
   if (error.status === undefined) return error.message;
   if (error.status === 0) return t("This box does not answer. Check your network, or open the console of another box.");
   if (error.denied && /^(Access Denied\.?|Forbidden)$/.test(error.message)) return t("Your key may not do this. Ask who runs this cluster.");
+  if (error.message.startsWith("The XML you provided")) return t("A name or a value in this JSON is wrong or missing. Upper and lower case count.");
   if (error.status === 503 && error.id) return t("Too few boxes answer, or they are too busy. Your files are where they were. Try again soon.");
   return sentence(error.message || `HTTP ${error.status}`);
 }
@@ -94,6 +102,7 @@ export const unreadable = (title, data) =>
 export const lacking = (action, me) => [
   h("p", t("Your policies do not name the action {action}. Who runs this cluster can allow it on any box:", { action })),
   command(`covey user policy put ${shellWord(me.user)} covey-admin`),
+  h("p.soft.small", t("This command allows everything. A policy that names only {action} is enough.", { action })),
 ];
 
 export const plainHttpNote = () => location.protocol === "http:" &&

@@ -18,7 +18,8 @@ function verdict(box, asked) {
   if (error) return failure(error);  // an old "yes" must not stay
   // A box that has just left still hands over, which only the next status tells.
   if (!check || isOld(asked) || (check.partitions === undefined && box.member)) return say("soft", t("Asking the boxes …"));
-  if (box.role === "out" && box.partitions_to_hand_over > 0) return [no, h("p", t("It still hands over its data. This page says when it is safe."))];
+  if (box.role === "out" && box.partitions_to_hand_over > 0)
+    return [no, h("p", t("It still hands over its data. This page says when it is safe.")), h("p.soft.small", t("{n} part is left.|{n} parts are left.", { n: box.partitions_to_hand_over }))];
   if (!check.safe || (box.member && isNeeded(box)))
     return [no, h("p", check.without_quorum > 0 ? t("Without it, files could be neither read nor written.") : t("The boxes still copy or compare data. This page says when it is safe.")),
       check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
@@ -39,7 +40,8 @@ export function boxPanel(id, replace, signal) {
     const plan = await api("plan-layout", edit), terms = JSON.stringify([plan.what, plan.dangers]);
     if (plan.problems.length > 0) throw new Error(plan.problems.join("; "));
     if (terms === agreed) return api("apply-layout", { ...edit, accepted: plan.dangers.length > 0 });
-    const text = [plan.what.map((line) => [english(line), ". "]), t("About {size} move between the boxes.", { size: size(plan.bytes_to_move) }),
+    const text = [plan.what.map((line) => [english(line), ". "]),
+      plan.bytes_to_move > 0 ? t("About {size} move between the boxes.", { size: size(plan.bytes_to_move) }) : t("Hardly any data has to move between the boxes."),
       plan.dangers.map((danger) => h("strong", " ", sentence(danger)))];
     act.ask(text, label, () => planOrApply(edit, label, terms));
   }
@@ -53,7 +55,8 @@ export function boxPanel(id, replace, signal) {
     const known = activity.value?.[id];
     return h("div.sheet.stack.wide", { key: id, tabindex: -1, autofocus: true },
       h("div.stack", { "aria-live": "polite" }, verdict(box, check)), ways(box), outcome(act),
-      known && h("div.stack", h("h3", t("Disks")), known.disks.map((disk) => h("div", h("code", disk.folder), usage(disk.size_bytes - disk.free_bytes, disk.size_bytes)))),
+      known && h("div.stack", h("h3", t("Disks")), h("p.soft.small", t("These figures count all files on the disk, also those of other programs.")),
+        known.disks.map((disk) => h("div", h("code", disk.folder), usage(disk.size_bytes - disk.free_bytes, disk.size_bytes)))),
       known && details(t("Jobs"), h("ul.dense", known.jobs.filter((job) => jobTitle(job.name) || job.error || job.total_bytes > 0).map((job) => jobRow(job)))));
   };
 }

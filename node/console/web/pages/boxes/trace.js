@@ -4,13 +4,13 @@ import { api } from "../../core/requests.js";
 import { session } from "../../core/session.js";
 import { watch } from "../../core/tasks.js";
 import { h } from "../../core/view.js";
-import { button, choice, english, failure, heads, input, section } from "../../ui/parts.js";
+import { button, choice, failure, heads, input, loggedReason, section } from "../../ui/parts.js";
 
 const ROWS_KEPT = 100;
 
 const row = (record) => h("tr",
   h("td.soft.not-phone", time(Date.parse(record.time), "medium")), h("td.not-phone", record.node), h("td", record.user ?? "–"),
-  h("td.wraps", record.operation ?? record.method, " ", h("code", [record.bucket, record.key].filter(Boolean).join("/")), record.error && h("div.soft", english(record.reason))),
+  h("td.wraps", record.operation ?? record.method, " ", h("code", [record.bucket, record.key].filter(Boolean).join("/")), record.error && h("div.soft", loggedReason(record.reason))),
   h("td", { class: record.status >= 400 && "broken" }, record.status, " ", record.error), h("td.right.not-phone", record.total_ms >= 0 && number(record.total_ms) + " ms"));
 
 export function trace(signal) {

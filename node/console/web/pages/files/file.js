@@ -5,7 +5,7 @@ import { action, load } from "../../core/tasks.js";
 import { h } from "../../core/view.js";
 import { link, s3 } from "../../s3/client.js";
 import { DAY_S, HOUR_S, download, head, nameOf, readTags } from "../../s3/objects.js";
-import { button, command, facts, failure, go, icon, outcome, select, to } from "../../ui/parts.js";
+import { button, command, facts, failure, go, icon, outcome, say, select, to } from "../../ui/parts.js";
 import { lockForm, tagForm } from "./labels.js";
 import { preview } from "./preview.js";
 import { deletionMeans, versionList } from "./versions.js";
@@ -54,6 +54,7 @@ export function filePanel(file, place, versioning, changed) {
 
   const askDelete = () => act.ask(`${t("Delete {name}?|Delete these {n}?", { n: 1, name })} ${deletionMeans(versioning)}`, t("Delete it|Delete them", { n: 1 }), async () => {
     await s3("DELETE", file);
+    say(t("{n} file is deleted.|{n} files are deleted.", { n: 1 }));
     go("files", place);
     await changed();
   });
@@ -61,7 +62,7 @@ export function filePanel(file, place, versioning, changed) {
   function content() {
     const { value, error } = stored;
     if (error?.denied) return h("p.soft", t("You may see its name, not what is in it."));
-    if (error?.status === 404) return h("p.soft", t("This file is deleted."));
+    if (error?.status === 404) return h("p.soft", t("There is no such file now."));
     if (error?.status === 400) return h("p.soft", t("This file may be encrypted with a key that only its program has."));
     if (error || !value) return failure(error);
     return h("div.stack", h("div.stack", value.preview()), factsOf(value),

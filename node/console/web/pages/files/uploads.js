@@ -39,6 +39,8 @@ export function uploader({ bucket, folder, at }, signal) {
     redraw();
   }
 
+  signal.addEventListener("abort", () => queue.uploads.size === 0 && (queue.storedFiles = 0));  // the count is no news in another folder
+
   const on = (type, handle) => addEventListener(type, (event) => {
     if (!at && event.dataTransfer.types.includes("Files")) handle(event);
     redraw();

@@ -30,7 +30,7 @@ export function versionList({ bucket, key, version: opened }, place, versioning,
   const restore = (version) => restoreSafely(act, bucket, () => bringBack(version).then(() => say(t("It is the newest version now."))));
 
   function row(version, i) {
-    const when = date(version.modified), href = to("files", { ...place, file: key, version: i > 0 && version.version });
+    const when = date(version.modified, "medium"), href = to("files", { ...place, file: key, version: i > 0 && version.version });
     const erase = () => act.ask(t("Delete the version of {date} for good?", { date: when }), t("Delete for good"), () => s3("DELETE", version));
     return h("li", { key: version.version, class: i === 0 && "now" },
       h("p", version.deleted ? when : h("a", { href, "aria-current": opened ? version.version === opened : i === 0 }, when)),

@@ -2,16 +2,26 @@
 import { t } from "../../core/language.js";
 import { action } from "../../core/tasks.js";
 import { h, redraw } from "../../core/view.js";
-import { s3 } from "../../s3/client.js";
+import { readDocument, s3 } from "../../s3/client.js";
 import { list } from "../../s3/listing.js";
 import { remove } from "../../s3/objects.js";
 import { button, field, go, input, outcome, section, submit, warning } from "../../ui/parts.js";
 
 export function deleteSection(bucket, signal) {
   const act = action(), form = { name: "" };
-  let count = 0, filled = false;
+  let count = 0, filled = false, locks = false;
 
-  const erase = () => s3("DELETE", { bucket }).then(() => go("buckets"), (error) => (filled = error.code === "BucketNotEmpty") || Promise.reject(error));
+  async function erase() {
+    try {
+      await s3("DELETE", { bucket });
+      go("buckets");
+    } catch (error) {
+      if (error.code !== "BucketNotEmpty") throw error;
+      locks = await readDocument({ bucket }, "object-lock").then(() => true, () => false);
+      filled = true;
+    }
+  }
+
   const ask = () => act.ask(t("Delete the bucket {bucket} and its settings?", { bucket }), t("Delete for good"), erase);
 
   function seen(more) {
@@ -27,6 +37,7 @@ export function deleteSection(bucket, signal) {
 
   return () => section(t("Delete the bucket"), outcome(act), !filled ? button(t("Delete {name}", { name: bucket }), ask, { class: "broken" })
     : h("form.stack", { onsubmit: eraseAll }, warning(t("The bucket still holds files or old versions.")),
+      locks && warning(t("Files of this bucket may be locked. A locked file stays, and so does the bucket, but other files are deleted all the same.")),
       field(t("Type its name to delete all of them"), input(form, "name", { required: true, autofocus: true }), t("This cannot be undone.")),
       submit(t("Delete everything for good"), act, "broken"), act.busy && h("p.soft", t("Working: {n} file so far …|Working: {n} files so far …", { n: count }))));
 }

@@ -51,7 +51,7 @@ function editor(setting, bucket, saved) {
     if (error?.denied || error?.status === 405) return section(title, h("p.soft", t("Your key lacks the action {action} here.", { action: setting.action })));
     if (error?.status === 501) return section(title, h("p.soft", t("A bucket in which every box goes on writing cannot have this.")));
     if (!stored.value) return section(title, failure(error));
-    return h("form", { "aria-label": title, onsubmit: () => dirty() && act.run(save) }, h("h2", title),
+    return h("form", { "aria-label": title, "data-unsaved": dirty(), onsubmit: () => dirty() && act.run(save) }, h("h2", title),
       h("div.stack", h("div.stack", { oninput: useForm, onclick: useForm }, form()), outcome(act),
         dirty() && h("p.band", h("span", t("Not saved yet.")), h("span.line.end", quiet(t("Discard"), () => use(stored.value)), submit(t("Save"), act, "first")))),
       jsonInput({ text: text() }, "text", t("{name} as JSON", { name: title }), { oninput: type }));

@@ -19,16 +19,20 @@ const meaningOf = (name) => ({
 
 // `policy` without a name: a new one, which may not have a name in `taken`.
 export function policyEditor(holder, policy, saved, taken = []) {
-  const form = load(async () => ({ name: policy.name, text: policy.name ? pretty(JSON.parse(await readPolicy(holder, policy))) : EXAMPLE })), act = action();
+  const act = action(), form = load(async () => {
+    const text = policy.name ? pretty(JSON.parse(await readPolicy(holder, policy))) : EXAMPLE;
+    return { name: policy.name, text, stored: text };
+  });
   const save = () => act.run(async () => {
     const { name, text } = form.value;
     if (!policy.name && taken.includes(name)) throw new Error(t("This name is taken. Choose another one."));
     parseObject(text);
     await writePolicy(holder, { ...policy, name }, text);
+    form.value.stored = text;
     await saved();
     say(t("Saved."));
   });
-  return () => !form.value ? failure(form.error) : h("form.stack", { key: form, onsubmit: save },
+  return () => !form.value ? failure(form.error) : h("form.stack", { key: form, "data-unsaved": form.value.text !== form.value.stored, onsubmit: save },
     !policy.name && field(t("Name of the policy"), input(form.value, "name", { required: true, autofocus: true, pattern: NAME_PATTERN })),
     jsonInput(form.value, "text", t("{name} as JSON", { name: policy.name ?? t("Policy") }), { readonly: isReadyMade(policy.arn) }), outcome(act),
     !isReadyMade(policy.arn) && h("p.line", submit(t("Save"), act), policy.arn && h("span.soft.small", t("This changes it for everybody who has it."))));
