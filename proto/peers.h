@@ -26,6 +26,7 @@ enum class PeerService : uint8_t {
   kSecrets = 9,     // rotation of the cluster secret: node
   kAvailable = 10,  // rows of available buckets: store/merged
   kUsage = 11,      // what buckets hold: store/sync
+  kFeed = 12,       // queues, watchers and reports of feeds: store/feed
 };
 
 // A message: a small head (serialized by the service's own encoding) and, for blocks, a body that

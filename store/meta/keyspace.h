@@ -19,6 +19,10 @@ enum class TableId : uint8_t {
   kAvailableUploads = 0x16,
   kAvailableParts = 0x17,
   kVersions = 0x18,  // past versions: bucket id, shard u16 BE, object key, order -> HeadRow
+  // The feed (docs/adr/0017-feed.md).
+  kFeeds = 0x19,    // bucket id -> FeedRow
+  kChanges = 0x1a,  // companions of heads: head key, order, version id, aspect -> ChangeRow
+  kWaiting = 0x1b,  // bucket id, subscriber, 0x00, the rest of a change row's key -> WaitingRow
   // Beside registers.
   kAttachments = 0x20,  // [table][partition u16 BE][owner version id 16][suffix] -> immutable row
   kPartitions = 0x21,   // [table][partition u16 BE] -> promised ballot, floor
@@ -30,6 +34,7 @@ enum class TableId : uint8_t {
   kSeals = 0x26,      // store/merged: [table][bucket id] -> the bucket takes no more writes
   kConflicts = 0x27,  // store/merged: [table][number u64 BE] -> ConflictEvent
   kUsages = 0x28,  // [table][partition u16 BE][bucket id] -> what the bucket holds there (usage.h)
+  kPositions = 0x29,  // [table][partition u16 BE][bucket id][rank 32] -> a change row's key
   // Local.
   kControl = 0x30,     // control tables (store/table): [table][table name NUL][key]
   kBlockIndex = 0x40,  // store/block: home u16 BE, version id, index u32 BE -> location

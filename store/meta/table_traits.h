@@ -37,6 +37,9 @@ constexpr TableTraits traits_of(TableId table) {
       return {.exists = true, .of_registers = true, .names = RowNames::kOfPart, .purged = true};
     // A reference names versions, not blocks: store/sync/named_versions.h reads it.
     case TableId::kBuckets:
+    case TableId::kFeeds:
+    case TableId::kChanges:
+    case TableId::kWaiting:
     case TableId::kBlockRefs: return {.exists = true, .of_registers = true, .purged = true};
 
     case TableId::kAvailableHeads:
@@ -62,6 +65,7 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kPartitions:
     case TableId::kFences:
     case TableId::kActors:
+    case TableId::kPositions:
     case TableId::kUsages: return {.exists = true, .purged = true};
 
     case TableId::kBlockIndex:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "proto/protocol.h"
 #include "store/merged/service.h"
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/buckets/step.h"
@@ -12,6 +13,7 @@
 #include "store/objects/tables/tables.h"
 #include "store/objects/versions/find_version.h"
 #include "store/objects/versions/locks.h"
+#include "store/objects/versions/order.h"
 
 namespace covey {
 namespace {
@@ -99,11 +101,24 @@ Task<Result<std::optional<rows::HeadRow>>> Heads::find_written(OpenBucket& at, s
   co_return found;
 }
 
+std::string Heads::encode(const OpenBucket& at, rows::HeadMutation want) const {
+  if (at->has_versions()) {
+    const std::shared_ptr<const LayoutState> layout = rows_.layout();
+    if (layout->level >= kOrderLevel)
+      want.set_first_order(first_order(layout->cluster, runtime_.clock.wall_now()));
+  }
+  want.set_cause(static_cast<uint32_t>(at.cause()));
+  const bool watched = at->watched_until.ms != 0 && runtime_.clock.wall_now() < at->watched_until;
+  if (at->notifies || watched) want.set_origin(at.origin());
+  return encode_change(*at, std::move(want));
+}
+
 Task<Result<rows::HeadRow>> Heads::change(OpenBucket& at, std::string key, rows::HeadMutation want,
                                           std::string made, std::vector<Attachment> attachments,
                                           TimePoint deadline) {
-  BucketRows::BodyOf body = [want = std::move(want)](const BucketState& bucket) {
-    return encode_change(bucket, want);
+  // `at` has the newest state whenever the body is built.
+  BucketRows::BodyOf body = [this, &at, want = std::move(want)](const BucketState&) {
+    return encode(at, want);
   };
   auto reply = co_await rows_.mutate(at, head_key(at->space, key), std::move(body),
                                      std::move(attachments), deadline);

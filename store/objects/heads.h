@@ -62,6 +62,8 @@ class Heads {
                                      TimePoint deadline);
 
  private:
+  // The body of the mutation, with what depends on the bucket's state and the cluster's level.
+  std::string encode(const OpenBucket& at, rows::HeadMutation want) const;
   Task<Status> find_merged_version(HeadAt& head, std::string version, TimePoint deadline);
 
   Runtime runtime_;

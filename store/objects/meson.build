@@ -13,7 +13,7 @@ objects_lib = static_library('objects', run_command(together, '--at-most=8', 'ob
   'heads.cpp', 'lifecycle/due_walk.cpp', 'lifecycle/expirer.cpp', 'lifecycle/lifecycle.cpp', 'lifecycle/lifecycle_stored.cpp',
   'listing/list_merged_versions.cpp', 'listing/list_objects.cpp', 'listing/list_uploads.cpp', 'listing/list_versions.cpp',
   'object_changes.cpp', 'object_reader.cpp', 'object_writer.cpp', 'quotas/admission.cpp', 'quotas/quota.cpp', 'quotas/quotas.cpp',
-  'quotas/size_book.cpp', 'reclaim/reclaim_uploads.cpp', 'refusal.cpp', 'store.cpp', 'tables/keys.cpp', 'tables/named_data.cpp',
+  'quotas/size_book.cpp', 'reclaim/reclaim_uploads.cpp', 'refusal.cpp', 'store.cpp', 'tables/change_rows.cpp', 'tables/keys.cpp', 'tables/named_data.cpp',
   'uploads/upload_rows.cpp', 'uploads/uploads.cpp', 'users/key_users.cpp', 'users/user_policies.cpp', 'versions/find_version.cpp',
   'versions/lock.cpp', 'versions/locks.cpp', 'versions/version_name.cpp', check: true).stdout().split(),
   include_directories: root_inc,

@@ -37,6 +37,22 @@ void write_prefix(Writer& w, TableId table, PartitionId partition) {
 
 uint64_t node_tag(const NodeId& id) { return XXH3_64bits(id.bytes.data(), NodeId::kSize); }
 
+std::string sortable(const Rank& rank) {
+  std::string bytes;
+  bytes.reserve(kSortableRankBytes);
+  Writer w(bytes);
+  const Ballot& ballot = rank.ballot;
+  w.u32_be(ballot.epoch), w.u64_be(ballot.counter), w.u64_be(ballot.node), w.u32_be(ballot.boot);
+  w.u64_be(rank.seq);
+  return bytes;
+}
+
+Rank from_sortable(std::string_view bytes) {
+  Reader r(bytes);
+  const Rank rank{{r.u32_be(), r.u64_be(), r.u64_be(), r.u32_be()}, r.u64_be()};
+  return r.done() ? rank : Rank{};
+}
+
 bool belong(const Entry& head, const Companions& companions) {
   return std::equal(companions.begin(), companions.end(), head.companions.begin(),
                     head.companions.end(),
@@ -102,8 +118,6 @@ Result<Entry> decode_entry(std::string_view bytes) {
   if (entry.committed) entry.companions.clear();
   if (!r.ok()) return fail(ErrorCode::kCorrupt, "a register row that ends too early");
   entry.row = std::string(r.rest());
-  if (entry.tombstone && !entry.row.empty())
-    return fail(ErrorCode::kCorrupt, "a tombstone that has a row");
   return entry;
 }
 

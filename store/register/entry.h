@@ -42,7 +42,7 @@ struct Entry {
   // along. A committed head needs none, since its companions are chosen, too; encoding leaves them
   // out.
   CompanionNames companions;
-  std::string row;  // empty for a tombstone
+  std::string row;  // of a tombstone: its remains (RegisterTable::Write)
   bool operator==(const Entry&) const = default;
 };
 

@@ -21,7 +21,7 @@ Entry entry_of(const RegisterTable& table, RegisterTable::Write& write, const Mu
   Entry entry;
   entry.tombstone = write.tombstone;
   entry.hidden = write.hidden && !write.tombstone;
-  if (!write.tombstone) entry.row = std::move(write.row);
+  entry.row = std::move(write.row);
   entry.operations.push_back(mutation.operation);
   for (const OperationId& id : before.operations)
     if (entry.operations.size() < kEntryOperationsMax) entry.operations.push_back(id);
@@ -141,7 +141,8 @@ Task<Attempt<RegisterTable::Write>> Holder::decide(const RegisterTable& table, R
       if (!looked) co_return tl::unexpected<Setback>(std::move(looked.error()));
       companions = std::move(*looked);
     }
-    auto write = table.apply_with(key.key, current, companions, mutation);
+    const std::string_view remains = current ? std::string_view() : state.entry.row;
+    auto write = table.apply_with(key.key, current, remains, companions, mutation);
     // A refusal rests on what a quorum says now, never on what was learnt before the request.
     if (!write && !fresh && !SEEDED_BUG("register-cached-412")) continue;
     // A refusal may rest only on a chosen row; and a row made from one that is not may need

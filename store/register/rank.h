@@ -55,4 +55,10 @@ inline Rank read_rank(Reader& r) {
   return rank;
 }
 
+// 32 bytes that sort as the ranks do.
+inline constexpr size_t kSortableRankBytes = 32;
+std::string sortable(const Rank& rank);
+// The zero rank unless `bytes` are such 32.
+Rank from_sortable(std::string_view bytes);
+
 }  // namespace covey

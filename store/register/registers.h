@@ -52,6 +52,8 @@ struct Mutation {
   std::string body;       // the table's own encoding: what to do
   std::vector<Attachment> attachments;
   Fence fence;
+  // For the holder's own writes: kStale unless it still holds this ballot. Zero: any will do.
+  Ballot under;
 };
 
 // Companions are rows that are written only together with the row of one key, their head: rows of
@@ -102,7 +104,9 @@ class RegisterTable {
   virtual bool blind(const Mutation& mutation) const = 0;
 
   struct Write {
-    std::string row;  // ignored for a tombstone
+    // Of a tombstone: its remains, which only the next write of the key sees, and only until the
+    // tombstone is collected. Nearly always empty.
+    std::string row;
     bool tombstone = false;
     bool hidden = false;  // range() skips the row, as if the key were missing
     std::string reply;    // handed to the caller of mutate()
@@ -123,15 +127,25 @@ class RegisterTable {
   // For keys with companions; a write to such a key is never blind. looks_at() returns the ranges
   // of companions that a mutation depends on. apply_with() is apply() with the current rows of each
   // range. These rows are chosen, and were read under the ballot that the write will have.
+  // `remains`: those of the key's tombstone.
   virtual std::vector<CompanionRange> looks_at(std::string_view key,
                                                const std::optional<std::string>& current,
                                                const Mutation& mutation) const {
     return {};
   }
   virtual Result<Write> apply_with(std::string_view key, const std::optional<std::string>& current,
+                                   std::string_view remains,
                                    const std::vector<std::vector<CompanionRow>>& companions,
                                    const Mutation& mutation) const {
     return apply(current, mutation);
+  }
+  // The change row of a write in a bucket with subscribers: one more companion, of kChanges. Its
+  // key begins with the bucket's id, as `key` does. All blind writes of a key have the same one.
+  // nullopt: subscribers hear nothing of this write.
+  virtual std::optional<Write::Companion> change_of(std::string_view key, const Mutation& mutation,
+                                                    const Write& write, const Rank& rank,
+                                                    WallTime now) const {
+    return std::nullopt;
   }
   // The head of the companion with this key; nullopt: the rows of this table are not companions.
   virtual std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const {

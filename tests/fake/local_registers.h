@@ -28,7 +28,9 @@ class LocalRegisters : public Registers {
     std::vector<std::vector<CompanionRow>> companions;
     for (const CompanionRange& range : table.looks_at(key.key, now, mutation))
       companions.push_back(rows_in(key.partition, range));
-    CO_TRY(RegisterTable::Write write, table.apply_with(key.key, now, companions, mutation));
+    CO_TRY(RegisterTable::Write write,
+           table.apply_with(key.key, now, remains_[name], companions, mutation));
+    remains_[name] = write.tombstone ? write.row : std::string();
     for (const Attachment& row : mutation.attachments) attach(key.partition, row);
     for (const auto& row : write.companions)
       replace({row.table, key.partition, row.key}, row.tombstone, row.row);
@@ -156,6 +158,7 @@ class LocalRegisters : public Registers {
   std::map<Name, std::string> rows_;
   std::set<Name> hidden_;
   std::map<Name, Rank> ranks_;  // of tombstones, too
+  std::map<Name, std::string> remains_;
   std::map<std::tuple<PartitionId, VersionId, std::string>, std::string> attachments_;
   std::map<std::pair<PartitionId, BucketId>, uint64_t> fences_;
 };

@@ -21,6 +21,7 @@ STORE = {
     "block": {"meta", "quorum"},
     "merged": {"meta", "quorum", "register"},
     "objects": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged"},
+    "feed": {"meta", "quorum", "table", "crypt", "register", "objects"},
     "sync": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged", "objects"},
 }
 # Of base/, likewise.

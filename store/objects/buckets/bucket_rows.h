@@ -58,6 +58,7 @@ class BucketRows {
   Task<Status> put_chunks(OpenBucket& at, PartitionId partition, std::vector<Attachment> chunks,
                           TimePoint deadline);
   uint32_t layout_epoch() const { return topology_.layout()->epoch; }
+  std::shared_ptr<const LayoutState> layout() const { return topology_.layout(); }
 
   // The current wall times of a quorum of the key's replicas. REQUIRES: the bucket is strong.
   Task<Result<std::vector<WallTime>>> clocks(const OpenBucket& at, std::string key,

@@ -1,5 +1,6 @@
 #include "store/objects/buckets/bucket_state.h"
 
+#include <charconv>
 #include <utility>
 
 #include "store/policy/policy.h"
@@ -100,6 +101,9 @@ void parse_settings(BucketState& bucket) {
   if (std::string_view policy = setting("policy"); !policy.empty())
     bucket.policy = std::make_shared<const Policy>(Policy::stored(policy));
   bucket.quota = parse_quota(setting("quota"));
+  bucket.notifies = !setting(kNotificationSetting).empty();
+  const std::string_view watched = setting(kWatchedSetting);
+  std::from_chars(watched.data(), watched.data() + watched.size(), bucket.watched_until.ms);
 }
 
 }  // namespace covey

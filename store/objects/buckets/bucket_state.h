@@ -58,6 +58,11 @@ struct PublicAccessBlock {
 };
 std::string to_string(const PublicAccessBlock& block);
 
+// The settings by which a bucket has subscribers (store/feed): its rules for events, and until when
+// it is watched, as decimal milliseconds since 1970. S3 clients do not see the second.
+inline constexpr const char* kNotificationSetting = "notification";
+inline constexpr const char* kWatchedSetting = "watched";
+
 // A bucket under one generation. The state is shared and never changes, so its settings are parsed
 // once. Every change of the bucket makes a new state with the next generation.
 struct BucketState {
@@ -85,7 +90,9 @@ struct BucketState {
   Versioning versioning = Versioning::kNever;
   BucketLock lock;  // from the setting "object-lock"; then versioning stays on, whatever it says
   bool has_versions() const { return versioning != Versioning::kNever; }
-  Quota quota;  // from the setting "quota", which S3 clients do not see
+  Quota quota;             // from the setting "quota", which S3 clients do not see
+  bool notifies = false;   // it has kNotificationSetting
+  WallTime watched_until;  // from kWatchedSetting
   KeySpace space;
 };
 using BucketRef = std::shared_ptr<const BucketState>;
@@ -94,6 +101,10 @@ void parse_settings(BucketState& bucket);
 // Whether its policy or its ACL allows something to everybody.
 bool is_public(const BucketState& bucket);
 
+// What a change of an object is part of, where the change itself does not say. The numbers are
+// sent to other nodes.
+enum class Cause : uint8_t { kRequest = 0, kForm = 1, kCopy = 2, kLifecycle = 3 };
+
 // A bucket as one request works on it. Replicas refuse a request that was decided on an older
 // generation than they know. The store then reads the bucket again, asks `permit` about the new
 // state, and only then goes on, with a change that it builds anew from that state.
@@ -101,34 +112,47 @@ class OpenBucket {
  public:
   // May the request go on in this state of the bucket? Owns what it needs.
   using Permit = std::function<Status(const BucketState&)>;
+  // Who asks, as a serialized rows::ChangeOrigin. Called only where the bucket has subscribers.
+  // Owns what it needs.
+  using Origin = std::function<std::string()>;
 
   OpenBucket() = default;
   // Without `permit` the request may go on in any state: for requests of the operator and of the
   // store itself.
-  OpenBucket(BucketRef state, Permit permit = {}) : state_(std::move(state)) {
-    if (permit) permit_ = std::make_shared<const Permit>(std::move(permit));
+  OpenBucket(BucketRef state, Permit permit = {}, Origin origin = {}) : state_(std::move(state)) {
+    if (permit) request_ = std::make_shared<const Request>(std::move(permit), std::move(origin));
   }
 
   const BucketState& operator*() const { return *state_; }
   const BucketState* operator->() const { return state_.get(); }
   const BucketRef& state() const { return state_; }
   explicit operator bool() const { return state_ != nullptr; }
+  // Empty: no client asks.
+  std::string origin() const { return request_ && request_->origin ? request_->origin() : ""; }
+  Cause cause() const { return cause_; }
+  void set_cause(Cause cause) { cause_ = cause; }
 
   // Replaces the state by a newer one. Errors: kNoSuchBucket (the name belongs to another bucket
   // now), or those of `permit`.
   Status renew(BucketRef now) {
     if (now->id != state_->id)
       return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted and made again");
-    if (permit_) {
-      if (Status allowed = (*permit_)(*now); !allowed) return allowed;
+    if (request_) {
+      if (Status allowed = request_->permit(*now); !allowed) return allowed;
     }
     state_ = std::move(now);
     return {};
   }
 
  private:
+  struct Request {
+    Request(Permit may, Origin who) : permit(std::move(may)), origin(std::move(who)) {}
+    Permit permit;
+    Origin origin;
+  };
   BucketRef state_;
-  std::shared_ptr<const Permit> permit_;  // shared: requests are copied
+  std::shared_ptr<const Request> request_;  // shared: requests are copied
+  Cause cause_ = Cause::kRequest;
 };
 
 }  // namespace covey

@@ -58,6 +58,7 @@ rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& reques
   row.clear_lock();
   if (!request.lock.empty()) *row.mutable_lock() = to_message(request.lock);
   row.clear_order();
+  row.clear_highest_order();
   row.clear_null_version();
   row.clear_null();
   row.clear_owed();
@@ -151,6 +152,7 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
     }
     rows::ConditionsMessage conditions;
     set_conditions(conditions, request.conditions);
+    at.set_cause(Cause::kCopy);
     auto written = co_await heads_.write(at, request.key, row, std::move(conditions),
                                          std::move(attachments), deadline);
     if (written.is(ErrorCode::kPreconditionFailed)) references_.give_back(parts);

@@ -32,7 +32,9 @@ OpenBucket under_its_rules(BucketRef bucket) {
     if (rules_of(now) == rules_of(*bucket) && !now.deleting) return {};
     return fail(ErrorCode::kConflict, "the bucket's rules have changed");
   };
-  return OpenBucket(bucket, std::move(same));
+  OpenBucket opened(bucket, std::move(same));
+  opened.set_cause(Cause::kLifecycle);
+  return opened;
 }
 
 }  // namespace

@@ -84,8 +84,13 @@ class HeadTable : public RegisterTable {
                                        const std::optional<std::string>& current,
                                        const Mutation& mutation) const override;
   Result<Write> apply_with(std::string_view key, const std::optional<std::string>& current,
+                           std::string_view remains,
                            const std::vector<std::vector<CompanionRow>>& past,
                            const Mutation& mutation) const override;
+  // change_rows.cpp
+  std::optional<Write::Companion> change_of(std::string_view key, const Mutation& mutation,
+                                            const Write& write, const Rank& rank,
+                                            WallTime now) const override;
   std::optional<std::pair<VersionId, std::string>> inline_attachment(
       std::string_view row) const override;
   // The inline body, or the chunks of the manifest.

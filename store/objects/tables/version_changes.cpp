@@ -4,6 +4,7 @@
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 #include "store/objects/versions/lock.h"
+#include "store/objects/versions/order.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {
@@ -25,6 +26,18 @@ Result<std::optional<rows::HeadRow>> parse_current(const std::optional<std::stri
     TRY(now, parse_head(*current));
   }
   return now;
+}
+
+uint64_t highest_order(const rows::HeadRow& head) {
+  return std::max(head.order(), head.highest_order());
+}
+
+// The remains of a head's tombstone are the key's highest order. Releases below kOrderLevel refuse
+// a tombstone with remains, and they know no marked order.
+std::string remains_of(uint64_t highest) {
+  std::string remains;
+  if (is_marked(highest)) Writer(remains).u64(highest);
+  return remains;
 }
 
 // One write of a key with versions in the making.
@@ -62,6 +75,7 @@ struct Change {
 rows::HeadRow aside(rows::HeadRow row, int64_t now_ms) {
   row.clear_null();
   row.clear_owed();
+  row.clear_highest_order();
   row.set_noncurrent_ms(now_ms);
   return row;
 }
@@ -82,21 +96,23 @@ tl::unexpected<Error> no_such_version() {
 LockPass pass_of(const rows::HeadMutation& want) { return {want.passed_ms(), want.bypass()}; }
 
 Result<Write> put_version(std::string_view key, std::optional<rows::HeadRow> now,
-                          const rows::HeadMutation& want) {
+                          std::string_view remains, const rows::HeadMutation& want) {
   TRY(rows::HeadRow fresh, parse_head(want.row()));
   Change change{key, {}};
   fresh.set_conditional(true);
   fresh.set_replaced(now ? now->version() : "");
   fresh.set_null_version(want.suspended());
-  fresh.set_order(1);
+  fresh.set_order(
+      next_order(now ? highest_order(*now) : Reader(remains).u64(), want.first_order()));
   if (now) {
     change.settle(*now);
     // A "null" version replaces the one before it. Where that is the head it takes its place.
     const bool replaces = want.suspended() && is_null(*now);
     if (replaces) {
       TRY_STATUS(may_remove(now->lock(), pass_of(want)));
+      fresh.set_order(now->order());
+      fresh.set_highest_order(now->highest_order());
     }
-    fresh.set_order(replaces ? now->order() : now->order() + 1);
     rows::VersionMessage null = now->null();
     bool has_null = now->has_null();
     if (is_null(*now)) null = to_message({false, now->order(), name_of(*now).id}), has_null = true;
@@ -137,8 +153,9 @@ std::optional<rows::HeadRow> found_past(const rows::HeadRow& head,
 }
 
 // The next newest comes back. Its row stays where it is, and the removed one gets a tombstone there
-// as well. Where none is left the head's tombstone forgets the order: the next version takes the
-// first one again, so that every row is written anew before it can count.
+// as well. No order is given twice, so the new head or the tombstone keeps the highest one. The
+// next version then lies above every past row, and all of them count: none may be left in doubt
+// (Holder::look_at).
 Result<Write> remove_head(std::string_view key, rows::HeadRow head, const Rows& past) {
   Change change{key, {}};
   change.write.reply = told(head);
@@ -154,11 +171,13 @@ Result<Write> remove_head(std::string_view key, rows::HeadRow head, const Rows& 
     next.clear_restored();
     next.set_conditional(true);  // a Complete that is taken up again sees that its object has gone
     next.set_replaced(head.version());
+    if (is_marked(highest_order(head))) next.set_highest_order(highest_order(head));
     if (!is_null(next) && !is_null(head) && head.has_null()) *next.mutable_null() = head.null();
     change.put(next);
     return std::move(change.write);
   }
   change.write.tombstone = true;
+  change.write.row = remains_of(highest_order(head));
   return std::move(change.write);
 }
 
@@ -240,6 +259,7 @@ std::vector<CompanionRange> HeadTable::looks_at(std::string_view key,
 }
 
 Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<std::string>& current,
+                                    std::string_view remains,
                                     const std::vector<std::vector<CompanionRow>>& past,
                                     const Mutation& mutation) const {
   if (!of_versions(mutation)) return apply(current, mutation);
@@ -247,7 +267,7 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
   TRY(std::optional<rows::HeadRow> now, parse_current(current));
   if (want.kind() == rows::HeadMutation::PUT) {
     TRY_STATUS(check_write_conditions(want.conditions(), now ? &*now : nullptr));
-    return put_version(key, std::move(now), want);
+    return put_version(key, std::move(now), remains, want);
   }
   if (!now && want.has_target()) return no_such_version();
   if (!now) return fail(ErrorCode::kNoSuchKey, "no such object");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "store/objects/refusal.h"
+#include "store/objects/versions/order.h"
 
 namespace covey::sim {
 namespace {
@@ -29,7 +30,7 @@ int write_of(const ObjectInfo& info) {
 
 ChainLink link(const std::string& version, int write) {
   auto name = parse_version(version);
-  return {name ? static_cast<int>(name->order) : 0, write};
+  return {name ? static_cast<int64_t>(name->order >> kOrderMarkBits) : 0, write};
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ ChainLink ChainLink::of(std::string_view text) {
   std::string copy(text);
   char* colon = nullptr;
   ChainLink link;
-  link.order = static_cast<int>(std::strtol(copy.c_str(), &colon, 10));
+  link.order = std::strtol(copy.c_str(), &colon, 10);
   link.value = std::atoi(colon + 1);
   return link;
 }
@@ -39,7 +39,7 @@ Mutation ChainTable::remove(ChainLink link) {
   return m;
 }
 
-std::string ChainTable::link_key(std::string_view head, int order) {
+std::string ChainTable::link_key(std::string_view head, int64_t order) {
   return std::string(head) + "#" + std::to_string(2 * kOrdersEnd - order);
 }
 
@@ -50,20 +50,23 @@ std::vector<CompanionRange> ChainTable::looks_at(std::string_view key,
   const ChainLink newest = ChainLink::of(*current), wanted = ChainLink::of(m.body.substr(1));
   if (wanted.order >= newest.order && wanted != newest) return {};
   // The link itself, or the one that is next when the newest goes.
-  const int from = wanted == newest ? newest.order - 1 : wanted.order;
-  const int to = wanted == newest ? 0 : wanted.order;
+  const int64_t from = wanted == newest ? newest.order - 1 : wanted.order;
+  const int64_t to = wanted == newest ? 0 : wanted.order;
   return {{kLinks, link_key(key, from), link_key(key, to) + '\0', 1}};
 }
 
 Result<RegisterTable::Write> ChainTable::apply_with(
-    std::string_view key, const std::optional<std::string>& current,
+    std::string_view key, const std::optional<std::string>& current, std::string_view remains,
     const std::vector<std::vector<CompanionRow>>& links, const Mutation& m) const {
   ChainLink newest;
   if (current) newest = ChainLink::of(*current);
   Write write;
   if (m.body[0] == 'P') {
     if (current) write.companions.push_back(aside(key, newest));
-    write.row = ChainLink{newest.order + 1, std::atoi(m.body.c_str() + 1)}.text();
+    write.row =
+        ChainLink{(current ? newest.order : ChainLink::of(std::string(remains) + ":0").order) + 1,
+                  std::atoi(m.body.c_str() + 1)}
+            .text();
     write.reply = write.row;
     return write;
   }
@@ -71,7 +74,7 @@ Result<RegisterTable::Write> ChainTable::apply_with(
   const bool found = !links.empty() && !links[0].empty();
   if (current && wanted == newest) {
     write.tombstone = !found;
-    if (found) write.row = links[0][0].row;
+    write.row = found ? links[0][0].row : std::to_string(newest.order);
   } else if (found && ChainLink::of(links[0][0].row) == wanted) {
     write.row = *current;
   } else {

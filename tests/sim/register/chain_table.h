@@ -14,14 +14,16 @@ namespace covey {
 // One link of a chain. Its id, which put() replies, is its text "order:value": an order may be
 // given again after a removal, a value never is.
 struct ChainLink {
-  int order = 0;
+  int64_t order = 0;
   int value = 0;
   auto operator<=>(const ChainLink&) const = default;
   std::string text() const { return std::to_string(order) + ":" + std::to_string(value); }
   static ChainLink of(std::string_view text);
 };
 
-// The heads: the newest link. Of the companions only those of a lower order than the head's count.
+// The heads: the newest link. The tombstone of an empty chain keeps the last order, so the next
+// link lies above the rows that were left behind. Of the companions only those of a lower order
+// than the head's count.
 class ChainTable final : public RegisterTable {
  public:
   static constexpr TableId kId = TableId::kUploads;
@@ -30,7 +32,7 @@ class ChainTable final : public RegisterTable {
   static Mutation put(int value);
   static Mutation remove(ChainLink link);  // kNotFound: there is none
   // Where a link stands once it is not the newest; higher orders first.
-  static std::string link_key(std::string_view head, int order);
+  static std::string link_key(std::string_view head, int64_t order);
 
   TableId id() const override { return kId; }
   bool blind(const Mutation&) const override { return false; }
@@ -41,6 +43,7 @@ class ChainTable final : public RegisterTable {
                                        const std::optional<std::string>& current,
                                        const Mutation& mutation) const override;
   Result<Write> apply_with(std::string_view key, const std::optional<std::string>& current,
+                           std::string_view remains,
                            const std::vector<std::vector<CompanionRow>>& links,
                            const Mutation& mutation) const override;
   std::optional<std::pair<VersionId, std::string>> inline_attachment(

@@ -1,0 +1,118 @@
+#include "store/objects/tables/change_rows.h"
+
+#include <algorithm>
+
+#include "store/objects/tables/keys.h"
+#include "store/objects/tables/tables.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kThingTailBytes = sizeof(uint64_t) + VersionId::kSize + 1;
+
+struct NamedChange {
+  Aspect aspect;
+  rows::ChangeRow::Name name;
+};
+
+rows::ChangeRow::Name name_of_put(const rows::HeadRow& version, Cause cause) {
+  if (version.deletion() && cause == Cause::kLifecycle) return rows::ChangeRow::EXPIRE_MARKER;
+  if (cause == Cause::kCopy) return rows::ChangeRow::COPY;
+  if (cause == Cause::kForm) return rows::ChangeRow::POST;
+  return name_of_making(version);
+}
+
+// nullopt: clients see no difference.
+std::optional<NamedChange> name_change(const rows::HeadMutation& want,
+                                       const rows::HeadRow& version) {
+  using Row = rows::ChangeRow;
+  const auto cause = static_cast<Cause>(want.cause());
+  switch (want.kind()) {
+    case rows::HeadMutation::PUT: return {{Aspect::kObject, name_of_put(version, cause)}};
+    case rows::HeadMutation::DELETE:
+    case rows::HeadMutation::REMOVE:
+      // Every blind write of a key has the same change row, so order 0 has one for both.
+      return {{version.order() == 0 ? Aspect::kObject : Aspect::kRemoval,
+               cause == Cause::kLifecycle ? Row::EXPIRE : Row::DELETE}};
+    case rows::HeadMutation::TAGS:
+      return {{Aspect::kTags, want.tags().empty() ? Row::TAGS_DELETE : Row::TAGS_PUT}};
+    case rows::HeadMutation::ACL: return {{Aspect::kAcl, Row::ACL}};
+    case rows::HeadMutation::RETENTION: return {{Aspect::kRetention, Row::RETENTION}};
+    case rows::HeadMutation::HOLD: return {{Aspect::kLegalHold, Row::LEGAL_HOLD}};
+    case rows::HeadMutation::STORAGE_CLASS: return {{Aspect::kStorageClass, Row::TRANSITION}};
+    default: return std::nullopt;
+  }
+}
+
+}  // namespace
+
+std::string change_key(const Thing& thing) {
+  std::string key;
+  key.reserve(thing.head.size() + kThingTailBytes);
+  Writer w(key);
+  w.raw(thing.head), w.u64_be(thing.order), w.raw(thing.version.view());
+  w.u8(static_cast<uint8_t>(thing.aspect));
+  return key;
+}
+
+std::optional<Thing> thing_of(std::string_view change_key) {
+  if (change_key.size() < kShardPrefixBytes + kThingTailBytes) return std::nullopt;
+  Reader r(change_key);
+  Thing thing;
+  thing.head = r.raw(change_key.size() - kThingTailBytes);
+  thing.order = r.u64_be();
+  thing.version = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
+  thing.aspect = static_cast<Aspect>(r.u8());
+  return thing;
+}
+
+void describe_version(const rows::HeadRow& version, rows::ChangeRow& change) {
+  change.set_version(version.version());
+  change.set_order(version.order());
+  change.set_null_version(version.null_version());
+  change.set_size(version.size());
+  change.set_etag(version.etag());
+  change.set_storage_class(version.storage_class());
+  const auto type = version.headers().find("content-type");
+  change.set_content_type(type == version.headers().end() ? std::string() : type->second);
+  auto& metadata = *change.mutable_metadata();
+  metadata.Clear();
+  for (const auto& [name, value] : version.user_metadata()) {
+    rows::ChangeRow::Metadata& one = *metadata.Add();
+    one.set_name(name), one.set_value(value);
+  }
+  std::sort(metadata.pointer_begin(), metadata.pointer_end(),
+            [](const auto* a, const auto* b) { return a->name() < b->name(); });
+}
+
+rows::ChangeRow::Name name_of_making(const rows::HeadRow& version) {
+  if (version.deletion()) return rows::ChangeRow::DELETE_MARKER;
+  return version.parts() > 0 ? rows::ChangeRow::COMPLETE : rows::ChangeRow::PUT;
+}
+
+std::optional<RegisterTable::Write::Companion> HeadTable::change_of(std::string_view key,
+                                                                    const Mutation& mutation,
+                                                                    const Write& write,
+                                                                    const Rank& rank,
+                                                                    WallTime now) const {
+  // The write was made from this body, so all of this decodes.
+  rows::HeadMutation want;
+  want.ParseFromArray(mutation.body.data() + 1, static_cast<int>(mutation.body.size() - 1));
+  rows::HeadRow version;
+  version.ParseFromString(want.kind() == rows::HeadMutation::PUT ? write.row : write.reply);
+  const std::optional<NamedChange> named = name_change(want, version);
+  if (!named) return std::nullopt;
+  rows::ChangeRow change;
+  change.set_name(named->name);
+  change.set_sequencer(sortable(rank));
+  change.set_time_ms(now.ms);
+  change.set_versioned(mutation.body[0] == kVersioned);
+  if (!want.origin().empty()) change.mutable_origin()->ParseFromString(want.origin());
+  describe_version(version, change);
+  Thing thing{std::string(key), version.order(), {}, named->aspect};
+  if (thing.order > 0)
+    thing.version = VersionId::from_bytes(version.version()).value_or(VersionId{});
+  return Write::Companion{TableId::kChanges, change_key(thing), change.SerializeAsString()};
+}
+
+}  // namespace covey

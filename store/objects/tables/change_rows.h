@@ -1,0 +1,43 @@
+// Change rows: what a write of a head leaves for the bucket's subscribers (docs/adr/0017-feed.md).
+// Each thing has one row, which its next change replaces. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/core/ids.h"
+#include "proto/feed.pb.h"
+#include "proto/rows.pb.h"
+
+namespace covey {
+
+// Which thing of a version has changed. The numbers are stored.
+enum class Aspect : uint8_t {
+  kObject = 0,   // a version was made; of order 0: the key was written or deleted
+  kRemoval = 1,  // a version of another order was removed
+  kTags = 2,
+  kAcl = 3,
+  kRetention = 4,
+  kLegalHold = 5,
+  kStorageClass = 6,
+};
+
+// What the key of a change row says.
+struct Thing {
+  std::string head;    // the register key of the head
+  uint64_t order = 0;  // 0: what the key held before the bucket had versions, whichever version
+  VersionId version;   // zero for order 0
+  Aspect aspect = Aspect::kObject;
+};
+std::string change_key(const Thing& thing);
+// nullopt: no change row has this key.
+std::optional<Thing> thing_of(std::string_view change_key);
+
+// Sets what an event says of the version.
+void describe_version(const rows::HeadRow& version, rows::ChangeRow& change);
+// The name for the making of this version, if nothing is known of the request.
+rows::ChangeRow::Name name_of_making(const rows::HeadRow& version);
+
+}  // namespace covey
