@@ -74,6 +74,18 @@ def wait_until(what, check, seconds=SETTLES_WITHIN_S, pause=0.1):
     raise AssertionError(f"waited {seconds} s in vain: {what}; last: {last!r}")
 
 
+def served(call, **arguments):
+    """What the call returns. It is made again after 503, which a node may answer whenever it is slow; any other error is raised."""
+    end = time.monotonic() + SETTLES_WITHIN_S
+    while True:
+        try:
+            return call(**arguments)
+        except botocore.exceptions.ClientError as e:
+            if status_of(e) != 503 or time.monotonic() > end:
+                raise
+        time.sleep(0.1)
+
+
 def running(request, made, covey=None):
     """The rest of a fixture: yields the cluster while it runs; a failure of its tests shows its logs (conftest.py)."""
     request.module.running_cluster = made

@@ -3,7 +3,7 @@ import os
 import subprocess
 
 import pytest
-from local import LocalCluster, wait_until
+from local import LocalCluster, served, wait_until
 from test_full_metadata import check, fill, put_until_refused
 
 pytestmark = pytest.mark.long
@@ -12,9 +12,10 @@ SIZE = 4000  # of an object: it stands in the metadata
 
 
 def mounted(cluster):
-    """Whether node 1 has a btrfs of its own."""
+    """Whether node 1 has a btrfs of its own, at `disk`, for its metadata and data. Its log and the file with its process id are
+    not there: deploy/local-cluster has to write them while the disk is full."""
     image = os.path.join(cluster.dir, "image")
-    where = os.path.join(cluster.dir, "node1")
+    where = os.path.join(cluster.dir, "disk")
     os.makedirs(where)
     with open(image, "wb") as f:
         f.truncate(DISK_MIB << 20)
@@ -22,6 +23,12 @@ def mounted(cluster):
         if subprocess.run(command, capture_output=True, check=False).returncode != 0:
             return False
     cluster.mounts.append(where)
+    for part in ("meta", "data"):
+        folders = [os.path.join(where, part), os.path.join(cluster.dir, "node1", part)]
+        for folder in folders:
+            os.makedirs(folder)
+        subprocess.run(["mount", "--bind", *folders], check=True)
+        cluster.mounts.append(folders[1])
     return True
 
 
@@ -49,11 +56,11 @@ def test_a_full_btrfs(request):
             pytest.skip("no btrfs can be mounted here")
         made.up()
         client = made.client(1, timeout=60)
-        client.create_bucket(Bucket="full")
+        served(client.create_bucket, Bucket="full")
         node = os.path.join(made.dir, "node1")
         meta, journal = os.path.join(node, "meta"), os.path.join(node, "data", "metadata", "journal")
         for n in range(50):
-            client.put_object(Bucket="full", Key=f"early-{n}", Body=bytes([n]) * SIZE)
+            served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * SIZE)
         made.kill(1)
         forget_exemption(meta, "meta.mdb")
         forget_exemption(journal, "journal-")
@@ -66,13 +73,13 @@ def test_a_full_btrfs(request):
         assert all(exempt(journal).values()) and exempt(meta)["meta.mdb"], (exempt(journal), exempt(meta))
         assert warning not in made.covey(1, "doctor").stdout
 
-        other = fill(node, 1_000_000)
+        other = fill(os.path.join(made.dir, "disk"), 1_000_000)
         kept, messages = put_until_refused(client, "full", "late-", SIZE)
         print(f"{len(kept)} objects, then {messages}")
         kept.update({f"early-{n}": bytes([n]) * SIZE for n in range(50)})
         gone = set(sorted(kept)[::2])
         for key in sorted(gone):
-            client.delete_object(Bucket="full", Key=key)
+            served(client.delete_object, Bucket="full", Key=key)
             del kept[key]
         check(made, "full", kept, gone)
         for _ in range(3):

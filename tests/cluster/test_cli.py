@@ -126,7 +126,7 @@ def test_status_says_what_is_wrong_and_what_to_do(cluster):
     expect(cluster.covey(3, "status"), NO_NODE, "no node answers")
     cluster.heal()
     wait_until("the log says that it is back", lambda: " is back after " in cluster.log(1))
-    assert not [problem for problem in cluster.problems(1).values() if problem["severity"] != "note"]
+    wait_until("only notes are left", lambda: all(problem["severity"] == "note" for problem in cluster.status(1)["problems"]))
 
 
 def test_status_shows_the_background_jobs(cluster):

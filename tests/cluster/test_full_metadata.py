@@ -1,24 +1,34 @@
 """The metadata disk of every node is full: puts are refused, reads and deletes work, nodes start again, and it recovers."""
+import errno
 import os
+import subprocess
 
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, LocalCluster, status_of, wait_until
+from local import LONG, LocalCluster, served, status_of, wait_until
 
 pytestmark = pytest.mark.long
 DISK_MIB = 110
-REFUSED_IN_A_ROW = 20  # then the disk is full, and not just slow
+REFUSED_IN_A_ROW = 20  # with 507: then the disk is full for every key
+FILL_STEPS_MAX = 40
 
 
 def fill(path, leave_bytes):
     """A file that leaves about that much room beside it; removing it gives the room back."""
-    space = os.statvfs(path)
-    free = space.f_bavail * space.f_frsize
     name = os.path.join(path, "other-data")
     with open(name, "ab") as f:
-        if free > leave_bytes:
-            os.posix_fallocate(f.fileno(), f.tell(), free - leave_bytes)
+        for _ in range(FILL_STEPS_MAX):
+            subprocess.run(["sync", "--file-system", path], check=True)  # btrfs counts what was taken or freed only now
+            space = os.statvfs(path)
+            excess = space.f_bavail * space.f_frsize - leave_bytes
+            if excess <= 0:
+                break
+            try:
+                os.posix_fallocate(f.fileno(), os.path.getsize(name), excess)
+            except OSError as e:  # a node may have taken some of it meanwhile
+                if e.errno != errno.ENOSPC:
+                    raise
     return name
 
 
@@ -27,10 +37,10 @@ def put_until_refused(client, bucket, prefix, size):
     for n in range(200_000):
         key, body = f"{prefix}{n:06}", f"{prefix}{n}".encode().ljust(size, b".")
         try:
-            client.put_object(Bucket=bucket, Key=key, Body=body)
+            served(client.put_object, Bucket=bucket, Key=key, Body=body)
             kept[key], refusals = body, 0
         except ClientError as e:
-            assert status_of(e) in (503, 507), f"after {len(kept)} objects: {e}"
+            assert status_of(e) == 507, f"after {len(kept)} objects: {e}"
             messages.add((status_of(e), e.response["Error"]["Code"], e.response["Error"]["Message"]))
             refusals += 1
         if refusals == REFUSED_IN_A_ROW:
@@ -38,13 +48,17 @@ def put_until_refused(client, bucket, prefix, size):
     raise AssertionError("the disk never filled up")
 
 
+def keys_in(client, bucket):
+    pages = client.get_paginator("list_objects_v2").paginate(Bucket=bucket)
+    return {entry["Key"] for page in pages for entry in page.get("Contents", [])}
+
+
 def check(made, bucket, kept, gone):
     for k in made.nodes:
         client = made.client(k, timeout=60)
         for key in list(kept)[:: max(1, len(kept) // 50)]:
-            assert client.get_object(Bucket=bucket, Key=key)["Body"].read() == kept[key]
-        pages = client.get_paginator("list_objects_v2").paginate(Bucket=bucket)
-        listed = {entry["Key"] for page in pages for entry in page.get("Contents", [])}
+            assert served(client.get_object, Bucket=bucket, Key=key)["Body"].read() == kept[key]
+        listed = served(keys_in, client=client, bucket=bucket)
         assert set(kept) <= listed, f"node {k} lost {sorted(set(kept) - listed)[:5]}"
         assert not listed & gone, f"node {k} still shows {sorted(listed & gone)[:5]}"
 
@@ -59,10 +73,10 @@ def test_a_full_metadata_disk(request, size):
             pytest.skip("a small file system cannot be mounted here")
         made.up()
         client = made.client(1, timeout=60)
-        client.create_bucket(Bucket="full")
+        served(client.create_bucket, Bucket="full")
         kept = {}
         for n in range(100):
-            client.put_object(Bucket="full", Key=f"early-{n}", Body=bytes([n]) * size)
+            served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * size)
             kept[f"early-{n}"] = bytes([n]) * size
         pids = made.pids()
         # Something else takes the rest of the disks, but for a little.
@@ -70,7 +84,6 @@ def test_a_full_metadata_disk(request, size):
         more, messages = put_until_refused(client, "full", "late-", size)
         kept.update(more)
         print(f"{len(kept)} objects of {size}, then {messages}")
-        assert any(status == 507 for status, _, _ in messages), messages
         assert not [text for _, _, text in messages if "/" in text or "journal" in text or "LMDB" in text], messages
         check(made, "full", kept, set())
         told = made.check_told()
@@ -80,7 +93,7 @@ def test_a_full_metadata_disk(request, size):
         # Deletes go on, as many as a busy user makes, also where reads through the others show them.
         gone = set(list(kept)[::2][: 300 * LONG])
         for key in sorted(gone):
-            client.delete_object(Bucket="full", Key=key)
+            served(client.delete_object, Bucket="full", Key=key)
             del kept[key]
         check(made, "full", kept, gone)
         assert made.pids() == pids, f"a node ended\n{made.log_tail()}"

@@ -75,7 +75,7 @@ def test_lost_data_are_an_error_and_said_by_name(cluster, bucket):
     assert s3.get_object(Bucket=bucket, Key="whole")["Body"].read() == whole
 
     for k in cluster.nodes:
-        assert lost(cluster, k) == {(bucket, "photos/lost"), (bucket, "copy")}
+        wait_until(f"node {k} names both", lambda k=k: lost(cluster, k) == {(bucket, "photos/lost"), (bucket, "copy")})
         shown = cluster.covey(k, "status")
         assert shown.returncode != 0
         assert "data lost: 2 objects" in shown.stdout and f"in bucket {bucket}: copy, photos/lost" in shown.stdout
@@ -84,7 +84,7 @@ def test_lost_data_are_an_error_and_said_by_name(cluster, bucket):
     body = put(cluster, bucket, "photos/lost", 3)
     s3.delete_object(Bucket=bucket, Key="copy")
     cluster.wait_healthy()
-    assert lost(cluster, 1) == set()
+    wait_until("nothing is called lost", lambda: lost(cluster, 1) == set())
     assert s3.get_object(Bucket=bucket, Key="photos/lost")["Body"].read() == body
 
 

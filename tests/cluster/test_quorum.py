@@ -6,7 +6,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, LocalCluster, UNKNOWN_ERRORS, status_of, wait_until
+from local import LONG, LocalCluster, UNKNOWN_ERRORS, served, status_of, wait_until
 
 REFUSALS = ("ServiceUnavailable", "SlowDown")
 
@@ -82,8 +82,8 @@ def test_a_node_with_another_secret_is_refused(cluster, bucket):
         time.sleep(3)
         print("\n".join(ours()[:3] + theirs()[:3]))
         assert len(ours()) <= 12 and len(theirs()) <= 12, "the log is flooded"
-        shown = cluster.status(1)
-        assert len(shown["nodes"]) == 3 and shown["healthy"]
+        cluster.wait_healthy()
+        assert len(cluster.status(1)["nodes"]) == 3
         cluster.client(1).put_object(Bucket=bucket, Key="k", Body=b"v")
     finally:
         process.kill()
@@ -105,16 +105,16 @@ def test_a_full_disk_refuses_writes_only(part, mebibytes, size, request):
 
 def fill_up(made, size):
     client = made.client(1, timeout=60)
-    client.create_bucket(Bucket="full")
+    served(client.create_bucket, Bucket="full")
     pids, kept, refusals = made.pids(), [], 0
     for n in range(100_000):
         key = f"{n:06}"
         try:
-            client.put_object(Bucket="full", Key=key, Body=bytes([n % 251]) * size)
+            served(client.put_object, Bucket="full", Key=key, Body=bytes([n % 251]) * size)
             kept.append(key)
             refusals = 0
         except ClientError as e:
-            assert status_of(e) in (503, 507), f"after {len(kept)} objects: {e}"
+            assert status_of(e) == 507, f"after {len(kept)} objects: {e}"
             refusals += 1
             if refusals == 1:
                 print(f"after {len(kept)} objects of {size}: {status_of(e)} {e}")
@@ -124,23 +124,25 @@ def fill_up(made, size):
     assert made.pids() == pids, "a node ended"
     told = made.check_told()
     assert all(told.values()), f"the disks are full, and some take uploads: {told}"
-    assert all(node["used_bytes"] > len(kept) * size for node in made.status(1)["nodes"])
+    # Any node may lack an object, and a full one cannot catch up.
+    wait_until("two copies of each object are shown as used",
+               lambda: sum(node["used_bytes"] for node in made.status(1).get("nodes", [])) > 2 * len(kept) * size)
     for k in made.nodes:
         problem = wait_until("the full disk is named", lambda k=k: made.problems(k).get("disk-full"))
         assert problem["severity"] == "broken" and problem["since_ms"] > 0 and problem["next"], problem
-        assert made.problems(k)["uploads-refused"]["refuses_writes"]
+        assert wait_until("the refusals are named", lambda k=k: made.problems(k).get("uploads-refused"))["refuses_writes"]
         wait_until("the metrics say so, too", lambda k=k: made.metrics(k)["healthy"] == 0)
         wait_until("no room is promised", lambda k=k: made.status(k)["room"]["free_bytes"] == 0)
     wait_until("the log names it", lambda: "is full" in made.log(1))
     for key in kept[:: max(1, len(kept) // 100)]:
         for k in made.nodes:
-            assert made.client(k).get_object(Bucket="full", Key=key)["Body"].read() == bytes([int(key) % 251]) * size
+            assert served(made.client(k).get_object, Bucket="full", Key=key)["Body"].read() == bytes([int(key) % 251]) * size
     # Every other object, so that no segment is all garbage; then the rest.
     for gone in (kept[::2], kept[1::2]):
         for key in gone:
-            client.delete_object(Bucket="full", Key=key)
+            served(client.delete_object, Bucket="full", Key=key)
         for k in made.nodes:
-            shown = {e["Key"] for e in made.client(k).list_objects_v2(Bucket="full").get("Contents", [])}
+            shown = {e["Key"] for e in served(made.client(k).list_objects_v2, Bucket="full").get("Contents", [])}
             assert not shown & set(gone)
         wait_until("a small write is taken", lambda: client.put_object(Bucket="full", Key="again", Body=bytes(100)))
         began = time.monotonic()
@@ -148,5 +150,5 @@ def fill_up(made, size):
                    seconds=600, pause=1)
         print(f"large writes again {time.monotonic() - began:.0f} s after {len(gone)} deletions")
         for k in made.nodes:
-            assert made.client(k).get_object(Bucket="full", Key="large")["Body"].read() == bytes(size)
+            assert served(made.client(k).get_object, Bucket="full", Key="large")["Body"].read() == bytes(size)
     assert made.pids() == pids, "a node ended"

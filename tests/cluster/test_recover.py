@@ -54,7 +54,7 @@ def test_the_last_of_three_goes_on(cluster):
     with pytest.raises(ClientError) as refused:
         cluster.client(1).put_object(Bucket="recovered", Key="late", Body=b"late")
     assert status_of(refused.value) == 503
-    assert any(problem["kind"] == "read-only" for problem in cluster.status(1)["problems"])
+    wait_until("it says that it only reads", lambda: "read-only" in cluster.problems(1))
 
     done = recover(cluster, 1, "node2", "node3", "--accept-loss")
     assert done.returncode == 0, done.stderr
@@ -65,7 +65,8 @@ def test_the_last_of_three_goes_on(cluster):
     cluster.start_together([2, 3], wait=False)
     for k in (2, 3):
         wait_until(f"node {k} serves nothing", lambda k=k: given_up(cluster, k, "recovered"))
-    assert any("node2 is back" in problem["what"] for problem in cluster.status(1)["problems"])
+    wait_until("node 1 has heard of node 2",
+               lambda: any("node2 is back" in problem["what"] for problem in cluster.status(1).get("problems", [])))
 
     cluster.kill(2, 3)
     rebuilt = cluster.covey(2, "meta", "rebuild", "--node", "--replace")

@@ -107,7 +107,7 @@ def test_damage_of_a_running_node_is_repaired(cluster, bucket):
     assert found["bad_blocks"] > 0
     assert scrubbed(cluster, 3)["bad_blocks"] == 0
     check(cluster, bucket, digests, [3])
-    assert cluster.status(1)["copies_to_repair"] == 0
+    wait_until("nothing is left to repair", lambda: cluster.status(1).get("copies_to_repair") == 0)
     assert os.listdir(os.path.join(cluster.dir, "node3", "data", "quarantine"))
 
 
