@@ -38,15 +38,28 @@ pytest_suite() { # folder [pytest options]
       late) if ((name)); then left_out+=("$folder: $name tests"); fi ;;
       skipped) skipped+=("$name") ;;
       bad) bad=$((bad + 1)); fail "$name" ;;
+      why) explain "$name" ;;
     esac
   done < <(python3 - "$report" <<'PY'
-import sys, xml.etree.ElementTree as tree
+import re, sys, xml.etree.ElementTree as tree
+LINES, PLACES, WIDTH = 3, 3, 300
+
+def why(trouble):
+    """The start of its message, and where it happened: the test's own line and the last calls from there, without libraries."""
+    said = [line.strip() for line in trouble.get("message", "").splitlines() if line.strip()]
+    places = re.findall(r"^(\S+\.py:\d+):(?: |$)", trouble.text or "", re.MULTILINE)
+    own = [place for place in places if not re.search(r"lib/python\d", place)]
+    own = own[:1] + own[1:][1 - PLACES:]
+    return [line[:WIDTH] for line in said[:LINES]] + (["at " + " > ".join(own)] if own else [])
+
 good = late = 0
 for case in tree.parse(sys.argv[1]).getroot().iter("testcase"):
     name = case.get("classname", "") + "::" + case.get("name", "")
     outcomes = {child.tag: child.get("message", "") for child in case}
     if "failure" in outcomes or "error" in outcomes:
         print("bad", name)
+        for line in why(next(child for child in case if child.tag in ("failure", "error"))):
+            print("why", line)
     elif "skipped" not in outcomes:
         good += 1
     elif outcomes["skipped"] == "no time left":

@@ -5,6 +5,8 @@ passed=0 failed=0 failures=() skipped=() rows=()
 count() { passed=$((passed + $1)) failed=$((failed + $2)); } # passed failed
 # What failed is named once more at the end.
 fail() { failures+=("$*"); count 0 1; }
+# A line that stands below the last failure there.
+explain() { failures+=("    $*"); }
 
 # With --minutes:
 minutes='' left_out=()
