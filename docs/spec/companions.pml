@@ -1,10 +1,13 @@
 /* Rows that are written together: a key's newest link (its head) and the links that stand behind it, its
  * companions (store/register/registers.h). A put moves the newest aside, a removal brings the next one back.
+ * No order is given twice: the head keeps the highest, also as a tombstone (link 0, order 0), and a put takes
+ * the next. So every row that an emptied chain left behind counts again after a put.
  * Judged: no link is lost, doubled or comes back. docs/spec/README.md says what was checked.
  *
  * Configuration (-D): HOLDERS ballots, ROWS Accepts each may send; OP0.. the operations; MERGE, FLOOR switch
- * rules on; BUG_* leaves one rule out. As in register.pml messages are never taken back, and whoever stops
- * takes no more steps. A reader's relay is an Accept that arrives late.
+ * rules on; IN_TURN lets the operations begin in their order only; BUG_* leaves one rule out.
+ * As in register.pml messages are never taken back, and whoever stops takes no more steps.
+ * A reader's relay is an Accept that arrives late.
  */
 
 #define PUT 5      /* else: the link to remove, 1 or 2 */
@@ -30,7 +33,7 @@
 #define CHOSEN(k) (HAS(a[k].acks, 0) + HAS(a[k].acks, 1) + HAS(a[k].acks, 2) >= 2)
 #define MAX(p, q) ((p) > (q) -> (p) : (q))
 
-typedef Accept { bit sent; byte link, order, holds, acks; byte row[PLACES] };
+typedef Accept { bit sent; byte link, order, highest, holds, acks; byte row[PLACES] };
 Accept a[RANKS + 1];
 typedef Replica { byte promised, head, low, sure; byte row[PLACES]; bit known };
 Replica c[3];
@@ -123,6 +126,7 @@ inline see_row(i) {
 #define NEXT (1 + (b - 1) * ROWS + s)
 #define SEND(l, o, h)                                                                            \
   s++; assert(!a[NEXT].sent); a[NEXT].sent = 1; a[NEXT].link = l; a[NEXT].order = o; a[NEXT].holds = h; \
+  a[NEXT].highest = MAX(a[top].highest, o);                                                      \
   a[NEXT].row[1] = NOT_SENT; a[NEXT].row[2] = NOT_SENT; a[NEXT].row[3] = NOT_SENT
 /* A head in doubt goes with its rows. */
 inline send_again() {
@@ -144,8 +148,14 @@ inline told(o, what) {
   fi
 }
 
+#ifdef IN_TURN
+#define ITS_TURN(o) ((o) == 0 || state[MAX(o, 1) - 1] != NEW)
+#else
+#define ITS_TURN(o) true
+#endif
 #define PICK(o)                                                                                  \
-  :: atomic { KIND(o) != 0 && state[o] == NEW && s < ROWS -> op = o; state[o] = PENDING;         \
+  :: atomic { KIND(o) != 0 && state[o] == NEW && ITS_TURN(o) && s < ROWS ->                      \
+              op = o; state[o] = PENDING;                                                        \
               if :: KIND(o) != PUT -> leaving[KIND(o)]++ :: else fi }; break
 #define LOOK(o)                                                                                  \
   :: atomic { state[o] == DOUBT && BALLOT(attempt[o]) < b && s < ROWS -> op = o; looking = 1 }; break
@@ -182,16 +192,17 @@ again:
   if
   :: KIND(op) == PUT ->
      atomic {
-       s < ROWS && a[top].order < PLACES - (a[top].link != 0) ->
-       SEND(LINK(op), a[top].order + 1, a[top].holds | (1 << op));
+       s < ROWS && a[top].order < PLACES ->
+       SEND(LINK(op), a[top].highest + 1, a[top].holds | (1 << op));
        if :: a[top].link != 0 -> a[NEXT].row[a[top].order] = a[top].link :: else fi;
        goto sent
      }
-  :: KIND(op) != PUT && (a[top].order < KIND(op) || (a[top].order == KIND(op) && a[top].link != KIND(op))) ->
+  :: KIND(op) != PUT && a[top].order < KIND(op) ->
      atomic { told(op, 2); goto again }
   :: else
   fi;
   LEARN_ROWS;
+  /* A removal first commits the rows in doubt below the head, also where they say that none is left. */
 #ifndef BUG_ROW_IN_DOUBT
   if
   :: (doubt[1] && a[top].order > 1) || (doubt[2] && a[top].order > 2) || (doubt[3] && a[top].order > 3) ->
@@ -272,7 +283,7 @@ proctype Reader() {
 
 init {
   atomic {
-    a[1].sent = 1; a[1].link = 2; a[1].order = 2; a[1].acks = 7;
+    a[1].sent = 1; a[1].link = 2; a[1].order = 2; a[1].highest = 2; a[1].acks = 7;
     a[1].row[1] = 1; a[1].row[2] = NOT_SENT; a[1].row[3] = NOT_SENT;
     there[1] = 1; there[2] = 1;
     byte r;
