@@ -178,7 +178,8 @@ Task<HttpResponse> PoliciesApi::explain(Json wish) {
   if (!read) co_return error_reply(read.error());
   read_resource(text_of(wish, "resource"), doubt);
   const std::string_view action = doubt.what.action->name;
-  if (action == "s3:ListAllMyBuckets" || action == "s3:CreateBucket")
+  if (action == "s3:ListAllMyBuckets" || action == "s3:CreateBucket" ||
+      action == "s3:ListenNotification")
     co_return reply(200,
                     decision_json(decide_alone(doubt.asker, *doubt.what.action, doubt.bucket)));
   auto bucket = co_await sources_.objects.buckets().find(doubt.bucket, call_deadline(clock_),

@@ -36,6 +36,7 @@ inline constexpr Action kActions[] = {
     {"s3:CreateBucket", ""},
     {"s3:DeleteBucket", ""},
     {"s3:TagResource", ""},
+    {"s3:ListenNotification", ""},  // MinIO's, as s3:ListenBucketNotification
 
     // What a bucket holds.
     {"s3:ListBucket", "", GrantKind::kRead, AclOf::kBucket, kAclRead},
@@ -43,6 +44,8 @@ inline constexpr Action kActions[] = {
     {"s3:ListBucketMultipartUploads", "", GrantKind::kRead, AclOf::kBucket, kAclRead},
     {"s3:ListMultipartUploadParts", "", GrantKind::kRead, AclOf::kBucket, kAclRead},
     {"s3:GetBucketLocation", "", GrantKind::kRead, AclOf::kBucket, kAclRead},
+    {"s3:ListenBucketNotification", "", GrantKind::kRead, AclOf::kNobody, kAclFull,
+     OpenTo::kSigned},
 
     // Objects.
     {"s3:GetObject", "s3:GetObjectVersion", GrantKind::kRead, AclOf::kObject, kAclRead},

@@ -275,6 +275,16 @@ Decision decide_service(const Asker& asker, std::string_view action, std::string
   return {Verdict::kDenied, "no policy of the user allows it"};
 }
 
+Decision decide_granted(const Asker& asker, std::string_view action, std::string_view resource) {
+  if (asker.who.anonymous) return {Verdict::kDenied, kUnsigned};
+  const PolicyQuestion question{user_of(asker.who), action,        resource, asker.who.user_id,
+                                std::nullopt,       asker.context, nullptr};
+  bool wants_tags = false;
+  const Decision own = ask_own(asker, question, wants_tags);
+  if (!own.allowed() && !own.reason.empty()) return own;
+  return within_limits(asker, question, {Verdict::kAllowed, "an operator has granted it"});
+}
+
 Decision decide_alone(const Asker& asker, const Action& action, std::string_view bucket) {
   if (asker.who.anonymous) return {Verdict::kDenied, kUnsigned};
   const std::string arn = "arn:aws:s3:::" + std::string(bucket);

@@ -4,6 +4,7 @@
 // authorizes a request", S3 user guide.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -25,6 +26,8 @@ struct Asker {
   // The policies that limit the sender's session: it may do no more than they allow. Null: no
   // limit.
   std::shared_ptr<const PolicySet> limits;
+  // For events. No string, because every request would allocate for it.
+  std::array<char, 16> request_id = {};
 };
 // Shared: a decision may be asked for again after the request has ended.
 using AskerRef = std::shared_ptr<const Asker>;
@@ -79,6 +82,10 @@ Decision decide_alone(const Asker& asker, const Action& action, std::string_view
 // The same for actions outside of S3: "iam:CreateUser", "sts:AssumeRole". Only a policy of the user
 // allows them. `resource`: an ARN.
 Decision decide_service(const Asker& asker, std::string_view action, std::string_view resource);
+
+// For such an action that an operator has granted the user. It is allowed unless a policy of the
+// user denies it, or the policies of the session do not allow it.
+Decision decide_granted(const Asker& asker, std::string_view action, std::string_view resource);
 
 // The names under which policies know the user.
 PolicyUser user_of(const Identity& who);

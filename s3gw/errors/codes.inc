@@ -167,3 +167,19 @@ S3_CODE(MissingAuthenticationToken, 403, "The request is not signed.")
 S3_CODE(NoSuchEntity, 404, "There is no such resource.")
 S3_CODE(PackedPolicyTooLarge, 400, "The session's policies are too long.")
 S3_CODE(ValidationError, 400, "A parameter does not keep to its limits.")
+
+// Of SQS. Source: AWS, "Common errors" and the errors of each action, SQS API reference.
+S3_CODE(BatchEntryIdsNotDistinct, 400, "Two or more entries of the batch have the same Id.")
+S3_CODE(EmptyBatchRequest, 400, "The batch has no entries.")
+S3_CODE(InvalidAttributeName, 400, "There is no such attribute.")
+S3_CODE(InvalidBatchEntryId, 400,
+        "The Id of an entry has 1 to 80 letters, digits, hyphens and underscores.")
+S3_CODE(InvalidParameterValue, 400, "The value of a parameter is not valid.")
+S3_CODE(MessageNotInflight, 400,
+        "The message is not held under this receipt handle any more. Receive it again.")
+S3_CODE(MissingParameter, 400, "A required parameter is missing.")
+S3_CODE(QueueDoesNotExist, 400, "The specified queue does not exist.")
+S3_CODE(ReceiptHandleIsInvalid, 400,
+        "The receipt handle is not valid. Send the one that ReceiveMessage gave.")
+S3_CODE(TooManyEntriesInBatchRequest, 400, "A batch has at most 10 entries.")
+S3_CODE(UnsupportedOperation, 400, "The queue does not support this action.")

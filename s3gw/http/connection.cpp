@@ -30,6 +30,16 @@ std::string_view path_of(const HttpRequest& request) {
   return std::string_view(request.target).substr(0, request.target.find('?'));
 }
 
+// May another request follow on this connection? What is left of the body must be here already or
+// be little. `sending`: the client does not wait for "100 Continue".
+bool may_keep_alive(HttpParser& parser, bool sending, uint64_t received_bytes) {
+  if (parser.state() == HttpParser::State::kDone) return true;
+  if (parser.state() != HttpParser::State::kBody || !sending || parser.request().chunked)
+    return false;
+  int64_t left = parser.request().content_length - static_cast<int64_t>(received_bytes);
+  return left <= static_cast<int64_t>(kDrainBytesMax);
+}
+
 // A write under way; lives in the frame of send().
 struct Write {
   uv_write_t request;
@@ -233,7 +243,7 @@ Task<void> HttpConnection::answer(std::shared_ptr<HttpConnection> self) {
   report_.transfer.began = host_.loop().now();
   HttpResponse response = co_await host_.handler().handle(parser_.request());
   enter(Phase::kAnswering, host_.limits().write_stall);
-  if (!finish_body()) close_after_ = true;
+  if (!may_keep_alive(parser_, continue_sent_, body_pace_.received())) close_after_ = true;
   if (response.close) close_after_ = true;
   report_.tell(std::move(response.report), response.counter);
   bool sent = co_await send_response(std::move(response));
@@ -245,16 +255,6 @@ Task<void> HttpConnection::answer(std::shared_ptr<HttpConnection> self) {
   } else {
     next_request();
   }
-}
-
-// May another request follow on this connection? What is left of the body must be here already or
-// be little.
-bool HttpConnection::finish_body() {
-  if (parser_.state() == HttpParser::State::kDone) return true;
-  if (parser_.state() != HttpParser::State::kBody || !continue_sent_ || parser_.request().chunked)
-    return false;
-  int64_t left = parser_.request().content_length - static_cast<int64_t>(body_pace_.received());
-  return left <= static_cast<int64_t>(kDrainBytesMax);
 }
 
 Task<bool> HttpConnection::send_response(HttpResponse response) {

@@ -70,13 +70,13 @@ class HttpConnection : private HttpParser::BodySink,
   void peer_ended();
   void on_body(std::string_view piece) override;
   Task<Result<Blob>> next(size_t max_bytes) override;
+  bool ending() const override { return broken_ || peer_ended_ || host_.draining(); }
 
   Task<void> answer(std::shared_ptr<HttpConnection> self);
   Task<void> drain(std::shared_ptr<HttpConnection> self);
   Task<bool> send_response(HttpResponse response);
   Task<bool> send_stream(HttpResponse& response, std::string head, Blob first, bool chunked);
   Task<bool> send(std::vector<Blob> pieces);
-  bool finish_body();  // true: the connection can take another request
   void next_request();
   void linger();
   void refuse(int status, std::string_view why);

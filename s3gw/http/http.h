@@ -28,6 +28,9 @@ class HttpBody {
   // connection or sent less than it declared), kTimeout (it dripped below the minimum rate),
   // kInvalid (bad chunk framing).
   virtual Task<Result<Blob>> next(size_t max_bytes) = 0;
+  // For a handler that waits for something to happen: whether it should answer now, because the
+  // client has closed the connection or the server stops.
+  virtual bool ending() const { return false; }
 };
 
 struct HttpRequest {

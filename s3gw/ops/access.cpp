@@ -1,6 +1,7 @@
 // Rights of a request: what s3gw/access decides, with what it must know fetched.
 #include <algorithm>
 
+#include "proto/feed.pb.h"
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
@@ -60,6 +61,21 @@ static OpenBucket::Permit permit_of(AskerRef asker, Terms terms, std::vector<Ans
   };
 }
 
+// The permit beside it in the OpenBucket owns `asker`. With a plain pointer nothing is allocated.
+static OpenBucket::Origin origin_of(const Asker* asker) {
+  return [asker] {
+    constexpr size_t kAgentBytesMax = 200;
+    rows::ChangeOrigin origin;
+    if (!asker->who.anonymous) origin.set_user(asker->who.display_name);
+    if (const std::string* address = asker->context.find("aws:sourceip"))
+      origin.set_address(*address);
+    if (const std::string* agent = asker->context.find("aws:useragent"))
+      origin.set_agent(agent->substr(0, kAgentBytesMax));
+    origin.set_request_id(asker->request_id.data(), asker->request_id.size());
+    return origin.SerializeAsString();
+  };
+}
+
 // Whether the sender may know that the key is missing. That needs the right to list this key.
 static bool may_hear_of(const Call& call, const std::string& key, const BucketState& bucket) {
   Asker asker = *call.asker;
@@ -114,7 +130,8 @@ Task<Result<OpenBucket>> open_state(Call& call, BucketRef state, AccessRequest w
     CO_TRY_STATUS(outcome(decision));
     all.push_back({std::move(what), by_object ? object : std::nullopt});
   }
-  co_return OpenBucket(std::move(state), permit_of(asker, std::move(terms), std::move(all)));
+  co_return OpenBucket(std::move(state), permit_of(asker, std::move(terms), std::move(all)),
+                       origin_of(asker.get()));
 }
 
 // Looks whether the sender was given other policies a moment ago through another node. Where no

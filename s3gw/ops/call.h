@@ -58,7 +58,7 @@ struct Call {
   Route route;        // the requested operation
   AskerRef asker;     // `who`, and all that policies may check in the request
   OpenBucket bucket;  // opened before the handler runs, unless there is none yet (CreateBucket)
-  bool of_service = false;                                          // the request is for ServiceApi
+  ServiceApi* service = nullptr;                                    // null: the request is for S3
   std::vector<std::pair<std::string, std::string>> error_elements;  // <Key>, <ArgumentName>, ...
   std::vector<std::pair<std::string, std::string>> error_headers;   // ETag of a 304 or 412, ...
   bool changes_iam = false;                                         // for the audit log
@@ -205,5 +205,9 @@ ReplyTask put_object_retention(Call&);
 ReplyTask get_object_legal_hold(Call&);
 ReplyTask put_object_legal_hold(Call&);
 ReplyTask preflight(Call&);
+
+ReplyTask get_bucket_notification(Call&);
+ReplyTask put_bucket_notification(Call&);
+ReplyTask listen_to_events(Call&);
 
 }  // namespace covey

@@ -143,15 +143,32 @@ static Task<Status> open_addressed(Call& call) {
   co_return co_await authorize(call, freshness);
 }
 
-static bool is_for_service(const Call& call) {
-  return call.gateway.settings().services && call.bucket_name.empty() && call.key.empty() &&
-         (call.http.method == "POST" || (call.http.method == "GET" && call.has("Action")));
+// A queue's path is /ACCOUNT/NAME, which could be an object's. So the signature or the action
+// tells.
+static bool is_for_queues(const Call& call) {
+  constexpr size_t kAccountDigits = 12;
+  constexpr std::string_view kScope = "/sqs/aws4_request";
+  const std::string& account = call.bucket_name;
+  if (!account.empty() && (account.size() != kAccountDigits || !parse_number(account)))
+    return false;
+  return call.header("x-amz-target").value_or("").starts_with("AmazonSQS.") ||
+         call.header("authorization").value_or("").find(kScope) != std::string_view::npos ||
+         call.param_or_empty("X-Amz-Credential").ends_with(kScope);
+}
+
+// Null: the request is for S3.
+static ServiceApi* service_for(const Call& call) {
+  if (call.http.method != "POST" && !(call.http.method == "GET" && call.has("Action")))
+    return nullptr;
+  const GatewaySettings& settings = call.gateway.settings();
+  if (settings.events && is_for_queues(call)) return settings.events;
+  return call.bucket_name.empty() ? settings.services : nullptr;
 }
 
 static ReplyTask dispatch(Call& call) {
   CO_TRY_STATUS(read_address(call));
-  call.of_service = is_for_service(call);
-  if (call.of_service) co_return co_await call.gateway.settings().services->serve(call);
+  call.service = service_for(call);
+  if (call.service) co_return co_await call.service->serve(call);
   CO_TRY_STATUS(co_await refuse_minio_admin(call));
   // Terraform asks S3 Control for a bucket's tags first, and takes a 405 for "not here".
   if (call.header("x-amz-account-id")) co_return s3_error(S3Code::kMethodNotAllowed);
@@ -324,9 +341,9 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
     }
   }
   auto result = co_await dispatch(call);
-  HttpResponse reply = result            ? std::move(*result)
-                       : call.of_service ? settings_.services->refuse(call, result.error())
-                                         : error_reply(call, result.error());
+  HttpResponse reply = result         ? std::move(*result)
+                       : call.service ? call.service->refuse(call, result.error())
+                                      : error_reply(call, result.error());
   if (!result)
     if (auto other = minio_admin_reply(call, result.error())) reply = std::move(*other);
   if (!result && reply.status >= 500 && reply.status != 501) log_failure(call, result.error());

@@ -19,6 +19,7 @@
 namespace covey {
 
 struct Call;
+struct XmlNode;
 
 // AWS's other services that are asked for under "/", as a form: STS and IAM (s3gw/iam).
 class ServiceApi {
@@ -28,6 +29,17 @@ class ServiceApi {
   virtual Task<Result<HttpResponse>> serve(Call& call) = 0;
   // They have error documents of their own.
   virtual HttpResponse refuse(Call& call, const Error& error) = 0;
+};
+
+// The events of buckets (s3gw/events). As a ServiceApi it is SQS. For the other functions the
+// gateway has checked the sender's rights, and the arguments outlive the task.
+class EventApi : public ServiceApi {
+ public:
+  virtual Task<Result<HttpResponse>> get_rules(Call& call) = 0;
+  // `document`: a <NotificationConfiguration>.
+  virtual Task<Result<HttpResponse>> put_rules(Call& call, const XmlNode& document) = 0;
+  // To the addressed bucket, or to all.
+  virtual Task<Result<HttpResponse>> listen(Call& call) = 0;
 };
 
 struct GatewaySettings {
@@ -51,6 +63,7 @@ struct GatewaySettings {
   const SessionKeys* session_keys = nullptr;
   const Iam* iam = nullptr;
   ServiceApi* services = nullptr;
+  EventApi* events = nullptr;  // outlives the answers under way; null: there are no events
   // The cluster's (docs/adr/0012-levels.md). Null: the highest that this release knows.
   std::function<uint32_t()> level;
   // Is told of every request; outlives the answers under way. Null: nobody is.

@@ -211,6 +211,7 @@ ReplyTask post_object(Call& call) {
   CO_TRY_STATUS(refuse_unsupported(call));
   PutRequest request;
   request.bucket = call.bucket;
+  request.bucket.set_cause(Cause::kForm);
   request.key = key;
   CO_TRY(request.attributes, read_attributes(call));
   request.attributes.tags = call.asker->context.tags;

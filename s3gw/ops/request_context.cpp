@@ -174,6 +174,7 @@ static std::shared_ptr<Asker> ask_for(const Call& call, std::string_view operati
   asker->who = call.who.identity;
   asker->policies = policies_of(call);
   asker->limits = limits_of(call);
+  call.request_id.copy(asker->request_id.data(), asker->request_id.size());
   RequestContext& context = asker->context;
   const auto& session = asker->who.session;
   if (session) tell_session(*session, context);

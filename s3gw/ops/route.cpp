@@ -13,6 +13,7 @@ namespace covey {
 
 static constexpr Route kServiceRoutes[] = {
     {"ListBuckets", "GET", "", 0, 0, list_buckets},
+    {"ListenNotification", "GET", "events", 0, 0, listen_to_events},  // MinIO's
 };
 
 // The sub-resources that are settings stand in settings.cpp.
@@ -32,6 +33,9 @@ static constexpr Route kBucketRoutes[] = {
     {"PutBucketPolicy", "PUT", "policy", 0, 0, put_bucket_policy},
     {"DeleteBucketPolicy", "DELETE", "policy", 0, 0, delete_bucket_policy},
     {"GetBucketPolicyStatus", "GET", "policyStatus", 0, 0, get_bucket_policy_status},
+    {"GetBucketNotification", "GET", "notification", 0, 0, get_bucket_notification},
+    {"PutBucketNotification", "PUT", "notification", 0, 0, put_bucket_notification},
+    {"ListenBucketNotification", "GET", "events", 0, 0, listen_to_events},  // MinIO's
     {"CreateSession", "GET", "session", 0, 0, nullptr},
     {"GetBucketDefaultStorageClass", "GET", "default-storage-class", 0, 0, nullptr},
     {"PutBucketDefaultStorageClass", "PUT", "default-storage-class", 0, 0, nullptr},
@@ -117,6 +121,7 @@ struct Asked {
   std::string_view unknown;  // a name without a value, as sub-resources have, that nobody knows
 };
 
+// AWS does not know "events", so the URL of an object may have it like any other parameter.
 static Result<Asked> read_query(Call& call) {
   Asked asked;
   for (const auto& [name, value] : call.query) {
@@ -124,7 +129,7 @@ static Result<Asked> read_query(Call& call) {
                                  [&name](const auto& known) { return known.first == name; });
     if (selector != std::end(kSelectors)) {
       asked.selectors |= selector->second;
-    } else if (is_subresource(name)) {
+    } else if (is_subresource(name) && (call.key.empty() || name != "events")) {
       if (!asked.subresource.empty() && asked.subresource != name) {
         std::string both = std::string(asked.subresource) + ", " + name;
         return call.bad_argument("Conflicting query string parameters: " + both, "ResourceType",

@@ -59,12 +59,6 @@ static std::string show_accelerate(std::string_view kept) {
   return xml.take();
 }
 
-static Kept parse_notification(Call&, const XmlNode& root) {
-  if (root.name != "NotificationConfiguration") return s3_error(S3Code::kMalformedXML);
-  if (!root.children.empty()) return not_built("Notification of events");
-  return std::optional<std::string>();
-}
-
 Result<std::string> check_ownership(std::string_view name, const Acl& acl,
                                     const std::string& owner) {
   auto ownership = ownership_named(name);
@@ -197,7 +191,6 @@ static constexpr BucketSetting kSettings[] = {
      {},
      nullptr,
      check_logging},
-    {"notification", {}, {{}, "NotificationConfiguration", ""}, parse_notification},
     {"object-lock",
      "ObjectLockConfiguration(ObjectLockEnabled Rule(DefaultRetention(Mode Days Years)))",
      {S3Code::kObjectLockConfigurationNotFoundError, {}, {}},

@@ -18,7 +18,8 @@ const ActionNames kPolicyActions[3] = {
      "GetBucketVersioning GetBucketWebsite GetEncryptionConfiguration "
      "GetIntelligentTieringConfiguration GetInventoryConfiguration GetLifecycleConfiguration "
      "GetMetricsConfiguration GetReplicationConfiguration ListBucket ListBucketMultipartUploads "
-     "ListBucketVersions PauseReplication PutAccelerateConfiguration PutAnalyticsConfiguration "
+     "ListBucketVersions ListenBucketNotification "
+     "PauseReplication PutAccelerateConfiguration PutAnalyticsConfiguration "
      "PutBucketAbac PutBucketAcl PutBucketCORS PutBucketDefaultStorageClass PutBucketLogging "
      "PutBucketNotification PutBucketObjectLockConfiguration PutBucketOwnershipControls "
      "PutBucketPolicy PutBucketPublicAccessBlock PutBucketRequestPayment PutBucketTagging "
@@ -62,7 +63,7 @@ const ActionNames kPolicyActions[3] = {
      "GetStorageLensGroup ListAccessGrants ListAccessGrantsInstances ListAccessGrantsLocations "
      "ListAccessPoints ListAccessPointsForObjectLambda ListAllMyBuckets ListCallerAccessGrants "
      "ListJobs ListMultiRegionAccessPoints ListStorageLensConfigurations ListStorageLensGroups "
-     "ListTagsForResource PutAccessGrantsInstanceResourcePolicy "
+     "ListTagsForResource ListenNotification PutAccessGrantsInstanceResourcePolicy "
      "PutAccessPointConfigurationForObjectLambda PutAccessPointPolicy "
      "PutAccessPointPolicyForObjectLambda PutAccessPointPublicAccessBlock "
      "PutAccountPublicAccessBlock PutJobTagging PutMultiRegionAccessPointPolicy "
@@ -175,7 +176,7 @@ constexpr PolicyKey kKeys[] = {
     // Some.
     {"s3:delimiter", kListings},
     {"s3:max-keys", kListings},
-    {"s3:prefix", kListings},
+    {"s3:prefix", "ListBucket ListBucketVersions ListenBucketNotification"},
     {"s3:versionid", kOfVersion},
     {"s3:existingobjecttag/", kOfTagged},
     {"s3:requestobjecttag/", kTagging, false, false, true},
