@@ -68,6 +68,8 @@ stage() { # folder binary root command that runs it...
   "$@" completion zsh >"$at/zsh/_covey"
   "$@" completion fish >"$at/fish/covey.fish"
   for file in "$root"/usr/share/doc/{lib*-dev,nlohmann-json3-dev,node-llhttp,libjs-cryptojs,node-qrcode-generator}/copyright; do
+    # These are loaded from the box's own packages, and are not in the binary.
+    if [[ $file =~ /lib(mosquitto|nats|rabbitmq|rdkafka)-dev/ ]]; then continue; fi
     printf '\n======== %s\n\n' "$(basename "$(dirname "$file")" -dev)"
     cat "$file"
   done >"$at/libraries.copyright"
