@@ -10,6 +10,7 @@ Status Accounts::open(const std::vector<std::string>& secrets) {
   users_->name_others([this](std::string_view id) { return iam_->name_of(id); });
   policies_ = std::make_unique<UserPolicies>(tables_, iam_.get());
   encryption_ = std::make_unique<EncryptionKeys>(tables_, clock_, secrets);
+  targets_ = std::make_unique<EventTargets>(tables_, secrets);
   return {};
 }
 
@@ -17,6 +18,7 @@ void Accounts::use_secrets(const std::vector<std::string>& secrets) {
   users_->use_secrets(secrets);
   session_keys_->use_secrets(secrets);
   encryption_->table().use_secrets(secrets);
+  targets_->use_secrets(secrets);
 }
 
 }  // namespace covey

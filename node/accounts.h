@@ -1,5 +1,5 @@
-// Accounts: users, roles, their keys and policies, and the keys that objects are encrypted with.
-// Every node holds all of them in memory (store/table).
+// Accounts: users, roles, their keys and policies, the keys that objects are encrypted with, and
+// the targets of events. Every node holds all of them in memory (store/table).
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "base/async/runtime.h"
 #include "store/crypt/encryption_keys.h"
+#include "store/feed/targets.h"
 #include "store/iam/iam.h"
 #include "store/iam/session_keys.h"
 #include "store/objects/users/key_users.h"
@@ -28,7 +29,7 @@ class Accounts {
   void use_secrets(const std::vector<std::string>& secrets);
   // Those with secrets in them.
   std::vector<SealedTable*> sealed() {
-    return {users_.get(), session_keys_.get(), &encryption_->table()};
+    return {users_.get(), session_keys_.get(), &encryption_->table(), targets_.get()};
   }
 
   // Where all below is stored.
@@ -39,6 +40,7 @@ class Accounts {
   Iam& iam() { return *iam_; }
   UserPolicies& policies() { return *policies_; }
   EncryptionKeys& encryption() { return *encryption_; }
+  EventTargets& targets() { return *targets_; }
 
  private:
   Clock& clock_;
@@ -48,6 +50,7 @@ class Accounts {
   std::unique_ptr<Iam> iam_;
   std::unique_ptr<EncryptionKeys> encryption_;
   std::unique_ptr<UserPolicies> policies_;
+  std::unique_ptr<EventTargets> targets_;
 };
 
 }  // namespace covey

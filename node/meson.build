@@ -4,6 +4,7 @@ subdir('service')
 subdir('cluster')
 subdir('grpc')
 subdir('logs')
+subdir('notify')
 subdir('admin')
 subdir('console')
 subdir('doctor')
@@ -12,9 +13,9 @@ subdir('cli')
 # Everything between the disks and the S3 API; the simulation runs it too.
 storage_lib = static_library('storage', run_command(together, 'storage',
   'accounts.cpp', 'block_layer.cpp', 'object_layer.cpp', 'row_layer.cpp', 'storage.cpp', 'storage_mover.cpp', check: true).stdout().split(), include_directories: root_inc,
-  dependencies: [objects_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
+  dependencies: [objects_dep, feed_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: root_inc,
-  dependencies: [objects_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
+  dependencies: [objects_dep, feed_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
 
 subdir('witness')
 
@@ -32,7 +33,7 @@ node_lib = static_library('node', run_command(together, 'node',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep])
+                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep])
 # Of a template that several libraries use, the linker keeps the first copy that it sees. These libraries come first and whole, so
 # that requests never run a copy from a library with `seldom_run`.
 optimised_libs = [
@@ -41,5 +42,5 @@ optimised_libs = [
   ring_lib, swim_lib, node_grpc_lib, logs_lib, sync_lib, sync_seedable_lib, block_repair_lib, cluster_lib, table_lib, witness_lib]
 executable('covey', 'main.cpp', include_directories: root_inc, link_whole: optimised_libs, link_with: node_lib,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep],
+                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep],
   install: true)

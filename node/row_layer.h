@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/async/runtime.h"
+#include "store/feed/tables.h"
 #include "store/merged/service.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/read_only.h"
@@ -42,6 +43,7 @@ class RowLayer {
   GarbageClock garbage_clock_;
   ConflictLog conflicts_;
   ObjectTables tables_;
+  FeedTables feed_tables_;
   std::unique_ptr<RegisterService> registers_;
   std::unique_ptr<ReadOnlyRegisters> read_only_;
   std::unique_ptr<RowSync> sync_;

@@ -13,6 +13,7 @@
 #include "node/metadata_place.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
+#include "node/notify/sinks.h"
 #include "node/own_problems.h"
 
 namespace covey {
@@ -343,7 +344,7 @@ Task<void> Server::wait_for_peers() {
 }
 
 Status Server::serve_s3() {
-  storage_->start();
+  storage_->start(sink_maker(config_.region));
   bucket_logs_ = std::make_unique<BucketLogs>(runtime_, storage_->objects().store(), config_.region,
                                               config_.bucket_log_interval);
   request_log_->use_bucket_logs(bucket_logs_.get());
@@ -467,6 +468,7 @@ Task<void> Server::stop() {
   local_.request_stop();
   TimePoint deadline = loop_.after(kDrainWithin);
   log_debug("stopping: requests");
+  if (storage_) storage_->end_waiting();
   Scope console_stop;  // neither port may take new requests while the other one drains
   if (console_) console_stop.spawn(console_->stop(deadline));
   if (s3_) co_await s3_->stop(deadline);
@@ -475,6 +477,8 @@ Task<void> Server::stop() {
   if (admin_http_) co_await admin_http_->stop(deadline);
   log_debug("stopping: {} tasks", scope_.running());
   co_await scope_.join();
+  log_debug("stopping: events");
+  if (storage_) co_await storage_->stop_events();
   log_debug("stopping: cluster");
   if (storage_) storage_->request_stop();
   if (cluster_started_) co_await cluster_->stop();

@@ -1,6 +1,7 @@
 #include "node/storage.h"
 
 #include "base/core/codec.h"
+#include "store/feed/service.h"
 #include "store/meta/node_rows.h"
 
 namespace covey {
@@ -64,12 +65,18 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   CO_TRY_STATUS(co_await rows_->open(tuning_.unsettled_max));
   accounts_ = std::make_unique<Accounts>(runtime_, kv_, peers_, topology_);
   CO_TRY_STATUS(accounts_->open(raw_secrets(secrets_)));
+  feeds_ = std::make_unique<FeedService>(FeedService::Deps{runtime_, kv_, rows_->registers(),
+                                                           peers_, topology_, accounts_->targets(),
+                                                           config_.event_backlog_bytes});
+  peers_.serve(PeerService::kFeed, *feeds_);
   mover_ = std::make_unique<StorageMover>(runtime_, kv_, rows_->registers(), rows_->sync(),
                                           blocks_->repair(), accounts_->tables(), topology_);
   co_return Status{};
 }
 
-void Storage::start() {
+Events& Storage::events() { return *feeds_; }
+
+void Storage::start(SinkMaker make_sink) {
   objects_ =
       std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
                                                       topology_, *blocks_, *rows_, *accounts_},
@@ -99,12 +106,22 @@ void Storage::start() {
   jobs_.start(scope_, objects_->rewrapper().job());
   jobs_.start(scope_, resync_->job());
   jobs_.start(scope_, rows_->usage().job());
+  for (Job& job : feeds_->start(objects_->store().buckets(), std::move(make_sink)))
+    jobs_.start(scope_, std::move(job));
 }
 
 Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
   auto report = co_await blocks_->repair().catch_up(partition, deadline);
   if (!report) co_return tl::unexpected<Error>(report.error());
   co_return Status();
+}
+
+void Storage::end_waiting() {
+  if (feeds_) feeds_->request_stop();
+}
+
+Task<void> Storage::stop_events() {
+  if (feeds_) co_await feeds_->stop();
 }
 
 void Storage::request_stop() {
@@ -114,6 +131,7 @@ void Storage::request_stop() {
 
 Task<void> Storage::stop() {
   request_stop();
+  co_await stop_events();
   if (rows_) co_await rows_->stop();
   co_await scope_.join();
   if (blocks_) co_await blocks_->close();

@@ -17,9 +17,12 @@
 #include "node/row_layer.h"
 #include "node/storage_mover.h"
 #include "proto/peers.h"
+#include "store/feed/events.h"
 #include "store/sync/resync.h"
 
 namespace covey {
+
+class FeedService;
 
 // Counts this start of the node, durably: the new number. Errors: kCorrupt, kNoSpace, kIo.
 Task<Result<uint64_t>> count_start(Kv& kv);
@@ -49,7 +52,11 @@ class Storage {
   // What runs for long is to end soon: before those are joined who wait for it.
   void request_stop();
   // Begins what goes on in the background; the topology has a layout and the peers answer.
-  void start();
+  void start(SinkMaker make_sink);
+  // Readers of queues and watchers get their answers now, so that their requests end.
+  void end_waiting();
+  // Saves how far events are told. Call it while the other nodes are still reached.
+  Task<void> stop_events();
   Task<void> stop();
 
   MemoryBudget& memory() { return memory_; }
@@ -61,6 +68,7 @@ class Storage {
   Accounts& accounts() { return *accounts_; }
   // REQUIRES: start() was called.
   ObjectLayer& objects() { return *objects_; }
+  Events& events();
   // All zero before start().
   std::optional<TimePoint> compared(PartitionId partition) const {
     return resync_ ? resync_->compared(partition) : std::nullopt;
@@ -91,6 +99,7 @@ class Storage {
   std::unique_ptr<Accounts> accounts_;
   std::unique_ptr<StorageMover> mover_;
   std::unique_ptr<ObjectLayer> objects_;
+  std::unique_ptr<FeedService> feeds_;
   std::unique_ptr<Resync> resync_;
 };
 

@@ -5,6 +5,7 @@
 #include "base/core/check.h"
 #include "base/core/seeded_bug.h"
 #include "store/meta/refused.h"
+#include "store/register/walk.h"
 
 namespace covey {
 
@@ -65,6 +66,11 @@ Acceptor::Outcome Acceptor::prepare(PartitionId id, const Ballot& ballot) {
   if (!state) return refusal(state.error());
   if (ballot < state->promised) return nack(state->promised, out.after);
   out.reply.promised = ballot;
+  {
+    const std::string feeds = register_store_prefix(TableId::kFeeds, id);
+    auto it = kv_.scan(feeds, behind_prefix(feeds));
+    if (it->valid() || !it->status()) out.reply.text.emplace();
+  }
   if (ballot == state->promised) return out;
   history_.begin(id, state->promised);
   state->promised = ballot;
@@ -137,10 +143,32 @@ Acceptor::Outcome Acceptor::learn_rows(const RegisterKey& from, const std::strin
   return out;
 }
 
+Acceptor::Outcome Acceptor::learn_positions(const FeedName& feed, const Rank& after, uint64_t limit,
+                                            const Ballot& ballot) {
+  Outcome out;
+  auto state = partition(feed.partition, out.after);
+  if (!state) return refusal(state.error());
+  // Only under exactly this promise: else a lower rank could still be accepted here.
+  if (ballot != state->promised && !SEEDED_BUG("feed-unpromised"))
+    return nack(state->promised, out.after);
+  auto page =
+      positions_.read(feed, after, Rank{ballot, 0}, std::clamp<size_t>(limit, 1, kLearnRowsMax));
+  if (!page) return refusal(page.error());
+  out.after = std::max(out.after, page->after);
+  out.reply.cut = page->cut;
+  if (page->cut) out.reply.last = sortable(page->all.back().position);
+  for (Positions::At& at : page->all)
+    if (at.row)
+      out.reply.companions.push_back(
+          {{TableId::kChanges, sortable(at.position) + at.key}, std::move(*at.row)});
+  return out;
+}
+
 void Acceptor::replaced(const RegisterKey& key, std::string_view store_key, const EntryView* old,
                         const Entry& fresh, WriteBatch& batch) {
   // The ranks of a key only rise.
   CHECK(!old || old->rank < fresh.rank || SEEDED_BUG("sync-merge-lower-rank"));
+  if (is_of_feeds(key.table)) return positions_.replaced(key, old, fresh, batch);
   const RegisterTable* table = tables_.find(key.table);
   if (!table) return;
   if (old && !old->tombstone) {
@@ -207,7 +235,8 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
   for (const Attachment& row : attachments)
     out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix), row.value);
   out.batch.put(std::move(store_key), encode_entry(entry));
-  if (entry.tombstone) out.batch.use_reserve();
+  // A cursor that moves frees space, too.
+  if (entry.tombstone || key.table == TableId::kFeeds) out.batch.use_reserve();
   changed(key.partition);
   return out;
 }
@@ -366,6 +395,8 @@ WriteBatch Acceptor::committed(const std::vector<CommitNotice>& notices) {
 }
 
 Result<bool> Acceptor::lacks(const CommitNotice& row) {
+  TRY(bool passed, positions_.passed(row.key, row.rank));
+  if (passed) return false;
   TRY(std::optional<KvValue> stored, kv_.get(register_store_key(row.key)));
   if (stored) {
     TRY(EntryView view, view_entry(stored->bytes));
@@ -381,6 +412,8 @@ Result<Merged> Acceptor::merge(const RegisterKey& key, const Entry& entry,
   CHECK(entry.committed);
   const RegisterTable* joining = tables_.find(key.table);
   if (joining && joining->joins()) return join(*joining, key, entry, attachments, batch);
+  TRY(bool passed, positions_.passed(key, entry.rank));
+  if (passed) return Merged::kKnown;
   std::string store_key = register_store_key(key);
   TRY(std::optional<KvValue> stored, kv_.get(store_key));
   Merged merged = Merged::kTaken;

@@ -10,6 +10,7 @@
 #include "store/meta/kv.h"
 #include "store/register/messages.h"
 #include "store/register/missed_rows.h"
+#include "store/register/positions.h"
 #include "store/register/rank_history.h"
 #include "store/register/usage.h"
 
@@ -41,7 +42,8 @@ enum class Merged : uint8_t {
 
 class Acceptor {
  public:
-  Acceptor(Kv& kv, const TableSet& tables) : kv_(kv), tables_(tables), usage_(kv, tables) {}
+  Acceptor(Kv& kv, const TableSet& tables)
+      : kv_(kv), tables_(tables), usage_(kv, tables), positions_(kv) {}
 
   // The caller writes `batch` at once (no suspension in between, so that steps see one another),
   // or, if it is empty, awaits durable(after); then it sends the reply.
@@ -50,11 +52,16 @@ class Acceptor {
     WriteBatch batch;
     KvVersion after = 0;
   };
+  // The answer has a text if the partition has feed rows here.
   Outcome prepare(PartitionId partition, const Ballot& ballot);
   Outcome learn(const RegisterKey& key, const Ballot& ballot);
   // Rows of [from.key, end), up to the `limit`th that exists.
   Outcome learn_rows(const RegisterKey& from, const std::string& end, uint64_t limit,
                      const Ballot& ballot);
+  // The first `limit` positions after `after` that lie below the ballot. Each is a companion of the
+  // answer: its key is the position and the change row's key, and its entry is that row.
+  Outcome learn_positions(const FeedName& feed, const Rank& after, uint64_t limit,
+                          const Ballot& ballot);
   // Takes the row with all its companions, or nothing. `epoch` is the layout epoch this node has
   // adopted: rows of other epochs are refused. REQUIRES: belong(entry, companions).
   Outcome accept(const RegisterKey& key, const Entry& entry, const Companions& companions,
@@ -90,6 +97,7 @@ class Acceptor {
   uint64_t changes(PartitionId partition) const;
   void changed(PartitionId partition);
   UsageRows& usage() { return usage_; }
+  Positions& positions() { return positions_; }
   MissedRows& missed() { return missed_; }
 
   Result<PartitionState> partition(PartitionId partition, KvVersion& after);
@@ -116,6 +124,7 @@ class Acceptor {
   RankHistory history_;
   MissedRows missed_;
   UsageRows usage_;
+  Positions positions_;
 };
 
 // A failure of this replica as an answer.

@@ -57,6 +57,8 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
   for (int tries = 0; tries < kMutationAttemptsMax; ++tries) {
     if (tries > 0) co_await calls_.pause(kContention);
     if (!calls_.in_time(deadline)) break;
+    if (mutation.under != Ballot{} && holdings_.held(key.partition) != mutation.under)
+      co_return fail(ErrorCode::kStale, "the ballot was lost");
     CO_TRY(Ballot ballot, co_await takeovers_.hold(key.partition, deadline));
     KeyState state;
     const KeyState* known = holdings_.learnt.find(store_key, ballot);
@@ -78,15 +80,11 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
     }
     const std::optional<Rank> rank = holdings_.next_rank(key.partition, ballot);
     if (!rank) continue;
-    Request accept;
-    accept.key = key;
-    accept.entry = entry_of(*table, write, mutation, state.entry);
-    accept.entry.rank = *rank;
-    accept.attachments = mutation.attachments;
-    accept.fence = mutation.fence;
-    if (!write.companions.empty()) accept.companions = companions_of(write);
+    Request accept = accept_of(*table, key, write, mutation, state.entry, *rank);
     Lost lost{mutation.operation, *rank, {}, false, mutation.fence};
-    for (const Companion& one : accept.companions) lost.with.push_back(one.name);
+    // A change row needs no barrier: one that stands without its head is checked before it is told.
+    for (const Companion& one : accept.companions)
+      if (one.name.table != TableId::kChanges) lost.with.push_back(one.name);
     KeyState fresh = state_after(accept.entry);
     SendResult sent = co_await writer_.replicate(std::move(accept), deadline);
     switch (sent.sending) {
@@ -181,6 +179,27 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
   if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
   if (!all) co_return try_again();
   co_return rows;
+}
+
+// The write as it is sent under its rank. The holder alone decides whether it gets a change row:
+// what a gateway knows of the bucket may be old.
+Request Holder::accept_of(const RegisterTable& table, const RegisterKey& key,
+                          RegisterTable::Write& write, const Mutation& mutation,
+                          const Entry& before, const Rank& rank) const {
+  if (key.table == TableId::kFeeds) {
+    begin_cursors(write.row, rank);
+  } else if (holdings_.feeds.records(key)) {
+    auto change = table.change_of(key.key, mutation, write, rank, calls_.clock().wall_now());
+    if (change) write.companions.push_back(std::move(*change));
+  }
+  Request accept;
+  accept.key = key;
+  accept.entry = entry_of(table, write, mutation, before);
+  accept.entry.rank = rank;
+  accept.attachments = mutation.attachments;
+  accept.fence = mutation.fence;
+  if (!write.companions.empty()) accept.companions = companions_of(write);
+  return accept;
 }
 
 // The companions of a write as they are sent.

@@ -25,9 +25,9 @@ class Holder {
         holdings_(holdings),
         notices_(notices),
         tables_(tables),
-        takeovers_(calls, replica, holdings),
         learner_(calls, replica, holdings),
-        writer_(calls, replica, holdings, notices) {}
+        writer_(calls, replica, holdings, notices),
+        takeovers_(calls, replica, holdings, learner_, writer_) {}
 
   // As Registers::mutate.
   Task<Result<std::string>> execute(RegisterKey key, Mutation mutation, TimePoint deadline);
@@ -37,7 +37,13 @@ class Holder {
   // Makes the key's state one that a quorum has under one rank, and a rank above `above`, unless
   // the key is missing there. Errors: kUnavailable, kNoSpace, kOverloaded.
   Task<Status> settle(RegisterKey key, Rank above, TimePoint deadline);
+  // The chosen state of a change row; it is settled first if it is in doubt. nullopt: there is
+  // none. Errors: kUnavailable, kStale, kNoSpace, kOverloaded.
+  Task<Result<std::optional<Entry>>> settle_change(RegisterKey key, Ballot ballot,
+                                                   TimePoint deadline);
 
+  Takeovers& takeovers() { return takeovers_; }
+  Learner& learner() { return learner_; }
   // Writes that wait for one key.
   size_t longest_queue() const { return turns_.longest(); }
 
@@ -52,6 +58,8 @@ class Holder {
                                                                 Ballot ballot,
                                                                 std::vector<CompanionRange> ranges,
                                                                 TimePoint deadline);
+  Request accept_of(const RegisterTable& table, const RegisterKey& key, RegisterTable::Write& write,
+                    const Mutation& mutation, const Entry& before, const Rank& rank) const;
   Companions companions_of(RegisterTable::Write& write) const;
 
   // ---- look_up.cpp: what became of a write whose answers were lost
@@ -68,17 +76,21 @@ class Holder {
                                    Rank attempt, TimePoint deadline);
 
   // ---- settle.cpp
-  Task<Attempt<void>> settle_under(Ballot ballot, RegisterKey head, RegisterKey key, Rank above,
-                                   TimePoint deadline);
+  RegisterKey head_of(const RegisterKey& key) const;
+  // Whether every cursor has passed this rank of a change row.
+  bool passed(const RegisterKey& key, const Rank& rank) const;
+  // Returns the key's row.
+  Task<Attempt<std::optional<Entry>>> settle_under(Ballot ballot, RegisterKey head, RegisterKey key,
+                                                   Rank above, TimePoint deadline);
 
   ReplicaCalls& calls_;
   Replica& replica_;
   Holdings& holdings_;
   CommitNotices& notices_;
   const TableSet& tables_;
-  Takeovers takeovers_;
   Learner learner_;
   RowWriter writer_;
+  Takeovers takeovers_;
   KeyTurns turns_;
 };
 

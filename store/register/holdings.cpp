@@ -6,7 +6,7 @@ namespace covey {
 
 std::optional<Ballot> Holdings::held(PartitionId partition) const {
   auto it = holdings_.find(partition);
-  if (it == holdings_.end() || !it->second.held) return std::nullopt;
+  if (it == holdings_.end() || !it->second.held || !it->second.open) return std::nullopt;
   return it->second.ballot;
 }
 
@@ -16,12 +16,24 @@ std::optional<Rank> Holdings::next_rank(PartitionId partition, const Ballot& bal
   return Rank{ballot, ++holding.seq};
 }
 
+Rank Holdings::last_rank(PartitionId partition) const {
+  const Holding& holding = holdings_.at(partition);
+  return {holding.ballot, holding.seq};
+}
+
+bool Holdings::holds(PartitionId partition, const Ballot& ballot) const {
+  auto it = holdings_.find(partition);
+  return it != holdings_.end() && it->second.held && it->second.ballot == ballot;
+}
+
 void Holdings::take(PartitionId partition, const Ballot& ballot) {
   Holding& holding = holdings_[partition];
   CHECK(holding.ballot < ballot);  // no two attempts share one
   holding.ballot = ballot;
   holding.held = true;
+  holding.open = false;
   holding.seq = 0;
+  feeds.forget(partition);
 }
 
 void Holdings::drop(PartitionId partition, const Ballot& ballot) {

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "store/register/acceptor.h"
+#include "store/register/held_feeds.h"
 #include "store/register/learnt.h"
 
 namespace covey {
@@ -16,15 +17,21 @@ class Holdings {
   Holdings(const TableSet& tables, const NodeId& self, uint32_t boot)
       : tables_(tables), tag_(node_tag(self)), boot_(boot) {}
 
-  // nullopt: not held.
+  // nullopt: not held, or not open yet.
   std::optional<Ballot> held(PartitionId partition) const;
   // The next rank under the ballot; nullopt: it is not held any more.
   std::optional<Rank> next_rank(PartitionId partition, const Ballot& ballot);
+  // The last rank that was given in the partition. REQUIRES: it was taken.
+  Rank last_rank(PartitionId partition) const;
+  // Also before it is open.
+  bool holds(PartitionId partition, const Ballot& ballot) const;
 
   // A ballot above all that were seen.
   Ballot next_ballot(uint32_t epoch) { return {epoch, ++counter_, tag_, boot_}; }
   // A quorum promised the ballot.
   void take(PartitionId partition, const Ballot& ballot);
+  // The feeds of the partition are learnt, so its keys may be written.
+  void open(PartitionId partition) { holdings_[partition].open = true; }
   // The ballot is given up, if it is still held.
   void drop(PartitionId partition, const Ballot& ballot);
   // The layout epoch has changed: ballots and what was learnt under them are void.
@@ -39,11 +46,12 @@ class Holdings {
   uint64_t promises(PartitionId partition) const;
 
   LearntStates learnt;
+  HeldFeeds feeds;
 
  private:
   struct Holding {
     Ballot ballot;
-    bool held = false;
+    bool held = false, open = false;
     uint64_t seq = 0;
     uint64_t promises = 0;
   };

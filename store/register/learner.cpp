@@ -74,7 +74,7 @@ struct Stand {
       committed = false;
     }
     if (top->entry.rank != row.entry.rank) return;
-    same.push_back(node);
+    if (!has_node(same, node)) same.push_back(node);
     committed = committed || row.entry.committed;
   }
 };
@@ -224,6 +224,43 @@ Task<Result<Learner::Rows>> Learner::learn_rows(PartitionId partition, Ballot ba
     request.key.key = end + '\0';
     request.limit = range.limit - learnt.exist.size();
   }
+}
+
+// ---- positions of a feed
+
+Task<Result<Learner::Changes>> Learner::learn_changes(FeedName feed, Ballot ballot, Rank after,
+                                                      size_t limit, TimePoint deadline) {
+  CO_TRY(ReplicasRef at, calls_.replicas(feed.partition));
+  if (at->epoch != ballot.epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
+  Request request;
+  request.verb = Verb::kLearnPositions;
+  request.epoch = at->epoch;
+  request.key = feed.key();
+  request.above = after;
+  request.limit = limit;
+  request.ballot = ballot;
+  CO_TRY(std::vector<Replies::Answer> answers, co_await ask_rows(at, request, deadline));
+  Changes learnt;
+  learnt.reach = {ballot, 0};
+  std::map<Rank, std::string_view> positions;
+  std::map<std::string_view, Stand> rows;
+  for (const Replies::Answer& one : answers) {
+    if (one.reply.cut) learnt.reach = std::min(learnt.reach, from_sortable(one.reply.last));
+    for (const Companion& row : one.reply.companions) {
+      const std::string_view name = row.name.key;
+      if (name.size() <= kSortableRankBytes) co_return tl::unexpected<Error>(no_quorum());
+      positions[from_sortable(name.substr(0, kSortableRankBytes))] =
+          name.substr(kSortableRankBytes);
+      rows[name.substr(kSortableRankBytes)].add(one.from, row);
+    }
+  }
+  for (const auto& [position, key] : positions) {
+    if (learnt.reach < position) break;
+    const Stand& row = rows[key];
+    learnt.all.push_back(
+        {position, std::string(key), row.top->entry, row.committed || at->sets.quorum(row.same)});
+  }
+  co_return learnt;
 }
 
 }  // namespace covey

@@ -24,6 +24,20 @@ class Learner {
   Task<Result<Rows>> learn_rows(PartitionId partition, Ballot ballot, CompanionRange range,
                                 TimePoint deadline);
 
+  // The first positions of a feed after `after` that lie below the ballot.
+  struct Changes {
+    struct At {
+      Rank position;
+      std::string key;
+      Entry row;  // the highest that a replica with a position of it has
+      bool chosen = false;
+    };
+    std::vector<At> all;
+    Rank reach;  // there are no others up to here
+  };
+  Task<Result<Changes>> learn_changes(FeedName feed, Ballot ballot, Rank after, size_t limit,
+                                      TimePoint deadline);
+
  private:
   Task<Result<KeyState>> judge(Request request, ReplicasRef at, Replies replies,
                                TimePoint deadline);

@@ -157,6 +157,8 @@ bool read_rest(Reader& r, Request& q) {
     case Verb::kSettle: return q.budget_ms = r.u32(), q.above = read_rank(r), true;
     case Verb::kLearnRows:
       return q.ballot = read_ballot(r), q.end = std::string(r.bytes()), q.limit = r.varint(), true;
+    case Verb::kLearnPositions:
+      return q.ballot = read_ballot(r), q.above = read_rank(r), q.limit = r.varint(), true;
   }
   return false;
 }
@@ -257,6 +259,9 @@ std::string encode_request(const Request& q) {
       break;
     case Verb::kSettle: w.u32(q.budget_ms), write_rank(w, q.above); break;
     case Verb::kLearnRows: write_ballot(w, q.ballot), w.bytes(q.end), w.varint(q.limit); break;
+    case Verb::kLearnPositions:
+      write_ballot(w, q.ballot), write_rank(w, q.above), w.varint(q.limit);
+      break;
   }
   return out;
 }

@@ -35,6 +35,8 @@ enum class Verb : uint8_t {
   kSettle = 13,
   // To a replica.
   kLearnRows = 14,  // [key.key, end): up to `limit` that exist
+  // From kFeedLevel on. key.key: the bucket's id; up to `limit` positions after `above`.
+  kLearnPositions = 15,
 };
 
 enum class Want : uint8_t { kRank = 0, kRow = 1, kRowInline = 2, kAll = 3 };

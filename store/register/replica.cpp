@@ -30,6 +30,9 @@ Acceptor::Outcome Replica::decide(const Request& q) {
     }
     case Verb::kLearn: return acceptor_.learn(q.key, q.ballot);
     case Verb::kLearnRows: return acceptor_.learn_rows(q.key, q.end, q.limit, q.ballot);
+    case Verb::kLearnPositions:
+      return acceptor_.learn_positions(feed_of(q.key.partition, q.key.key), q.above, q.limit,
+                                       q.ballot);
     case Verb::kAccept: {
       auto out = acceptor_.accept(q.key, q.entry, q.companions, q.attachments, q.fence,
                                   placement_.epoch());

@@ -5,6 +5,7 @@
 //   holder.h    holds partitions and writes their keys
 //   router.h    brings a mutation to the partition's holder
 //   reader.h    reads a key, ranges.h lists keys
+//   feed_holder.h  reads the changes of buckets with subscribers
 //
 // Loop thread only.
 #pragma once
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "base/core/level.h"
+#include "store/register/feed_holder.h"
 #include "store/register/fences.h"
 #include "store/register/proposals.h"
 #include "store/register/ranges.h"
@@ -67,6 +69,7 @@ class RegisterService final : public Registers, public PeerHandler {
   // What anti-entropy does here.
   Replica& replica() { return replica_; }
   Acceptor& acceptor() { return replica_.acceptor(); }
+  FeedHolder& feeds() { return feeds_; }
   const TableSet& tables() const { return tables_; }
   Levels levels() const;
 
@@ -94,6 +97,7 @@ class RegisterService final : public Registers, public PeerHandler {
   CommitNotices notices_;
   Fences fences_;
   Holder holder_;
+  FeedHolder feeds_;
   Router router_;
   KeyReader reader_;
   RangeReader ranges_;

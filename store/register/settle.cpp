@@ -8,10 +8,7 @@ namespace covey {
 // keep it from the others for ever. A quorum without the replica that holds a row in doubt says
 // nothing about that row: it is `above` that has what the quorum chose written over it.
 Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
-  const RegisterTable* table = tables_.find(key.table);
-  auto name = table ? table->head_of(key.key) : std::nullopt;
-  RegisterKey head = key;
-  if (name) head.table = name->first, head.key = std::move(name->second);
+  const RegisterKey head = head_of(key);
   const std::string store_key = register_store_key(head);
   bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
   if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
@@ -42,30 +39,66 @@ Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
   co_return done;
 }
 
+Task<Result<std::optional<Entry>>> Holder::settle_change(RegisterKey key, Ballot ballot,
+                                                         TimePoint deadline) {
+  RegisterKey head = head_of(key);
+  const std::string store_key = register_store_key(head);
+  bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
+  if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
+  auto settled = co_await settle_under(ballot, std::move(head), std::move(key), Rank{}, deadline);
+  turns_.release(store_key);
+  if (!settled) co_return tl::unexpected<Error>(std::move(settled.error().error));
+  co_return std::move(*settled);
+}
+
+// The key itself, unless it is a companion.
+RegisterKey Holder::head_of(const RegisterKey& key) const {
+  const RegisterTable* table = tables_.find(key.table);
+  auto name = table ? table->head_of(key.key) : std::nullopt;
+  return name ? RegisterKey{name->first, key.partition, std::move(name->second)} : key;
+}
+
+bool Holder::passed(const RegisterKey& key, const Rank& rank) const {
+  if (key.table != TableId::kChanges || SEEDED_BUG("feed-revived")) return false;
+  const HeldFeeds::Feed* feed = holdings_.feeds.find(feed_of(key.partition, key.key));
+  return feed && rank <= feed->floor;
+}
+
 // A companion is written together with its head, which is therefore committed first.
-Task<Attempt<void>> Holder::settle_under(Ballot ballot, RegisterKey head, RegisterKey key,
-                                         Rank above, TimePoint deadline) {
+Task<Attempt<std::optional<Entry>>> Holder::settle_under(Ballot ballot, RegisterKey head,
+                                                         RegisterKey key, Rank above,
+                                                         TimePoint deadline) {
   const bool companion = head.table != key.table || head.key != key.key;
   auto state = co_await learner_.learn(head, ballot, deadline);
   if (!state) co_return try_again(std::move(state.error()));
   if (companion && !state->chosen) {
     auto committed = co_await writer_.commit(head, *state, ballot, deadline);
-    if (!committed) co_return committed;
+    if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
   }
   Result<KeyState> row = *state;
   if (companion) row = co_await learner_.learn(key, ballot, deadline);
   if (!row) co_return try_again(std::move(row.error()));
+  std::optional<Entry> chosen;
+  // A change row that was told is never written again: others may have forgotten a later one.
+  if (passed(key, row->entry.rank)) {
+    if (passed(key, Rank{above.ballot, above.seq + 1}) || above == Rank{}) co_return chosen;
+    row = KeyState();
+  }
+  if (row->present) chosen = row->entry;
   const bool stands = above == Rank{} || (row->present && above < row->entry.rank);
   const bool enough = row->on_quorum || (row->chosen && SEEDED_BUG("register-settle-flagged"));
   if (enough && stands) {
     if (row->present) notices_.add(key, row->entry);
-    co_return Attempt<void>();
+    co_return chosen;
   }
   if (companion) {
     if (!row->present) row->entry.tombstone = true;
     state->companions.push_back({{key.table, key.key}, std::move(row->entry)});
   }
-  co_return co_await writer_.commit(std::move(head), *state, ballot, deadline);
+  auto committed = co_await writer_.commit(std::move(head), *state, ballot, deadline);
+  if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+  if (chosen) chosen->rank = state->entry.rank;
+  co_return chosen;
 }
 
 }  // namespace covey

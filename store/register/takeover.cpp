@@ -1,5 +1,6 @@
 #include "store/register/takeover.h"
 
+#include "base/core/seeded_bug.h"
 #include "store/register/attempt.h"
 #include "store/register/damage.h"
 
@@ -7,6 +8,8 @@ namespace covey {
 
 namespace {
 constexpr Duration kTakeOverStep = std::chrono::milliseconds(1000);
+
+bool has_feed_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
 }  // namespace
 
 Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) {
@@ -21,15 +24,55 @@ Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) 
     }
     one.under_way = true;
     one.ended.reset();
-    auto ballot = co_await take_over(partition, deadline);
+    Status taken = co_await take_over(partition, deadline);
     one.under_way = false;
-    if (ballot) holdings_.take(partition, *ballot);
     one.ended.set();
-    if (!ballot) co_return tl::unexpected<Error>(ballot.error());
+    if (!taken) co_return tl::unexpected<Error>(taken.error());
   }
 }
 
-Task<Result<Ballot>> Takeovers::take_over(PartitionId partition, TimePoint deadline) {
+// A ballot that is lost meanwhile is no error: hold() tries again.
+Task<Status> Takeovers::take_over(PartitionId partition, TimePoint deadline) {
+  CO_TRY(Promised promised, co_await prepare(partition, deadline));
+  holdings_.take(partition, promised.ballot);
+  Status learnt;
+  if (promised.has_feeds && !SEEDED_BUG("feed-unlearnt"))
+    learnt = co_await learn_feeds(partition, promised.ballot, deadline);
+  if (learnt) {
+    holdings_.open(partition);
+    co_return learnt;
+  }
+  holdings_.drop(partition, promised.ballot);
+  if (learnt.is(ErrorCode::kNoSpace)) co_return learnt;
+  co_await calls_.pause(kContention);
+  co_return Status();
+}
+
+// A feed row in doubt is committed: else the next holder might go by the one before it. Nobody
+// else writes in the partition yet, so no key's turn is needed.
+Task<Status> Takeovers::learn_feeds(PartitionId partition, Ballot ballot, TimePoint deadline) {
+  CompanionRange range{TableId::kFeeds, {}, std::string(BucketId::kSize + 1, '\xff'), SIZE_MAX};
+  while (true) {
+    CO_TRY(Learner::Rows rows,
+           co_await learner_.learn_rows(partition, ballot, range,
+                                        calls_.within(kTakeOverStep, deadline)));
+    for (CompanionRow& one : rows.exist)
+      holdings_.feeds.set(feed_of(partition, one.key), std::move(one.row));
+    for (const Companion& one : rows.in_doubt) {
+      const RegisterKey key{TableId::kFeeds, partition, one.name.key};
+      CO_TRY(KeyState state, co_await learner_.learn(key, ballot, deadline));
+      if (!state.chosen) {
+        auto committed = co_await writer_.commit(key, state, ballot, deadline);
+        if (!committed) co_return tl::unexpected<Error>(std::move(committed.error().error));
+      }
+      holdings_.feeds.set(feed_of(partition, key.key), std::move(state.entry.row));
+      range.begin = key.key + '\0';
+    }
+    if (rows.in_doubt.size() < kCompanionsMax) co_return Status();
+  }
+}
+
+Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, TimePoint deadline) {
   Error error = no_quorum();
   while (calls_.in_time(deadline)) {
     CO_TRY(ReplicasRef at, calls_.replicas(partition));
@@ -51,11 +94,13 @@ Task<Result<Ballot>> Takeovers::take_over(PartitionId partition, TimePoint deadl
     request.verb = Verb::kPrepare;
     request.key.partition = partition;
     request.ballot = ballot;
-    Status done =
-        co_await calls_.on_quorum(at, std::move(request), calls_.within(kTakeOverStep, deadline));
+    Replies replies;
+    Status done = co_await calls_.on_quorum(at, std::move(request),
+                                            calls_.within(kTakeOverStep, deadline), replies);
     // Another node may have gone above it meanwhile; then this replica has promised that.
     auto now = replica_.acceptor().partition(partition, after);
-    if (done && now && now->promised <= ballot && ballot.epoch == calls_.epoch()) co_return ballot;
+    if (done && now && now->promised <= ballot && ballot.epoch == calls_.epoch())
+      co_return Promised{ballot, !replies.who(has_feed_rows).empty()};
     if (!done) error = done.error();
     if (error.code == ErrorCode::kNoSpace || error.code == ErrorCode::kCorrupt) break;
     co_await calls_.pause(kContention);

@@ -1,18 +1,21 @@
 // Takeovers: makes this node a partition's holder, by a ballot that a quorum of its replicas
-// promises.
+// promises. It learns the partition's feeds before the first write, since they decide which writes
+// get a change row.
 #pragma once
 
 #include <map>
 
 #include "base/async/event.h"
-#include "store/register/calls.h"
+#include "store/register/learner.h"
+#include "store/register/writer.h"
 
 namespace covey {
 
 class Takeovers {
  public:
-  Takeovers(ReplicaCalls& calls, Replica& replica, Holdings& holdings)
-      : calls_(calls), replica_(replica), holdings_(holdings) {}
+  Takeovers(ReplicaCalls& calls, Replica& replica, Holdings& holdings, Learner& learner,
+            RowWriter& writer)
+      : calls_(calls), replica_(replica), holdings_(holdings), learner_(learner), writer_(writer) {}
 
   // The ballot under which this node holds the partition: at once, if it does. Errors:
   // kUnavailable (no quorum answered, or this node is no replica; with detail kDamagedPromise
@@ -24,11 +27,19 @@ class Takeovers {
     bool under_way = false;
     Event ended;
   };
-  Task<Result<Ballot>> take_over(PartitionId partition, TimePoint deadline);
+  struct Promised {
+    Ballot ballot;
+    bool has_feeds = false;  // a replica of the quorum has feed rows
+  };
+  Task<Result<Promised>> prepare(PartitionId partition, TimePoint deadline);
+  Task<Status> take_over(PartitionId partition, TimePoint deadline);
+  Task<Status> learn_feeds(PartitionId partition, Ballot ballot, TimePoint deadline);
 
   ReplicaCalls& calls_;
   Replica& replica_;
   Holdings& holdings_;
+  Learner& learner_;
+  RowWriter& writer_;
   std::map<PartitionId, Takeover> takeovers_;
 };
 

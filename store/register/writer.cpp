@@ -33,7 +33,36 @@ SendResult refused_here(SendResult result, Reply own, Holdings& holdings) {
 
 }  // namespace
 
-Task<SendResult> RowWriter::replicate(Request accept, TimePoint deadline) {
+Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline) {
+  size_t changes = 0;
+  for (const Companion& one : accept.companions) changes += one.name.table == TableId::kChanges;
+  CHECK(changes <= 1);  // a rank is the position of one change row
+  if (changes == 0 && accept.key.table != TableId::kFeeds) return send(std::move(accept), deadline);
+  return send_to_feed(std::move(accept), deadline);
+}
+
+// Who reads the feed waits for this write. It then takes the rank for chosen or for nowhere, if the
+// ballot is still held: so the ballot is given up here, before the write ends.
+Task<SendResult> RowWriter::send_to_feed(Request accept, TimePoint deadline) {
+  HeldFeeds& feeds = holdings_.feeds;
+  const FeedName feed = feed_of(accept.key.partition, accept.key.key);
+  const Rank rank = accept.entry.rank;
+  std::optional<std::string> feed_row;
+  if (accept.key.table == TableId::kFeeds) feed_row = accept.entry.row;
+  if (feed_row) feeds.expect(feed, *feed_row);
+  feeds.begin_write(feed.partition, rank);
+  SendResult sent = co_await send(std::move(accept), deadline);
+  const bool chosen = sent.sending == Sending::kChosen;
+  const bool nowhere = sent.sending == Sending::kNotSent || sent.sending == Sending::kStale;
+  if (!chosen && !nowhere) holdings_.drop(feed.partition, rank.ballot);
+  feeds.end_write(feed.partition, rank);
+  if (!holdings_.holds(feed.partition, rank.ballot)) co_return sent;
+  if (feed_row) feeds.set(feed, chosen ? std::move(*feed_row) : feeds.find(feed)->row);
+  if (chosen && feeds.on_change) feeds.on_change(feed);
+  co_return sent;
+}
+
+Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
   SendResult result;
   result.rank = accept.entry.rank;
   auto placed = calls_.replicas(accept.key.partition);

@@ -38,7 +38,7 @@ class RowWriter {
   // A row with what it was written with: `accept` is a kAccept whose key, entry, companions,
   // attachments, fence and repair are set. REQUIRES: the key's turn is held; entry.rank is fresh,
   // under a ballot held a moment ago.
-  Task<SendResult> replicate(Request accept, TimePoint deadline);
+  Task<SendResult> replicate(Request&& accept, TimePoint deadline);
 
   // Writes the state that was learnt again, under a new rank and with all that belongs to it. It is
   // then known to be chosen. REQUIRES: the key's turn is held.
@@ -48,6 +48,10 @@ class RowWriter {
   Task<Attempt<void>> commit(RegisterKey key, KeyState& state, Ballot ballot, TimePoint deadline);
 
  private:
+  Task<SendResult> send(Request accept, TimePoint deadline);
+  // The same for a feed row, or a head with a change row.
+  Task<SendResult> send_to_feed(Request accept, TimePoint deadline);
+
   // The attachments that the state names. Errors: kUnavailable: one may be on a replica that does
   // not answer.
   Task<Result<std::vector<Attachment>>> attachments_of(PartitionId partition, const KeyState& state,

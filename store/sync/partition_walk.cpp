@@ -7,8 +7,6 @@
 
 namespace covey {
 
-namespace {}
-
 std::string place_of(const RegisterKey& key) {
   std::string place(1, static_cast<char>(key.table));
   return place.append(key.key);
@@ -108,8 +106,20 @@ bool PartitionWalk::read_row() {
     return false;
   }
   rank_ = view->rank, committed_ = view->committed, tombstone_ = view->tombstone;
+  if (order_[table_] == TableId::kChanges) return !passed();
   const RegisterTable* table = tables_.find(order_[table_]);
   return tombstone_ || !dead(*table, view->row);
+}
+
+bool PartitionWalk::passed() {
+  const FeedName feed = feed_of(partition_, std::string_view(place_).substr(1));
+  if (feed_ != feed) {
+    auto floor = committed_floor(kv_, feed);
+    if (!floor) status_ = tl::unexpected<Error>(floor.error());
+    if (!floor) return true;
+    feed_ = feed, feed_floor_ = *floor;
+  }
+  return rank_ <= feed_floor_;
 }
 
 bool PartitionWalk::dead(const RegisterTable& table, std::string_view row) {

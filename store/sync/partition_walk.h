@@ -50,6 +50,8 @@ class PartitionWalk {
   void settle();
   bool read_row();
   bool dead(const RegisterTable& table, std::string_view row);
+  // Whether the current row is a change row that every cursor has passed.
+  bool passed();
 
   Kv& kv_;
   const TableSet& tables_;
@@ -65,6 +67,9 @@ class PartitionWalk {
   // The last look-up of another row: the parts of one upload ask for the same.
   std::string looked_up_;
   std::optional<std::string> found_;
+  // Likewise the floor of the last feed.
+  std::optional<FeedName> feed_;
+  Rank feed_floor_;
 };
 
 }  // namespace covey

@@ -19,6 +19,7 @@ class OneNode : public Topology {
     state->current.assignment.assign(16, {0});
     state_ = state;
   }
+  void set_level(uint32_t level) { state_->level = level; }
   NodeId self() const override { return {}; }
   std::shared_ptr<const LayoutState> layout() const override { return state_; }
   bool alive(const NodeId&) const override { return true; }
@@ -26,7 +27,7 @@ class OneNode : public Topology {
   bool same_zone(const NodeId&) const override { return true; }
 
  private:
-  std::shared_ptr<const LayoutState> state_;
+  std::shared_ptr<LayoutState> state_;
 };
 
 }  // namespace covey

@@ -54,6 +54,7 @@ std::string words(const Request& request, const NodeLetters& letters) {
     case Verb::kReadAttachment: return "Read an attachment";
     case Verb::kFence: return "Fence generation " + std::to_string(request.fence.generation);
     case Verb::kRange: return "List a range";
+    case Verb::kLearnPositions: return "Learn positions under " + words(request.ballot, letters);
     case Verb::kLearnRows: return "Learn rows under " + words(request.ballot, letters);
   }
   return "?";

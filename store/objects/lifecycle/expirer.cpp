@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/async/together.h"
+#include "store/objects/tables/tables.h"
 #include "store/register/entry.h"
 
 namespace covey {

@@ -85,6 +85,12 @@ void draw_store(SimRng rng, Knobs& knobs) {
   if (rng.chance(0.3)) knobs.upload_expiry = std::chrono::seconds(20);
 }
 
+void draw_events(SimRng rng, const std::string& only, Knobs& knobs) {
+  knobs.events = rng.chance(0.5) || only == "events";
+  knobs.watched = knobs.events && rng.chance(0.2);
+  knobs.small_backlog = knobs.events && rng.chance(0.1);
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -146,6 +152,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.available = SimRng(seed).split("available").chance(0.5) && !loses_data;
   knobs.encrypt = SimRng(seed).split("encrypt").chance(0.6) || only == "encrypt";
   knobs.versions = SimRng(seed).split("versions").chance(0.4) || only == "versions";
+  draw_events(SimRng(seed).split("events"), only, knobs);
   return knobs;
 }
 
@@ -159,7 +166,8 @@ std::string Knobs::describe() const {
       "duplicates {:.2f}, stragglers {:.2f}, delay up to {} us; faults:",
       nodes, zones, clients, operations, keys,
       std::string(reclaim ? ", reclaim" : "") + (available ? ", available" : "") +
-          (versions ? ", versions" : "") + (encrypt ? ", encrypted" : ""),
+          (versions ? ", versions" : "") + (events ? ", events" : "") +
+          (encrypt ? ", encrypted" : ""),
       network.loss, network.duplicate, network.straggle,
       std::chrono::duration_cast<microseconds>(network.delay_max).count());
   for (Fault fault : faults) text += fmt::format(" {}", fault_name(fault));

@@ -84,8 +84,10 @@ struct Knobs {
   // ever or goes bad: of what it took while it was alone there is no other copy.
   bool available = false;
   bool versions = false;  // and of one that keeps versions (versions_load.h)
-  bool encrypt = false;   // all bodies; their key is rotated now and then
-  double huge = 0;        // bodies of several blocks; multipart uploads of several parts
+  // The buckets have subscribers (events_load.h); among them a watcher; with too little room.
+  bool events = false, watched = false, small_backlog = false;
+  bool encrypt = false;  // all bodies; their key is rotated now and then
+  double huge = 0;       // bodies of several blocks; multipart uploads of several parts
   // ---- what goes wrong
   SimNetworkFaults network;  // all the time: loss, duplication, delay (and so reordering)
   std::vector<Fault> faults;

@@ -124,6 +124,7 @@ int run(const Args& args) {
   for (const auto& [name, used] : c.most)
     std::printf(" %s %llu", name.c_str(), static_cast<Unsigned>(used));
   std::printf("\n");
+  std::printf("subscribers heard %llu events\n", static_cast<Unsigned>(c.events));
   std::printf(
       "damage: %llu bits flipped, %llu files cut, %llu writes misdirected, %llu metadata rows "
       "spoilt; %llu copies were found bad, %llu fetched for them; at the end %llu copies read, "

@@ -154,7 +154,7 @@ Task<void> Incarnation::serve_when_ready() {
   while (!ready && !scope_.stop_requested())
     ready = co_await cluster_->wait_ready(runtime_.clock.after(1s));
   if (scope_.stop_requested()) co_return;
-  storage_->start();
+  storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); });
   cluster_->own().set_space(node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;
@@ -172,6 +172,7 @@ Task<void> Incarnation::wind_up(bool in_order) {
   serving_ = false;
   scope_.request_stop();
   co_await scope_.join();
+  if (storage_) co_await storage_->stop_events();
   if (storage_) storage_->request_stop();
   if (cluster_started_) co_await cluster_->stop();
   if (storage_) co_await storage_->stop();

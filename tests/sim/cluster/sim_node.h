@@ -114,6 +114,8 @@ class SimNode {
 
   // Why the last start failed; what crashed by itself. The world decides whether it was expected.
   std::function<void(const std::string&)> on_trouble = [](const std::string&) {};
+  // For the targets of events. Empty: the world has none.
+  std::function<std::unique_ptr<EventSink>(Incarnation&, const rows::TargetRow&)> make_sink;
   // A node here has adopted a layout.
   std::function<void(const LayoutState&)> on_layout = [](const LayoutState&) {};
 

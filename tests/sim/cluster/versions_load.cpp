@@ -136,6 +136,7 @@ Task<void> VersionsLoad::put(At at, std::string key) {
     sight.link = link(done->version_id, write);
     writes_[done->version_id] = write;
     told_[key].push_back(done->version_id);
+    deeds_.made[done->version_id] = {key, sight.called_ns, sight.returned_ns};
     if (locks) locked_.insert(done->version_id);
   }
   world_.trace.line("versions: put {} as {} at n{}: {}", key, write, at->number(),
@@ -159,6 +160,7 @@ Task<void> VersionsLoad::remove(At at, std::string key) {
     sight.link = link(done->version_id, write);
     writes_[done->version_id] = write;
     told_[key].push_back(done->version_id);
+    deeds_.made[done->version_id] = {key, sight.called_ns, sight.returned_ns};
   }
   world_.trace.line("versions: delete {} as {} at n{}: {}", key, write, at->number(),
                     done ? done->version_id.substr(0, 20) : to_string(done.error()));
@@ -177,6 +179,7 @@ Task<void> VersionsLoad::remove_version(At at, std::string key, std::string vers
       co_await at->objects().remove(std::move(request), at->clock().after(kVersionsDeadline));
   if (done && locked_.contains(version)) world_.complain("a locked version was removed: " + key);
   settle(sight, done ? std::optional<Error>() : std::optional(done.error()), at);
+  if (done && !at->dead()) deeds_.removed[version] = {key, sight.called_ns, sight.returned_ns};
   if (done.is(ErrorCode::kNoSuchVersion) && !at->dead())
     sight.kind = ChainKind::kNotThere, sight.unknown = false;
   world_.trace.line("versions: remove {} of {} at n{}: {}", sight.link.value, key, at->number(),

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/bodies.h"
+#include "tests/sim/cluster/event_log.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/register/chain_judge.h"
 
@@ -26,6 +27,8 @@ class VersionsLoad {
   // After the faults: what is wrong; empty: nothing.
   Task<std::string> check(std::shared_ptr<Incarnation> at);
   const BucketId& bucket() const { return bucket_->id; }
+  const BucketRef& state() const { return bucket_; }
+  const VersionDeeds& deeds() const { return deeds_; }
 
  private:
   using At = std::shared_ptr<Incarnation>;
@@ -51,6 +54,7 @@ class VersionsLoad {
   std::map<std::string, int> writes_;                     // of those versions
   std::map<int, Chunk> bodies_;                           // by write
   std::set<std::string> locked_;                          // versions
+  VersionDeeds deeds_;
   int last_write_ = 2'000'000;  // other clients' writes have lower numbers
 };
 

@@ -7,6 +7,7 @@
 #include "tests/sim/cluster/available_load.h"
 #include "tests/sim/cluster/client.h"
 #include "tests/sim/cluster/endangered.h"
+#include "tests/sim/cluster/events_load.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/operator.h"
 #include "tests/sim/cluster/recovery.h"
@@ -32,6 +33,7 @@ constexpr uint64_t kEndangeredEvery = 64 * kWatchEvery;
 // A change waits for members that are away, and starts anew when it was taken back.
 constexpr Duration kChangeWithin = 15min;
 constexpr Duration kChangeLook = 1s;
+constexpr uint64_t kSmallBacklogBytes = 2 * kKiB;
 
 }  // namespace
 
@@ -62,6 +64,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->reclaim_pause = knobs.reclaim_pause;
     nodes.back()->config.upload_expiry = knobs.upload_expiry;
     nodes.back()->config.memory_cap_bytes = knobs.memory_cap_bytes;
+    if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;
     if (!knobs.encrypt) nodes.back()->config.encryption = "off";
     nodes.back()->on_trouble = [this](const std::string& what) { complain(what); };
     nodes.back()->on_layout = [this](const LayoutState& state) { adopted(state); };
@@ -149,6 +152,7 @@ bool World::run() {
     CHECK(ended);
     if (healthy && good_) last_checks();
   }
+  if (events_) events_->stop();
   for (auto& node : nodes) loop.run(node->end());
   loop.run_until_idle();
   for (const auto& node : nodes) {
@@ -185,6 +189,12 @@ bool World::form() {
     versions_ = std::make_unique<VersionsLoad>(*this, rng.split("versions"));
     Status there = loop.run(versions_->make_bucket());
     if (!there) complain("no bucket with versions can be made: " + to_string(there.error()));
+  }
+  if (good_ && knobs.events) {
+    events_ = std::make_unique<EventsLoad>(*this, versions_.get(), rng.split("events"));
+    Status there = loop.run(events_->set_up());
+    if (!there) complain("no bucket can be subscribed to: " + to_string(there.error()));
+    events_->start();
   }
   if (!made || !knobs.available) return made.has_value();
   available_ = std::make_unique<AvailableLoad>(*this, rng.split("available"));
@@ -354,6 +364,7 @@ void World::last_checks() {
   if (good_) AtRest(*this).converge();
   if (good_ && available_) check_conditions_allowed();
   if (good_ && versions_) check_versions();
+  if (good_ && events_) events_->check();
   if (knobs.reclaim && good_) {
     AtRest(*this).reclaim();
     loop.run(look_at_everything());

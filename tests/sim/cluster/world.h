@@ -22,6 +22,7 @@ struct Counts {
   uint64_t ok = 0, refused = 0, missing = 0, not_done = 0, unknown = 0;
   uint64_t cut_off = 0;  // of all: answered in time on the minority's side
   uint64_t power_cuts = 0, kills = 0;
+  uint64_t events = 0;  // that subscribers heard
   // Damage that was done to data and metadata at rest; copies that were found bad, those fetched in
   // their place, and all that were read at the end and found good.
   uint64_t flips = 0, files_cut = 0, misdirected = 0, rows_spoilt = 0;
@@ -30,7 +31,7 @@ struct Counts {
   void add(const Counts& other) {
     ok += other.ok, refused += other.refused, missing += other.missing;
     not_done += other.not_done, unknown += other.unknown, cut_off += other.cut_off;
-    power_cuts += other.power_cuts, kills += other.kills;
+    power_cuts += other.power_cuts, kills += other.kills, events += other.events;
     flips += other.flips, files_cut += other.files_cut, misdirected += other.misdirected;
     rows_spoilt += other.rows_spoilt, bad_copies += other.bad_copies;
     fetched_copies += other.fetched_copies, good_copies += other.good_copies;
@@ -39,6 +40,7 @@ struct Counts {
 };
 
 class AvailableLoad;
+class EventsLoad;
 class VersionsLoad;
 class Operator;
 
@@ -116,6 +118,7 @@ class World {
 
   std::unique_ptr<AvailableLoad> available_;  // nullptr: this seed has none
   std::unique_ptr<VersionsLoad> versions_;    // likewise
+  std::unique_ptr<EventsLoad> events_;        // likewise
   bool good_ = true;
   uint64_t steps_ = 0;
   uint32_t epoch_ = 0;  // the newest that a node has adopted

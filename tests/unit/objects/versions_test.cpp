@@ -1,6 +1,8 @@
 // What writes do to the rows of a key with versions. Clients' view of it is in
 // tests/s3/test_versions.py.
+#include "proto/protocol.h"
 #include "store/objects/reclaim/reclaim.h"
+#include "store/objects/versions/order.h"
 #include "store/objects/versions/version_name.h"
 #include "tests/unit/objects/fixture.h"
 
@@ -172,4 +174,31 @@ TEST_CASE_FIXTURE(VersionsFixture, "a lookup and a listing take one trip each to
   EXPECT(loop.now() - before == registers.round_trip);
   EXPECT(list().size() == 2);
   EXPECT(loop.now() - before == 3 * registers.round_trip);  // heads, then what is behind them
+}
+
+TEST_CASE_FIXTURE(VersionsFixture, "no order is given twice, and the old ones lie below") {
+  auto order_of = [](const std::string& id) { return parse_version(id).value().order; };
+  topology.set_level(kOrderLevel - 1);
+  const std::string old = write("of an older release");
+  EXPECT(order_of(old) == 1);
+  topology.set_level(kOrderLevel);
+  const std::string first = write("first"), second = write("second");
+  EXPECT(order_of(first) == first_order(topology.layout()->cluster, host.clock.wall_now()));
+  EXPECT(order_of(second) == order_of(first) + (1 << kOrderMarkBits));
+  drop(second);
+  const std::string third = write("third");
+  EXPECT(order_of(third) > order_of(second));
+  EXPECT(list() == std::vector{third, first, old});
+  for (const std::string& id : {third, first, old}) drop(id);
+  const std::string fourth = write("fourth");  // in the same millisecond
+  EXPECT(order_of(fourth) > order_of(third));
+  EXPECT(list() == std::vector{fourth});
+}
+
+TEST_CASE("a wrong clock leaves room for more versions") {
+  const ClusterId cluster;
+  EXPECT(first_order(cluster, {-5}) == kOrderOfCovey);
+  const uint64_t late = first_order(cluster, {INT64_MAX});
+  EXPECT(next_order(late, kOrderOfCovey) > late);
+  EXPECT(next_order(late | 9, 0) == late + (1 << kOrderMarkBits) + 9);  // through an older gateway
 }

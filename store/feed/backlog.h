@@ -1,0 +1,56 @@
+// Backlog: the changes that this replica keeps for subscribers. It forgets what every cursor has
+// passed, drops positions that a later change covers, and keeps the rest within a limit.
+//
+// Loop thread only.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "base/async/jobs.h"
+#include "base/async/runtime.h"
+#include "store/register/service.h"
+
+namespace covey {
+
+class Backlog {
+ public:
+  // Everything outlives it. `limit_bytes` may change while the node runs.
+  Backlog(Runtime runtime, Kv& kv, RegisterService& registers, const uint64_t& limit_bytes)
+      : runtime_(runtime), kv_(kv), registers_(registers), limit_bytes_(limit_bytes) {}
+
+  struct Feed {
+    bool subscribed = false;
+    bool left_behind = false;           // it has changes above its floor, or waiting rows
+    uint64_t positions = 0, bytes = 0;  // about
+    uint64_t replaced = 0;              // since they were counted
+    bool counted = false, changed = true;
+  };
+  // The feeds of this replica that have subscribers or rows.
+  const std::map<FeedName, Feed>& feeds() const { return feeds_; }
+  uint64_t bytes() const;
+  Job job();
+
+ private:
+  Task<Status> pass(Scope& scope);
+  Task<Status> find_feeds();
+  void take_news();
+  // Adds the erasures to `batch`. False: the batch is full, and more is left.
+  Result<bool> trim(const FeedName& name, Feed& feed, WriteBatch& batch);
+  Result<bool> head_in_doubt(const FeedName& name, const Positions::At& at) const;
+  Status look_at(const FeedName& name, Feed& feed) const;
+  Task<Status> trim_all(Scope& scope);
+  Task<Status> count(Scope& scope, FeedName name);
+  Task<Status> keep_limit();
+  // Returns the bytes that it frees.
+  Task<Result<uint64_t>> drop_oldest(FeedName name, uint64_t bytes);
+
+  Runtime runtime_;
+  Kv& kv_;
+  RegisterService& registers_;
+  const uint64_t& limit_bytes_;
+  std::map<FeedName, Feed> feeds_;
+  bool found_ = false;  // the feeds that were on disk at the start
+};
+
+}  // namespace covey

@@ -1,0 +1,46 @@
+// FeedCalls: asks nodes about the feeds that they hold (PeerService::kFeed). Nobody has to know who
+// holds what: a node answers for its own partitions, and says nothing of the others.
+#pragma once
+
+#include <vector>
+
+#include "base/async/runtime.h"
+#include "gossip/ring/topology.h"
+#include "proto/feed.pb.h"
+#include "proto/peers.h"
+
+namespace covey {
+
+class FeedCalls {
+ public:
+  // Everything outlives it.
+  FeedCalls(Runtime runtime, Peers& peers, const Topology& topology)
+      : runtime_(runtime), peers_(peers), topology_(topology) {}
+
+  // Those that gossip considers alive. None below kFeedLevel: older releases have no such service.
+  std::vector<NodeId> members() const;
+  Task<Result<rows::FeedAnswer>> ask(NodeId node, const rows::FeedCall& call, TimePoint deadline);
+  struct Answer {
+    NodeId node;
+    Result<rows::FeedAnswer> answer;
+  };
+  // All at once.
+  Task<std::vector<Answer>> ask_all(std::vector<NodeId> nodes, rows::FeedCall call,
+                                    TimePoint deadline);
+
+  // Between two looks of a reader or a watcher that found nothing; `looks` so far. False: `until`
+  // has come, or this node stops.
+  Task<bool> pause(int looks, TimePoint until);
+  void stop() { stopping_.set(); }
+  bool stopping() const { return stopping_.is_set(); }
+
+ private:
+  Task<Result<rows::FeedAnswer>> send(NodeId node, std::string head, TimePoint deadline);
+
+  Runtime runtime_;
+  Peers& peers_;
+  const Topology& topology_;
+  Event stopping_;
+};
+
+}  // namespace covey

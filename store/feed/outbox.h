@@ -1,0 +1,126 @@
+// Outbox: the events of one subscriber in one feed, from their page until they are taken. It says
+// how far the cursor may move. An event that is not taken in its turn is set aside in a waiting
+// row, so that the cursor can pass it. Pure state, in the holder's memory.
+#pragma once
+
+#include <list>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "store/feed/events.h"
+#include "store/feed/page_events.h"
+
+namespace covey {
+
+// With that many events refused or held by readers, later events wait in the feed.
+inline constexpr size_t kOutboxEventsMax = 1024;
+inline constexpr size_t kOutboxPage = 256;
+inline constexpr size_t kAsideShownMax = 20;  // in a report
+
+struct OutboxTime {
+  TimePoint now;
+  WallTime wall;
+};
+
+class Outbox {
+ public:
+  // `first_id`: random, so that the id of an event means nothing to another outbox.
+  Outbox(Rank cursor, uint64_t first_id) : read_(cursor), next_id_(first_id) {}
+
+  // ---- filling
+
+  // The next page begins after this rank.
+  const Rank& read() const { return read_; }
+  // How many positions that page may have; 0: the outbox has enough.
+  size_t room(const OutboxTime& at);
+  void add_page(std::vector<PlacedEvent> events, const Rank& reach, TimePoint now);
+  // An event that is no change: it has no position, and is set aside at once. False: no room.
+  bool inject(std::string change_key, rows::Event event);
+  // The stored cursor is here: another holder, or the limit of the backlog, may have moved it.
+  void skip_to(const Rank& cursor);
+  // These are all waiting rows of the subscriber, by the keys of their change rows.
+  void load(std::vector<std::pair<std::string, rows::WaitingRow>> stored);
+
+  // ---- handing out
+
+  struct Handed {
+    uint64_t id = 0;
+    rows::Event event;
+    uint32_t tries = 0;
+    int64_t first_ms = 0;
+  };
+  // For a target: at most one event of a key is under way, so they arrive in order. Each has to
+  // come back by sent().
+  std::vector<Handed> to_send(size_t most, const OutboxTime& at);
+  // False: the outcome says that the target is in trouble.
+  bool sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at);
+  // For a reader of a queue.
+  std::vector<Handed> receive(size_t most, Duration hidden, const OutboxTime& at);
+  // False: there is no such event.
+  bool remove(uint64_t id);
+  bool hide(uint64_t id, TimePoint until);
+  // Of the events that were refused or given up.
+  void retry(const OutboxTime& at);
+  void forget(const OutboxTime& at);
+
+  // ---- saving: first the removals, then the rows, then the cursor
+
+  struct Row {
+    uint64_t id = 0;
+    std::string change_key;
+    rows::WaitingRow row;
+  };
+  // Waiting rows that are to go. They stay here until removed().
+  const std::vector<Row>& to_remove() const { return to_remove_; }
+  void removed(size_t count);
+  std::vector<Row> to_store(size_t most, TimePoint now);
+  void stored(uint64_t id);
+  // Nothing up to here is still to be told, unless a waiting row has it.
+  Rank cursor() const;
+  // Whether a save has a waiting row to write or to remove, now or soon.
+  bool unsaved() const;
+  // The subscriber has gone: all its waiting rows are to go.
+  void clear();
+
+  bool empty() const { return items_.empty(); }
+  // Adds its events to the figures.
+  void report(rows::TargetReport& report, const OutboxTime& at) const;
+
+ private:
+  struct Item {
+    uint64_t id = 0;
+    std::string change_key;
+    rows::Event event;
+    Rank position;  // the cursor stays below it; zero: it need not
+    TimePoint due, first_tried;
+    uint32_t tries = 0;  // that it was refused, or received
+    uint32_t faults = 0;
+    int64_t first_ms = 0;
+    std::string error;
+    bool sending = false;
+    bool superseded = false;  // a later event of its thing is here, or was
+    bool may_be_stored = false, stored = false;
+  };
+  using Items = std::list<Item>;
+
+  void add(Item item, TimePoint now);
+  Items::iterator erase(Items::iterator item);
+  // The next event from `item` on that may be handed out now.
+  Items::iterator next_due(Items::iterator item, const OutboxTime& at);
+  static bool given_up(const Item& item, WallTime now);
+  static void count_try(Item& item, const OutboxTime& at);
+  static rows::WaitingRow row_of(const Item& item);
+  bool idle(TimePoint now) const;
+
+  Rank read_;
+  uint64_t next_id_;
+  Items items_;  // those with a position in the order of these
+  std::unordered_map<uint64_t, Items::iterator> by_id_;
+  std::unordered_map<std::string_view, Items::iterator> newest_;  // by Item::change_key
+  std::vector<Row> to_remove_;
+  std::optional<TimePoint> last_taken_;  // when an event last went for good
+};
+
+}  // namespace covey

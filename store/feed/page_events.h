@@ -1,0 +1,25 @@
+// Makes events of a page of changes. A change row that was written again may stand without the
+// head that it came with, or in the place of a change that was not told yet. Such a row says only
+// that its thing may have changed: the event tells what stands.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "proto/feed.pb.h"
+#include "store/register/feed_holder.h"
+
+namespace covey {
+
+struct PlacedEvent {
+  Rank position;
+  std::string change_key;
+  rows::Event event;  // only `key` and `change` are set
+};
+
+// In the order of their positions. Errors: as Registers::read.
+Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, PartitionId partition,
+                                                 std::vector<ChangePage::Change> changes,
+                                                 TimePoint deadline);
+
+}  // namespace covey

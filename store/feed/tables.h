@@ -1,0 +1,63 @@
+// The register tables of the feed: what a mutation makes of each row. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/async/rng.h"
+#include "proto/feed.pb.h"
+#include "store/objects/tables/tables.h"
+
+namespace covey {
+
+// The subscriber that stands for all watchers of a bucket has this name.
+inline constexpr std::string_view kWatchers = "";
+
+// nullptr: there is none of that name.
+const rows::Subscriber* find_subscriber(const rows::FeedRow& feed, std::string_view name);
+// An empty row where there is none. Errors: kCorrupt.
+Result<rows::FeedRow> parse_feed(std::string_view row);
+
+Mutation feed_mutation(Rng& rng, rows::FeedMutation::Kind kind, rows::FeedRow row);
+
+// The key of the waiting row for the thing with this change row.
+std::string waiting_key(std::string_view subscriber, std::string_view change_key);
+struct WaitingName {
+  std::string subscriber, change_key;
+};
+WaitingName waiting_name(std::string_view waiting_key);
+
+// Feed rows are never removed: a replica that was away learns from the floor what it may forget.
+// Refusals: kPreconditionFailed (the row follows a later generation, or has another floor).
+class FeedTable final : public PlainTable {
+ public:
+  TableId id() const override { return TableId::kFeeds; }
+  Result<Write> apply(const std::optional<std::string>& current,
+                      const Mutation& mutation) const override;
+};
+
+class ChangeTable final : public PlainTable {
+ public:
+  TableId id() const override { return TableId::kChanges; }
+  Result<Write> apply(const std::optional<std::string>& current,
+                      const Mutation& mutation) const override;
+  std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
+};
+
+// An older event never replaces or removes a later one of the same thing: kPreconditionFailed.
+class WaitingTable final : public PlainTable {
+ public:
+  TableId id() const override { return TableId::kWaiting; }
+  Result<Write> apply(const std::optional<std::string>& current,
+                      const Mutation& mutation) const override;
+};
+
+struct FeedTables {
+  std::vector<const RegisterTable*> all() const { return {&feeds, &changes, &waiting}; }
+  FeedTable feeds;
+  ChangeTable changes;
+  WaitingTable waiting;
+};
+
+}  // namespace covey

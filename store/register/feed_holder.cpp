@@ -1,0 +1,108 @@
+#include "store/register/feed_holder.h"
+
+#include "base/core/seeded_bug.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kLookAtWritesEvery = std::chrono::milliseconds(2);
+
+tl::unexpected<Error> feed_lost() { return fail(ErrorCode::kStale, "the ballot was lost"); }
+
+void add_change(ChangePage& page, const Rank& position, std::string key, std::optional<Entry> row) {
+  ++page.positions;
+  if (!row || row->tombstone) return;
+  page.changes.push_back({position, std::move(key), row->rank, std::move(row->row)});
+}
+
+}  // namespace
+
+std::optional<Ballot> FeedHolder::held(PartitionId partition) const {
+  const std::optional<Ballot> ballot = holdings_.held(partition);
+  if (!ballot || ballot->epoch != calls_.epoch() || !calls_.replicas(partition))
+    return std::nullopt;
+  return ballot;
+}
+
+bool FeedHolder::replica(PartitionId partition) const {
+  auto at = calls_.replicas_for_looking(partition);
+  return at && (*at)->self_in;
+}
+
+bool FeedHolder::first(PartitionId partition) const {
+  auto at = calls_.replicas(partition);
+  return at && (*at)->self_in && calls_.first(**at) == calls_.self();
+}
+
+std::string_view FeedHolder::row(const FeedName& feed) const {
+  const HeldFeeds::Feed* known = holdings_.feeds.find(feed);
+  return known ? std::string_view(known->row) : std::string_view();
+}
+
+Task<Result<ChangePage>> FeedHolder::page(FeedName feed, Ballot ballot, Rank after, size_t limit,
+                                          TimePoint deadline) {
+  if (after < Rank{ballot, 0} && !SEEDED_BUG("feed-lonely"))
+    return inherited_page(feed, ballot, after, limit, deadline);
+  return own_page(feed, ballot, after, limit, deadline);
+}
+
+// A holder writes each row to its own replica first, and a lost write ends its ballot. So this
+// replica has every position of the ballot, and each is chosen once its write has ended.
+Task<Result<ChangePage>> FeedHolder::own_page(FeedName feed, Ballot ballot, Rank after,
+                                              size_t limit, TimePoint deadline) {
+  if (held(feed.partition) != ballot) co_return feed_lost();
+  Rank last = holdings_.last_rank(feed.partition);
+  CO_TRY(Positions::Page read, replica_.acceptor().positions().read(feed, after, last, limit));
+  while (holdings_.feeds.under_way(feed.partition, last) && !SEEDED_BUG("feed-open")) {
+    if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
+    co_await calls_.pause(kLookAtWritesEvery);
+  }
+  if (held(feed.partition) != ballot) co_return feed_lost();
+  if (SEEDED_BUG("feed-late")) last = holdings_.last_rank(feed.partition);
+  ChangePage page;
+  page.more = read.cut;
+  page.reach = read.cut ? read.all.back().position : std::max(after, last);
+  for (Positions::At& at : read.all)
+    add_change(page, at.position, std::move(at.key), std::move(at.row));
+  co_return page;
+}
+
+// The positions of earlier ballots are on a quorum, and their rows may be in doubt.
+Task<Result<ChangePage>> FeedHolder::inherited_page(FeedName feed, Ballot ballot, Rank after,
+                                                    size_t limit, TimePoint deadline) {
+  CO_TRY(Learner::Changes learnt,
+         co_await holder_.learner().learn_changes(feed, ballot, after, limit, deadline));
+  ChangePage page;
+  page.more = true;  // the positions of this ballot follow
+  page.reach = learnt.reach;
+  std::map<std::string, std::optional<Entry>> settled;
+  for (Learner::Changes::At& at : learnt.all) {
+    if (at.chosen || SEEDED_BUG("feed-hasty")) {
+      add_change(page, at.position, std::move(at.key), std::move(at.row));
+      continue;
+    }
+    if (!settled.contains(at.key)) {
+      RegisterKey key{TableId::kChanges, feed.partition, at.key};
+      auto row = co_await holder_.settle_change(std::move(key), ballot, deadline);
+      if (!row && page.positions == 0) co_return tl::unexpected<Error>(std::move(row).error());
+      if (!row) {  // many rows in doubt take more than one page's time
+        page.reach = below(at.position);
+        break;
+      }
+      settled[at.key] = std::move(*row);
+    }
+    add_change(page, at.position, at.key, settled[at.key]);
+  }
+  if (held(feed.partition) != ballot) co_return feed_lost();
+  co_return page;
+}
+
+Task<Status> FeedHolder::confirm(FeedName feed, Ballot ballot, TimePoint deadline) {
+  const Rank nothing_follows{ballot, 0};
+  CO_TRY(Learner::Changes none,
+         co_await holder_.learner().learn_changes(feed, ballot, nothing_follows, 1, deadline));
+  if (held(feed.partition) != ballot) co_return feed_lost();
+  co_return Status();
+}
+
+}  // namespace covey

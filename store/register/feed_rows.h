@@ -1,0 +1,42 @@
+// What replicas and holders know of a feed row (docs/adr/0017-feed.md): whether the bucket has
+// subscribers, and up to which rank their changes are told. store/feed knows the rest.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "store/meta/kv.h"
+#include "store/register/registers.h"
+
+namespace covey {
+
+// The changes of one bucket in one partition.
+struct FeedName {
+  PartitionId partition = 0;
+  BucketId bucket;
+  auto operator<=>(const FeedName&) const = default;
+  RegisterKey key() const { return {TableId::kFeeds, partition, std::string(bucket.view())}; }
+};
+inline bool is_of_feeds(TableId table) {
+  return table == TableId::kFeeds || table == TableId::kChanges || table == TableId::kWaiting;
+}
+// The feed that a row belongs to. The keys of heads, feed rows, change rows and waiting rows all
+// begin with the bucket's id.
+FeedName feed_of(PartitionId partition, std::string_view key);
+
+struct FeedFacts {
+  Rank floor;  // every subscriber's cursor has passed it
+  bool subscribed = false;
+};
+// A row that does not decode lets nothing be forgotten.
+FeedFacts feed_facts(std::string_view row);
+
+// Completes a feed row that is about to be sent under `rank`. New cursors begin there, above all
+// others, and the floor is set.
+void begin_cursors(std::string& row, const Rank& rank);
+
+// The floor by this replica's own feed row. Zero unless that row is known to be committed.
+// Errors: kCorrupt.
+Result<Rank> committed_floor(Kv& kv, const FeedName& feed);
+
+}  // namespace covey

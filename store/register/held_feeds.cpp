@@ -1,0 +1,29 @@
+#include "store/register/held_feeds.h"
+
+namespace covey {
+
+const HeldFeeds::Feed* HeldFeeds::find(const FeedName& feed) const {
+  auto it = feeds_.find(feed);
+  return it == feeds_.end() ? nullptr : &it->second;
+}
+
+void HeldFeeds::forget(PartitionId partition) {
+  feeds_.erase(feeds_.lower_bound({partition, {}}), feeds_.lower_bound({partition + 1, {}}));
+}
+
+void HeldFeeds::set(const FeedName& feed, std::string row) {
+  const FeedFacts facts = feed_facts(row);
+  feeds_[feed] = {std::move(row), facts.floor, facts.subscribed};
+}
+
+void HeldFeeds::expect(const FeedName& feed, std::string_view row) {
+  Feed& known = feeds_[feed];
+  known.records = known.records || feed_facts(row).subscribed;
+}
+
+bool HeldFeeds::under_way(PartitionId partition, const Rank& last) const {
+  auto first = open_.lower_bound({partition, Rank{last.ballot, 0}});
+  return first != open_.end() && *first <= std::pair(partition, last);
+}
+
+}  // namespace covey

@@ -1,0 +1,80 @@
+#include "store/register/positions.h"
+
+#include "base/core/seeded_bug.h"
+#include "store/register/walk.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kPositionKeyBytes = kStorePrefixBytes + BucketId::kSize + kSortableRankBytes;
+constexpr size_t kEntryBytesAbout = 32;  // of a change row's entry, beside the row
+
+std::string positions_prefix(const FeedName& feed) {
+  return register_store_prefix(TableId::kPositions, feed.partition).append(feed.bucket.view());
+}
+
+size_t position_bytes(std::string_view key) { return kPositionKeyBytes + key.size(); }
+size_t change_bytes(std::string_view key, const Entry& row) {
+  return kEntryBytesAbout + key.size() + row.row.size();
+}
+
+}  // namespace
+
+std::string position_store_key(const FeedName& feed, const Rank& position) {
+  return positions_prefix(feed).append(sortable(position));
+}
+
+void Positions::replaced(const RegisterKey& key, const EntryView* old, const Entry& fresh,
+                         WriteBatch& batch) {
+  const FeedName feed = feed_of(key.partition, key.key);
+  News& news = news_[feed];
+  if (key.table != TableId::kChanges) return;
+  ++news.positions;
+  news.replaced += old ? 1 : 0;
+  news.bytes += position_bytes(key.key) + (old ? 0 : change_bytes(key.key, fresh));
+  if (old && SEEDED_BUG("feed-moved")) batch.erase(position_store_key(feed, old->rank));
+  if (old && old->row == fresh.row && SEEDED_BUG("feed-kept")) return;
+  batch.put(position_store_key(feed, fresh.rank), key.key.substr(BucketId::kSize));
+}
+
+Result<bool> Positions::passed(const RegisterKey& key, const Rank& rank) const {
+  if (key.table != TableId::kChanges || SEEDED_BUG("feed-revived")) return false;
+  TRY(Rank floor, committed_floor(kv_, feed_of(key.partition, key.key)));
+  return rank <= floor;
+}
+
+Result<Positions::Page> Positions::read(const FeedName& feed, const Rank& after, const Rank& last,
+                                        size_t limit) const {
+  Page page;
+  if (last <= after) return page;
+  const std::string changes = register_store_prefix(TableId::kChanges, feed.partition);
+  size_t bytes = 0;
+  auto it = kv_.scan(position_store_key(feed, after) + '\0', position_store_key(feed, last) + '\0');
+  for (; it->valid(); it->next()) {
+    page.cut = page.all.size() == limit || bytes > kPositionsBytesMax;
+    if (page.cut) break;
+    At& at = page.all.emplace_back();
+    at.position = from_sortable(it->key().substr(kStorePrefixBytes + BucketId::kSize));
+    at.key.append(feed.bucket.view()).append(it->value());
+    at.bytes = position_bytes(at.key);
+    page.after = std::max(page.after, it->version());
+    TRY(std::optional<KvValue> stored, kv_.get(changes + at.key));
+    bytes += at.bytes;
+    if (!stored) continue;
+    TRY(at.row, decode_entry(stored->bytes));
+    if (at.row->rank == at.position) at.bytes += change_bytes(at.key, *at.row);
+    page.after = std::max(page.after, stored->version);
+    bytes += stored->bytes.size();
+  }
+  TRY_STATUS(it->status());
+  return page;
+}
+
+size_t Positions::count(const FeedName& feed, const Rank& after, size_t most) const {
+  size_t found = 0;
+  auto it = kv_.scan(position_store_key(feed, after) + '\0', behind_prefix(positions_prefix(feed)));
+  for (; found < most && it->valid(); it->next()) ++found;
+  return found;
+}
+
+}  // namespace covey

@@ -1,0 +1,63 @@
+// Positions: this replica's index of change rows by rank. A position is written in the same batch
+// as its row, and is never copied between replicas. A later change of the same thing adds a
+// position and leaves the old one: the later change may never be chosen.
+//
+// Loop thread only.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/core/limits.h"
+#include "store/register/entry.h"
+#include "store/register/feed_rows.h"
+
+namespace covey {
+
+inline constexpr size_t kPositionsBytesMax = 1 * kMiB;  // of one read(), about
+
+std::string position_store_key(const FeedName& feed, const Rank& position);
+
+class Positions {
+ public:
+  explicit Positions(Kv& kv) : kv_(kv) {}
+
+  // `fresh` becomes this replica's row of a key in kFeeds, kChanges or kWaiting. Adds to `batch`.
+  void replaced(const RegisterKey& key, const EntryView* old, const Entry& fresh,
+                WriteBatch& batch);
+  // Whether this is a change row that every cursor has passed. Such a row is neither compared nor
+  // merged, or it would come back after others have forgotten it. Errors: kCorrupt.
+  Result<bool> passed(const RegisterKey& key, const Rank& rank) const;
+
+  struct At {
+    Rank position;
+    std::string key;           // of the change row
+    std::optional<Entry> row;  // as it stands now, so its rank may be above the position
+    size_t bytes = 0;          // on disk: of the position, and of the row if its rank is this one
+  };
+  struct Page {
+    std::vector<At> all;
+    bool cut = false;  // more positions follow
+    KvVersion after = 0;
+  };
+  // The first positions in (after, last]. Errors: kCorrupt.
+  Result<Page> read(const FeedName& feed, const Rank& after, const Rank& last, size_t limit) const;
+  // How many positions follow `after`, up to `most`.
+  size_t count(const FeedName& feed, const Rank& after, size_t most) const;
+
+  // What has happened to a feed's rows since the last call.
+  struct News {
+    uint64_t positions = 0, bytes = 0;
+    uint64_t replaced = 0;  // of these, positions of a thing that had one already
+  };
+  std::map<FeedName, News> take_news() { return std::exchange(news_, {}); }
+
+ private:
+  Kv& kv_;
+  std::map<FeedName, News> news_;
+};
+
+}  // namespace covey
