@@ -6,6 +6,7 @@
 #include "base/core/human.h"
 #include "node/live_config.h"
 #include "node/web_fetch.h"
+#include "s3gw/events/service.h"
 #include "s3gw/iam/oidc.h"
 #include "s3gw/iam/service.h"
 
@@ -26,6 +27,7 @@ S3Endpoint::S3Endpoint(Deps deps)
       iam_api_(make_iam_api(IamDeps{
           deps_.storage.accounts().users(), deps_.storage.accounts().policies(),
           deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),
+      event_api_(make_event_api(deps_.storage.events())),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),
@@ -48,6 +50,7 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.session_keys = &deps_.storage.accounts().session_keys();
   settings.iam = &deps_.storage.accounts().iam();
   settings.services = iam_api_.get();
+  settings.events = event_api_.get();
   settings.level = [this] { return deps_.cluster.layout()->level; };
   return settings;
 }

@@ -67,6 +67,7 @@ class S3Endpoint {
   std::unique_ptr<WebFetch> web_;
   std::unique_ptr<OidcKeys> oidc_;
   std::unique_ptr<ServiceApi> iam_api_;
+  std::unique_ptr<EventApi> event_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;
   S3Gate gate_;
