@@ -7,6 +7,6 @@
 namespace covey {
 
 // Appends `text` with its quotes. Each byte that is not part of valid UTF-8 becomes U+FFFD.
-void append_json_string(std::string& out, std::string_view text);
+void append_json_text(std::string& out, std::string_view text);
 
 }  // namespace covey

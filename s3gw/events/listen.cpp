@@ -211,9 +211,9 @@ void Listener::end_with(const Error& error) {
   ended_ = true;
   const S3Code code = answer_of(error, false);
   lines_.append(R"({"Records":[],"Error":{"Code":)");
-  append_json_string(lines_, describe(code).name);
+  append_json_text(lines_, describe(code).name);
   lines_.append(R"(,"Message":)");
-  append_json_string(lines_, client_message(error, code));
+  append_json_text(lines_, client_message(error, code));
   lines_.append("}}\n");
 }
 
