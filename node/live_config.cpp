@@ -54,11 +54,12 @@ Result<Reloaded> LiveConfig::take() {
   config_.access_log_old_files = fresh.access_log_old_files;
   config_.audit_log = fresh.audit_log;
   config_.memory_cap_bytes = fresh.memory_cap_bytes;
+  config_.event_backlog_bytes = fresh.event_backlog_bytes;
   set_log_level(config_.log_level);
   on_change(before);
   log_info(
-      "reloaded log_level, memory_cap, seeds, broadcast, the logs and the TLS certificate from "
-      "{}{}",
+      "reloaded log_level, memory_cap, event_backlog, seeds, broadcast, the logs and the TLS "
+      "certificate from {}{}",
       config_.file,
       done.restart.empty() ? "" : "; a restart is needed for " + joined(done.restart));
   return done;

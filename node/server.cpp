@@ -9,6 +9,7 @@
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 #include "base/os/interfaces.h"
+#include "node/admin/event_health.h"
 #include "node/join_box.h"
 #include "node/metadata_place.h"
 #include "node/node_metrics.h"
@@ -360,8 +361,8 @@ Status Server::serve_s3() {
                  .users = storage_->accounts().users(),
                  .iam = storage_->accounts().iam(),
                  .policies = storage_->accounts().policies(),
-                 .encryption = storage_->accounts().encryption(),
-                 .rewrapper = storage_->objects().rewrapper(),
+                 .encryption = {storage_->accounts().encryption(), storage_->objects().rewrapper()},
+                 .events = storage_->events(),
                  .sizes = storage_->objects().sizes(),
                  .quotas = storage_->objects().quotas(),
                  .conflicts = storage_->rows().conflicts(),
@@ -448,6 +449,9 @@ std::vector<Problem> Server::problems() const {
   add(external_keys_->problems());
   add(local_.problems());
   add(row_problems(node, storage_->rows().merged().progress()));
+  if (s3_)
+    add(event_problems(node, event_figures(storage_->events(), config_.event_backlog_bytes),
+                       clock_.wall_now()));
   return all;
 }
 
@@ -459,6 +463,9 @@ void Server::tell_metrics(MetricText& out) {
   tell_logs(out, *request_log_, bucket_logs_.get());
   if (s3_) s3_->tell_metrics(out);
   tell_rows(out, *storage_);
+  if (s3_)
+    tell_events(out, event_figures(storage_->events(), config_.event_backlog_bytes),
+                clock_.wall_now());
 }
 
 // Each step is named in the debug log: a node that hangs on its way down says where.

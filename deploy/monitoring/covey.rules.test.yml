@@ -322,6 +322,60 @@ tests:
             exp_annotations:
               summary: "pi1:3903: the last snapshot of the metadata is 3d 1h 1m 0s old."
               run: "on that box: covey meta snapshot"
+  - name: CoveyEventsDropped
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="events-dropped", severity="warning", target="kitchen"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CoveyEventsDropped}
+      - eval_time: 11m
+        alertname: CoveyEventsDropped
+        exp_alerts:
+          - exp_labels: {target: kitchen, severity: warning}
+            exp_annotations:
+              summary: "Events for target kitchen are lost, because the backlog was full."
+              run: covey event list kitchen
+  - name: CoveyEventTarget
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="target-failing", severity="warning", target="kitchen"}', values: '_x10 1x500'}
+      - {series: 'covey_problem{instance="pi2:3903", job="covey", kind="target-behind", severity="warning", target="kitchen"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: CoveyEventTarget}
+      - eval_time: 25m
+        alertname: CoveyEventTarget
+        exp_alerts:
+          - exp_labels: {target: kitchen, severity: warning}
+            exp_annotations:
+              summary: "Events wait for target kitchen: it is away, or too slow."
+              run: covey event list kitchen
+  - name: CoveyEventsRefused
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="events-refused", severity="warning", target="kitchen"}', values: '_x10 1x500'}
+      - {series: 'covey_problem{instance="pi2:3903", job="covey", kind="events-given-up", severity="warning", target="kitchen"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: CoveyEventsRefused}
+      - eval_time: 25m
+        alertname: CoveyEventsRefused
+        exp_alerts:
+          - exp_labels: {target: kitchen, severity: warning}
+            exp_annotations:
+              summary: "Target kitchen has not taken some events."
+              run: covey event list kitchen
+  - name: CoveyEventBacklog
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="event-backlog", severity="warning", node="pi2"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CoveyEventBacklog}
+      - eval_time: 11m
+        alertname: CoveyEventBacklog
+        exp_alerts:
+          - exp_labels: {node: pi2, severity: warning}
+            exp_annotations:
+              summary: "Node pi2 has little room left for events that wait. Then the oldest are lost."
+              run: covey event target list
   - name: CoveyQuota
     interval: 1m
     input_series:

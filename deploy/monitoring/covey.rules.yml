@@ -177,6 +177,36 @@ groups:
           summary: "{{ $labels.instance }}: the last snapshot of the metadata is {{ $value | humanizeDuration }} old."
           run: "on that box: covey meta snapshot"
 
+      # ---- events
+      - alert: CoveyEventsDropped
+        expr: max by (target) (covey_problem{kind="events-dropped"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Events for target {{ $labels.target }} are lost, because the backlog was full."
+          run: covey event list {{ $labels.target }}
+      - alert: CoveyEventTarget
+        expr: max by (target) (covey_problem{kind=~"target-failing|target-behind"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Events wait for target {{ $labels.target }}: it is away, or too slow."
+          run: covey event list {{ $labels.target }}
+      - alert: CoveyEventsRefused
+        expr: max by (target) (covey_problem{kind=~"events-refused|events-given-up"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Target {{ $labels.target }} has not taken some events."
+          run: covey event list {{ $labels.target }}
+      - alert: CoveyEventBacklog
+        expr: max by (node) (covey_problem{kind="event-backlog"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} has little room left for events that wait. Then the oldest are lost."
+          run: covey event target list
+
       # ---- decisions
       - alert: CoveyQuota
         expr: max by (bucket, user) (covey_problem{kind="quota-nearly-used"}) > 0
@@ -187,7 +217,7 @@ groups:
           run: covey {{ with $labels.bucket }}bucket quota {{ . }}{{ else }}user quota {{ $labels.user }}{{ end }}
       - alert: CoveyProblem  # every other kind
         expr: |
-          max by (kind, severity, node) (covey_problem{severity!="note", kind!~"no-quorum|uploads-refused|data-lost|node-down|catching-up|does-not-vote|not-joined|outdated-secret|metadata-damaged|given-up|clock-wrong|clocks-differ|certificate-ends|disk-full|disk-nearly-full|bad-records|layout-change|no-metadata-copy|quota-nearly-used"}) > 0
+          max by (kind, severity, node) (covey_problem{severity!="note", kind!~"no-quorum|uploads-refused|data-lost|node-down|catching-up|does-not-vote|not-joined|outdated-secret|metadata-damaged|given-up|clock-wrong|clocks-differ|certificate-ends|disk-full|disk-nearly-full|bad-records|layout-change|no-metadata-copy|quota-nearly-used|events-dropped|target-failing|target-behind|events-refused|events-given-up|event-backlog"}) > 0
         for: 15m
         labels: {severity: '{{ if eq $labels.severity "broken" }}critical{{ else }}warning{{ end }}'}
         annotations:

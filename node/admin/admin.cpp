@@ -96,6 +96,10 @@ const Admin::Route Admin::kRoutes[] = {
      [](Admin& on, Asked& a) { return on.store_->policies.explain(a.wish); }},
     {"kms", "", kNoKeys,
      [](Admin& on, Asked& a) { return on.store_->encryption.answer(a.method, a.first, a.wish); }},
+    {"targets", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->targets.answer(a.method, a.first, a.wish); }},
+    {"events", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->events.answer(a.method, a.first, a.wish); }},
 };
 
 Admin::Admin(AdminSources sources)
@@ -123,8 +127,10 @@ Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const 
               {store.objects, store.users, store.sizes, store.conflicts, store.region,
                store.closed_buckets}),
       policies(clock, names, {store.policies, store.users, store.objects, topology}),
-      encryption(clock, {store.encryption, store.rewrapper, store.objects, store.users, topology}) {
-}
+      encryption(clock, {store.encryption.keys, store.encryption.rewrapper, store.objects,
+                         store.users, topology}),
+      targets(clock, names, {store.events, store.objects.buckets(), topology}),
+      events(clock, names, {store.events, store.objects.buckets(), topology}, store.region) {}
 
 void Admin::serve(const ServedStore& store) {
   store_ = std::make_unique<StoreApis>(clock_, topology_, store);

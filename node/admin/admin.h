@@ -15,6 +15,7 @@
 #include "node/admin/box_api.h"
 #include "node/admin/buckets_api.h"
 #include "node/admin/encryption_api.h"
+#include "node/admin/events_api.h"
 #include "node/admin/layout_api.h"
 #include "node/admin/metrics.h"
 #include "node/admin/peer_questions.h"
@@ -49,14 +50,18 @@ struct AdminSources {
   Activity::Sources activity;
 };
 
+struct ServedKeys {
+  EncryptionKeys& keys;
+  Rewrapper& rewrapper;
+};
 // What is there once this node serves S3.
 struct ServedStore {
   ObjectStore& objects;
   Users& users;
   const Iam& iam;
   UserPolicies& policies;
-  EncryptionKeys& encryption;
-  Rewrapper& rewrapper;
+  ServedKeys encryption;
+  Events& events;
   SizeBook& sizes;
   Quotas& quotas;
   const ConflictLog& conflicts;
@@ -118,6 +123,8 @@ class Admin final : public HttpHandler {
     BucketsApi buckets;
     PoliciesApi policies;
     EncryptionApi encryption;
+    TargetsApi targets;
+    EventsApi events;
   };
 
   Task<HttpResponse> dispatch(std::string method, std::string target, Result<std::string> body);

@@ -60,7 +60,8 @@ void HealthWatch::tell(MetricText& out) const {
               {"node", problem.node},
               {"disk", problem.disk},
               {"bucket", problem.bucket},
-              {"user", problem.user}},
+              {"user", problem.user},
+              {"target", problem.target}},
              1);
 }
 

@@ -21,6 +21,15 @@ std::vector<AccessKey> UserNames::everybody() const {
   return all;
 }
 
+std::string UserNames::name_of(const std::string& id) const {
+  for (const IamRef& role : iam_.list(IamKind::kRole))
+    if (role->id() == id) return "role/" + role->name();
+  if (auto name = users_.display_name(id)) return *name;
+  for (const IamRef& user : iam_.list(IamKind::kUser))
+    if (user->id() == id) return user->name();
+  return id;
+}
+
 Task<Result<std::string>> UserNames::find(std::string wanted, TimePoint deadline) {
   if (!users_.display_name(wanted)) {  // it may have been made elsewhere a moment ago
     CO_TRY_STATUS(co_await users_.confirm(deadline));

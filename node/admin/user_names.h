@@ -17,6 +17,8 @@ class UserNames {
   // The id of the user with this name or id, or of the role that is called "role/backup". Errors:
   // kNotFound, kInvalid (several users have the name), as Users::confirm().
   Task<Result<std::string>> find(std::string wanted, TimePoint deadline);
+  // What find() takes for this id; the id itself if the user or the role is gone.
+  std::string name_of(const std::string& id) const;
   // All keys, and for each user who has none an empty one.
   std::vector<AccessKey> everybody() const;
 

@@ -8,6 +8,7 @@
 #include "base/core/nearest.h"
 #include "node/admin/version.h"
 #include "node/cli/commands.h"
+#include "node/cli/event_commands.h"
 #include "node/cli/manual.h"
 #include "node/cli/reload_command.h"
 #include "node/cli/who.h"
@@ -37,6 +38,7 @@ class Grammar {
     buckets();
     encryption_keys();
     rights();
+    for (const CommandRow& row : event_grammar(options_, event_)) add_row(app, row);
     texts();
     // Last: every command begins with the footer that its parent has then.
     app.footer(
@@ -158,6 +160,28 @@ class Grammar {
     command->require_subcommand(1);
     command->fallthrough();
     return *command;
+  }
+  static void add_row(CLI::App& command, const OptionRow& row) {
+    CLI::Option* option = nullptr;
+    if (bool* const* flag = std::get_if<bool*>(&row.value))
+      option = command.add_flag(row.name, **flag, row.help);
+    else if (std::string* const* text = std::get_if<std::string*>(&row.value))
+      option = command.add_option(row.name, **text, row.help);
+    else if (uint64_t* const* number = std::get_if<uint64_t*>(&row.value))
+      option = command.add_option(row.name, **number, row.help)
+                   ->check(CLI::Range(int64_t{1}, INT64_MAX).description(""));
+    else
+      option =
+          command.add_option(row.name, *std::get<std::vector<std::string>*>(row.value), row.help)
+              ->allow_extra_args(false);
+    option->required(row.required);
+  }
+  void add_row(CLI::App& parent, const CommandRow& row) {
+    CLI::App& command = row.run ? *add(parent, row.name, row.help, nullptr, row.example)
+                                : group(row.name, row.help, &parent);
+    if (row.run) command.callback([this, run = row.run] { code_ = run(); });
+    for (const OptionRow& option : row.options) add_row(command, option);
+    for (const CommandRow& below : row.commands) add_row(command, below);
   }
   void place_options(CLI::App* command) {
     command->add_option("--dir", options_.dir, "the folder for settings, secret and data");
@@ -551,6 +575,7 @@ class Grammar {
 
   CliOptions& options_;
   int& code_;
+  EventOptions event_;
   uint64_t last_ = 100;  // of `covey who`
 };
 

@@ -102,11 +102,32 @@ Field texts(std::vector<std::string> Config::*member, size_t min, size_t max,
   });
 }
 
+std::vector<Setting> with_log_settings(std::vector<Setting> all) {
+  using namespace std::chrono_literals;
+  const std::vector<Setting> logs = {
+      {"log_level", "\"debug\", \"info\", \"warn\", \"error\" or \"off\"",
+       one_of(&Config::log_level, {"debug", "info", "warn", "error", "off"})},
+      {"access_log", "\"off\", \"errors\", \"writes\" or \"all\"",
+       one_of(&Config::access_log, {"off", "errors", "writes", "all"})},
+      {"access_log_file", "a file, or \"stderr\" for the journal",
+       text(&Config::access_log_file, any_path)},
+      {"access_log_size", "a size of at least 1MiB, like \"64MiB\"",
+       size(&Config::access_log_size_bytes, 1ull << 20)},
+      {"access_log_old_files", "how many old files are kept, 0 to 1000",
+       count(&Config::access_log_old_files, 0, 1000)},
+      {"audit_log", "true or false", boolean(&Config::audit_log)},
+      {"bucket_log_interval", "a time of at least a second, like \"5m\"",
+       duration(&Config::bucket_log_interval, 1s)},
+  };
+  all.insert(all.end(), logs.begin(), logs.end());
+  return all;
+}
+
 }  // namespace
 
 const std::vector<Setting>& settings() {
   using namespace std::chrono_literals;
-  static const std::vector<Setting> all = {
+  static const std::vector<Setting> all = with_log_settings({
       {"name", "a name of up to 63 letters, digits, '-', '_', '.', unique in the cluster",
        text(&Config::name, valid_name)},
       {"zone", "a name of up to 63 letters, digits, '-', '_', '.': copies are spread over zones",
@@ -178,6 +199,8 @@ const std::vector<Setting>& settings() {
        count(&Config::disk_warning_percent, 10, 100)},
       {"reclaim_delay", "a time of at least one second, like \"10m\"",
        duration(&Config::reclaim_delay, 1s)},
+      {"event_backlog", "a size of at least 1MiB, like \"1GiB\"",
+       size(&Config::event_backlog_bytes, 1ull << 20)},
       {"lifecycle_day", "a time of at least a second and at most a day, like \"10s\"",
        duration(&Config::lifecycle_day, 1s, 24h)},
       {"scrub_interval", "a time of at least an hour, like \"7d\"",
@@ -186,22 +209,9 @@ const std::vector<Setting>& settings() {
        duration(&Config::metadata_check_interval, 10s)},
       {"snapshot_interval", "a time of at least a minute, like \"24h\"",
        duration(&Config::snapshot_interval, 1min)},
-      {"log_level", "\"debug\", \"info\", \"warn\", \"error\" or \"off\"",
-       one_of(&Config::log_level, {"debug", "info", "warn", "error", "off"})},
-      {"access_log", "\"off\", \"errors\", \"writes\" or \"all\"",
-       one_of(&Config::access_log, {"off", "errors", "writes", "all"})},
-      {"access_log_file", "a file, or \"stderr\" for the journal",
-       text(&Config::access_log_file, any_path)},
-      {"access_log_size", "a size of at least 1MiB, like \"64MiB\"",
-       size(&Config::access_log_size_bytes, 1ull << 20)},
-      {"access_log_old_files", "how many old files are kept, 0 to 1000",
-       count(&Config::access_log_old_files, 0, 1000)},
-      {"audit_log", "true or false", boolean(&Config::audit_log)},
-      {"bucket_log_interval", "a time of at least a second, like \"5m\"",
-       duration(&Config::bucket_log_interval, 1s)},
       {"gossip_profile", "\"lan\", \"wan\" or \"edge\"",
        one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
-  };
+  });
   return all;
 }
 

@@ -101,6 +101,8 @@ std::string config_template(const ChosenSettings& c) {
       "\"kms-ca.crt\"\n"
       "# How long an opened key can be used while that service does not answer.\n#kms_cache = "
       "\"5m\"\n"
+      "# The most metadata for events that wait for their targets; beyond it the oldest are lost.\n"
+      "#event_backlog = \"1GiB\"\n"
       "# For tests: how long lifecycle rules take a day to be.\n#lifecycle_day = \"24h\"\n"
       "# Every block is read and verified once in this time.\n#scrub_interval = \"7d\"\n"
       "# All metadata is read and checked once in this time.\n#metadata_check_interval = \"1h\"\n"

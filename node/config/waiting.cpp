@@ -8,10 +8,10 @@
 namespace covey {
 namespace {
 
-constexpr std::array<std::string_view, 11> kReloaded = {
-    "log_level", "memory_cap", "seeds",           "broadcast",       "tls_certificate",
-    "tls_key",   "access_log", "access_log_file", "access_log_size", "access_log_old_files",
-    "audit_log"};
+constexpr std::array<std::string_view, 12> kReloaded = {
+    "log_level", "memory_cap",   "seeds",           "broadcast",       "tls_certificate",
+    "tls_key",   "access_log",   "access_log_file", "access_log_size", "access_log_old_files",
+    "audit_log", "event_backlog"};
 
 }  // namespace
 

@@ -27,7 +27,8 @@ constexpr Deed kDeeds[] = {
     {"log", "`journalctl -u covey`"},
     {"heal", "`covey repair status`, `covey repair start`"},
     {"service", "`systemctl restart covey`"},
-    {"config", "covey.toml: `man covey.toml`"},
+    // The body, which names the setting, is encrypted.
+    {"config", "covey.toml (`man covey.toml`), or for notify_* `covey event target add`,"},
     {"decommission", "`covey node drain NODE`"},
     {"rebalance", "`covey layout plan`, `covey layout apply`"},
     {"speedtest", "`covey doctor`"},

@@ -43,3 +43,12 @@ TEST_CASE("every request to the admin API that is no question is an act") {
   EXPECT_FALSE(is_act("POST", "/v1/layout/recovery"));  // what would be lost
   EXPECT_FALSE(is_act("GET", "/v1/keys"));
 }
+
+TEST_CASE("the audit log has the address of a target as lists show it") {
+  Json body{{"name", "kitchen"}};
+  body["secrets"] = {{"address", "https://a.example/in?t=s3cr3t"}, {"signing_key", "s3cr3t"}};
+  const Json answer = {{"address", "https://a.example/in"}, {"signing_key", "s3cr3t"}};
+  EXPECT(line_of("POST", "/v1/targets/add", body, 200, answer)
+             .ends_with("\"with\":{\"name\":\"kitchen\"},\"status\":200,"
+                        "\"address\":\"https://a.example/in\"}"));
+}

@@ -289,3 +289,14 @@ TEST_CASE("a change of settings wants a reload or a restart") {
   EXPECT(waits("", one) == "| tls_certificate tls_key");
   EXPECT(waits(one, "") == "| tls_certificate tls_key");
 }
+
+TEST_CASE("event_backlog is a size of at least 1MiB, and a reload takes it") {
+  const auto before = parse_config("", "c"), after = parse_config("event_backlog = \"1MiB\"", "c");
+  REQUIRE(after);
+  EXPECT(before->event_backlog_bytes == uint64_t{1} << 30);
+  EXPECT(after->event_backlog_bytes == uint64_t{1} << 20);
+  EXPECT(waiting_settings(*before, *after).reload == std::vector<std::string>{"event_backlog"});
+  const auto small = parse_config("event_backlog = \"1000KiB\"", "c");
+  REQUIRE(!small);
+  EXPECT(small.error().message.find("at least 1MiB") != std::string::npos);
+}
