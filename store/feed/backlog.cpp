@@ -17,7 +17,6 @@ namespace {
 
 constexpr Duration kBacklogEvery = std::chrono::seconds(2);
 constexpr size_t kTrimPage = 128;
-constexpr size_t kTrimBatchBytes = 48 * kKiB;
 constexpr size_t kFeedsFoundAtOnce = 1024;
 constexpr uint64_t kReplacedTolerated = 256;  // and a quarter of the feed's positions
 constexpr size_t kDropPagesMax = 64;          // of one feed in one pass
@@ -127,6 +126,7 @@ Task<Status> Backlog::trim_all(Scope& scope) {
     }
     Status written;
     if (!batch.empty()) written = co_await kv_.write(std::move(batch));
+    if (written.is(ErrorCode::kTooLarge)) batch_bytes_ /= 2;
     if (!written) {
       for (Feed* feed : trimmed) feed->changed = true, feed->counted = false;
       co_return written;
@@ -146,7 +146,7 @@ Result<bool> Backlog::trim(const FeedName& name, Feed& feed, WriteBatch& batch) 
   for (bool more = true; more;) {
     TRY(Positions::Page page, positions.read(name, after, floor, kTrimPage));
     for (const Positions::At& at : page.all) {
-      if (bytes > kTrimBatchBytes) {
+      if (bytes > batch_bytes_) {
         feed.changed = true;
         return false;
       }

@@ -50,7 +50,8 @@ class Backlog {
   RegisterService& registers_;
   const uint64_t& limit_bytes_;
   std::map<FeedName, Feed> feeds_;
-  bool found_ = false;  // the feeds that were on disk at the start
+  size_t batch_bytes_ = 256 * kKiB;  // of erasures; less if the journal takes no such batch
+  bool found_ = false;               // the feeds that were on disk at the start
 };
 
 }  // namespace covey

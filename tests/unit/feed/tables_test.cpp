@@ -103,7 +103,7 @@ TEST_CASE("a watcher's position comes back from its text, and nothing else does"
   EXPECT(WatchPosition::parse(text)->ranks == position.ranks);
   EXPECT(WatchPosition::parse(text)->bucket == position.bucket);
   for (const std::string& wrong :
-       {std::string(), text.substr(0, 40), text + "!", std::string(9000, 'A')})
+       {std::string(), text.substr(0, 36), text + "!", std::string(9000, 'A')})
     EXPECT_FALSE(WatchPosition::parse(wrong));
 }
 

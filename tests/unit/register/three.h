@@ -21,7 +21,10 @@ using Delays = std::optional<std::vector<Duration>>;
 struct Three {
   enum { kA = 1, kB = 2, kC = 3 };
 
-  Three() : rng(1), net(loop, rng.split("net")) {
+  // `others`: tables in the place of the usual ones; they outlive it.
+  explicit Three(std::vector<const RegisterTable*> others = {})
+      : rng(1), net(loop, rng.split("net")) {
+    if (!others.empty()) tables = std::move(others);
     layout = std::make_shared<LayoutState>();
     layout->epoch = 1;
     layout->current.version = 1;
