@@ -9,6 +9,8 @@ namespace covey {
 namespace {
 
 constexpr size_t kSaidBytesMax = 400;
+// A shorter password occurs in ordinary words, and the gaps would give it away.
+constexpr size_t kHiddenBytesMin = 4;
 
 Dialed dial_target(const TargetDial& dial) {
   const SendDeadline deadline(dial.target.timeout_ms());
@@ -26,7 +28,7 @@ Dialed dial_target(const TargetDial& dial) {
 // A server can say anything, and some repeat the password that they were given.
 void make_showable(std::string& said, const std::string& password) {
   constexpr std::string_view kHidden = "***";
-  if (!password.empty())
+  if (password.size() >= kHiddenBytesMin)
     for (size_t at = 0; (at = said.find(password, at)) != said.npos; at += kHidden.size())
       said.replace(at, password.size(), kHidden);
   if (said.size() > kSaidBytesMax) said.resize(kSaidBytesMax);

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <mosquitto.h>
 #include <mqtt_protocol.h>
+#include <openssl/ssl.h>
+#include <poll.h>
 
 #include <map>
 #include <system_error>
@@ -31,14 +33,18 @@ struct MqttFunctions {
   COVEY_LOADED(mosquitto_connect);
   COVEY_LOADED(mosquitto_disconnect);
   COVEY_LOADED(mosquitto_publish);
-  COVEY_LOADED(mosquitto_loop);
+  COVEY_LOADED(mosquitto_socket);
+  COVEY_LOADED(mosquitto_ssl_get);
+  COVEY_LOADED(mosquitto_want_write);
+  COVEY_LOADED(mosquitto_loop_read);
+  COVEY_LOADED(mosquitto_loop_write);
   COVEY_LOADED(mosquitto_strerror);
   COVEY_LOADED(mosquitto_connack_string);
   COVEY_LOADED(mosquitto_reason_string);
   void start() const { mosquitto_lib_init(); }
 };
 
-// The library has no thread here. It calls back inside mosquitto_loop.
+// The library has no thread here. It calls back inside turn().
 class MqttConnection final : public TargetConnection {
  public:
   MqttConnection(const MqttFunctions& mqtt, const rows::TargetRow& target)
@@ -105,9 +111,19 @@ class MqttConnection final : public TargetConnection {
   bool reusable() const override { return reusable_; }
 
  private:
+  // Instead of mosquitto_loop, whose select() fails in a process with over 1024 open files.
   Status turn(const SendDeadline& deadline) {
     if (deadline.passed()) return deadline.missed("no answer");
-    return check(mqtt_.mosquitto_loop(client_, deadline.left_ms(), 1));
+    const auto* tls = static_cast<SSL*>(mqtt_.mosquitto_ssl_get(client_));
+    const bool buffered = tls && SSL_pending(tls) > 0;
+    pollfd socket{mqtt_.mosquitto_socket(client_), POLLIN, 0};
+    if (socket.fd < 0) return failure(MOSQ_ERR_CONN_LOST);
+    if (mqtt_.mosquitto_want_write(client_)) socket.events |= POLLOUT;
+    poll(&socket, 1, buffered ? 0 : deadline.left_ms());
+    if (buffered || (socket.revents & ~POLLOUT)) {
+      TRY_STATUS(check(mqtt_.mosquitto_loop_read(client_, 1)));
+    }
+    return socket.revents & POLLOUT ? check(mqtt_.mosquitto_loop_write(client_, 1)) : Status();
   }
 
   void on_puback(int packet, int reason) {

@@ -1,7 +1,10 @@
 """Each kind of target against its real server: what arrives, and what the operator is told when nothing can."""
 import contextlib
 import json
+import os
 import pathlib
+import resource
+import socket
 import threading
 import time
 
@@ -118,6 +121,19 @@ def test_an_idle_connection_that_the_server_closed_is_no_failure(cluster, server
     server.start()
     wait_for_keys(server, name, put(s3, name, ["second"]))
     assert report_of(cluster, name)["failures"] == 0
+
+
+def test_a_node_with_over_a_thousand_open_files(cluster, servers, name):
+    """A library that waits with select() fails there."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with contextlib.ExitStack() as clients:
+        for _ in range(1100):
+            clients.enter_context(socket.create_connection((cluster.host(1), cluster.port(1))))
+        wait_until("the node has accepted them", lambda: len(os.listdir(f"/proc/{cluster.pid(1)}/fd")) > 1100)
+        for kind in KINDS:
+            servers[kind].prepare(name)
+            add_target(cluster, servers[kind], name)
+            assert complaint(cluster, name) == ""
 
 
 def test_mqtt_5(cluster, servers, name):
