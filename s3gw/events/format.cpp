@@ -3,7 +3,7 @@
 #include "base/core/check.h"
 #include "base/core/codec.h"
 #include "base/core/ids.h"
-#include "s3gw/events/json_out.h"
+#include "s3gw/ops/request_record.h"
 #include "s3gw/events/listener_line.h"
 #include "s3gw/ops/text.h"
 #include "store/feed/rules.h"
@@ -22,7 +22,7 @@ enum class RecordForm { kAws, kMinio, kListener };
 // `lead`: the JSON before the value, up to the colon.
 void put_member(std::string& out, std::string_view lead, std::string_view value) {
   out.append(lead);
-  append_json_text(out, value);
+  append_json_string(out, value);
 }
 
 bool is_by_lifecycle(rows::ChangeRow::Name name) {
@@ -88,7 +88,7 @@ void put_object_entity(std::string& out, const rows::Event& event, RecordForm fo
   switch (form) {
     case RecordForm::kAws: put_encoded_key(out, event.key(), "-_.*/"); break;
     case RecordForm::kMinio: put_encoded_key(out, event.key(), "-_.~"); break;
-    case RecordForm::kListener: append_json_text(out, event.key()); break;
+    case RecordForm::kListener: append_json_string(out, event.key()); break;
   }
   if (!is_removal(change.name())) {
     out.append(R"(,"size":)").append(std::to_string(change.size()));

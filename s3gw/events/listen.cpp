@@ -7,7 +7,7 @@
 #include "base/async/scope.h"
 #include "s3gw/events/common.h"
 #include "s3gw/events/event_names.h"
-#include "s3gw/events/json_out.h"
+#include "s3gw/ops/request_record.h"
 #include "s3gw/events/listener_line.h"
 #include "s3gw/events/rules_document.h"
 #include "s3gw/ops/text.h"
@@ -68,7 +68,6 @@ Result<ListenQuery> read_listen_query(Call& call) {
                                "position", position);
     query.from = WatchPosition::parse(position);
     if (!query.from) return bad_position(call, "is not one that Covey gave");
-    if (query.from->bucket != call.bucket->id) return bad_position(call, "is of another bucket");
   }
   return query;
 }
@@ -211,9 +210,9 @@ void Listener::end_with(const Error& error) {
   ended_ = true;
   const S3Code code = answer_of(error, false);
   lines_.append(R"({"Records":[],"Error":{"Code":)");
-  append_json_text(lines_, describe(code).name);
+  append_json_string(lines_, describe(code).name);
   lines_.append(R"(,"Message":)");
-  append_json_text(lines_, client_message(error, code));
+  append_json_string(lines_, client_message(error, code));
   lines_.append("}}\n");
 }
 
@@ -221,7 +220,10 @@ Task<Status> Listener::begin() {
   if (of_all()) {
     CO_TRY_STATUS(co_await watch_all());
   } else {
-    CO_TRY(Watched one, co_await events_.watch(call_.bucket.state(), query_.from, call_.soon()));
+    auto begun = co_await events_.watch(call_.bucket.state(), query_.from, call_.soon());
+    if (query_.from && begun.is(ErrorCode::kInvalid))
+      co_return bad_position(call_, "is cut off, or of another bucket");
+    CO_TRY(Watched one, std::move(begun));
     watched_.push_back(std::move(one));
   }
   keep_alive();  // clients wait for the first bytes before they report that they listen

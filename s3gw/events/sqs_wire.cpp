@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "s3gw/events/json_out.h"
+#include "s3gw/ops/request_record.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
 
@@ -153,7 +153,7 @@ void SqsAnswer::begin_json_value(std::string_view name) {
 void SqsAnswer::text(std::string_view name, std::string_view value) {
   if (json_) {
     begin_json_value(name);
-    return append_json_text(out_, value);
+    return append_json_string(out_, value);
   }
   out_.append("<").append(name).append(">");
   append_xml_escaped(out_, value);
@@ -229,7 +229,7 @@ HttpResponse sqs_refusal(const Call& call, const Error& error) {
   if (speaks_json(call)) {
     std::string body =
         fmt::format(R"({{"__type":"com.amazonaws.sqs#{}","message":)", describe(code).name);
-    append_json_text(body, message);
+    append_json_string(body, message);
     reply = sqs_reply(call, body + "}");
     reply.set("x-amzn-query-error", fmt::format("{};{}", query_code(code), fault));
   } else {
