@@ -6,6 +6,7 @@ import base64
 import contextlib
 import hashlib
 import json
+import logging
 import os
 import pathlib
 import signal
@@ -24,6 +25,7 @@ from site_of_servers import PASSWORD, USER
 
 INSTALLED = pathlib.Path(TREE, "build", "brokers")
 WITHIN_S = 60  # of one question to a broker that runs
+logging.getLogger("pika").setLevel(logging.CRITICAL)  # or it fills pages while RabbitMQ starts
 
 
 class Broker:

@@ -7,6 +7,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "cluster")]
 
 
+def pytest_configure(config):
+    config.addinivalue_line("filterwarnings", "ignore:BlockingConnection is deprecated")
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     report = (yield).get_result()

@@ -126,12 +126,13 @@ def test_an_idle_connection_that_the_server_closed_is_no_failure(cluster, server
 def test_a_node_with_over_a_thousand_open_files(cluster, servers, name):
     """A library that waits with select() fails there."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    for kind in KINDS:
+        servers[kind].prepare(name)
     with contextlib.ExitStack() as clients:
         for _ in range(1100):
             clients.enter_context(socket.create_connection((cluster.host(1), cluster.port(1))))
         wait_until("the node has accepted them", lambda: len(os.listdir(f"/proc/{cluster.pid(1)}/fd")) > 1100)
         for kind in KINDS:
-            servers[kind].prepare(name)
             add_target(cluster, servers[kind], name)
             assert complaint(cluster, name) == ""
 
@@ -256,4 +257,4 @@ def test_no_library_has_written_into_the_log(cluster):
     """After all the failures above."""
     log = cluster.log(1)
     assert PASSWORD not in log
-    assert [line for line in log.splitlines() if not line[:4].isdigit()] == []
+    assert [line for line in log.splitlines() if not line.startswith("[20")] == []
