@@ -35,6 +35,7 @@ constexpr ConsoleRoute kConsoleRoutes[] = {
     {"users", "covey:ListUsers", "GET", "/v1/users"},
     {"keys", "covey:ListUsers", "GET", "/v1/keys"},
     {"explain", "covey:ExplainAccess", "GET", "/v1/access", "user action resource with"},
+    {"events", "covey:GetEvents", "GET", "/v1/events"},
     {"create-key", "covey:ManageUsers", "POST", "/v1/keys", "name user", true},
     {"end-sessions", "covey:ManageUsers", "POST", "/v1/policies", "user end_sessions"},
     {"grant", "covey:ManageUsers", "POST", "/v1/buckets/{}/grants", "bucket user read write owner"},
@@ -137,6 +138,7 @@ Task<Result<HttpResponse>> ConsoleApi::answer_signed(Call& call, std::string nam
   if (!known && rests_on_keys(known.error())) known = co_await identify_confirmed(call);
   CO_TRY_STATUS(std::move(known));
   if (name == "session") co_return session(call);
+  if (name == "targets") co_return co_await usable_targets(call);
   if (name == "zip") co_return co_await prepare_zip(call);
   for (const ConsoleRoute& route : kConsoleRoutes)
     if (route.name == name) co_return co_await administer(call, route);
@@ -177,6 +179,15 @@ Task<Result<HttpResponse>> ConsoleApi::prepare_zip(Call& call) {
          co_await read_small_body(call.http, call.who, kZipListBytesMax, call.runtime().cpu));
   CO_TRY(const std::string ticket, zips_.prepare(std::move(slot), std::move(list)));
   co_return reply(200, Json{{"ticket", ticket}});
+}
+
+// Needs no action: users may know the names of the targets that their own buckets may use.
+Task<HttpResponse> ConsoleApi::usable_targets(const Call& call) {
+  HttpRequest inner;
+  inner.method = "GET", inner.target = "/v1/targets/usable";
+  Json wish;
+  wish["user"] = call.who.identity.user_id;
+  co_return co_await admin_.answer(inner, dump(wish));
 }
 
 // Asks no other node, so that the first page has its sentence at once.

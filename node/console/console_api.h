@@ -24,6 +24,7 @@ class ConsoleApi {
   Task<Result<HttpResponse>> answer_signed(Call& call, std::string name);
   Task<Result<HttpResponse>> administer(Call& call, const ConsoleRoute& route);
   Task<Result<HttpResponse>> prepare_zip(Call& call);
+  Task<HttpResponse> usable_targets(const Call& call);
   HttpResponse session(const Call& call) const;
 
   Gateway& gateway_;

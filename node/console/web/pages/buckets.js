@@ -6,6 +6,7 @@ import { action, load } from "../core/tasks.js";
 import { h } from "../core/view.js";
 import { s3, sendDocument, toXml } from "../s3/client.js";
 import { button, choice, empty, failure, field, go, heads, icon, input, quiet, submit, to, unreadable } from "../ui/parts.js";
+import { targetsSection } from "../ui/targets.js";
 
 const ROWS_SHOWN = 200;
 
@@ -37,7 +38,8 @@ function row(bucket) {
     h("td.right.not-phone", about(number(bucket.objects))), h("td.right", about(size(bucket.bytes))));
 }
 
-export default function bucketsPage() {
+export default function bucketsPage(params, signal) {
+  const targets = targetsSection(signal);
   const buckets = load(readBuckets), act = action(buckets.reload), state = { find: "", form: null };
   const begin = () => (state.form = { name: "", versions: true });
 
@@ -78,7 +80,7 @@ export default function bucketsPage() {
     h("div.head", h("h1", t("Buckets")),
       buckets.value?.length > 0 && input(state, "find", { type: "search", placeholder: t("Find a bucket"), "aria-label": t("Find a bucket") }),
       !state.form && button([icon("add"), t("New bucket")], begin, { class: "first" })),
-    state.form && newBucket(state.form), h("div.stack.wide", list(), !may("ListBuckets") && openByName())];
+    state.form && newBucket(state.form), h("div.stack.wide", list(), !may("ListBuckets") && openByName(), targets())];
 
   return { title: () => t("Buckets"), view };
 }

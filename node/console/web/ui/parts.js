@@ -14,6 +14,7 @@ export const icon = (name, look, label) =>
 
 export const button = (label, onclick, attributes) => h("button", { type: "button", onclick, ...attributes }, label);
 export const quiet = (label, onclick, attributes) => button(label, onclick, { class: "quiet", ...attributes });
+export const remover = (list, i) => quiet(icon("delete"), () => list.splice(i, 1), { "aria-label": t("Remove this rule"), title: t("Remove this rule") });
 export const submit = (label, act, look) => h("button", { class: look, "aria-disabled": act.busy }, label, act.busy && " …");
 export const section = (title, ...content) => h("section", h("h2", title), h("div.stack", content));
 export const details = (summary, ...content) => h("details", h("summary", summary), h("div.stack", content));

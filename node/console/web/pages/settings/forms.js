@@ -6,8 +6,9 @@ import { RequestError, api } from "../../core/requests.js";
 import { h } from "../../core/view.js";
 import { fromXml, readDocument, s3, sendDocument, toXml } from "../../s3/client.js";
 import { beginParts, dropParts } from "../../s3/objects.js";
-import { button, choice, field, icon, input, quiet, warning } from "../../ui/parts.js";
+import { button, choice, field, icon, input, remover, warning } from "../../ui/parts.js";
 import { quotaFields } from "../../ui/quota.js";
+import { events } from "./events.js";
 
 const MINIMUM_SIZE = "x-amz-transition-default-minimum-object-size";  // a part of the lifecycle setting
 const isEmpty = (document) => Object.values(document).every((value) => value?.length === 0);
@@ -28,7 +29,6 @@ const xmlSetting = (resource, root, lists, erasable = true) => ({
 
 const count = (owner, name, label) =>
   h("label.line", input(owner, name, { class: "days", type: "number", min: 1, required: true, oninput: ({ target }) => (owner[name] = Number(target.value)) }), label);
-const remover = (list, i) => quiet(icon("delete"), () => list.splice(i, 1), { "aria-label": t("Remove this rule"), title: t("Remove this rule") });
 
 // An available bucket shows these settings as not set, and refuses only a change.
 const ofStrongBuckets = ({ read, write }) => ({
@@ -184,4 +184,4 @@ const encryption = {
   },
 };
 
-export const SETTINGS = [versions, lock, lifecycle, policy, block, quota, cors, encryption];
+export const SETTINGS = [versions, lock, lifecycle, policy, block, quota, cors, encryption, { ...events, ...ofStrongBuckets(events) }];
