@@ -105,6 +105,9 @@ EventFigures event_figures(Events& events, uint64_t backlog_limit_bytes) {
       if (report.name() == target->name()) one.report = report;
     figures.targets.push_back(std::move(one));
   }
+  for (const TargetReport& report : reports)
+    if (!report.error().empty() && !events.targets().find(report.name()))
+      figures.removed.push_back(report);
   return figures;
 }
 
@@ -120,6 +123,13 @@ std::vector<Problem> event_problems(const std::string& node, const EventFigures&
     else if (longer(report.oldest_ms(), queue ? kQueueBehindAfterMs : kBehindAfterMs))
       problems.push_back(target_behind(report, queue));
     add_losses(report, problems);
+  }
+  // A bucket got its rule while the target was being removed.
+  for (const TargetReport& report : figures.removed) {
+    if (!longer(report.failing_since_ms(), kFailingAfterMs)) continue;
+    problems.push_back(failing_target(node, report));
+    problems.back().next = {"take the rule out of that bucket, or: covey event target add " +
+                            report.name()};
   }
   if (figures.backlog_bytes > figures.backlog_limit_bytes / 100 * kBacklogWarningPercent)
     problems.push_back(backlog_problem(node, figures));

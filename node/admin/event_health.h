@@ -17,8 +17,10 @@ struct EventFigures {
   };
   std::vector<Target> targets;
   uint64_t backlog_bytes = 0, backlog_limit_bytes = 0;
+  std::vector<rows::TargetReport> removed =
+      {};  // targets that are gone, while events wait for them
 };
-// Of this node. It has each target of the cluster, and none that was removed.
+// Of this node. It has each target of the cluster, so that no metric comes and goes.
 EventFigures event_figures(Events& events, uint64_t backlog_limit_bytes);
 
 // All are warnings: S3 works, and a receiver that is down must not stop an upgrade. A target's

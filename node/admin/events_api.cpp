@@ -24,14 +24,23 @@ Json aside_json(const rows::AsideEvent& event, rows::TargetRow::Format format) {
   return json;
 }
 
-void tell_report(Json& json, const rows::TargetReport& report) {
+// node_name() knows only what gossip has told, which is nothing on a single box.
+std::string member_name(const Topology& topology, const NodeId& node) {
+  const auto layout = topology.layout();
+  for (const Member& member : layout->current.members)
+    if (member.id == node) return member.name;
+  return node_name(node);
+}
+
+void tell_report(Json& json, const rows::TargetReport& report, const Topology& topology) {
   json["waiting"] = report.waiting(), json["oldest_ms"] = report.oldest_ms();
   json["in_flight"] = report.in_flight();
   json["refused"] = report.refused(), json["given_up"] = report.given_up();
   json["dropped"] = report.dropped(), json["dropped_ms"] = report.dropped_ms();
   json["error"] = report.error(), json["failing_since_ms"] = report.failing_since_ms();
   const auto node = NodeId::from_bytes(report.error_node());
-  json["error_node"] = node && !report.error().empty() ? node_name(*node) : std::string();
+  json["error_node"] =
+      node && !report.error().empty() ? member_name(topology, *node) : std::string();
   json["sent"] = report.sent(), json["failures"] = report.failures();
 }
 
@@ -108,10 +117,11 @@ Task<Result<Json>> EventsApi::list(Json wish) {
                                  [&name](const auto& one) { return one.name() == name; });
     const rows::TargetReport report = at == reports.targets.end() ? rows::TargetReport() : *at;
     Json json = target_json(*target, names_);
-    tell_report(json, report);
+    tell_report(json, report, sources_.topology);
     json["now_ms"] = clock_.wall_now().ms;
     json["silent"] = Json::array();
-    for (const NodeId& node : reports.silent) json["silent"].push_back(node_name(node));
+    for (const NodeId& node : reports.silent)
+      json["silent"].push_back(member_name(sources_.topology, node));
     if (details) {
       json["buckets"] = buckets ? Json::array() : Json();  // null: they could not be read
       for (size_t i = 0; buckets && i < buckets->size(); ++i)

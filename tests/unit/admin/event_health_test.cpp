@@ -52,6 +52,15 @@ TEST_CASE("a target that has failed for a minute is shown once, with its error a
          "event target kitchen takes no events from node pi1: 503 [2J");
 }
 
+TEST_CASE("events that wait for a removed target are a problem with a way out") {
+  EventFigures figures;
+  rows::TargetReport& report = figures.removed.emplace_back();
+  report.set_name("gone"), report.set_error("the bucket photos names a target that was removed");
+  report.set_failing_since_ms(seconds_before_now(61));
+  REQUIRE(event_kinds(figures) == "target-failing ");
+  EXPECT(event_problems("pi1", figures, kEventsNow)[0].next.at(0).ends_with("target add gone"));
+}
+
 TEST_CASE("no problem of events makes the cluster unhealthy, or refuses requests") {
   EventFigures figures = one_target();
   figures.backlog_bytes = 800;
