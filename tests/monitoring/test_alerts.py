@@ -26,8 +26,9 @@ def prometheus(cluster, tmp_path_factory):
 
 
 def used(cluster):
-    """Requests of several kinds, good and bad, through the first node."""
+    """Requests of several kinds, good and bad, through the first node; and a target of events."""
     client = cluster.client(1)
+    assert cluster.covey(1, "event", "target", "add", "jobs", "--queue").returncode == 0
     client.create_bucket(Bucket="watched")
     client.put_object(Bucket="watched", Key="k", Body=bytes(100_000))
     client.get_object(Bucket="watched", Key="k")["Body"].read()
