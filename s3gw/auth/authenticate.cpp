@@ -63,13 +63,21 @@ std::string trimmed(std::string_view value) {
   return out;
 }
 
-std::string canonical_query(const QueryParams& params) {
+// In which order the values of a repeated parameter are signed. AWS sorts them. minio-go signs them
+// as it sends them, which shows when `mc watch` asks for several events.
+enum class RepeatedValues { kSorted, kAsSent };
+
+std::string canonical_query(const QueryParams& params, RepeatedValues repeated) {
   std::vector<std::pair<std::string, std::string>> encoded;
   for (const auto& [name, value] : params) {
     if (name == "X-Amz-Signature") continue;
     encoded.emplace_back(aws_uri_encode(name, false), aws_uri_encode(value, false));
   }
-  std::sort(encoded.begin(), encoded.end());
+  if (repeated == RepeatedValues::kSorted)
+    std::sort(encoded.begin(), encoded.end());
+  else
+    std::stable_sort(encoded.begin(), encoded.end(),
+                     [](const auto& a, const auto& b) { return a.first < b.first; });
   std::string text;
   for (const auto& [name, value] : encoded) {
     if (!text.empty()) text.push_back('&');
@@ -80,13 +88,13 @@ std::string canonical_query(const QueryParams& params) {
 
 // `host`: stands for the Host header's value; empty: as it was sent.
 Result<std::string> canonical_request(const HttpRequest& request, const Claim& claim,
-                                      const QueryParams& params, std::string_view payload,
+                                      std::string_view query, std::string_view payload,
                                       std::string_view host) {
   std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   TRY(std::string decoded, percent_decode(path));
   std::string text = request.method;
   text.append("\n").append(aws_uri_encode(decoded, true)).append("\n");
-  text.append(canonical_query(params)).append("\n");
+  text.append(query).append("\n");
   std::string names;
   for (const std::string& name : claim.signed_headers) {
     text.append(name).append(":");
@@ -313,18 +321,24 @@ std::vector<std::string> other_hosts(std::string_view host) {
 // REQUIRES: out.scope, date and signing_key are set.
 Status check_signature(const HttpRequest& request, const Claim& claim, const QueryParams& params,
                        std::string_view payload, Authenticated& out) {
-  auto matches = [&](std::string_view host) -> Result<bool> {
-    TRY(std::string canonical, canonical_request(request, claim, params, payload, host));
+  auto matches = [&](std::string_view query, std::string_view host) -> Result<bool> {
+    TRY(std::string canonical, canonical_request(request, claim, query, payload, host));
     std::string to_sign(sigv4::kAlgorithm);
     to_sign.append("\n").append(out.date).append("\n").append(out.scope).append("\n");
     to_sign.append(sigv4::sha256_hex(canonical));
     out.seed_signature = sigv4::hmac_hex(out.signing_key, to_sign);
     return sigv4::equal(out.seed_signature, claim.signature);
   };
-  TRY(bool good, matches({}));
+  const std::string sorted = canonical_query(params, RepeatedValues::kSorted);
+  TRY(bool good, matches(sorted, {}));
   if (good) return {};
+  const std::string as_sent = canonical_query(params, RepeatedValues::kAsSent);
+  if (as_sent != sorted) {
+    TRY(good, matches(as_sent, {}));
+    if (good) return {};
+  }
   for (const std::string& host : other_hosts(request.header("host").value_or(""))) {
-    TRY(good, matches(host));
+    TRY(good, matches(sorted, host));
     if (good) return {};
   }
   return wrong_signature();
