@@ -247,6 +247,7 @@ Task<Result<Blob>> Listener::next() {
   while (lines_.empty() && !ended_ && !call_.http.body->ending()) {
     const Status done = co_await step();
     if (done) continue;
+    if (done.is(ErrorCode::kCancelled)) break;  // this node stops
     if (of_all() && done.is(ErrorCode::kNoSuchBucket)) {
       next_keep_alive_ = clock().now();  // check_rights() drops the bucket
     } else if (!is_passing(done.error())) {

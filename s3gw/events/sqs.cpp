@@ -8,6 +8,7 @@
 #include "base/core/limits.h"
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/events/common.h"
+#include "store/iam/session.h"
 
 namespace covey {
 namespace {
@@ -53,6 +54,11 @@ bool reads_queue(const Call& call, const rows::TargetRow& target) {
          std::find(readers.begin(), readers.end(), call.user()) != readers.end();
 }
 
+// As the command line takes it.
+std::string reader_name(const Identity& who) {
+  return (who.session && !who.session->role.empty() ? "role/" : "") + who.display_name;
+}
+
 Status check_reader_policies(const Call& call, std::string_view right, std::string_view queue) {
   const Decision decision = decide_granted(*call.asker, right, queue_arn(call, queue));
   if (decision.allowed()) return {};
@@ -72,7 +78,7 @@ Result<TargetRef> find_queue(Call& call, Events& events, const std::string& name
     return s3_error(S3Code::kAccessDenied,
                     fmt::format("{0} may not read the queue {1}. An operator can allow it: covey "
                                 "event target allow {1} --reader {0}",
-                                call.who.identity.display_name, name));
+                                reader_name(call.who.identity), name));
   call.asker = asker_of(call);
   TRY_STATUS(check_reader_policies(call, right, name));
   return queue;
