@@ -8,6 +8,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/notification"
 )
 
 func check(err error) {
@@ -44,6 +46,16 @@ func putChecked(ctx context.Context, c *minio.Client, a []string) {
 	_, err := c.FPutObject(ctx, a[0], a[1], a[2],
 		minio.PutObjectOptions{AutoChecksum: checksums[a[3]], PartSize: 5 << 20})
 	check(err)
+}
+
+// A line of JSON for each record: name, bucket, key, size, and the metadata "lens"
+func printRecords(info notification.Info) {
+	check(info.Err)
+	for _, record := range info.Records {
+		object := record.S3.Object
+		check(json.NewEncoder(os.Stdout).Encode([]any{record.EventName, record.S3.Bucket.Name, object.Key, object.Size,
+			object.UserMetadata["X-Amz-Meta-Lens"]}))
+	}
 }
 
 type operation struct {
@@ -134,6 +146,27 @@ var operations = map[string]operation{
 		link, err := c.PresignedGetObject(ctx, a[0], a[1], time.Minute, url.Values{})
 		check(err)
 		fmt.Println(link)
+	}},
+	// bucket prefix: new objects, until the program is killed
+	"listen": {2, func(ctx context.Context, c *minio.Client, a []string) {
+		for info := range c.ListenBucketNotification(ctx, a[0], a[1], "", []string{string(notification.ObjectCreatedAll)}) {
+			printRecords(info)
+		}
+	}},
+	// bucket arn: a rule for new objects
+	"notify": {2, func(ctx context.Context, c *minio.Client, a []string) {
+		arn, err := notification.NewArnFromString(a[1])
+		check(err)
+		rule, rules := notification.NewConfig(arn), notification.Configuration{}
+		rule.AddEvents(notification.ObjectCreatedAll)
+		rules.AddQueue(rule)
+		check(c.SetBucketNotification(ctx, a[0], rules))
+	}},
+	// standard input is the body that a webhook got
+	"parse-events": {0, func(ctx context.Context, c *minio.Client, a []string) {
+		var info notification.Info
+		check(json.NewDecoder(os.Stdin).Decode(&info))
+		printRecords(info)
 	}},
 }
 
