@@ -7,9 +7,9 @@
 #include "base/async/scope.h"
 #include "s3gw/events/common.h"
 #include "s3gw/events/event_names.h"
-#include "s3gw/ops/request_record.h"
 #include "s3gw/events/listener_line.h"
 #include "s3gw/events/rules_document.h"
+#include "s3gw/ops/request_record.h"
 #include "s3gw/ops/text.h"
 
 namespace covey {

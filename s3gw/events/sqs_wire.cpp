@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "s3gw/ops/request_record.h"
 #include "s3gw/ops/reply.h"
+#include "s3gw/ops/request_record.h"
 #include "s3gw/ops/text.h"
 
 namespace covey {

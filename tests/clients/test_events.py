@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from rig import refused, run, tool
+from rig import refused, tool
 from test_mc import mc, plain  # noqa: F401
 from test_minio_go import minio_go  # noqa: F401
 from test_tofu import PLUGINS, folder, init, nothing_to_do, tofu  # noqa: F401

@@ -1,8 +1,10 @@
 """MinIO's ListenBucketNotification and ListenNotification, and Covey's positions in them."""
 
+import base64
 import contextlib
 import http.client
 import json
+import re
 import time
 
 import pytest
@@ -89,6 +91,17 @@ def test_going_on_from_a_position(s3, bucket, listen):
     assert sorted(keys) == missed
     from_start = listen(bucket, CREATED, ("position", listener.first["Position"]))
     assert sorted(from_start.told()[2] for _ in range(21)) == ["heard", *missed]
+
+
+def test_positions_that_cannot_be_served(wire, bucket, listen):
+    """A real position takes 15 minutes to get too old, so these are made from its bytes (store/feed/watch.cpp)."""
+    raw = base64.urlsafe_b64decode(listen(bucket, CREATED).first["Position"] + "==")
+    head, varint = raw[:17], rb"[\x80-\xff]*[\x00-\x7f]"
+    partitions = re.findall(b"(%s)(?:%s){2}.{8}(?:%s){2}" % (varint, varint, varint), raw[17:], re.DOTALL)
+    oldest = head + b"".join(partition + bytes(12) for partition in partitions)
+    for position, said in [(oldest, "too old"), (head, "cut off")]:
+        answer = wire.request("GET", f"/{bucket}", [CREATED, ("position", base64.urlsafe_b64encode(position).decode().rstrip("="))])
+        assert (answer.status, answer.code) == (400, "InvalidArgument") and said in answer.message, answer
 
 
 def test_bad_parameters(wire, bucket, new_bucket, listen):
