@@ -86,7 +86,7 @@ Problem backlog_problem(const std::string& node, const EventFigures& figures) {
       fmt::format("node {}: events that wait use {} of its event_backlog of {}", node,
                   human_size(figures.backlog_bytes), human_size(figures.backlog_limit_bytes));
   problem.over = "node " + node + " has room for events again";
-  problem.means = "when it is full, the target that is furthest behind loses its oldest events";
+  problem.means = "when it is full, the buckets with the most changes lose their oldest events";
   problem.next = {"see which target is behind: covey event target list",
                   "or raise event_backlog in covey.toml on every box, then: covey reload"};
   return problem;

@@ -19,6 +19,7 @@ constexpr Duration kBacklogEvery = std::chrono::seconds(2);
 constexpr size_t kTrimPage = 128;
 constexpr size_t kFeedsFoundAtOnce = 1024;
 constexpr uint64_t kReplacedTolerated = 256;  // and a quarter of the feed's positions
+constexpr size_t kHeadsSettledMax = 64;       // in one pass
 constexpr size_t kDropPagesMax = 64;          // of one feed in one pass
 // A cursor is saved some seconds after its events were taken. Such changes are not behind.
 constexpr Duration kNeverDroppedFor = std::chrono::seconds(15);
@@ -73,9 +74,12 @@ Task<Status> Backlog::pass(Scope& scope) {
   }
   std::erase_if(feeds_, [](const auto& one) {
     const Feed& feed = one.second;
-    return !feed.subscribed && !feed.left_behind && !feed.changed && feed.positions == 0;
+    return !feed.subscribed && !feed.left_behind && !feed.changed && !feed.awaits_mark &&
+           feed.positions == 0;
   });
-  co_return co_await keep_limit();
+  Status kept = co_await keep_limit();
+  co_await settle_heads(scope);
+  co_return kept;
 }
 
 // The keys of both tables begin with partition and bucket id.
@@ -119,7 +123,7 @@ Task<Status> Backlog::trim_all(Scope& scope) {
     WriteBatch batch;
     std::vector<Feed*> trimmed;
     for (size_t n = 0; next != feeds_.end() && n < kFeedsFoundAtOnce; ++next) {
-      if (!next->second.changed) continue;
+      if (!next->second.changed && !next->second.awaits_mark) continue;
       ++n, trimmed.push_back(&next->second);
       CO_TRY(bool whole, trim(next->first, next->second, batch));
       if (!whole) break;
@@ -139,7 +143,7 @@ Task<Status> Backlog::trim_all(Scope& scope) {
 Result<bool> Backlog::trim(const FeedName& name, Feed& feed, WriteBatch& batch) {
   const Positions& positions = registers_.acceptor().positions();
   TRY(Rank floor, committed_floor(kv_, name));
-  feed.changed = false;
+  feed.changed = feed.awaits_mark = false;
   TRY_STATUS(look_at(name, feed));
   size_t bytes = batch.bytes();
   Rank after;
@@ -153,7 +157,7 @@ Result<bool> Backlog::trim(const FeedName& name, Feed& feed, WriteBatch& batch) 
       after = at.position;
       const bool own_row = at.row && at.row->rank == at.position;
       TRY(bool needed, own_row ? head_in_doubt(name, at) : Result<bool>(false));
-      feed.changed = feed.changed || needed;
+      feed.awaits_mark = feed.awaits_mark || needed;
       if (needed) continue;
       batch.erase(position_store_key(name, at.position));
       if (own_row) batch.erase(register_store_key({TableId::kChanges, name.partition, at.key}));
@@ -167,13 +171,25 @@ Result<bool> Backlog::trim(const FeedName& name, Feed& feed, WriteBatch& batch) 
 }
 
 // Such a head may yet be settled, and must not stand without its change row then.
-Result<bool> Backlog::head_in_doubt(const FeedName& name, const Positions::At& at) const {
+Result<bool> Backlog::head_in_doubt(const FeedName& name, const Positions::At& at) {
   if (at.row->committed || SEEDED_BUG("feed-doubt")) return false;
   const RegisterKey head{TableId::kHeads, name.partition, thing_of(at.key).value_or(Thing()).head};
   TRY(std::optional<KvValue> stored, kv_.get(register_store_key(head)));
   if (!stored) return false;
   TRY(EntryView view, view_entry(stored->bytes));
-  return !view.committed && view.rank == at.position;
+  if (view.committed || view.rank != at.position) return false;
+  if (heads_in_doubt_.size() < kHeadsSettledMax) heads_in_doubt_.push_back(head);
+  return true;
+}
+
+// A power cut may take the mark from every replica, and equal rows are never compared further.
+Task<void> Backlog::settle_heads(Scope& scope) {
+  std::vector<RegisterKey> heads = std::exchange(heads_in_doubt_, {});
+  const TimePoint deadline = runtime_.clock.after(kStepTimeout);
+  for (RegisterKey& head : heads) {
+    if (scope.stop_requested() || runtime_.clock.now() >= deadline) break;
+    (void)co_await registers_.settle_key(std::move(head), Rank{}, deadline);  // else the next pass
+  }
 }
 
 Status Backlog::look_at(const FeedName& name, Feed& feed) const {
@@ -182,7 +198,7 @@ Status Backlog::look_at(const FeedName& name, Feed& feed) const {
   if (stored) {
     TRY(EntryView view, view_entry(stored->bytes));
     facts = feed_facts(view.row);
-    if (!view.committed) feed.changed = true;  // its mark comes without news
+    if (!view.committed) feed.awaits_mark = true;
   }
   feed.subscribed = facts.subscribed;
   feed.left_behind = false;
@@ -240,11 +256,13 @@ Task<Status> Backlog::keep_limit() {
   if (used <= limit_bytes_) co_return Status();
   std::vector<std::pair<uint64_t, FeedName>> largest;
   for (const auto& [name, feed] : feeds_)
-    if (feed.subscribed && feed.counted && !feed.changed) largest.emplace_back(feed.bytes, name);
+    if (feed.subscribed) largest.emplace_back(feed.bytes, name);
   std::sort(largest.rbegin(), largest.rend());
   const uint64_t wanted = limit_bytes_ / 10 * 9;
   for (const auto& [kept, name] : largest) {
-    if (used <= wanted) break;
+    // A pass frees only a part of a large feed. The small feeds of others must not pay the rest.
+    if (used <= wanted || kept < largest.front().first / 2) break;
+    if (const Feed& feed = feeds_.at(name); !feed.counted || feed.changed) continue;
     CO_TRY(uint64_t freed, co_await drop_oldest(name, std::min(used - wanted, kept / 2)));
     used -= std::min(used, freed);
   }

@@ -25,6 +25,7 @@ class Backlog {
     uint64_t positions = 0, bytes = 0;  // about
     uint64_t replaced = 0;              // since they were counted
     bool counted = false, changed = true;
+    bool awaits_mark = false;  // a row's committed mark comes without news
   };
   // The feeds of this replica that have subscribers or rows.
   const std::map<FeedName, Feed>& feeds() const { return feeds_; }
@@ -37,10 +38,11 @@ class Backlog {
   void take_news();
   // Adds the erasures to `batch`. False: the batch is full, and more is left.
   Result<bool> trim(const FeedName& name, Feed& feed, WriteBatch& batch);
-  Result<bool> head_in_doubt(const FeedName& name, const Positions::At& at) const;
+  Result<bool> head_in_doubt(const FeedName& name, const Positions::At& at);
   Status look_at(const FeedName& name, Feed& feed) const;
   Task<Status> trim_all(Scope& scope);
   Task<Status> count(Scope& scope, FeedName name);
+  Task<void> settle_heads(Scope& scope);
   Task<Status> keep_limit();
   // Returns the bytes that it frees.
   Task<Result<uint64_t>> drop_oldest(FeedName name, uint64_t bytes);
@@ -50,8 +52,9 @@ class Backlog {
   RegisterService& registers_;
   const uint64_t& limit_bytes_;
   std::map<FeedName, Feed> feeds_;
-  size_t batch_bytes_ = 256 * kKiB;  // of erasures; less if the journal takes no such batch
-  bool found_ = false;               // the feeds that were on disk at the start
+  std::vector<RegisterKey> heads_in_doubt_;  // that this pass has met
+  size_t batch_bytes_ = 256 * kKiB;          // of erasures; less if the journal takes no such batch
+  bool found_ = false;                       // the feeds that were on disk at the start
 };
 
 }  // namespace covey

@@ -11,6 +11,8 @@ namespace {
 
 constexpr Duration kLookPauseMin = std::chrono::milliseconds(25);
 constexpr Duration kLookPauseMax = std::chrono::milliseconds(250);
+// Each look asks every node. Many readers and watchers must not use up the processors.
+constexpr Duration kLookPausePerWaiter = std::chrono::milliseconds(20);
 // A node that has just died must not hold up what the others have.
 constexpr Duration kFeedCallWithin = std::chrono::seconds(2);
 
@@ -54,9 +56,13 @@ Task<std::vector<FeedCalls::Answer>> FeedCalls::ask_all(std::vector<NodeId> node
 Task<bool> FeedCalls::pause(int looks, TimePoint until) {
   Clock& clock = runtime_.clock;
   if (clock.now() >= until) co_return false;
-  const Duration pause = std::min<Duration>(kLookPauseMin * looks, kLookPauseMax);
-  const bool stops = co_await stopping_.wait_until(clock, std::min(until, clock.after(pause)));
-  co_return !stops;
+  const Duration own = std::min<Duration>(kLookPauseMin * looks, kLookPauseMax);
+  const Duration shared = looks == 0 ? Duration(0) : kLookPausePerWaiter * pausing_;
+  const TimePoint next = clock.after(std::max(own, shared));
+  ++pausing_;
+  const bool stops = co_await stopping_.wait_until(clock, std::min(until, next));
+  --pausing_;
+  co_return !stops && next < until;
 }
 
 }  // namespace covey

@@ -41,6 +41,7 @@ class FeedCalls {
   Peers& peers_;
   const Topology& topology_;
   Event stopping_;
+  int pausing_ = 0;
 };
 
 }  // namespace covey

@@ -21,12 +21,24 @@ const std::string& sequencer_of(const rows::Event& event) { return event.change(
 
 }  // namespace
 
-bool Outbox::idle(TimePoint now) const {
-  return !last_taken_ || now - *last_taken_ > kOutboxIdleAfter;
+bool Outbox::Item::given_up(WallTime now) const {
+  return first_ms != 0 && now.ms - first_ms > ms_of(kGiveUpAfter);
 }
 
-bool Outbox::given_up(const Item& item, WallTime now) {
-  return item.first_ms != 0 && now.ms - item.first_ms > ms_of(kGiveUpAfter);
+bool Outbox::Item::is_due(const OutboxTime& at) const {
+  return !sending && due <= at.now && !given_up(at.wall);
+}
+
+void Outbox::Item::count_try(const OutboxTime& at) {
+  ++tries;
+  if (first_ms == 0) first_ms = at.wall.ms, first_tried = at.now;
+}
+
+rows::WaitingRow Outbox::Item::row() const {
+  rows::WaitingRow waiting;
+  *waiting.mutable_event() = event;
+  waiting.set_first_ms(first_ms), waiting.set_tries(tries), waiting.set_error(error);
+  return waiting;
 }
 
 // ---- filling
@@ -34,17 +46,16 @@ bool Outbox::given_up(const Item& item, WallTime now) {
 size_t Outbox::room(const OutboxTime& at) {
   size_t fresh = 0;
   for (const Item& item : items_) fresh += item.tries == 0 ? 1 : 0;
-  const size_t kept = idle(at.now) ? kIdleEventsMax : kOutboxPage;
+  const bool idle = !last_taken_ || at.now - *last_taken_ > kOutboxIdleAfter;
+  const size_t kept = idle ? kIdleEventsMax : kOutboxPage;
   // The feed still has what is dropped here.
-  for (; fresh > kept && idle(at.now); --fresh) {
+  for (; fresh > kept && idle; --fresh) {
     const Item& last = items_.back();
     if (last.tries > 0 || last.sending || last.position == Rank{}) break;
     read_ = below(last.position);
     erase(std::prev(items_.end()));
   }
   if (fresh > kept / 2) return 0;
-  for (auto item = items_.begin(); item != items_.end() && items_.size() >= kOutboxEventsMax;)
-    item = given_up(*item, at.wall) ? erase(item) : std::next(item);
   return std::min(kOutboxPage, kOutboxEventsMax - std::min(kOutboxEventsMax, items_.size()));
 }
 
@@ -89,7 +100,14 @@ void Outbox::add(Item item, TimePoint now) {
 }
 
 Outbox::Items::iterator Outbox::erase(Items::iterator item) {
-  if (item->may_be_stored) to_remove_.push_back({item->id, item->change_key, row_of(*item)});
+  if (item->may_be_stored) {
+    // A change that was settled comes twice, and both events have the same waiting row.
+    const auto twin = item->superseded ? newest_.find(item->change_key) : newest_.end();
+    if (twin != newest_.end() && sequencer_of(twin->second->event) == sequencer_of(item->event))
+      twin->second->may_be_stored = true;
+    else
+      to_remove_.push_back({item->id, item->change_key, item->row()});
+  }
   if (!item->superseded) newest_.erase(item->change_key);
   by_id_.erase(item->id);
   return items_.erase(item);
@@ -139,7 +157,7 @@ void Outbox::load(std::vector<std::pair<std::string, rows::WaitingRow>> stored) 
 
 Outbox::Items::iterator Outbox::next_due(Items::iterator item, const OutboxTime& at) {
   while (item != items_.end()) {
-    if (item->sending || at.now < item->due || given_up(*item, at.wall)) {
+    if (!item->is_due(at)) {
       ++item;
     } else if (item->superseded && item->tries > 0) {
       item = erase(item);
@@ -150,21 +168,21 @@ Outbox::Items::iterator Outbox::next_due(Items::iterator item, const OutboxTime&
   return item;
 }
 
-void Outbox::count_try(Item& item, const OutboxTime& at) {
-  ++item.tries;
-  if (item.first_ms == 0) item.first_ms = at.wall.ms, item.first_tried = at.now;
+bool Outbox::has_due(const OutboxTime& at) const {
+  return std::any_of(items_.begin(), items_.end(),
+                     [&at](const Item& item) { return item.is_due(at); });
 }
 
 std::vector<Outbox::Handed> Outbox::to_send(size_t most, const OutboxTime& at) {
   std::unordered_set<std::string_view> busy;
-  for (const Item& item : items_)
-    if (item.sending) busy.insert(item.event.key());
+  for (const auto& [id, key] : under_way_) busy.insert(key);
   std::vector<Handed> handed;
   for (auto item = items_.begin(); handed.size() < most; ++item) {
     item = next_due(item, at);
     if (item == items_.end()) break;
     if (!busy.insert(item->event.key()).second) continue;
     item->sending = true;
+    under_way_[item->id] = item->event.key();
     handed.push_back({item->id, item->event});
   }
   return handed;
@@ -172,6 +190,7 @@ std::vector<Outbox::Handed> Outbox::to_send(size_t most, const OutboxTime& at) {
 
 bool Outbox::sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at) {
   using Kind = SendOutcome::Kind;
+  under_way_.erase(id);
   const auto known = by_id_.find(id);
   if (known == by_id_.end()) return outcome.kind == Kind::kTaken || outcome.kind == Kind::kRefused;
   Item& item = *known->second;
@@ -183,7 +202,7 @@ bool Outbox::sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at)
   }
   if (outcome.kind == Kind::kAway) return false;
   if (outcome.kind == Kind::kFault && ++item.faults < kFaultsMax) return false;
-  count_try(item, at);
+  item.count_try(at);
   item.error = outcome.said.empty() ? "refused" : outcome.said;
   const auto doublings = std::min<uint32_t>(item.tries - 1, 16);
   item.due = at.now + std::min<Duration>(kRefusedPauseMin * (1 << doublings), kRefusedPauseMax);
@@ -196,7 +215,7 @@ std::vector<Outbox::Handed> Outbox::receive(size_t most, Duration hidden, const 
   for (auto item = items_.begin(); handed.size() < most; ++item) {
     item = next_due(item, at);
     if (item == items_.end()) break;
-    count_try(*item, at);
+    item->count_try(at);
     item->due = at.now + hidden;
     last_taken_ = at.now;
     handed.push_back({item->id, item->event, item->tries, item->first_ms});
@@ -219,24 +238,17 @@ bool Outbox::hide(uint64_t id, TimePoint until) {
 
 void Outbox::retry(const OutboxTime& at) {
   for (Item& item : items_) {
-    if (given_up(item, at.wall)) item.first_ms = at.wall.ms, item.stored = false;
+    if (item.given_up(at.wall)) item.first_ms = at.wall.ms, item.stored = false;
     if (!item.error.empty()) item.due = at.now;
   }
 }
 
-void Outbox::forget(const OutboxTime& at) {
+void Outbox::forget(const OutboxTime& at, bool all) {
   for (auto item = items_.begin(); item != items_.end();)
-    item = given_up(*item, at.wall) || !item->error.empty() ? erase(item) : std::next(item);
+    item = all || item->given_up(at.wall) || !item->error.empty() ? erase(item) : std::next(item);
 }
 
 // ---- saving
-
-rows::WaitingRow Outbox::row_of(const Item& item) {
-  rows::WaitingRow row;
-  *row.mutable_event() = item.event;
-  row.set_first_ms(item.first_ms), row.set_tries(item.tries), row.set_error(item.error);
-  return row;
-}
 
 void Outbox::removed(size_t count) {
   to_remove_.erase(to_remove_.begin(), to_remove_.begin() + static_cast<ptrdiff_t>(count));
@@ -244,13 +256,14 @@ void Outbox::removed(size_t count) {
 
 std::vector<Outbox::Row> Outbox::to_store(size_t most, TimePoint now) {
   std::vector<Row> rows;
+  if (!to_remove_.empty()) return rows;  // a removal may be of the row that one of them needs
   for (Item& item : items_) {
     if (rows.size() == most) break;
     const bool overdue =
         item.tries > 0 && (!item.error.empty() || now - item.first_tried >= kSetAsideAfter);
     if (item.stored || (!overdue && item.position != Rank{})) continue;
     item.may_be_stored = true;
-    rows.push_back({item.id, item.change_key, row_of(item)});
+    rows.push_back({item.id, item.change_key, item.row()});
   }
   return rows;
 }
@@ -274,14 +287,10 @@ bool Outbox::unsaved() const {
   });
 }
 
-void Outbox::clear() {
-  while (!items_.empty()) erase(items_.begin());
-}
-
 void Outbox::report(rows::TargetReport& report, const OutboxTime& at) const {
   for (const Item& item : items_) {
     const rows::ChangeRow& change = item.event.change();
-    const bool ended = given_up(item, at.wall);
+    const bool ended = item.given_up(at.wall);
     if (ended || !item.error.empty()) {
       if (ended) report.set_given_up(report.given_up() + 1);
       if (!ended) report.set_refused(report.refused() + 1);

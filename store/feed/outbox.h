@@ -14,7 +14,7 @@
 
 namespace covey {
 
-// With that many events refused or held by readers, later events wait in the feed.
+// With that many events refused, given up or held by readers, later events wait in the feed.
 inline constexpr size_t kOutboxEventsMax = 1024;
 inline constexpr size_t kOutboxPage = 256;
 inline constexpr size_t kAsideShownMax = 20;  // in a report
@@ -51,6 +51,7 @@ class Outbox {
     uint32_t tries = 0;
     int64_t first_ms = 0;
   };
+  bool has_due(const OutboxTime& at) const;
   // For a target: at most one event of a key is under way, so they arrive in order. Each has to
   // come back by sent().
   std::vector<Handed> to_send(size_t most, const OutboxTime& at);
@@ -63,7 +64,8 @@ class Outbox {
   bool hide(uint64_t id, TimePoint until);
   // Of the events that were refused or given up.
   void retry(const OutboxTime& at);
-  void forget(const OutboxTime& at);
+  // `all`: also the others, because the subscriber has gone.
+  void forget(const OutboxTime& at, bool all = false);
 
   // ---- saving: first the removals, then the rows, then the cursor
 
@@ -81,8 +83,6 @@ class Outbox {
   Rank cursor() const;
   // Whether a save has a waiting row to write or to remove, now or soon.
   bool unsaved() const;
-  // The subscriber has gone: all its waiting rows are to go.
-  void clear();
 
   bool empty() const { return items_.empty(); }
   // Adds its events to the figures.
@@ -102,6 +102,11 @@ class Outbox {
     bool sending = false;
     bool superseded = false;  // a later event of its thing is here, or was
     bool may_be_stored = false, stored = false;
+
+    bool given_up(WallTime now) const;
+    bool is_due(const OutboxTime& at) const;
+    void count_try(const OutboxTime& at);
+    rows::WaitingRow row() const;
   };
   using Items = std::list<Item>;
 
@@ -109,16 +114,14 @@ class Outbox {
   Items::iterator erase(Items::iterator item);
   // The next event from `item` on that may be handed out now.
   Items::iterator next_due(Items::iterator item, const OutboxTime& at);
-  static bool given_up(const Item& item, WallTime now);
-  static void count_try(Item& item, const OutboxTime& at);
-  static rows::WaitingRow row_of(const Item& item);
-  bool idle(TimePoint now) const;
 
   Rank read_;
   uint64_t next_id_;
   Items items_;  // those with a position in the order of these
   std::unordered_map<uint64_t, Items::iterator> by_id_;
   std::unordered_map<std::string_view, Items::iterator> newest_;  // by Item::change_key
+  // Object keys by id. An event that is dropped while it is sent still holds up the next one.
+  std::unordered_map<uint64_t, std::string> under_way_;
   std::vector<Row> to_remove_;
   std::optional<TimePoint> last_taken_;  // when an event last went for good
 };

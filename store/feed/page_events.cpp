@@ -72,11 +72,12 @@ bool agree(rows::ChangeRow& change, const Thing& thing, const Standing& standing
 }  // namespace
 
 Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, PartitionId partition,
-                                                 std::vector<ChangePage::Change> changes,
+                                                 ChangePage& page, const Clock& clock,
                                                  TimePoint deadline) {
   std::vector<PlacedEvent> events;
-  events.reserve(changes.size());
-  for (ChangePage::Change& one : changes) {
+  events.reserve(page.changes.size());
+  const TimePoint cut_at = clock.after((deadline - clock.now()) / 2);
+  for (ChangePage::Change& one : page.changes) {
     PlacedEvent placed;
     rows::ChangeRow& change = *placed.event.mutable_change();
     const std::optional<Thing> thing = thing_of(one.key);
@@ -89,6 +90,10 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
     const Rank sent = from_sortable(change.sequencer());
     if (one.rank != one.position && sent != one.position) continue;
     if (one.rank != sent && !SEEDED_BUG("feed-stands-above")) {
+      if (clock.now() >= cut_at && &one != &page.changes.front()) {
+        page.reach = below(one.position), page.more = true;
+        break;
+      }
       CO_TRY(Standing standing, co_await look_up_thing(registers, partition, *thing, deadline));
       if (!agree(change, *thing, standing, one.rank)) continue;
       if (SEEDED_BUG("feed-renamed")) change.set_sequencer(sortable(one.rank));

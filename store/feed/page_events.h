@@ -17,9 +17,10 @@ struct PlacedEvent {
   rows::Event event;  // only `key` and `change` are set
 };
 
-// In the order of their positions. Errors: as Registers::read.
+// In the order of their positions. It takes the changes out of `page`, and cuts the page where half
+// the time is over: each look-up asks a quorum. Errors: as Registers::read.
 Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, PartitionId partition,
-                                                 std::vector<ChangePage::Change> changes,
+                                                 ChangePage& page, const Clock& clock,
                                                  TimePoint deadline);
 
 }  // namespace covey

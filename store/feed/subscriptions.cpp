@@ -89,6 +89,7 @@ Task<Result<BucketRef>> Subscriptions::keep_watched(BucketRef bucket, TimePoint 
   if (now->watched_until.ms < needed_ms) {
     std::optional<std::string> until = std::to_string(needed_ms + ms_of(kWatchRenewedEvery));
     CO_TRY(now, co_await buckets_.set(bucket->name, kWatchedSetting, std::move(until), deadline));
+    if (now->id != bucket->id) co_return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted");
   }
   CO_TRY_STATUS(co_await follow(now, deadline));
   co_return now;
@@ -100,7 +101,8 @@ Job Subscriptions::job() {
   job.pass = [this](Scope& scope) { return pass(scope); };
   job.pause = every(kSubscriptionsEvery);
   job.first_after = kSubscriptionsEvery;
-  job.due = [this] { return topology_.layout()->level >= kFeedLevel; };
+  // A pass lists all buckets. A cluster that uses no events is spared that.
+  job.due = [this] { return topology_.layout()->level >= kFeedLevel && !teller_.idle(); };
   return job;
 }
 

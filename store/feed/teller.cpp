@@ -98,9 +98,9 @@ std::vector<Ticket> Teller::take(const rows::TargetRow& target, size_t most,
     const FeedName feed = ready.last = next == ready.feeds.end() ? *ready.feeds.begin() : *next;
     FeedWorker* worker = find(feed);
     if (Outbox* outbox = worker ? worker->outbox_to_send(target) : nullptr) {
-      for (Outbox::Handed& one : hand_out(*outbox, most - tickets.size(), worker->now()))
-        tickets.push_back({feed, std::move(one)});
-      worker->outbox_changed();
+      std::vector<Outbox::Handed> handed = hand_out(*outbox, most - tickets.size(), worker->now());
+      for (Outbox::Handed& one : handed) tickets.push_back({feed, std::move(one)});
+      if (!handed.empty()) worker->outbox_changed();
     }
     if (tickets.size() < most) ready.feeds.erase(feed);
   }

@@ -44,6 +44,8 @@ class Teller {
   // The feeds that have a worker, by the names of their buckets.
   std::multimap<std::string, FeedName> told() const;
   void bucket_deleted(const FeedName& feed);
+  // There is no target, and this node tells no feed.
+  bool idle() const { return workers_.empty() && targets_.list().empty(); }
 
  private:
   // The feeds whose outboxes may have events for one target. They take turns.

@@ -64,6 +64,7 @@ Status take_answers(FeedsAnswered& feeds, Watched& one, std::vector<WatchedEvent
 
 // nullopt: this node does not hold the feed.
 Task<Result<std::optional<rows::WatchedFeed>>> read_watched(RegisterService& registers,
+                                                            const Clock& clock,
                                                             rows::WatchedFeed asked, size_t most,
                                                             TimePoint deadline) {
   FeedHolder& holder = registers.feeds();
@@ -78,12 +79,12 @@ Task<Result<std::optional<rows::WatchedFeed>>> read_watched(RegisterService& reg
   CO_TRY(rows::FeedRow row, parse_feed(holder.row(name)));
   if (row.subscribers().empty()) co_return feed;
   feed = std::move(asked);
+  feed->set_forgotten(after < from_sortable(row.floor()));
+  if (feed->forgotten()) page.changes.clear();
+  CO_TRY(std::vector<PlacedEvent> events,
+         co_await events_of(registers, name.partition, page, clock, deadline));
   feed->set_position(sortable(page.reach));
   feed->set_more(page.more);
-  feed->set_forgotten(after < from_sortable(row.floor()));
-  if (feed->forgotten()) co_return feed;
-  CO_TRY(std::vector<PlacedEvent> events,
-         co_await events_of(registers, name.partition, std::move(page.changes), deadline));
   for (PlacedEvent& one : events) {
     one.event.set_bucket(row.bucket()), one.event.set_owner(row.owner());
     *feed->add_events() = std::move(one.event);
@@ -182,7 +183,7 @@ Task<rows::FeedAnswer> answer_watch(RegisterService& registers, Runtime runtime,
   size_t left = kWatchedEventsMax;
   for (size_t i = 0; i < count && left > 0 && runtime.clock.now() < deadline; ++i) {
     rows::WatchedFeed asked = call.feeds(static_cast<int>((start + i) % count));
-    auto feed = co_await read_watched(registers, std::move(asked), left, deadline);
+    auto feed = co_await read_watched(registers, runtime.clock, std::move(asked), left, deadline);
     if (!feed || !*feed) continue;
     left -= std::min(left, static_cast<size_t>((*feed)->events_size()));
     *answer.add_feeds() = std::move(**feed);

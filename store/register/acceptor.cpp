@@ -35,6 +35,29 @@ Acceptor::Outcome nack(const Ballot& promised, KvVersion after, bool never = fal
   return out;
 }
 
+// Adds what the entry in `out` was accepted with. The refusal if that cannot be read.
+std::optional<Acceptor::Outcome> add_companions(Kv& kv, PartitionId id, Acceptor::Outcome& out) {
+  const Entry& head = out.reply.entry;
+  for (const CompanionName& name : head.companions) {
+    auto stored = kv.get(register_store_key({name.table, id, name.key}));
+    if (!stored) return refusal(stored.error());
+    Companion one;
+    one.name = name;
+    if (*stored) {
+      auto entry = decode_entry((*stored)->bytes);
+      if (!entry) return refusal(entry.error());
+      one.entry = std::move(*entry);
+      out.after = std::max(out.after, (*stored)->version);
+    } else {  // a tombstone, collected since
+      one.entry.rank = head.rank;
+      one.entry.tombstone = true;
+    }
+    one.entry.committed = false;
+    if (one.entry.rank == head.rank) out.reply.companions.push_back(std::move(one));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<PartitionState> Acceptor::partition(PartitionId partition, KvVersion& after) {
@@ -89,31 +112,9 @@ Acceptor::Outcome Acceptor::learn(const RegisterKey& key, const Ballot& ballot) 
   Outcome out = read(key, Want::kRow, Fence{});
   out.after = std::max(out.after, after);
   if (!out.reply.entry.companions.empty()) {
-    if (auto refused = add_companions(key.partition, out)) return std::move(*refused);
+    if (auto refused = add_companions(kv_, key.partition, out)) return std::move(*refused);
   }
   return out;
-}
-
-std::optional<Acceptor::Outcome> Acceptor::add_companions(PartitionId id, Outcome& out) {
-  const Entry& head = out.reply.entry;
-  for (const CompanionName& name : head.companions) {
-    auto stored = kv_.get(register_store_key({name.table, id, name.key}));
-    if (!stored) return refusal(stored.error());
-    Companion one;
-    one.name = name;
-    if (*stored) {
-      auto entry = decode_entry((*stored)->bytes);
-      if (!entry) return refusal(entry.error());
-      one.entry = std::move(*entry);
-      out.after = std::max(out.after, (*stored)->version);
-    } else {  // a tombstone, collected since
-      one.entry.rank = head.rank;
-      one.entry.tombstone = true;
-    }
-    one.entry.committed = false;
-    if (one.entry.rank == head.rank) out.reply.companions.push_back(std::move(one));
-  }
-  return std::nullopt;
 }
 
 Acceptor::Outcome Acceptor::learn_rows(const RegisterKey& from, const std::string& end,
@@ -324,7 +325,7 @@ Acceptor::Outcome Acceptor::read(const RegisterKey& key, Want want, const Fence&
     }
   }
   if (want != Want::kAll) return out;
-  if (auto refused = add_companions(key.partition, out)) return std::move(*refused);
+  if (auto refused = add_companions(kv_, key.partition, out)) return std::move(*refused);
   std::vector<AttachmentName> names = out.reply.entry.names;
   for (const Companion& one : out.reply.companions)
     names.insert(names.end(), one.entry.names.begin(), one.entry.names.end());

@@ -113,8 +113,6 @@ class Acceptor {
   // Adds the companions to `out`. The refusal if one of them cannot be taken.
   std::optional<Outcome> take_companions(PartitionId partition, const Rank& floor,
                                          const Companions& companions, Outcome& out);
-  // Adds what the entry in `out` was accepted with. The refusal if that cannot be read.
-  std::optional<Outcome> add_companions(PartitionId partition, Outcome& out);
   Result<Merged> join(const RegisterTable& table, const RegisterKey& key, const Entry& entry,
                       const std::vector<Attachment>& attachments, WriteBatch& batch);
 

@@ -31,13 +31,24 @@ class SimSink final : public EventSink {
   std::string target_;
 };
 
-size_t live_rows(Kv& kv, TableId table) {
-  size_t count = 0;
+std::string rank_text(const Rank& rank) {
+  return fmt::format("{}.{}.{}", rank.ballot.epoch, rank.ballot.counter, rank.seq);
+}
+
+// Describes the first row that is no tombstone of a waiting row. Empty: there is none.
+std::string live_row(Kv& kv, TableId table) {
   for (auto row = kv.scan(table_begin(table), table_end(table)); row->valid(); row->next()) {
+    const FeedName feed =
+        feed_of(Reader(row->key().substr(1)).u16_be(), row->key().substr(kStorePrefixBytes));
+    const std::string where = fmt::format("in partition {}, whose floor is {}", feed.partition,
+                                          rank_text(committed_floor(kv, feed).value_or(Rank{})));
     auto entry = view_entry(row->value());
-    count += table != TableId::kWaiting || !entry || !entry->tombstone;
+    if (table == TableId::kPositions || !entry) return where;
+    if (table == TableId::kWaiting && entry->tombstone) continue;
+    return fmt::format("of rank {}{} {}", rank_text(entry->rank),
+                       entry->committed ? "" : ", in doubt,", where);
   }
-  return count;
+  return {};
 }
 
 }  // namespace
@@ -134,10 +145,10 @@ Task<void> EventsLoad::switch_rules(Subscribed& to) {
 void EventsLoad::heard(const std::string& subscriber, rows::Event event, bool taken) {
   const rows::ChangeRow& change = event.change();
   const Rank sent = from_sortable(change.sequencer());
-  world_.trace.line("events: {} hears {} {}/{} {} sent {}.{}.{}{}", subscriber,
+  world_.trace.line("events: {} hears {} {}/{} {} sent {}{}", subscriber,
                     rows::ChangeRow::Name_Name(change.name()), event.bucket(), event.key(),
-                    hex_encode(change.version()).substr(0, 8), sent.ballot.epoch,
-                    sent.ballot.counter, sent.seq, taken ? "" : ", and does not say so");
+                    hex_encode(change.version()).substr(0, 8), rank_text(sent),
+                    taken ? "" : ", and does not say so");
   EventLog& log = buckets_.at(event.bucket()).logs[subscriber];
   log.heard(std::move(event), taken, world_.loop.now().ns);
 }
@@ -285,9 +296,9 @@ std::string EventsLoad::left_behind() {
     if (!node->serving()) continue;
     for (TableId table : {TableId::kChanges, TableId::kPositions, TableId::kWaiting}) {
       if (table != TableId::kWaiting && !watched_.empty()) continue;
-      if (const size_t rows = live_rows(node->now()->kv(), table); rows > 0)
-        return fmt::format("n{} keeps {} rows of table {:#x}", node->number, rows,
-                           static_cast<int>(table));
+      if (const std::string row = live_row(node->now()->kv(), table); !row.empty())
+        return fmt::format("n{} keeps a row of table {:#x} {}", node->number,
+                           static_cast<int>(table), row);
     }
   }
   return {};

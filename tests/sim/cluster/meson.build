@@ -27,8 +27,8 @@ endif
 # a bad copy of a partition that was given up, back after a kill (176083),
 # a 412 for the write's own row, by a holder that had started again (193376), a block whose record compaction could not see (312110), a past
 # version without its small body on a replica that had missed it as the head (312325), a small body kept for others that came after a newer one (500482),
-# change rows that a small disk had no room to forget at once (263).
-foreach seed : ['263', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
+# change rows that a small disk had no room to forget at once (263), a change row kept for a head whose marks a power cut took (2787).
+foreach seed : ['263', '2787', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
   '176083', '193376', '312110', '312325', '500482']
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach

@@ -31,8 +31,10 @@ struct TablesOfFeed {
 
 // One key without versions, and one subscriber. A is the first holder.
 struct Fed : TablesOfFeed, Three {
-  Fed() : Three(TablesOfFeed::all()) {
-    name.bucket.bytes.fill(1);
+  Fed() : Three(TablesOfFeed::all()) { subscribe(1); }
+  // What follows is about this bucket.
+  void subscribe(uint8_t bucket) {
+    name.bucket.bytes.fill(bucket);
     key.key = shard_prefix(name.bucket, 0) + "k";
     rows::FeedRow wanted;
     wanted.set_generation(1);
@@ -89,7 +91,8 @@ struct Fed : TablesOfFeed, Three {
     for (bool more = true; more;) {
       CO_TRY(ChangePage page,
              co_await holder.page(name, ballot, cursor, one_only ? 1 : 100, soon()));
-      CO_TRY(auto events, co_await events_of(at(who), 0, std::move(page.changes), soon()));
+      CO_TRY(auto events,
+             co_await events_of(at(who), 0, page, node(who).now->runtime.clock, soon()));
       for (const PlacedEvent& one : events) {
         const rows::ChangeRow& change = one.event.change();
         const std::string state = change.etag().empty() ? "gone" : change.etag();
@@ -115,9 +118,8 @@ struct Fed : TablesOfFeed, Three {
     loop.run_for(100ms);
   }
   // The replica forgets what the cursor has passed.
-  void trim(int who) {
-    const uint64_t no_limit = UINT64_MAX;
-    Backlog backlog(node(who).now->runtime, *node(who).now->kv, at(who), no_limit);
+  void trim(int who, uint64_t limit_bytes = UINT64_MAX) {
+    Backlog backlog(node(who).now->runtime, *node(who).now->kv, at(who), limit_bytes);
     REQUIRE(loop.run(backlog.job().pass(scope)));
   }
   RegisterKey change_row() const { return {TableId::kChanges, 0, change_key({key.key})}; }
@@ -326,6 +328,35 @@ TEST_CASE("a change row without its head tells what stands") {
   EXPECT(row_without_its_head() == Heard{"w"});
 }
 TEST_CASE("a change keeps its sequencer") { EXPECT(sequencers_of_one_write() == 1); }
+
+TEST_CASE("changes that were settled are told over a slow line, page by page") {
+  Fed f;
+  const std::string prefix = f.key.key;
+  for (int i = 0; i < 40; ++i) {
+    f.key.key = prefix + std::to_string(i);
+    f.put(Fed::kA, "x");
+    const Rank above = f.at(Fed::kA).feeds().last_rank(0);
+    REQUIRE(f.loop.run(f.at(Fed::kA).settle_key(f.change_row(), above, f.soon())));
+  }
+  f.fate = [](int, int, bool, Verb) -> Delays { return in_ms(200); };
+  f.tell(Fed::kA);
+  EXPECT(f.sequencers.size() == 40);
+}
+
+TEST_CASE("a full backlog spares the small feeds") {
+  Fed f;
+  f.put(Fed::kA, "x");
+  const FeedName small = f.name;
+  f.subscribe(2);
+  for (int i = 0; i < 40; ++i) f.key.key += "k", f.put(Fed::kA, "x");
+  f.loop.run_for(20s);
+  f.trim(Fed::kA, 1);
+  auto dropped = [&f](const FeedName& feed) {
+    return parse_feed(f.at(Fed::kA).feeds().row(feed)).value().subscribers(0).dropped();
+  };
+  EXPECT(dropped(f.name) > 0);
+  EXPECT(dropped(small) == 0);
+}
 
 #else
 

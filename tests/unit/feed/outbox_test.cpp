@@ -81,6 +81,15 @@ TEST_CASE_FIXTURE(OutboxFixture, "one event of a key is under way at a time") {
   EXPECT(send(Outcome::kTaken) == Seqs{2});
 }
 
+TEST_CASE_FIXTURE(OutboxFixture, "an event that is dropped on its way is not overtaken") {
+  add({"a1", "a2"});
+  const auto first = box.to_send(1, time);
+  box.skip_to(at_seq(1));
+  EXPECT(send(Outcome::kTaken).empty());
+  box.sent(first.at(0).id, {Outcome::kTaken, ""}, time);
+  EXPECT(send(Outcome::kTaken) == Seqs{2});
+}
+
 TEST_CASE_FIXTURE(OutboxFixture, "a refused event is set aside, and in the end given up") {
   add({"a"});
   send(Outcome::kRefused);
@@ -159,5 +168,23 @@ TEST_CASE_FIXTURE(OutboxFixture, "an outbox that is full of held messages takes 
   }
   EXPECT(report().in_flight() == kOutboxEventsMax);
   pass(kGiveUpAfter + 1s);
-  EXPECT(box.room(time) > 0);  // one that was given up makes way
+  EXPECT(box.room(time) == 0);  // what was given up stays, until an operator decides
+  EXPECT_FALSE(box.has_due(time));
+  box.forget(time);
+  EXPECT(box.room(time) > 0);
+}
+
+TEST_CASE_FIXTURE(OutboxFixture, "a change that comes twice keeps its waiting row") {
+  add({"a"});
+  PlacedEvent again{at_seq(2), "a", box.receive(1, 30s, time).at(0).event};
+  box.add_page({again}, at_seq(2), time.now);
+  EXPECT(box.receive(1, 30s, time).size() == 1);
+  pass(10s);
+  EXPECT(save().size() == 2);
+  pass(20s);
+  const auto held = box.receive(2, 30s, time);
+  REQUIRE(held.size() == 1);
+  EXPECT(box.to_remove().empty());
+  EXPECT(box.remove(held[0].id));
+  EXPECT(box.to_remove().size() == 1);
 }

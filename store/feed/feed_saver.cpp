@@ -1,9 +1,8 @@
-// What a FeedWorker writes: waiting rows, cursors, and the end of subscribers. Everything is
-// written under the ballot of its pages, so that no cursor moves while another holder reads.
+#include "store/feed/feed_saver.h"
+
 #include <algorithm>
 
 #include "base/async/together.h"
-#include "store/feed/feed_worker.h"
 #include "store/feed/tables.h"
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/step.h"
@@ -19,34 +18,36 @@ constexpr Duration kLastSaveWithin = std::chrono::seconds(1);
 
 }  // namespace
 
-TimePoint FeedWorker::soon() const {
-  return deps_.runtime.clock.after(stopping_ ? kLastSaveWithin : kStepTimeout);
+TimePoint FeedSaver::soon() const {
+  return runtime_.clock.after(stopping_ ? kLastSaveWithin : kStepTimeout);
 }
 
 // A cursor that has only entered a new ballot is saved, too: replicas may have positions of the old
 // one that were never chosen.
-bool FeedWorker::unsaved() const {
-  return std::any_of(subscriptions_.begin(), subscriptions_.end(), [this](const auto& named) {
-    const Subscription& one = named.second;
-    const rows::Subscriber* stored = find_subscriber(row_, named.first);
-    if (!stored || one.forgive || one.outbox.unsaved()) return true;
-    const Rank saved = from_sortable(stored->cursor()), cursor = one.outbox.cursor();
-    return saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot);
-  });
+bool FeedSaver::unsaved() const {
+  return std::any_of(
+      state_.subscriptions().begin(), state_.subscriptions().end(), [this](const auto& named) {
+        const Subscription& one = named.second;
+        const rows::Subscriber* stored = find_subscriber(state_.row(), named.first);
+        if (!stored || one.forgive || one.outbox.unsaved()) return true;
+        const Rank saved = from_sortable(stored->cursor()), cursor = one.outbox.cursor();
+        return saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot);
+      });
 }
 
-bool FeedWorker::save_due() const {
-  const bool urgent =
-      std::any_of(subscriptions_.begin(), subscriptions_.end(), [](const auto& one) {
+bool FeedSaver::due() const {
+  const bool urgent = std::any_of(
+      state_.subscriptions().begin(), state_.subscriptions().end(), [](const auto& one) {
         return one.second.passed >= kSaveAfterPositions || one.second.forgive;
       });
-  return urgent || row_.subscribers().empty() || deps_.runtime.clock.now() - saved_ >= kSaveEvery;
+  return urgent || state_.row().subscribers().empty() ||
+         runtime_.clock.now() - saved_ >= kSaveEvery;
 }
 
-Task<Status> FeedWorker::save() {
-  saved_ = deps_.runtime.clock.now();
+Task<Status> FeedSaver::save() {
+  saved_ = runtime_.clock.now();
   std::vector<std::string> names;
-  for (const auto& [name, one] : subscriptions_) names.push_back(name);
+  for (const auto& [name, one] : state_.subscriptions()) names.push_back(name);
   Status worst;
   for (const std::string& name : names) {
     // On a full disk no event can be set aside, but the other cursors still move.
@@ -58,17 +59,22 @@ Task<Status> FeedWorker::save() {
   co_return worst;
 }
 
-Task<Status> FeedWorker::save_waiting(std::string name) {
-  Subscription& one = subscriptions_.at(name);
+Task<Status> FeedSaver::save_last() {
+  stopping_ = true;
+  return save();
+}
+
+Task<Status> FeedSaver::save_waiting(std::string name) {
+  Subscription& one = state_.subscriptions().at(name);
   Outbox& outbox = one.outbox;
-  for (size_t round = 0; round <= kOutboxEventsMax / kWaitingWritesMax; ++round) {
+  for (size_t round = 0; round <= 2 * kOutboxEventsMax / kWaitingWritesMax; ++round) {
     std::vector<Task<Status>> removals, writes;
     const size_t count = std::min(outbox.to_remove().size(), kWaitingWritesMax);
     for (size_t i = 0; i < count; ++i)
       removals.push_back(write_waiting(name, outbox.to_remove()[i], true));
     CO_TRY_STATUS(co_await together(std::move(removals)));
     outbox.removed(count);
-    for (Outbox::Row& row : outbox.to_store(kWaitingWritesMax, deps_.runtime.clock.now()))
+    for (Outbox::Row& row : outbox.to_store(kWaitingWritesMax, runtime_.clock.now()))
       writes.push_back(write_waiting(name, std::move(row), false));
     if (count == 0 && writes.empty()) break;
     CO_TRY_STATUS(co_await together(std::move(writes)));
@@ -81,25 +87,25 @@ Task<Status> FeedWorker::save_waiting(std::string name) {
   co_return Status();
 }
 
-Task<Status> FeedWorker::write_waiting(std::string name, Outbox::Row row, bool remove) {
+Task<Status> FeedSaver::write_waiting(std::string name, Outbox::Row row, bool remove) {
   rows::WaitingMutation want;
   *want.mutable_row() = std::move(row.row);
   want.set_remove(remove);
-  Mutation mutation = new_mutation(deps_.runtime.rng, encode_mutation(kConditional, want));
-  mutation.under = ballot_;
-  RegisterKey key{TableId::kWaiting, feed_.partition, waiting_key(name, row.change_key)};
-  auto done = co_await deps_.registers.feeds().write(std::move(key), std::move(mutation), soon());
+  Mutation mutation = new_mutation(runtime_.rng, encode_mutation(kConditional, want));
+  mutation.under = state_.ballot();
+  RegisterKey key{TableId::kWaiting, state_.name().partition, waiting_key(name, row.change_key)};
+  auto done = co_await registers_.feeds().write(std::move(key), std::move(mutation), soon());
   // A later event of the thing waits: that is as good.
   if (!done && !done.is(ErrorCode::kPreconditionFailed))
     co_return tl::unexpected<Error>(std::move(done).error());
-  if (!remove) subscriptions_.at(name).outbox.stored(row.id);
+  if (!remove) state_.subscriptions().at(name).outbox.stored(row.id);
   co_return Status();
 }
 
-Task<Status> FeedWorker::save_cursors() {
+Task<Status> FeedSaver::save_cursors() {
   rows::FeedRow named;
-  for (auto& [name, one] : subscriptions_) {
-    const rows::Subscriber* stored = find_subscriber(row_, name);
+  for (auto& [name, one] : state_.subscriptions()) {
+    const rows::Subscriber* stored = find_subscriber(state_.row(), name);
     if (!stored) continue;
     const Rank saved = from_sortable(stored->cursor()), cursor = one.outbox.cursor();
     if (saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot)) {
@@ -109,28 +115,30 @@ Task<Status> FeedWorker::save_cursors() {
     one.passed = std::min<size_t>(one.passed, 1);
   }
   // Without subscribers any write of the row lifts the floor over what was left behind.
-  const Positions& positions = deps_.registers.acceptor().positions();
+  const Positions& positions = registers_.acceptor().positions();
   const bool left_behind =
-      row_.subscribers().empty() && positions.count(feed_, from_sortable(row_.floor()), 1) > 0;
+      state_.row().subscribers().empty() &&
+      positions.count(state_.name(), from_sortable(state_.row().floor()), 1) > 0;
   if (named.subscribers().empty() && !left_behind) co_return Status();
   CO_TRY_STATUS(co_await write_feed(rows::FeedMutation::ADVANCE, std::move(named)));
-  for (auto& [name, one] : subscriptions_)
-    if (const rows::Subscriber* stored = find_subscriber(row_, name))
+  for (auto& [name, one] : state_.subscriptions())
+    if (const rows::Subscriber* stored = find_subscriber(state_.row(), name))
       if (from_sortable(stored->cursor()) >= one.outbox.read()) one.passed = 0;
   co_return Status();
 }
 
-Task<Status> FeedWorker::end_subscribers() {
-  const int64_t now_ms = deps_.runtime.clock.wall_now().ms;
-  const Positions& positions = deps_.registers.acceptor().positions();
+Task<Status> FeedSaver::end_subscribers() {
+  const int64_t now_ms = runtime_.clock.wall_now().ms;
+  const Positions& positions = registers_.acceptor().positions();
   rows::FeedRow ended, rolled;
-  for (const rows::Subscriber& one : row_.subscribers()) {
+  for (const rows::Subscriber& one : state_.row().subscribers()) {
     bool ends = deleted_ || one.until_ms() <= now_ms;
     if (one.name() != kWatchers) {
-      const Subscription& told = subscriptions_.at(one.name());
-      const bool drained =
-          told.outbox.empty() && !told.behind && positions.count(feed_, told.outbox.read(), 1) == 0;
-      ends = deleted_ && (drained || !deps_.targets.find(one.name()));
+      const Subscription& told = state_.subscriptions().at(one.name());
+      const bool drained = told.outbox.empty() && !told.behind &&
+                           positions.count(state_.name(), told.outbox.read(), 1) == 0;
+      const TargetRef target = targets_.find(one.name());
+      ends = deleted_ && (drained || !target || !may_send(*target, state_.row().owner()));
     } else if (!ends && std::abs(now_ms - one.mark_ms()) >= ms_of(kWatchKept)) {
       rolled.add_subscribers()->set_mark_ms(now_ms);
     }
@@ -145,12 +153,12 @@ Task<Status> FeedWorker::end_subscribers() {
   co_return co_await write_feed(rows::FeedMutation::REMOVE, std::move(ended));
 }
 
-Task<Status> FeedWorker::write_feed(rows::FeedMutation::Kind kind, rows::FeedRow named) {
-  Mutation mutation = feed_mutation(deps_.runtime.rng, kind, std::move(named));
-  mutation.under = ballot_;
+Task<Status> FeedSaver::write_feed(rows::FeedMutation::Kind kind, rows::FeedRow named) {
+  Mutation mutation = feed_mutation(runtime_.rng, kind, std::move(named));
+  mutation.under = state_.ballot();
   CO_TRY(std::string done,
-         co_await deps_.registers.feeds().write(feed_.key(), std::move(mutation), soon()));
-  co_return follow_row();
+         co_await registers_.feeds().write(state_.name().key(), std::move(mutation), soon()));
+  co_return state_.follow_row();
 }
 
 }  // namespace covey
