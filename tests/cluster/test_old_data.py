@@ -1,4 +1,5 @@
 """What nodes of an earlier release stored opens whole in this tree: bytes, versions, locks, settings, users."""
+import contextlib
 import datetime
 import json
 import os
@@ -6,6 +7,7 @@ import os
 import pytest
 from botocore.exceptions import ClientError
 
+from hook import Hook
 from local import LocalCluster, running, status_of, wait_until
 from release import RELEASES, built
 from whole_state import changes, state_of
@@ -203,3 +205,29 @@ def test_the_level_rises(upgraded, release):
     upgraded.wait_healthy()
     for k in upgraded.nodes:
         assert not changes(before, state_of(upgraded, k, CUSTOMER_KEY)), f"through node {k}"
+
+
+def test_new_versions_go_above_the_old_ones(upgraded):
+    """At the newest level a version's order has another form. Old ids stay valid, and an old bucket can have events."""
+    if not upgraded.locked:
+        upgraded.client(1).create_bucket(Bucket="versions", ObjectLockEnabledForBucket=True)
+    s3, at = upgraded.client(2), {"Bucket": "versions", "Key": "rewritten"}
+
+    def versions():
+        return [one["VersionId"] for one in s3.list_object_versions(Bucket="versions", Prefix="rewritten").get("Versions", [])]
+
+    with contextlib.closing(Hook()) as hook:
+        added = upgraded.covey(1, "event", "target", "add", "hook", "--webhook", hook.url, "--all-owners", "--json")
+        assert added.returncode == 0, added.stderr
+        s3.put_bucket_notification_configuration(Bucket="versions", NotificationConfiguration={"QueueConfigurations": [
+            {"QueueArn": json.loads(added.stdout)["arn"], "Events": ["s3:ObjectCreated:*", "s3:ObjectRemoved:*"]}]})
+        old = versions()
+        new = [s3.put_object(Body=body, **at)["VersionId"] for body in (b"fourth", b"fifth")]
+        assert versions() == [*reversed(new), *old]
+        hook.wait_for(["rewritten"])
+        for version in old[:1] + new[1:]:
+            s3.delete_object(VersionId=version, **at)
+        assert versions() == new[:1] + old[1:]
+        assert [s3.get_object(VersionId=version, **at)["Body"].read() for version in old[1:]] == [b"second", b"first"][:len(old)]
+        assert s3.get_object(**at)["Body"].read() == b"fourth"
+        hook.wait_for(["rewritten"], "ObjectRemoved:Delete")
