@@ -57,9 +57,9 @@ def alone(path: str) -> Iterator[None]:
         yield
 
 
-def needed_by(package: str) -> list[str]:
-    """The packages that a .deb depends on."""
-    depends = run("dpkg-deb", "--field", package, "Depends")
+def needed_by(package: str, field: str = "Depends") -> list[str]:
+    """The packages that a .deb depends on, or names in another such field. Of alternatives the first counts."""
+    depends = run("dpkg-deb", "--field", package, field)
     return sorted({re.split(r"[ (|]", one.strip())[0] for one in depends.split(",")})
 
 

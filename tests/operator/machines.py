@@ -34,7 +34,9 @@ def prepare(binary, folder):
     with local_machines.alone(os.path.join(CACHE, "package.lock")):
         local_machines.run(os.path.join(TREE, "deploy", "install-deps"), "--machines")
         package = os.environ.get("COVEY_PACKAGE") or package_of(binary)
-        root = local_machines.make_root(CACHE, sorted({*local_machines.SYSTEM, *local_machines.needed_by(package)}))
+        # apt installs what a package recommends, too.
+        needed = {*local_machines.needed_by(package), *local_machines.needed_by(package, "Recommends")} - {""}
+        root = local_machines.make_root(CACHE, sorted({*local_machines.SYSTEM, *needed}))
         return local_machines.install(root, package, os.path.join(folder, "system"))
 
 
