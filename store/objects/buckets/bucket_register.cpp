@@ -5,6 +5,7 @@
 #include "base/async/together.h"
 #include "proto/rows.pb.h"
 #include "store/objects/buckets/step.h"
+#include "store/objects/tables/sorted_bytes.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {
@@ -32,7 +33,7 @@ Task<Result<rows::BucketRow>> BucketRegister::write(std::string name, uint64_t e
   rows::BucketMutation want;
   *want.mutable_row() = row;
   want.set_expect_generation(expect);
-  Mutation mutation = new_mutation(runtime_.rng, encode_mutation(false, want));
+  Mutation mutation = new_mutation(runtime_.rng, kConditional + sorted_bytes(want));
   RegisterKey key = bucket_key(name, topology_.layout()->current.partitions());
   CO_TRY(std::string done, co_await registers_.mutate(std::move(key), std::move(mutation),
                                                       step(runtime_.clock, deadline)));

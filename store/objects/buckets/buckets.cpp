@@ -8,6 +8,7 @@
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/directory.h"
 #include "store/objects/buckets/step.h"
+#include "store/objects/tables/sorted_bytes.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {
@@ -51,7 +52,7 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   row.set_index_shards(kIndexShardsDefault);
   row.set_available(bucket.consistency == Consistency::kAvailable);
   for (const auto& [setting, value] : bucket.settings) (*row.mutable_settings())[setting] = value;
-  Mutation mutation = new_mutation(runtime_.rng, encode_mutation(false, want));
+  Mutation mutation = new_mutation(runtime_.rng, kConditional + sorted_bytes(want));
   RegisterKey key = bucket_key(name, partitions);
   auto reply = co_await registers_.mutate(std::move(key), std::move(mutation),
                                           step(runtime_.clock, deadline));

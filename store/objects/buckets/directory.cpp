@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "proto/rows.pb.h"
+#include "store/objects/tables/sorted_bytes.h"
 
 namespace covey {
 namespace {
@@ -104,7 +105,7 @@ std::optional<rows::BucketRow> BucketDirectory::published(const std::string& nam
 
 Task<Status> BucketDirectory::publish(std::string name, rows::BucketRow row, TimePoint deadline) {
   if (!control_) co_return Status();
-  co_return co_await control_->put(kPublished, std::move(name), row.SerializeAsString(), deadline);
+  co_return co_await control_->put(kPublished, std::move(name), sorted_bytes(row), deadline);
 }
 
 Task<Status> BucketDirectory::withdraw(std::string name, TimePoint deadline) {

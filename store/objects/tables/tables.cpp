@@ -6,6 +6,7 @@
 
 #include "base/core/seeded_bug.h"
 #include "store/objects/tables/keys.h"
+#include "store/objects/tables/sorted_bytes.h"
 #include "store/objects/tables/wire.h"
 #include "store/objects/versions/version_name.h"
 
@@ -521,7 +522,7 @@ Result<RegisterTable::Write> BucketTable::apply(const std::optional<std::string>
   if (generation != want.expect_generation())
     return fail(ErrorCode::kConflict, "the bucket changed meanwhile");
   write.tombstone = want.remove();
-  if (!want.remove()) write.row = want.row().SerializeAsString();
+  if (!want.remove()) write.row = sorted_bytes(want.row());
   return write;
 }
 

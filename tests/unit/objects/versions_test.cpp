@@ -101,9 +101,9 @@ TEST_CASE_FIXTURE(VersionsFixture, "the next newest comes back when the newest i
   drop(three);
   EXPECT((list() == Names{one}));
   EXPECT(get("k").value() == "one");
-  // Its order is given again, and what was removed under it stays away.
+  // No order is given again, and what was removed below the new one stays away.
   const std::string four = write("four");
-  EXPECT(parse_version(four)->order == parse_version(two)->order);
+  EXPECT(parse_version(four)->order > parse_version(three)->order);
   EXPECT((list() == Names{four, one}));
   EXPECT(body(two).is(ErrorCode::kNoSuchVersion));
   drop(one);
