@@ -47,7 +47,8 @@ def folder(path, depth=1):
 def wrong(path, name):
     """Why PATH may not include NAME, or None."""
     if re.match(r"(grpc|grpcpp|google/protobuf)/", name):
-        if not path.startswith(GRPC_USERS):
+        is_about_rows = path.startswith("proto/") and name.startswith("google/protobuf/")  # see proto/README.md
+        if not path.startswith(GRPC_USERS) and not is_about_rows:
             return "gRPC and protobuf belong to node/grpc; everything else speaks to proto/peers.h"
         return None
     top, target = folder(path), folder(name)

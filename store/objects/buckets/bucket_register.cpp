@@ -4,8 +4,8 @@
 
 #include "base/async/together.h"
 #include "proto/rows.pb.h"
+#include "proto/sorted_bytes.h"
 #include "store/objects/buckets/step.h"
-#include "store/objects/tables/sorted_bytes.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {

@@ -5,10 +5,10 @@
 
 #include "base/async/together.h"
 #include "base/core/limits.h"
+#include "proto/sorted_bytes.h"
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/directory.h"
 #include "store/objects/buckets/step.h"
-#include "store/objects/tables/sorted_bytes.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {

@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "proto/rows.pb.h"
-#include "store/objects/tables/sorted_bytes.h"
+#include "proto/sorted_bytes.h"
 
 namespace covey {
 namespace {

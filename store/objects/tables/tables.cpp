@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/core/seeded_bug.h"
+#include "proto/sorted_bytes.h"
 #include "store/objects/tables/keys.h"
-#include "store/objects/tables/sorted_bytes.h"
 #include "store/objects/tables/wire.h"
 #include "store/objects/versions/version_name.h"
 
