@@ -208,29 +208,51 @@ Task<Status> ControlStore::catch_up(TimePoint deadline) {
 }
 
 Task<Status> ControlStore::merge(std::vector<rows::ControlRow> rows) {
-  WriteBatch batch;
   std::vector<RowKey> changed;
+  bool full = false;
   for (rows::ControlRow& row : rows) {
     hlc_.witness(stamp_of(row));
     RowKey key(row.table(), row.key());
     auto it = rows_.find(key);
     if (it != rows_.end() && rank_of(it->second) >= rank_of(row)) continue;
-    if (it == rows_.end() && rows_.size() >= kRowsMax)
-      co_return fail(ErrorCode::kTooLarge, "the control tables are full");
-    batch.put(kv_key(row.table(), row.key()), row.SerializeAsString());
+    if (it == rows_.end() && rows_.size() >= kRowsMax) {
+      full = true;
+      continue;
+    }
     rows_[key] = std::move(row);
     digest_.reset();
+    unstored_.insert(key);
     changed.push_back(std::move(key));
   }
-  if (batch.empty()) co_return co_await kv_.durable(kv_.visible_version());
-  batch.use_reserve();  // few and small, and keys must be taken back on a full disk, too
   // Who looks now sees the rows; so whoever watches must not learn of them later than the digest.
   for (const RowKey& key : changed) {
     for (size_t i = 0; i < watchers_.size(); ++i) {
       if (watchers_[i].first == key.first) watchers_[i].second(key.second);
     }
   }
-  co_return co_await kv_.write(std::move(batch));
+  CO_TRY_STATUS(co_await store());
+  if (full) co_return fail(ErrorCode::kTooLarge, "the control tables are full");
+  co_return Status();
+}
+
+Task<Status> ControlStore::store() {
+  while (!unstored_.empty()) {
+    WriteBatch batch;
+    batch.use_reserve();  // few and small, and keys must be taken back on a full disk, too
+    std::set<RowKey> taken;
+    for (size_t bytes = 0; !unstored_.empty() && bytes < kPageBytesMax;) {
+      const rows::ControlRow& row = rows_.at(*unstored_.begin());
+      bytes += row.ByteSizeLong();
+      batch.put(kv_key(row.table(), row.key()), row.SerializeAsString());
+      taken.insert(unstored_.extract(unstored_.begin()));
+    }
+    const bool last = unstored_.empty();
+    // Kv refuses before it suspends, so no other call finds these rows missing from unstored_.
+    Status written = co_await kv_.write(std::move(batch));
+    if (!written) unstored_.merge(taken);
+    if (!written || last) co_return written;
+  }
+  co_return co_await kv_.durable(kv_.visible_version());
 }
 
 // The order of rows is fixed, so equal tables have equal digests.
@@ -298,7 +320,7 @@ Task<Result<PeerMessage>> ControlStore::serve(NodeId from, PeerMessage request) 
   }
 }
 
-Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
+Task<Result<rows::ControlMessage>> ControlStore::digest_of(NodeId peer, uint32_t epoch) {
   rows::ControlMessage ask;
   ask.set_epoch(epoch);
   ask.set_kind(rows::ControlMessage::DIGEST);
@@ -309,13 +331,20 @@ Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
   rows::ControlMessage answer;
   if (!answer.ParseFromString(reply.head))
     co_return fail(ErrorCode::kInvalid, "a control message does not decode");
+  co_return answer;
+}
+
+Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
+  CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, epoch));
   Status same_epoch;
   if (epoch != 0 && answer.epoch() != epoch)
     same_epoch = fail(ErrorCode::kUnavailable, "the other node has adopted a later layout");
   if (answer.digest() == digest()) {
-    CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
+    CO_TRY_STATUS(co_await store());
     co_return same_epoch;
   }
+  rows::ControlMessage ask;
+  ask.set_epoch(epoch);
   ask.set_kind(rows::ControlMessage::PULL);
   for (int pages = 0; pages < kPagesMax; ++pages) {
     PeerMessage pull;
@@ -330,6 +359,23 @@ Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
     ask.set_after(answer.after());
   }
   co_return same_epoch;
+}
+
+Task<Status> ControlStore::hand_over(NodeId peer) {
+  CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, 0));
+  bool more = answer.digest() != digest();
+  std::string after;
+  for (int pages = 0; more && pages < kPagesMax; ++pages) {
+    const rows::ControlMessage page = page_after(std::move(after));
+    more = page.more();
+    after = page.after();
+    PeerMessage push;
+    push.head = page.SerializeAsString();
+    auto taken = co_await peers_.call(peer, PeerService::kControl, std::move(push),
+                                      runtime_.clock.after(kSyncTimeout));
+    if (!taken) co_return tl::unexpected<Error>(std::move(taken).error());
+  }
+  co_return Status();
 }
 
 // ---- is this all?
@@ -391,10 +437,15 @@ Task<Status> ControlStore::compare_with_all() {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   std::vector<Member> members;
   if (layout) members = layout->joint() ? layout->next->members : layout->current.members;
+  const bool is_member = std::any_of(members.begin(), members.end(),
+                                     [&](const Member& one) { return one.id == peers_.self(); });
   Status last;
+  if (!unstored_.empty()) last = co_await store();
   for (const Member& member : members) {
     if (member.id == peers_.self() || !topology_.alive(member.id)) continue;
     Status synced = co_await sync_with(member.id);
+    // The members pull only from each other.
+    if (synced && !is_member) synced = co_await hand_over(member.id);
     if (!synced) last = fail(synced.code(), member.name + ": " + synced.error().message);
   }
   co_return last;

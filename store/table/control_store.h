@@ -1,7 +1,8 @@
 // ControlStore: the replicated control tables. Every row lives on every node, in memory and in Kv.
 // A write is stamped with a hybrid logical clock, stored here, pushed to all members and complete
 // when a majority has it on disk. Nodes compare digests when one comes back and from time to time,
-// and pull what they lack: merging is a join, so order does not matter.
+// and pull what they lack: merging is a join, so order does not matter. Nobody pulls from a node
+// that is no member, so such a node pushes what it has.
 //
 // What a node holds may be old: it was away, or a push did not reach it. A majority of the members
 // that say, under one layout epoch, that they have nothing more proves that it is not (confirm()).
@@ -10,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -65,6 +67,11 @@ class ControlStore : public ControlTables, public PeerHandler {
   Task<Status> push(rows::ControlRow row, TimePoint deadline);
   // Takes the rows that are newer than ours; durable when it completes.
   Task<Status> merge(std::vector<rows::ControlRow> rows);
+  // Every row that was in memory before the call is durable when it completes.
+  Task<Status> store();
+  Task<Result<rows::ControlMessage>> digest_of(NodeId peer, uint32_t epoch);
+  // Pushes all rows to `peer`, unless it has the same.
+  Task<Status> hand_over(NodeId peer);
   Task<Status> compare_with_majority();
   Task<Status> compare_with_all();
   uint64_t digest() const;
@@ -76,6 +83,9 @@ class ControlStore : public ControlTables, public PeerHandler {
   const Topology& topology_;
   Hlc hlc_;
   std::map<RowKey, rows::ControlRow> rows_;
+  // Rows that Kv has not taken yet. They are in force, so that a slow disk keeps no deleted key
+  // alive, but this node acknowledges nothing until they are stored.
+  std::set<RowKey> unstored_;
   mutable std::optional<uint64_t> digest_;  // of rows_
   struct Rounds {                           // comparisons by confirm(), counted; one at a time
     uint64_t begun = 0, ended = 0, good = 0;

@@ -7,6 +7,33 @@ using namespace covey;
 
 namespace {
 
+// Refuses writes on demand, as a store does whose disk is behind.
+class RefusingKv final : public Kv {
+ public:
+  explicit RefusingKv(Kv& kv) : kv_(kv) {}
+  bool refuses = false;
+
+  Task<Status> write(WriteBatch batch) override {
+    if (refuses) co_return fail(ErrorCode::kOverloaded, "the disk is behind");
+    co_return co_await kv_.write(std::move(batch));
+  }
+  Result<std::optional<KvValue>> get(std::string_view key) override { return kv_.get(key); }
+  std::unique_ptr<KvIterator> scan(std::string begin, std::string end) override {
+    return kv_.scan(std::move(begin), std::move(end));
+  }
+  Status write_unlogged(WriteBatch batch) override { return kv_.write_unlogged(std::move(batch)); }
+  Task<Status> durable(KvVersion version) override { return kv_.durable(version); }
+  KvVersion visible_version() const override { return kv_.visible_version(); }
+  uint64_t durable_sequence() const override { return kv_.durable_sequence(); }
+  Task<Status> fold() override { return kv_.fold(); }
+  Task<Result<KvSnapshot>> snapshot(std::string path, uint64_t speed) override {
+    return kv_.snapshot(std::move(path), speed);
+  }
+
+ private:
+  Kv& kv_;
+};
+
 // A control store on every node of a cluster of three members, and of others that are none.
 struct Tables : SyncCluster {
   explicit Tables(size_t nodes_all = 3, size_t members = 3) : SyncCluster(nodes_all) {
@@ -25,8 +52,10 @@ struct Tables : SyncCluster {
   void open(size_t i) {
     auto& one = *nodes[i]->now;
     stores.resize(nodes.size());
+    disks.resize(nodes.size());
+    disks[i] = std::make_unique<RefusingKv>(*one.kv);
     stores[i] =
-        std::make_unique<ControlStore>(one.runtime, *one.kv, *one.peers, *nodes[i]->topology);
+        std::make_unique<ControlStore>(one.runtime, *disks[i], *one.peers, *nodes[i]->topology);
     CHECK(stores[i]->load().has_value());
   }
   void cut(size_t i) {
@@ -50,6 +79,16 @@ struct Tables : SyncCluster {
     Status sure = co_await stores[i]->confirm(soon());
     seen.push_back(sure ? get(i, key) : "unsure");
   }
+  // What a restart would find.
+  std::string stored(size_t i, std::string key) {
+    open(i);
+    return get(i, std::move(key));
+  }
+  bool run_job(size_t i) {
+    const Job job = stores[i]->job();
+    return loop.run(job.pass(work)).has_value();
+  }
+  std::vector<std::unique_ptr<RefusingKv>> disks;
   std::vector<std::unique_ptr<ControlStore>> stores;
   Scope work;
 };
@@ -65,6 +104,35 @@ TEST_CASE("a node that is no member learns what it lacks before it denies it") {
   REQUIRE(c.loop.run(c.stores[1]->remove("keys", "k", c.soon())).has_value());
   REQUIRE(c.confirm(3));
   EXPECT(c.get(3, "k") == "-");
+}
+
+TEST_CASE("a failed write of a node that is no member spreads, too") {
+  Tables c(4, 3);
+  c.cut(3);
+  EXPECT_FALSE(c.put(3, "k", "v"));
+  c.net.heal();
+  REQUIRE(c.run_job(3));
+  for (size_t i = 0; i < 3; ++i) EXPECT(c.get(i, "k") == "v");
+}
+
+TEST_CASE("a row that the disk refused is stored before it counts as durable") {
+  Tables c;
+  c.disks[2]->refuses = true;
+  REQUIRE(c.put(0, "k", "v"));
+  EXPECT(c.get(2, "k") == "v");
+  EXPECT_FALSE(c.loop.run(c.stores[2]->catch_up(c.soon())).has_value());
+  c.disks[2]->refuses = false;
+  REQUIRE(c.loop.run(c.stores[2]->catch_up(c.soon())).has_value());
+  EXPECT(c.stored(2, "k") == "v");
+}
+
+TEST_CASE("a node alone stores later what its disk refused") {
+  Tables c(3, 1);
+  c.disks[0]->refuses = true;
+  EXPECT_FALSE(c.put(0, "k", "v"));
+  c.disks[0]->refuses = false;
+  REQUIRE(c.run_job(0));
+  EXPECT(c.stored(0, "k") == "v");
 }
 
 TEST_CASE("without a majority of the members nothing is confirmed") {
