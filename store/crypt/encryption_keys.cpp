@@ -116,11 +116,19 @@ Task<Status> EncryptionKeys::make_first(std::string name, TimePoint deadline) {
   CO_TRY_STATUS(table_.usable(name));
   co_await making_.acquire();
   Status made;
-  std::string service_key = table_.service_key_of(name);
-  if (table_.newest(name).empty())
-    made = co_await add_random_version(std::move(name), std::move(service_key), deadline);
+  if (table_.newest(name).empty()) made = co_await add_first_version(std::move(name), deadline);
   making_.release();
   co_return made;
+}
+
+// Every PUT tries this until it succeeds. They share one draft, or drafts would fill the table.
+Task<Status> EncryptionKeys::add_first_version(std::string name, TimePoint deadline) {
+  std::string& tried = first_tried_[name];
+  if (const KeyTable::Version* draft = table_.version(tried))
+    co_return co_await table_.add(tried, *draft, deadline);
+  tried = random_bytes(kIdBytes);
+  std::string service_key = table_.service_key_of(name);
+  co_return co_await add_random_version(tried, std::move(name), std::move(service_key), deadline);
 }
 
 Task<Result<std::string>> EncryptionKeys::outer_key(std::string id, std::string client_key,
@@ -191,6 +199,7 @@ std::vector<EncryptionKeys::Shown> EncryptionKeys::list() const {
   for (const auto& [name, key] : table_.keys())
     all[name] = {name, key.created, key.created, 0, key.disabled, key.service_key};
   for (const auto& [id, version] : table_.versions()) {
+    if (version.is_draft()) continue;
     if (!all.contains(version.name) && !is_own_key(version.name))
       continue;  // of a key that is deleted
     Shown& shown = all[version.name];
@@ -204,15 +213,15 @@ std::vector<EncryptionKeys::Shown> EncryptionKeys::list() const {
   return keys;
 }
 
-Task<Status> EncryptionKeys::add_random_version(std::string name, std::string service_key,
-                                                TimePoint deadline) {
+Task<Status> EncryptionKeys::add_random_version(std::string id, std::string name,
+                                                std::string service_key, TimePoint deadline) {
   KeyTable::Version version{std::move(name), {}, {}, service_key};
   if (service_key.empty()) {
     version.key = random_bytes(kClusterKeyBytes);
   } else {
     CO_TRY(version.key, co_await sealed_by_service(std::move(service_key)));
   }
-  co_return co_await table_.add(random_bytes(kIdBytes), std::move(version), deadline);
+  co_return co_await table_.add(std::move(id), std::move(version), deadline);
 }
 
 // What a service makes and then does not open would lock away all that is written under it.
@@ -258,7 +267,7 @@ Task<Status> EncryptionKeys::create(std::string name, std::string key, TimePoint
 Task<Status> EncryptionKeys::create_external(std::string name, std::string service_key,
                                              TimePoint deadline) {
   CO_TRY_STATUS(co_await may_create(name, deadline));
-  CO_TRY_STATUS(co_await add_random_version(name, service_key, deadline));
+  CO_TRY_STATUS(co_await add_random_version(random_bytes(kIdBytes), name, service_key, deadline));
   KeyTable::Key made{clock_.wall_now(), false, std::move(service_key)};
   co_return co_await table_.put(std::move(name), std::move(made), deadline);
 }
@@ -266,7 +275,8 @@ Task<Status> EncryptionKeys::create_external(std::string name, std::string servi
 Task<Status> EncryptionKeys::rotate(std::string name, TimePoint deadline) {
   CO_TRY_STATUS(co_await known(name, deadline));
   std::string service_key = table_.service_key_of(name);
-  co_return co_await add_random_version(std::move(name), std::move(service_key), deadline);
+  co_return co_await add_random_version(random_bytes(kIdBytes), std::move(name),
+                                        std::move(service_key), deadline);
 }
 
 Task<Status> EncryptionKeys::disable(std::string name, bool disabled, TimePoint deadline) {

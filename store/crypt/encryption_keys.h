@@ -4,6 +4,7 @@
 // cluster secret alone.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -116,10 +117,12 @@ class EncryptionKeys {
   Task<Result<OuterKey>> sealing(SealedBy by, TimePoint deadline);
   // Makes the first version of one of the cluster's own keys, unless somebody has.
   Task<Status> make_first(std::string name, TimePoint deadline);
+  Task<Status> add_first_version(std::string name, TimePoint deadline);
   // The key of the version `id`; of none: the client's.
   Task<Result<std::string>> outer_key(std::string id, std::string client_key, TimePoint deadline);
   Task<Status> may_create(std::string name, TimePoint deadline);
-  Task<Status> add_random_version(std::string name, std::string service_key, TimePoint deadline);
+  Task<Status> add_random_version(std::string id, std::string name, std::string service_key,
+                                  TimePoint deadline);
   // A new key, sealed by the service.
   Task<Result<std::string>> sealed_by_service(std::string service_key);
   Task<Status> known(std::string name, TimePoint deadline);
@@ -127,6 +130,7 @@ class EncryptionKeys {
   ControlTables& tables_;
   Clock& clock_;
   Semaphore making_{1};
+  std::map<std::string, std::string> first_tried_;  // by name: the id of this node's first version
   OpenedKeys opened_;
   KeyTable table_;
 };

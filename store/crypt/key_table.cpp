@@ -91,7 +91,9 @@ const KeyTable::Version* KeyTable::version(std::string_view id) const {
 
 std::string KeyTable::newest(std::string_view name) const {
   auto ids = ids_.find(name);
-  return ids == ids_.end() ? std::string() : ids->second.rbegin()->second;
+  if (ids == ids_.end()) return {};
+  const auto& [created_ms, id] = *ids->second.rbegin();
+  return created_ms == kDraftMs ? std::string() : id;
 }
 
 bool KeyTable::is_newest(std::string_view id) const {
@@ -125,12 +127,23 @@ std::string KeyTable::row_of(const std::string& id, const Version& version) cons
 }
 
 Task<Status> KeyTable::add(std::string id, Version version, TimePoint deadline) {
+  // A row is in force on a node as soon as it arrives there, even if the write fails. A body that
+  // is sealed by it could then outlive the only copy of its key. So a draft goes first.
+  const std::string row_key = version_row(id);
+  version.created.ms = kDraftMs;
+  std::string draft = row_of(id, version);
+  Status stored = co_await tables_.put(kTable, row_key, std::move(draft), deadline);
+  if (stored.is(ErrorCode::kUnavailable))
+    co_return fail(ErrorCode::kUnavailable,
+                   "too few nodes answered to store a new version of the encryption key " +
+                       version.name + ": try again when they return");
+  CO_TRY_STATUS(std::move(stored));
   // The newest one seals, also where this node's clock is behind that of who made the last.
   version.created = clock_.wall_now();
   if (auto ids = ids_.find(version.name); ids != ids_.end())
     version.created.ms = std::max(version.created.ms, ids->second.rbegin()->first + 1);
-  std::string row_key = version_row(id), row = row_of(id, version);
-  co_return co_await tables_.put(kTable, std::move(row_key), std::move(row), deadline);
+  std::string row = row_of(id, version);
+  co_return co_await tables_.put(kTable, row_key, std::move(row), deadline);
 }
 
 Task<Status> KeyTable::put(std::string name, Key key, TimePoint deadline) {

@@ -1,6 +1,7 @@
 // KeyTable: the cluster's encryption keys as they are kept: a control table on every node, sealed
-// by the cluster secret. A key has versions; each is a row of its own that never changes, so that
-// no write can take the place of one that bodies need.
+// by the cluster secret. A key has versions; each is a row of its own whose key never changes, so
+// that no write can take the place of one that bodies need. A version seals only once it is on a
+// majority of the members. Until then it is a draft, which opens bodies but seals none.
 #pragma once
 
 #include <cstdint>
@@ -31,10 +32,12 @@ inline constexpr size_t kClusterKeyBytes = std::tuple_size_v<DataKey>;
 
 class KeyTable final : public SealedTable {
  public:
+  static constexpr int64_t kDraftMs = 0;  // `created` of a draft: before all other versions
   struct Version {
     std::string name, key;  // with a service_key: as the service sealed it
     WallTime created;
     std::string service_key;
+    bool is_draft() const { return created.ms == kDraftMs; }
   };
   struct Key {
     WallTime created;
@@ -62,7 +65,7 @@ class KeyTable final : public SealedTable {
   Status usable(std::string_view name) const;
 
   // `id`: random bytes, which stand in every row of an encrypted object. Errors: as
-  // ControlTables::put.
+  // ControlTables::put; a draft may remain, and may be added again.
   Task<Status> add(std::string id, Version version, TimePoint deadline);
   Task<Status> put(std::string name, Key key, TimePoint deadline);
   // The key and all its versions.

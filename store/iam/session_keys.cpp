@@ -13,6 +13,8 @@ namespace {
 
 constexpr char kSessionKeyTable[] = "session-keys";
 constexpr std::chrono::hours kSealsFor{30 * 24};
+// Too short to seal a session, also for a node whose clock is hours behind.
+constexpr std::chrono::hours kDraftLasts = kSessionMax / 2;
 
 WallTime after(WallTime time, std::chrono::hours later) {
   return {time.ms + std::chrono::milliseconds(later).count()};
@@ -29,6 +31,7 @@ SessionKeys::SessionKeys(ControlTables& tables, Clock& clock,
 
 void SessionKeys::use_secrets(const std::vector<std::string>& cluster_secrets) {
   sealer_.use_secrets(cluster_secrets);
+  draft_.reset();  // the old secret opens it
   for (const auto& [row_key, row] : tables_.list(kSessionKeyTable)) reload(row_key);
 }
 
@@ -82,15 +85,29 @@ const SessionKey* SessionKeys::newest() const {
 Task<Result<SessionKey>> SessionKeys::to_seal(TimePoint deadline) {
   if (const SessionKey* known = newest()) co_return *known;
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
+  co_await making_.acquire();
+  Result<SessionKey> key = co_await make(deadline);
+  making_.release();
+  co_return key;
+}
+
+// A row is in force on a node as soon as it arrives there, even if the write fails. So the key gets
+// its whole lifetime only once a majority has it. Else other nodes might never open its sessions.
+Task<Result<SessionKey>> SessionKeys::make(TimePoint deadline) {
   if (const SessionKey* known = newest()) co_return *known;
   CO_TRY_STATUS(co_await drop_ended(deadline));
-  SessionKey made;
-  made.name.resize(SessionKey::kNameBytes);
-  randombytes_buf(made.name.data(), made.name.size());
-  randombytes_buf(made.bytes.data(), made.bytes.size());
+  if (!draft_ || !find(draft_->name)) {
+    draft_.emplace().name.resize(SessionKey::kNameBytes);
+    randombytes_buf(draft_->name.data(), draft_->name.size());
+    randombytes_buf(draft_->bytes.data(), draft_->bytes.size());
+  }
+  SessionKey made = *draft_;
+  const std::string row_key = hex_encode(made.name);
+  made.ends = after(clock_.wall_now(), kDraftLasts);
+  CO_TRY_STATUS(co_await tables_.put(kSessionKeyTable, row_key, sealed_row(made), deadline));
+  draft_.reset();
   made.ends = after(after(clock_.wall_now(), kSealsFor), kSessionMax);
-  CO_TRY_STATUS(
-      co_await tables_.put(kSessionKeyTable, hex_encode(made.name), sealed_row(made), deadline));
+  CO_TRY_STATUS(co_await tables_.put(kSessionKeyTable, row_key, sealed_row(made), deadline));
   co_return made;
 }
 

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "base/async/clock.h"
+#include "base/async/event.h"
 #include "store/crypt/cluster_sealer.h"
 #include "store/table/control.h"
 
@@ -54,6 +55,7 @@ class SessionKeys : public SealedTable {
   void reload(std::string_view row_key);
   std::string sealed_row(const SessionKey& key) const;
   const SessionKey* newest() const;
+  Task<Result<SessionKey>> make(TimePoint deadline);
   Task<Status> drop_ended(TimePoint deadline);
 
   ControlTables& tables_;
@@ -61,6 +63,8 @@ class SessionKeys : public SealedTable {
   ClusterSealer sealer_;
   std::map<std::string, SessionKey> keys_;  // by their names in hexadecimal, as rows have them
   std::set<std::string> to_reseal_;
+  Semaphore making_{1};
+  std::optional<SessionKey> draft_;  // its write failed; it is tried again, so rows do not pile up
 };
 
 }  // namespace covey

@@ -1,4 +1,4 @@
-// Control tables of one node, in memory. Every write succeeds at once.
+// Control tables of one node, in memory. Every write takes effect at once.
 #pragma once
 
 #include <map>
@@ -12,6 +12,9 @@ namespace covey {
 
 class MemoryTables : public ControlTables {
  public:
+  // While it is false put() fails as on a node that is cut off: the row is in force all the same.
+  bool reaches_majority = true;
+
   std::optional<std::string> get(std::string_view table, std::string_view key) const override {
     auto row = rows_.find({std::string(table), std::string(key)});
     return row == rows_.end() ? std::nullopt : std::optional(row->second);
@@ -25,6 +28,7 @@ class MemoryTables : public ControlTables {
   Task<Status> put(std::string table, std::string key, std::string value, TimePoint) override {
     rows_[{table, key}] = std::move(value);
     tell(table, key);
+    if (!reaches_majority) co_return fail(ErrorCode::kUnavailable, "too few nodes answered");
     co_return Status();
   }
   Task<Status> remove(std::string table, std::string key, TimePoint) override {

@@ -68,6 +68,44 @@ TEST_CASE_FIXTURE(Keys, "a version that is made later seals, whatever the clocks
   EXPECT(open(newer)->key == body.key.key);
 }
 
+TEST_CASE_FIXTURE(Keys, "a version that no majority has seals nothing") {
+  const std::string name(kServerKey);
+  const BodyToSeal before = make(name);
+  tables.reaches_majority = false;
+  EXPECT(loop.run(keys.rotate(name, later())).is(ErrorCode::kUnavailable));
+  EXPECT(make(name).cipher.key() == before.cipher.key());
+  EXPECT(keys.list()[0].versions == 1);
+  EncryptionKeys restarted{tables, loop, {"first secret"}};
+  EXPECT(restarted.table().newest(name) == before.cipher.key());
+  tables.reaches_majority = true;
+  REQUIRE(loop.run(keys.rotate(name, later())).has_value());
+  EXPECT(make(name).cipher.key() != before.cipher.key());
+  EXPECT(keys.list()[0].versions == 2);
+}
+
+TEST_CASE_FIXTURE(Keys, "nothing is sealed until a majority has the first version") {
+  const std::string name(kServerKey);
+  tables.reaches_majority = false;
+  for (int tries = 0; tries < 3; ++tries)
+    EXPECT(loop.run(keys.ready(name, later())).is(ErrorCode::kUnavailable));
+  EXPECT(keys.list().empty());
+  tables.reaches_majority = true;
+  const BodyToSeal body = make(name);
+  EXPECT(open(body.cipher)->key == body.key.key);
+  EXPECT(keys.table().versions().size() == 1);
+}
+
+TEST_CASE_FIXTURE(Keys, "a node that has only the draft of a version opens its bodies") {
+  const std::string name(kServerKey);
+  tables.reaches_majority = false;
+  EXPECT_FALSE(loop.run(keys.ready(name, later())).has_value());
+  MemoryTables behind = tables;
+  EncryptionKeys other{behind, loop, {"first secret"}};
+  tables.reaches_majority = true;
+  const BodyToSeal body = make(name);
+  EXPECT(loop.run(other.open(body.cipher, kVersion, {}, later()))->key == body.key.key);
+}
+
 TEST_CASE_FIXTURE(Keys, "a disabled key opens nothing, a deleted one never again") {
   REQUIRE(loop.run(keys.create("photos", {}, later())).has_value());
   EXPECT(loop.run(keys.create("photos", {}, later())).is(ErrorCode::kAlreadyExists));

@@ -74,6 +74,19 @@ TEST_CASE("every node opens a session, and nothing was written for it") {
   EXPECT(opened->session.policy_arns.size() == 1);
 }
 
+TEST_CASE("a key that no majority has seals no session") {
+  MemoryTables tables;
+  HandClock clock;
+  Node node(tables, clock, {"secret"}), other(tables, clock, {"secret"});
+  tables.reaches_majority = false;
+  for (int tries = 0; tries < 3; ++tries) EXPECT_FALSE(run(node.keys.to_seal(TimePoint())));
+  EXPECT(tables.list("session-keys").size() == 1);
+  EXPECT_FALSE(run(other.keys.to_seal(TimePoint())));
+  tables.reaches_majority = true;
+  const SessionKey key = node.to_seal();
+  EXPECT(other.to_seal().name == key.name);
+}
+
 TEST_CASE("a session ends when it ends") {
   Sealed s;
   s.clock.wall.ms += kHourMs - 1;
