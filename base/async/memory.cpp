@@ -107,7 +107,8 @@ void MemoryShare::settle() {
 
 std::optional<MemoryLease> MemoryShare::try_acquire(size_t bytes) {
   take_back();
-  if (!waiters_.empty() || !fits(bytes)) return std::nullopt;
+  // Only who cannot do without may exceed the limit, and that one waits.
+  if (!waiters_.empty() || used_ + bytes > limit_) return std::nullopt;
   used_ += bytes;
   return MemoryLease(state_, bytes);
 }

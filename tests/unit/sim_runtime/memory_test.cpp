@@ -113,6 +113,13 @@ TEST_CASE("memory: another limit holds at once for new leases") {
   EXPECT(f.share.try_acquire(50));
 }
 
+TEST_CASE("memory: only one who waits gets more than the limit") {
+  MemoryFixture f;
+  EXPECT(!f.share.try_acquire(101));
+  f.scope.spawn(take(f, 101, 'a'));
+  EXPECT(f.order == "a");
+}
+
 TEST_CASE("memory: a lease ends with the last reference to its bytes, on whatever thread") {
   MemoryFixture f;
   auto lease = f.share.try_acquire(100);
