@@ -14,8 +14,8 @@
 namespace covey {
 namespace {
 
-constexpr size_t kTargetFileBytesMax = 32 * 1024;  // half of a request to the admin API
-constexpr uint64_t kTimeoutSecondsMax = 3600;      // the node has the exact limit
+constexpr size_t kTargetFileBytesMax = 32 * 1024;   // half of a request to the admin API
+constexpr uint64_t kTimeoutMsAskedMax = 3'600'000;  // the node has the exact limit
 
 Result<std::string> target_file(const char* option, const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -76,11 +76,10 @@ Result<Json> target_wish(const EventOptions& event) {
   if (event.batch > 0) wish["batch"] = event.batch;
   if (event.max_length > 0) wish["max_length"] = event.max_length;
   if (!event.timeout.empty()) {
-    const auto timeout = parse_duration(event.timeout);
+    const auto timeout = parse_milliseconds(event.timeout);
     if (!timeout || timeout->count() <= 0)
-      return fail(ErrorCode::kInvalid, "--timeout takes a time of at least a second, such as 10s");
-    wish["timeout_ms"] =
-        1000 * std::min(static_cast<uint64_t>(timeout->count()), kTimeoutSecondsMax);
+      return fail(ErrorCode::kInvalid, "--timeout takes a time such as 500ms or 10s");
+    wish["timeout_ms"] = std::min(static_cast<uint64_t>(timeout->count()), kTimeoutMsAskedMax);
   }
   if (!event.ca.empty()) {
     TRY(wish["ca"], target_file("--ca", event.ca));

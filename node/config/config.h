@@ -135,6 +135,8 @@ std::string toml_list(const std::vector<std::string>& texts);
 std::optional<uint64_t> parse_size(std::string_view text);
 // "90s", "10m", "12h", "7d".
 std::optional<std::chrono::seconds> parse_duration(std::string_view text);
+// The same to the millisecond: also "250ms", "1.5s".
+std::optional<std::chrono::milliseconds> parse_milliseconds(std::string_view text);
 // "192.0.2.7:3901", "[::]:3901". Numeric hosts only.
 std::optional<Address> parse_listen(std::string_view text);
 // Whether `host` stands for any address (0.0.0.0, ::), and so is of no use to other nodes.

@@ -31,6 +31,8 @@ constexpr Unit kSizes[] = {{"", 1},
                            {"GiB", 1ull << 30},
                            {"TiB", 1ull << 40}};
 constexpr Unit kTimes[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86400}};
+constexpr Unit kTimesMs[] = {
+    {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
 
 template <size_t N>
 std::optional<uint64_t> number_with_unit(std::string_view text, const Unit (&units)[N]) {
@@ -73,6 +75,12 @@ std::optional<std::chrono::seconds> parse_duration(std::string_view text) {
   auto seconds = number_with_unit(text, kTimes);
   if (!seconds) return std::nullopt;
   return std::chrono::seconds(*seconds);
+}
+
+std::optional<std::chrono::milliseconds> parse_milliseconds(std::string_view text) {
+  auto milliseconds = number_with_unit(text, kTimesMs);
+  if (!milliseconds) return std::nullopt;
+  return std::chrono::milliseconds(*milliseconds);
 }
 
 std::optional<Address> parse_listen(std::string_view text) {

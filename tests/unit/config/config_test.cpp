@@ -247,6 +247,9 @@ TEST_CASE("sizes, durations and addresses") {
   EXPECT_FALSE(parse_size("nan"));
   EXPECT(parse_duration("2h") == std::chrono::hours(2));
   EXPECT_FALSE(parse_duration("2"));
+  EXPECT(parse_milliseconds("100ms") == std::chrono::milliseconds(100));
+  EXPECT(parse_milliseconds("1.5s") == std::chrono::milliseconds(1500));
+  EXPECT_FALSE(parse_milliseconds("100"));
   EXPECT(parse_listen("[::1]:80")->host == "::1");
   EXPECT_FALSE(parse_listen("::1:80"));
   EXPECT_FALSE(parse_listen("localhost:80"));
