@@ -11,6 +11,7 @@ Status Accounts::open(const std::vector<std::string>& secrets) {
   policies_ = std::make_unique<UserPolicies>(tables_, iam_.get());
   encryption_ = std::make_unique<EncryptionKeys>(tables_, clock_, secrets);
   targets_ = std::make_unique<EventTargets>(tables_, secrets);
+  links_ = std::make_unique<LinkTable>(tables_, secrets);
   return {};
 }
 
@@ -19,6 +20,7 @@ void Accounts::use_secrets(const std::vector<std::string>& secrets) {
   session_keys_->use_secrets(secrets);
   encryption_->table().use_secrets(secrets);
   targets_->use_secrets(secrets);
+  links_->use_secrets(secrets);
 }
 
 }  // namespace covey

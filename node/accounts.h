@@ -1,5 +1,5 @@
-// Accounts: users, roles, their keys and policies, the keys that objects are encrypted with, and
-// the targets of events. Every node holds all of them in memory (store/table).
+// Accounts: users, roles, their keys and policies, the keys that objects are encrypted with,
+// the targets of events, and links. Every node holds all of them in memory (store/table).
 #pragma once
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include "store/feed/targets.h"
 #include "store/iam/iam.h"
 #include "store/iam/session_keys.h"
+#include "store/link/link_table.h"
 #include "store/objects/users/key_users.h"
 #include "store/objects/users/user_policies.h"
 #include "store/table/control_store.h"
@@ -29,7 +30,7 @@ class Accounts {
   void use_secrets(const std::vector<std::string>& secrets);
   // Those with secrets in them.
   std::vector<SealedTable*> sealed() {
-    return {users_.get(), session_keys_.get(), &encryption_->table(), targets_.get()};
+    return {users_.get(), session_keys_.get(), &encryption_->table(), targets_.get(), links_.get()};
   }
 
   // Where all below is stored.
@@ -41,6 +42,7 @@ class Accounts {
   UserPolicies& policies() { return *policies_; }
   EncryptionKeys& encryption() { return *encryption_; }
   EventTargets& targets() { return *targets_; }
+  LinkTable& links() { return *links_; }
 
  private:
   Clock& clock_;
@@ -51,6 +53,7 @@ class Accounts {
   std::unique_ptr<EncryptionKeys> encryption_;
   std::unique_ptr<UserPolicies> policies_;
   std::unique_ptr<EventTargets> targets_;
+  std::unique_ptr<LinkTable> links_;
 };
 
 }  // namespace covey

@@ -35,7 +35,7 @@ class ObjectLayer {
   // `reclaim_pause`: ReclaimSettings::pause.
   ObjectLayer(Deps deps, Duration reclaim_pause);
 
-  ObjectStore& store() { return store_; }
+  Store& store() { return store_; }
   // Of what all buckets hold. Its job is its owner's to start.
   SizeBook& sizes() { return sizes_; }
   Quotas& quotas() { return quotas_; }

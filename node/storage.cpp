@@ -2,6 +2,7 @@
 
 #include "base/core/codec.h"
 #include "store/feed/service.h"
+#include "store/link/service.h"
 #include "store/meta/node_rows.h"
 
 namespace covey {
@@ -69,6 +70,10 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
                                                            peers_, topology_, accounts_->targets(),
                                                            config_.event_backlog_bytes});
   peers_.serve(PeerService::kFeed, *feeds_);
+  links_ = std::make_unique<LinkService>(LinkService::Deps{runtime_, kv_, rows_->registers(),
+                                                           peers_, topology_, *feeds_,
+                                                           accounts_->links(), tuning_.links});
+  peers_.serve(PeerService::kLink, *links_);
   mover_ = std::make_unique<StorageMover>(runtime_, kv_, rows_->registers(), rows_->sync(),
                                           blocks_->repair(), accounts_->tables(), topology_);
   co_return Status{};
@@ -76,7 +81,9 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
 
 Events& Storage::events() { return *feeds_; }
 
-void Storage::start(SinkMaker make_sink) {
+Links& Storage::links() { return *links_; }
+
+void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier) {
   objects_ =
       std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
                                                       topology_, *blocks_, *rows_, *accounts_},
@@ -106,6 +113,12 @@ void Storage::start(SinkMaker make_sink) {
   jobs_.start(scope_, objects_->rewrapper().job());
   jobs_.start(scope_, resync_->job());
   jobs_.start(scope_, rows_->usage().job());
+  for (Job& job : links_->start(objects_->store(), std::move(make_carrier)))
+    jobs_.start(scope_, std::move(job));
+  objects_->expirer().unsent = [this](const BucketState& bucket, std::string_view key,
+                                      uint64_t order) {
+    return links_->unsent(bucket, key, order);
+  };
   for (Job& job : feeds_->start(objects_->store().buckets(), std::move(make_sink)))
     jobs_.start(scope_, std::move(job));
 }
@@ -118,9 +131,11 @@ Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
 
 void Storage::end_waiting() {
   if (feeds_) feeds_->request_stop();
+  if (links_) links_->request_stop();
 }
 
 Task<void> Storage::stop_events() {
+  if (links_) co_await links_->stop();
   if (feeds_) co_await feeds_->stop();
 }
 

@@ -18,11 +18,14 @@
 #include "node/storage_mover.h"
 #include "proto/peers.h"
 #include "store/feed/events.h"
+#include "store/link/links.h"
+#include "store/link/settings.h"
 #include "store/sync/resync.h"
 
 namespace covey {
 
 class FeedService;
+class LinkService;
 
 // Counts this start of the node, durably: the new number. Errors: kCorrupt, kNoSpace, kIo.
 Task<Result<uint64_t>> count_start(Kv& kv);
@@ -34,6 +37,7 @@ struct StorageTuning {
   Duration reclaim_pause = ReclaimSettings().pause;
   ResyncSettings resync;
   size_t unsettled_max = kUnsettledMax;  // RowSync's
+  LinkSettings links;
 };
 
 class Storage {
@@ -52,10 +56,10 @@ class Storage {
   // What runs for long is to end soon: before those are joined who wait for it.
   void request_stop();
   // Begins what goes on in the background; the topology has a layout and the peers answer.
-  void start(SinkMaker make_sink);
+  void start(SinkMaker make_sink, CarrierMaker make_carrier);
   // Readers of queues and watchers get their answers now, so that their requests end.
   void end_waiting();
-  // Saves how far events are told. Call it while the other nodes are still reached.
+  // Saves how far events and links are. Call it while the other nodes are still reached.
   Task<void> stop_events();
   Task<void> stop();
 
@@ -69,6 +73,7 @@ class Storage {
   // REQUIRES: start() was called.
   ObjectLayer& objects() { return *objects_; }
   Events& events();
+  Links& links();
   // All zero before start().
   std::optional<TimePoint> compared(PartitionId partition) const {
     return resync_ ? resync_->compared(partition) : std::nullopt;
@@ -100,6 +105,7 @@ class Storage {
   std::unique_ptr<StorageMover> mover_;
   std::unique_ptr<ObjectLayer> objects_;
   std::unique_ptr<FeedService> feeds_;
+  std::unique_ptr<LinkService> links_;
   std::unique_ptr<Resync> resync_;
 };
 

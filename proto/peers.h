@@ -27,6 +27,7 @@ enum class PeerService : uint8_t {
   kAvailable = 10,  // rows of available buckets: store/merged
   kUsage = 11,      // what buckets hold: store/sync
   kFeed = 12,       // queues, watchers and reports of feeds: store/feed
+  kLink = 13,       // reports of links: store/link
 };
 
 // A message: a small head (serialized by the service's own encoding) and, for blocks, a body that

@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // This is the highest level that this release knows; it also knows all lower levels. Messages,
 // fields and rows that an older release would not understand get the next number. They are sent and
 // stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 5;
+inline constexpr uint32_t kClusterLevel = 6;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -24,8 +24,9 @@ inline constexpr uint32_t kRewrapLevel = 3;
 inline constexpr uint32_t kExternalKeyLevel = 3;  // older releases would add own versions
 // A partition may have more replicas than the others. The partition of the buckets' rows does.
 inline constexpr uint32_t kBucketCopiesLevel = 4;
-// The order of a version names its cluster and is never given twice (docs/adr/0013-versions.md).
+// The order of a version names its bucket and is never given twice (docs/adr/0013-versions.md).
 inline constexpr uint32_t kOrderLevel = 5;
 inline constexpr uint32_t kFeedLevel = 5;  // buckets may have subscribers (docs/adr/0017-feed.md)
+inline constexpr uint32_t kLinkLevel = 6;  // buckets may be linked (docs/adr/0018-links.md)
 
 }  // namespace covey

@@ -23,7 +23,6 @@ constexpr size_t kHeadsSettledMax = 64;       // in one pass
 constexpr size_t kDropPagesMax = 64;          // of one feed in one pass
 // A cursor is saved some seconds after its events were taken. Such changes are not behind.
 constexpr Duration kNeverDroppedFor = std::chrono::seconds(15);
-constexpr Rank kLastRank{{UINT32_MAX, UINT64_MAX, UINT64_MAX, UINT32_MAX}, UINT64_MAX};
 
 void take_off(Backlog::Feed& feed, size_t bytes) {
   feed.positions -= std::min<uint64_t>(feed.positions, 1);
@@ -307,7 +306,12 @@ Task<Result<uint64_t>> Backlog::drop_oldest(FeedName name, uint64_t bytes) {
   if (done.is(ErrorCode::kPreconditionFailed)) co_return freed;
   if (!done) co_return tl::unexpected<Error>(std::move(done).error());
   for (const rows::Subscriber& one : named.subscribers())
-    if (one.dropped() > 0 && one.name() != kWatchers)
+    if (one.dropped() > 0 && is_link(one.name()))
+      log_warn(
+          "the link {} will look at all versions of the bucket {} again: event_backlog ({}) is "
+          "full",
+          one.name().substr(1), feed.bucket(), human_size(limit_bytes_));
+    else if (one.dropped() > 0 && one.name() != kWatchers)
       log_error(
           "the event target {} will never hear of {} changes in the bucket {}: event_backlog ({}) "
           "is full. See `covey event target list`",

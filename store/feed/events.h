@@ -48,9 +48,9 @@ class Events {
   virtual EventTargets& targets() = 0;
 
   // Makes the feeds of the bucket follow its settings: when it completes, every later change is
-  // told by these rules. Call it after a change of kNotificationSetting, and before that setting is
-  // shown. It only reads where nothing is to do. REQUIRES: the bucket is strong, and the cluster's
-  // level is kFeedLevel or the bucket has no rules.
+  // told by these rules. Call it after a change of kNotificationSetting or kReplicationSetting, and
+  // before that setting is shown. It only reads where nothing is to do. REQUIRES: the bucket is
+  // strong, and the cluster's level is kFeedLevel or the bucket has no rules.
   virtual Task<Status> follow(BucketRef bucket, TimePoint deadline) = 0;
 
   // Sends one event from this node, at once and once, over a connection of its own; the target need

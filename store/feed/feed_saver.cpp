@@ -30,6 +30,7 @@ bool FeedSaver::unsaved() const {
         const Subscription& one = named.second;
         const rows::Subscriber* stored = find_subscriber(state_.row(), named.first);
         if (!stored || one.forgive || one.outbox.unsaved()) return true;
+        if (one.walk_at != stored->walk_at()) return true;
         const Rank saved = from_sortable(stored->cursor()), cursor = one.outbox.cursor();
         return saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot);
       });
@@ -47,7 +48,14 @@ bool FeedSaver::due() const {
 Task<Status> FeedSaver::save() {
   saved_ = runtime_.clock.now();
   std::vector<std::string> names;
-  for (const auto& [name, one] : state_.subscriptions()) names.push_back(name);
+  rows::FeedRow walked;  // what a walk has set aside so far is saved first
+  for (const auto& [name, one] : state_.subscriptions()) {
+    names.push_back(name);
+    const rows::Subscriber* stored = find_subscriber(state_.row(), name);
+    if (!stored || stored->walk_at() == one.walk_at) continue;
+    rows::Subscriber& link = *walked.add_subscribers();
+    link.set_name(name), link.set_walk(one.walk), link.set_walk_at(one.walk_at);
+  }
   Status worst;
   for (const std::string& name : names) {
     // On a full disk no event can be set aside, but the other cursors still move.
@@ -55,6 +63,9 @@ Task<Status> FeedSaver::save() {
     if (!written) worst = std::move(written);
   }
   CO_TRY_STATUS(co_await save_cursors());
+  if (worst && !walked.subscribers().empty()) {
+    CO_TRY_STATUS(co_await write_feed(rows::FeedMutation::WALKED, std::move(walked)));
+  }
   CO_TRY_STATUS(co_await end_subscribers());
   co_return worst;
 }
@@ -137,7 +148,7 @@ Task<Status> FeedSaver::end_subscribers() {
       const Subscription& told = state_.subscriptions().at(one.name());
       const bool drained = told.outbox.empty() && !told.behind &&
                            positions.count(state_.name(), told.outbox.read(), 1) == 0;
-      const TargetRef target = targets_.find(one.name());
+      const TargetRef target = targets_.find(one.name());  // a link has none, and ends at once
       ends = deleted_ && (drained || !target || !may_send(*target, state_.row().owner()));
     } else if (!ends && std::abs(now_ms - one.mark_ms()) >= ms_of(kWatchKept)) {
       rolled.add_subscribers()->set_mark_ms(now_ms);

@@ -38,7 +38,7 @@ Task<Status> FeedState::load() {
 Subscription& FeedState::subscription(const std::string& target, const Rank& cursor) {
   auto known = subscriptions_.find(target);
   if (known != subscriptions_.end()) return known->second;
-  Subscription fresh{Outbox(cursor, runtime_.rng.next())};
+  Subscription fresh{Outbox(cursor, runtime_.rng.next(), is_link(target))};
   return subscriptions_.emplace(target, std::move(fresh)).first->second;
 }
 
@@ -50,7 +50,11 @@ Status FeedState::follow_row() {
     row_bytes_ = bytes;
     for (const rows::Subscriber& one : row_.subscribers()) {
       const Rank cursor = from_sortable(one.cursor());
-      if (one.name() != kWatchers) subscription(one.name(), cursor).outbox.skip_to(cursor);
+      if (one.name() == kWatchers) continue;
+      Subscription& known = subscription(one.name(), cursor);
+      known.outbox.skip_to(cursor);
+      if (known.walk != one.walk() || walk_is_before(known.walk_at, one.walk_at()))
+        known.walk = one.walk(), known.walk_at = one.walk_at();
     }
   }
   for (auto& [name, one] : subscriptions_) {

@@ -17,6 +17,9 @@ struct Subscription {
   bool behind = true;  // the last page did not reach the end of the feed
   bool gone = false;   // only its waiting rows are left to remove
   bool forgive = false;
+  // Of a link: how far the walk with this number is, as Subscriber::walk_at.
+  uint64_t walk = 0;
+  std::string walk_at;
 };
 
 class FeedState {

@@ -74,7 +74,7 @@ void FeedWorker::tick() {
 
 void FeedWorker::announce() {
   for (const auto& [name, one] : state_.subscriptions())
-    if (!one.outbox.empty()) deps_.on_ready(name, state_.name());
+    if (!one.outbox.empty() || !one.walk_at.empty()) deps_.on_ready(name, state_.name());
 }
 
 Task<Status> FeedWorker::step() {
@@ -130,9 +130,13 @@ Task<Status> FeedWorker::fill(std::string name) {
   const Rank after = one.outbox.read();
   CO_TRY(ChangePage page, co_await deps_.registers.feeds().page(state_.name(), state_.ballot(),
                                                                 after, room, soon()));
-  CO_TRY(std::vector<PlacedEvent> events,
-         co_await events_of(deps_.registers, state_.name().partition, page, deps_.runtime.clock,
-                            soon()));
+  std::vector<PlacedEvent> events;
+  if (is_link(name)) {
+    events = changes_of(page);
+  } else {
+    CO_TRY(events, co_await events_of(deps_.registers, state_.name().partition, page,
+                                      deps_.runtime.clock, soon()));
+  }
   // The rules are read after the page: they are at least as new as its changes.
   CO_TRY_STATUS(state_.follow_row());
   const rows::Subscriber* subscriber = find_subscriber(state_.row(), name);
@@ -165,6 +169,10 @@ Outbox* FeedWorker::outbox(const std::string& target) {
   return state_.holds() && find_subscriber(state_.row(), target) ? kept_outbox(target) : nullptr;
 }
 
+Subscription* FeedWorker::subscription(const std::string& name) {
+  return outbox(name) ? &state_.subscriptions().at(name) : nullptr;
+}
+
 Outbox* FeedWorker::outbox_to_send(const rows::TargetRow& target) {
   Outbox* found = outbox(target.name());
   if (!found || !found->has_due(now()) || !may_send(target, state_.row().owner())) return nullptr;
@@ -190,7 +198,7 @@ void FeedWorker::forgive(const std::string& target) {
 void FeedWorker::report(std::map<std::string, rows::TargetReport>& reports, uint64_t backlog) {
   for (const rows::Subscriber& subscriber : state_.row().subscribers()) {
     const Outbox* box = outbox(subscriber.name());
-    if (!box) continue;
+    if (!box || is_link(subscriber.name())) continue;
     rows::TargetReport& report = reports[subscriber.name()];
     box->report(report, now());
     uint64_t unread =

@@ -45,6 +45,10 @@ class FeedWorker {
   // The same, and null unless events may go to the target now. A holder that was replaced without
   // knowing it must not send old events after the new holder has sent later ones.
   Outbox* outbox_to_send(const rows::TargetRow& target);
+  // For links, which may send without a confirmed ballot. Null as for outbox(). Borrowed until the
+  // caller suspends.
+  Subscription* subscription(const std::string& name);
+  const Ballot& ballot() const { return state_.ballot(); }
   // Something was taken out of an outbox, or put back.
   void outbox_changed();
   // The subscribers as they were chosen.

@@ -173,7 +173,7 @@ bool Outbox::has_due(const OutboxTime& at) const {
                      [&at](const Item& item) { return item.is_due(at); });
 }
 
-std::vector<Outbox::Handed> Outbox::to_send(size_t most, const OutboxTime& at) {
+std::vector<Outbox::Handed> Outbox::to_send(size_t most, const OutboxTime& at, uint64_t bytes) {
   std::unordered_set<std::string_view> busy;
   for (const auto& [id, key] : under_way_) busy.insert(key);
   std::vector<Handed> handed;
@@ -184,6 +184,8 @@ std::vector<Outbox::Handed> Outbox::to_send(size_t most, const OutboxTime& at) {
     item->sending = true;
     under_way_[item->id] = item->event.key();
     handed.push_back({item->id, item->event});
+    if (item->event.change().size() >= bytes) break;
+    bytes -= item->event.change().size();
   }
   return handed;
 }
@@ -203,6 +205,7 @@ bool Outbox::sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at)
   if (outcome.kind == Kind::kAway) return false;
   if (outcome.kind == Kind::kFault && ++item.faults < kFaultsMax) return false;
   item.count_try(at);
+  if (patient_) item.first_ms = 0;
   item.error = outcome.said.empty() ? "refused" : outcome.said;
   const auto doublings = std::min<uint32_t>(item.tries - 1, 16);
   item.due = at.now + std::min<Duration>(kRefusedPauseMin * (1 << doublings), kRefusedPauseMax);

@@ -27,7 +27,9 @@ struct OutboxTime {
 class Outbox {
  public:
   // `first_id`: random, so that the id of an event means nothing to another outbox.
-  Outbox(Rank cursor, uint64_t first_id) : read_(cursor), next_id_(first_id) {}
+  // `patient`: no event is ever given up.
+  Outbox(Rank cursor, uint64_t first_id, bool patient = false)
+      : read_(cursor), next_id_(first_id), patient_(patient) {}
 
   // ---- filling
 
@@ -53,8 +55,8 @@ class Outbox {
   };
   bool has_due(const OutboxTime& at) const;
   // For a target: at most one event of a key is under way, so they arrive in order. Each has to
-  // come back by sent().
-  std::vector<Handed> to_send(size_t most, const OutboxTime& at);
+  // come back by sent(). It ends with the event whose object brings their sizes to `bytes`.
+  std::vector<Handed> to_send(size_t most, const OutboxTime& at, uint64_t bytes = UINT64_MAX);
   // False: the outcome says that the target is in trouble.
   bool sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at);
   // For a reader of a queue.
@@ -85,6 +87,11 @@ class Outbox {
   bool unsaved() const;
 
   bool empty() const { return items_.empty(); }
+  // Calls `look(event, error, tries)` for each event. The error is empty unless it was refused.
+  template <class Look>
+  void for_each(Look look) const {
+    for (const Item& item : items_) look(item.event, item.error, item.tries);
+  }
   // Adds its events to the figures.
   void report(rows::TargetReport& report, const OutboxTime& at) const;
 
@@ -117,6 +124,7 @@ class Outbox {
 
   Rank read_;
   uint64_t next_id_;
+  bool patient_;
   Items items_;  // those with a position in the order of these
   std::unordered_map<uint64_t, Items::iterator> by_id_;
   std::unordered_map<std::string_view, Items::iterator> newest_;  // by Item::change_key

@@ -19,8 +19,7 @@ struct Standing {
 Task<Result<Standing>> look_up_thing(Registers& registers, PartitionId partition, Thing thing,
                                      TimePoint deadline) {
   auto is_it = [&thing](const rows::HeadRow& row) {
-    return row.order() == thing.order &&
-           (thing.order == 0 || row.version() == thing.version.view());
+    return row.order() == thing.order && (thing.order == 0 || id_of(row) == thing.version.view());
   };
   RegisterKey key{TableId::kHeads, partition, thing.head};
   CO_TRY(ReadResult newest, co_await registers.read(std::move(key), false, Fence{}, deadline));
@@ -43,8 +42,7 @@ Task<Result<Standing>> look_up_thing(Registers& registers, PartitionId partition
 void tell_key(rows::ChangeRow& change, const Standing& standing, const Rank& rank) {
   const bool removal =
       change.name() == rows::ChangeRow::DELETE || change.name() == rows::ChangeRow::EXPIRE;
-  if (standing.version ? !removal && standing.version->version() == change.version() : removal)
-    return;
+  if (standing.version ? !removal && id_of(*standing.version) == change.version() : removal) return;
   change.clear_origin();
   describe_version(standing.version.value_or(rows::HeadRow()), change);
   change.set_name(standing.version ? name_of_making(*standing.version) : rows::ChangeRow::DELETE);
@@ -61,7 +59,7 @@ bool agree(rows::ChangeRow& change, const Thing& thing, const Standing& standing
     tell_key(change, standing, rank);
     return true;
   }
-  if (!standing.version || standing.version->version() != change.version()) return false;
+  if (!standing.version || id_of(*standing.version) != change.version()) return false;
   if (thing.aspect == Aspect::kTags)
     change.set_name(standing.version->tags().empty() ? rows::ChangeRow::TAGS_DELETE
                                                      : rows::ChangeRow::TAGS_PUT);
@@ -85,6 +83,7 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
       log_error("partition {}: a change row does not decode, and is not told", partition);
       continue;
     }
+    if (thing->aspect == Aspect::kLink) continue;
     // A later change of the thing is told at its own position. The same change is told at its first
     // position, too, which keeps the order of the key's events.
     const Rank sent = from_sortable(change.sequencer());
@@ -104,6 +103,25 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
     events.push_back(std::move(placed));
   }
   co_return events;
+}
+
+std::vector<PlacedEvent> changes_of(ChangePage& page) {
+  std::vector<PlacedEvent> changes;
+  for (ChangePage::Change& one : page.changes) {
+    PlacedEvent placed;
+    const std::optional<Thing> thing = thing_of(one.key);
+    if (!thing || one.rank != one.position) continue;
+    if (!placed.event.mutable_change()->ParseFromString(one.row)) placed.event.clear_change();
+    // A waiting row gives way only to a later sequencer.
+    placed.event.mutable_change()->set_sequencer(sortable(one.rank));
+    placed.event.mutable_change()->set_order(thing->order);
+    placed.event.mutable_change()->clear_metadata(), placed.event.mutable_change()->clear_origin();
+    placed.position = one.position;
+    placed.event.set_key(thing->head.substr(kShardPrefixBytes));
+    placed.change_key = std::move(one.key);
+    changes.push_back(std::move(placed));
+  }
+  return changes;
 }
 
 }  // namespace covey

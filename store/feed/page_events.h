@@ -23,4 +23,7 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
                                                  ChangePage& page, const Clock& clock,
                                                  TimePoint deadline);
 
+// The same for a link. It compares what stands by itself, so nothing is looked up.
+std::vector<PlacedEvent> changes_of(ChangePage& page);
+
 }  // namespace covey

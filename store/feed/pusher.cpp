@@ -7,8 +7,6 @@
 namespace covey {
 namespace {
 
-constexpr Duration kProbePauseMin = std::chrono::milliseconds(250);
-constexpr Duration kProbePauseMax = std::chrono::seconds(30);
 constexpr Duration kLookAtTargetEvery = std::chrono::seconds(1);
 // Then its connections and threads go.
 constexpr Duration kSinkIdleAfter = std::chrono::minutes(5);
@@ -21,8 +19,8 @@ Task<void> Pusher::run() {
     woken_.reset();
     follow_target();
     TimePoint until = clock.after(kLookAtTargetEvery);
-    if (clock.now() < not_before_) {
-      until = std::min(until, not_before_);
+    if (clock.now() < breaker_.not_before()) {
+      until = std::min(until, breaker_.not_before());
     } else if (target_ && target_->kind() != rows::TargetRow::QUEUE) {
       start_sends();
     }
@@ -40,7 +38,7 @@ void Pusher::stop() {
 }
 
 void Pusher::retry() {
-  not_before_ = TimePoint();
+  breaker_.probe_now();
   wake();
 }
 
@@ -48,15 +46,15 @@ void Pusher::follow_target() {
   TargetRef now = deps_.targets.find(name_);
   const bool idle = under_way_ == 0 && deps_.runtime.clock.now() - last_sent_ > kSinkIdleAfter;
   if (now == target_ && !idle) return;
-  if (now != target_) not_before_ = TimePoint();
+  if (now != target_) breaker_.probe_now();
   if (sink_) sink_->interrupt();
   sink_.reset();
   target_ = std::move(now);
 }
 
 void Pusher::start_sends() {
-  while (!stopping_ && deps_.runtime.clock.now() >= not_before_) {
-    const bool probes = !sink_ || failures_in_a_row_ > 0;
+  while (!stopping_ && deps_.runtime.clock.now() >= breaker_.not_before()) {
+    const bool probes = !sink_ || breaker_.is_open();
     if (under_way_ >= (probes ? 1 : sink_->sends_max())) return;
     std::vector<Ticket> tickets = deps_.take(*target_, probes ? 1 : sink_->batch_max());
     if (tickets.empty()) return;
@@ -71,7 +69,7 @@ Task<void> Pusher::send(std::shared_ptr<EventSink> sink, std::vector<Ticket> tic
   std::vector<rows::Event> events;
   events.reserve(tickets.size());
   for (Ticket& one : tickets) events.push_back(std::move(one.handed.event));
-  const uint64_t failures = failures_;
+  const uint64_t failures = breaker_.failures();
   const std::vector<SendOutcome> outcomes = co_await sink->send(std::move(events));
   CHECK(outcomes.size() == tickets.size());
   const SendOutcome* trouble = nullptr;
@@ -81,31 +79,21 @@ Task<void> Pusher::send(std::shared_ptr<EventSink> sink, std::vector<Ticket> tic
     sent_ += outcomes[i].kind == SendOutcome::Kind::kTaken ? 1 : 0;
   }
   // Sends that were under way together count as one try, and an interrupted one as none.
-  if (failures == failures_ && sink == sink_ && !stopping_) {
-    if (trouble) failed(trouble->said);
-    if (!trouble) failures_in_a_row_ = 0, error_.clear();
+  if (failures == breaker_.failures() && sink == sink_ && !stopping_) {
+    if (!trouble) breaker_.worked();
+    if (trouble) breaker_.failed(trouble->said);
+    if (trouble) log_debug("the event target {} took nothing: {}", name_, breaker_.error());
   }
   --under_way_;
   wake();
 }
 
-void Pusher::failed(const std::string& why) {
-  if (failures_in_a_row_ == 0) failing_since_ = deps_.runtime.clock.wall_now();
-  const auto doublings = std::min<uint32_t>(failures_in_a_row_, 16);
-  const Duration pause = std::min<Duration>(kProbePauseMin * (1 << doublings), kProbePauseMax);
-  // The nodes of a cluster do not all come back at the same moment.
-  const auto early = deps_.runtime.rng.below(static_cast<uint64_t>(pause.count() / 4));
-  not_before_ = deps_.runtime.clock.after(pause - Duration(static_cast<int64_t>(early)));
-  ++failures_in_a_row_, ++failures_;
-  error_ = why.empty() ? "no answer" : why;
-  log_debug("the event target {} took nothing: {}", name_, error_);
-}
-
 void Pusher::report(rows::TargetReport& report) const {
-  report.set_sent(sent_), report.set_failures(failures_);
-  if (error_.empty() || !report.error().empty() || report.waiting() + report.refused() == 0) return;
-  report.set_error(error_);
-  report.set_failing_since_ms(failing_since_.ms);
+  report.set_sent(sent_), report.set_failures(breaker_.failures());
+  if (!breaker_.is_open() || !report.error().empty() || report.waiting() + report.refused() == 0)
+    return;
+  report.set_error(breaker_.error());
+  report.set_failing_since_ms(breaker_.failing_since().ms);
 }
 
 }  // namespace covey

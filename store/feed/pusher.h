@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/async/runtime.h"
+#include "store/feed/breaker.h"
 #include "store/feed/outbox.h"
 
 namespace covey {
@@ -29,7 +30,8 @@ class Pusher {
     std::function<bool(const std::string& target, const Ticket& ticket, const SendOutcome&)> sent;
   };
   // Everything in `deps` outlives it.
-  Pusher(const Deps& deps, std::string target) : deps_(deps), name_(std::move(target)) {}
+  Pusher(const Deps& deps, std::string target)
+      : deps_(deps), name_(std::move(target)), breaker_(deps.runtime) {}
 
   // Completes after stop(), when nothing is under way.
   Task<void> run();
@@ -44,7 +46,6 @@ class Pusher {
   void follow_target();
   void start_sends();
   Task<void> send(std::shared_ptr<EventSink> sink, std::vector<Ticket> tickets);
-  void failed(const std::string& why);
 
   const Deps& deps_;
   const std::string name_;
@@ -54,11 +55,9 @@ class Pusher {
   size_t under_way_ = 0;
   Event woken_;
   bool stopping_ = false;
-  TimePoint last_sent_, not_before_;
-  uint32_t failures_in_a_row_ = 0;
-  uint64_t sent_ = 0, failures_ = 0;
-  std::string error_;
-  WallTime failing_since_;
+  TimePoint last_sent_;
+  Breaker breaker_;
+  uint64_t sent_ = 0;
 };
 
 }  // namespace covey

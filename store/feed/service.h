@@ -33,6 +33,11 @@ class FeedService final : public Events, public PeerHandler {
   // Saves the cursors, so call it while the other nodes can still be reached. Idempotent.
   Task<void> stop();
 
+  // For store/link.
+  Teller& teller() { return teller_; }
+  const Backlog& backlog() const { return backlog_; }
+  FeedCalls& calls() { return calls_; }
+
   EventTargets& targets() override { return deps_.targets; }
   Task<Status> follow(BucketRef bucket, TimePoint deadline) override;
   Task<SendOutcome> test(TargetRef target, rows::Event event, TimePoint deadline) override;

@@ -1,6 +1,7 @@
 #include "store/feed/subscriptions.h"
 
 #include "base/async/together.h"
+#include "proto/link.pb.h"
 #include "proto/protocol.h"
 #include "store/feed/tables.h"
 #include "store/objects/buckets/step.h"
@@ -15,6 +16,23 @@ constexpr int kFollowTriesMax = 4;
 bool must_follow(const rows::FeedRow& now, const rows::FeedRow& wanted) {
   return now.generation() < wanted.generation() &&
          (!now.subscribers().empty() || !wanted.subscribers().empty());
+}
+
+// A link goes by the bucket's own rules. Its subscriber only needs their prefixes.
+void add_links(const BucketState& bucket, rows::FeedRow& row) {
+  rows::LinkRules rules;
+  const auto stored = bucket.settings.find(kReplicationSetting);
+  if (stored == bucket.settings.end() || !rules.ParseFromString(stored->second)) return;
+  std::map<std::string, rows::Subscriber> by_link;
+  for (const rows::LinkRules::Rule& rule : rules.rules()) {
+    if (rule.disabled()) continue;
+    rows::Subscriber& one = by_link[rule.link()];
+    one.set_name(kLinkSubscriber + rule.link());
+    one.set_wish(std::max(one.wish(), rule.walk()));
+    rows::EventRules::Rule& filter = *one.mutable_rules()->add_rules();
+    filter.set_names(UINT32_MAX), filter.set_prefix(rule.prefix());
+  }
+  for (auto& [link, one] : by_link) *row.add_subscribers() = std::move(one);
 }
 
 }  // namespace
@@ -41,6 +59,7 @@ rows::FeedRow Subscriptions::wanted_row(const BucketState& bucket) const {
     one.set_name(target);
     *one.mutable_rules() = std::move(its_rules);
   }
+  add_links(bucket, row);
   if (const WallTime now = runtime_.clock.wall_now(); now < bucket.watched_until) {
     rows::Subscriber& watchers = *row.add_subscribers();
     watchers.set_until_ms(bucket.watched_until.ms), watchers.set_mark_ms(now.ms);
@@ -117,7 +136,7 @@ Task<Status> Subscriptions::pass(Scope& scope) {
     auto [one, end] = told.equal_range(bucket->name);
     while (one != end) one = one->second.bucket == bucket->id ? told.erase(one) : std::next(one);
     const bool watched = runtime_.clock.wall_now() < bucket->watched_until;
-    if (told.size() == before && !bucket->notifies && !watched) continue;
+    if (told.size() == before && !bucket->notifies && !bucket->replicates && !watched) continue;
     const rows::FeedRow wanted = wanted_row(*bucket);
     for (PartitionId partition : partitions_of(*bucket)) {
       const FeedName feed{partition, bucket->id};

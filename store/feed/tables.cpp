@@ -22,10 +22,18 @@ Result<Message> parse_feed_body(const Mutation& mutation) {
   return parse_feed_message<Message>(std::string_view(mutation.body).substr(1));
 }
 
+void begin_walk(rows::Subscriber& link) {
+  link.set_walk(link.walk() + 1), link.set_walk_at(kWalkBegins);
+}
+
 // A subscriber that stays keeps how far it is.
 rows::FeedRow followed(const rows::FeedRow& now, rows::FeedRow wanted) {
   for (rows::Subscriber& one : *wanted.mutable_subscribers()) {
     const rows::Subscriber* known = find_subscriber(now, one.name());
+    // The walks of a link that is made again must not be taken for those of the old one.
+    if (is_link(one.name())) one.set_walk(known ? known->walk() : wanted.generation() << 24);
+    if (known) one.set_walk_at(known->walk_at());
+    if (one.wish() > (known ? known->wish() : 0)) begin_walk(one);
     if (!known) continue;
     one.set_cursor(known->cursor());
     one.set_dropped(known->dropped()), one.set_dropped_ms(known->dropped_ms());
@@ -42,11 +50,18 @@ bool change_subscriber(rows::Subscriber& one, rows::FeedMutation::Kind kind,
       if (named.cursor() <= one.cursor()) break;
       one.set_cursor(named.cursor());
       if (named.dropped() == 0) break;
+      if (is_link(one.name())) {  // the versions and graves still show what it has missed
+        begin_walk(one);
+        break;
+      }
       one.set_dropped(one.dropped() + named.dropped()), one.set_dropped_ms(named.dropped_ms());
       break;
     case rows::FeedMutation::ROLL:
       one.set_cursor(std::max(one.cursor(), one.mark()));
       one.clear_mark(), one.set_mark_ms(named.mark_ms());
+      break;
+    case rows::FeedMutation::WALKED:
+      if (named.walk() == one.walk()) one.set_walk_at(named.walk_at());
       break;
     case rows::FeedMutation::FORGIVE: one.clear_dropped(), one.clear_dropped_ms(); break;
     // A watcher may have asked for more time meanwhile.

@@ -19,6 +19,14 @@ const rows::Subscriber* find_subscriber(const rows::FeedRow& feed, std::string_v
 // An empty row where there is none. Errors: kCorrupt.
 Result<rows::FeedRow> parse_feed(std::string_view row);
 
+// A walk goes through the heads, the past versions and the graves, in the order of these tables'
+// ids.
+inline const std::string kWalkBegins(1, static_cast<char>(TableId::kHeads));
+// Of two values of Subscriber::walk_at.
+inline bool walk_is_before(std::string_view a, std::string_view b) {
+  return !a.empty() && (b.empty() || a < b);
+}
+
 Mutation feed_mutation(Rng& rng, rows::FeedMutation::Kind kind, rows::FeedRow row);
 
 // The key of the waiting row for the thing with this change row.

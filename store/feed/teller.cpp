@@ -79,6 +79,7 @@ Task<void> Teller::run_worker(FeedName feed) {
 // ---- between outboxes and targets
 
 void Teller::ready(const std::string& target, const FeedName& feed) {
+  if (is_link(target) && links.ready) return links.ready(target.substr(1), feed);
   const TargetRef known = targets_.find(target);
   if (!known || !running_) return;
   ready_[target].feeds.insert(feed);

@@ -44,8 +44,18 @@ class Teller {
   // The feeds that have a worker, by the names of their buckets.
   std::multimap<std::string, FeedName> told() const;
   void bucket_deleted(const FeedName& feed);
-  // There is no target, and this node tells no feed.
-  bool idle() const { return workers_.empty() && targets_.list().empty(); }
+  // There is no target and no link, and this node tells no feed.
+  bool idle() const { return workers_.empty() && targets_.list().empty() && !links.any(); }
+
+  // store/link takes what the outboxes of links have.
+  struct {
+    std::function<bool()> any = [] { return false; };
+    // The link's outbox in this feed may have something to hand out, or its walk may go on.
+    std::function<void(const std::string& link, const FeedName& feed)> ready;
+  } links;
+  // Null: this node does not tell the feed. Borrowed until the caller suspends.
+  FeedWorker* find(const FeedName& feed);
+  const std::map<FeedName, std::unique_ptr<FeedWorker>>& workers() const { return workers_; }
 
  private:
   // The feeds whose outboxes may have events for one target. They take turns.
@@ -56,7 +66,6 @@ class Teller {
   using HandOut = std::function<std::vector<Outbox::Handed>(Outbox&, size_t, const OutboxTime&)>;
 
   Task<Status> tick();
-  FeedWorker* find(const FeedName& feed);
   void wake(const FeedName& feed);
   Task<void> run_worker(FeedName feed);
   void ready(const std::string& target, const FeedName& feed);

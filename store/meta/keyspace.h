@@ -23,6 +23,7 @@ enum class TableId : uint8_t {
   kFeeds = 0x19,    // bucket id -> FeedRow
   kChanges = 0x1a,  // companions of heads: head key, order, version id, aspect -> ChangeRow
   kWaiting = 0x1b,  // bucket id, subscriber, 0x00, the rest of a change row's key -> WaitingRow
+  kGraves = 0x1c,   // companions of heads: removed versions of linked buckets, keyed as kVersions
   // Beside registers.
   kAttachments = 0x20,  // [table][partition u16 BE][owner version id 16][suffix] -> immutable row
   kPartitions = 0x21,   // [table][partition u16 BE] -> promised ballot, floor

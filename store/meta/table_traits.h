@@ -40,6 +40,7 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kFeeds:
     case TableId::kChanges:
     case TableId::kWaiting:
+    case TableId::kGraves:
     case TableId::kBlockRefs: return {.exists = true, .of_registers = true, .purged = true};
 
     case TableId::kAvailableHeads:

@@ -103,9 +103,14 @@ Task<Result<std::optional<rows::HeadRow>>> Heads::find_written(OpenBucket& at, s
 
 std::string Heads::encode(const OpenBucket& at, rows::HeadMutation want) const {
   if (at->has_versions()) {
-    const std::shared_ptr<const LayoutState> layout = rows_.layout();
-    if (layout->level >= kOrderLevel)
-      want.set_first_order(first_order(layout->cluster, runtime_.clock.wall_now()));
+    const uint32_t level = rows_.layout()->level;
+    const WallTime now = runtime_.clock.wall_now();
+    if (level >= kOrderLevel) want.set_first_order(first_order(at->id, now));
+    if (want.kind() != rows::HeadMutation::PUT && want.kind() != rows::HeadMutation::DELETE) {
+      want.set_stamped(level >= kLinkLevel), want.set_linked(at->linked);
+      want.set_keep(at->keep_removed > Duration(0));
+      if (want.now_ms() == 0) want.set_now_ms(now.ms);
+    }
   }
   want.set_cause(static_cast<uint32_t>(at.cause()));
   const bool watched = at->watched_until.ms != 0 && runtime_.clock.wall_now() < at->watched_until;
@@ -178,11 +183,11 @@ Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
   }
   CO_TRY_STATUS(co_await encryption_.seal_by_newest(row, deadline));
   rows::HeadMutation want;
-  want.set_kind(rows::HeadMutation::PUT);
+  want.set_kind(row.id().empty() ? rows::HeadMutation::PUT : rows::HeadMutation::ARRIVE);
   *want.mutable_row() = row.SerializeAsString();
   *want.mutable_conditions() = std::move(conditions);
   std::string made = row.version();
-  if (at->lock.mode != Retention::kNone) {
+  if (at->lock.mode != Retention::kNone && row.id().empty()) {
     CO_TRY(WallTime from, co_await retained_from(rows_, at, key, deadline));
     want.set_now_ms(from.ms);
   }

@@ -49,7 +49,8 @@ class Heads {
   Task<Result<std::optional<rows::HeadRow>>> find_written(OpenBucket& at, std::string key,
                                                           std::string made, TimePoint deadline);
 
-  // Writes the head of a new object. When it completes `row` knows which version it is.
+  // Writes the head of a new object. When it completes `row` knows which version it is. A row
+  // with an `id` comes from another cluster, and keeps its order and its locks.
   Task<Status> write(OpenBucket& at, std::string key, rows::HeadRow& row,
                      rows::ConditionsMessage conditions, std::vector<Attachment> attachments,
                      TimePoint deadline);

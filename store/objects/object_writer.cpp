@@ -59,16 +59,9 @@ Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
   set_attributes(row, request.attributes);
   if (encryption.kind != Encryption::Kind::kNone)
     *row.mutable_encryption() = to_message(encryption);
-  if (stored.cipher) *row.mutable_cipher() = std::move(*stored.cipher);
   if (!stored.digests.checksum.algorithm.empty())
     *row.mutable_checksum() = to_row(stored.digests.checksum);
-  std::vector<Attachment> attachments;
-  if (stored.extents.empty()) {
-    row.set_inline_body(true);
-    attachments.push_back({version, std::string(kInlineSuffix), std::move(stored.inline_body)});
-  } else {
-    for (rows::Extent& extent : stored.extents) *row.add_extents() = std::move(extent);
-  }
+  std::vector<Attachment> attachments = name_body(std::move(stored), version, row);
   rows::ConditionsMessage conditions;
   set_conditions(conditions, request.conditions);
   CO_TRY_STATUS(co_await heads_.write(at, request.key, row, std::move(conditions),

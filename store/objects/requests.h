@@ -52,6 +52,8 @@ struct ObjectInfo {
   std::string acl;     // as the gateway encoded it; empty: private
   ObjectLock lock;
   Encryption encryption;
+  uint64_t order = 0;    // among the versions of the key
+  bool replica = false;  // it came from another cluster
 };
 
 // If-Match and the other conditional headers, compared with the state that the register protocol

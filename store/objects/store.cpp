@@ -29,7 +29,9 @@ Store::Store(Runtime runtime, Scope& scope, MemoryBudget& memory, Registers& reg
       completion_(runtime, rows_, heads_, admission_, upload_rows_),
       uploads_(runtime, rows_, upload_rows_, encryption_, admission_, bodies_, copier_,
                completion_),
-      rewrapper_(runtime, rows_, heads_, data_, encryption_) {}
+      rewrapper_(runtime, rows_, heads_, data_, encryption_),
+      linked_(runtime, rows_, heads_, locks_, data_, encryption_, admission_, bodies_),
+      transfers_(runtime, rows_, heads_, upload_rows_, encryption_, admission_, bodies_) {}
 
 Task<Result<ObjectInfo>> Store::put(PutRequest request, BodySource& body, TimePoint deadline) {
   return writer_.put(std::move(request), body, deadline);

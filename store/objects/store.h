@@ -22,6 +22,8 @@
 #include "store/objects/encryption/object_encryption.h"
 #include "store/objects/encryption/object_rewrapper.h"
 #include "store/objects/heads.h"
+#include "store/objects/linked/linked_versions.h"
+#include "store/objects/linked/transfers.h"
 #include "store/objects/object_changes.h"
 #include "store/objects/object_reader.h"
 #include "store/objects/object_writer.h"
@@ -78,6 +80,8 @@ class Store final : public ObjectStore {
   ObjectRewrapper& rewrapper() { return rewrapper_; }
   ObjectData& data() { return data_; }
   ObjectEncryption& encryption() { return encryption_; }
+  LinkedVersions& linked() { return linked_; }
+  Transfers& transfers() { return transfers_; }
   Admission& admission() { return admission_; }
 
  private:
@@ -104,6 +108,8 @@ class Store final : public ObjectStore {
   UploadCompletion completion_;
   Uploads uploads_;
   ObjectRewrapper rewrapper_;
+  LinkedVersions linked_;
+  Transfers transfers_;
 };
 
 }  // namespace covey

@@ -34,6 +34,11 @@ bool FeedHolder::first(PartitionId partition) const {
   return at && (*at)->self_in && calls_.first(**at) == calls_.self();
 }
 
+std::optional<NodeId> FeedHolder::first_node(PartitionId partition) const {
+  auto at = calls_.replicas(partition);
+  return at ? std::optional(calls_.first(**at)) : std::nullopt;
+}
+
 std::string_view FeedHolder::row(const FeedName& feed) const {
   const HeldFeeds::Feed* known = holdings_.feeds.find(feed);
   return known ? std::string_view(known->row) : std::string_view();
@@ -95,6 +100,21 @@ Task<Result<ChangePage>> FeedHolder::inherited_page(FeedName feed, Ballot ballot
   }
   if (held(feed.partition) != ballot) co_return feed_lost();
   co_return page;
+}
+
+// A row in doubt is written over, or written again with a change row.
+Task<Result<std::vector<CompanionRow>>> FeedHolder::rows(PartitionId partition, Ballot ballot,
+                                                         CompanionRange range, TimePoint deadline) {
+  while (true) {
+    CO_TRY(Learner::Rows learnt,
+           co_await holder_.learner().learn_rows(partition, ballot, range, deadline));
+    for (const Companion& one : learnt.in_doubt) {
+      RegisterKey key{range.table, partition, one.name.key};
+      CO_TRY_STATUS(co_await holder_.settle(std::move(key), one.entry.rank, deadline));
+    }
+    if (held(partition) != ballot) co_return feed_lost();
+    if (learnt.in_doubt.size() < kCompanionsMax) co_return std::move(learnt.exist);
+  }
 }
 
 Task<Status> FeedHolder::confirm(FeedName feed, Ballot ballot, TimePoint deadline) {

@@ -36,6 +36,8 @@ class FeedHolder {
   bool replica(PartitionId partition) const;
   // Whether writes of the partition come to this node, as far as it knows who answers.
   bool first(PartitionId partition) const;
+  // The node that they come to. nullopt: the partition has no replicas yet.
+  std::optional<NodeId> first_node(PartitionId partition) const;
   // As Takeovers::hold.
   Task<Result<Ballot>> hold(PartitionId partition, TimePoint deadline) {
     return holder_.takeovers().hold(partition, deadline);
@@ -54,6 +56,11 @@ class FeedHolder {
   // The changes of the first `limit` positions after `after`.
   Task<Result<ChangePage>> page(FeedName feed, Ballot ballot, Rank after, size_t limit,
                                 TimePoint deadline);
+  // The first rows of a range of heads or of their companions, for a walk over what exists. A row
+  // that is not among them is never chosen without a change row for links. Fewer than `limit`:
+  // there are no more. REQUIRES: the writes from before the feed row have ended.
+  Task<Result<std::vector<CompanionRow>>> rows(PartitionId partition, Ballot ballot,
+                                               CompanionRange range, TimePoint deadline);
   // A quorum still promises the ballot.
   Task<Status> confirm(FeedName feed, Ballot ballot, TimePoint deadline);
   // As Registers::mutate, by this node and under `mutation.under`.

@@ -1,5 +1,7 @@
 #include "store/register/feed_rows.h"
 
+#include <algorithm>
+
 #include "base/core/check.h"
 #include "proto/feed.pb.h"
 #include "store/register/entry.h"
@@ -13,7 +15,9 @@ FeedName feed_of(PartitionId partition, std::string_view key) {
 FeedFacts feed_facts(std::string_view row) {
   rows::FeedRow feed;
   if (!feed.ParseFromArray(row.data(), static_cast<int>(row.size()))) return {Rank{}, true};
-  return {from_sortable(feed.floor()), feed.subscribers_size() > 0};
+  const bool linked = std::any_of(feed.subscribers().begin(), feed.subscribers().end(),
+                                  [](const rows::Subscriber& one) { return is_link(one.name()); });
+  return {from_sortable(feed.floor()), feed.subscribers_size() > 0, linked};
 }
 
 void begin_cursors(std::string& row, const Rank& rank) {

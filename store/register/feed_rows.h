@@ -24,9 +24,14 @@ inline bool is_of_feeds(TableId table) {
 // begin with the bucket's id.
 FeedName feed_of(PartitionId partition, std::string_view key);
 
+// The subscriber of a link has the link's name behind this. No target has such a name.
+inline constexpr char kLinkSubscriber = '@';
+inline bool is_link(std::string_view subscriber) { return subscriber.starts_with(kLinkSubscriber); }
+
 struct FeedFacts {
   Rank floor;  // every subscriber's cursor has passed it
   bool subscribed = false;
+  bool linked = false;  // a link is among the subscribers
 };
 // A row that does not decode lets nothing be forgotten.
 FeedFacts feed_facts(std::string_view row);

@@ -13,12 +13,14 @@ void HeldFeeds::forget(PartitionId partition) {
 
 void HeldFeeds::set(const FeedName& feed, std::string row) {
   const FeedFacts facts = feed_facts(row);
-  feeds_[feed] = {std::move(row), facts.floor, facts.subscribed};
+  feeds_[feed] = {std::move(row), facts.floor, facts.subscribed, facts.linked};
 }
 
 void HeldFeeds::expect(const FeedName& feed, std::string_view row) {
   Feed& known = feeds_[feed];
-  known.records = known.records || feed_facts(row).subscribed;
+  const FeedFacts facts = feed_facts(row);
+  known.records = known.records || facts.subscribed;
+  known.linked = known.linked || facts.linked;
 }
 
 bool HeldFeeds::under_way(PartitionId partition, const Rank& last) const {

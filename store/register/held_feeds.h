@@ -18,6 +18,7 @@ class HeldFeeds {
     std::string row;  // chosen; empty: there is none
     Rank floor;
     bool records = false;  // writes of its heads get change rows
+    bool linked = false;   // and so do rows in doubt that are written again
   };
 
   // nullptr: the bucket has no feed here. Borrowed until the next change.

@@ -173,8 +173,9 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
   }
   if (in_doubt.empty() || SEEDED_BUG("register-companion-in-doubt")) co_return rows;
   const bool all = in_doubt.size() < kCompanionsMax;
+  // One place is left for a change row.
   for (auto& [name, one] : in_doubt)
-    if (state.companions.size() < kCompanionsMax) state.companions.push_back(std::move(one));
+    if (state.companions.size() + 1 < kCompanionsMax) state.companions.push_back(std::move(one));
   auto committed = co_await writer_.commit(key, state, ballot, deadline);
   if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
   if (!all) co_return try_again();

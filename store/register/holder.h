@@ -26,7 +26,7 @@ class Holder {
         notices_(notices),
         tables_(tables),
         learner_(calls, replica, holdings),
-        writer_(calls, replica, holdings, notices),
+        writer_(calls, replica, holdings, notices, tables),
         takeovers_(calls, replica, holdings, learner_, writer_) {}
 
   // As Registers::mutate.

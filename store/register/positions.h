@@ -19,6 +19,8 @@ namespace covey {
 
 inline constexpr size_t kPositionsBytesMax = 1 * kMiB;  // of one read(), about
 
+inline constexpr Rank kLastRank{{UINT32_MAX, UINT64_MAX, UINT64_MAX, UINT32_MAX}, UINT64_MAX};
+
 std::string position_store_key(const FeedName& feed, const Rank& position);
 
 class Positions {

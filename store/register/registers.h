@@ -147,6 +147,12 @@ class RegisterTable {
                                                     WallTime now) const {
     return std::nullopt;
   }
+  // Likewise where rows of the key were in doubt, and are written again without a change row. Links
+  // may never have heard of them.
+  virtual std::optional<Write::Companion> change_of_settled(std::string_view key, const Rank& rank,
+                                                            WallTime now) const {
+    return std::nullopt;
+  }
   // The head of the companion with this key; nullopt: the rows of this table are not companions.
   virtual std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const {
     return std::nullopt;

@@ -32,8 +32,9 @@ struct SendResult {
 
 class RowWriter {
  public:
-  RowWriter(ReplicaCalls& calls, Replica& replica, Holdings& holdings, CommitNotices& notices)
-      : calls_(calls), replica_(replica), holdings_(holdings), notices_(notices) {}
+  RowWriter(ReplicaCalls& calls, Replica& replica, Holdings& holdings, CommitNotices& notices,
+            const TableSet& tables)
+      : calls_(calls), replica_(replica), holdings_(holdings), notices_(notices), tables_(tables) {}
 
   // A row with what it was written with: `accept` is a kAccept whose key, entry, companions,
   // attachments, fence and repair are set. REQUIRES: the key's turn is held; entry.rank is fresh,
@@ -57,12 +58,14 @@ class RowWriter {
   Task<Result<std::vector<Attachment>>> attachments_of(PartitionId partition, const KeyState& state,
                                                        TimePoint deadline);
 
+  void note_for_links(const RegisterKey& key, const Rank& rank, KeyState& state) const;
   Task<void> raise_fence(PartitionId partition, Fence missed);
 
   ReplicaCalls& calls_;
   Replica& replica_;
   Holdings& holdings_;
   CommitNotices& notices_;
+  const TableSet& tables_;
 };
 
 }  // namespace covey

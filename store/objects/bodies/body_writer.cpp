@@ -7,6 +7,7 @@
 #include "store/block/blocks.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
+#include "store/objects/tables/keys.h"
 
 namespace covey {
 namespace {
@@ -137,6 +138,17 @@ void hide_etag(BodyDigests& digests, const SealedBy& by, const BodyKey& key) {
 }
 
 }  // namespace
+
+std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
+                                  rows::HeadRow& head) {
+  std::vector<Attachment> attachments;
+  if (stored.cipher) *head.mutable_cipher() = std::move(*stored.cipher);
+  head.set_inline_body(stored.extents.empty());
+  if (stored.extents.empty())
+    attachments.push_back({version, std::string(kInlineSuffix), std::move(stored.inline_body)});
+  for (rows::Extent& extent : stored.extents) *head.add_extents() = std::move(extent);
+  return attachments;
+}
 
 Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key, VersionId version,
                                            uint32_t part, std::optional<SealedBy> by,

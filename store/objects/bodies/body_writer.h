@@ -12,6 +12,7 @@
 #include "proto/rows.pb.h"
 #include "store/objects/bodies/body.h"
 #include "store/objects/buckets/bucket_state.h"
+#include "store/register/registers.h"
 
 namespace covey {
 
@@ -27,6 +28,10 @@ struct StoredBody {
   std::vector<rows::Extent> extents;
   BodyDigests digests;
 };
+
+// Makes the head name the body, which was stored under `version`. Returns what has to be written
+// with the head.
+std::vector<Attachment> name_body(StoredBody stored, const VersionId& version, rows::HeadRow& head);
 
 class BodyWriter {
  public:

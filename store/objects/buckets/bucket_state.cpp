@@ -104,6 +104,12 @@ void parse_settings(BucketState& bucket) {
   bucket.notifies = !setting(kNotificationSetting).empty();
   const std::string_view watched = setting(kWatchedSetting);
   std::from_chars(watched.data(), watched.data() + watched.size(), bucket.watched_until.ms);
+  bucket.replicates = !setting(kReplicationSetting).empty();
+  bucket.linked = bucket.replicates || !setting(kLinkedSetting).empty();
+  const std::string_view keep = setting(kKeepRemovedSetting);
+  uint64_t keep_ms = keep.empty() ? 0 : kKeepRemovedMsMax;  // what cannot be read deletes nothing
+  std::from_chars(keep.data(), keep.data() + keep.size(), keep_ms);
+  bucket.keep_removed = std::chrono::milliseconds(std::min(keep_ms, kKeepRemovedMsMax));
 }
 
 }  // namespace covey

@@ -62,6 +62,12 @@ std::string to_string(const PublicAccessBlock& block);
 // it is watched, as decimal milliseconds since 1970. S3 clients do not see the second.
 inline constexpr const char* kNotificationSetting = "notification";
 inline constexpr const char* kWatchedSetting = "watched";
+// The settings for links (store/link). S3 clients see only the first.
+inline constexpr const char* kReplicationSetting = "replication";  // rows::LinkRules
+inline constexpr const char* kLinkedSetting = "linked";  // "1": a link has written to the bucket
+// The bucket is a backup: what a link removes stays for so many milliseconds, in decimal.
+inline constexpr const char* kKeepRemovedSetting = "keep-removed";
+inline constexpr uint64_t kKeepRemovedMsMax = 100 * 365 * 86'400'000ull;
 
 // A bucket under one generation. The state is shared and never changes, so its settings are parsed
 // once. Every change of the bucket makes a new state with the next generation.
@@ -90,9 +96,12 @@ struct BucketState {
   Versioning versioning = Versioning::kNever;
   BucketLock lock;  // from the setting "object-lock"; then versioning stays on, whatever it says
   bool has_versions() const { return versioning != Versioning::kNever; }
-  Quota quota;             // from the setting "quota", which S3 clients do not see
-  bool notifies = false;   // it has kNotificationSetting
-  WallTime watched_until;  // from kWatchedSetting
+  Quota quota;              // from the setting "quota", which S3 clients do not see
+  bool notifies = false;    // it has kNotificationSetting
+  WallTime watched_until;   // from kWatchedSetting
+  bool replicates = false;  // it has kReplicationSetting
+  bool linked = false;      // that, or kLinkedSetting
+  Duration keep_removed{0};
   KeySpace space;
 };
 using BucketRef = std::shared_ptr<const BucketState>;

@@ -64,6 +64,9 @@ rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& reques
   row.clear_owed();
   row.clear_noncurrent_ms();
   row.clear_restored();
+  row.clear_id(), row.clear_arrived_ms(), row.clear_removed_ms();
+  row.clear_tags_stamp(), row.clear_acl_stamp();
+  row.clear_retentions(), row.clear_holds(), row.clear_compliance_until_ms();
   row.clear_extents();
   row.clear_chunk_offset();
   row.clear_chunk_part();
@@ -126,17 +129,13 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
              co_await sources_.body(source, 0, source.row.size(), std::move(algorithm)));
       CO_TRY(StoredBody stored,
              co_await bodies_.store(at, request.key, version, 0, by, *body, deadline));
-      row.set_inline_body(stored.extents.empty());
       row.set_parts(0);
       // Else it keeps the source's, as a copy does that shares its blocks.
       const bool other_etag = at->space.available && source.row.parts() > 0;
       if (other_etag || hides_etag(from) || hides_etag(encryption))
         row.set_etag(stored.digests.etag);
       set_checksum(row, stored.digests.checksum);
-      if (stored.cipher) *row.mutable_cipher() = std::move(*stored.cipher);
-      if (stored.extents.empty())
-        attachments.push_back({version, std::string(kInlineSuffix), stored.inline_body});
-      for (rows::Extent& extent : stored.extents) *row.add_extents() = std::move(extent);
+      attachments = name_body(std::move(stored), version, row);
     } else {
       CO_TRY(parts, co_await sources_.parts(source, deadline));
       CO_TRY_STATUS(co_await data_.check_blocks(source, parts, deadline));

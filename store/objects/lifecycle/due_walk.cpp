@@ -5,16 +5,14 @@
 #include "base/core/codec.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
+#include "store/objects/versions/merge.h"
 #include "store/objects/versions/version_name.h"
 #include "store/register/entry.h"
 
 namespace covey {
 namespace {
 
-// In which the store key of a past version ends.
-uint64_t order_in(std::string_view store_key) {
-  return ~Reader(store_key.substr(store_key.size() - sizeof(uint64_t))).u64_be();
-}
+constexpr int64_t kLoneMarkerDays = 30;
 
 std::string shard_rows(TableId table, const BucketState& bucket, const DueWalk::Place& place) {
   return register_store_prefix(table, place.partition) + shard_prefix(bucket.id, place.shard);
@@ -76,6 +74,9 @@ Status DueWalk::look_at_key(std::string_view head, std::string_view row, KvItera
   std::string version_id;
   if (act && act->kind == LifecycleAct::Kind::kRemove) {
     TRY(rows::HeadRow marker, parse_head(row));
+    // A marker from another cluster may have arrived before the large version below it.
+    const int64_t here_ms = place_.now.ms - marker.arrived_ms();
+    if (marker.arrived_ms() != 0 && here_ms < kLoneMarkerDays * ms_of(place_.day)) return {};
     version_id = name_of(marker).text();
   }
   add(act, key_of(head), head_, std::move(version_id));
@@ -94,7 +95,7 @@ Result<bool> DueWalk::look_at_past(LifecycleJudge& judge, std::string_view head,
   bool any = false;
   for (; past.valid() && past.key() < end; past.next()) {
     if (full()) {
-      within_ = {std::string(head), order_in(past.key()) + 1, judge.newer()};
+      within_ = {std::string(head), order_of_version_key(past.key()) + 1, judge.newer()};
       return true;  // maybe; nothing that needs to know it for sure is done today
     }
     ++walked_;
@@ -110,8 +111,7 @@ Result<bool> DueWalk::look_at_past(LifecycleJudge& judge, std::string_view head,
       return fail(ErrorCode::kCorrupt, "a past version does not decode");
     auto act = judge.past(version_);
     const LockPass pass{.passed_ms = place_.now.ms};
-    if (act && act->kind == LifecycleAct::Kind::kRemove && !may_remove(version.lock(), pass))
-      continue;
+    if (act && act->kind == LifecycleAct::Kind::kRemove && !may_remove(version, pass)) continue;
     add(act, key_of(head), version_, name_of(version).text());
   }
   TRY_STATUS(past.status());
@@ -123,7 +123,7 @@ void DueWalk::add(const std::optional<LifecycleAct>& act, std::string_view key,
   if (!act) return;
   due_.push_back({act->kind, std::string(key), std::move(version_id),
                   VersionId::from_bytes(version.id).value_or(VersionId{}), act->rule->filter.tags,
-                  std::string(act->storage_class)});
+                  std::string(act->storage_class), version.order});
 }
 
 }  // namespace covey

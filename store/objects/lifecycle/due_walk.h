@@ -19,6 +19,7 @@ struct DueVersion {
   VersionId version;
   std::vector<std::pair<std::string, std::string>> tags;  // that the rule asks for
   std::string storage_class;
+  uint64_t order = 0;
 };
 
 class DueWalk {

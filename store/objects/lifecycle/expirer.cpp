@@ -190,6 +190,10 @@ Task<Status> Expirer::act(OpenBucket bucket, DueVersion due) {
     if (moved && on_done) on_done(deed);
     co_return counted(moved, progress_.moved);
   }
+  if (bucket->replicates && unsent && unsent(*bucket, due.key, due.order)) {
+    ++progress_.refused;
+    co_return Status();
+  }
   DeleteRequest request;
   request.owner = bucket->owner;
   request.bucket = std::move(bucket);

@@ -29,6 +29,8 @@ class Expirer {
 
   // Whether this node may lack rows of the partition: then that waits. Empty: no.
   std::function<bool(PartitionId)> behind;
+  // Whether a link has still to send this version: then it does not expire today. Empty: no.
+  std::function<bool(const BucketState&, std::string_view key, uint64_t order)> unsent;
   // Is told of everything that was done. Empty: nobody is.
   std::function<void(const LifecycleDeed&)> on_done;
 

@@ -4,6 +4,7 @@
 
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
+#include "store/objects/versions/version_name.h"
 
 namespace covey {
 namespace {
@@ -22,13 +23,30 @@ rows::ChangeRow::Name name_of_put(const rows::HeadRow& version, Cause cause) {
   return name_of_making(version);
 }
 
-// nullopt: clients see no difference.
+std::optional<NamedChange> name_merge(Aspect aspect, const rows::HeadRow& version) {
+  using Row = rows::ChangeRow;
+  switch (aspect) {
+    case Aspect::kTags:
+      return {{aspect, version.tags().empty() ? Row::TAGS_DELETE : Row::TAGS_PUT}};
+    case Aspect::kAcl: return {{aspect, Row::ACL}};
+    case Aspect::kRetention: return {{aspect, Row::RETENTION}};
+    case Aspect::kLegalHold: return {{aspect, Row::LEGAL_HOLD}};
+    default: return std::nullopt;
+  }
+}
+
+// nullopt: no subscriber sees a difference.
 std::optional<NamedChange> name_change(const rows::HeadMutation& want,
                                        const rows::HeadRow& version) {
   using Row = rows::ChangeRow;
   const auto cause = static_cast<Cause>(want.cause());
   switch (want.kind()) {
+    case rows::HeadMutation::ARRIVE:
     case rows::HeadMutation::PUT: return {{Aspect::kObject, name_of_put(version, cause)}};
+    case rows::HeadMutation::MERGE: return name_merge(static_cast<Aspect>(want.aspect()), version);
+    case rows::HeadMutation::BURY:
+      if (version.version().empty()) return {{Aspect::kLink, Row::SETTLED}};
+      [[fallthrough]];
     case rows::HeadMutation::DELETE:
     case rows::HeadMutation::REMOVE:
       // Every blind write of a key has the same change row, so order 0 has one for both.
@@ -67,7 +85,7 @@ std::optional<Thing> thing_of(std::string_view change_key) {
 }
 
 void describe_version(const rows::HeadRow& version, rows::ChangeRow& change) {
-  change.set_version(version.version());
+  change.set_version(id_of(version));
   change.set_order(version.order());
   change.set_null_version(version.null_version());
   change.set_size(version.size());
@@ -110,9 +128,19 @@ std::optional<RegisterTable::Write::Companion> HeadTable::change_of(std::string_
   if (!want.origin().empty()) change.mutable_origin()->ParseFromString(want.origin());
   describe_version(version, change);
   Thing thing{std::string(key), version.order(), {}, named->aspect};
-  if (thing.order > 0)
-    thing.version = VersionId::from_bytes(version.version()).value_or(VersionId{});
+  if (thing.order > 0) thing.version = VersionId::from_bytes(id_of(version)).value_or(VersionId{});
   return Write::Companion{TableId::kChanges, change_key(thing), change.SerializeAsString()};
+}
+
+std::optional<RegisterTable::Write::Companion> HeadTable::change_of_settled(std::string_view key,
+                                                                            const Rank& rank,
+                                                                            WallTime now) const {
+  rows::ChangeRow change;
+  change.set_name(rows::ChangeRow::SETTLED), change.set_order(kEveryOrder);
+  change.set_sequencer(sortable(rank)), change.set_time_ms(now.ms);
+  return Write::Companion{TableId::kChanges,
+                          change_key({std::string(key), kEveryOrder, {}, Aspect::kLink}),
+                          change.SerializeAsString()};
 }
 
 }  // namespace covey

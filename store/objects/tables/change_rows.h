@@ -10,25 +10,18 @@
 #include "base/core/ids.h"
 #include "proto/feed.pb.h"
 #include "proto/rows.pb.h"
+#include "store/objects/versions/merge.h"
 
 namespace covey {
 
-// Which thing of a version has changed. The numbers are stored.
-enum class Aspect : uint8_t {
-  kObject = 0,   // a version was made; of order 0: the key was written or deleted
-  kRemoval = 1,  // a version of another order was removed
-  kTags = 2,
-  kAcl = 3,
-  kRetention = 4,
-  kLegalHold = 5,
-  kStorageClass = 6,
-};
+// The order in a change row of Aspect::kLink that stands for all versions of its key.
+inline constexpr uint64_t kEveryOrder = UINT64_MAX;
 
 // What the key of a change row says.
 struct Thing {
   std::string head;    // the register key of the head
   uint64_t order = 0;  // 0: what the key held before the bucket had versions, whichever version
-  VersionId version;   // zero for order 0
+  VersionId version;   // zero for order 0, and for Aspect::kLink
   Aspect aspect = Aspect::kObject;
 };
 std::string change_key(const Thing& thing);

@@ -66,6 +66,10 @@ std::string head_key_of(std::string_view version_key) {
   return name;
 }
 
+uint64_t order_of_version_key(std::string_view version_key) {
+  return ~Reader(version_key.substr(version_key.size() - sizeof(uint64_t))).u64_be();
+}
+
 RegisterKey part_key(const KeySpace& space, std::string_view key, const UploadId& upload,
                      uint32_t number) {
   std::string name(upload.view());

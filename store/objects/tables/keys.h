@@ -38,6 +38,7 @@ std::string version_key(std::string_view head_key, uint64_t order);
 // The end of the range with all past versions of the key.
 std::string versions_end(std::string_view head_key);
 std::string head_key_of(std::string_view version_key);
+uint64_t order_of_version_key(std::string_view version_key);
 // Parts live in the partition of the object's key.
 RegisterKey part_key(const KeySpace& space, std::string_view key, const UploadId& upload,
                      uint32_t number);

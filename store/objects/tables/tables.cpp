@@ -268,6 +268,8 @@ ObjectInfo object_info(const BucketState& bucket, std::string key, const rows::H
   info.acl = row.acl();
   if (row.has_lock()) info.lock = from_message(row.lock());
   if (row.has_encryption()) info.encryption = from_message(row.encryption());
+  info.order = row.order();
+  info.replica = !row.id().empty();
   return info;
 }
 

@@ -91,6 +91,8 @@ class HeadTable : public RegisterTable {
   std::optional<Write::Companion> change_of(std::string_view key, const Mutation& mutation,
                                             const Write& write, const Rank& rank,
                                             WallTime now) const override;
+  std::optional<Write::Companion> change_of_settled(std::string_view key, const Rank& rank,
+                                                    WallTime now) const override;
   std::optional<std::pair<VersionId, std::string>> inline_attachment(
       std::string_view row) const override;
   // The inline body, or the chunks of the manifest.
@@ -144,6 +146,15 @@ class PlainTable : public RegisterTable {
   }
   void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
                   WriteBatch&) const override {}
+};
+
+// What is left of removed versions in linked buckets: companions of the heads. link_changes.cpp
+class GraveTable final : public PlainTable {
+ public:
+  TableId id() const override { return TableId::kGraves; }
+  Result<Write> apply(const std::optional<std::string>& current,
+                      const Mutation& mutation) const override;
+  std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
 };
 
 class UploadTable : public PlainTable {
@@ -208,11 +219,12 @@ struct ObjectTables {
         available_uploads(TableId::kAvailableUploads, uploads, nullptr, nullptr),
         available_parts(TableId::kAvailableParts, parts, nullptr, nullptr) {}
   std::vector<const RegisterTable*> all() const {
-    return {&heads,           &uploads,           &parts,          &buckets, &refs, &versions,
-            &available_heads, &available_uploads, &available_parts};
+    return {&heads,    &uploads, &parts,           &buckets,           &refs,
+            &versions, &graves,  &available_heads, &available_uploads, &available_parts};
   }
   HeadTable heads;
   VersionTable versions;
+  GraveTable graves;
   UploadTable uploads;
   PartTable parts;
   BucketTable buckets;

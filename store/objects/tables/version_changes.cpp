@@ -2,8 +2,8 @@
 // write. docs/adr/0013-versions.md has the rules and what happens without each.
 #include "base/core/seeded_bug.h"
 #include "store/objects/tables/keys.h"
-#include "store/objects/tables/tables.h"
-#include "store/objects/versions/lock.h"
+#include "store/objects/tables/version_write.h"
+#include "store/objects/versions/merge.h"
 #include "store/objects/versions/order.h"
 #include "store/objects/versions/version_name.h"
 
@@ -28,67 +28,6 @@ Result<std::optional<rows::HeadRow>> parse_current(const std::optional<std::stri
   return now;
 }
 
-uint64_t highest_order(const rows::HeadRow& head) {
-  return std::max(head.order(), head.highest_order());
-}
-
-// The remains of a head's tombstone are the key's highest order. Releases below kOrderLevel refuse
-// a tombstone with remains, and they know no marked order.
-std::string remains_of(uint64_t highest) {
-  std::string remains;
-  if (is_marked(highest)) Writer(remains).u64(highest);
-  return remains;
-}
-
-// One write of a key with versions in the making.
-struct Change {
-  std::string_view key;  // of the head
-  Write write;
-
-  void keep(const rows::HeadRow& row) {
-    Write::Companion past;
-    past.table = TableId::kVersions;
-    past.key = version_key(key, row.order());
-    past.row = row.SerializeAsString();
-    write.companions.push_back(std::move(past));
-  }
-  void drop(uint64_t order) {
-    Write::Companion past;
-    past.table = TableId::kVersions;
-    past.key = version_key(key, order);
-    past.tombstone = true;
-    write.companions.push_back(std::move(past));
-  }
-  // What the head that stands owes goes with every change. (A row that a head has replaced must not
-  // go with that head itself: it might be chosen without it.)
-  void settle(rows::HeadRow& head) {
-    if (head.has_owed()) drop(head.owed().order());
-    head.clear_owed();
-  }
-  void put(const rows::HeadRow& head) {
-    write.row = head.SerializeAsString();
-    write.hidden = head.deletion();
-  }
-};
-
-// As it stands once it is the head no more.
-rows::HeadRow aside(rows::HeadRow row, int64_t now_ms) {
-  row.clear_null();
-  row.clear_owed();
-  row.clear_highest_order();
-  row.set_noncurrent_ms(now_ms);
-  return row;
-}
-
-std::string told(const rows::HeadRow& row) {
-  rows::HeadRow reply;
-  reply.set_version(row.version());
-  reply.set_order(row.order());
-  reply.set_null_version(is_null(row));
-  reply.set_deletion(row.deletion());
-  return reply.SerializeAsString();
-}
-
 tl::unexpected<Error> no_such_version() {
   return fail(ErrorCode::kNoSuchVersion, "no such version");
 }
@@ -98,31 +37,31 @@ LockPass pass_of(const rows::HeadMutation& want) { return {want.passed_ms(), wan
 Result<Write> put_version(std::string_view key, std::optional<rows::HeadRow> now,
                           std::string_view remains, const rows::HeadMutation& want) {
   TRY(rows::HeadRow fresh, parse_head(want.row()));
-  Change change{key, {}};
+  VersionWrite change{key, {}};
   fresh.set_conditional(true);
   fresh.set_replaced(now ? now->version() : "");
   fresh.set_null_version(want.suspended());
-  fresh.set_order(
-      next_order(now ? highest_order(*now) : Reader(remains).u64(), want.first_order()));
+  fresh.set_order(next_order(highest_order(now, remains), want.first_order()));
+  fresh.set_by_lifecycle(fresh.deletion() && static_cast<Cause>(want.cause()) == Cause::kLifecycle);
   if (now) {
     change.settle(*now);
     // A "null" version replaces the one before it. Where that is the head it takes its place.
     const bool replaces = want.suspended() && is_null(*now);
     if (replaces) {
-      TRY_STATUS(may_remove(now->lock(), pass_of(want)));
+      TRY_STATUS(may_remove(*now, pass_of(want)));
       fresh.set_order(now->order());
       fresh.set_highest_order(now->highest_order());
     }
     rows::VersionMessage null = now->null();
     bool has_null = now->has_null();
-    if (is_null(*now)) null = to_message({false, now->order(), name_of(*now).id}), has_null = true;
+    if (is_null(*now)) null = message_of(*now), has_null = true;
     if (!replaces && has_null)
       *(want.suspended() ? fresh.mutable_owed() : fresh.mutable_null()) = null;
     if (!replaces && !SEEDED_BUG("objects-version-not-kept"))
-      change.keep(aside(std::move(*now), fresh.modified_ms()));
+      change.keep(moved_aside(std::move(*now), fresh.modified_ms()));
   }
   change.put(fresh);
-  change.write.reply = told(fresh);
+  change.write.reply = reply_naming(fresh);
   return std::move(change.write);
 }
 
@@ -152,53 +91,44 @@ std::optional<rows::HeadRow> found_past(const rows::HeadRow& head,
   return same ? std::optional(std::move(*row)) : std::nullopt;
 }
 
-// The next newest comes back. Its row stays where it is, and the removed one gets a tombstone there
-// as well. No order is given twice, so the new head or the tombstone keeps the highest one. The
-// next version then lies above every past row, and all of them count: none may be left in doubt
-// (Holder::look_at).
-Result<Write> remove_head(std::string_view key, rows::HeadRow head, const Rows& past) {
-  Change change{key, {}};
-  change.write.reply = told(head);
-  change.settle(head);
-  change.drop(head.order());
-  for (const CompanionRow& one : past.empty() ? std::vector<CompanionRow>() : past[0]) {
-    TRY(rows::HeadRow next, parse_head(one.row));
-    if (!counts(next, head)) continue;
-    rows::HeadRow below = next;
-    below.set_restored(true);
-    change.keep(below);
-    next.clear_noncurrent_ms();
-    next.clear_restored();
-    next.set_conditional(true);  // a Complete that is taken up again sees that its object has gone
-    next.set_replaced(head.version());
-    if (is_marked(highest_order(head))) next.set_highest_order(highest_order(head));
-    if (!is_null(next) && !is_null(head) && head.has_null()) *next.mutable_null() = head.null();
-    change.put(next);
-    return std::move(change.write);
-  }
-  change.write.tombstone = true;
-  change.write.row = remains_of(highest_order(head));
+Result<Write> remove_version(std::string_view key, rows::HeadRow head,
+                             const rows::HeadMutation& want, const Rows& past) {
+  const bool current = place_of(head, want.target()).head;
+  const auto row = current ? std::optional(head) : found_past(head, want.target(), past);
+  if (!row) return no_such_version();
+  TRY_STATUS(check_write_conditions(want.conditions(), &*row));
+  TRY_STATUS(may_remove(*row, pass_of(want)));
+  VersionWrite change{key, {}};
+  if (want.linked()) change.keep_grave(grave_of(*row, want.now_ms()));
+  TRY_STATUS(
+      change.remove(std::move(head), *row, past.empty() ? std::vector<CompanionRow>() : past[0]));
   return std::move(change.write);
 }
 
-Result<Write> remove_version(std::string_view key, rows::HeadRow head,
-                             const rows::HeadMutation& want, const Rows& past) {
-  if (place_of(head, want.target()).head) {
-    TRY_STATUS(check_write_conditions(want.conditions(), &head));
-    TRY_STATUS(may_remove(head.lock(), pass_of(want)));
-    return remove_head(key, std::move(head), past);
+// The change is stamped in every bucket: the bucket may be linked later.
+Status change_details(rows::HeadRow& row, const rows::HeadMutation& want) {
+  const uint64_t mark = want.first_order();
+  if (want.kind() == rows::HeadMutation::TAGS)
+    row.set_tags_stamp(next_stamp(row.tags_stamp(), mark));
+  if (want.kind() == rows::HeadMutation::ACL) row.set_acl_stamp(next_stamp(row.acl_stamp(), mark));
+  const bool hold = want.kind() == rows::HeadMutation::HOLD;
+  if (!hold && want.kind() != rows::HeadMutation::RETENTION) {
+    change_row(row, want);
+    return {};
   }
-  auto row = found_past(head, want.target(), past);
-  if (!row) return no_such_version();
-  TRY_STATUS(check_write_conditions(want.conditions(), &*row));
-  TRY_STATUS(may_remove(row->lock(), pass_of(want)));
-  Change change{key, {}};
-  change.write.reply = told(*row);
-  change.settle(head);
-  change.drop(row->order());
-  if (is_null(*row)) head.clear_null();
-  change.put(head);
-  return std::move(change.write);
+  if (!hold) {
+    TRY_STATUS(may_retain(row, want.lock(), pass_of(want)));
+  }
+  // An older release would change `lock` and leave the statements, so they wait for their level.
+  if (want.stamped() || row.has_holds() || row.has_retentions()) {
+    say_lock(row, hold ? Aspect::kLegalHold : Aspect::kRetention, want.lock(), mark);
+  } else if (hold) {
+    row.mutable_lock()->set_hold(want.lock().hold());
+  } else {
+    row.mutable_lock()->set_mode(want.lock().mode());
+    row.mutable_lock()->set_until_ms(want.lock().until_ms());
+  }
+  return {};
 }
 
 Result<Write> change_version(std::string_view key, rows::HeadRow head,
@@ -214,23 +144,9 @@ Result<Write> change_version(std::string_view key, rows::HeadRow head,
   if (row->deletion() && !want.has_target()) return fail(ErrorCode::kNoSuchKey, "no such object");
   if (row->deletion()) return fail(ErrorCode::kDeleteMarker, "the version is a delete marker");
   TRY_STATUS(check_write_conditions(want.conditions(), &*row));
-  switch (want.kind()) {
-    case rows::HeadMutation::TAGS:
-    case rows::HeadMutation::ACL:
-    case rows::HeadMutation::STORAGE_CLASS:
-    case rows::HeadMutation::REWRAP: change_row(*row, want); break;
-    case rows::HeadMutation::HOLD: row->mutable_lock()->set_hold(want.lock().hold()); break;
-    default:
-      TRY_STATUS(may_retain(row->lock(), want.lock(), pass_of(want)));
-      row->mutable_lock()->set_mode(want.lock().mode());
-      row->mutable_lock()->set_until_ms(want.lock().until_ms());
-  }
-  Change change{key, {}};
-  change.write.reply = row->SerializeAsString();
-  if (current) head = *row;
-  change.settle(head);
-  if (!current) change.keep(*row);
-  change.put(head);
+  TRY_STATUS(change_details(*row, want));
+  VersionWrite change{key, {}};
+  change.replace(std::move(head), *row);
   return std::move(change.write);
 }
 
@@ -243,19 +159,17 @@ bool of_versions(const Mutation& mutation) {
 std::vector<CompanionRange> HeadTable::looks_at(std::string_view key,
                                                 const std::optional<std::string>& current,
                                                 const Mutation& mutation) const {
-  if (!of_versions(mutation) || !current) return {};
+  if (!of_versions(mutation)) return {};
   auto want = parse_change(mutation);
-  if (!want || !want->has_target()) return {};
-  auto head = parse_head(*current);
-  if (!head) return {};
-  const Place place = place_of(*head, want->target());
+  if (!want || (!want->has_target() && !is_of_links(*want))) return {};
+  auto head = parse_current(current);
+  if (head && is_of_links(*want)) return link_looks_at(key, *head, *want);
+  if (!head || !*head) return {};
+  const Place place = place_of(**head, want->target());
   if (!place.order) return {};
-  if (!place.head)
-    return {{TableId::kVersions, version_key(key, *place.order),
-             version_key(key, *place.order) + '\0', 1}};
+  if (!place.head) return {range_at(TableId::kVersions, key, *place.order)};
   if (want->kind() != rows::HeadMutation::REMOVE || *place.order == 0) return {};
-  // The next newest. One row may be there that does not count: what the head owes.
-  return {{TableId::kVersions, version_key(key, *place.order - 1), versions_end(key), 2}};
+  return {range_below(key, *place.order)};
 }
 
 Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<std::string>& current,
@@ -265,6 +179,7 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
   if (!of_versions(mutation)) return apply(current, mutation);
   TRY(rows::HeadMutation want, parse_change(mutation));
   TRY(std::optional<rows::HeadRow> now, parse_current(current));
+  if (is_of_links(want)) return apply_of_link(key, std::move(now), remains, past, want);
   if (want.kind() == rows::HeadMutation::PUT) {
     TRY_STATUS(check_write_conditions(want.conditions(), now ? &*now : nullptr));
     return put_version(key, std::move(now), remains, want);
@@ -281,7 +196,7 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
     case rows::HeadMutation::HOLD: return change_version(key, std::move(*now), want, past);
     case rows::HeadMutation::TIDY: {
       if (!now->has_owed()) return no_such_version();
-      Change change{key, {}};
+      VersionWrite change{key, {}};
       change.settle(*now);
       change.put(*now);
       return std::move(change.write);

@@ -387,6 +387,7 @@ Task<Result<ObjectInfo>> UploadCompletion::complete(CompleteRequest request, Tim
     UploadAt& upload = looked.first;
     const auto& [parts, before] = looked.second;
     const rows::UploadRow::State state = upload.row.state();
+    CO_TRY_STATUS(check_not_of_link(upload.row));
     CO_TRY_STATUS(check_conditions_allowed(*upload.at, request.conditions));
     if (!request.client_key.empty() || !upload.row.checksum_algorithm().empty()) {
       const Encryption encryption = from_message(upload.row.attributes().encryption());

@@ -34,6 +34,11 @@ bool in_progress(const rows::UploadRow& row) {
   return row.state() == rows::UploadRow::OPEN || row.state() == rows::UploadRow::COMPLETING;
 }
 
+Status check_not_of_link(const rows::UploadRow& row) {
+  if (row.transfer().empty()) return {};
+  return fail(ErrorCode::kNoSuchUpload, "a link makes this upload: it can only be aborted");
+}
+
 PartInfo part_info(const rows::ManifestPart& part) {
   return {part.number(),        part.size(), part.etag(), from_row(part.checksum()),
           {part.modified_ms()}, {}};
@@ -73,6 +78,9 @@ Task<Result<UploadAt>> UploadRows::find(OpenBucket bucket, std::string key, Uplo
     co_return fail(ErrorCode::kCorrupt, "an upload row does not decode");
   if (must_be_open && !in_progress(upload.row))
     co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended");
+  if (must_be_open) {
+    CO_TRY_STATUS(check_not_of_link(upload.row));
+  }
   co_return upload;
 }
 

@@ -16,6 +16,8 @@ class BucketRows;
 UploadInfo upload_info(const rows::UploadRow& row);
 // Open, or being completed.
 bool in_progress(const rows::UploadRow& row);
+// Errors: kNoSuchUpload.
+Status check_not_of_link(const rows::UploadRow& row);
 PartInfo part_info(const rows::ManifestPart& part);
 // The row of a part whose body is stored; its time is the caller's to set.
 rows::PartRow part_row(uint32_t number, VersionId version, StoredBody stored);

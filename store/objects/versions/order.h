@@ -1,7 +1,7 @@
 // The order of a version: its place among the versions of its key. It is part of the version's id,
 // so it never changes (docs/adr/0013-versions.md). Pure.
 //
-//   64 bits = 1 bit: made by a Covey cluster | 43 bits: count | 20 bits: mark of that cluster
+//   64 bits = 1 bit: made by a Covey cluster | 43 bits: count | 20 bits: mark of its bucket
 //
 // Orders from below kOrderLevel are 1, 2, 3 and so on. They stay valid, and lie below all others.
 #pragma once
@@ -23,11 +23,21 @@ inline constexpr int64_t kFirstCountMax = (int64_t{1} << 43) - (int64_t{1} << 40
 
 inline bool is_marked(uint64_t order) { return order >= kOrderOfCovey; }
 
+// Linked buckets have different marks, so they never give the same order.
+inline uint64_t mark_of(const BucketId& bucket) {
+  return Reader(bucket.view()).u32() & kOrderMarkMask;
+}
+// An order that another cluster names has to leave room for later versions.
+inline bool leaves_room(uint64_t order) {
+  constexpr uint64_t kCountMax = kFirstCountMax + (int64_t{1} << 39);
+  return (order & ~kOrderOfCovey) >> kOrderMarkBits <= kCountMax;
+}
+
 // The order for a key that has no marked one yet. Its count comes from the clock, so that it lies
 // above the orders of a key whose tombstone was collected.
-inline uint64_t first_order(const ClusterId& cluster, WallTime now) {
+inline uint64_t first_order(const BucketId& bucket, WallTime now) {
   const auto count = static_cast<uint64_t>(std::clamp<int64_t>(now.ms, 0, kFirstCountMax));
-  return kOrderOfCovey | count << kOrderMarkBits | (Reader(cluster.view()).u32() & kOrderMarkMask);
+  return kOrderOfCovey | count << kOrderMarkBits | mark_of(bucket);
 }
 
 // The order of a new version. `highest`: the highest that the key ever had, or 0. `first`:

@@ -31,7 +31,7 @@ std::optional<VersionName> parse_version(std::string_view text) {
 }
 
 VersionName name_of(const rows::HeadRow& row) {
-  return {is_null(row), row.order(), VersionId::from_bytes(row.version()).value_or(VersionId{})};
+  return {is_null(row), row.order(), VersionId::from_bytes(id_of(row)).value_or(VersionId{})};
 }
 
 rows::VersionMessage to_message(const VersionName& name) {
@@ -40,6 +40,12 @@ rows::VersionMessage to_message(const VersionName& name) {
   if (name.null) return message;
   message.set_order(name.order);
   message.set_version(std::string(name.id.view()));
+  return message;
+}
+
+rows::VersionMessage message_of(const rows::HeadRow& row) {
+  rows::VersionMessage message;
+  message.set_order(row.order()), message.set_version(id_of(row));
   return message;
 }
 

@@ -23,10 +23,17 @@ std::optional<VersionName> parse_version(std::string_view text);
 // Of a row in a bucket with versions.
 VersionName name_of(const rows::HeadRow& row);
 rows::VersionMessage to_message(const VersionName& name);
+// Names the row by its order and id, also if it is "null".
+rows::VersionMessage message_of(const rows::HeadRow& row);
 
+// The random part of a version's id. Data from another cluster has a name of its own, so that a
+// transfer that broke off can begin again.
+inline const std::string& id_of(const rows::HeadRow& row) {
+  return row.id().empty() ? row.version() : row.id();
+}
 inline bool is_null(const rows::HeadRow& row) { return row.order() == 0 || row.null_version(); }
 inline bool is(const rows::HeadRow& row, const rows::VersionMessage& name) {
-  return row.order() == name.order() && row.version() == name.version();
+  return row.order() == name.order() && id_of(row) == name.version();
 }
 // The head says which rows of past versions count: what a write that broke off left behind does
 // not.

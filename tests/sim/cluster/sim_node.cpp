@@ -154,7 +154,8 @@ Task<void> Incarnation::serve_when_ready() {
   while (!ready && !scope_.stop_requested())
     ready = co_await cluster_->wait_ready(runtime_.clock.after(1s));
   if (scope_.stop_requested()) co_return;
-  storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); });
+  storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); },
+                  CarrierMaker());
   cluster_->own().set_space(node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

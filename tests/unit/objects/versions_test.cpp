@@ -183,7 +183,7 @@ TEST_CASE_FIXTURE(VersionsFixture, "no order is given twice, and the old ones li
   EXPECT(order_of(old) == 1);
   topology.set_level(kOrderLevel);
   const std::string first = write("first"), second = write("second");
-  EXPECT(order_of(first) == first_order(topology.layout()->cluster, host.clock.wall_now()));
+  EXPECT(order_of(first) == first_order(b->id, host.clock.wall_now()));
   EXPECT(order_of(second) == order_of(first) + (1 << kOrderMarkBits));
   drop(second);
   const std::string third = write("third");
@@ -196,9 +196,9 @@ TEST_CASE_FIXTURE(VersionsFixture, "no order is given twice, and the old ones li
 }
 
 TEST_CASE("a wrong clock leaves room for more versions") {
-  const ClusterId cluster;
-  EXPECT(first_order(cluster, {-5}) == kOrderOfCovey);
-  const uint64_t late = first_order(cluster, {INT64_MAX});
+  const BucketId bucket;
+  EXPECT(first_order(bucket, {-5}) == kOrderOfCovey);
+  const uint64_t late = first_order(bucket, {INT64_MAX});
   EXPECT(next_order(late, kOrderOfCovey) > late);
   EXPECT(next_order(late | 9, 0) == late + (1 << kOrderMarkBits) + 9);  // through an older gateway
 }

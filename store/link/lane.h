@@ -1,0 +1,83 @@
+// Lane: what one link has to send of one feed, and what goes next. Things come from three places.
+//
+//   - The outbox has the changes in their order. Only the outbox moves the cursor.
+//   - While the link is behind, the shortcut has the same changes, the last one first. What it has
+//     sent costs the outbox one offer later.
+//   - The walk has all versions and graves that exist.
+//
+// Loop thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "store/feed/teller.h"
+#include "store/link/settings.h"
+#include "store/link/shortcut.h"
+#include "store/link/walk.h"
+
+namespace covey {
+
+// Things of one feed that are carried together.
+struct Load {
+  enum class From : uint8_t { kOutbox, kShortcut, kWalk };
+  From from = From::kOutbox;
+  std::vector<Waiting> things;  // none: Lane::fetch() has to run first
+  std::vector<uint64_t> ids;    // in the outbox
+  uint64_t walk = 0;
+  // Of the feed row.
+  std::string bucket;
+  uint64_t generation = 0;
+};
+
+class Lane {
+ public:
+  struct Deps {
+    Runtime runtime;
+    RegisterService& registers;
+    Teller& teller;
+    const LinkSettings& settings;
+  };
+  // Everything in `deps` outlives it.
+  Lane(const Deps& deps, FeedName feed, const std::string& link)
+      : deps_(deps),
+        feed_(feed),
+        subscriber_(kLinkSubscriber + link),
+        shortcut_(deps.runtime, deps.registers.acceptor().positions(), feed) {}
+
+  // False: this node no longer sends the feed over the link.
+  bool alive() const { return subscription() != nullptr; }
+  // nullopt: nothing can go now. Each load has to come back by fetch() or by carried().
+  std::optional<Load> next(const rows::LinkRow& link, size_t most);
+  Task<void> fetch(Load::From from, LinkRef link);
+  // False: the results say that the link is in trouble.
+  bool carried(Load load, const std::vector<Carried>& results);
+  void retry();
+  void forget();
+
+  // Adds its figures. `backlog`: the positions of the feed on this node.
+  void report(rows::LinkReport& report, uint64_t backlog) const;
+
+ private:
+  Subscription* subscription() const;
+  void follow_outbox(const Subscription& told);
+  std::optional<Load> next_of_walk(Subscription& told, const rows::LinkRow& link, size_t most);
+  bool walked(Subscription& told, Load& load, const std::vector<Carried>& results);
+  // Whether an object that can never be sent is only counted, so that later ones find room.
+  bool passes_over(const Subscription& told, const Carried& result);
+  OutboxTime now() const { return {deps_.runtime.clock.now(), deps_.runtime.clock.wall_now()}; }
+
+  const Deps& deps_;
+  const FeedName feed_;
+  const std::string subscriber_;
+  Shortcut shortcut_;
+  Walk walk_;
+  bool walk_busy_ = false, shortcut_busy_ = false;
+  TimePoint walk_after_;
+  uint64_t turns_ = 0;
+  uint64_t ahead_ = 0, ahead_bytes_ = 0;  // the shortcut has sent it, the outbox has not met it yet
+  uint64_t passed_over_ = 0;
+};
+
+}  // namespace covey

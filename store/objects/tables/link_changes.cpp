@@ -1,0 +1,206 @@
+// What a link does to a key: a version of another cluster arrives, is merged or is buried. Each
+// write only adds to what the key knows, so requests may come twice, late and in any order
+// (docs/adr/0018-links.md).
+//
+// Refusals that say "nothing to do": kAlreadyExists (the key knows it all), kNoSuchVersion (the
+// version is not here, or was removed).
+#include "base/core/seeded_bug.h"
+#include "store/objects/tables/keys.h"
+#include "store/objects/tables/version_write.h"
+#include "store/objects/versions/merge.h"
+#include "store/objects/versions/order.h"
+#include "store/objects/versions/version_name.h"
+
+namespace covey {
+namespace {
+
+// What a key has at the order of the other cluster's version.
+struct LinkedKey {
+  std::optional<rows::HeadRow> head;
+  uint64_t highest = 0;
+  std::optional<rows::HeadRow> version, grave;  // of that very version
+  bool taken = false;                           // by another version
+  std::vector<CompanionRow> below;              // the head, if that is to be removed
+};
+
+tl::unexpected<Error> known_already() { return fail(ErrorCode::kAlreadyExists, "nothing is new"); }
+tl::unexpected<Error> not_here() { return fail(ErrorCode::kNoSuchVersion, "no such version"); }
+
+Result<LinkedKey> linked_key(std::optional<rows::HeadRow> head, std::string_view remains,
+                             const std::vector<std::vector<CompanionRow>>& looked,
+                             const rows::HeadRow& theirs) {
+  LinkedKey at;
+  at.highest = highest_order(head, remains);
+  if (!looked[0].empty()) {
+    TRY(at.grave, parse_head(looked[0][0].row));
+    if (id_of(*at.grave) != id_of(theirs)) at.grave.reset();
+  }
+  if (head && head->order() == theirs.order()) {
+    at.version = head;
+    if (looked.size() > 1) at.below = looked[1];
+  } else if (looked.size() > 1 && !looked[1].empty()) {
+    TRY(at.version, parse_head(looked[1][0].row));
+    if (!counts(*at.version, *head)) at.version.reset();
+  }
+  at.taken = at.version && id_of(*at.version) != id_of(theirs);
+  if (at.taken) at.version.reset();
+  at.head = std::move(head);
+  return at;
+}
+
+// Only companions change. The reply names no version: clients see no difference.
+void keep_head(VersionWrite& change, const LinkedKey& at, uint64_t order) {
+  if (at.head) change.put(*at.head);
+  if (!at.head) change.put_none(at.highest);
+  rows::HeadRow reply;
+  reply.set_order(order);
+  change.write.reply = reply.SerializeAsString();
+}
+
+Status arrive(VersionWrite& change, LinkedKey at, rows::HeadRow fresh, int64_t now_ms) {
+  if (at.version) return known_already();
+  if (at.grave && !SEEDED_BUG("link-graveless")) {
+    if (!outweighs(fresh, *at.grave)) return not_here();
+    merge_locks(fresh, *at.grave);  // else this bucket might use one of its stamps again
+    change.drop_grave(fresh.order());
+  }
+  const bool has_null = at.head && (is_null(*at.head) || at.head->has_null());
+  if (at.taken || (has_null && is_null(fresh)))
+    return fail(ErrorCode::kInvalid,
+                "both sides wrote this key before they had versions or were linked: remove one of "
+                "the two versions");
+  fresh.set_arrived_ms(now_ms);
+  change.write.reply = fresh.SerializeAsString();
+  if (at.head) change.settle(*at.head);
+  if (at.head && fresh.order() < at.head->order()) {
+    if (is_null(fresh)) *at.head->mutable_null() = message_of(fresh);
+    change.keep(moved_aside(std::move(fresh), now_ms));
+    change.put(*at.head);
+    return {};
+  }
+  fresh.set_conditional(true);
+  if (at.highest > fresh.order()) fresh.set_highest_order(at.highest);
+  if (at.head) {
+    fresh.set_replaced(at.head->version());
+    if (has_null)
+      *fresh.mutable_null() = is_null(*at.head) ? message_of(*at.head) : at.head->null();
+    change.keep(moved_aside(std::move(*at.head), now_ms));
+  }
+  change.put(fresh);
+  return {};
+}
+
+// Aspect::kObject says that the source has the version again, so a backup keeps it.
+Status merge_version(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
+                     Aspect aspect) {
+  if (!at.version) return not_here();
+  const bool wanted_again = aspect == Aspect::kObject && at.version->removed_ms() != 0;
+  if (wanted_again) at.version->clear_removed_ms();
+  if (!wanted_again && !merge_aspect(*at.version, theirs, aspect)) return known_already();
+  change.replace(std::move(*at.head), *at.version);
+  return {};
+}
+
+// The version may still be on its way, or in doubt on one replica. The grave refuses the first, and
+// a tombstone in the version's own row hides the second.
+Status bury_unknown(VersionWrite& change, LinkedKey at, rows::HeadRow grave) {
+  if (SEEDED_BUG("link-silent")) return known_already();
+  if (at.grave) {
+    if (!merge_locks(*at.grave, grave)) return known_already();
+    merge_locks(grave, *at.grave);
+  }
+  change.keep_grave(grave);
+  if (!at.taken) change.drop(grave.order());
+  keep_head(change, at, grave.order());
+  return {};
+}
+
+Status bury(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
+            const rows::HeadMutation& want) {
+  if (!at.version) return bury_unknown(change, std::move(at), grave_of(theirs, want.now_ms()));
+  rows::HeadRow& version = *at.version;
+  if (outweighs(version, theirs) && !SEEDED_BUG("link-weak")) {
+    if (SEEDED_BUG("link-untold")) return known_already();
+    keep_head(change, at, version.order());  // its change row brings the version back there
+    return {};
+  }
+  if (want.keep() && !version.deletion()) {
+    if (version.removed_ms() != 0) return known_already();
+    version.set_removed_ms(want.now_ms());
+    change.replace(std::move(*at.head), version);
+    rows::HeadRow reply;
+    reply.set_order(version.order());
+    change.write.reply = reply.SerializeAsString();
+    return {};
+  }
+  // Whoever removed it there has seen every lock, and had the right to bypass governance.
+  merge_locks(version, theirs);
+  TRY_STATUS(may_remove(version, {want.passed_ms(), true}));
+  change.keep_grave(grave_of(version, want.now_ms()));
+  return change.remove(std::move(*at.head), version, at.below);
+}
+
+// A grave that has changed since the sender has seen it may not be told yet.
+Status forget_grave(VersionWrite& change, const LinkedKey& at, rows::HeadRow seen) {
+  if (!at.grave || at.grave->removed_ms() != seen.removed_ms() || merge_locks(seen, *at.grave))
+    return not_here();
+  change.drop_grave(seen.order());
+  keep_head(change, at, seen.order());
+  return {};
+}
+
+Status change_key_for_link(VersionWrite& change, LinkedKey at, rows::HeadRow theirs,
+                           const rows::HeadMutation& want) {
+  switch (want.kind()) {
+    case rows::HeadMutation::ARRIVE:
+      return arrive(change, std::move(at), std::move(theirs), want.now_ms());
+    case rows::HeadMutation::MERGE:
+      return merge_version(change, std::move(at), theirs, static_cast<Aspect>(want.aspect()));
+    case rows::HeadMutation::BURY: return bury(change, std::move(at), theirs, want);
+    default: return forget_grave(change, at, std::move(theirs));
+  }
+}
+
+}  // namespace
+
+bool is_of_links(const rows::HeadMutation& want) {
+  return want.kind() >= rows::HeadMutation::ARRIVE && want.kind() <= rows::HeadMutation::FORGET;
+}
+
+std::vector<CompanionRange> link_looks_at(std::string_view key,
+                                          const std::optional<rows::HeadRow>& head,
+                                          const rows::HeadMutation& want) {
+  const uint64_t order = parse_head(want.row()).value_or(rows::HeadRow()).order();
+  std::vector<CompanionRange> ranges{range_at(TableId::kGraves, key, order)};
+  if (!head || order > head->order() || want.kind() == rows::HeadMutation::FORGET) return ranges;
+  if (order < head->order()) {
+    ranges.push_back(range_at(TableId::kVersions, key, order));
+  } else if (want.kind() == rows::HeadMutation::BURY && order > 0) {
+    ranges.push_back(range_below(key, order));
+  }
+  return ranges;
+}
+
+Result<RegisterTable::Write> apply_of_link(std::string_view key, std::optional<rows::HeadRow> head,
+                                           std::string_view remains,
+                                           const std::vector<std::vector<CompanionRow>>& looked,
+                                           const rows::HeadMutation& want) {
+  TRY(rows::HeadRow theirs, parse_head(want.row()));
+  TRY(LinkedKey at, linked_key(std::move(head), remains, looked, theirs));
+  VersionWrite change{key, {}};
+  TRY_STATUS(change_key_for_link(change, std::move(at), std::move(theirs), want));
+  return std::move(change.write);
+}
+
+// ---- the table of graves
+
+Result<RegisterTable::Write> GraveTable::apply(const std::optional<std::string>&,
+                                               const Mutation&) const {
+  return fail(ErrorCode::kInvalid, "a grave is written with its head");
+}
+
+std::optional<std::pair<TableId, std::string>> GraveTable::head_of(std::string_view key) const {
+  return std::pair(TableId::kHeads, head_key_of(key));
+}
+
+}  // namespace covey

@@ -1,0 +1,62 @@
+// One write of a key with versions in the making: its head, past versions and graves. For
+// version_changes.cpp and link_changes.cpp. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "store/objects/tables/tables.h"
+
+namespace covey {
+
+struct VersionWrite {
+  std::string_view key;  // of the head
+  RegisterTable::Write write;
+
+  // The row of a past version.
+  void keep(const rows::HeadRow& row);
+  void drop(uint64_t order);
+  void keep_grave(const rows::HeadRow& grave);
+  void drop_grave(uint64_t order);
+  // What the head that stands owes goes with every change. (A row that a head has replaced must not
+  // go with that head itself: it might be chosen without it.)
+  void settle(rows::HeadRow& head);
+  void put(const rows::HeadRow& head);
+  // The key has no version, and `highest` is the highest order that it ever had.
+  void put_none(uint64_t highest);
+
+  // Each of these makes the whole write, but for graves. `version` is the head or a past one.
+  // The version stands as it is given.
+  void replace(rows::HeadRow head, const rows::HeadRow& version);
+  // `below`: the rows of range_below(), if the version is the head.
+  Status remove(rows::HeadRow head, const rows::HeadRow& version,
+                const std::vector<CompanionRow>& below);
+};
+
+uint64_t highest_order(const rows::HeadRow& head);
+// Of a key with this head, or with a tombstone that has these remains.
+uint64_t highest_order(const std::optional<rows::HeadRow>& head, std::string_view remains);
+// As it stands once it is the head no more.
+rows::HeadRow moved_aside(rows::HeadRow row, int64_t now_ms);
+// The reply to a write: what names the version.
+std::string reply_naming(const rows::HeadRow& row);
+
+// The row of one order in kVersions or kGraves.
+CompanionRange range_at(TableId table, std::string_view key, uint64_t order);
+// What comes back when the head of this order is removed. REQUIRES: order > 0.
+CompanionRange range_below(std::string_view key, uint64_t order);
+
+// ---- link_changes.cpp: as in RegisterTable, for the kinds of mutations that links send
+
+bool is_of_links(const rows::HeadMutation& want);
+std::vector<CompanionRange> link_looks_at(std::string_view key,
+                                          const std::optional<rows::HeadRow>& head,
+                                          const rows::HeadMutation& want);
+Result<RegisterTable::Write> apply_of_link(std::string_view key, std::optional<rows::HeadRow> head,
+                                           std::string_view remains,
+                                           const std::vector<std::vector<CompanionRow>>& looked,
+                                           const rows::HeadMutation& want);
+
+}  // namespace covey

@@ -1,0 +1,48 @@
+// What two clusters make of one version that both have changed (docs/adr/0018-links.md). No clock
+// has a say, and the order of merges does not matter. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "proto/rows.pb.h"
+#include "store/objects/versions/lock.h"
+
+namespace covey {
+
+// Which thing of a version has changed. The numbers are stored.
+enum class Aspect : uint8_t {
+  kObject = 0,   // a version was made; of order 0: the key was written or deleted
+  kRemoval = 1,  // a version of another order was removed
+  kTags = 2,
+  kAcl = 3,
+  kRetention = 4,
+  kLegalHold = 5,
+  kStorageClass = 6,
+  kLink = 7,  // nothing that clients see, but links have to compare the version
+};
+// Those that go over links.
+inline constexpr Aspect kMergedAspects[] = {Aspect::kTags, Aspect::kAcl, Aspect::kRetention,
+                                            Aspect::kLegalHold};
+
+// A client of the bucket with this mark has changed the tags or the ACL.
+uint64_t next_stamp(uint64_t stamp, uint64_t mark);
+// Likewise a lock: `said` replaces all statements of that aspect which the version has.
+void say_lock(rows::HeadRow& version, Aspect aspect, const rows::LockMessage& said, uint64_t mark);
+
+// Takes over what `theirs` knows of the aspect. False: `mine` knew it all, and is unchanged.
+bool merge_aspect(rows::HeadRow& mine, const rows::HeadRow& theirs, Aspect aspect);
+// The same for retention and legal hold together.
+bool merge_locks(rows::HeadRow& mine, const rows::HeadRow& theirs);
+
+// What is left of a removed version: its name, and the locks that the removal has seen.
+rows::HeadRow grave_of(const rows::HeadRow& version, int64_t now_ms);
+// Whether the version has a lock that its removal had not seen, be it over or not.
+bool outweighs(const rows::HeadRow& version, const rows::HeadRow& grave);
+bool has_locks(const rows::HeadRow& version);
+
+// As in lock.h, for every statement that binds the version.
+Status may_remove(const rows::HeadRow& version, const LockPass& pass);
+Status may_retain(const rows::HeadRow& version, const rows::LockMessage& next,
+                  const LockPass& pass);
+
+}  // namespace covey
