@@ -41,12 +41,7 @@ Task<Result<std::vector<Merged>>> Replica::merge(PartitionId partition, uint32_t
   }
   if (written.is(ErrorCode::kTooLarge) && !rows[0].attachments.empty()) {
     std::vector<Attachment> attachments = std::exchange(rows[0].attachments, {});
-    for (const Attachment& one : attachments) {
-      WriteBatch alone;
-      alone.put(attachment_store_key(partition, one.owner, one.suffix), one.value);
-      alone.use_repair_share();
-      CO_TRY_STATUS(co_await kv_.write(std::move(alone)));
-    }
+    CO_TRY_STATUS(co_await store_singly(partition, std::move(attachments)));
     co_return co_await merge(partition, under, std::move(rows));
   }
   CO_TRY_STATUS(std::move(written));

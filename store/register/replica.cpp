@@ -17,7 +17,32 @@ Task<Reply> Replica::answer(Request request) {
     if (request.verb == Verb::kAccept)
       holdings_.promised(request.key.partition, request.entry.rank.ballot);
   }
-  co_return co_await finish(std::move(outcome));
+  Reply reply = co_await finish(std::move(outcome));
+  if (!request.repair || reply.answer != Answer::kError || reply.code != ErrorCode::kTooLarge)
+    co_return reply;
+  Status stored = co_await store_singly(request.key.partition, std::move(request.attachments));
+  if (!stored) co_return refusal(stored.error()).reply;
+  request.attachments.clear();
+  co_return co_await finish(decide(request));
+}
+
+Task<Status> Replica::store_singly(PartitionId partition, std::vector<Attachment> attachments) {
+  for (Attachment& one : attachments) {
+    WriteBatch alone;
+    alone.put(attachment_store_key(partition, one.owner, one.suffix), std::move(one.value));
+    alone.use_repair_share();
+    CO_TRY_STATUS(co_await kv_.write(std::move(alone)));
+  }
+  co_return Status();
+}
+
+// Attachments never change, so those that are here need no room in the batch.
+std::vector<Attachment> Replica::lacking(PartitionId partition, std::vector<Attachment> all) {
+  std::erase_if(all, [&](const Attachment& one) {
+    auto here = kv_.get(attachment_store_key(partition, one.owner, one.suffix));
+    return here && *here && (*here)->bytes == one.value;
+  });
+  return all;
 }
 
 Acceptor::Outcome Replica::decide(const Request& q) {
@@ -34,9 +59,12 @@ Acceptor::Outcome Replica::decide(const Request& q) {
       return acceptor_.learn_positions(feed_of(q.key.partition, q.key.key), q.above, q.limit,
                                        q.ballot);
     case Verb::kAccept: {
-      auto out = acceptor_.accept(q.key, q.entry, q.companions, q.attachments, q.fence,
-                                  placement_.epoch());
-      if (q.repair) out.batch.use_repair_share();
+      const uint32_t epoch = placement_.epoch();
+      if (!q.repair)
+        return acceptor_.accept(q.key, q.entry, q.companions, q.attachments, q.fence, epoch);
+      auto out = acceptor_.accept(q.key, q.entry, q.companions,
+                                  lacking(q.key.partition, q.attachments), q.fence, epoch);
+      out.batch.use_repair_share();
       return out;
     }
     case Verb::kRead: return acceptor_.read(q.key, q.want, q.fence);

@@ -27,6 +27,9 @@ class Replica {
   // What this node asks of itself, in two steps: decided at once, then answered.
   Acceptor::Outcome decide(const Request& request);
   Task<Reply> finish(Acceptor::Outcome outcome);
+  // Stores attachments ahead of their row, each in a batch of its own. A row that is written again
+  // brings those of its companions, too, which may be more than one batch holds.
+  Task<Status> store_singly(PartitionId partition, std::vector<Attachment> attachments);
 
   // The rows are chosen.
   void mark_committed(const std::vector<CommitNotice>& notices);
@@ -61,6 +64,7 @@ class Replica {
 
  private:
   Task<Reply> range(Request query);
+  std::vector<Attachment> lacking(PartitionId partition, std::vector<Attachment> all);
   // kStale: this node has adopted another epoch, or is no replica.
   Status placed(PartitionId partition, uint32_t under);
 

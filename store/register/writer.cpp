@@ -95,6 +95,15 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
     result.sending = Sending::kNotSent;
     result.error = Error{mine->code, mine->message, mine->detail};
     if (mine->code == ErrorCode::kNoSpace || mine->code == ErrorCode::kOverloaded) co_return result;
+    if (mine->code == ErrorCode::kTooLarge) {
+      // The next attempt gets a new rank: a feed may pass this one while the attachments are
+      // stored.
+      Status stored;
+      if (accept.repair)
+        stored = co_await replica_.store_singly(accept.key.partition, accept.attachments);
+      if (!stored) result.error = std::move(stored).error();
+      co_return result;
+    }
   }
   const TimePoint until = calls_.within(kAcceptStep, deadline);
   calls_.ask_others(replies, *at, accept, until, {accept.key.partition, result.rank.ballot});

@@ -24,8 +24,8 @@ constexpr Duration kAgreeWithin = 3min;
 std::string AtRest::not_converged() {
   for (SimNode* node : world_.in_service()) {
     if (!node->serving()) return fmt::format("n{} is down", node->number);
-    if (node->now()->storage().resync_progress().behind > 0)
-      return fmt::format("n{} is behind", node->number);
+    const auto resync = node->now()->storage().resync_progress();
+    if (resync.behind > 0) return fmt::format("n{} is behind: {}", node->number, resync.why);
   }
   return misplaced(world_);
 }
