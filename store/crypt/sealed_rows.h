@@ -57,7 +57,13 @@ class SealedRows : public SealedTable {
     return all;
   }
   // As ControlTables::confirm: before the absence of a row is an answer.
-  Task<Status> confirm(TimePoint deadline) { return tables_.confirm(deadline); }
+  Task<Status> confirm(TimePoint deadline) {
+    Status sure = co_await tables_.confirm(deadline);
+    if (!sure.is(ErrorCode::kUnavailable)) co_return sure;
+    const std::string noun = kind_.noun;
+    co_return fail(ErrorCode::kUnavailable,
+                   "too few nodes answer to know whether this node has all " + noun + "s");
+  }
 
   // Adds the row, or replaces the one of its name. Errors: kInvalid (its name), kTooLarge (there
   // are too many), and those of ControlTables::put.

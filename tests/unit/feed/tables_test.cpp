@@ -127,3 +127,16 @@ TEST_CASE("a target is stored sealed, and follows the cluster's secret") {
   target.set_name("a b");
   EXPECT(loop.run(targets.put(target, {})).is(ErrorCode::kInvalid));
 }
+
+TEST_CASE("without a majority the error speaks of targets") {
+  struct CutOff : MemoryTables {
+    Task<Status> confirm(TimePoint) override {
+      co_return fail(ErrorCode::kUnavailable, "users and keys");
+    }
+  } tables;
+  SimLoop loop;
+  EventTargets targets(tables, {"secret"});
+  const Status sure = loop.run(targets.confirm({}));
+  REQUIRE(sure.is(ErrorCode::kUnavailable));
+  EXPECT(sure.error().message.find("event targets") != std::string::npos);
+}
