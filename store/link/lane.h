@@ -72,7 +72,7 @@ class Lane {
   const FeedName feed_;
   const std::string subscriber_;
   Shortcut shortcut_;
-  Walk walk_;
+  LinkWalk walk_;
   bool walk_busy_ = false, shortcut_busy_ = false;
   TimePoint walk_after_;
   uint64_t turns_ = 0;

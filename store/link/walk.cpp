@@ -21,8 +21,8 @@ std::string behind_table(TableId table, bool plain) {
 
 }  // namespace
 
-Task<Status> Walk::fetch(FeedHolder& holder, FeedName feed, rows::Subscriber subscriber,
-                         std::string at, bool plain, TimePoint deadline) {
+Task<Status> LinkWalk::fetch(FeedHolder& holder, FeedName feed, rows::Subscriber subscriber,
+                             std::string at, bool plain, TimePoint deadline) {
   const std::string bucket(feed.bucket.view());
   const auto table = static_cast<TableId>(at[0]);
   CompanionRange range{table, std::max(bucket, at.substr(1)), prefix_end(bucket), kWalkPage};

@@ -1,4 +1,4 @@
-// Walk: all versions and graves of a bucket in one partition, a page at a time. A link walks for
+// LinkWalk: all versions and graves of a bucket in a partition, a page at a time. A link walks for
 // the objects that were there before it, and after its changes were dropped.
 //
 // The heads come first: a version that moves aside meanwhile is met among the past ones, and one
@@ -13,7 +13,7 @@
 
 namespace covey {
 
-struct Walk {
+struct LinkWalk {
   uint64_t number = 0;  // Subscriber::walk
   Ballot ballot;
   std::vector<Waiting> page;       // falling
