@@ -10,6 +10,7 @@
 #include "base/core/node_names.h"
 #include "base/os/interfaces.h"
 #include "node/admin/event_health.h"
+#include "node/admin/link_health.h"
 #include "node/join_box.h"
 #include "node/metadata_place.h"
 #include "node/node_metrics.h"
@@ -363,6 +364,7 @@ Status Server::serve_s3() {
                  .policies = storage_->accounts().policies(),
                  .encryption = {storage_->accounts().encryption(), storage_->objects().rewrapper()},
                  .events = storage_->events(),
+                 .links = storage_->links(),
                  .sizes = storage_->objects().sizes(),
                  .quotas = storage_->objects().quotas(),
                  .conflicts = storage_->rows().conflicts(),
@@ -452,6 +454,7 @@ std::vector<Problem> Server::problems() const {
   if (s3_)
     add(event_problems(node, event_figures(storage_->events(), config_.event_backlog_bytes),
                        clock_.wall_now()));
+  if (s3_) add(link_problems(node, link_figures(storage_->links(), clock_.wall_now())));
   return all;
 }
 
@@ -466,6 +469,7 @@ void Server::tell_metrics(MetricText& out) {
   if (s3_)
     tell_events(out, event_figures(storage_->events(), config_.event_backlog_bytes),
                 clock_.wall_now());
+  if (s3_) tell_links(out, link_figures(storage_->links(), clock_.wall_now()));
 }
 
 // Each step is named in the debug log: a node that hangs on its way down says where.

@@ -100,6 +100,8 @@ const Admin::Route Admin::kRoutes[] = {
      [](Admin& on, Asked& a) { return on.store_->targets.answer(a.method, a.first, a.wish); }},
     {"events", "", kNoObjects,
      [](Admin& on, Asked& a) { return on.store_->events.answer(a.method, a.first, a.wish); }},
+    {"links", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->links.answer(a.method, a.first, a.wish); }},
 };
 
 Admin::Admin(AdminSources sources)
@@ -130,7 +132,9 @@ Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const 
       encryption(clock, {store.encryption.keys, store.encryption.rewrapper, store.objects,
                          store.users, topology}),
       targets(clock, names, {store.events, store.objects.buckets(), topology}),
-      events(clock, names, {store.events, store.objects.buckets(), topology}, store.region) {}
+      events(clock, names, {store.events, store.objects.buckets(), topology}, store.region),
+      links({clock, topology, names, store.links, store.events, store.objects.buckets(),
+             store.users, store.policies, store.region, store.closed_buckets}) {}
 
 void Admin::serve(const ServedStore& store) {
   store_ = std::make_unique<StoreApis>(clock_, topology_, store);

@@ -17,6 +17,7 @@
 #include "node/admin/encryption_api.h"
 #include "node/admin/events_api.h"
 #include "node/admin/layout_api.h"
+#include "node/admin/links_api.h"
 #include "node/admin/metrics.h"
 #include "node/admin/peer_questions.h"
 #include "node/admin/policies_api.h"
@@ -62,6 +63,7 @@ struct ServedStore {
   UserPolicies& policies;
   ServedKeys encryption;
   Events& events;
+  Links& links;
   SizeBook& sizes;
   Quotas& quotas;
   const ConflictLog& conflicts;
@@ -125,6 +127,7 @@ class Admin final : public HttpHandler {
     EncryptionApi encryption;
     TargetsApi targets;
     EventsApi events;
+    LinksApi links;
   };
 
   Task<HttpResponse> dispatch(std::string method, std::string target, Result<std::string> body);

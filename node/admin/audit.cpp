@@ -57,8 +57,10 @@ std::string audit_line(const HttpRequest& request, std::string_view body,
     line["reason"] = text_of(answer, "message");
   else if (std::string made = text_of(answer, "access_key"); !made.empty())
     line["access_key"] = made;
-  else if (std::string address = text_of(answer, "address"); target == "targets/add")
-    line["address"] = address;  // as lists show it: what was sent may hold a token
+  // As lists show it: what was sent may hold a token.
+  const bool has_address =
+      target == "targets/add" || target == "links/add" || target == "links/set";
+  if (has_address && response.status < 400) line["address"] = text_of(answer, "address");
   return dump(line);
 }
 

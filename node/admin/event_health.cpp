@@ -88,6 +88,7 @@ Problem backlog_problem(const std::string& node, const EventFigures& figures) {
   problem.over = "node " + node + " has room for events again";
   problem.means = "when it is full, the buckets with the most changes lose their oldest events";
   problem.next = {"see which target is behind: covey event target list",
+                  "or which link: covey link status",
                   "or raise event_backlog in covey.toml on every box, then: covey reload"};
   return problem;
 }

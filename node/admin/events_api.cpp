@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "base/core/node_names.h"
+#include "node/admin/member_name.h"
 #include "node/admin/reply.h"
 #include "s3gw/events/format.h"
 
@@ -22,14 +22,6 @@ Json aside_json(const rows::AsideEvent& event, rows::TargetRow::Format format) {
   json["error"] = event.error();
   json["given_up"] = event.given_up();
   return json;
-}
-
-// node_name() knows only what gossip has told, which is nothing on a single box.
-std::string member_name(const Topology& topology, const NodeId& node) {
-  const auto layout = topology.layout();
-  for (const Member& member : layout->current.members)
-    if (member.id == node) return member.name;
-  return node_name(node);
 }
 
 void tell_report(Json& json, const rows::TargetReport& report, const Topology& topology) {

@@ -61,7 +61,8 @@ void HealthWatch::tell(MetricText& out) const {
               {"disk", problem.disk},
               {"bucket", problem.bucket},
               {"user", problem.user},
-              {"target", problem.target}},
+              {"target", problem.target},
+              {"link", problem.link}},
              1);
 }
 

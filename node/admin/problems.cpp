@@ -41,7 +41,7 @@ Json problem_json(const Problem& problem) {
   for (const auto& [name, value] :
        {std::pair("node", &problem.node), std::pair("disk", &problem.disk),
         std::pair("bucket", &problem.bucket), std::pair("user", &problem.user),
-        std::pair("target", &problem.target)})
+        std::pair("target", &problem.target), std::pair("link", &problem.link)})
     if (!value->empty()) json[name] = *value;
   json["since_ms"] = static_cast<uint64_t>(std::max<int64_t>(0, problem.since.ms));
   json["what"] = problem.what;
@@ -75,7 +75,8 @@ std::vector<Problem> problems_from(const Json& list) {
       if (severity == severity_name(known)) one.severity = known;
     one.node = text_of(json, "node"), one.disk = text_of(json, "disk");
     one.bucket = text_of(json, "bucket"), one.user = text_of(json, "user");
-    one.target = text_of(json, "target"), one.means = text_of(json, "means");
+    one.target = text_of(json, "target"), one.link = text_of(json, "link");
+    one.means = text_of(json, "means");
     if (auto next = json.find("next"); next != json.end() && next->is_array())
       for (const Json& step : *next)
         if (step.is_string()) one.next.push_back(step.get<std::string>());

@@ -33,7 +33,7 @@ const char* severity_name(Severity severity);  // "note", "warning", "broken"
 struct Problem {
   std::string kind;  // for scripts and alerts, never changed: "disk-full"
   Severity severity = Severity::kWarning;
-  std::string node, disk, bucket, user, target;  // the subject; empty: no single one
+  std::string node, disk, bucket, user, target, link;  // the subject; empty: no single one
   std::string what;   // a sentence that names the subject: "node pi2: the disk of /mnt/a is full"
   std::string means;  // the effect on data or requests; empty: `what` says it
   std::vector<std::string> next = {};  // commands that fix it, each after a few words
@@ -44,7 +44,8 @@ struct Problem {
 
   // Identifies the problem, even when the numbers in its text change.
   std::string id() const {
-    return kind + '\n' + node + '\n' + disk + '\n' + bucket + '\n' + user + '\n' + target;
+    return kind + '\n' + node + '\n' + disk + '\n' + bucket + '\n' + user + '\n' + target + '\n' +
+           link;
   }
 };
 

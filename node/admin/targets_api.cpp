@@ -6,6 +6,7 @@
 
 #include "base/core/nearest.h"
 #include "node/admin/reply.h"
+#include "node/admin/user_lists.h"
 #include "node/notify/sinks.h"
 #include "proto/protocol.h"
 #include "s3gw/events/format.h"
@@ -16,35 +17,12 @@ namespace {
 
 using rows::TargetRow;
 
-constexpr size_t kTargetUsersMax = 256;  // owners of one target, and as many readers
 // Source: Standard Webhooks 1.0, "Signature scheme".
 constexpr std::string_view kSigningKeyPrefix = "whsec_";
 constexpr size_t kSigningKeyBytesMin = 24, kSigningKeyBytesMax = 64;
 // A command waits 30 s for its answer.
 constexpr Duration kTestedWithin = std::chrono::seconds(20);
 constexpr Duration kRulesRemovedWithin = std::chrono::seconds(3);
-
-template <class Ids>
-Json users_json(const Ids& ids, const UserNames& names) {
-  Json list = Json::array();
-  for (const std::string& id : ids) list.push_back({{"id", id}, {"name", names.name_of(id)}});
-  return list;
-}
-
-// Adds `ids` to `list`, or takes them out.
-template <class Ids>
-Status change_users(Ids& list, const std::vector<std::string>& ids, bool revoke) {
-  for (const std::string& id : ids) {
-    const auto at = std::find(list.begin(), list.end(), id);
-    if (revoke && at != list.end()) list.erase(at);
-    if (!revoke && at == list.end()) list.Add(std::string(id));
-  }
-  if (static_cast<size_t>(list.size()) <= kTargetUsersMax) return {};
-  return fail(ErrorCode::kInvalid,
-              fmt::format("a target has at most {} owners and as many readers: use --all-owners, "
-                          "or a role",
-                          kTargetUsersMax));
-}
 
 Status check_readers(const TargetRow& target, const Json& wish) {
   if (target.kind() == TargetRow::QUEUE || part_of(wish, "readers").empty()) return {};
@@ -196,28 +174,15 @@ Json TargetsApi::usable(const std::string& user) const {
   return list;
 }
 
-Task<Result<std::vector<std::string>>> TargetsApi::ids_of(Json given,
-                                                          std::vector<std::string> known) {
-  std::vector<std::string> ids;
-  const TimePoint deadline = call_deadline(clock_);
-  for (const Json& one : given) {
-    if (!one.is_string()) co_return fail(ErrorCode::kInvalid, "users are given by name or id");
-    std::string user = one.get<std::string>();
-    if (std::find(known.begin(), known.end(), user) == known.end()) {
-      CO_TRY(user, co_await names_.find(user, deadline));
-    }
-    ids.push_back(std::move(user));
-  }
-  co_return ids;
-}
-
 Task<Result<Json>> TargetsApi::add(Json wish) {
   CO_TRY(TargetRow target, target_from(wish));
   CO_TRY_STATUS(check_readers(target, wish));
   CO_TRY_STATUS(check_feed_level(sources_.topology));
   const std::vector<std::string> none;
-  CO_TRY(const auto owners, co_await ids_of(part_of(wish, "owners"), none));
-  CO_TRY(const auto readers, co_await ids_of(part_of(wish, "readers"), none));
+  CO_TRY(const auto owners,
+         co_await user_ids(names_, part_of(wish, "owners"), none, call_deadline(clock_)));
+  CO_TRY(const auto readers,
+         co_await user_ids(names_, part_of(wish, "readers"), none, call_deadline(clock_)));
   CO_TRY_STATUS(change_users(*target.mutable_owners(), owners, false));
   CO_TRY_STATUS(change_users(*target.mutable_readers(), readers, false));
   target.set_all_owners(flag_of(wish, "all_owners"));
@@ -254,8 +219,10 @@ Task<Result<Json>> TargetsApi::allow(Json wish) {
   CO_TRY_STATUS(check_readers(*old, wish));
   std::vector<std::string> known(old->owners().begin(), old->owners().end());
   known.insert(known.end(), old->readers().begin(), old->readers().end());
-  CO_TRY(const auto owners, co_await ids_of(part_of(wish, "owners"), known));
-  CO_TRY(const auto readers, co_await ids_of(part_of(wish, "readers"), known));
+  CO_TRY(const auto owners,
+         co_await user_ids(names_, part_of(wish, "owners"), known, call_deadline(clock_)));
+  CO_TRY(const auto readers,
+         co_await user_ids(names_, part_of(wish, "readers"), known, call_deadline(clock_)));
   if (targets.find(old->name()) != old)
     co_return fail(ErrorCode::kConflict, "the target was changed at the same time; try again");
   TargetRow target = *old;

@@ -46,8 +46,6 @@ class TargetsApi {
   // "rules" it takes these rules out for some seconds, and the command asks again.
   Task<Result<Json>> remove(Json wish);
   Task<Status> remove_rules(std::string bucket, std::string target);
-  // The ids of the users and roles that `given` names. An id in `known` may be of a deleted user.
-  Task<Result<std::vector<std::string>>> ids_of(Json given, std::vector<std::string> known);
 
   const Clock& clock_;
   UserNames& names_;

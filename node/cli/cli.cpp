@@ -9,6 +9,7 @@
 #include "node/admin/version.h"
 #include "node/cli/commands.h"
 #include "node/cli/event_commands.h"
+#include "node/cli/link_commands.h"
 #include "node/cli/manual.h"
 #include "node/cli/reload_command.h"
 #include "node/cli/who.h"
@@ -39,6 +40,7 @@ class Grammar {
     encryption_keys();
     rights();
     for (const CommandRow& row : event_grammar(options_, event_)) add_row(app, row);
+    add_row(app, link_grammar(options_, link_));
     texts();
     // Last: every command begins with the footer that its parent has then.
     app.footer(
@@ -576,6 +578,7 @@ class Grammar {
   CliOptions& options_;
   int& code_;
   EventOptions event_;
+  LinkOptions link_;
   uint64_t last_ = 100;  // of `covey who`
 };
 
@@ -589,7 +592,7 @@ Json request(const CliOptions& options, const std::string& method, const std::st
     exit_code = kExitUsage;
     return {};
   }
-  auto reply = ask_admin(*config, method, target, body);
+  auto reply = ask_admin(*config, method, target, body, options.answer_within_s);
   if (!reply) {
     fmt::print(stderr, "covey: {}\n", reply.error().message);
     exit_code = reply.is(ErrorCode::kUnavailable) ? kExitNoNode : kExitFailed;

@@ -20,8 +20,6 @@
 namespace covey {
 namespace {
 
-constexpr int kAnswerWithinSeconds = 30;
-
 struct Socket {
   int fd = -1;
   ~Socket() {
@@ -38,7 +36,7 @@ std::string how_to_start(const Config& config) {
                      error.empty() ? "" : ". Its last error: " + error);
 }
 
-Status connect_to(Socket& socket, const Config& config) {
+Status connect_to(Socket& socket, const Config& config, int within_s) {
   const std::string path = config.admin_socket();
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -47,7 +45,7 @@ Status connect_to(Socket& socket, const Config& config) {
                                          "; choose a shorter meta_dir");
   std::memcpy(address.sun_path, path.data(), path.size());
   socket.fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  timeval limit{kAnswerWithinSeconds, 0};
+  timeval limit{within_s, 0};
   ::setsockopt(socket.fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
   ::setsockopt(socket.fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   if (::connect(socket.fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) return {};
@@ -71,15 +69,15 @@ Status send_all(int fd, std::string_view bytes) {
   return {};
 }
 
-Result<std::string> read_all(int fd) {
+Result<std::string> read_all(int fd, int within_s) {
   std::string out;
   char buffer[16384];
   for (;;) {
     ssize_t n = ::recv(fd, buffer, sizeof buffer, 0);
     if (n == 0) return out;
     if (n < 0)
-      return fail(ErrorCode::kIo, fmt::format("the node did not answer within {} s; see its log",
-                                              kAnswerWithinSeconds));
+      return fail(ErrorCode::kIo,
+                  fmt::format("the node did not answer within {} s; see its log", within_s));
     out.append(buffer, static_cast<size_t>(n));
     if (out.size() > kAdminReplyBytesMax)
       return fail(ErrorCode::kTooLarge, "the node's answer is too large");
@@ -98,16 +96,16 @@ static std::string operator_name() {
 }
 
 Result<AdminReply> ask_admin(const Config& config, const std::string& method,
-                             const std::string& target, const Json& body) {
+                             const std::string& target, const Json& body, int within_s) {
   Socket socket;
-  TRY_STATUS(connect_to(socket, config));
+  TRY_STATUS(connect_to(socket, config, within_s));
   std::string content = body.is_null() ? "" : dump(body);
   TRY_STATUS(send_all(
       socket.fd,
       fmt::format("{} {} HTTP/1.1\r\nHost: covey\r\nConnection: close\r\n"
                   "Content-Type: application/json\r\n{}: {}\r\nContent-Length: {}\r\n\r\n{}",
                   method, target, kOperatorHeader, operator_name(), content.size(), content)));
-  TRY(std::string raw, read_all(socket.fd));
+  TRY(std::string raw, read_all(socket.fd, within_s));
   size_t head_end = raw.find("\r\n\r\n");
   if (!raw.starts_with("HTTP/1.1 ") || head_end == std::string::npos)
     return fail(ErrorCode::kIo, "the node sent an answer that is not HTTP");

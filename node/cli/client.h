@@ -15,10 +15,12 @@ struct AdminReply {
 };
 
 inline constexpr size_t kAdminReplyBytesMax = 64 << 20;
+inline constexpr int kAnswerWithinSeconds = 30;
 
 // Asks the node that has these settings. Errors: kUnavailable (nobody listens there: says why, and
 // how to start it), kIo.
 Result<AdminReply> ask_admin(const Config& config, const std::string& method,
-                             const std::string& target, const Json& body = {});
+                             const std::string& target, const Json& body = {},
+                             int within_s = kAnswerWithinSeconds);
 
 }  // namespace covey

@@ -16,6 +16,7 @@ inline constexpr const char* kSameName = "true";  // a flag without a value
 // All options of the command line; each command uses its own.
 struct CliOptions {
   std::string config;
+  int answer_within_s = kAnswerWithinSeconds;  // longer where the node asks another store
   bool json = false, watch = false, jobs = false;
   // init, join
   std::string dir, name, zone, advertise, token;
@@ -65,6 +66,16 @@ class TextTable {
 std::string human_time(uint64_t ms_since_1970);
 // How long ago `ms_field` was, as human_ago().
 std::string ago_of(const Json& json, const char* ms_field);
+
+// "a, b" of a list of texts, or of the "name" of each object.
+std::string names_in(const Json& list);
+// Whose buckets may use a target or a link, in words.
+std::string owners_of(const Json& shown);
+// Prints what is wrong with the command line, and returns the exit code.
+int usage_error(const std::string& what);
+
+// The S3 address of this node; any other node, or a load balancer, does as well.
+std::string own_s3_endpoint(const CliOptions& options);
 
 void print_json(const Json& json);
 void print_bucket(const Json& bucket);

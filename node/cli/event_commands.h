@@ -35,11 +35,4 @@ int run_event_retry(const CliOptions& options, const EventOptions& event);
 int run_event_forget(const CliOptions& options, const EventOptions& event);
 int run_watch(const CliOptions& options, const EventOptions& event);
 
-// "a, b" of a list of texts, or of the "name" of each object.
-std::string names_in(const Json& list);
-// Whose buckets may use the target, in words.
-std::string owners_of(const Json& target);
-// Prints what is wrong with the command line, and returns the exit code.
-int usage_error(const std::string& what);
-
 }  // namespace covey

@@ -6,6 +6,7 @@
 
 #include "base/core/human.h"
 #include "node/cli/commands.h"
+#include "node/cli/terminal_text.h"
 
 namespace covey {
 
@@ -50,6 +51,36 @@ std::string human_time(uint64_t ms_since_1970) {
 
 std::string ago_of(const Json& json, const char* ms_field) {
   return human_ago(static_cast<int64_t>(number_of(json, ms_field)));
+}
+
+int usage_error(const std::string& what) {
+  fmt::print(stderr, "covey: {}\n", what);
+  return kExitUsage;
+}
+
+std::string names_in(const Json& list) {
+  std::string all;
+  for (const Json& one : list)
+    all += (all.empty() ? "" : ", ") +
+           (one.is_string() ? one.get<std::string>() : text_of(one, "name"));
+  return terminal_text(std::move(all));
+}
+
+std::string owners_of(const Json& shown) {
+  if (flag_of(shown, "all_owners")) return "all users";
+  const std::string owners = names_in(part_of(shown, "owners"));
+  return owners.empty() ? "nobody" : owners;
+}
+
+std::string own_s3_endpoint(const CliOptions& options) {
+  const auto config = load_config(find_config(options.config));
+  const auto listen = config ? parse_listen(config->listen_s3) : std::nullopt;
+  if (!listen) return "ENDPOINT";
+  std::string host = unspecified(listen->host) ? config->advertise : listen->host;
+  if (host.empty()) host = "localhost";
+  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  return fmt::format("{}://{}:{}", config->tls_certificate.empty() ? "http" : "https", host,
+                     listen->port);
 }
 
 }  // namespace covey

@@ -1,54 +1,14 @@
 // event target: add, allow, test and remove.
 #include <fmt/format.h>
-#include <termios.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstring>
-#include <fstream>
-#include <iostream>
 
 #include "node/cli/event_commands.h"
+#include "node/cli/secret_input.h"
 #include "node/cli/terminal_text.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kTargetFileBytesMax = 32 * 1024;   // half of a request to the admin API
 constexpr uint64_t kTimeoutMsAskedMax = 3'600'000;  // the node has the exact limit
-
-Result<std::string> target_file(const char* option, const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text(kTargetFileBytesMax + 1, '\0');
-  if (file) file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!file.is_open() || file.bad())
-    return fail(ErrorCode::kInvalid,
-                fmt::format("{}: cannot read {}: {}", option, path, std::strerror(errno)));
-  text.resize(static_cast<size_t>(file.gcount()));
-  if (text.empty() || text.size() > kTargetFileBytesMax)
-    return fail(ErrorCode::kInvalid, fmt::format("{}: {} must have 1 byte to {}", option, path,
-                                                 human_size(kTargetFileBytesMax)));
-  return text;
-}
-
-// A terminal does not show it.
-Result<std::string> password_from_stdin() {
-  termios before{};
-  const bool terminal = ::tcgetattr(STDIN_FILENO, &before) == 0;
-  if (terminal) {
-    termios quiet = before;
-    quiet.c_lflag = (quiet.c_lflag & ~static_cast<tcflag_t>(ECHO)) | ECHONL;
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &quiet);
-    fmt::print(stderr, "password: ");
-  }
-  std::string password;
-  std::getline(std::cin, password);
-  if (terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &before);
-  if (password.ends_with('\r')) password.pop_back();
-  if (password.empty())
-    return fail(ErrorCode::kInvalid, "the password is missing on standard input");
-  return password;
-}
 
 Json users_wish(const EventOptions& event) {
   Json wish;
@@ -82,33 +42,16 @@ Result<Json> target_wish(const EventOptions& event) {
     wish["timeout_ms"] = std::min(static_cast<uint64_t>(timeout->count()), kTimeoutMsAskedMax);
   }
   if (!event.ca.empty()) {
-    TRY(wish["ca"], target_file("--ca", event.ca));
-    // Here, because the audit log keeps requests that the node refuses.
-    if (text_of(wish, "ca").find("PRIVATE KEY") != std::string::npos)
-      return fail(ErrorCode::kInvalid,
-                  "--ca: the file holds a private key; give only certificates");
+    TRY(wish["ca"], certificates_file(event.ca));
   }
   if (!event.signing_key_file.empty()) {
-    TRY(std::string key, target_file("--signing-key-file", event.signing_key_file));
-    secrets["signing_key"] = key.erase(key.find_last_not_of(" \r\n") + 1);
+    TRY(secrets["signing_key"], secret_file("--signing-key-file", event.signing_key_file));
   }
   if (event.password_on_stdin) {
-    TRY(secrets["password"], password_from_stdin());
+    TRY(secrets["password"], secret_from_stdin("password"));
   }
   wish["secrets"] = std::move(secrets);
   return wish;
-}
-
-// Of this node; any other node, or a load balancer, does as well.
-std::string own_s3_endpoint(const CliOptions& options) {
-  const auto config = load_config(find_config(options.config));
-  const auto listen = config ? parse_listen(config->listen_s3) : std::nullopt;
-  if (!listen) return "ENDPOINT";
-  std::string host = unspecified(listen->host) ? config->advertise : listen->host;
-  if (host.empty()) host = "localhost";
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
-  return fmt::format("{}://{}:{}", config->tls_certificate.empty() ? "http" : "https", host,
-                     listen->port);
 }
 
 void print_new_target(const Json& target) {
@@ -140,25 +83,6 @@ void print_new_target(const Json& target) {
 }
 
 }  // namespace
-
-int usage_error(const std::string& what) {
-  fmt::print(stderr, "covey: {}\n", what);
-  return kExitUsage;
-}
-
-std::string names_in(const Json& list) {
-  std::string all;
-  for (const Json& one : list)
-    all += (all.empty() ? "" : ", ") +
-           (one.is_string() ? one.get<std::string>() : text_of(one, "name"));
-  return terminal_text(std::move(all));
-}
-
-std::string owners_of(const Json& target) {
-  if (flag_of(target, "all_owners")) return "all users";
-  const std::string owners = names_in(part_of(target, "owners"));
-  return owners.empty() ? "nobody" : owners;
-}
 
 int run_target_add(const CliOptions& options, const EventOptions& event) {
   const auto wish = target_wish(event);

@@ -52,3 +52,13 @@ TEST_CASE("the audit log has the address of a target as lists show it") {
              .ends_with("\"with\":{\"name\":\"kitchen\"},\"status\":200,"
                         "\"address\":\"https://a.example/in\"}"));
 }
+
+TEST_CASE("the audit log has a link's address and key, and never its secret") {
+  Json body{{"name", "core"}, {"key", "CVAAA"}};
+  body["secrets"] = {{"address", "https://u:s3cr3t@a.example"}, {"secret_key", "s3cr3t"}};
+  EXPECT(line_of("POST", "/v1/links/add", body, 200, {{"address", "https://a.example"}})
+             .ends_with("\"with\":{\"name\":\"core\",\"key\":\"CVAAA\"},\"status\":200,"
+                        "\"address\":\"https://a.example\"}"));
+  EXPECT(line_of("POST", "/v1/links/set", body, 400, {{"message", "no"}}).find("s3cr3t") ==
+         std::string::npos);
+}
