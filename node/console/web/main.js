@@ -4,7 +4,7 @@
 // aborted when the page is left. `update` is optional: true means that the page shows the new address.
 import { LANGUAGES, currentLanguage, language, span, t, useLanguage } from "./core/language.js";
 import { RequestError } from "./core/requests.js";
-import { health, isWrongKey, session, signOut } from "./core/session.js";
+import { health, isWrongKey, may, session, signOut } from "./core/session.js";
 import { local } from "./core/storage.js";
 import { action } from "./core/tasks.js";
 import { drawNow, h, mount, redraw } from "./core/view.js";
@@ -14,7 +14,7 @@ import { clusterMark, otherConsoles } from "./ui/cluster.js";
 import { button, english, icon, outcome, quiet, said, unreadable } from "./ui/parts.js";
 
 // The other pages are fetched when they are opened.
-const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js" };
+const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js", links: "links.js" };
 const UNDER = { files: "buckets", settings: "buckets" };
 
 let shown = null;  // {name, page, leave, discarded}
@@ -73,7 +73,8 @@ function header() {
     button(t("Skip to the page"), focusPage, { class: "skip" }),
     h("a.brand", { href: "#home" }, clusterMark(session), "Covey"),
     h("nav", { "aria-label": t("Pages") },
-      link("home", "home", t("Home")), link("buckets", "bucket", t("Buckets")), link("users", "users", t("Users")), link("boxes", "box", t("Boxes"))),
+      link("home", "home", t("Home")), link("buckets", "bucket", t("Buckets")), link("users", "users", t("Users")), link("boxes", "box", t("Boxes")),
+      may("GetLinks") && link("links", "link", t("Links"))),
     h("div.me", h("span.who", t("{user} on {box}", { user: session.me.user, box: session.me.node })),
       quiet(icon("sign-out"), signOut, { title: t("Sign out"), "aria-label": t("Sign out") })));
 }

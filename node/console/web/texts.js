@@ -576,4 +576,33 @@ export default {
   "Change the quota": "Kontingent ändern",
   "The user still owns buckets. Delete them, or give them to another user with covey bucket give.":
     "Dem Benutzer gehören noch Buckets. Löschen Sie diese, oder übertragen Sie sie mit covey bucket give.",
+  // pages/links.js
+  "Links": "Links",
+  "You may not see the links": "Sie dürfen die Links nicht sehen",
+  "The links cannot be read": "Die Links lassen sich nicht lesen",
+  "No bucket is sent elsewhere": "Kein Bucket wird anderswohin gesendet",
+  "A link keeps a copy of buckets in another cluster, or in any S3 store. This command says how to add one:":
+    "Ein Link hält eine Kopie von Buckets in einem anderen Cluster oder in einem beliebigen S3-Speicher. Dieser Befehl erklärt, wie Sie einen anlegen:",
+  "These boxes do not answer, so their changes are not counted: {boxes}":
+    "Diese Boxen antworten nicht, daher sind ihre Änderungen nicht mitgezählt: {boxes}",
+  "Paused.": "Angehalten.",
+  "Outside its hours.": "Außerhalb der Sendezeit.",
+  "Up to date.": "Auf dem neuesten Stand.",
+  "No rule sends anything.": "Keine Regel sendet etwas.",
+  "Cannot send for {time}.": "Kann nicht senden ({time}).",
+  "{time} and {size} behind.": "{time} und {size} im Rückstand.",
+  "Still looking at the existing files: {n} so far.": "Sieht noch die vorhandenen Dateien durch: bisher {n}.",
+  "{n} file failed.|{n} files failed.": "{n} Datei ist fehlgeschlagen.|{n} Dateien sind fehlgeschlagen.",
+  "Too few boxes answer to say how far it is.": "Es antworten zu wenige Boxen, um den Stand zu nennen.",
+  "Hours": "Sendezeit",
+  "Bandwidth": "Bandbreite",
+  "Sent since the boxes started": "Gesendet seit dem Start der Boxen",
+  "Bucket": "Bucket",
+  "File that failed": "Fehlgeschlagene Datei",
+  "Why": "Grund",
+  "Tries": "Versuche",
+  "{n} more failed.": "Weitere Fehlschläge: {n}.",
+  "They are tried again by themselves. This command leaves them out:": "Sie werden von selbst erneut versucht. Dieser Befehl lässt sie aus:",
+  "Resume": "Fortsetzen",
+  "What failed is tried again.": "Was fehlschlug, wird erneut versucht.",
 };
