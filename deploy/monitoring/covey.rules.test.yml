@@ -376,6 +376,35 @@ tests:
             exp_annotations:
               summary: "Node pi2 has little room left for events that wait. Then the oldest are lost."
               run: covey event target list
+  - name: CoveyLink
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="link-failing", severity="warning", link="core"}', values: '_x10 1x500'}
+      - {series: 'covey_problem{instance="pi2:3903", job="covey", kind="link-behind", severity="warning", link="core"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: CoveyLink}
+      - eval_time: 25m
+        alertname: CoveyLink
+        exp_alerts:
+          - exp_labels: {link: core, severity: warning}
+            exp_annotations:
+              summary: "Changes wait for link core: the other side is away, or the line is too slow."
+              run: covey link status core
+      - {eval_time: 60m, alertname: CoveyProblem}
+  - name: CoveyLinkObjects
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="link-objects-failed", severity="warning", link="core"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: CoveyLinkObjects}
+      - eval_time: 25m
+        alertname: CoveyLinkObjects
+        exp_alerts:
+          - exp_labels: {link: core, severity: warning}
+            exp_annotations:
+              summary: "Link core could not send some objects."
+              run: covey link status core
+      - {eval_time: 60m, alertname: CoveyProblem}
   - name: CoveyQuota
     interval: 1m
     input_series:

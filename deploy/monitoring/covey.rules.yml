@@ -207,6 +207,22 @@ groups:
           summary: "Node {{ $labels.node }} has little room left for events that wait. Then the oldest are lost."
           run: covey event target list
 
+      # ---- links
+      - alert: CoveyLink
+        expr: max by (link) (covey_problem{kind=~"link-failing|link-behind"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Changes wait for link {{ $labels.link }}: the other side is away, or the line is too slow."
+          run: covey link status {{ $labels.link }}
+      - alert: CoveyLinkObjects
+        expr: max by (link) (covey_problem{kind="link-objects-failed"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Link {{ $labels.link }} could not send some objects."
+          run: covey link status {{ $labels.link }}
+
       # ---- decisions
       - alert: CoveyQuota
         expr: max by (bucket, user) (covey_problem{kind="quota-nearly-used"}) > 0
@@ -217,7 +233,7 @@ groups:
           run: covey {{ with $labels.bucket }}bucket quota {{ . }}{{ else }}user quota {{ $labels.user }}{{ end }}
       - alert: CoveyProblem  # every other kind
         expr: |
-          max by (kind, severity, node) (covey_problem{severity!="note", kind!~"no-quorum|uploads-refused|data-lost|node-down|catching-up|does-not-vote|not-joined|outdated-secret|metadata-damaged|given-up|clock-wrong|clocks-differ|certificate-ends|disk-full|disk-nearly-full|bad-records|layout-change|no-metadata-copy|quota-nearly-used|events-dropped|target-failing|target-behind|events-refused|events-given-up|event-backlog"}) > 0
+          max by (kind, severity, node) (covey_problem{severity!="note", kind!~"no-quorum|uploads-refused|data-lost|node-down|catching-up|does-not-vote|not-joined|outdated-secret|metadata-damaged|given-up|clock-wrong|clocks-differ|certificate-ends|disk-full|disk-nearly-full|bad-records|layout-change|no-metadata-copy|quota-nearly-used|events-dropped|target-failing|target-behind|events-refused|events-given-up|event-backlog|link-failing|link-behind|link-objects-failed"}) > 0
         for: 15m
         labels: {severity: '{{ if eq $labels.severity "broken" }}critical{{ else }}warning{{ end }}'}
         annotations:

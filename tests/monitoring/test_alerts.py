@@ -25,10 +25,13 @@ def prometheus(cluster, tmp_path_factory):
         yield made
 
 
-def used(cluster):
-    """Requests of several kinds, good and bad, through the first node; and a target of events."""
+def used(cluster, folder):
+    """Requests of several kinds, good and bad, through the first node; a target of events, and a link without buckets."""
     client = cluster.client(1)
     assert cluster.covey(1, "event", "target", "add", "jobs", "--queue").returncode == 0
+    (folder / "secret").write_text("unused")
+    address = f"http://127.0.0.1:{cluster.port(2, 's3')}"
+    assert cluster.covey(1, "link", "add", "core", address, "--key", "unused", "--secret-file", str(folder / "secret")).returncode == 0
     client.create_bucket(Bucket="watched")
     client.put_object(Bucket="watched", Key="k", Body=bytes(100_000))
     client.get_object(Bucket="watched", Key="k")["Body"].read()
@@ -36,8 +39,8 @@ def used(cluster):
         client.get_object(Bucket="watched", Key="none")
 
 
-def test_metrics(cluster, prometheus):
-    used(cluster)
+def test_metrics(cluster, prometheus, tmp_path):
+    used(cluster, tmp_path)
     for command in (["meta", "snapshot"], ["bucket", "list"]):  # both have numbers then
         assert cluster.covey(1, *command).returncode == 0
     text = cluster.metrics_text(1)
