@@ -81,14 +81,24 @@ Task<Result<Json>> LinksApi::greet_all(LinkRef link, const std::vector<Plan>& pl
   co_return said;
 }
 
-Task<Status> LinksApi::prepare_all(LinkRef link, std::vector<Plan>& plans, bool walk,
+Task<Status> LinksApi::prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves,
                                    TimePoint until) {
   for (Plan& one : plans) {
     if (sources_.clock.now() >= until) co_return out_of_time();
     // As it will be. Versions cannot be switched off again, so they wait until all is accepted.
     auto bucket = std::make_shared<BucketState>(*one.bucket);
     if (lacks_versions(*link, *bucket)) bucket->versioning = Versioning::kEnabled;
-    std::string walker = walk ? link->name() : std::string();
+    if (moves) {
+      // prepare() checks only a new destination, and does not know that the address has changed.
+      auto unlinked = std::make_shared<BucketState>(*bucket);
+      unlinked->settings[kReplicationSetting] =
+          rules_without(one.rules, link->name()).SerializeAsString();
+      const auto fits = co_await sources_.links.prepare(
+          std::move(unlinked), one.rules, std::string(), sources_.clock.after(kGreetedWithin));
+      if (!fits) co_return tl::unexpected(of_bucket(one.bucket->name, fits.error()));
+    }
+    // Another address may be another store, which has nothing yet.
+    std::string walker = moves ? link->name() : std::string();
     auto setting = co_await sources_.links.prepare(std::move(bucket), one.rules, std::move(walker),
                                                    sources_.clock.after(kGreetedWithin));
     if (!setting) co_return tl::unexpected(of_bucket(one.bucket->name, setting.error()));
@@ -168,7 +178,6 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
   if (differs) {
     CO_TRY_STATUS(co_await table.put(*link, soon()));
   }
-  // Another address may be another store, which has nothing yet.
   Status done = co_await prepare_all(link, plans, moves, until);
   if (done) done = co_await store_all(link, plans);
   if (!done && differs && !done.is(ErrorCode::kUnknownOutcome)) {

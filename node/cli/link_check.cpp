@@ -49,7 +49,7 @@ class LinkCheck {
     fmt::print("{}: {} compared, {}\n", link_, compared_,
                differing_ == 0 ? "nothing differs" : human_count(differing_, "difference"));
     if (only_there_ > 0)
-      fmt::print("{} more only there, which is no fault: the link sends no removals\n",
+      fmt::print("{} more only there, which is no fault: removed versions stay on that side\n",
                  only_there_);
     if (differing_ > 0 && !unfinished)
       fmt::print("To send what the other side lacks: covey link resync {}\n", link_);
