@@ -25,6 +25,13 @@ kms_lib = static_library('kms', run_command(together, 'kms', 'kms_client.cpp', '
 kms_dep = declare_dependency(link_with: kms_lib, include_directories: root_inc,
   dependencies: [base_os_dep, config_dep, crypt_dep, objects_dep, http_dep, iam_api_dep, httplib_dep, json_dep])
 
+# Users and settings over a link. Apart from the rest of link/, which the gateway does not need.
+home_deps = [objects_dep, link_dep, links_api_dep]
+home_lib = static_library('home', run_command(together, 'home',
+  'link/home_buckets.cpp', 'link/home_plan.cpp', 'link/home_receiver.cpp', 'link/home_rows.cpp', check: true).stdout().split(),
+  include_directories: root_inc, dependencies: home_deps, override_options: seldom_run)
+home_dep = declare_dependency(link_with: home_lib, include_directories: root_inc, dependencies: home_deps)
+
 node_lib = static_library('node', run_command(together, 'node',
   'allocator.cpp', 'cluster_secrets.cpp', 'console_endpoint.cpp', 'damaged_start.cpp', 'disk_watch.cpp', 'ending.cpp', 'external_keys.cpp', 'folder_keys.cpp',
   'gossip_thread.cpp', 'invitations.cpp', 'join_box.cpp', 'known_nodes.cpp', 'known_peers.cpp', 'layout_admin.cpp', 'live_config.cpp',
@@ -33,7 +40,7 @@ node_lib = static_library('node', run_command(together, 'node',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep])
+                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep])
 # Of a template that several libraries use, the linker keeps the first copy that it sees. These libraries come first and whole, so
 # that requests never run a copy from a library with `seldom_run`.
 optimised_libs = [
@@ -42,5 +49,5 @@ optimised_libs = [
   ring_lib, swim_lib, node_grpc_lib, logs_lib, sync_lib, sync_seedable_lib, block_repair_lib, cluster_lib, table_lib, witness_lib]
 executable('covey', 'main.cpp', include_directories: root_inc, link_whole: optimised_libs, link_with: node_lib,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep],
+                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep],
   install: true)

@@ -4,11 +4,14 @@
 #include <openssl/x509.h>
 
 #include "base/core/human.h"
+#include "node/link/home_receiver.h"
 #include "node/live_config.h"
 #include "node/web_fetch.h"
 #include "s3gw/events/service.h"
 #include "s3gw/iam/oidc.h"
 #include "s3gw/iam/service.h"
+#include "s3gw/links/service.h"
+#include "store/link/links.h"
 
 namespace covey {
 namespace {
@@ -16,6 +19,17 @@ namespace {
 // Bodies that come slowly, when others wait for their memory.
 constexpr Duration kHurryAfter = std::chrono::seconds(2);
 constexpr std::chrono::milliseconds kCertificateRenewWithin = std::chrono::days(14);
+
+HomeDeps home_deps(const S3Endpoint::Deps& deps) {
+  Accounts& accounts = deps.storage.accounts();
+  return {deps.runtime,
+          deps.cluster,
+          accounts.tables(),
+          accounts.users(),
+          accounts.encryption(),
+          deps.storage.objects().store().buckets(),
+          deps.storage.links().table()};
+}
 
 }  // namespace
 
@@ -28,6 +42,8 @@ S3Endpoint::S3Endpoint(Deps deps)
           deps_.storage.accounts().users(), deps_.storage.accounts().policies(),
           deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),
       event_api_(make_event_api(deps_.storage.events())),
+      home_receiver_(std::make_unique<HomeReceiver>(home_deps(deps_))),
+      link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *home_receiver_)),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),
@@ -51,6 +67,7 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.iam = &deps_.storage.accounts().iam();
   settings.services = iam_api_.get();
   settings.events = event_api_.get();
+  settings.links = link_api_.get();
   settings.level = [this] { return deps_.cluster.layout()->level; };
   return settings;
 }

@@ -21,6 +21,7 @@
 
 namespace covey {
 
+class HomeReceiver;
 class OidcKeys;
 class WebFetch;
 
@@ -68,6 +69,8 @@ class S3Endpoint {
   std::unique_ptr<OidcKeys> oidc_;
   std::unique_ptr<ServiceApi> iam_api_;
   std::unique_ptr<EventApi> event_api_;
+  std::unique_ptr<HomeReceiver> home_receiver_;
+  std::unique_ptr<LinkApi> link_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;
   S3Gate gate_;

@@ -78,6 +78,11 @@ inline constexpr Action kActions[] = {
     {"s3:UpdateObjectEncryption", "", GrantKind::kWrite, AclOf::kBucket, kAclWrite},
     {"s3:AbortMultipartUpload", "", GrantKind::kWrite, AclOf::kBucket, kAclWrite},
 
+    // What a link brings. The sender chooses ids, dates and locks, so writing does not include
+    // them.
+    {"s3:ReplicateObject", "", GrantKind::kOwner, AclOf::kNobody, kAclFull, OpenTo::kSigned},
+    {"s3:ReplicateDelete", "", GrantKind::kOwner, AclOf::kNobody, kAclFull, OpenTo::kSigned},
+
     // Settings of a bucket.
     {"s3:GetBucketAcl", "", GrantKind::kOwner, AclOf::kBucket, kAclReadAcp},
     {"s3:PutBucketAcl", "", GrantKind::kOwner, AclOf::kBucket, kAclWriteAcp, OpenTo::kSigned},

@@ -8,6 +8,7 @@
 #include "base/core/log.h"
 #include "s3gw/events/common.h"
 #include "s3gw/events/event_names.h"
+#include "s3gw/events/feed_rules.h"
 #include "s3gw/events/format.h"
 #include "s3gw/events/rules_document.h"
 #include "s3gw/events/target_arn.h"
@@ -107,27 +108,11 @@ Task<void> send_test_events(Call& call, Events& events, std::vector<Destination>
   co_await scope.join();
 }
 
-// Also where nothing changes: an earlier request may have ended between the two steps.
-Task<Status> keep_event_rules(Call& call, Events& events, std::optional<std::string> stored) {
-  BucketRef bucket = call.bucket.state();
-  const auto before = bucket->settings.find(kNotificationSetting);
-  const bool same = before == bucket->settings.end() ? !stored : stored == before->second;
-  if (!same) {
-    std::string setting = kNotificationSetting;
-    CO_TRY(bucket, co_await call.store().buckets().set(call.bucket_name, std::move(setting),
-                                                       std::move(stored), call.soon()));
-  }
-  if (bucket->consistency != Consistency::kStrong) co_return Status();
-  co_return co_await events.follow(std::move(bucket), call.soon());
-}
-
 }  // namespace
 
 ReplyTask get_event_rules(Call& call, Events& events) {
   // A client that sees a rule may rely on it, even if the PUT that stored it failed halfway.
-  if (call.bucket->consistency == Consistency::kStrong) {
-    CO_TRY_STATUS(co_await events.follow(call.bucket.state(), call.soon()));
-  }
+  CO_TRY_STATUS(co_await follow_rules(call, events, call.bucket.state()));
   co_return xml_reply(show_event_rules(event_rules(*call.bucket)));
 }
 
@@ -153,7 +138,7 @@ ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
                                 "The target did not take the test event. An operator can see why: "
                                 "covey event target test " +
                                     to.target->name());
-  CO_TRY_STATUS(co_await keep_event_rules(call, events, std::move(stored)));
+  CO_TRY_STATUS(co_await keep_rules(call, events, kNotificationSetting, std::move(stored)));
   // A queue takes messages only once a rule names it. The rules hold by now, whatever comes of
   // this.
   co_await send_test_events(call, events, untested, true);

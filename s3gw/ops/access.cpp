@@ -134,9 +134,11 @@ Task<Result<OpenBucket>> open_state(Call& call, BucketRef state, AccessRequest w
                        origin_of(asker.get()));
 }
 
-// Looks whether the sender was given other policies a moment ago through another node. Where no
-// majority of the nodes answers, what is known here counts.
-static Task<bool> policies_changed(Call& call) {
+OpenBucket open_permitted(BucketRef state, const Asker& asker, OpenBucket::Permit permit) {
+  return OpenBucket(std::move(state), std::move(permit), origin_of(&asker));
+}
+
+Task<bool> policies_changed(Call& call) {
   if (call.who.identity.anonymous) co_return false;
   Status sure = co_await call.gateway.users().confirm(call.soon());
   (void)sure;

@@ -141,6 +141,11 @@ struct AccessRequest {
 Task<Result<OpenBucket>> open_bucket(Call& call, AccessRequest wish);
 // The same with a state of the bucket that was read before.
 Task<Result<OpenBucket>> open_state(Call& call, BucketRef state, AccessRequest wish);
+// For a handler that decides about rights itself. `permit` owns `asker`.
+OpenBucket open_permitted(BucketRef state, const Asker& asker, OpenBucket::Permit permit);
+// Looks whether the sender was given other policies a moment ago through another node, and puts
+// them into `call.asker`. Where no majority of the nodes answers, what is known here counts.
+Task<bool> policies_changed(Call& call);
 // Opens the addressed bucket with all rights that the operation needs. The gateway calls this
 // before the handler runs. Only handlers whose documents or forms have values that policies check
 // call it themselves (asks_itself()).
@@ -209,5 +214,10 @@ ReplyTask preflight(Call&);
 ReplyTask get_bucket_notification(Call&);
 ReplyTask put_bucket_notification(Call&);
 ReplyTask listen_to_events(Call&);
+
+ReplyTask get_bucket_replication(Call&);
+ReplyTask put_bucket_replication(Call&);
+ReplyTask delete_bucket_replication(Call&);
+ReplyTask replicate_objects(Call&);
 
 }  // namespace covey

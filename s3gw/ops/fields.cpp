@@ -16,7 +16,7 @@ static constexpr const char* kRedirectField = "x-amz-website-redirect-location";
 static constexpr size_t kObjectTagsMax = 10;
 static constexpr size_t kTagKeyMax = 128, kTagValueMax = 256;  // characters
 
-static Status check_storage_class(std::string_view name) {
+Status check_storage_class(std::string_view name) {
   if (name.empty() || is_storage_class(name)) return {};
   static constexpr std::string_view kOther[] = {"GLACIER", "DEEP_ARCHIVE", "OUTPOSTS", "SNOW",
                                                 "EXPRESS_ONEZONE"};

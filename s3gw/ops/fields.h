@@ -13,6 +13,8 @@ namespace covey {
 // Refuses features that are not implemented, so that they are never silently ignored: other storage
 // classes, other headers of object lock. Checked for every request.
 Status refuse_unsupported(const Call& call);
+// Empty is allowed. Errors: InvalidStorageClass, NotImplemented.
+Status check_storage_class(std::string_view name);
 
 // If-Match and the other conditional headers; `prefix` is "" or "x-amz-copy-source-".
 Conditions read_conditions(const Call& call, std::string_view prefix);

@@ -119,9 +119,9 @@ static Task<Status> identify_surely(Call& call) {
 
 // Policies ask for what their documents and forms say: they read these first, then authorize().
 static bool asks_itself(const Route& route) {
-  static constexpr Handler kThese[] = {post_object,           delete_objects,
-                                       put_object_tagging,    put_object_retention,
-                                       put_object_legal_hold, preflight};
+  static constexpr Handler kThese[] = {
+      post_object,           delete_objects, put_object_tagging, put_object_retention,
+      put_object_legal_hold, preflight,      replicate_objects};
   return std::find(std::begin(kThese), std::end(kThese), route.handler) != std::end(kThese);
 }
 
@@ -156,6 +156,21 @@ static bool is_for_queues(const Call& call) {
          call.param_or_empty("X-Amz-Credential").ends_with(kScope);
 }
 
+// It is about no bucket and needs no action of S3, so it has no row in the table of routes.
+static constexpr Route kHomeRoute = {"ReplicateUsers", "POST", "covey-home"};
+
+static bool is_from_home(const Call& call) {
+  return call.gateway.settings().links && call.http.method == kHomeRoute.method &&
+         call.bucket_name.empty() && call.has(kHomeRoute.subresource);
+}
+
+static ReplyTask serve_home(Call& call) {
+  call.route = kHomeRoute;
+  CO_TRY_STATUS(co_await identify_surely(call));
+  call.asker = asker_of(call);
+  co_return co_await call.gateway.settings().links->receive_users(call);
+}
+
 // Null: the request is for S3.
 static ServiceApi* service_for(const Call& call) {
   if (call.http.method != "POST" && !(call.http.method == "GET" && call.has("Action")))
@@ -167,9 +182,11 @@ static ServiceApi* service_for(const Call& call) {
 
 static ReplyTask dispatch(Call& call) {
   CO_TRY_STATUS(read_address(call));
+  if (is_from_home(call)) co_return co_await serve_home(call);
   call.service = service_for(call);
   if (call.service) co_return co_await call.service->serve(call);
-  CO_TRY_STATUS(co_await refuse_minio_admin(call));
+  CO_TRY(std::optional<HttpResponse> for_minio, co_await answer_minio_admin(call));
+  if (for_minio) co_return std::move(*for_minio);
   // Terraform asks S3 Control for a bucket's tags first, and takes a 405 for "not here".
   if (call.header("x-amz-account-id")) co_return s3_error(S3Code::kMethodNotAllowed);
   CO_TRY_STATUS(co_await identify_surely(call));

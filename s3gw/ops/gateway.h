@@ -42,6 +42,25 @@ class EventApi : public ServiceApi {
   virtual Task<Result<HttpResponse>> listen(Call& call) = 0;
 };
 
+// The links of buckets to other stores (s3gw/links). The arguments outlive the tasks.
+class LinkApi {
+ public:
+  virtual ~LinkApi() = default;
+  // For these the gateway has checked the sender's rights.
+  virtual Task<Result<HttpResponse>> get_rules(Call& call) = 0;
+  // `document`: a <ReplicationConfiguration>.
+  virtual Task<Result<HttpResponse>> put_rules(Call& call, const XmlNode& document) = 0;
+  virtual Task<Result<HttpResponse>> delete_rules(Call& call) = 0;
+  // Whether the addressed bucket may suspend its versions.
+  virtual Task<Status> check_suspension(Call& call) = 0;
+  // The value of x-amz-replication-status; empty: none.
+  virtual Task<std::string_view> status_of(Call& call, const ObjectInfo& object) = 0;
+
+  // These check the rights themselves: POST /BUCKET?covey-link, and POST /?covey-home.
+  virtual Task<Result<HttpResponse>> receive_objects(Call& call) = 0;
+  virtual Task<Result<HttpResponse>> receive_users(Call& call) = 0;
+};
+
 struct GatewaySettings {
   std::string region = "us-east-1";
   // Host names of virtual-host style: "s3.example.org" makes "photos.s3.example.org" bucket photos.
@@ -64,6 +83,7 @@ struct GatewaySettings {
   const Iam* iam = nullptr;
   ServiceApi* services = nullptr;
   EventApi* events = nullptr;  // outlives the answers under way; null: there are no events
+  LinkApi* links = nullptr;    // likewise
   // The cluster's (docs/adr/0012-levels.md). Null: the highest that this release knows.
   std::function<uint32_t()> level;
   // Is told of every request; outlives the answers under way. Null: nobody is.

@@ -13,6 +13,9 @@ struct Deed {
 // The first that fits counts.
 constexpr Deed kDeeds[] = {
     {"kms/", "`covey kms list`, `create`, `rotate`"},
+    {"site-replication", "`covey link accept` and `covey link add --mirror --users`"},
+    {"remote-target", "`covey link add NAME URL --bucket BUCKET`, `covey link set`"},
+    {"replication/", "`covey link status`, `covey link check`"},
     {"quota", "`covey bucket quota BUCKET --bytes 10G`"},
     {"service-account", "`covey key create --name NAME --user USER`, `covey key list`"},
     {"access-key", "`covey key list`"},
@@ -37,6 +40,14 @@ constexpr Deed kDeeds[] = {
     {"pools", "`covey layout show`"},
 };
 
+// MinIO's sub-resources of a bucket. A GET with one would be taken for a listing.
+constexpr Deed kBucketDeeds[] = {
+    {"replication-metrics", "`covey link status`"},
+    {"replication-reset-status", "`covey link status`"},
+    {"replication-reset", "`covey link resync NAME`"},
+    {"replication-check", "`covey link check NAME`"},
+};
+
 constexpr std::string_view kRefusal = "This is MinIO's admin API, not S3: Covey does not have it.";
 
 bool is_for_minio(const Call& call) {
@@ -44,19 +55,41 @@ bool is_for_minio(const Call& call) {
          (call.key.starts_with("admin/") || call.key.starts_with("kms/"));
 }
 
+tl::unexpected<Error> refusal_with(std::string_view command) {
+  const std::string instead =
+      command.empty() ? "`covey --help` lists what there is" : std::string(command) + " does it";
+  return s3_error(S3Code::kNotImplemented,
+                  std::string(kRefusal) + " On one of its boxes, as root, " + instead + ".");
+}
+
+// `mc replicate ls`, `update` and `rm` work on the rules of S3, but fail unless these two succeed.
+// Covey has none of MinIO's remote targets, so there is none to list or to remove.
+std::optional<HttpResponse> without_remote_targets(const Call& call) {
+  HttpResponse reply;
+  if (call.http.method == "DELETE" && call.key.ends_with("/remove-remote-target")) {
+    reply.status = 204;
+    return reply;
+  }
+  if (call.http.method != "GET" || !call.key.ends_with("/list-remote-targets")) return std::nullopt;
+  reply.set("Content-Type", "application/json");
+  reply.body = Blob::own("[]");
+  return reply;
+}
+
 }  // namespace
 
-Task<Status> refuse_minio_admin(Call& call) {
-  if (!is_for_minio(call)) co_return Status();
+Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
+  if (call.key.empty())
+    for (const Deed& deed : kBucketDeeds)
+      if (call.has(deed.asked)) co_return refusal_with(deed.instead);
+  if (!is_for_minio(call)) co_return std::optional<HttpResponse>();
   auto bucket = co_await call.store().buckets().find(call.bucket_name, call.soon());
-  if (!bucket.is(ErrorCode::kNoSuchBucket)) co_return Status();
+  if (!bucket.is(ErrorCode::kNoSuchBucket)) co_return std::optional<HttpResponse>();
+  if (auto reply = without_remote_targets(call)) co_return std::move(reply);
   const auto deed = std::find_if(std::begin(kDeeds), std::end(kDeeds), [&call](const Deed& one) {
     return call.key.find(one.asked) != std::string::npos;
   });
-  std::string instead = deed == std::end(kDeeds) ? "`covey --help` lists what there is"
-                                                 : std::string(deed->instead) + " does it";
-  co_return s3_error(S3Code::kNotImplemented,
-                     std::string(kRefusal) + " On one of its boxes, as root, " + instead + ".");
+  co_return refusal_with(deed == std::end(kDeeds) ? "" : deed->instead);
 }
 
 std::optional<HttpResponse> minio_admin_reply(const Call& call, const Error& error) {

@@ -6,9 +6,9 @@
 
 namespace covey {
 
-// Errors: NotImplemented, which names the command. Where somebody has a bucket called "minio" every
-// request is for its objects.
-Task<Status> refuse_minio_admin(Call& call);
+// nullopt: the request is not for that API. Where somebody has a bucket called "minio" every
+// request is for its objects. Errors: NotImplemented, which names the command.
+Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call);
 // The answer to what was refused so: its clients read JSON. nullopt: the error is another.
 std::optional<HttpResponse> minio_admin_reply(const Call& call, const Error& error);
 

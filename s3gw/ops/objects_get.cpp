@@ -109,6 +109,13 @@ static void set_range_headers(HttpResponse& reply, const GetResult& got,
                                  "/" + std::to_string(got.info.size));
 }
 
+static Task<void> set_replication_status(Call& call, const ObjectInfo& info, HttpResponse& reply) {
+  LinkApi* links = call.gateway.settings().links;
+  if (!links) co_return;
+  const std::string_view status = co_await links->status_of(call, info);
+  if (!status.empty()) reply.set("x-amz-replication-status", std::string(status));
+}
+
 // A body of one piece leaves with the head, in one write.
 static Task<Status> set_body(HttpResponse& reply, std::unique_ptr<BodyReader> reader,
                              uint64_t length) {
@@ -145,6 +152,8 @@ ReplyTask get_object(Call& call) {
   set_version_header(call, reply, got.info);
   set_expiration_header(call, got.info, reply);
   set_range_headers(reply, got, request);
+  if (call.bucket->replicates || got.info.replica)
+    co_await set_replication_status(call, got.info, reply);
   if (lower(call.header_or_empty("x-amz-checksum-mode")) == "enabled")
     set_checksum_headers(reply, got.checksum);
   if (call.head()) {

@@ -36,6 +36,10 @@ static constexpr Route kBucketRoutes[] = {
     {"GetBucketNotification", "GET", "notification", 0, 0, get_bucket_notification},
     {"PutBucketNotification", "PUT", "notification", 0, 0, put_bucket_notification},
     {"ListenBucketNotification", "GET", "events", 0, 0, listen_to_events},  // MinIO's
+    {"GetBucketReplication", "GET", "replication", 0, 0, get_bucket_replication},
+    {"PutBucketReplication", "PUT", "replication", 0, 0, put_bucket_replication},
+    {"DeleteBucketReplication", "DELETE", "replication", 0, 0, delete_bucket_replication},
+    {"ReplicateObjects", "POST", "covey-link", 0, 0, replicate_objects},  // Covey's
     {"CreateSession", "GET", "session", 0, 0, nullptr},
     {"GetBucketDefaultStorageClass", "GET", "default-storage-class", 0, 0, nullptr},
     {"PutBucketDefaultStorageClass", "PUT", "default-storage-class", 0, 0, nullptr},

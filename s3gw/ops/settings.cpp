@@ -140,6 +140,13 @@ static Kept parse_versioning(Call& call, const XmlNode& root) {
   return std::optional<std::string>(status->text);
 }
 
+static Task<Status> check_versioning(Call& call, std::string kept) {
+  LinkApi* links = call.gateway.settings().links;
+  if (!links || !call.bucket->replicates || versioning_named(kept) == Versioning::kEnabled)
+    co_return Status();
+  co_return co_await links->check_suspension(call);
+}
+
 static std::string show_versioning(std::string_view kept) {
   XmlWriter xml("VersioningConfiguration");
   xml.element("Status", kept);
@@ -207,7 +214,6 @@ static constexpr BucketSetting kSettings[] = {
      {S3Code::kNoSuchPublicAccessBlockConfiguration, {}, {}},
      parse_public_access,
      show_public_access},
-    {"replication", {}, {S3Code::kReplicationConfigurationNotFoundError, {}, {}}},
     {"requestPayment",
      "RequestPaymentConfiguration(Payer)",
      {{}, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},
@@ -218,7 +224,10 @@ static constexpr BucketSetting kSettings[] = {
      "VersioningConfiguration(Status MfaDelete)",
      {{}, "VersioningConfiguration", ""},
      parse_versioning,
-     show_versioning},
+     show_versioning,
+     {},
+     nullptr,
+     check_versioning},
     {"website",
      "WebsiteConfiguration(IndexDocument(Suffix) ErrorDocument(Key) "
      "RedirectAllRequestsTo(HostName Protocol) "
