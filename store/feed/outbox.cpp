@@ -226,17 +226,12 @@ std::vector<Outbox::Handed> Outbox::receive(size_t most, Duration hidden, const 
   return handed;
 }
 
-bool Outbox::remove(uint64_t id) {
+bool Outbox::finish(uint64_t id, std::optional<TimePoint> until) {
   const auto known = by_id_.find(id);
   if (known == by_id_.end()) return false;
-  erase(known->second);
+  if (until) known->second->due = *until;
+  if (!until) erase(known->second);
   return true;
-}
-
-bool Outbox::hide(uint64_t id, TimePoint until) {
-  const auto known = by_id_.find(id);
-  if (known != by_id_.end()) known->second->due = until;
-  return known != by_id_.end();
 }
 
 void Outbox::retry(const OutboxTime& at) {

@@ -61,9 +61,8 @@ class Outbox {
   bool sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at);
   // For a reader of a queue.
   std::vector<Handed> receive(size_t most, Duration hidden, const OutboxTime& at);
-  // False: there is no such event.
-  bool remove(uint64_t id);
-  bool hide(uint64_t id, TimePoint until);
+  // Deletes the event, or hides it until that time. False: there is no such event.
+  bool finish(uint64_t id, std::optional<TimePoint> until = std::nullopt);
   // Of the events that were refused or given up.
   void retry(const OutboxTime& at);
   // `all`: also the others, because the subscriber has gone.

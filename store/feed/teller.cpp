@@ -131,7 +131,8 @@ bool Teller::finish(const std::string& queue, const FeedName& feed, uint64_t id,
   FeedWorker* worker = find(feed);
   Outbox* outbox = worker ? worker->kept_outbox(queue) : nullptr;
   if (!outbox) return false;
-  const bool found = hidden ? outbox->hide(id, runtime_.clock.after(*hidden)) : outbox->remove(id);
+  const bool found =
+      hidden ? outbox->finish(id, runtime_.clock.after(*hidden)) : outbox->finish(id);
   if (found && !hidden) ++deleted_[queue];
   if (hidden) ready(queue, feed);
   worker->outbox_changed();

@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(OutboxFixture,
   add({"a", "b"});
   const auto held = box.receive(2, 30s, time);
   EXPECT(box.receive(2, 30s, time).empty());
-  EXPECT(box.remove(held[1].id));
+  EXPECT(box.finish(held[1].id));
   EXPECT(save().empty());
   pass(10s);
   const std::vector<Outbox::Row> written = save();
@@ -141,7 +141,7 @@ TEST_CASE_FIXTURE(OutboxFixture,
 
   Outbox next(box.cursor(), 900);
   next.load({{written[0].change_key, written[0].row}});
-  EXPECT_FALSE(next.remove(held[0].id));
+  EXPECT_FALSE(next.finish(held[0].id));
   const auto again = next.receive(2, 30s, time);
   EXPECT(seqs(again) == Seqs{1});
   EXPECT(again[0].tries == 2);
@@ -185,6 +185,6 @@ TEST_CASE_FIXTURE(OutboxFixture, "a change that comes twice keeps its waiting ro
   const auto held = box.receive(2, 30s, time);
   REQUIRE(held.size() == 1);
   EXPECT(box.to_remove().empty());
-  EXPECT(box.remove(held[0].id));
+  EXPECT(box.finish(held[0].id));
   EXPECT(box.to_remove().size() == 1);
 }
