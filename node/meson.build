@@ -5,6 +5,7 @@ subdir('cluster')
 subdir('grpc')
 subdir('logs')
 subdir('notify')
+subdir('link')
 subdir('admin')
 subdir('console')
 subdir('doctor')
@@ -40,7 +41,7 @@ node_lib = static_library('node', run_command(together, 'node',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep])
+                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep])
 # Of a template that several libraries use, the linker keeps the first copy that it sees. These libraries come first and whole, so
 # that requests never run a copy from a library with `seldom_run`.
 optimised_libs = [
@@ -49,5 +50,5 @@ optimised_libs = [
   ring_lib, swim_lib, node_grpc_lib, logs_lib, sync_lib, sync_seedable_lib, block_repair_lib, cluster_lib, table_lib, witness_lib]
 executable('covey', 'main.cpp', include_directories: root_inc, link_whole: optimised_libs, link_with: node_lib,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep],
+                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep],
   install: true)

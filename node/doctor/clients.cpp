@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kPartBytesMin = 5 << 20;
 constexpr int kKnownWithin = 20, kKnownPauseMs = 250;  // a fresh key, behind a balancer
 
-std::string unexpected(const std::string& what, const S3Reply& reply) {
+std::string unexpected(const std::string& what, const SessionReply& reply) {
   if (reply.status == 0) return reply.code;
   return fmt::format("{} answered {}{}", what, reply.status,
                      reply.code.empty() ? "" : " " + reply.code);
@@ -28,9 +28,9 @@ S3Request request(std::string method, std::string key, std::string body = {}) {
 std::string store_and_read(const S3Session& s3) {
   // What URLs and signatures trip over.
   const std::string key = "a folder/ä+b&c=d%20e", body = "some text";
-  S3Reply put = s3.send(request("PUT", key, body));
+  SessionReply put = s3.send(request("PUT", key, body));
   if (put.status != 200) return unexpected("PUT", put);
-  S3Reply got = s3.send(request("GET", key));
+  SessionReply got = s3.send(request("GET", key));
   if (got.status != 200) return unexpected("GET", got);
   return got.body == body ? "" : "something else came back";
 }
@@ -38,23 +38,23 @@ std::string store_and_read(const S3Session& s3) {
 std::string conditions(const S3Session& s3) {
   S3Request create = request("PUT", "once", "1");
   create.headers["if-none-match"] = "*";
-  S3Reply first = s3.send(create), second = s3.send(create);
+  SessionReply first = s3.send(create), second = s3.send(create);
   if (first.status != 200) return unexpected("the first PUT with If-None-Match: *", first);
   if (second.status != 412) return unexpected("the second PUT with If-None-Match: *", second);
   S3Request replace = request("PUT", "once", "2");
   replace.headers["if-match"] = first.headers["etag"];
-  S3Reply good = s3.send(replace), late = s3.send(replace);
+  SessionReply good = s3.send(replace), late = s3.send(replace);
   if (good.status != 200) return unexpected("PUT with If-Match", good);
   return late.status == 412 ? "" : unexpected("PUT with an old If-Match", late);
 }
 
 std::string ranges(const S3Session& s3) {
-  S3Reply put = s3.send(request("PUT", "digits", "0123456789"));
+  SessionReply put = s3.send(request("PUT", "digits", "0123456789"));
   if (put.status != 200) return unexpected("PUT", put);
   for (auto [range, wanted] : {std::pair("bytes=2-4", "234"), std::pair("bytes=-3", "789")}) {
     S3Request part = request("GET", "digits");
     part.headers["range"] = range;
-    S3Reply got = s3.send(part);
+    SessionReply got = s3.send(part);
     if (got.status != 206) return unexpected(fmt::format("GET of {}", range), got);
     if (got.body != wanted || got.headers["content-range"].empty())
       return fmt::format("GET of {} brought other bytes", range);
@@ -74,25 +74,25 @@ std::string trailing_checksum(const S3Session& s3) {
     put.headers["x-amz-trailer"] = "x-amz-checksum-crc32";
     return put;
   };
-  S3Reply good = s3.send(chunked("y/Q5Jg=="));  // CRC-32 of "123456789" is cbf43926
+  SessionReply good = s3.send(chunked("y/Q5Jg=="));  // CRC-32 of "123456789" is cbf43926
   if (good.status != 200) return unexpected("a PUT in chunks", good);
-  S3Reply bad = s3.send(chunked("AAAAAA=="));
+  SessionReply bad = s3.send(chunked("AAAAAA=="));
   if (bad.status != 400) return unexpected("a PUT with a wrong checksum", bad);
-  S3Reply got = s3.send(request("GET", "chunked"));
+  SessionReply got = s3.send(request("GET", "chunked"));
   return got.body == "123456789" ? "" : "something else came back";
 }
 
 std::string listing(const S3Session& s3) {
   const std::vector<std::string> keys = {"list/A", "list/a", "list/a-b", "list/a/b", "list/ä"};
   for (const std::string& key : keys)
-    if (S3Reply put = s3.send(request("PUT", key)); put.status != 200)
+    if (SessionReply put = s3.send(request("PUT", key)); put.status != 200)
       return unexpected("PUT", put);
   std::vector<std::string> seen;
   for (size_t page = 0; page <= keys.size(); ++page) {
     S3Request list = request("GET", "");
     list.query = {{"list-type", "2"}, {"prefix", "list/"}, {"max-keys", "2"}};
     if (!seen.empty()) list.query["start-after"] = seen.back();
-    S3Reply got = s3.send(list);
+    SessionReply got = s3.send(list);
     if (got.status != 200) return unexpected("a listing", got);
     size_t before = seen.size();
     for (size_t at = 0; (at = got.body.find("<Key>", at)) != std::string::npos; ++at)
@@ -105,7 +105,7 @@ std::string listing(const S3Session& s3) {
 std::string multipart(const S3Session& s3) {
   S3Request begin = request("POST", "large");
   begin.query["uploads"] = "";
-  S3Reply begun = s3.send(begin);
+  SessionReply begun = s3.send(begin);
   size_t at = begun.body.find("<UploadId>");
   if (begun.status != 200 || at == std::string::npos) return unexpected("its begin", begun);
   std::string upload = begun.body.substr(at + 10, begun.body.find('<', at + 10) - at - 10);
@@ -113,7 +113,7 @@ std::string multipart(const S3Session& s3) {
   for (int number : {1, 2}) {
     S3Request part = request("PUT", "large", std::string(number == 1 ? kPartBytesMin : 1, 'x'));
     part.query = {{"partNumber", std::to_string(number)}, {"uploadId", upload}};
-    S3Reply put = s3.send(part);
+    SessionReply put = s3.send(part);
     if (put.status != 200) trouble = unexpected(fmt::format("part {}", number), put);
     parts += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", number,
                          put.headers["etag"]);
@@ -122,28 +122,28 @@ std::string multipart(const S3Session& s3) {
   end.query["uploadId"] = upload;
   if (trouble.empty())
     end.body = "<CompleteMultipartUpload>" + parts + "</CompleteMultipartUpload>";
-  S3Reply ended = s3.send(end);
+  SessionReply ended = s3.send(end);
   if (!trouble.empty()) return trouble;
   if (ended.status != 200) return unexpected("its end", ended);
-  S3Reply head = s3.send(request("HEAD", "large"));
+  SessionReply head = s3.send(request("HEAD", "large"));
   return head.headers["content-length"] == std::to_string(kPartBytesMin + 1)
              ? ""
              : "it has another size than its parts";
 }
 
 std::string presigned(const S3Session& s3) {
-  S3Reply put = s3.send(request("PUT", "shared", "x"));
+  SessionReply put = s3.send(request("PUT", "shared", "x"));
   if (put.status != 200) return unexpected("PUT", put);
-  S3Reply got = s3.get_presigned("shared");
+  SessionReply got = s3.get_presigned("shared");
   return got.status == 200 && got.body == "x" ? "" : unexpected("the URL", got);
 }
 
 std::string host_style(const S3Session& s3) {
   S3Request put = request("PUT", "by-host", "x");
   put.bucket_as_host = true;
-  S3Reply done = s3.send(put);
+  SessionReply done = s3.send(put);
   if (done.status != 200) return unexpected("PUT", done);
-  S3Reply got = s3.send(request("GET", "by-host"));
+  SessionReply got = s3.send(request("GET", "by-host"));
   return got.body == "x" ? "" : unexpected("GET by path", got);
 }
 
@@ -171,8 +171,8 @@ std::string advice(const std::string& trouble) {
 }
 
 // A key that was just made may not be known at every node yet.
-S3Reply make_bucket(const S3Session& s3) {
-  S3Reply made;
+SessionReply make_bucket(const S3Session& s3) {
+  SessionReply made;
   for (int i = 0; i < kKnownWithin; ++i) {
     made = s3.send(request("PUT", ""));
     if (made.code != "InvalidAccessKeyId") break;
@@ -182,13 +182,13 @@ S3Reply make_bucket(const S3Session& s3) {
 }
 
 std::string remove_bucket(const S3Session& s3) {
-  S3Reply listed = s3.send(request("GET", ""));
+  SessionReply listed = s3.send(request("GET", ""));
   for (size_t at = 0; (at = listed.body.find("<Key>", at)) != std::string::npos; ++at) {
     std::string key = listed.body.substr(at + 5, listed.body.find('<', at + 5) - at - 5);
     for (size_t amp; (amp = key.find("&amp;")) != std::string::npos;) key.replace(amp, 5, "&");
     (void)s3.send(request("DELETE", key));
   }
-  S3Reply gone = s3.send(request("DELETE", ""));
+  SessionReply gone = s3.send(request("DELETE", ""));
   return gone.status == 204 ? "" : unexpected("its removal", gone);
 }
 
@@ -196,7 +196,7 @@ std::string remove_bucket(const S3Session& s3) {
 
 Findings try_clients(const S3Session& session) {
   Findings findings;
-  S3Reply made = make_bucket(session);
+  SessionReply made = make_bucket(session);
   if (made.status != 200) {
     std::string trouble = unexpected("making a bucket", made);
     Notes("S3", findings).bad(trouble, advice(trouble));

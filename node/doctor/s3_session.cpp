@@ -36,8 +36,8 @@ std::string canonical_request(const std::string& method, const std::string& path
          "\n" + payload;
 }
 
-S3Reply exchange(const std::string& endpoint, const std::string& method, const std::string& target,
-                 const Map& headers, const std::string& body) {
+SessionReply exchange(const std::string& endpoint, const std::string& method,
+                      const std::string& target, const Map& headers, const std::string& body) {
   httplib::Client client(endpoint);
   client.set_connection_timeout(kS3AnswerWithinS);
   client.set_read_timeout(kS3AnswerWithinS);
@@ -48,7 +48,7 @@ S3Reply exchange(const std::string& endpoint, const std::string& method, const s
   request.method = method, request.path = target, request.body = body;
   for (const auto& [name, value] : headers) request.headers.emplace(name, value);
   auto answer = client.send(request);
-  S3Reply reply;
+  SessionReply reply;
   if (!answer) {
     reply.code = "no answer from " + endpoint + ": " + httplib::to_string(answer.error());
     return reply;
@@ -97,7 +97,7 @@ std::string S3Session::path(const S3Request& request) const {
   return bucket + (slash ? "/" + aws_uri_encode(request.key, true) : "");
 }
 
-S3Reply S3Session::send(const S3Request& request) const {
+SessionReply S3Session::send(const S3Request& request) const {
   std::string payload =
       request.payload_hash.empty() ? sigv4::sha256_hex(request.body) : request.payload_hash;
   Map headers = request.headers;
@@ -114,7 +114,7 @@ S3Reply S3Session::send(const S3Request& request) const {
                   path(request) + (query.empty() ? "" : "?" + query), headers, request.body);
 }
 
-S3Reply S3Session::get_presigned(const std::string& key) const {
+SessionReply S3Session::get_presigned(const std::string& key) const {
   S3Request request;
   request.method = "GET", request.key = key;
   Map headers{{"host", host(request)}};

@@ -19,7 +19,7 @@ struct S3Request {
   bool bucket_as_host = false;
 };
 
-struct S3Reply {
+struct SessionReply {
   int status = 0;          // 0: there was no answer, and `code` says why
   std::string body, code;  // code: of the S3 error
   std::map<std::string, std::string> headers;
@@ -36,9 +36,9 @@ class S3Session {
   explicit S3Session(Access access) : access_(std::move(access)) {}
 
   const Access& access() const { return access_; }
-  S3Reply send(const S3Request& request) const;
+  SessionReply send(const S3Request& request) const;
   // GET of a URL that carries its signature, as a browser would follow it.
-  S3Reply get_presigned(const std::string& key) const;
+  SessionReply get_presigned(const std::string& key) const;
 
  private:
   std::string host(const S3Request& request) const;

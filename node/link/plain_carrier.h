@@ -1,0 +1,16 @@
+// The carrier to any S3 store: it makes the current object of each key equal there, with its
+// headers, metadata and tags. Ids, dates, ACLs and locks stay here.
+#pragma once
+
+#include <memory>
+
+#include "store/link/carrier.h"
+
+namespace covey {
+
+std::unique_ptr<Carrier> plain_carrier(const rows::LinkRow& link, CarrierDeps deps);
+
+// Whose fault an error of a request about one key is.
+SendOutcome plain_outcome(const Error& error);
+
+}  // namespace covey

@@ -1,0 +1,75 @@
+#include "node/link/plain_listing.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "node/link/s3_answer.h"
+#include "s3gw/auth/auth.h"
+
+namespace covey {
+namespace {
+
+// A store may give pages without objects while it passes delete markers.
+constexpr size_t kEmptyPagesMax = 1000;
+
+}  // namespace
+
+Task<Result<XmlNode>> ask_document(S3Client& client, S3Call call, const char* root) {
+  CO_TRY(S3Reply reply, co_await client.call(std::move(call)));
+  // A store that needs long for its answer sends white space first.
+  reply.body = std::string(trim_space(reply.body));
+  Result<XmlNode> document = parse_xml(reply.body);
+  if (document && document->name == root) co_return document;
+  if (document && document->name == "Error") co_return tl::unexpected(error_of_answer(reply));
+  co_return fail(ErrorCode::kUnavailable,
+                 "the other side does not answer like an S3 store: check the address and the port");
+}
+
+std::string listed_key(const XmlNode& list, const XmlNode& entry) {
+  const XmlNode* key = entry.child("Key");
+  if (!key) return {};
+  if (list.value("EncodingType") != "url") return key->text;
+  std::string encoded = key->text;
+  std::ranges::replace(encoded, '+', ' ');
+  return percent_decode(encoded).value_or(key->text);
+}
+
+uint64_t listed_number(const XmlNode& entry, std::string_view name) {
+  const std::string_view text = entry.value(name);
+  uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+Task<Result<ListingThere>> list_there(S3Client& client, std::string bucket, std::string after,
+                                      size_t limit) {
+  std::string token;
+  for (size_t page = 0; page < kEmptyPagesMax; ++page) {
+    S3Call call;
+    call.bucket = bucket;
+    call.query.emplace_back("list-type", "2");
+    call.query.emplace_back("encoding-type", "url");
+    call.query.emplace_back("max-keys", std::to_string(limit));
+    if (!after.empty()) call.query.emplace_back("start-after", after);
+    if (!token.empty()) call.query.emplace_back("continuation-token", token);
+    CO_TRY(const XmlNode list, co_await ask_document(client, std::move(call), "ListBucketResult"));
+    ListingThere listing;
+    listing.more = list.value("IsTruncated") == "true";
+    for (const XmlNode& entry : list.children) {
+      if (entry.name != "Contents") continue;
+      std::string key = listed_key(list, entry);
+      if (key <= (listing.objects.empty() ? after : listing.objects.back().key))
+        co_return fail(ErrorCode::kNotImplemented,
+                       "the other side does not list objects in the order of their keys, so the "
+                       "two sides cannot be compared here. Use a tool such as rclone check");
+      listing.objects.push_back(
+          {std::move(key), listed_number(entry, "Size"), std::string(entry.value("ETag"))});
+    }
+    if (!listing.more || !listing.objects.empty()) co_return listing;
+    token = list.value("NextContinuationToken");
+    if (token.empty()) break;
+  }
+  co_return fail(ErrorCode::kUnavailable, "the listing of the other side does not go on");
+}
+
+}  // namespace covey

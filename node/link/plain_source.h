@@ -1,0 +1,53 @@
+// PlainSource: the current object of a key here, as a plain link reads and describes it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/link/s3_client.h"
+#include "store/link/carrier.h"
+
+namespace covey {
+
+// Larger objects go in parts.
+inline constexpr uint64_t kWholeBytesMax = 8 << 20;
+
+// Both ends of a plain link, for one batch. Everything outlives the calls that get it.
+struct PlainEnds {
+  CarrierDeps deps;
+  S3Client& client;
+  BucketRef bucket;
+  std::string there;
+  // The line has failed. Bodies that still wait for their turn would each wait for it in vain.
+  mutable std::optional<Error> broken;
+
+  // A request about a key there, or with an empty key about the bucket.
+  S3Call call(std::string method, std::string key) const;
+  // Of one step here.
+  TimePoint soon() const;
+};
+
+// What the rules want of a key on the other side.
+struct PlainWish {
+  enum class Kind : uint8_t { kNothing, kAbsent, kObject };
+  Kind kind = Kind::kNothing;
+  ObjectInfo object;  // of kObject, with the storage class that it gets there
+};
+Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to, Changed thing);
+
+// The headers of the PUT or CreateMultipartUpload that makes the object there.
+S3Fields plain_headers(const ObjectInfo& object);
+// Whether the answer to a HEAD describes this object. Tags and the storage class do not count.
+bool is_same_object(const ObjectInfo& object, const S3Reply& there);
+std::string_view without_quotes(std::string_view etag);
+
+// The sizes of the parts in which the object goes. None: it goes in one PUT.
+Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInfo object);
+
+// Sends `call` with these bytes of the object as its body, under the throttle. Errors: kStale (the
+// version is gone), kCorrupt (it cannot be read), kIo (not now), and those of S3Client.
+Task<Result<S3Reply>> send_range(const PlainEnds& ends, S3Call call, ObjectInfo object,
+                                 uint64_t first, uint64_t bytes);
+
+}  // namespace covey
