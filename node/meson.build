@@ -26,10 +26,10 @@ kms_lib = static_library('kms', run_command(together, 'kms', 'kms_client.cpp', '
 kms_dep = declare_dependency(link_with: kms_lib, include_directories: root_inc,
   dependencies: [base_os_dep, config_dep, crypt_dep, objects_dep, http_dep, iam_api_dep, httplib_dep, json_dep])
 
-# Users and settings over a link. Apart from the rest of link/, which the gateway does not need.
-home_deps = [objects_dep, link_dep, links_api_dep]
+# Users and settings over a link. Apart from the rest of link/, since it needs the gateway.
+home_deps = [objects_dep, link_dep, links_api_dep, node_link_dep]
 home_lib = static_library('home', run_command(together, 'home',
-  'link/home_buckets.cpp', 'link/home_plan.cpp', 'link/home_receiver.cpp', 'link/home_rows.cpp', check: true).stdout().split(),
+  'link/home_buckets.cpp', 'link/home_plan.cpp', 'link/home_receiver.cpp', 'link/home_rows.cpp', 'link/home_sender.cpp', check: true).stdout().split(),
   include_directories: root_inc, dependencies: home_deps, override_options: seldom_run)
 home_dep = declare_dependency(link_with: home_lib, include_directories: root_inc, dependencies: home_deps)
 

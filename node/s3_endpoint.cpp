@@ -5,6 +5,7 @@
 
 #include "base/core/human.h"
 #include "node/link/home_receiver.h"
+#include "node/link/home_sender.h"
 #include "node/live_config.h"
 #include "node/web_fetch.h"
 #include "s3gw/events/service.h"
@@ -43,6 +44,7 @@ S3Endpoint::S3Endpoint(Deps deps)
           deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),
       event_api_(make_event_api(deps_.storage.events())),
       home_receiver_(std::make_unique<HomeReceiver>(home_deps(deps_))),
+      home_sender_(std::make_unique<HomeSender>(home_deps(deps_))),
       link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *home_receiver_)),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
@@ -85,7 +87,10 @@ Status S3Endpoint::listen() {
   return http_.listen(*parse_listen(deps_.config.listen_s3));
 }
 
+void S3Endpoint::start_jobs(Jobs& jobs, Scope& scope) { home_sender_->start(jobs, scope); }
+
 Task<void> S3Endpoint::stop(TimePoint deadline) {
+  home_sender_->interrupt();
   co_await http_.stop(deadline);
   guard_.stop();
 }

@@ -22,6 +22,7 @@
 namespace covey {
 
 class HomeReceiver;
+class HomeSender;
 class OidcKeys;
 class WebFetch;
 
@@ -45,6 +46,8 @@ class S3Endpoint {
 
   // Errors: as HttpServer::listen and load_tls().
   Status listen();
+  // Begins to bring users to other clusters. `scope` is joined after stop().
+  void start_jobs(Jobs& jobs, Scope& scope);
   // What is under way may finish until the deadline.
   Task<void> stop(TimePoint deadline);
 
@@ -70,6 +73,7 @@ class S3Endpoint {
   std::unique_ptr<ServiceApi> iam_api_;
   std::unique_ptr<EventApi> event_api_;
   std::unique_ptr<HomeReceiver> home_receiver_;
+  std::unique_ptr<HomeSender> home_sender_;
   std::unique_ptr<LinkApi> link_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;

@@ -376,6 +376,7 @@ Status Server::serve_s3() {
                  .closed_buckets = config_.new_buckets == "closed"});
   jobs_.start(scope_, storage_->objects().sizes().job());
   jobs_.start(scope_, bucket_logs_->job());
+  s3_->start_jobs(jobs_, scope_);
   jobs_.start(scope_, request_log_->objects().job());
   if (external_keys_->has_service()) jobs_.start(scope_, external_keys_->job());
   console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_);

@@ -94,7 +94,8 @@ ReplyTask put_link_rules(Call& call, Links& links, Events& events, const XmlNode
 ReplyTask delete_link_rules(Call& call, Events& events) {
   std::optional<std::string> none;
   CO_TRY_STATUS(co_await keep_rules(call, events, kReplicationSetting, std::move(none)));
-  co_return empty_reply(204);
+  // AWS answers 204, which MinIO's clients take for an error.
+  co_return empty_reply(call.header_or_empty("user-agent").starts_with("MinIO") ? 200 : 204);
 }
 
 Task<Status> may_suspend_versions(Call& call, Links& links) {

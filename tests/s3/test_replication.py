@@ -1,10 +1,13 @@
 """Put, Get and DeleteBucketReplication, x-amz-replication-status, and who may use ?covey-link. The links lead to this cluster itself."""
 
 import contextlib
+import http.client
+import http.server
 import json
 import os
 import struct
 import tempfile
+import threading
 import time
 import uuid
 
@@ -23,12 +26,12 @@ LINK = [("covey-link", "")]
 
 
 @contextlib.contextmanager
-def link(*options, keys=MAIN, owner="main"):
+def link(*options, keys=MAIN, owner="main", url=None):
     name = f"l-{uuid.uuid4().hex[:12]}"
     with tempfile.NamedTemporaryFile("w") as secret:
         secret.write(keys[1])
         secret.flush()
-        covey("link", "add", name, ENDPOINTS[-1], "--key", keys[0], "--secret-file", secret.name, "--region", REGION, "--owner", owner, *options)
+        covey("link", "add", name, url or ENDPOINTS[-1], "--key", keys[0], "--secret-file", secret.name, "--region", REGION, "--owner", owner, *options)
     try:
         yield name
     finally:
@@ -278,6 +281,36 @@ def test_a_link_request_needs_a_protected_body(wire, versioned):
     assert wire.request("POST", path, LINK, body=HELLO, payload="0" * 64).code == "XAmzContentSHA256Mismatch"
     assert wire.request("POST", path, LINK, length=6 << 30).code == "EntityTooLarge"
     assert wire.request("POST", path, LINK, body=b"no message at all").code == "InvalidRequest"
+
+
+def test_the_work_is_done_although_the_connection_breaks(s3, versioned):
+    data, cut = uuid.uuid4().bytes, []
+
+    class Breaks(http.server.BaseHTTPRequestHandler):
+        """Passes the request with the data on and hangs up. After that it passes nothing."""
+
+        def do_POST(self):
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            if cut:
+                return
+            with contextlib.closing(http.client.HTTPConnection(ENDPOINTS[0].partition("//")[2])) as far:
+                far.request("POST", self.path, body, dict(self.headers))
+                if data in body:
+                    cut.append(True)
+                    return
+                answer = far.getresponse()
+                said = answer.read()
+            self.wfile.write(b"HTTP/1.1 %d -\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (answer.status, len(said), said))
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Breaks) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        with link(url=f"http://127.0.0.1:{proxy.server_port}") as name:
+            pair = Pair(s3, versioned(), versioned(), name)
+            pair.put(pair.rule())
+            s3.put_object(Bucket=pair.here, Key="k", Body=data)
+            s3.get_waiter("object_exists").wait(Bucket=pair.there, Key="k", WaiterConfig={"Delay": 1, "MaxAttempts": WITHIN_S})
+            assert cut and pair.status("k") != "COMPLETED"
+        proxy.shutdown()
 
 
 def test_a_writer_may_not_replicate(s3, versioned):

@@ -59,7 +59,8 @@ TEST_CASE("replicating is the owner's, and no writer's") {
     EXPECT(brings(sender("second"), what, b));
     EXPECT_FALSE(brings(sender("writer"), what, b));
     EXPECT_FALSE(brings(sender("bob"), what, b));
-    EXPECT_FALSE(brings(Asker(), what, anns_bucket(statement_of("Allow", "s3:*", "*", kForEverybody))));
+    EXPECT_FALSE(
+        brings(Asker(), what, anns_bucket(statement_of("Allow", "s3:*", "*", kForEverybody))));
   }
 }
 
@@ -99,8 +100,8 @@ TEST_CASE("the right to replicate some key") {
     return sender("link", statement_of("Allow", "s3:ReplicateObject", resource));
   };
   for (const char* resource :
-       {"*", "arn:aws:s3:::b/*", "arn:aws:s3:::b/in/*.jpg", "arn:aws:s3:::b/one", "arn:aws:s3:::*/a?",
-        "arn:aws:s3:::b*.jpg", "arn:aws:s3:::b/${aws:username}/*"}) {
+       {"*", "arn:aws:s3:::b/*", "arn:aws:s3:::b/in/*.jpg", "arn:aws:s3:::b/one",
+        "arn:aws:s3:::*/a?", "arn:aws:s3:::b*.jpg", "arn:aws:s3:::b/${aws:username}/*"}) {
     CAPTURE(resource);
     EXPECT(brings_some(with(resource), b));
   }
