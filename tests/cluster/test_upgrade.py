@@ -34,6 +34,9 @@ def test_an_upgrade_under_load(mixed, old):
         restart(1)
         restart(2)
         assert mixed.status(1)["layout"]["level"] == level
+        early = mixed.covey(1, "link", "accept", "edge", "--bucket", "upgraded", "--yes")
+        assert early.returncode == 1
+        assert "does not know links: upgrade them" in early.stderr
         restart(2, covey=old)
         for k in (2, 3):
             restart(k)
