@@ -1,5 +1,6 @@
 // link: accept, add and set.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "node/cli/link_commands.h"
 #include "node/cli/link_text.h"
@@ -83,6 +84,16 @@ Json request_with_versions(const CliOptions& options, const std::string& verb, J
   if (!confirmed()) return code = kExitFailed, Json();
   wish["versions"] = true;
   return request(options, "POST", "/v1/links/" + verb, wish, code);
+}
+
+// On the other side "localhost" would be the sender itself.
+std::string endpoint_for_others(const CliOptions& options) {
+  std::string address = own_s3_endpoint(options);
+  constexpr std::string_view kLocal = "//localhost:";
+  char host[256] = "";
+  const size_t at = address.find(kLocal);
+  if (at == std::string::npos || ::gethostname(host, sizeof host - 1) != 0) return address;
+  return address.replace(at, kLocal.size(), fmt::format("//{}:", host));
 }
 
 void print_versions_enabled(const Json& answer) {
@@ -174,7 +185,7 @@ int run_link_accept(const CliOptions& options, const LinkOptions& link) {
   int code = kExitOk;
   Json accepted = request_with_versions(options, "accept", std::move(wish), code);
   if (code != kExitOk) return code;
-  accepted["address"] = own_s3_endpoint(options);
+  accepted["address"] = endpoint_for_others(options);
   if (options.json)
     print_json(accepted);
   else
