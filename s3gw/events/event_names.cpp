@@ -34,6 +34,8 @@ constexpr ChangeNames kChangeNames[] = {
     {Change::RETENTION, "s3:ObjectRetention:Put", "s3:ObjectCreated:PutRetention"},
     // Not MinIO's name: readers of AWS's format take every "ObjectCreated:" for a new object.
     {Change::LEGAL_HOLD, "s3:ObjectLegalHold:Put", "s3:ObjectCreated:PutLegalHold"},
+    {Change::NOT_SENT, "s3:Replication:OperationFailedReplication",
+     "s3:Replication:OperationFailedReplication"},
 };
 
 // Clients ask for these by default, or bring them along from other stores.
@@ -42,9 +44,8 @@ constexpr std::string_view kNeverCaused[] = {
     "s3:IntelligentTiering", "s3:MultipartUpload:Aborted", "s3:MultipartUpload:PartCopied",
     "s3:MultipartUpload:PartUploaded", "s3:ObjectAnnotation:Delete", "s3:ObjectAnnotation:Put",
     "s3:ObjectRestore:Completed", "s3:ObjectRestore:Delete", "s3:ObjectRestore:Post",
-    "s3:ReducedRedundancyLostObject", "s3:Replication:OperationFailedReplication",
-    "s3:Replication:OperationMissedThreshold", "s3:Replication:OperationNotTracked",
-    "s3:Replication:OperationReplicatedAfterThreshold",
+    "s3:ReducedRedundancyLostObject", "s3:Replication:OperationMissedThreshold",
+    "s3:Replication:OperationNotTracked", "s3:Replication:OperationReplicatedAfterThreshold",
     // MinIO's.
     "s3:BucketCreated:*", "s3:BucketRemoved:*", "s3:LifecycleDelMarkerExpiration:Delete",
     "s3:ObjectAccessed:Attributes", "s3:ObjectAccessed:Get", "s3:ObjectAccessed:GetLegalHold",

@@ -36,6 +36,7 @@ bool is_removal(rows::ChangeRow::Name name) {
 }
 
 std::string_view aws_record_version(rows::ChangeRow::Name name) {
+  if (name == rows::ChangeRow::NOT_SENT) return "2.2";
   return name <= rows::ChangeRow::DELETE_MARKER ? "2.1" : "2.3";
 }
 
@@ -149,6 +150,11 @@ void put_record(std::string& out, const rows::Event& event, RecordForm form,
     put_member(out, R"(,"lifecycleEventData":{"transitionEventData":{"destinationStorageClass":)",
                change.storage_class().empty() ? "STANDARD" : change.storage_class());
     out.append("}}");
+  }
+  if (change.name() == rows::ChangeRow::NOT_SENT) {
+    put_member(out, R"(,"replicationEventData":{"link":)", change.link());
+    put_member(out, R"(,"failureReason":)", change.error());
+    out.push_back('}');
   }
   out.push_back('}');
 }

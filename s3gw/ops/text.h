@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/async/clock.h"
+#include "base/core/utf8.h"
 
 #include "s3gw/http/header_text.h"
 
@@ -24,7 +25,6 @@ std::optional<WallTime> parse_date(std::string_view text);
 // encoding-type=url: everything but A-Z a-z 0-9 - . _ ~ / as %XX.
 void append_url_encoded(std::string& out, std::string_view text);
 
-bool is_utf8(std::string_view text);
 bool has_control(std::string_view text);  // characters that no header value may have
 std::string_view trim(std::string_view text);
 // Decimal digits only.

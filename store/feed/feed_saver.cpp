@@ -30,7 +30,7 @@ bool FeedSaver::unsaved() const {
         const Subscription& one = named.second;
         const rows::Subscriber* stored = find_subscriber(state_.row(), named.first);
         if (!stored || one.forgive || one.outbox.unsaved()) return true;
-        if (one.walk_at != stored->walk_at()) return true;
+        if (one.walk_at != stored->walk_at() || one.wants_walk || one.passed_over > 0) return true;
         const Rank saved = from_sortable(stored->cursor()), cursor = one.outbox.cursor();
         return saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot);
       });
@@ -90,9 +90,14 @@ Task<Status> FeedSaver::save_waiting(std::string name) {
     if (count == 0 && writes.empty()) break;
     CO_TRY_STATUS(co_await together(std::move(writes)));
   }
-  if (!one.forgive) co_return Status();
   rows::FeedRow named;
   named.add_subscribers()->set_name(name);
+  named.mutable_subscribers(0)->set_walk(one.walk);
+  if (one.wants_walk) {
+    CO_TRY_STATUS(co_await write_feed(rows::FeedMutation::WALK, named));
+    one.wants_walk = false;
+  }
+  if (!one.forgive) co_return Status();
   CO_TRY_STATUS(co_await write_feed(rows::FeedMutation::FORGIVE, std::move(named)));
   one.forgive = false;
   co_return Status();
@@ -119,9 +124,11 @@ Task<Status> FeedSaver::save_cursors() {
     const rows::Subscriber* stored = find_subscriber(state_.row(), name);
     if (!stored) continue;
     const Rank saved = from_sortable(stored->cursor()), cursor = one.outbox.cursor();
-    if (saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot)) {
+    if (one.passed_over > 0 ||
+        (saved < cursor && (one.passed > 0 || saved.ballot != cursor.ballot))) {
       rows::Subscriber& moved = *named.add_subscribers();
       moved.set_name(name), moved.set_cursor(sortable(cursor));
+      moved.set_passed_over(one.passed_over);
     }
     one.passed = std::min<size_t>(one.passed, 1);
   }
@@ -131,7 +138,11 @@ Task<Status> FeedSaver::save_cursors() {
       state_.row().subscribers().empty() &&
       positions.count(state_.name(), from_sortable(state_.row().floor()), 1) > 0;
   if (named.subscribers().empty() && !left_behind) co_return Status();
-  CO_TRY_STATUS(co_await write_feed(rows::FeedMutation::ADVANCE, std::move(named)));
+  CO_TRY_STATUS(co_await write_feed(rows::FeedMutation::ADVANCE, named));
+  for (const rows::Subscriber& saved : named.subscribers()) {
+    uint64_t& unsaved = state_.subscriptions().at(saved.name()).passed_over;
+    unsaved -= std::min(unsaved, saved.passed_over());
+  }
   for (auto& [name, one] : state_.subscriptions())
     if (const rows::Subscriber* stored = find_subscriber(state_.row(), name))
       if (from_sortable(stored->cursor()) >= one.outbox.read()) one.passed = 0;

@@ -53,6 +53,7 @@ Status FeedState::follow_row() {
       if (one.name() == kWatchers) continue;
       Subscription& known = subscription(one.name(), cursor);
       known.outbox.skip_to(cursor);
+      if (known.walk != one.walk()) known.wants_walk = false;
       if (known.walk != one.walk() || walk_is_before(known.walk_at, one.walk_at()))
         known.walk = one.walk(), known.walk_at = one.walk_at();
     }

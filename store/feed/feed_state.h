@@ -20,6 +20,8 @@ struct Subscription {
   // Of a link: how far the walk with this number is, as Subscriber::walk_at.
   uint64_t walk = 0;
   std::string walk_at;
+  bool wants_walk = false;
+  uint64_t passed_over = 0;  // is not saved yet
 };
 
 class FeedState {

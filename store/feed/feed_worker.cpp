@@ -73,8 +73,11 @@ void FeedWorker::tick() {
 }
 
 void FeedWorker::announce() {
-  for (const auto& [name, one] : state_.subscriptions())
-    if (!one.outbox.empty() || !one.walk_at.empty()) deps_.on_ready(name, state_.name());
+  for (const auto& [name, one] : state_.subscriptions()) {
+    const rows::Subscriber* stored = find_subscriber(state_.row(), name);
+    if (!one.outbox.empty() || !one.walk_at.empty() || (stored && stored->passed_over() > 0))
+      deps_.on_ready(name, state_.name());
+  }
 }
 
 Task<Status> FeedWorker::step() {
@@ -187,6 +190,15 @@ void FeedWorker::outbox_changed() {
   const bool behind = std::any_of(state_.subscriptions().begin(), state_.subscriptions().end(),
                                   [](const auto& one) { return one.second.behind; });
   if (behind) wake();
+}
+
+void FeedWorker::tell(const std::string& change_key, const rows::Event& event) {
+  for (const rows::Subscriber& subscriber : state_.row().subscribers()) {
+    Outbox* box = is_link(subscriber.name()) ? nullptr : outbox(subscriber.name());
+    rows::Event addressed = event;
+    if (box && address(addressed, state_.row(), subscriber))
+      box->inject(change_key, std::move(addressed));
+  }
 }
 
 void FeedWorker::forgive(const std::string& target) {

@@ -57,6 +57,8 @@ class FeedWorker {
 
   // Adds to the reports, by target. `backlog`: the positions of the feed on this node.
   void report(std::map<std::string, rows::TargetReport>& reports, uint64_t backlog);
+  // Gives an event that is no change to the targets that want it and have room.
+  void tell(const std::string& change_key, const rows::Event& event);
   // The count of the target's dropped changes is to begin again.
   void forgive(const std::string& target);
 

@@ -183,7 +183,7 @@ std::vector<Outbox::Handed> Outbox::to_send(size_t most, const OutboxTime& at, u
     if (!busy.insert(item->event.key()).second) continue;
     item->sending = true;
     under_way_[item->id] = item->event.key();
-    handed.push_back({item->id, item->event});
+    handed.push_back({item->id, item->event, item->tries});
     if (item->event.change().size() >= bytes) break;
     bytes -= item->event.change().size();
   }

@@ -24,6 +24,18 @@ Result<Message> parse_feed_body(const Mutation& mutation) {
 
 void begin_walk(rows::Subscriber& link) {
   link.set_walk(link.walk() + 1), link.set_walk_at(kWalkBegins);
+  link.clear_walk_again(), link.clear_passed_over();
+}
+
+// Its versions and graves still show what a link has missed. A walk that began again at each drop
+// might never end.
+void advance_link(rows::Subscriber& link, const rows::Subscriber& named) {
+  link.set_passed_over(link.passed_over() + named.passed_over());
+  if (named.cursor() <= link.cursor()) return;
+  link.set_cursor(named.cursor());
+  if (named.dropped_ms() == 0) return;
+  if (link.walk_at().empty()) return begin_walk(link);
+  link.set_walk_again(true);
 }
 
 // A subscriber that stays keeps how far it is.
@@ -32,7 +44,10 @@ rows::FeedRow followed(const rows::FeedRow& now, rows::FeedRow wanted) {
     const rows::Subscriber* known = find_subscriber(now, one.name());
     // The walks of a link that is made again must not be taken for those of the old one.
     if (is_link(one.name())) one.set_walk(known ? known->walk() : wanted.generation() << 24);
-    if (known) one.set_walk_at(known->walk_at());
+    if (known) {
+      one.set_walk_at(known->walk_at()), one.set_walk_again(known->walk_again());
+      one.set_passed_over(known->passed_over());
+    }
     if (one.wish() > (known ? known->wish() : 0)) begin_walk(one);
     if (!known) continue;
     one.set_cursor(known->cursor());
@@ -47,13 +62,10 @@ bool change_subscriber(rows::Subscriber& one, rows::FeedMutation::Kind kind,
                        const rows::Subscriber& named) {
   switch (kind) {
     case rows::FeedMutation::ADVANCE:
+      if (is_link(one.name())) advance_link(one, named);
       if (named.cursor() <= one.cursor()) break;
       one.set_cursor(named.cursor());
       if (named.dropped() == 0) break;
-      if (is_link(one.name())) {  // the versions and graves still show what it has missed
-        begin_walk(one);
-        break;
-      }
       one.set_dropped(one.dropped() + named.dropped()), one.set_dropped_ms(named.dropped_ms());
       break;
     case rows::FeedMutation::ROLL:
@@ -62,8 +74,14 @@ bool change_subscriber(rows::Subscriber& one, rows::FeedMutation::Kind kind,
       break;
     case rows::FeedMutation::WALKED:
       if (named.walk() == one.walk()) one.set_walk_at(named.walk_at());
+      if (one.walk_at().empty() && one.walk_again()) begin_walk(one);
       break;
-    case rows::FeedMutation::FORGIVE: one.clear_dropped(), one.clear_dropped_ms(); break;
+    case rows::FeedMutation::WALK:
+      if (named.walk() == one.walk()) begin_walk(one);
+      break;
+    case rows::FeedMutation::FORGIVE:
+      one.clear_dropped(), one.clear_dropped_ms(), one.clear_passed_over();
+      break;
     // A watcher may have asked for more time meanwhile.
     case rows::FeedMutation::REMOVE: return one.until_ms() > named.until_ms();
     default: break;

@@ -79,12 +79,13 @@ Task<void> ClusterCarrier::look(Batch& batch, Changed thing, Carried& result) {
   one.result = &result;
   if (found->version) {
     const rows::LinkRules::Rule* rule = batch.to.of_version(thing.key, *found->version);
-    if (!rule) co_return;
+    // A backup still has what was removed. Only a restore, which mirrors nothing, sends that back.
+    if (!rule || (found->version->removed_ms() != 0 && rule->removals())) co_return;
+    if (thing.why == Changed::Why::kExists && !is_in_time(*rule, *found->version)) co_return;
     // A change of its tags does not bring back what the other side has removed, unless the tags
     // decide what goes.
     const bool mirrors = rule->removals() && is_in_time(*rule, *found->version);
     if (thing.why == Changed::Why::kDetails) one.with_body = mirrors || !rule->tags().empty();
-    if (thing.why == Changed::Why::kExists) one.with_body = is_in_time(*rule, *found->version);
     one.row = std::move(*found->version), one.storage_class = rule->storage_class();
     if (one.row.deletion() && !one.with_body) co_return;
   } else if (found->grave && batch.to.of_removal(thing.key)) {

@@ -14,10 +14,30 @@ constexpr Duration kWalkAfterFailure = std::chrono::seconds(1);
 constexpr Duration kWalkAfterFullOutbox = std::chrono::seconds(30);
 // The cursor has to move also while changes come faster than they go.
 constexpr uint64_t kOutboxEveryTurn = 16;
-constexpr size_t kHopelessKeptMax = 64;
+constexpr size_t kFailedKeptMax = 256, kHopelessKeptMax = 64;
 constexpr size_t kWaitingSampled = 256, kWaitingCounted = 4096;
 
 bool is_trouble(const Carried& result) { return result.outcome.kind >= SendOutcome::Kind::kFault; }
+
+// What a walk has set aside may not have been tried again yet.
+bool has_failed(const rows::Event& event, uint32_t tries) {
+  return tries > 0 || event.change().name() == rows::ChangeRow::SETTLED;
+}
+
+size_t count_failed(const Outbox& outbox) {
+  size_t failed = 0;
+  outbox.for_each([&failed](const rows::Event& event, const std::string&, uint32_t tries) {
+    failed += has_failed(event, tries) ? 1 : 0;
+  });
+  return failed;
+}
+
+// The key of a waiting row that no change row has.
+std::string aside_key(const BucketId& bucket, const rows::Event& event, std::string_view link) {
+  Thing thing{shard_prefix(bucket, 0) + event.key(), event.change().order(), {}, Aspect::kLink};
+  for (size_t i = 0; i < link.size(); ++i) thing.version.bytes[i % VersionId::kSize] ^= link[i];
+  return change_key(thing);
+}
 
 }  // namespace
 
@@ -53,7 +73,7 @@ std::optional<Load> Lane::next(const rows::LinkRow& link, size_t most) {
     load->from = Load::From::kOutbox;
     for (Outbox::Handed& one : told->outbox.to_send(most, now(), kLoadBytes)) {
       load->things.push_back(waiting_of(one.event.key(), one.event.change()));
-      load->ids.push_back(one.id);
+      load->handed.push_back(std::move(one));
     }
   }
   if (load->things.empty()) load = next_of_walk(*told, link, most);
@@ -62,11 +82,13 @@ std::optional<Load> Lane::next(const rows::LinkRow& link, size_t most) {
 }
 
 std::optional<Load> Lane::next_of_walk(Subscription& told, const rows::LinkRow& link, size_t most) {
+  walk_for_passed_over(told);
   if (told.walk_at.empty() || walk_busy_) return std::nullopt;
   const Ballot& ballot = deps_.teller.find(feed_)->ballot();
   if (walk_.number != told.walk || walk_.ballot != ballot) {
     walk_ = {told.walk, ballot};
     walk_after_ = deps_.runtime.clock.after(kWalkBeginsAfter);
+    if (told.walk_at == kWalkBegins) hopeless_ = 0;  // the walk counts them again
   }
   if (deps_.runtime.clock.now() < walk_after_) return std::nullopt;
   if (walk_.page.empty() && walk_.end) told.walk_at = *std::exchange(walk_.end, std::nullopt);
@@ -96,43 +118,68 @@ Task<void> Lane::fetch(Load::From from, LinkRef link) {
   if (!fetched) log_debug("the link {} waits: {}", link->name(), to_string(fetched.error()));
 }
 
-bool Lane::passes_over(const Subscription& told, const Carried& result) {
-  if (!result.hopeless || result.outcome.kind != SendOutcome::Kind::kRefused) return false;
-  size_t kept = 0;
-  told.outbox.for_each([&kept](const rows::Event& event, const std::string& error, uint32_t) {
-    kept += !error.empty() || event.change().name() == rows::ChangeRow::SETTLED ? 1 : 0;
-  });
-  if (kept <= kHopelessKeptMax) return false;
-  ++passed_over_;
+// The feed row counts such things before the cursor or the walk passes them.
+bool Lane::passes_over(Subscription& told, const Carried& result) {
+  const bool hopeless = result.hopeless && result.outcome.kind == SendOutcome::Kind::kRefused;
+  if (count_failed(told.outbox) < (hopeless ? kHopelessKeptMax : kFailedKeptMax)) return false;
+  ++(hopeless ? hopeless_ : told.passed_over);
   return true;
 }
 
-bool Lane::carried(Load load, const std::vector<Carried>& results) {
-  bool works = std::none_of(results.begin(), results.end(), is_trouble);
+// They may go now if many of those in the outbox have gone.
+void Lane::walk_for_passed_over(Subscription& told) {
+  const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(feed_)->row(), subscriber_);
+  if (stored.passed_over() == 0 || !stored.walk_at().empty() || told.wants_walk) return;
+  if (count_failed(told.outbox) > kFailedKeptMax / 2 && now().now < walk_again_after_) return;
+  told.wants_walk = true;
+  walk_again_after_ = deps_.runtime.clock.after(kWalkAgainEvery);
+}
+
+void Lane::tell_failure(rows::Event event, const std::string& error) {
+  rows::ChangeRow& change = *event.mutable_change();
+  change.set_name(rows::ChangeRow::NOT_SENT), change.set_time_ms(now().wall.ms);
+  change.set_link(subscriber_.substr(1)), change.set_error(error);
+  if (change.order() == kEveryOrder) change.clear_order();
+  deps_.teller.find(feed_)->tell(aside_key(feed_.bucket, event, subscriber_), event);
+}
+
+bool Lane::sent_from_outbox(Load& load, const std::vector<Carried>& results) {
   Subscription* told = subscription();
   FeedWorker* worker = deps_.teller.find(feed_);
+  Outbox* outbox = worker ? worker->kept_outbox(subscriber_) : nullptr;
+  if (!outbox) return std::none_of(results.begin(), results.end(), is_trouble);
+  bool works = true;
+  for (size_t i = 0; i < results.size(); ++i) {
+    const Outbox::Handed& one = load.handed[i];
+    SendOutcome outcome = results[i].outcome;
+    if (outcome.kind == SendOutcome::Kind::kTaken && !results[i].sent && ahead_ > 0)
+      --ahead_, ahead_bytes_ -= std::min(ahead_bytes_, load.things[i].bytes);
+    if (outcome.kind == SendOutcome::Kind::kRefused && told && one.tries == 0) {
+      tell_failure(one.event, outcome.said);
+      if (!has_failed(one.event, 0) && passes_over(*told, results[i]))
+        outcome.kind = SendOutcome::Kind::kTaken;
+    }
+    works = outbox->sent(one.id, outcome, now()) && works;
+  }
+  worker->outbox_changed();
+  return works;
+}
+
+bool Lane::carried(Load load, const std::vector<Carried>& results) {
+  if (load.from == Load::From::kOutbox) return sent_from_outbox(load, results);
   if (load.from == Load::From::kWalk) {
+    Subscription* told = subscription();
     walk_busy_ = false;
     if (!told || told->walk != load.walk || !walked(*told, load, results)) {
       walk_.page.clear(), walk_.end.reset();  // the walk reads these again
     }
-  } else if (load.from == Load::From::kShortcut) {
+  } else {
     for (size_t i = 0; i < results.size(); ++i)
       if (results[i].sent) ++ahead_, ahead_bytes_ += load.things[i].bytes;
     auto away = [](const Carried& one) { return one.outcome.kind == SendOutcome::Kind::kAway; };
     if (std::any_of(results.begin(), results.end(), away)) shortcut_.put_back(load.things);
-  } else if (Outbox* outbox = worker ? worker->kept_outbox(subscriber_) : nullptr) {
-    works = true;
-    for (size_t i = 0; i < results.size(); ++i) {
-      SendOutcome outcome = results[i].outcome;
-      if (told && passes_over(*told, results[i])) outcome.kind = SendOutcome::Kind::kTaken;
-      works = outbox->sent(load.ids[i], outcome, now()) && works;
-      if (outcome.kind != SendOutcome::Kind::kTaken || results[i].sent || ahead_ == 0) continue;
-      --ahead_, ahead_bytes_ -= std::min(ahead_bytes_, load.things[i].bytes);
-    }
-    worker->outbox_changed();
   }
-  return works;
+  return std::none_of(results.begin(), results.end(), is_trouble);
 }
 
 // What failed is set aside in the outbox, so that the walk can go on.
@@ -148,9 +195,9 @@ bool Lane::walked(Subscription& told, Load& load, const std::vector<Carried>& re
       change.set_name(rows::ChangeRow::SETTLED), change.set_order(*one.thing.order);
       change.set_size(one.bytes), change.set_time_ms(now().wall.ms);
       change.set_sequencer(sortable(deps_.registers.feeds().last_rank(feed_.partition)));
-      const Thing thing{
-          shard_prefix(feed_.bucket, 0) + one.thing.key, *one.thing.order, {}, Aspect::kLink};
-      if (!told.outbox.inject(change_key(thing), std::move(event))) {
+      change.set_version(one.id), change.set_null_version(one.null);
+      change.set_versioned(!one.id.empty());
+      if (!told.outbox.inject(aside_key(feed_.bucket, event, {}), event)) {
         walk_after_ = deps_.runtime.clock.after(kWalkAfterFullOutbox);
         return false;
       }
@@ -162,12 +209,17 @@ bool Lane::walked(Subscription& told, Load& load, const std::vector<Carried>& re
 
 void Lane::retry() {
   if (Subscription* told = subscription()) told->outbox.retry(now());
+  walk_again_after_ = TimePoint();
   walk_after_ = std::min(walk_after_, deps_.runtime.clock.after(kWalkBeginsAfter));
 }
 
 void Lane::forget() {
-  if (Subscription* told = subscription()) told->outbox.forget(now());
-  passed_over_ = 0;
+  hopeless_ = 0;
+  Subscription* told = subscription();
+  if (!told) return;
+  told->outbox.forget(now());
+  told->passed_over = 0;
+  deps_.teller.find(feed_)->forgive(subscriber_);
 }
 
 void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
@@ -179,7 +231,8 @@ void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
     if (report.oldest_ms() == 0 || change.time_ms() < report.oldest_ms())
       report.set_oldest_ms(change.time_ms());
   };
-  report.set_failed(report.failed() + passed_over_);
+  const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(feed_)->row(), subscriber_);
+  report.set_failed(report.failed() + hopeless_ + told->passed_over + stored.passed_over());
   told->outbox.for_each([&](const rows::Event& event, const std::string& error, uint32_t tries) {
     if (error.empty()) return add(event.change());
     report.set_failed(report.failed() + 1);
@@ -203,7 +256,7 @@ void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
   if (waiting > 0) waiting -= std::min(waiting - 1, ahead_);
   report.set_waiting(report.waiting() + waiting);
   report.set_waiting_bytes(report.waiting_bytes() + bytes - std::min(bytes, ahead_bytes_));
-  if (!told->walk_at.empty()) report.set_walking(report.walking() + 1);
+  if (!told->walk_at.empty() || stored.walk_again()) report.set_walking(report.walking() + 1);
 }
 
 }  // namespace covey

@@ -19,12 +19,15 @@
 
 namespace covey {
 
+// While things that were passed over still fail, a walk tries them again so often.
+inline constexpr Duration kWalkAgainEvery = std::chrono::hours(24);
+
 // Things of one feed that are carried together.
 struct Load {
   enum class From : uint8_t { kOutbox, kShortcut, kWalk };
   From from = From::kOutbox;
-  std::vector<Waiting> things;  // none: Lane::fetch() has to run first
-  std::vector<uint64_t> ids;    // in the outbox
+  std::vector<Waiting> things;         // none: Lane::fetch() has to run first
+  std::vector<Outbox::Handed> handed;  // by the outbox
   uint64_t walk = 0;
   // Of the feed row.
   std::string bucket;
@@ -44,7 +47,8 @@ class Lane {
       : deps_(deps),
         feed_(feed),
         subscriber_(kLinkSubscriber + link),
-        shortcut_(deps.runtime, deps.registers.acceptor().positions(), feed) {}
+        shortcut_(deps.runtime, deps.registers.acceptor().positions(), feed),
+        walk_again_after_(deps.runtime.clock.after(kWalkAgainEvery)) {}
 
   // False: this node no longer sends the feed over the link.
   bool alive() const { return subscription() != nullptr; }
@@ -64,8 +68,11 @@ class Lane {
   void follow_outbox(const Subscription& told);
   std::optional<Load> next_of_walk(Subscription& told, const rows::LinkRow& link, size_t most);
   bool walked(Subscription& told, Load& load, const std::vector<Carried>& results);
-  // Whether an object that can never be sent is only counted, so that later ones find room.
-  bool passes_over(const Subscription& told, const Carried& result);
+  bool sent_from_outbox(Load& load, const std::vector<Carried>& results);
+  // Whether a thing that has failed is only counted, so that later ones find room.
+  bool passes_over(Subscription& told, const Carried& result);
+  void walk_for_passed_over(Subscription& told);
+  void tell_failure(rows::Event event, const std::string& error);
   OutboxTime now() const { return {deps_.runtime.clock.now(), deps_.runtime.clock.wall_now()}; }
 
   const Deps& deps_;
@@ -77,7 +84,8 @@ class Lane {
   TimePoint walk_after_;
   uint64_t turns_ = 0;
   uint64_t ahead_ = 0, ahead_bytes_ = 0;  // the shortcut has sent it, the outbox has not met it yet
-  uint64_t passed_over_ = 0;
+  uint64_t hopeless_ = 0;                 // that were passed over
+  TimePoint walk_again_after_;
 };
 
 }  // namespace covey

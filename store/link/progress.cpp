@@ -5,6 +5,15 @@
 #include "store/objects/tables/keys.h"
 
 namespace covey {
+namespace {
+
+// Then nobody knows which versions it has not sent.
+bool owes_a_walk(const Subscription& told, const rows::Subscriber& stored) {
+  return !told.walk_at.empty() || stored.walk_again() ||
+         told.passed_over + stored.passed_over() > 0;
+}
+
+}  // namespace
 
 rows::LinkNodeAnswer::Status LinkProgress::of(const std::string& link, const RegisterKey& head,
                                               uint64_t order) {
@@ -21,8 +30,8 @@ rows::LinkNodeAnswer::Status LinkProgress::of(const std::string& link, const Reg
   if (failed) return rows::LinkNodeAnswer::FAILED;
   // This replica has all changes of its own ballot, but maybe not the earlier ones.
   const Rank& read = told->outbox.read();
-  waits = waits || !told->walk_at.empty() || read < Rank{worker->ballot(), 0} ||
-          has_change_after(head, order, read);
+  waits = waits || owes_a_walk(*told, *find_subscriber(worker->row(), kLinkSubscriber + link)) ||
+          read < Rank{worker->ballot(), 0} || has_change_after(head, order, read);
   return waits ? rows::LinkNodeAnswer::PENDING : rows::LinkNodeAnswer::COMPLETED;
 }
 
@@ -49,7 +58,7 @@ bool LinkProgress::all_told(const RegisterKey& head, const Rank& rank) {
   for (const rows::Subscriber& one : row->subscribers()) {
     if (!is_link(one.name())) continue;
     const Subscription* told = worker ? worker->subscription(one.name()) : nullptr;
-    if (!told || !told->walk_at.empty() || !one.walk_at().empty() || told->outbox.cursor() < rank)
+    if (!told || owes_a_walk(*told, one) || !one.walk_at().empty() || told->outbox.cursor() < rank)
       return false;
     bool waits = false;
     told->outbox.for_each([&](const rows::Event& event, const std::string&, uint32_t) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/async/together.h"
+#include "base/core/utf8.h"
 #include "store/objects/linked/foreign_version.h"
 #include "store/objects/versions/merge.h"
 
@@ -33,8 +34,8 @@ rows::LinkVerdict verdict_of(const Error& error) {
 }
 
 Status check_item(const rows::LinkItem& item, const LinkRights& may) {
-  if (item.key().empty() || item.key().size() > kObjectKeyBytesMax ||
-      !rows::LinkItem::Kind_IsValid(item.kind()))
+  if (item.key().empty() || item.key().size() > kObjectKeyBytesMax || !is_utf8(item.key()) ||
+      item.key().find('\0') != std::string::npos || !rows::LinkItem::Kind_IsValid(item.kind()))
     return fail(ErrorCode::kInvalid, "this is no version of an object");
   const bool deletes = item.kind() == rows::LinkItem::REMOVED || item.version().deletion();
   if (may(deletes ? LinkRight::kDelete : LinkRight::kWrite, item.key())) return {};
@@ -57,7 +58,7 @@ Task<Result<std::string>> Receiver::serve(OpenBucket bucket, BodySource& body, L
                                           TimePoint deadline) {
   if (!may(LinkRight::kWrite, ""))
     co_return fail(ErrorCode::kDenied, "The key lacks the right s3:ReplicateObject.");
-  ReceivedRequest request(body);
+  ReceivedRequest request(body, room_);
   Asked asked{std::move(bucket), {}, std::move(may), deadline, {}};
   CO_TRY(asked.call, co_await request.read_call());
   if (!rows::LinkCall::Verb_IsValid(asked.call.verb()))

@@ -43,6 +43,7 @@ class Receiver {
 
   Store& store_;
   Reach reach_;
+  Semaphore room_{kLinkCallsBytesMax};
 };
 
 }  // namespace covey

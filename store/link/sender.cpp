@@ -12,6 +12,10 @@ namespace {
 constexpr size_t kLoadsAtOnce = 6;
 constexpr Duration kLookAtLinkEvery = std::chrono::seconds(1);
 constexpr Duration kCarrierIdleAfter = std::chrono::minutes(5);  // then its connections go
+// A line fails after a minute without progress. So a probe that takes longer has a large body, and
+// gets through.
+constexpr Duration kProbeAloneFor = std::chrono::seconds(90);
+constexpr Duration kForgetEndedEvery = std::chrono::minutes(10);
 constexpr Duration kLookAtKeysEvery = std::chrono::milliseconds(50);
 
 uint32_t local_minute(WallTime now) {
@@ -30,14 +34,8 @@ Task<void> Sender::run() {
     woken_.reset();
     follow_link();
     start_sends();
-    TimePoint until = clock.after(kLookAtLinkEvery);
-    if (clock.now() < breaker_.not_before()) until = std::min(until, breaker_.not_before());
-    if (stopping_) break;
-    const bool woken = co_await woken_.wait_until(clock, until);
-    if (!woken)
-      std::erase_if(lanes_, [](const auto& one) {
-        return one.second.use_count() == 1 && !one.second->alive();
-      });
+    if (clock.now() - forgotten_at_ > kForgetEndedEvery) forget_ended();
+    if (!stopping_) co_await woken_.wait_until(clock, clock.after(kLookAtLinkEvery));
   }
   co_await sends_.join();
   carrier_.reset();
@@ -56,12 +54,27 @@ const std::shared_ptr<Lane>& Sender::lane(const FeedName& feed) {
   return known;
 }
 
+Sender::OfBucket& Sender::of_bucket(const std::string& name) {
+  return buckets_.try_emplace(name, OfBucket{Breaker(runtime_)}).first->second;
+}
+
+void Sender::forget_ended() {
+  forgotten_at_ = runtime_.clock.now();
+  std::erase_if(
+      lanes_, [](const auto& one) { return one.second.use_count() == 1 && !one.second->alive(); });
+  std::set<std::string> sent;
+  for (const auto& [feed, one] : lanes_)
+    if (const FeedWorker* worker = deps_.lanes.teller.find(feed))
+      sent.insert(worker->row().bucket());
+  std::erase_if(buckets_, [&sent](const auto& one) { return !sent.contains(one.first); });
+}
+
 void Sender::ready(const FeedName& feed) {
   if (ready_.insert(feed).second) woken_.set();
 }
 
 void Sender::retry() {
-  breaker_.probe_now();
+  for (auto& [name, bucket] : buckets_) bucket.breaker.probe_now();
   for (const auto& [feed, one] : lanes_) one->retry(), ready_.insert(feed);
   woken_.set();
 }
@@ -73,7 +86,8 @@ void Sender::forget() {
 void Sender::follow_link() {
   LinkRef now = deps_.links.find(name_);
   const bool idle = under_way_ == 0 && runtime_.clock.now() - last_sent_ > kCarrierIdleAfter;
-  if (now != link_) breaker_.probe_now();
+  if (now != link_)
+    for (auto& [name, bucket] : buckets_) bucket.breaker.probe_now();
   if (carrier_ && (now != link_ || idle)) std::exchange(carrier_, nullptr)->interrupt();
   link_ = std::move(now);
   open_ = link_ && !link_->paused() && !stopping_;
@@ -87,12 +101,19 @@ void Sender::follow_link() {
   throttle_.set_open(open_);
 }
 
+// A feed that has to wait is announced again each second.
 void Sender::start_sends() {
-  while (open_ && !ready_.empty() && runtime_.clock.now() >= breaker_.not_before()) {
-    const bool probes = breaker_.is_open();
-    if (under_way_ >= (probes ? 1 : kLoadsAtOnce)) return;
+  while (open_ && !ready_.empty() && under_way_ < kLoadsAtOnce) {
     const auto next = ready_.upper_bound(last_);
     const FeedName feed = last_ = next == ready_.end() ? *ready_.begin() : *next;
+    const FeedWorker* worker = deps_.lanes.teller.find(feed);
+    OfBucket* bucket = worker ? &of_bucket(worker->row().bucket()) : nullptr;
+    const bool probes = bucket && bucket->breaker.is_open();
+    if (!bucket || (probes && runtime_.clock.now() <
+                                  std::max(bucket->breaker.not_before(), bucket->probed_until))) {
+      ready_.erase(feed);
+      continue;
+    }
     if (!carrier_)
       carrier_ = deps_.make_carrier(
           link_, {runtime_, deps_.store, throttle_, deps_.lanes.settings.piece_bytes});
@@ -102,6 +123,8 @@ void Sender::start_sends() {
       ready_.erase(feed);
       continue;
     }
+    if (probes && !load->things.empty())
+      bucket->probed_until = runtime_.clock.after(kProbeAloneFor);
     ++under_way_;
     sends_.spawn(send(feed, lane(feed), std::move(*load)));
   }
@@ -112,19 +135,21 @@ Task<void> Sender::send(FeedName feed, std::shared_ptr<Lane> lane, Load load) {
     co_await lane->fetch(load.from, link_);
   } else {
     const std::shared_ptr<Carrier> carrier = carrier_;
-    const uint64_t failures = breaker_.failures();
+    const std::string name = load.bucket;
+    const uint64_t failures = of_bucket(name).breaker.failures();
     const std::vector<Carried> results = co_await carry(feed, carrier, load);
     count(load, results);
-    const std::string bucket = load.bucket;
     const bool works = lane->carried(std::move(load), results);
     const auto worst = std::max_element(
         results.begin(), results.end(),
         [](const Carried& a, const Carried& b) { return a.outcome.kind < b.outcome.kind; });
+    OfBucket& bucket = of_bucket(name);
     // Loads that were under way together count as one try, and an interrupted one as none.
-    if (failures == breaker_.failures() && carrier == carrier_ && open_) {
-      if (works) breaker_.worked();
-      if (!works) breaker_.failed(worst->outcome.said), ++counts_[bucket].failures;
-      if (!works) log_debug("the link {} sent nothing: {}", name_, breaker_.error());
+    if (failures == bucket.breaker.failures()) bucket.probed_until = TimePoint();
+    if (failures == bucket.breaker.failures() && carrier == carrier_ && open_) {
+      if (works) bucket.breaker.worked();
+      if (!works) bucket.breaker.failed(worst->outcome.said);
+      if (!works) log_debug("the link {} sent nothing of {}: {}", name_, name, worst->outcome.said);
     }
   }
   co_await runtime_.loop.yield();  // a load that ends at once must not hold up the loop
@@ -173,7 +198,7 @@ Task<std::vector<Carried>> Sender::carry(FeedName feed, std::shared_ptr<Carrier>
 }
 
 void Sender::count(const Load& load, const std::vector<Carried>& results) {
-  Counts& counts = counts_[load.bucket];
+  OfBucket& counts = of_bucket(load.bucket);
   for (size_t i = 0; i < results.size(); ++i) {
     if (results[i].sent) ++counts.sent, counts.sent_bytes += load.things[i].bytes;
     if (load.from == Load::From::kWalk && results[i].outcome.kind != SendOutcome::Kind::kAway)
@@ -186,13 +211,15 @@ void Sender::report(rows::LinkReport& report, const FeedName& feed, uint64_t bac
 }
 
 void Sender::report(rows::LinkReport& report) const {
-  if (const auto counts = counts_.find(report.bucket()); counts != counts_.end()) {
-    report.set_sent(counts->second.sent), report.set_sent_bytes(counts->second.sent_bytes);
-    report.set_walked(counts->second.walked), report.set_failures(counts->second.failures);
-  }
+  const auto known = buckets_.find(report.bucket());
+  if (known == buckets_.end()) return;
+  const OfBucket& bucket = known->second;
+  report.set_sent(bucket.sent), report.set_sent_bytes(bucket.sent_bytes);
+  report.set_walked(bucket.walked), report.set_failures(bucket.breaker.failures());
   const bool has_work = report.waiting() + report.walking() + report.failed() > 0;
-  if (!breaker_.is_open() || !has_work || !report.error().empty()) return;
-  report.set_error(breaker_.error()), report.set_failing_since_ms(breaker_.failing_since().ms);
+  if (!bucket.breaker.is_open() || !has_work || !report.error().empty()) return;
+  report.set_error(bucket.breaker.error());
+  report.set_failing_since_ms(bucket.breaker.failing_since().ms);
 }
 
 }  // namespace covey

@@ -1,5 +1,6 @@
-// Sender: sends the feeds that this node holds over one link. The feeds take turns. While the link
-// is in trouble, single things probe it, with growing pauses.
+// Sender: sends the feeds that this node holds over one link. The feeds take turns. While a bucket
+// does not get through, single things of it probe the link, with growing pauses. Each bucket has
+// its own breaker, because the other side may refuse one bucket only.
 //
 // Loop thread only.
 #pragma once
@@ -24,11 +25,7 @@ class Sender {
   };
   // Everything in `deps` outlives it.
   Sender(const Deps& deps, std::string link)
-      : deps_(deps),
-        runtime_(deps.lanes.runtime),
-        name_(std::move(link)),
-        throttle_(runtime_),
-        breaker_(runtime_) {}
+      : deps_(deps), runtime_(deps.lanes.runtime), name_(std::move(link)), throttle_(runtime_) {}
 
   // Completes after stop(), when nothing is under way.
   Task<void> run();
@@ -48,12 +45,16 @@ class Sender {
   void report(rows::LinkReport& report) const;
 
  private:
-  struct Counts {
-    uint64_t sent = 0, sent_bytes = 0, walked = 0, failures = 0;
+  struct OfBucket {
+    Breaker breaker;
+    TimePoint probed_until;  // a probe is under way
+    uint64_t sent = 0, sent_bytes = 0, walked = 0;
   };
   using BusyKey = std::pair<BucketId, std::string>;
 
   const std::shared_ptr<Lane>& lane(const FeedName& feed);
+  OfBucket& of_bucket(const std::string& name);
+  void forget_ended();
   void follow_link();
   void start_sends();
   Task<void> send(FeedName feed, std::shared_ptr<Lane> lane, Load load);
@@ -66,19 +67,18 @@ class Sender {
   Runtime runtime_;
   const std::string name_;
   Throttle throttle_;
-  Breaker breaker_;
   LinkRef link_;
   std::shared_ptr<Carrier> carrier_;  // null: nothing was sent for a while
   std::map<FeedName, std::shared_ptr<Lane>> lanes_;
   std::set<FeedName> ready_;
   FeedName last_;
   std::set<BusyKey> busy_keys_;
-  std::map<std::string, Counts> counts_;  // by bucket
+  std::map<std::string, OfBucket> buckets_;  // by name; those with a lane
   Scope sends_;
   Event woken_;
   size_t under_way_ = 0, sharing_ = 1;
   bool open_ = false, stopping_ = false;
-  TimePoint last_sent_;
+  TimePoint last_sent_, forgotten_at_;
 };
 
 }  // namespace covey

@@ -39,11 +39,12 @@ std::string gist_of(Rule rule, bool with_choices) {
   rule.clear_storage_class();
   if (with_choices) return rule.SerializeAsString();
   rule.clear_priority(), rule.clear_existing(), rule.clear_markers(), rule.clear_removals();
-  rule.clear_replicas();
+  rule.clear_replicas(), rule.clear_disabled();
   return rule.SerializeAsString();
 }
 
-// A rule that stays keeps its date, and starts no walk.
+// A rule that stays keeps its date, and starts no walk. Every other rule starts one, also without
+// `existing`: what is written before the feeds follow the rule has no change row.
 void date_rules(rows::LinkRules& rules, const rows::LinkRules& before, const BucketState& bucket,
                 std::string_view walk, WallTime now) {
   uint64_t next_walk = bucket.generation + 1;
@@ -56,7 +57,7 @@ void date_rules(rows::LinkRules& rules, const rows::LinkRules& before, const Buc
     const Rule *stays = same[gist_of(rule, true)], *older = alike[gist_of(rule, false)];
     rule.set_since_ms(older ? older->since_ms() : now.ms);
     rule.set_walk(stays ? stays->walk() : 0);
-    if ((!stays && rule.existing()) || rule.link() == walk) rule.set_walk(next_walk);
+    if (!stays || rule.link() == walk) rule.set_walk(next_walk);
   }
 }
 

@@ -18,7 +18,10 @@ struct Waiting {
   Changed thing;
   uint64_t bytes = 0;  // of its body, if that may have to go
   Rank position;       // in the shortcut
-  std::string behind;  // in the walk: where that goes on afterwards
+  // In the walk.
+  std::string behind;  // where that goes on afterwards
+  std::string id;      // the random part of the version's id; empty in a key without versions
+  bool null = false;
 };
 
 inline Waiting waiting_of(std::string key, const rows::ChangeRow& change) {
@@ -27,7 +30,8 @@ inline Waiting waiting_of(std::string key, const rows::ChangeRow& change) {
   const bool details = change.name() >= Row::TRANSITION && change.name() <= Row::LEGAL_HOLD;
   if (details) one.thing.why = Changed::Why::kDetails;
   if (!details) one.bytes = change.size();
-  if (change.order() == kEveryOrder) one.thing.order.reset(), one.thing.why = Changed::Why::kExists;
+  if (change.name() == Row::SETTLED) one.thing.why = Changed::Why::kExists;
+  if (change.order() == kEveryOrder) one.thing.order.reset();
   one.thing.expired = change.name() == Row::EXPIRE;
   return one;
 }

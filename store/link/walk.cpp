@@ -40,6 +40,8 @@ Task<Status> LinkWalk::fetch(FeedHolder& holder, FeedName feed, rows::Subscriber
     const uint64_t order = table == TableId::kHeads ? row.order() : order_of_version_key(one.key);
     page.push_back(
         {{key, order, Changed::Why::kExists}, row.size(), {}, walk_place(table, one.key + '\0')});
+    if (order > 0 || table != TableId::kHeads) page.back().id = id_of(row);
+    page.back().null = row.null_version();
   }
   std::reverse(page.begin(), page.end());
   end = found.size() < kWalkPage ? behind_table(table, plain)

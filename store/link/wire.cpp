@@ -1,9 +1,13 @@
 #include "store/link/wire.h"
 
 #include "base/core/codec.h"
+#include "proto/field_count.h"
 
 namespace covey {
 namespace {
+
+// Enough for the 10,000 parts of an object, with their checksums.
+constexpr size_t kCallFieldsMax = 200'000;
 
 class RequestReader final : public BodyReader {
  public:
@@ -49,7 +53,11 @@ Task<Result<rows::LinkCall>> ReceivedRequest::read_call() {
   CO_TRY(std::string length, co_await read(sizeof(uint32_t)));
   const size_t bytes = Reader(length).u32();
   if (bytes > kLinkCallBytesMax) co_return not_a_call();
+  co_await room_.acquire(bytes);
+  held_ = bytes;
   CO_TRY(std::string encoded, co_await read(bytes));
+  size_t fields = kCallFieldsMax;
+  if (!count_fields(encoded, *rows::LinkCall::descriptor(), fields)) co_return not_a_call();
   rows::LinkCall call;
   if (!call.ParseFromString(encoded) || static_cast<size_t>(call.items_size()) > kLinkItemsMax)
     co_return not_a_call();

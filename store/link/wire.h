@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/async/event.h"
 #include "base/core/limits.h"
 #include "proto/link.pb.h"
 #include "store/objects/bodies/body.h"
@@ -12,7 +13,8 @@
 namespace covey {
 
 inline constexpr size_t kLinkCallBytesMax = 4 * kMiB;
-inline constexpr size_t kLinkItemsMax = 64;  // in one call
+inline constexpr size_t kLinkCallsBytesMax = 24 * kMiB;  // of all that a node works on
+inline constexpr size_t kLinkItemsMax = 64;              // in one call
 inline constexpr size_t kLinkListedMax = 256;
 inline constexpr size_t kLinkPathMax = 8;  // buckets that a HELLO passes
 
@@ -27,8 +29,11 @@ LinkRequest link_request(const rows::LinkCall& call, std::unique_ptr<BodyReader>
 // Reads the call of a request, and is then the source of its piece.
 class ReceivedRequest final : public BodySource {
  public:
-  // `body` outlives it.
-  explicit ReceivedRequest(BodySource& body) : body_(body) {}
+  // Both outlive it. It waits for the bytes of its call in `room`, and holds them until it ends.
+  ReceivedRequest(BodySource& body, Semaphore& room) : body_(body), room_(room) {}
+  ~ReceivedRequest() override { room_.release(held_); }
+  ReceivedRequest(const ReceivedRequest&) = delete;
+  ReceivedRequest& operator=(const ReceivedRequest&) = delete;
 
   // Unless a piece follows, the whole request is read and verified. Errors: kInvalid, and those of
   // the body.
@@ -42,6 +47,8 @@ class ReceivedRequest final : public BodySource {
   Task<Result<std::string>> read(size_t bytes);
 
   BodySource& body_;
+  Semaphore& room_;
+  size_t held_ = 0;
   int64_t call_bytes_ = 0;
 };
 

@@ -223,6 +223,7 @@ Result<std::vector<UploadInfo>> Expirer::due_uploads(const Shard& at) const {
       if (entry.tombstone) continue;
       if (!upload.ParseFromArray(entry.row.data(), static_cast<int>(entry.row.size())))
         return fail(ErrorCode::kCorrupt, "an upload row does not decode");
+      if (!upload.transfer().empty()) continue;  // a link may need days for one
       const WallTime begun{upload.started_ms()};
       auto abort = abort_of(at.bucket->lifecycle, upload.key(), begun, day_);
       if (upload.state() == rows::UploadRow::OPEN && abort && abort->at <= at.now)

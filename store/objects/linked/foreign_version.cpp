@@ -13,7 +13,6 @@
 namespace covey {
 namespace {
 
-constexpr int kLockStatementsMax = 64;  // one for each bucket that has changed the lock
 constexpr size_t kForeignTextMax = 256;
 constexpr int64_t kForeignTimeMax = 253'402'300'799'999;  // the end of the year 9999
 
@@ -31,14 +30,14 @@ bool has_only(std::string_view text, std::string_view beside_letters) {
 
 bool is_time(int64_t ms) { return ms >= 0 && ms <= kForeignTimeMax; }
 
+bool is_stamp(uint64_t stamp) { return !is_marked(stamp) && leaves_room(stamp); }
+
 bool is_good(const rows::LockMessage& lock) {
   return lock.mode() <= 2 && lock.hold() <= 2 && is_time(lock.until_ms());
 }
 
 bool is_good(const rows::LockStatements& said) {
-  return said.statements_size() <= kLockStatementsMax && said.seen_size() <= kLockStatementsMax &&
-         std::all_of(said.seen().begin(), said.seen().end(),
-                     [](uint64_t stamp) { return !is_marked(stamp); }) &&
+  return std::all_of(said.seen().begin(), said.seen().end(), is_stamp) &&
          std::all_of(said.statements().begin(), said.statements().end(),
                      [](const auto& one) { return is_good(one.lock()); });
 }
@@ -77,10 +76,10 @@ Status check_version(const rows::HeadRow& version) {
   if (!is_time(version.modified_ms())) return bad_version("date");
   if (!version.storage_class().empty() && !is_storage_class(version.storage_class()))
     return bad_version("storage class");
-  if (is_marked(version.tags_stamp()) || is_marked(version.acl_stamp()))
+  if (!is_stamp(version.tags_stamp()) || !is_stamp(version.acl_stamp()))
     return bad_version("stamp");
   if (!is_good(version.lock()) || !is_good(version.retentions()) || !is_good(version.holds()) ||
-      !is_time(version.compliance_until_ms()))
+      !has_few_statements(version) || !is_time(version.compliance_until_ms()))
     return bad_version("lock");
   TRY_STATUS(check_digests(version.etag(), version.checksum()));
   return check_headers(version);

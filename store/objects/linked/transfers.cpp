@@ -15,6 +15,7 @@ namespace {
 
 constexpr size_t kUploadsLookedAtMax = 1000;  // of one key
 constexpr int kFinishTriesMax = 4;
+constexpr Duration kTransferRenewedEvery = std::chrono::minutes(10);
 
 std::string transfer_name(const rows::HeadRow& theirs, uint64_t piece_bytes) {
   std::string name = theirs.id();
@@ -136,6 +137,14 @@ Task<Status> Transfers::put_piece(OpenBucket at, std::string key, UploadId id, u
                                   BodySource& body, TimePoint deadline) {
   if (number == 0 || number > kPiecesMax) co_return fail(ErrorCode::kInvalid, "no such piece");
   CO_TRY(UploadAt upload, co_await find_open(std::move(at), key, id, deadline));
+  if (admission_.limited(upload.at)) {  // as a part has to
+    const auto least = static_cast<uint64_t>(std::max<int64_t>(0, body.declared_bytes()));
+    CO_TRY(QuotaShare fits, co_await admission_.admit(upload.at, key, least, deadline));
+  }
+  // A transfer expires only when its pieces stop coming. If this write fails, the next piece tries.
+  const int64_t used_ms = std::max(upload.row.started_ms(), upload.row.claimed_ms());
+  if (runtime_.clock.wall_now().ms - used_ms > ms_of(kTransferRenewedEvery))
+    (void)co_await move(upload, rows::UploadRow::OPEN, deadline);
   const VersionId data = runtime_.rng.id<VersionId>();
   const Encryption encryption = from_message(upload.row.attributes().encryption());
   CO_TRY(StoredBody stored, co_await bodies_.store(upload.at, std::move(key), data, number,
@@ -149,8 +158,8 @@ Task<Status> Transfers::move(UploadAt& upload, rows::UploadRow::State to, TimePo
   from.push_back(upload.row.state());
   upload.row.set_state(to);
   const int64_t now_ms = runtime_.clock.wall_now().ms;
-  if (to == rows::UploadRow::COMPLETING) upload.row.set_claimed_ms(now_ms);
-  if (to != rows::UploadRow::COMPLETING) upload.row.set_ended_ms(now_ms);
+  if (in_progress(upload.row)) upload.row.set_claimed_ms(now_ms);
+  if (!in_progress(upload.row)) upload.row.set_ended_ms(now_ms);
   std::string any;
   co_return co_await uploads_.set(upload.at, upload.row, std::move(from), any, deadline);
 }

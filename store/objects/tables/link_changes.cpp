@@ -26,6 +26,12 @@ struct LinkedKey {
 tl::unexpected<Error> known_already() { return fail(ErrorCode::kAlreadyExists, "nothing is new"); }
 tl::unexpected<Error> not_here() { return fail(ErrorCode::kNoSuchVersion, "no such version"); }
 
+Status check_merged(rows::HeadRow merged, const rows::HeadRow& theirs) {
+  merge_locks(merged, theirs);
+  if (has_few_statements(merged)) return {};
+  return fail(ErrorCode::kInvalid, "too many buckets have changed the version's locks");
+}
+
 Result<LinkedKey> linked_key(std::optional<rows::HeadRow> head, std::string_view remains,
                              const std::vector<std::vector<CompanionRow>>& looked,
                              const rows::HeadRow& theirs) {
@@ -124,9 +130,10 @@ Status bury(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
     keep_head(change, at, version.order());  // its change row brings the version back there
     return {};
   }
+  const bool released = merge_locks(version, theirs);  // a hold may have ended before the removal
   if (want.keep() && !version.deletion()) {
-    if (version.removed_ms() != 0) return known_already();
-    version.set_removed_ms(want.now_ms());
+    if (version.removed_ms() != 0 && !released) return known_already();
+    if (version.removed_ms() == 0) version.set_removed_ms(want.now_ms());
     change.replace(std::move(*at.head), version);
     rows::HeadRow reply;
     reply.set_order(version.order());
@@ -134,7 +141,6 @@ Status bury(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
     return {};
   }
   // Whoever removed it there has seen every lock, and had the right to bypass governance.
-  merge_locks(version, theirs);
   TRY_STATUS(may_remove(version, {want.passed_ms(), true}));
   change.keep_grave(grave_of(version, want.now_ms()));
   return change.remove(std::move(*at.head), version, at.below);
@@ -187,6 +193,9 @@ Result<RegisterTable::Write> apply_of_link(std::string_view key, std::optional<r
                                            const rows::HeadMutation& want) {
   TRY(rows::HeadRow theirs, parse_head(want.row()));
   TRY(LinkedKey at, linked_key(std::move(head), remains, looked, theirs));
+  if (at.version || at.grave) {
+    TRY_STATUS(check_merged(at.version ? *at.version : *at.grave, theirs));
+  }
   VersionWrite change{key, {}};
   TRY_STATUS(change_key_for_link(change, std::move(at), std::move(theirs), want));
   return std::move(change.write);

@@ -195,6 +195,12 @@ bool outweighs(const rows::HeadRow& version, const rows::HeadRow& grave) {
   return false;
 }
 
+bool has_few_statements(const rows::HeadRow& version) {
+  return std::max({version.retentions().statements_size(), version.retentions().seen_size(),
+                   version.holds().statements_size(), version.holds().seen_size()}) <=
+         kLockStatementsMax;
+}
+
 bool has_locks(const rows::HeadRow& version) {
   return version.lock().ByteSizeLong() > 0 || version.has_retentions() || version.has_holds() ||
          version.compliance_until_ms() != 0;

@@ -38,6 +38,9 @@ bool merge_locks(rows::HeadRow& mine, const rows::HeadRow& theirs);
 rows::HeadRow grave_of(const rows::HeadRow& version, int64_t now_ms);
 // Whether the version has a lock that its removal had not seen, be it over or not.
 bool outweighs(const rows::HeadRow& version, const rows::HeadRow& grave);
+// Each bucket that changes a lock adds a statement, and leaves its mark.
+inline constexpr int kLockStatementsMax = 64;
+bool has_few_statements(const rows::HeadRow& version);
 bool has_locks(const rows::HeadRow& version);
 
 // As in lock.h, for every statement that binds the version.

@@ -301,3 +301,37 @@ TEST_CASE_FIXTURE(Sites, "a request that is cut or made up is refused") {
                                  std::string("\xff\xff\xff\xff")})
     EXPECT(loop.run(serve("y", bad)).is(ErrorCode::kInvalid));
 }
+
+TEST_CASE_FIXTURE(Sites, "a small request cannot take much memory, or name a key that S3 cannot") {
+  auto post = [this](const rows::LinkCall& call) {
+    return loop.run(
+        serve("y", std::string(loop.run(link_request(call, nullptr, 0).body->next())->view())));
+  };
+  rows::LinkCall call;
+  call.set_verb(rows::LinkCall::TELL);
+  rows::LinkItem& item = *call.add_items();
+  item.mutable_version()->set_version(std::string(VersionId::kSize, 'v'));
+  for (const std::string& key : {std::string("k"), std::string("a\0b", 3), std::string("\xff")}) {
+    item.set_key(key);
+    rows::LinkAnswer answer;
+    REQUIRE(answer.ParseFromString(post(call).value()));
+    EXPECT(answer.verdicts(0).kind() ==
+           (key == "k" ? rows::LinkVerdict::WANTED : rows::LinkVerdict::REFUSED));
+  }
+  for (int i = 0; i < 100'000; ++i) item.mutable_version()->add_extents();
+  EXPECT(post(call).is(ErrorCode::kInvalid));
+}
+
+TEST_CASE_FIXTURE(Sites, "a backup hears of a release with the removal, and sends nothing back") {
+  REQUIRE(loop.run(store->buckets().set("y", kKeepRemovedSetting, "1000", later())));
+  const std::string id = write("x", "v");
+  lock("x", id, {.legal_hold = true});
+  send("x");
+  lock("x", id, {.legal_hold = false});
+  REQUIRE(drop("x", id));
+  send("x");
+  EXPECT(info("y", id).lock.legal_hold == false);
+  requests.clear();
+  send("y");
+  EXPECT(requests.empty());
+}

@@ -63,7 +63,23 @@ TEST_CASE("a link walks when it wishes to, and when it loses its cursor") {
   EXPECT(apply(rows::FeedMutation::FOLLOW, wanted).walk_at().empty());
 
   rows::FeedRow dropped = wanted;
-  dropped.mutable_subscribers(0)->set_cursor("9"), dropped.mutable_subscribers(0)->set_dropped(1);
+  dropped.mutable_subscribers(0)->set_cursor("9"),
+      dropped.mutable_subscribers(0)->set_dropped_ms(1);
   EXPECT(apply(rows::FeedMutation::ADVANCE, dropped).walk_at() == kWalkBegins);
   EXPECT(apply(rows::FeedMutation::WALKED, ended).walk_at() == kWalkBegins);  // of the first walk
+
+  // A drop during a walk lets that walk end, and has another one follow.
+  rows::Subscriber& walked = *ended.mutable_subscribers(0);
+  walked.set_walk(first.walk() + 1), walked.set_walk_at(kWalkBegins + "half");
+  apply(rows::FeedMutation::WALKED, ended);
+  dropped.mutable_subscribers(0)->set_cursor("99");
+  EXPECT(apply(rows::FeedMutation::ADVANCE, dropped).walk_at() == walked.walk_at());
+  walked.clear_walk_at();
+  EXPECT(apply(rows::FeedMutation::WALKED, ended).walk_at() == kWalkBegins);
+
+  link.set_passed_over(5);
+  EXPECT(apply(rows::FeedMutation::ADVANCE, wanted).passed_over() == 5);
+  EXPECT(apply(rows::FeedMutation::WALK, ended).passed_over() == 5);  // it names an older walk
+  walked.set_walk(first.walk() + 2);
+  EXPECT(apply(rows::FeedMutation::WALK, ended).passed_over() == 0);
 }
