@@ -109,7 +109,8 @@ std::string Heads::encode(const OpenBucket& at, rows::HeadMutation want) const {
     if (want.kind() != rows::HeadMutation::PUT && want.kind() != rows::HeadMutation::DELETE) {
       want.set_stamped(level >= kLinkLevel), want.set_linked(at->linked);
       want.set_keep(at->keep_removed > Duration(0));
-      if (want.now_ms() == 0) want.set_now_ms(now.ms);
+      // Locks::change dates a grave.
+      if (want.now_ms() == 0 && want.kind() != rows::HeadMutation::REMOVE) want.set_now_ms(now.ms);
     }
   }
   want.set_cause(static_cast<uint32_t>(at.cause()));

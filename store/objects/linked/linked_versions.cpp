@@ -190,11 +190,6 @@ Task<Status> LinkedVersions::bury(OpenBucket bucket, std::string key, rows::Head
                                   TimePoint deadline) {
   CO_TRY(OpenBucket at, co_await rows_.writable(std::move(bucket), deadline));
   rows::HeadMutation want = link_mutation(rows::HeadMutation::BURY, theirs);
-  // No single clock may say from when on a backup keeps the version.
-  if (at->keep_removed > Duration(0)) {
-    CO_TRY(WallTime now, co_await retained_from(rows_, at, key, deadline));
-    want.set_now_ms(now.ms);
-  }
   auto buried = co_await locks_.change(at, std::move(key), std::move(want), deadline);
   if (buried || changed_nothing(buried)) co_return Status();
   co_return tl::unexpected<Error>(std::move(buried).error());

@@ -98,6 +98,8 @@ Result<Write> remove_version(std::string_view key, rows::HeadRow head,
   if (!row) return no_such_version();
   TRY_STATUS(check_write_conditions(want.conditions(), &*row));
   TRY_STATUS(may_remove(*row, pass_of(want)));
+  if (want.linked() && want.now_ms() == 0)
+    return fail(ErrorCode::kPreconditionFailed, "the bucket was linked a moment ago");
   VersionWrite change{key, {}};
   if (want.linked()) change.keep_grave(grave_of(*row, want.now_ms()));
   TRY_STATUS(

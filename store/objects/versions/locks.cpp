@@ -36,14 +36,26 @@ Task<Status> need_lock(BucketRows& rows, OpenBucket& at, TimePoint deadline) {
 
 Task<Result<rows::HeadRow>> Locks::change(OpenBucket& at, std::string key, rows::HeadMutation want,
                                           TimePoint deadline) {
+  // No single clock may say from when on a grave stays, or a backup keeps a version.
+  const bool buries = want.kind() == rows::HeadMutation::BURY ||
+                      (want.kind() == rows::HeadMutation::REMOVE && at->linked);
+  if (buries) {
+    CO_TRY(WallTime now, co_await retained_from(rows_, at, key, deadline));
+    want.set_now_ms(now.ms);
+  }
   rows::HeadMutation first = want;
   std::string made;
   std::vector<Attachment> none;
   auto done = co_await heads_.change(at, key, std::move(first), made, std::move(none), deadline);
+  const bool undated = want.kind() == rows::HeadMutation::REMOVE && !buries && at->linked;
+  if (undated && done.is(ErrorCode::kPreconditionFailed))
+    co_return co_await change(at, std::move(key), std::move(want), deadline);
   std::optional<WallTime> until;
   if (!done) until = locked_until(done.error());
   if (!until || runtime_.clock.wall_now() < *until) co_return done;
   CO_TRY(WallTime passed, co_await time_passed(rows_, at, key, deadline));
+  if (want.now_ms() == 0 && want.kind() == rows::HeadMutation::REMOVE)
+    want.set_now_ms(passed.ms);  // the bucket may be linked by now
   if (passed < *until) co_return done;
   want.set_passed_ms(passed.ms);
   std::vector<Attachment> nothing;
