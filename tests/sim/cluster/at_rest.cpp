@@ -1,4 +1,5 @@
 #include "tests/sim/cluster/at_rest.h"
+#include "store/feed/tables.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +19,40 @@ constexpr size_t kListedAtOnce = 256;
 constexpr Duration kIdleWithin = 1min;
 constexpr Duration kAgreeWithin = 3min;
 
+// Describes the first row that is no tombstone of a waiting row or of a grave. Empty: there is
+// none.
+std::string live_row(Kv& kv, TableId table) {
+  for (auto row = kv.scan(table_begin(table), table_end(table)); row->valid(); row->next()) {
+    const FeedName feed =
+        feed_of(Reader(row->key().substr(1)).u16_be(), row->key().substr(kStorePrefixBytes));
+    const std::string where = fmt::format("in partition {}, whose floor is {}", feed.partition,
+                                          rank_text(committed_floor(kv, feed).value_or(Rank{})));
+    auto entry = view_entry(row->value());
+    if (table == TableId::kPositions || !entry) return where;
+    if (table != TableId::kChanges && entry->tombstone) continue;
+    return fmt::format("of rank {}{} {}", rank_text(entry->rank),
+                       entry->committed ? "" : ", in doubt,", where);
+  }
+  return {};
+}
+
 }  // namespace
+
+std::string rank_text(const Rank& rank) {
+  return fmt::format("{}.{}.{}", rank.ballot.epoch, rank.ballot.counter, rank.seq);
+}
+
+std::string AtRest::row_left(const std::vector<TableId>& tables) {
+  for (SimNode* node : world_.in_service()) {
+    if (!node->serving()) continue;
+    for (TableId table : tables) {
+      if (const std::string row = live_row(node->now()->kv(), table); !row.empty())
+        return fmt::format("n{} keeps a row of table {:#x} {}", node->number,
+                           static_cast<int>(table), row);
+    }
+  }
+  return {};
+}
 
 // Why not every replica is known to have everything; empty: each is.
 std::string AtRest::not_converged() {
@@ -70,8 +104,7 @@ size_t AtRest::parts_left(SimNode& node) {
 
 // Waits until what nothing refers to any more is gone; what is left is checked afterwards. What a
 // copy refers to stays.
-void AtRest::reclaim() {
-  size_t copies = world_.history.copies();
+void AtRest::reclaim(size_t copies) {
   auto reclaimed = [this, copies] {
     std::vector<SimNode*> up = world_.in_service();
     return std::all_of(up.begin(), up.end(), [&](SimNode* node) {

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "tests/sim/cluster/world.h"
 
 namespace covey::sim {
+
+std::string rank_text(const Rank& rank);
 
 class AtRest {
  public:
@@ -16,11 +19,14 @@ class AtRest {
   void converge();
   // What nothing refers to any more is given back; what is left is checked afterwards. What a copy
   // refers to stays.
-  void reclaim();
+  void reclaim(size_t copies);
   // Every copy is read; what is bad is found, and the others' copies take its place.
   void scrub();
   // After the clients have gone nothing may be left that waits for anything, or is kept for it.
   void check_idle();
+  // Describes a row of one of these tables of the feeds that some node keeps. Empty: there is none.
+  // It does not wait.
+  std::string row_left(const std::vector<TableId>& tables);
 
  private:
   std::string not_converged();

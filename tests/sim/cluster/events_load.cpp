@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "store/feed/tables.h"
+#include "tests/sim/cluster/at_rest.h"
+#include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/versions_load.h"
 
 namespace covey::sim {
@@ -12,6 +14,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration kEventsDeadline = 10s;
 constexpr Duration kToldWithin = 4min;
+constexpr size_t kSubscribedSite = 1;
 constexpr const char *kPush = "push", *kQueue = "queue", *kFlip = "flip", *kWatcher = "watcher";
 
 class SimSink final : public EventSink {
@@ -31,36 +34,19 @@ class SimSink final : public EventSink {
   std::string target_;
 };
 
-std::string rank_text(const Rank& rank) {
-  return fmt::format("{}.{}.{}", rank.ballot.epoch, rank.ballot.counter, rank.seq);
-}
-
-// Describes the first row that is no tombstone of a waiting row. Empty: there is none.
-std::string live_row(Kv& kv, TableId table) {
-  for (auto row = kv.scan(table_begin(table), table_end(table)); row->valid(); row->next()) {
-    const FeedName feed =
-        feed_of(Reader(row->key().substr(1)).u16_be(), row->key().substr(kStorePrefixBytes));
-    const std::string where = fmt::format("in partition {}, whose floor is {}", feed.partition,
-                                          rank_text(committed_floor(kv, feed).value_or(Rank{})));
-    auto entry = view_entry(row->value());
-    if (table == TableId::kPositions || !entry) return where;
-    if (table == TableId::kWaiting && entry->tombstone) continue;
-    return fmt::format("of rank {}{} {}", rank_text(entry->rank),
-                       entry->committed ? "" : ", in doubt,", where);
-  }
-  return {};
-}
-
 }  // namespace
 
-EventsLoad::EventsLoad(World& world, VersionsLoad* versions, SimRng rng)
+EventsLoad::EventsLoad(World& world, VersionsLoad* versions, LinksLoad* links, SimRng rng)
     : world_(world),
       versions_(versions),
+      links_(links),
       rng_(rng),
       late_(rng_.chance(0.25)),
       refuses_(rng_.chance(0.4)) {
   buckets_[world.bucket->name].bucket = world.bucket;
   if (versions) buckets_[versions->state()->name].bucket = versions->state();
+  if (links)
+    buckets_[links->sites()[kSubscribedSite]->name].bucket = links->sites()[kSubscribedSite];
   for (auto& node : world.nodes)
     node->make_sink = [this](Incarnation& from, const rows::TargetRow& target) {
       return std::make_unique<SimSink>(*this, from, target.name());
@@ -220,10 +206,10 @@ Task<void> EventsLoad::watch() {
 
 // ---- in the end
 
-Task<Result<std::set<std::string>>> EventsLoad::list_versions(At at) {
+Task<Result<std::set<std::string>>> EventsLoad::list_versions(At at, BucketRef bucket) {
   std::set<std::string> ids;
   ListVersionsRequest request;
-  request.bucket = versions_->state();
+  request.bucket = std::move(bucket);
   CO_TRY(ListVersionsResult all, co_await at->objects().list_versions(
                                      std::move(request), at->clock().after(kEventsDeadline)));
   for (const ListedVersion& one : all.versions) ids.insert(one.version_id);
@@ -260,17 +246,24 @@ Task<std::string> EventsLoad::untold() {
       if (!wrong.empty()) co_return name + ": " + wrong;
     }
   }
-  if (!versions_) co_return std::string();
-  auto listed = co_await list_versions(at);
-  if (!listed) co_return to_string(listed.error());
-  listed_ = std::move(*listed);
-  Subscribed& kept = buckets_.at(versions_->state()->name);
   judged.erase(kWatcher);
-  for (const std::string& name : judged) {
-    std::string wrong = kept.logs[name].all_versions(listed_, versions_->deeds(), kept.since_ns);
-    if (!wrong.empty()) co_return name + ": " + wrong;
+  for (auto& [bucket, kept] : buckets_) {
+    if (&kept == &plain) continue;
+    auto listed = co_await list_versions(at, kept.bucket);
+    if (!listed) co_return to_string(listed.error());
+    const VersionDeeds deeds =
+        is_site(bucket) ? links_->log().acknowledged_at(kSubscribedSite) : versions_->deeds();
+    for (const std::string& name : judged) {
+      std::string wrong = kept.logs[name].all_versions(*listed, deeds, kept.since_ns);
+      if (!wrong.empty()) co_return fmt::format("{} of {}: {}", name, bucket, wrong);
+    }
+    if (!is_site(bucket)) listed_ = std::move(*listed);
   }
   co_return std::string();
+}
+
+bool EventsLoad::is_site(const std::string& bucket) const {
+  return links_ && bucket == links_->sites()[kSubscribedSite]->name;
 }
 
 std::string EventsLoad::never_was() {
@@ -278,6 +271,7 @@ std::string EventsLoad::never_was() {
   const bool undisturbed = knobs.faults.empty() && knobs.changes.empty() && !refuses_ &&
                            knobs.network.loss == 0 && knobs.network.straggle == 0;
   for (auto& [bucket, one] : buckets_) {
+    if (is_site(bucket)) continue;  // there a version may come back after its removal
     for (auto& [name, log] : one.logs) {
       std::string wrong = bucket == world_.bucket->name
                               ? log.only_what_was(world_.history)
@@ -292,16 +286,9 @@ std::string EventsLoad::never_was() {
 
 // For watchers changes are kept longer than a run lasts.
 std::string EventsLoad::left_behind() {
-  for (SimNode* node : world_.in_service()) {
-    if (!node->serving()) continue;
-    for (TableId table : {TableId::kChanges, TableId::kPositions, TableId::kWaiting}) {
-      if (table != TableId::kWaiting && !watched_.empty()) continue;
-      if (const std::string row = live_row(node->now()->kv(), table); !row.empty())
-        return fmt::format("n{} keeps a row of table {:#x} {}", node->number,
-                           static_cast<int>(table), row);
-    }
-  }
-  return {};
+  std::vector<TableId> tables{TableId::kWaiting};
+  if (watched_.empty()) tables.insert(tables.end(), {TableId::kChanges, TableId::kPositions});
+  return AtRest(world_).row_left(tables);
 }
 
 void EventsLoad::check() {

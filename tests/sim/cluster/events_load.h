@@ -16,12 +16,13 @@
 
 namespace covey::sim {
 
+class LinksLoad;
 class VersionsLoad;
 
 class EventsLoad {
  public:
-  // `versions`: nullptr if this seed has no such bucket.
-  EventsLoad(World& world, VersionsLoad* versions, SimRng rng);
+  // `versions`, `links`: nullptr if this seed has none. One of the linked sites gets subscribers.
+  EventsLoad(World& world, VersionsLoad* versions, LinksLoad* links, SimRng rng);
 
   // Before the first write.
   Task<Status> set_up();
@@ -51,12 +52,14 @@ class EventsLoad {
   SendOutcome::Kind answer(bool& arrives);
 
   Task<std::string> untold();
-  Task<Result<std::set<std::string>>> list_versions(At at);
+  Task<Result<std::set<std::string>>> list_versions(At at, BucketRef bucket);
+  bool is_site(const std::string& bucket) const;
   std::string never_was();
   std::string left_behind();
 
   World& world_;
   VersionsLoad* versions_;
+  LinksLoad* links_;
   SimRng rng_;
   const bool late_, refuses_;
   bool calm_ = false;  // the faults have ended: subscribers behave

@@ -91,6 +91,28 @@ void draw_events(SimRng rng, const std::string& only, Knobs& knobs) {
   knobs.small_backlog = knobs.events && rng.chance(0.1);
 }
 
+void draw_links(SimRng rng, const std::string& only, Knobs& knobs) {
+  if (!rng.chance(0.4) && only != "links") return;
+  LinkKnobs& links = knobs.links;
+  links.sites = rng.chance(0.25) ? 3 : 2;
+  links.both_ways = rng.chance(0.6);
+  links.removals = rng.chance(links.both_ways ? 0.9 : 0.7);
+  links.backup = !links.both_ways && links.removals && rng.chance(0.25);
+  links.one_writer = !links.both_ways && rng.chance(0.5);
+  links.lock = rng.chance(0.6);
+  links.late = rng.chance(0.4);
+  links.null_versions = links.late && rng.chance(0.5);
+  // Clocks that jump by an hour would end a short grave before a late request has arrived.
+  links.short_graves = rng.chance(0.25) && !knobs.has(Fault::kClockJump);
+  links.first = rng.chance(0.2);
+  if (rng.chance(0.2)) links.bytes_per_second = (knobs.huge > 0 ? 1000 : 50) * kKiB;
+  if (rng.chance(0.15)) knobs.small_backlog = true;
+  if (links.short_graves) links.settings.grave_time = kShortGraveTime;
+  links.settings.tidy_pause = std::chrono::seconds(5);
+  if (rng.chance(0.5)) links.settings.behind_after = std::chrono::seconds(1);
+  if (knobs.huge == 0 && rng.chance(0.8)) links.settings.piece_bytes = 12 * kKiB;
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -153,11 +175,28 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.encrypt = SimRng(seed).split("encrypt").chance(0.6) || only == "encrypt";
   knobs.versions = SimRng(seed).split("versions").chance(0.4) || only == "versions";
   draw_events(SimRng(seed).split("events"), only, knobs);
+  draw_links(SimRng(seed).split("links"), only, knobs);
   return knobs;
 }
 
 bool Knobs::has(Fault fault) const {
   return std::find(faults.begin(), faults.end(), fault) != faults.end();
+}
+
+std::string LinkKnobs::describe() const {
+  std::string text = fmt::format("{} sites, {}", sites, both_ways ? "both ways" : "one way");
+  const std::pair<bool, const char*> all[] = {{removals, "removals"},
+                                              {backup, "backup"},
+                                              {one_writer, "one writer"},
+                                              {lock, "lock"},
+                                              {late, "late"},
+                                              {null_versions, "null versions"},
+                                              {short_graves, "short graves"},
+                                              {first, "first"},
+                                              {bytes_per_second > 0, "slow"}};
+  for (const auto& [drawn, name] : all)
+    if (drawn) text += fmt::format(", {}", name);
+  return text;
 }
 
 std::string Knobs::describe() const {
@@ -167,7 +206,7 @@ std::string Knobs::describe() const {
       nodes, zones, clients, operations, keys,
       std::string(reclaim ? ", reclaim" : "") + (available ? ", available" : "") +
           (versions ? ", versions" : "") + (events ? ", events" : "") +
-          (encrypt ? ", encrypted" : ""),
+          (small_backlog ? ", small backlog" : "") + (encrypt ? ", encrypted" : ""),
       network.loss, network.duplicate, network.straggle,
       std::chrono::duration_cast<microseconds>(network.delay_max).count());
   for (Fault fault : faults) text += fmt::format(" {}", fault_name(fault));
@@ -176,6 +215,7 @@ std::string Knobs::describe() const {
   if (lose_majority) text += ", in the end most nodes are lost";
   if (!changes.empty()) text += fmt::format("; {} machines, changes:", machines);
   for (Change change : changes) text += fmt::format(" {}", change_name(change));
+  if (links.sites > 0) text += "; links: " + links.describe();
   return text;
 }
 

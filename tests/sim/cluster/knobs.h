@@ -8,6 +8,7 @@
 
 #include "base/async/clock.h"
 #include "base/core/limits.h"
+#include "store/link/settings.h"
 #include "store/sync/row_sync.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/sim_rng.h"
@@ -56,6 +57,25 @@ enum class Change : uint8_t {
 };
 const char* change_name(Change change);
 
+inline constexpr std::chrono::seconds kShortGraveTime{45};
+
+// Buckets that stand for linked sites, in a line (links_load.h).
+struct LinkKnobs {
+  size_t sites = 0;            // 0: this seed has no links
+  bool both_ways = false;      // else each site sends to the next one only
+  bool removals = false;       // removed versions go along
+  bool backup = false;         // the last site keeps them for some days
+  bool one_writer = false;     // clients work at the first site only
+  bool lock = false;           // all sites have object lock
+  bool late = false;           // the links are switched on under load
+  bool null_versions = false;  // and so are the versions of the first site
+  bool short_graves = false;   // graves go while the load is on
+  bool first = false;          // some prefixes go before the others
+  uint64_t bytes_per_second = 0;
+  LinkSettings settings;
+  std::string describe() const;
+};
+
 struct Knobs {
   // ---- the cluster
   size_t nodes = 3;
@@ -86,6 +106,7 @@ struct Knobs {
   bool versions = false;  // and of one that keeps versions (versions_load.h)
   // The buckets have subscribers (events_load.h); among them a watcher; with too little room.
   bool events = false, watched = false, small_backlog = false;
+  LinkKnobs links;
   bool encrypt = false;  // all bodies; their key is rotated now and then
   double huge = 0;       // bodies of several blocks; multipart uploads of several parts
   // ---- what goes wrong

@@ -6,6 +6,7 @@
 //
 // --log: what the nodes say of themselves, too. --twice runs each seed two times and compares the
 // histories' hashes; --fault has that fault only (knobs.cpp; "network": loss, delay and the like).
+// --with-links passes over the seeds that draw no links, and does not count them.
 #include <sodium.h>
 
 #include <cstdlib>
@@ -24,7 +25,7 @@ using Unsigned = unsigned long long;
 struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
-  bool twice = false;
+  bool twice = false, with_links = false;
   std::string fault, bug;
 };
 
@@ -46,6 +47,8 @@ Args parse(int argc, char** argv) {
       set_log_level("debug");
     } else if (arg == "--twice") {
       args.twice = true;
+    } else if (arg == "--with-links") {
+      args.with_links = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -53,13 +56,19 @@ Args parse(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
-                   "[--fault NAME]\n",
+                   "[--fault NAME] [--with-links]\n",
                    argv[0]);
       std::exit(2);
     }
   }
   if (args.seeds == 0) args.seeds = one ? 1 : 100;
   return args;
+}
+
+// The first one from `seed` on that is to be run.
+uint64_t next_seed(uint64_t seed, const Args& args) {
+  while (args.with_links && Knobs::draw(seed, args.fault).links.sites == 0) ++seed;
+  return seed;
 }
 
 struct Totals {
@@ -91,8 +100,9 @@ void run_seed(uint64_t seed, const Args& args, Totals& totals) {
 #ifdef COVEY_SEEDED_BUGS
 int look_for(const Args& args) {
   seeded_bug = args.bug;
-  for (uint64_t i = 0; i < args.seeds; ++i) {
-    World world(args.first + i, args.fault, args.print);
+  for (uint64_t i = 0, seed = args.first; i < args.seeds; ++i, ++seed) {
+    seed = next_seed(seed, args);
+    World world(seed, args.fault, args.print);
     if (world.run()) continue;
     std::printf("%s: caught after %llu seeds\n", args.bug.c_str(), static_cast<Unsigned>(i + 1));
     return 0;
@@ -111,8 +121,9 @@ int look_for(const Args&) {
 int run(const Args& args) {
   if (!args.bug.empty()) return look_for(args);
   Totals totals;
-  for (uint64_t i = 0; i < args.seeds; ++i) {
-    run_seed(args.first + i, args, totals);
+  for (uint64_t i = 0, seed = args.first; i < args.seeds; ++i, ++seed) {
+    seed = next_seed(seed, args);
+    run_seed(seed, args, totals);
     if ((i + 1) % 100 == 0 && i + 1 < args.seeds) {
       std::printf("%llu of %llu seeds, %llu bad\n", static_cast<Unsigned>(i + 1),
                   static_cast<Unsigned>(args.seeds), static_cast<Unsigned>(totals.bad));
@@ -125,6 +136,8 @@ int run(const Args& args) {
     std::printf(" %s %llu", name.c_str(), static_cast<Unsigned>(used));
   std::printf("\n");
   std::printf("subscribers heard %llu events\n", static_cast<Unsigned>(c.events));
+  std::printf("links made %llu requests; at the end %llu versions from other sites read\n",
+              static_cast<Unsigned>(c.link_requests), static_cast<Unsigned>(c.replicas));
   std::printf(
       "damage: %llu bits flipped, %llu files cut, %llu writes misdirected, %llu metadata rows "
       "spoilt; %llu copies were found bad, %llu fetched for them; at the end %llu copies read, "

@@ -115,6 +115,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
   tuning.unsettled_max = node_.unsettled_max;
+  tuning.links = node_.links;
   storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, *peers_,
                                        *cluster_, boot_, tuning);
   for (const std::string& dir : node_.config.data_dirs) {
@@ -155,7 +156,7 @@ Task<void> Incarnation::serve_when_ready() {
     ready = co_await cluster_->wait_ready(runtime_.clock.after(1s));
   if (scope_.stop_requested()) co_return;
   storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); },
-                  CarrierMaker());
+                  [this](LinkRef, CarrierDeps deps) { return node_.make_carrier(*this, deps); });
   cluster_->own().set_space(node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

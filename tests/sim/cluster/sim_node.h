@@ -116,6 +116,8 @@ class SimNode {
   std::function<void(const std::string&)> on_trouble = [](const std::string&) {};
   // For the targets of events. Empty: the world has none.
   std::function<std::unique_ptr<EventSink>(Incarnation&, const rows::TargetRow&)> make_sink;
+  // For links. Empty: the world has none.
+  std::function<std::unique_ptr<Carrier>(Incarnation&, CarrierDeps)> make_carrier;
   // A node here has adopted a layout.
   std::function<void(const LayoutState&)> on_layout = [](const LayoutState&) {};
 
@@ -133,6 +135,7 @@ class SimNode {
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
   size_t unsettled_max = kUnsettledMax;
+  LinkSettings links;
   Config config;
   ClusterSecret secret;
   MemoryRows rows;  // what LMDB holds

@@ -71,12 +71,13 @@ std::string miscounted(SimNode& node, PartitionId partition) {
   return difference(*counted, found);
 }
 
-Task<std::string> missized(std::shared_ptr<Incarnation> at, BucketId without, TimePoint deadline) {
+Task<std::string> missized(std::shared_ptr<Incarnation> at, std::set<BucketId> without,
+                           TimePoint deadline) {
   auto buckets = co_await at->objects().buckets().all(deadline);
   if (!buckets) co_return to_string(buckets.error());
   Usages found;
   for (const BucketRef& bucket : *buckets) {
-    if (bucket->id == without) continue;
+    if (without.contains(bucket->id)) continue;
     Usage usage;
     ListRequest objects;
     objects.bucket = bucket;
@@ -98,7 +99,7 @@ Task<std::string> missized(std::shared_ptr<Incarnation> at, BucketId without, Ti
   BucketUsage::Sizes sizes = co_await at->storage().rows().usage().ask({}, std::nullopt, deadline);
   if (!sizes.silent.empty())
     co_return fmt::format("{} partitions told nothing", sizes.silent.size());
-  sizes.buckets.erase(without);
+  for (const BucketId& id : without) sizes.buckets.erase(id);
   co_return difference(sizes.buckets, found);
 }
 

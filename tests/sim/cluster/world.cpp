@@ -9,6 +9,7 @@
 #include "tests/sim/cluster/endangered.h"
 #include "tests/sim/cluster/events_load.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/operator.h"
 #include "tests/sim/cluster/recovery.h"
 #include "tests/sim/cluster/seeded_sodium.h"
@@ -62,6 +63,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->resync_every = knobs.resync_every;
     nodes.back()->unsettled_max = knobs.unsettled_max;
     nodes.back()->reclaim_pause = knobs.reclaim_pause;
+    nodes.back()->links = knobs.links.settings;
     nodes.back()->config.upload_expiry = knobs.upload_expiry;
     nodes.back()->config.memory_cap_bytes = knobs.memory_cap_bytes;
     if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;
@@ -153,6 +155,7 @@ bool World::run() {
     if (healthy && good_) last_checks();
   }
   if (events_) events_->stop();
+  if (links_) links_->stop();
   for (auto& node : nodes) loop.run(node->end());
   loop.run_until_idle();
   for (const auto& node : nodes) {
@@ -190,8 +193,16 @@ bool World::form() {
     Status there = loop.run(versions_->make_bucket());
     if (!there) complain("no bucket with versions can be made: " + to_string(there.error()));
   }
+  if (good_ && knobs.links.sites > 0) {
+    links_ = std::make_unique<LinksLoad>(*this, SimRng(seed).split("sites"));
+    Status there = loop.run(links_->set_up());
+    if (!there) complain("no sites can be linked: " + to_string(there.error()));
+    if (!there) return false;
+    links_->start();
+  }
   if (good_ && knobs.events) {
-    events_ = std::make_unique<EventsLoad>(*this, versions_.get(), rng.split("events"));
+    events_ =
+        std::make_unique<EventsLoad>(*this, versions_.get(), links_.get(), rng.split("events"));
     Status there = loop.run(events_->set_up());
     if (!there) complain("no bucket can be subscribed to: " + to_string(there.error()));
     events_->start();
@@ -212,6 +223,7 @@ void World::work(bool with_faults) {
   }
   for (size_t i = 0; available_ && i < knobs.clients; ++i) scope.spawn(available_->run());
   for (size_t i = 0; versions_ && i < knobs.clients; ++i) scope.spawn(versions_->run());
+  if (links_) links_->spawn_clients(scope);
   Faults trouble(*this, rng.split("faults"));
   Scope faults;
   if (with_faults) faults.spawn(trouble.run(faults));
@@ -350,32 +362,40 @@ void World::check_versions() {
 
 // Uploads may still expire.
 void World::check_sizes() {
+  std::set<BucketId> with_versions;
+  if (versions_) with_versions.insert(versions_->bucket());
+  for (size_t i = 0; links_ && i < links_->sites().size(); ++i)
+    with_versions.insert(links_->sites()[i]->id);
   std::string wrong = "?";
   for (TimePoint until = loop.after(kConvergeWithin); !wrong.empty() && loop.now() < until;) {
     loop.run_for(1s);
-    wrong = loop.run(
-        missized(pick(rng), versions_ ? versions_->bucket() : BucketId(), loop.after(kSettle)));
+    wrong = loop.run(missized(pick(rng), with_versions, loop.after(kSettle)));
   }
   if (!wrong.empty()) complain("what buckets hold: " + wrong);
 }
 
 void World::last_checks() {
   loop.run(look_at_everything());
+  if (good_ && links_) links_->check();
   if (good_) AtRest(*this).converge();
   if (good_ && available_) check_conditions_allowed();
   if (good_ && versions_) check_versions();
   if (good_ && events_) events_->check();
+  if (good_ && links_) links_->check_rest();
   if (knobs.reclaim && good_) {
-    AtRest(*this).reclaim();
+    AtRest(*this).reclaim(history.copies() + (links_ ? links_->copies() : 0));
     loop.run(look_at_everything());
     if (good_ && versions_) check_versions();
+    if (good_ && links_) links_->check();
   }
   if (good_) AtRest(*this).scrub();
   if (good_) check_sizes();
   if (good_ && knobs.two_dead && !TwoDead(*this).run()) return;
+  if (good_ && knobs.two_dead && links_) links_->check();
   if (good_ && knobs.lose_majority) MajorityLoss(*this).run();
   loop.run_for(kSettle);
   AtRest(*this).check_idle();
+  if (good_ && links_) links_->check_aged();
 }
 
 void World::check_histories() {

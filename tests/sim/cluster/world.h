@@ -23,6 +23,8 @@ struct Counts {
   uint64_t cut_off = 0;  // of all: answered in time on the minority's side
   uint64_t power_cuts = 0, kills = 0;
   uint64_t events = 0;  // that subscribers heard
+  uint64_t link_requests = 0,
+           replicas = 0;  // between sites; versions from another site, in the end
   // Damage that was done to data and metadata at rest; copies that were found bad, those fetched in
   // their place, and all that were read at the end and found good.
   uint64_t flips = 0, files_cut = 0, misdirected = 0, rows_spoilt = 0;
@@ -32,6 +34,7 @@ struct Counts {
     ok += other.ok, refused += other.refused, missing += other.missing;
     not_done += other.not_done, unknown += other.unknown, cut_off += other.cut_off;
     power_cuts += other.power_cuts, kills += other.kills, events += other.events;
+    link_requests += other.link_requests, replicas += other.replicas;
     flips += other.flips, files_cut += other.files_cut, misdirected += other.misdirected;
     rows_spoilt += other.rows_spoilt, bad_copies += other.bad_copies;
     fetched_copies += other.fetched_copies, good_copies += other.good_copies;
@@ -41,6 +44,7 @@ struct Counts {
 
 class AvailableLoad;
 class EventsLoad;
+class LinksLoad;
 class VersionsLoad;
 class Operator;
 
@@ -119,6 +123,7 @@ class World {
   std::unique_ptr<AvailableLoad> available_;  // nullptr: this seed has none
   std::unique_ptr<VersionsLoad> versions_;    // likewise
   std::unique_ptr<EventsLoad> events_;        // likewise
+  std::unique_ptr<LinksLoad> links_;          // likewise
   bool good_ = true;
   uint64_t steps_ = 0;
   uint32_t epoch_ = 0;  // the newest that a node has adopted
