@@ -91,7 +91,7 @@ rows::HeadRow brief_version(const rows::HeadRow& version) {
   rows::HeadRow brief;
   brief.set_version(id_of(version)), brief.set_order(version.order());
   brief.set_null_version(version.null_version()), brief.set_deletion(version.deletion());
-  brief.set_size(version.size());
+  brief.set_size(version.size()), brief.set_arrived_ms(version.arrived_ms());
   *brief.mutable_tags() = version.tags();
   brief.set_tags_stamp(version.tags_stamp());
   brief.set_acl(version.acl()), brief.set_acl_stamp(version.acl_stamp());

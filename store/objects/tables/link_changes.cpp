@@ -96,11 +96,14 @@ Status arrive(VersionWrite& change, LinkedKey at, rows::HeadRow fresh, int64_t n
   return {};
 }
 
-// Aspect::kObject says that the source has the version again, so a backup keeps it.
+// Aspect::kObject says that the source has the version again, so a backup keeps it. A version
+// that comes back to the source arrives there anew. An offer of the removed copy is only late.
 Status merge_version(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
                      Aspect aspect) {
   if (!at.version) return not_here();
-  const bool wanted_again = aspect == Aspect::kObject && at.version->removed_ms() != 0;
+  const bool late = at.grave && at.grave->arrived_ms() == theirs.arrived_ms();
+  const bool wanted_again = aspect == Aspect::kObject && at.version->removed_ms() != 0 && !late;
+  if (wanted_again && at.grave) change.drop_grave(theirs.order());
   if (wanted_again) at.version->clear_removed_ms();
   if (!wanted_again && !merge_aspect(*at.version, theirs, aspect)) return known_already();
   change.replace(std::move(*at.head), *at.version);
@@ -138,6 +141,7 @@ Status bury(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
     rows::HeadRow reply;
     reply.set_order(version.order());
     change.write.reply = reply.SerializeAsString();
+    change.keep_grave(grave_of(theirs, want.now_ms()));  // for merge_version()
     return {};
   }
   // Whoever removed it there has seen every lock, and had the right to bypass governance.

@@ -178,7 +178,7 @@ rows::HeadRow grave_of(const rows::HeadRow& version, int64_t now_ms) {
   rows::HeadRow grave;
   grave.set_version(id_of(version)), grave.set_order(version.order());
   grave.set_null_version(version.null_version());
-  grave.set_removed_ms(now_ms);
+  grave.set_removed_ms(now_ms), grave.set_arrived_ms(version.arrived_ms());
   merge_locks(grave, version);
   return grave;
 }

@@ -282,6 +282,25 @@ TEST_CASE_FIXTURE(Sites, "a backup only notes a removal") {
   EXPECT(differences("x").empty());
 }
 
+TEST_CASE_FIXTURE(Sites, "a backup tells a late offer from a version that is back at its source") {
+  REQUIRE(loop.run(store->buckets().set("y", kKeepRemovedSetting, "1000", later())));
+  auto is_noted = [this] {
+    return loop.run(store->linked().current(site("y"), "k", later())).value()->removed_ms() != 0;
+  };
+  const std::string id = write("x", "v");
+  send("x");
+  const std::vector<std::string> late = requests;
+  REQUIRE(drop("x", id));
+  send("x");
+  for (const std::string& request : late) REQUIRE(loop.run(serve("y", request)));
+  EXPECT(is_noted());
+  lock("y", id, {.legal_hold = true});
+  send("y");
+  REQUIRE(body("x") == "v");
+  send("x");
+  EXPECT(!is_noted());
+}
+
 TEST_CASE_FIXTURE(Sites, "a key without the right to delete removes nothing") {
   const std::string id = write("x", "v");
   agree();
