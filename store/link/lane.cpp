@@ -1,5 +1,7 @@
 #include "store/link/lane.h"
 
+#include <set>
+
 #include "base/core/log.h"
 #include "store/feed/tables.h"
 #include "store/objects/buckets/step.h"
@@ -233,8 +235,11 @@ void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
   };
   const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(feed_)->row(), subscriber_);
   report.set_failed(report.failed() + hopeless_ + told->passed_over + stored.passed_over());
+  // The walk, and each change of a version, may have set the same version aside.
+  std::set<std::pair<std::string, uint64_t>> failed;
   told->outbox.for_each([&](const rows::Event& event, const std::string& error, uint32_t tries) {
     if (error.empty()) return add(event.change());
+    if (!failed.emplace(event.key(), event.change().order()).second) return;
     report.set_failed(report.failed() + 1);
     if (static_cast<size_t>(report.some_failed_size()) >= kAsideShownMax) return;
     rows::FailedObject& shown = *report.add_some_failed();
