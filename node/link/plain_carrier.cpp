@@ -16,6 +16,8 @@ constexpr size_t kPlainBatchMax = 32;
 constexpr size_t kPlainKeysAtOnce = 64;
 // How often a key that changes while it is sent is begun again within one try.
 constexpr size_t kPlainRoundsMax = 3;
+// The error for an object that no try can send. S3Client never gives it.
+constexpr ErrorCode kNeverSendable = ErrorCode::kInvalidArgument;
 
 // The answer to a HEAD has no words. If the store refuses one, the write that follows gets them.
 bool leaves_open(const Error& error) {
@@ -113,6 +115,7 @@ class PlainCarrier final : public Carrier {
     result.sent = sent && *sent;
     result.outcome.kind = SendOutcome::Kind::kTaken;
     if (!sent) result.outcome = plain_outcome(sent.error());
+    result.hopeless = sent.is(kNeverSendable);
     // A waiter that ends without waiting would else run on this stack, and so would the next.
     if (room_.waiting() > 0) co_await deps_.runtime.loop.yield();
     room_.release();
@@ -126,9 +129,7 @@ class PlainCarrier final : public Carrier {
       co_return false;
     }
     if (wish.object.encryption.kind == Encryption::Kind::kClient)
-      co_return fail(ErrorCode::kCorrupt,
-                     "it is encrypted with a key that only its client has (SSE-C). Write it again "
-                     "without SSE-C, or copy it with that client");
+      co_return fail(kNeverSendable, std::string(kUnderClientKey));
     const Result<S3Reply> there = co_await client_.call(ends.call("HEAD", thing.key));
     if (!there && !leaves_open(there.error())) co_return tl::unexpected(there.error());
 
@@ -153,7 +154,7 @@ class PlainCarrier final : public Carrier {
     put.headers = plain_headers(object);
     for (const auto& [name, value] : put.headers)
       if (std::ranges::any_of(value, is_control))
-        co_return fail(ErrorCode::kCorrupt,
+        co_return fail(kNeverSendable,
                        "its metadata has a control character, which no header can carry. Write it "
                        "again without that");
     CO_TRY(std::vector<uint64_t> sizes, co_await plain_parts(ends, object));
@@ -182,7 +183,8 @@ SendOutcome plain_outcome(const Error& error) {
   const auto as = [&](Kind kind) { return SendOutcome{kind, error.message}; };
   const S3Refusal refusal = refusal_of(error);
   if (refusal.status == 0) {
-    if (error.code == ErrorCode::kCorrupt) return as(Kind::kRefused);
+    if (error.code == ErrorCode::kCorrupt || error.code == kNeverSendable)
+      return as(Kind::kRefused);
     // One key may be unreadable here, or all of them.
     const bool here = error.code == ErrorCode::kStale || error.code == ErrorCode::kIo;
     return as(here ? Kind::kFault : Kind::kAway);

@@ -200,8 +200,8 @@ bool is_same_object(const ObjectInfo& object, const S3Reply& there) {
 
 Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInfo object) {
   std::vector<uint64_t> sizes;
-  // The last part number is needed for the upload's label.
-  constexpr uint64_t kPartsMax = kPartNumberMax - 1;
+  // The gap before the label tells it from a real part.
+  constexpr uint64_t kPartsMax = kLabelPart - 2;
   if (object.parts > 0 && object.parts <= kPartsMax && object.size > 0) {
     const std::optional<std::string> version = version_to_read(object);
     const Result<std::vector<PartInfo>> parts = co_await ends.deps.store.object_parts(

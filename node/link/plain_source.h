@@ -12,6 +12,9 @@ namespace covey {
 
 // Larger objects go in parts.
 inline constexpr uint64_t kWholeBytesMax = 8 << 20;
+// The part that labels an upload (plain_uploads.h). SeaweedFS orders part numbers as text, where
+// 10,000 is not the last.
+inline constexpr uint32_t kLabelPart = 9999;
 
 // Both ends of a plain link, for one batch. Everything outlives the calls that get it.
 struct PlainEnds {

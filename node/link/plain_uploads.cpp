@@ -11,7 +11,6 @@
 namespace covey {
 namespace {
 
-constexpr uint32_t kLabelPart = kPartNumberMax;
 constexpr size_t kPartsAtOnce = 4;
 constexpr size_t kPartPagesMax = 100;
 constexpr size_t kUploadsRememberedMax = 1024, kBucketsSweptMax = 4096;
@@ -44,7 +43,7 @@ std::string label_of(const BucketState& bucket, const ObjectInfo& object,
   return label;
 }
 
-// The upload of another client that has 10,000 parts also has the part before.
+// The upload of another client that has so many parts also has the part before.
 bool has_own_label(const BucketState& bucket, const PartsThere& last_parts) {
   const auto label = last_parts.find(kLabelPart);
   return label != last_parts.end() && label->second.size == label_bytes(bucket) &&

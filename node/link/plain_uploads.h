@@ -1,8 +1,8 @@
 // PlainUploads: large objects over a plain link, as multipart uploads that go on where they broke
 // off, also after a restart or on another node.
 //
-// S3 does not say what an open upload is of. So each upload gets a label: a small part with the
-// highest number, which the finished object leaves out. The label's size says which bucket sends,
+// S3 does not say what an open upload is of. So each upload gets a label: a small part with a
+// high number, which the finished object leaves out. The label's size says which bucket sends,
 // and its MD5 says which version. An upload without this bucket's label is never touched.
 #pragma once
 
