@@ -117,7 +117,7 @@ class Site(LocalCluster):
 
     def remove_links(self):
         for link in json.loads(self.link("status", "--json")):
-            self.link("remove", link["name"])
+            self.link("remove", link["name"], "--yes")
 
 
 def put_in_parts(s3, bucket, key, sizes, **options):

@@ -84,9 +84,10 @@ def test_an_object_under_a_key_of_its_client_is_named(edge, core, plain):
     edge.s3.put_object(Bucket=bucket, Key="sealed", Body=b"1", SSECustomerAlgorithm="AES256", SSECustomerKey="k" * 32)
     edge.s3.put_object(Bucket=bucket, Key="open", Body=b"2")
     wait_until("the other one arrives", lambda: has(core.s3, bucket, "open"))
+    edge.link("resync", link)  # meets it a second time
     (failed,) = edge.catch_up(link, failed=1)["some_failed"]
     assert failed["key"] == "sealed" and "SSE-C" in failed["error"]
-    edge.link("forget", link)
+    edge.link("forget", link, "--yes")
     edge.catch_up(link)
 
 
