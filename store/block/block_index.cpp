@@ -49,6 +49,15 @@ void BlockIndex::forget(WriteBatch& batch, const BlockKey& key, const BlockPlace
   if (files_.contains(place.segment)) count_dead(key.home, place);
 }
 
+void BlockIndex::unforget(const Placed& blocks) {
+  for (const auto& [key, place] : blocks) {
+    if (!files_.contains(place.segment)) continue;
+    files_.at(place.segment).dead -= place.record_bytes();
+    dead_bytes_ -= std::min(dead_bytes_, place.record_bytes());
+    count_live(key.home, place);
+  }
+}
+
 void BlockIndex::count_live(PartitionId home, const BlockPlace& place) {
   live_bytes_ += place.record_bytes();
   home_bytes_[home] += place.record_bytes();
@@ -169,7 +178,7 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
   batch.use_reserve();
   std::string begin = index_prefix(home).append(version.view());
   std::string end = begin + std::string(4, '\xff') + '\0';
-  std::vector<std::pair<BlockKey, BlockPlace>> found;
+  Placed found;
   auto rows = kv_.scan(std::move(begin), std::move(end));
   for (; rows->valid(); rows->next()) {
     auto key = decode_block_row_key(rows->key());
@@ -186,17 +195,23 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
     for (const auto& [key, place] : found) files_.remember(batch, place.segment);
   }
   batch.put(refused_store_key(version), "");
-  co_return co_await kv_.write(std::move(batch));
+  Status written = co_await kv_.write(std::move(batch));
+  if (!written) unforget(found);
+  co_return written;
 }
 
 Task<Status> BlockIndex::forget(std::vector<BlockKey> keys) {
-  WriteBatch batch;
+  Placed found;
   for (const BlockKey& key : keys) {
     CO_TRY(std::optional<BlockPlace> place, find(key));
-    if (place) forget(batch, key, *place);
+    if (place) found.emplace_back(key, *place);
   }
-  if (batch.empty()) co_return Status();
-  co_return co_await kv_.write(std::move(batch));
+  if (found.empty()) co_return Status();
+  WriteBatch batch;
+  for (const auto& [key, place] : found) forget(batch, key, place);
+  Status written = co_await kv_.write(std::move(batch));
+  if (!written) unforget(found);
+  co_return written;
 }
 
 Task<Status> BlockIndex::write_found(WriteBatch batch) {

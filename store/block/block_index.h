@@ -66,7 +66,11 @@ class BlockIndex {
   // ---- Changes. A row that a batch gets here counts once the batch is written.
 
   static void remember(WriteBatch& batch, const BlockKey& key, const BlockPlace& place);
+  // Counts the record as garbage at once. If the batch is refused, unforget() has to follow:
+  // compaction removes a segment unread when all of it counts as garbage.
   void forget(WriteBatch& batch, const BlockKey& key, const BlockPlace& place);
+  using Placed = std::vector<std::pair<BlockKey, BlockPlace>>;
+  void unforget(const Placed& blocks);
   // Forgets every block of the version and refuses later ones; durable when it completes.
   Task<Status> drop(PartitionId home, VersionId version);
   // After a crash the blocks may be back.

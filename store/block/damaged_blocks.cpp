@@ -21,7 +21,10 @@ Status DamagedBlocks::set_aside(const BlockKey& key, const BlockPlace& place, co
             key.id.version.hex(), key.id.index, SegmentFiles::name(place.segment), error.message);
   WriteBatch batch;
   index_.forget(batch, key, place);
-  TRY_STATUS(kv_.write_unlogged(std::move(batch)));
+  if (Status written = kv_.write_unlogged(std::move(batch)); !written) {
+    index_.unforget({{key, place}});
+    return written;
+  }
   if (damaged_) damaged_(key);
   if (kept_ < kKeptMax && !scope_.stop_requested() && files_.contains(place.segment)) {
     ++kept_;
@@ -53,25 +56,27 @@ Task<Result<uint64_t>> DamagedBlocks::forget_lost(std::function<bool(const Block
   std::string end = table_end(TableId::kBlockIndex);
   uint64_t lost = 0;
   for (bool more = true; more;) {
-    WriteBatch batch;
-    std::vector<BlockKey> keys;
+    BlockIndex::Placed found;
     auto rows = kv_.scan(begin, end);
     for (size_t seen = 0; rows->valid() && seen < kRowsAtOnce; rows->next(), ++seen) {
       auto key = decode_block_row_key(rows->key());
       auto place = decode_block_place(rows->value());
       if (!key || !place || !is_lost(*place)) continue;  // count_all() says what is wrong
-      index_.forget(batch, *key, *place);
-      keys.push_back(*key);
+      found.emplace_back(*key, *place);
     }
     CO_TRY_STATUS(rows->status());
     more = rows->valid();
     if (more) begin = std::string(rows->key());
     rows.reset();
-    lost += keys.size();
-    if (!keys.empty()) {
-      CO_TRY_STATUS(co_await index_.write_found(std::move(batch)));
+    lost += found.size();
+    if (!found.empty()) {
+      WriteBatch batch;
+      for (const auto& [key, place] : found) index_.forget(batch, key, place);
+      Status written = co_await index_.write_found(std::move(batch));
+      if (!written) index_.unforget(found);
+      CO_TRY_STATUS(std::move(written));
     }
-    for (const BlockKey& key : keys)
+    for (const auto& [key, place] : found)
       if (damaged_) damaged_(key);
     co_await runtime_.loop.yield();
   }

@@ -85,6 +85,23 @@ TEST_CASE("segments: of a block that two bring at the same time one record is ga
   node.stop();
 }
 
+TEST_CASE("segments: a drop that is refused again and again costs no other block") {
+  SimLoop loop;
+  SimRng seed(7);
+  BlockNode node(loop, seed, "a");
+  REQUIRE(node.start());
+  REQUIRE(node.put_now(block(2, 0), 200000));
+  for (uint32_t i = 0; i < 20; ++i) REQUIRE(node.put_now(block(1, i), 200000));
+  const uint64_t live = node.store->index().live_bytes();
+  loop.run(node.kv->close());  // it refuses every write, as a busy or full one does
+  for (int tries = 0; tries < 30; ++tries) REQUIRE(!node.drop_now(block(2, 0)));
+  EXPECT(node.store->index().live_bytes() == live);
+  EXPECT(node.store->index().dead_bytes() == 0);
+  (void)loop.run(node.store->compact_one());
+  for (uint32_t i = 0; i < 20; ++i) EXPECT(node.get_now(block(1, i), 0, 200000));
+  node.stop();
+}
+
 TEST_CASE("segments: after a crash only what was written last is read") {
   constexpr uint32_t kBlocks = 200;  // of 200 KB
   SimLoop loop;
