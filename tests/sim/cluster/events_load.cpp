@@ -268,7 +268,9 @@ bool EventsLoad::is_site(const std::string& bucket) const {
 
 std::string EventsLoad::never_was() {
   const Knobs& knobs = world_.knobs;
-  const bool undisturbed = knobs.faults.empty() && knobs.changes.empty() && !refuses_ &&
+  // A journal that waits for slow folds refuses writes, and partitions change their holder.
+  const bool stalls = knobs.journal_file_bytes < Knobs().journal_file_bytes;
+  const bool undisturbed = !stalls && knobs.faults.empty() && knobs.changes.empty() && !refuses_ &&
                            knobs.network.loss == 0 && knobs.network.straggle == 0;
   for (auto& [bucket, one] : buckets_) {
     if (is_site(bucket)) continue;  // there a version may come back after its removal

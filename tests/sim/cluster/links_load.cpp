@@ -183,6 +183,9 @@ Task<void> LinksLoad::pause_a_link() {
                       link.paused() ? "pause" : "go on", at->number(),
                       done ? "ok" : to_string(done.error()));
     if (done && !at->dead() && !link.paused()) break;
+    // A grave must outlast its time while a link has not sent it.
+    if (link.paused() && knobs_.short_graves)
+      (void)co_await scope_.sleep(world_.loop, 3 * kShortGraveTime / 2);
     link.set_paused(false);
   }
 }
