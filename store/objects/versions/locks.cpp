@@ -41,7 +41,7 @@ Task<Result<rows::HeadRow>> Locks::change(OpenBucket& at, std::string key, rows:
                       (want.kind() == rows::HeadMutation::REMOVE && at->linked);
   if (buries) {
     CO_TRY(WallTime now, co_await retained_from(rows_, at, key, deadline));
-    want.set_now_ms(now.ms);
+    want.set_now_ms(std::max<int64_t>(now.ms, 1));  // 0 would say that there is no date
   }
   rows::HeadMutation first = want;
   std::string made;
