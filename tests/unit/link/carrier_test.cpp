@@ -294,10 +294,9 @@ TEST_CASE_FIXTURE(Sites, "a backup tells a late offer from a version that is bac
   send("x");
   for (const std::string& request : late) REQUIRE(loop.run(serve("y", request)));
   EXPECT(is_noted());
-  lock("y", id, {.legal_hold = true});
-  send("y");
-  REQUIRE(body("x") == "v");
-  send("x");
+  rows::HeadRow restored = *loop.run(store->linked().current(site("y"), "k", later())).value();
+  restored.set_arrived_ms(in_an_hour().ms);
+  REQUIRE(loop.run(store->linked().offer(site("y"), "k", restored, later())));
   EXPECT(!is_noted());
 }
 
