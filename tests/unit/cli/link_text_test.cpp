@@ -30,8 +30,7 @@ TEST_CASE("a link's state is one sentence") {
     {"waiting": 5, "waiting_bytes": 536870912, "oldest_ms": 160000, "failed": 41,
      "some_failed": [{"error": "no\u001broom"}]}])");
   EXPECT(link_text(link) == "14 min and 1.5 GiB behind (7 changes), 41 objects failed: no?room");
-  link["buckets"] =
-      parse_json(R"([{"walking": 1, "walked": 9, "error": "refused",
+  link["buckets"] = parse_json(R"([{"walking": 1, "walked": 9, "error": "refused",
     "failing_since_ms": 820000}])");
   link["outside_hours"] = true;
   EXPECT(link_text(link) ==
