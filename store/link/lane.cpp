@@ -12,6 +12,8 @@ namespace {
 
 // A write from before the link has no change row. It has ended by then, or has cost the ballot.
 constexpr Duration kWalkBeginsAfter = std::chrono::seconds(2);
+// A damaged row fails again at once. The outbox goes on without the shortcut.
+constexpr Duration kShortcutAfterFailure = std::chrono::seconds(30);
 constexpr Duration kWalkAfterFailure = std::chrono::seconds(1);
 constexpr Duration kWalkAfterFullOutbox = std::chrono::seconds(30);
 // The cursor has to move also while changes come faster than they go.
@@ -54,7 +56,7 @@ void Lane::follow_outbox(const Subscription& told) {
   told.outbox.for_each([&](const rows::Event& event, const std::string& error, uint32_t) {
     if (error.empty()) any = true, old = old || event.change().time_ms() < before_ms;
   });
-  if (old && !shortcut_.on()) shortcut_.begin(told.outbox.cursor());
+  if (old && !shortcut_.on() && now().now >= shortcut_after_) shortcut_.begin(told.outbox.cursor());
   if (!any) shortcut_.end(), ahead_ = ahead_bytes_ = 0;
 }
 
@@ -106,7 +108,8 @@ Task<void> Lane::fetch(Load::From from, LinkRef link) {
   Status fetched;
   if (from == Load::From::kShortcut) {
     if (told) fetched = co_await shortcut_.fetch(link, told->outbox.cursor());
-    if (!fetched) shortcut_.end();
+    if (!fetched)
+      shortcut_.end(), shortcut_after_ = deps_.runtime.clock.after(kShortcutAfterFailure);
     shortcut_busy_ = false;
   } else {
     if (told)

@@ -81,7 +81,7 @@ class Lane {
   Shortcut shortcut_;
   LinkWalk walk_;
   bool walk_busy_ = false, shortcut_busy_ = false;
-  TimePoint walk_after_;
+  TimePoint shortcut_after_, walk_after_;
   uint64_t turns_ = 0;
   uint64_t ahead_ = 0, ahead_bytes_ = 0;  // the shortcut has sent it, the outbox has not met it yet
   uint64_t hopeless_ = 0;                 // that were passed over
