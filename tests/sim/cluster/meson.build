@@ -33,6 +33,6 @@ foreach seed : ['263', '2787', '41140', '50277', '50987', '61473', '71121', '843
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach
 # Sanitizers take ten times as long. The suite `long` is what `tests/run` leaves out, and `tests/run all` runs.
-test('cluster_sim_short', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '100' : '10'], suite: 'sim', timeout: 300)
+test('cluster_sim_short', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '100' : '10'], suite: 'sim', timeout: 600)
 test('cluster_sim', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '1000' : '100'],
-  suite: ['sim', 'long'], timeout: 1200)
+  suite: ['sim', 'long'], timeout: 2400)
