@@ -184,7 +184,11 @@ void LinkWire::send(const Incarnation& from, const std::shared_ptr<Request>& req
   // A proxy on the way has kept it. Its sender is told of an error, or a second copy is answered.
   const bool late = !calm_ && rng_.chance(2 * trouble_);
   if (late) scope_.spawn(deliver(request, {.delay = up_to(late_max_), .answered = false}));
-  if (late && rng_.chance(0.5)) return request->end(fail(ErrorCode::kTimeout, "a proxy gave up"));
+  if (late && rng_.chance(0.5)) {
+    // Clients get the time to remove a version that is on its way.
+    down_until = now + up_to(late_max_ / 4);
+    return request->end(fail(ErrorCode::kTimeout, "a proxy gave up"));
+  }
   if (!calm_ && rng_.chance(trouble_)) scope_.spawn(deliver(request, draw_fate(bytes)));
   scope_.spawn(deliver(request, draw_fate(bytes)));
 }
