@@ -130,8 +130,14 @@ Task<Result<std::vector<rows::ManifestPart>>> LinkedVersions::parts(OpenBucket a
 Task<Result<bool>> LinkedVersions::offer(OpenBucket at, std::string key, rows::HeadRow theirs,
                                          TimePoint deadline) {
   CO_TRY(VersionOrGrave here, co_await find(at, key, theirs.order(), deadline));
-  if (here.grave && id_of(*here.grave) == id_of(theirs) && !outweighs(theirs, *here.grave))
+  if (here.grave && id_of(*here.grave) == id_of(theirs) && !outweighs(theirs, *here.grave)) {
+    // A lock may have outweighed the removal there, and have ended since. The grave takes note of
+    // that, which makes the links send it again.
+    if (merge_locks(*here.grave, theirs)) {
+      CO_TRY_STATUS(co_await bury(std::move(at), std::move(key), std::move(theirs), deadline));
+    }
     co_return true;
+  }
   if (!here.version || id_of(*here.version) != id_of(theirs)) {
     if (!theirs.deletion() && admission_.limited(at)) {
       CO_TRY(QuotaShare fits, co_await admission_.admit(at, key, theirs.size(), deadline));

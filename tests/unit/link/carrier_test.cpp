@@ -210,6 +210,25 @@ TEST_CASE_FIXTURE(Sites, "a lock brings back what the other side has removed") {
   EXPECT(versions("y").empty());
 }
 
+TEST_CASE_FIXTURE(Sites, "a grave changes when the lock that outweighed it has ended") {
+  auto grave = [this](uint64_t order) {
+    return loop.run(store->linked().find(site("x"), "k", order, later())).value().grave.value();
+  };
+  const std::string id = write("x", "v");
+  agree();
+  const uint64_t order = info("x", id).order;
+  REQUIRE(drop("x", id));
+  lock("y", id, {.legal_hold = true});
+  send("x");
+  lock("y", id, {.legal_hold = false});
+  REQUIRE(versions("y").size() == 1);
+  REQUIRE(!grave(order).has_holds());
+  send("y");
+  EXPECT(grave(order).has_holds());  // only a change makes a link send it again
+  agree();
+  EXPECT(versions("y").empty());
+}
+
 TEST_CASE_FIXTURE(Sites, "who bypasses governance has decided for both sides") {
   const std::string id = write("x", "v");
   lock("x", id, {Retention::kGovernance, in_an_hour()});
