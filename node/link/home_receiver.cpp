@@ -228,7 +228,7 @@ class Following {
     for (const auto& [key, row] : brought)
       if (row.origin != self_) writes.push_back({key, row});
     // A new owner changes the ACL and the grants.
-    std::ranges::stable_partition(writes, [](const HomeWrite& one) {
+    std::stable_partition(writes.begin(), writes.end(), [](const HomeWrite& one) {
       return bucket_part_of(one.key).kind == BucketPart::Kind::kOwner;
     });
     const HomeKey first(kHomeBuckets, bucket->name + "/");
