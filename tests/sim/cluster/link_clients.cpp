@@ -274,6 +274,8 @@ Task<std::string> LinkClients::examine(At at, size_t site, SiteVersion version) 
   GetRequest request;
   request.bucket = sites_[site], request.key = info.key, request.version = info.version_id;
   auto got = co_await at->objects().get(std::move(request), site_deadline(at));
+  // It has gone since the listing. The next listing shows whether it was free to go.
+  if (got.is(ErrorCode::kNoSuchVersion) && log_.may_lose_versions(site)) co_return std::string();
   if (!got) co_return "cannot be read: " + to_string(got.error());
   ChunkCheck check(bodies_[linked_write(info)]);
   while (true) {

@@ -120,7 +120,7 @@ std::string LinkLog::is_kept(const Story& story, size_t site) const {
                     [&](const LinkDeed& deed) { return deed.site == site && deed.kind == kind; });
   };
   const bool was_here = tried_here(Kind::kTags) || tried_here(Kind::kAcl);
-  if (is_backup(site) && !aged_ && was_here && !tried_here(Kind::kRemove))
+  if (is_backup(site) && !ageing_ && was_here && !tried_here(Kind::kRemove))
     return "has left the backup before its time";
   if (may_be_removed(story, site)) return {};
   const bool owed = any_deed(story.deeds, [&](const LinkDeed& deed) {

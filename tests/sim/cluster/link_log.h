@@ -55,6 +55,9 @@ class LinkLog {
   void linked(int64_t now_ns) { linked_ns_ = now_ns; }
   // Graves, and what a backup keeps, have had their time.
   void aged() { aged_ = true; }
+  // The time of a backup has passed. It removes versions whenever its nodes next look.
+  void begin_ageing() { ageing_ = true; }
+  bool may_lose_versions(size_t site) const { return ageing_ && is_backup(site); }
 
   // What is wrong; empty: nothing. One listing for each site.
   std::string verdict(const std::vector<SiteListing>& sites) const;
@@ -92,7 +95,7 @@ class LinkLog {
   const LinkKnobs knobs_;
   std::deque<LinkDeed> deeds_;
   int64_t linked_ns_ = INT64_MAX;
-  bool aged_ = false;
+  bool ageing_ = false, aged_ = false;
 };
 
 }  // namespace covey::sim

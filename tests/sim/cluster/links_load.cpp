@@ -334,6 +334,7 @@ void LinksLoad::check_rest() {
   if (world_.good()) wait_until_gone(tables);
   if (!world_.good()) return;
   world_.trace.line("links: a week passes");
+  log_.begin_ageing();
   for (auto& node : world_.nodes) node->host.clock.jump_wall(kLongAfter);
 }
 
