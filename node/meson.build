@@ -33,6 +33,14 @@ home_lib = static_library('home', run_command(together, 'home',
   include_directories: root_inc, dependencies: home_deps, override_options: seldom_run)
 home_dep = declare_dependency(link_with: home_lib, include_directories: root_inc, dependencies: home_deps)
 
+# What an import reads of users and of the settings of buckets. It needs the gateway too.
+import_settings_deps = [storage_dep, ops_dep, home_dep, json_dep, zlib_dep]
+import_settings_lib = static_library('import_settings', run_command(together, 'import_settings',
+  'import/bucket_settings.cpp', 'import/bucket_settings_lifecycle.cpp', 'import/bucket_settings_policy.cpp', 'import/minio_export.cpp',
+  'import/minio_plan.cpp', 'import/minio_policy.cpp', 'import/minio_users.cpp', 'import/minio_zip.cpp', check: true).stdout().split(),
+  include_directories: root_inc, dependencies: import_settings_deps, override_options: seldom_run)
+import_settings_dep = declare_dependency(link_with: import_settings_lib, include_directories: root_inc, dependencies: import_settings_deps)
+
 node_lib = static_library('node', run_command(together, 'node',
   'allocator.cpp', 'cluster_secrets.cpp', 'console_endpoint.cpp', 'damaged_start.cpp', 'disk_watch.cpp', 'ending.cpp', 'external_keys.cpp', 'folder_keys.cpp',
   'gossip_thread.cpp', 'invitations.cpp', 'join_box.cpp', 'known_nodes.cpp', 'known_peers.cpp', 'layout_admin.cpp', 'live_config.cpp',
@@ -41,7 +49,7 @@ node_lib = static_library('node', run_command(together, 'node',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep])
+                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep, import_settings_dep])
 # Of a template that several libraries use, the linker keeps the first copy that it sees. These libraries come first and whole, so
 # that requests never run a copy from a library with `seldom_run`.
 optimised_libs = [
@@ -50,5 +58,5 @@ optimised_libs = [
   ring_lib, swim_lib, node_grpc_lib, logs_lib, sync_lib, sync_seedable_lib, block_repair_lib, cluster_lib, table_lib, witness_lib]
 executable('covey', 'main.cpp', include_directories: root_inc, link_whole: optimised_libs, link_with: node_lib,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep],
+                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep, import_settings_dep],
   install: true)

@@ -355,8 +355,9 @@ Status Server::serve_s3() {
     request_log_->took(deed);
   };
   auto health = [this](std::string_view what) { return admin_->health(what, false); };
+  auto info = [this] { return admin_->info_for_mc(); };
   s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
-      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health});
+      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
   read_only_->allow();
   TRY_STATUS(s3_->listen());
   admin_->serve({.objects = storage_->objects().store(),

@@ -94,6 +94,7 @@ class Admin final : public HttpHandler {
   HttpResponse health(std::string_view what, bool in_detail) const {
     return health_.answer(what, in_detail);
   }
+  std::string info_for_mc() const { return health_.info_for_mc(); }
   HealthWatch::Verdict last_health() const { return health_.last(); }
   Task<Status> look() {
     activity_.sample();

@@ -318,6 +318,10 @@ void conclude(Health& health) {
 
 }  // namespace
 
+bool has_all_quorums(const LayoutState& layout, const std::set<NodeId>& up) {
+  return reach_of(layout, up).without_quorum.empty();
+}
+
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
                     const std::vector<BucketRef>* buckets) {
   if (auto health = cut_off(nodes)) return std::move(*health);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,9 @@ LostObjects lost_objects(const std::vector<NodeView>& nodes);
 
 // What to do on boxes that run and are not heard: they are told where this node is.
 std::string seeds_advice(const std::vector<NodeView>& nodes);
+
+// Whether every partition has a quorum among these nodes.
+bool has_all_quorums(const LayoutState& layout, const std::set<NodeId>& up);
 
 // `layout` may be null while the node has not adopted one, `buckets` while nobody knows them.
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,

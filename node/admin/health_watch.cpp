@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "node/admin/minio_info.h"
 #include "node/admin/reply.h"
 
 namespace covey {
@@ -12,6 +13,7 @@ Task<Status> HealthWatch::look() {
   Health health = judge(nodes);
   last_ = {health.healthy, health.summary}, looked_ = true;
   problems_.renew(std::move(health.problems), clock_.wall_now());
+  nodes_ = std::move(nodes);
   co_return Status();
 }
 
@@ -30,7 +32,23 @@ Health HealthWatch::judge(const std::vector<NodeView>& nodes) {
   return health;
 }
 
+bool HealthWatch::can_spare_this_node() const {
+  const auto layout = topology_.layout();
+  if (!layout || !looked_) return false;
+  std::set<NodeId> others;
+  for (const NodeView& node : nodes_)
+    if (node.reachable() && !node.silent && node.id != topology_.self()) others.insert(node.id);
+  return has_all_quorums(*layout, others);
+}
+
+std::string HealthWatch::info_for_mc() const {
+  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
+  return minio_info(looked_ ? nodes_ : view_.gossip(), sizes.get());
+}
+
 HttpResponse HealthWatch::answer(std::string_view what, bool in_detail) const {
+  if (what == "spare")
+    return can_spare_this_node() ? text_reply(200, "ok\n") : text_reply(503, "needed\n");
   const bool reads = what == "read", writes = what == "write";
   if (!what.empty() && !reads && !writes)
     return text_reply(404, "there are /health, /health/read and /health/write\n");

@@ -41,10 +41,15 @@ class HealthWatch {
   // `what`: "" is 200 once this node serves S3, 503 before; "read" and "write" are 200 only where
   // all such requests to S3 would be served. The text names the problems; with names of nodes and
   // disks only if `in_detail`.
+  // "spare" is 200 where all keys would still be served without this node.
   HttpResponse answer(std::string_view what, bool in_detail) const;
   void tell(MetricText& out) const;
+  // For `mc admin info`, as the last look() found it.
+  std::string info_for_mc() const;
 
  private:
+  bool can_spare_this_node() const;
+
   const Clock& clock_;
   const Topology& topology_;
   ClusterView& view_;
@@ -52,6 +57,7 @@ class HealthWatch {
   const SizeBook* sizes_ = nullptr;  // null until this node serves S3
   Problems problems_;                // of all nodes, as this one knows them
   Verdict last_;
+  std::vector<NodeView> nodes_;  // of the last look()
   bool looked_ = false;
 };
 

@@ -168,6 +168,8 @@ Task<HttpResponse> PoliciesApi::explain(Json wish) {
     if (!user) co_return error_reply(user.error());
     doubt.asker.who = {false, {}, *user, sources_.users.display_name(*user).value_or(""), true};
     doubt.asker.policies = sources_.policies.of(*user);
+    for (const AccessKey& key : sources_.users.list())  // all keys of a user have the same rules
+      if (key.user_id == *user) doubt.asker.who.terms = key.terms;
   }
   const std::string wanted = text_of(wish, "action");
   const bool of_service = wanted.starts_with("covey:") || wanted.starts_with("iam:");

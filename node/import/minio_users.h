@@ -45,4 +45,8 @@ class MinioUsers {
   rows::ImportRow import_;
 };
 
+// Removes all that this import has brought, for an import that is cancelled. After an error it can
+// be called again. Errors: those of ControlTables.
+Task<Status> remove_minio_users(Runtime runtime, Accounts& accounts, std::string import_id);
+
 }  // namespace covey

@@ -111,19 +111,12 @@ class Following {
 
   // ---- users
 
-  Task<Status> put_row(const HomeKey& key, const std::string& value) {
-    if (key.first != kHomeKeys) return deps_.tables.put(key.first, key.second, value, deps_.soon());
-    AccessKey access = *access_key_of(key.second, value);  // the plan has read it
-    if (deps_.tables.get(kHomeKeys, key.second))
-      return deps_.users.change(std::move(access), deps_.soon());
-    return deps_.users.put(std::move(access), deps_.soon());
-  }
-
   Task<Status> write(HomeWrite one) {
     ++of_users_;
     if (one.row) {
       CO_TRY_STATUS(co_await mark(one.key, one.row->origin));
-      co_return co_await put_row(one.key, one.row->value);
+      co_return co_await put_user_row(deps_.tables, deps_.users, one.key, one.row->value,
+                                      deps_.soon());
     }
     CO_TRY_STATUS(co_await deps_.tables.remove(one.key.first, one.key.second, deps_.soon()));
     co_return co_await unmark(one.key);

@@ -3,6 +3,8 @@
 #include "base/core/ids.h"
 #include "proto/home.pb.h"
 #include "proto/iam.pb.h"
+#include "store/objects/bodies/digest.h"
+#include "store/objects/users/key_terms.h"
 #include "store/policy/pattern.h"
 
 namespace covey {
@@ -64,19 +66,27 @@ std::string home_name(const LayoutState& layout) {
       (layout.former.empty() ? layout.cluster : layout.former.front().cluster).view());
 }
 
+std::string value_of_key(const AccessKey& key) {
+  rows::HomeAccessKey row;
+  row.set_secret_key(key.secret_key);
+  row.set_user_id(key.user_id);
+  row.set_name(key.display_name);
+  row.set_create_buckets(key.create_buckets);
+  row.set_created_ms(key.created.ms);
+  if (key.terms) {
+    put_terms(*key.terms, row);
+    row.set_secret_with_terms(key.secret_key);
+    row.set_secret_key(hex_encode(digest(DigestKind::kSha256, "terms " + key.secret_key)));
+  }
+  return row.SerializeAsString();
+}
+
 HomeRows read_user_rows(const ControlTables& tables, const Users& users, const HomeMarks& marks) {
   HomeRows all;
   for (const char* table : {kHomeIam, kHomePolicies, kHomeQuotas})
     for (auto& [key, value] : tables.list(table)) all[{table, key}].value = std::move(value);
-  for (const AccessKey& key : users.list()) {
-    rows::HomeAccessKey row;
-    row.set_secret_key(key.secret_key);
-    row.set_user_id(key.user_id);
-    row.set_name(key.display_name);
-    row.set_create_buckets(key.create_buckets);
-    row.set_created_ms(key.created.ms);
-    all[{kHomeKeys, key.access_key}].value = row.SerializeAsString();
-  }
+  for (const AccessKey& key : users.list())
+    all[{kHomeKeys, key.access_key}].value = value_of_key(key);
   for (const auto& [key, mark] : marks)
     if (auto row = all.find(key); row != all.end()) row->second.origin = mark.origin;
   return all;
@@ -85,8 +95,18 @@ HomeRows read_user_rows(const ControlTables& tables, const Users& users, const H
 std::optional<AccessKey> access_key_of(const std::string& access_key, const std::string& value) {
   rows::HomeAccessKey row;
   if (!row.ParseFromString(value)) return std::nullopt;
-  return AccessKey{access_key, row.secret_key(),     row.user_id(),
-                   row.name(), row.create_buckets(), {row.created_ms()}};
+  AccessKey key{access_key,           row.secret_key(),   row.user_id(), row.name(),
+                row.create_buckets(), {row.created_ms()}, terms_in(row)};
+  if (key.terms) key.secret_key = row.secret_with_terms();
+  return key;
+}
+
+Task<Status> put_user_row(ControlTables& tables, Users& users, const HomeKey& key,
+                          const std::string& value, TimePoint deadline) {
+  if (key.first != kHomeKeys) return tables.put(key.first, key.second, value, deadline);
+  AccessKey access = *access_key_of(key.second, value);
+  if (tables.get(kHomeKeys, key.second)) return users.change(std::move(access), deadline);
+  return users.put(std::move(access), deadline);
 }
 
 std::optional<RowSubject> subject_of(const HomeKey& key, const std::string& value) {

@@ -47,6 +47,10 @@ std::string home_name(const LayoutState& layout);
 // Every row of kHomeUserTables that this node knows.
 HomeRows read_user_rows(const ControlTables& tables, const Users& users, const HomeMarks& marks);
 std::optional<AccessKey> access_key_of(const std::string& access_key, const std::string& value);
+std::string value_of_key(const AccessKey& key);
+// REQUIRES: subject_of() can read the row. Errors: as Users::put and ControlTables::put.
+Task<Status> put_user_row(ControlTables& tables, Users& users, const HomeKey& key,
+                          const std::string& value, TimePoint deadline);
 
 // What a row of kHomeUserTables is about.
 struct RowSubject {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "s3gw/access/minio_rules.h"
 #include "store/iam/session.h"
 #include "store/policy/policy.h"
 
@@ -11,13 +12,6 @@ using Verdict = Decision::Verdict;
 using Answer = Policy::Ruling::Answer;
 
 namespace {
-
-constexpr std::string_view kBucketPolicy = "the bucket's policy";
-
-bool covers(const Grant& grant, GrantKind wanted) {
-  if (grant.owner) return true;
-  return (wanted == GrantKind::kRead && grant.read) || (wanted == GrantKind::kWrite && grant.write);
-}
 
 // The sender, for decisions that do not look at the sender's own policies.
 struct Sender {
@@ -68,13 +62,6 @@ std::string_view name_of(const Action& action, bool version) {
   return version && !action.version_name.empty() ? action.version_name : action.name;
 }
 
-// Whether its requests know the tags of the object that is there. AWS has none for what replaces or
-// deletes objects.
-bool knows_tags(const Action& action) {
-  return action.acl_of == AclOf::kObject || action.name == "s3:PutObjectTagging" ||
-         action.name == "s3:DeleteObjectTagging";
-}
-
 // What all of the user's own policies say together.
 Decision ask_own(const Asker& asker, const PolicyQuestion& question, bool& wants_tags) {
   Decision allowed;
@@ -107,6 +94,16 @@ Decision within_limits(const Asker& asker, const PolicyQuestion& question, Decis
 }
 
 }  // namespace
+
+bool covers(const Grant& grant, GrantKind wanted) {
+  if (grant.owner) return true;
+  return (wanted == GrantKind::kRead && grant.read) || (wanted == GrantKind::kWrite && grant.write);
+}
+
+bool knows_tags(const Action& action) {
+  return action.acl_of == AclOf::kObject || action.name == "s3:PutObjectTagging" ||
+         action.name == "s3:DeleteObjectTagging";
+}
 
 PolicyUser user_of(const Identity& who) {
   PolicyUser user{who.anonymous, who.user_id, who.display_name};
@@ -251,6 +248,7 @@ Decision decide(const Asker& asker, const Question& what, const BucketState& buc
                 const ObjectFacts* object) {
   static const ObjectFacts kNothing;
   if (what.made) object = &kNothing;
+  if (has_minio_rules(asker.who, bucket)) return decide_as_minio(asker, what, bucket, object);
   const Decision decision = decide_unlimited(asker, what, bucket, object);
   if (!decision.allowed() || !asker.limits) return decision;
   const std::string arn = arn_of(what, bucket);
@@ -287,6 +285,7 @@ Decision decide_granted(const Asker& asker, std::string_view action, std::string
 
 Decision decide_alone(const Asker& asker, const Action& action, std::string_view bucket) {
   if (asker.who.anonymous) return {Verdict::kDenied, kUnsigned};
+  if (asker.who.terms) return decide_alone_as_minio(asker, action, bucket);
   const std::string arn = "arn:aws:s3:::" + std::string(bucket);
   const PolicyQuestion question{user_of(asker.who), action.name,   arn,    asker.who.user_id,
                                 std::nullopt,       asker.context, nullptr};

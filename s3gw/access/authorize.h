@@ -23,8 +23,8 @@ struct Asker {
   Identity who;
   std::shared_ptr<const PolicySet> policies;  // the user's own; null: none
   RequestContext context;
-  // The policies that limit the sender's session: it may do no more than they allow. Null: no
-  // limit.
+  // The policies that limit the sender's session or key: it may do no more than they allow. Null:
+  // no limit.
   std::shared_ptr<const PolicySet> limits;
   // For events. No string, because every request would allocate for it.
   std::array<char, 16> request_id = {};
@@ -39,6 +39,8 @@ struct Question {
   std::optional<std::string> version;  // if the request names one
   // The request creates the object, so nothing is known of it yet.
   bool made = false;
+  // AWS asks for this beside the right of the operation, and MinIO does not.
+  bool only_at_aws = false;
 };
 
 // The properties of an object that a decision may need.
@@ -53,6 +55,9 @@ inline constexpr std::string_view kUnsigned = "the request is not signed";
 // The reason for denying an action that the bucket's policy, an ACL or `covey bucket allow` grants.
 inline constexpr std::string_view kOwnersAlone =
     "Only the bucket's owner may do this, or a user whose own policy allows it.";
+
+// Decision::policy of the bucket's policy.
+inline constexpr std::string_view kBucketPolicy = "the bucket's policy";
 
 struct Decision {
   enum class Verdict : uint8_t {
@@ -86,6 +91,12 @@ Decision decide_service(const Asker& asker, std::string_view action, std::string
 // For such an action that an operator has granted the user. It is allowed unless a policy of the
 // user denies it, or the policies of the session do not allow it.
 Decision decide_granted(const Asker& asker, std::string_view action, std::string_view resource);
+
+// Whether `covey bucket allow` has given this kind of right.
+bool covers(const Grant& grant, GrantKind wanted);
+// Whether requests for this action know the tags of the object that is there. AWS has none for what
+// replaces or deletes objects.
+bool knows_tags(const Action& action);
 
 // The names under which policies know the user.
 PolicyUser user_of(const Identity& who);

@@ -42,7 +42,8 @@ struct Identity {
   bool create_buckets = false;
   // Null: the user signs with an access key, not with a session.
   std::shared_ptr<const Session> session;
-  VerifiedSignature signature = {};  // has no meaning if `anonymous`
+  VerifiedSignature signature = {};       // has no meaning if `anonymous`
+  std::shared_ptr<const KeyTerms> terms;  // of the access key; null: none
 };
 
 // How the body is framed and signed, as x-amz-content-sha256 says.

@@ -3,6 +3,7 @@
 #include "s3gw/errors/errors.h"
 #include "store/iam/iam.h"
 #include "store/iam/session.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -13,14 +14,20 @@ tl::unexpected<Error> unknown_key() {
 }
 
 Identity identity_of(const AccessKey& key) {
-  return {false, key.access_key, key.user_id, key.display_name, key.create_buckets, nullptr};
+  return {false, key.access_key, key.user_id, key.display_name, key.create_buckets, nullptr,
+          {},    key.terms};
+}
+
+bool has_ended(const AccessKey& key, WallTime now) {
+  return key.terms && key.terms->ends.ms != 0 && key.terms->ends.ms <= now.ms;
 }
 
 // A session ends with what it rests on: the role, or the key that its user asked for it with.
-Result<Identity> principal_of(const Session& session, const Users& users, const Iam& iam) {
+Result<Identity> principal_of(const Session& session, const Users& users, const Iam& iam,
+                              WallTime now) {
   if (session.role.empty()) {
     const auto key = users.find(session.made_with);
-    if (!key || key->user_id != session.principal) return unknown_key();
+    if (!key || key->user_id != session.principal || has_ended(*key, now)) return unknown_key();
     return identity_of(*key);
   }
   const IamRef role = iam.find(IamKind::kRole, session.role.substr(session.role.rfind('/') + 1));
@@ -35,6 +42,8 @@ Result<Signer> find_signer(const std::string& access_key, const std::string& tok
   if (token.empty()) {
     const auto key = users.find(access_key);
     if (!key) return unknown_key();
+    if (has_ended(*key, now))
+      return s3_error(S3Code::kInvalidAccessKeyId, "This access key has expired.");
     return Signer{key->secret_key, identity_of(*key)};
   }
   if (!settings.session_keys || !settings.iam) return s3_error(S3Code::kInvalidToken);
@@ -42,7 +51,7 @@ Result<Signer> find_signer(const std::string& access_key, const std::string& tok
   if (opened.is(ErrorCode::kStale)) return s3_error(S3Code::kExpiredToken);
   if (opened.is(ErrorCode::kNotFound)) return unknown_key();
   if (!opened) return s3_error(S3Code::kInvalidToken);
-  TRY(Identity who, principal_of(opened->session, users, *settings.iam));
+  TRY(Identity who, principal_of(opened->session, users, *settings.iam, now));
   who.access_key = access_key;
   who.session = std::make_shared<const Session>(std::move(opened->session));
   return Signer{std::move(opened->secret_key), std::move(who)};

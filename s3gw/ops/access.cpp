@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "proto/feed.pb.h"
+#include "s3gw/access/minio_rules.h"
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
@@ -90,6 +91,7 @@ static bool is_missing(const Error& error) {
 
 bool hides_missing(const Call& call, const Error& error) {
   return is_missing(error) && error.detail != kCopySource && call.bucket && !call.key.empty() &&
+         !has_minio_rules(call.who.identity, *call.bucket) &&
          !may_hear_of(call, call.key, *call.bucket);
 }
 
@@ -205,12 +207,19 @@ static bool asks_for(const Call& call, const Right& row, std::string_view elemen
   return true;
 }
 
+// Of the rights that depend on a request's headers, MinIO asks only for those about locks.
+static bool is_only_at_aws(const Right& row) {
+  const bool own = row.asks == Asks::kAlways || row.asks == Asks::kSigned ||
+                   row.asks == Asks::kSource || row.asks == Asks::kEffect;
+  return !own && row.name.find("object-lock") == std::string_view::npos;
+}
+
 static void add_question(std::vector<Question>& all, const Right& row, const std::string& key,
                          const std::optional<std::string>& version) {
   const bool known = std::any_of(all.begin(), all.end(),
                                  [&row](const Question& one) { return one.action == row.action; });
   const bool made = row.asks == Asks::kHeader || row.asks == Asks::kTags;
-  if (!known) all.push_back({row.action, key, version, made});
+  if (!known) all.push_back({row.action, key, version, made, is_only_at_aws(row)});
 }
 
 std::vector<Question> questions_of(const Call& call, const std::string& key,
@@ -253,7 +262,8 @@ Task<Status> authorize(Call& call, Freshness freshness) {
 // What is asked of the object that a request has read.
 static Decision decide_read(const Call& call, const Right& row, const ObjectInfo& info) {
   const std::string* version = call.param("versionId");
-  const Question what{row.action, call.key, version ? std::optional(*version) : std::nullopt};
+  const Question what{row.action, call.key, version ? std::optional(*version) : std::nullopt, false,
+                      is_only_at_aws(row)};
   const ObjectFacts facts{info.owner, info.acl, info.tags};
   return decide(*call.asker, what, *call.bucket, &facts);
 }

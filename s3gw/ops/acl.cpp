@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/limits.h"
+#include "s3gw/access/minio_rules.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
@@ -148,6 +149,9 @@ Result<std::optional<std::string>> read_acl_headers(Call& call, const std::strin
 }
 
 Result<std::string> read_new_acl(Call& call) {
+  // MinIO ignores these headers. Its applications send them without the right to make objects
+  // public.
+  if (has_minio_rules(call.who.identity, *call.bucket)) return std::string();
   const std::string& owner = maker(call);
   TRY(std::optional<std::string> acl, read_acl_headers(call, owner, call.bucket->owner));
   if (acl && call.header("x-amz-acl").value_or("") != kOwnerFullControl) {

@@ -169,7 +169,7 @@ std::optional<LogTarget> parse_log_target(std::string_view kept) {
   return std::nullopt;
 }
 
-Result<std::optional<std::string>> parse_logging(Call&, const XmlNode& root) {
+Result<std::optional<std::string>> parse_logging(SettingPut&, const XmlNode& root) {
   if (root.name != "BucketLoggingStatus") return s3_error(S3Code::kMalformedXML);
   const XmlNode* enabled = root.child("LoggingEnabled");
   if (!enabled) return std::optional<std::string>();

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "s3gw/ops/call.h"
+#include "s3gw/ops/setting_put.h"
 #include "s3gw/xml/xml.h"
 
 namespace covey {
@@ -30,7 +31,7 @@ std::string to_string(const LogTarget& target);
 std::optional<LogTarget> parse_log_target(std::string_view kept);
 
 // ---- ?logging (settings.cpp)
-Result<std::optional<std::string>> parse_logging(Call& call, const XmlNode& root);
+Result<std::optional<std::string>> parse_logging(SettingPut& put, const XmlNode& root);
 std::string show_logging(std::string_view kept);
 // The target is there and has the same owner: kInvalidTargetBucketForLogging.
 Task<Status> check_logging(Call& call, std::string kept);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/core/limits.h"
+#include "s3gw/access/minio_rules.h"
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/names.h"
@@ -45,11 +46,21 @@ static bool readable(const Asker& asker, const BucketState& bucket) {
   return !decide(stranger, listing, bucket, nullptr).allowed();
 }
 
+// A key from MinIO that may not list all buckets still sees those that it may look into.
+static Status keep_shown(const Asker& asker, std::vector<BucketRef>& all) {
+  const Decision may = decide_alone(asker, *s3_action("s3:ListAllMyBuckets"), {});
+  std::erase_if(all, [&](const BucketRef& bucket) {
+    if (!has_minio_rules(asker.who, *bucket)) return !readable(asker, *bucket);
+    return !may.allowed() && !is_shown_as_minio(asker, *bucket);
+  });
+  return all.empty() ? outcome(may) : Status();
+}
+
 static bool wanted(Call& call, const BucketState& bucket, const std::string& prefix,
                    const std::string& after) {
   const std::string* region = call.param("bucket-region");
   return bucket.name.starts_with(prefix) && bucket.name > after &&
-         (!region || *region == bucket.region) && readable(*call.asker, bucket);
+         (!region || *region == bucket.region);
 }
 
 ReplyTask list_buckets(Call& call) {
@@ -70,6 +81,7 @@ ReplyTask list_buckets(Call& call) {
     after = std::move(*decoded);
   }
   CO_TRY(std::vector<BucketRef> all, co_await call.store().buckets().all(call.soon()));
+  CO_TRY_STATUS(keep_shown(*call.asker, all));
   std::vector<BucketRef> mine;
   for (BucketRef& bucket : all)
     if (wanted(call, *bucket, prefix, after)) mine.push_back(std::move(bucket));
@@ -142,11 +154,12 @@ static Status check_granted(const BucketState& bucket, const Acl& acl) {
 static Result<NewBucket> read_new_bucket(Call& call) {
   NewBucket bucket;
   bucket.name = call.bucket_name;
-  bucket.owner = call.user();
+  const std::string_view minio_root = minio_root_of(call.who.identity);
+  bucket.owner = minio_root.empty() ? call.user() : std::string(minio_root);
   bucket.region = call.gateway.settings().region;
   TRY(bucket.consistency, read_consistency(call));
   TRY(std::optional<std::string> acl, read_acl_headers(call, bucket.owner, std::string()));
-  if (acl) bucket.settings["acl"] = *acl;
+  if (acl && minio_root.empty()) bucket.settings["acl"] = *acl;  // MinIO ignores it
   if (lower(call.header_or_empty("x-amz-bucket-object-lock-enabled")) == "true") {
     if (bucket.consistency == Consistency::kAvailable)
       return s3_error(S3Code::kNotImplemented, "Object lock needs a strong bucket.");
@@ -169,6 +182,7 @@ static Result<NewBucket> read_new_bucket(Call& call) {
 static Status check_rights(const Call& call, const NewBucket& bucket) {
   const bool tagged = bucket.settings.contains("tagging");
   for (const Question& what : questions_of(call, {}, {}, tagged ? "<Tags>" : "")) {
+    if (what.only_at_aws && call.who.identity.terms) continue;
     TRY_STATUS(outcome(decide_alone(*call.asker, *what.action, bucket.name)));
   }
   return {};
@@ -215,8 +229,8 @@ ReplyTask create_bucket(Call& call) {
   auto made = co_await call.store().buckets().create(std::move(bucket), call.soon());
   if (made) co_return reply;
   if (made.is(ErrorCode::kConflict)) co_return s3_error(S3Code::kOperationAborted);
-  // In us-east-1, and only there, making one's own bucket again succeeds.
-  if (made.is(ErrorCode::kBucketAlreadyOwnedByYou) && classic) {
+  // In us-east-1, and only there, making one's own bucket again succeeds. At MinIO it fails.
+  if (made.is(ErrorCode::kBucketAlreadyOwnedByYou) && classic && !call.who.identity.terms) {
     CO_TRY_STATUS(co_await reset_acl(call, std::move(acl)));
     co_return reply;
   }

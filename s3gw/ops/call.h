@@ -62,7 +62,8 @@ struct Call {
   std::vector<std::pair<std::string, std::string>> error_elements;  // <Key>, <ArgumentName>, ...
   std::vector<std::pair<std::string, std::string>> error_headers;   // ETag of a 304 or 412, ...
   bool changes_iam = false;                                         // for the audit log
-  std::string log_reason;  // `reason` in the logs, if the request succeeds
+  bool for_minio_admin = false;  // its client reads errors as JSON
+  std::string log_reason;        // `reason` in the logs, if the request succeeds
 
   ObjectStore& store() { return gateway.store(); }
   const std::string& user() const { return who.identity.user_id; }
@@ -91,6 +92,8 @@ struct Call {
 AuthSettings auth_settings(const Call& call);
 // How long this node asks the others whether it knows all access keys, before it answers 503.
 inline constexpr Duration kConfirmKeys = std::chrono::seconds(4);
+// Checks the signature, and fills in `call.who`.
+Task<Status> identify_surely(Call& call);
 // Whether this node refused the request because of an unknown access key or a wrong signature.
 bool rests_on_keys(const Error& error);
 

@@ -97,7 +97,7 @@ void allow(const CorsRule& rule, std::string_view origin, HttpResponse& reply) {
 
 }  // namespace
 
-Result<std::optional<std::string>> parse_cors(Call&, const XmlNode& document) {
+Result<std::optional<std::string>> parse_cors(SettingPut&, const XmlNode& document) {
   if (document.name != "CORSConfiguration" || document.children.empty() ||
       document.children.size() > kCorsRulesMax)
     return s3_error(S3Code::kMalformedXML);

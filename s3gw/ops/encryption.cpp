@@ -116,7 +116,7 @@ bool encrypts_always(const Call& call) {
   return const_cast<Call&>(call).gateway.settings().encrypts_always;
 }
 
-Result<std::optional<std::string>> parse_encryption_rule(Call&, const XmlNode& root) {
+Result<std::optional<std::string>> parse_encryption_rule(SettingPut&, const XmlNode& root) {
   const XmlNode* rule = root.child("Rule");
   if (root.name != "ServerSideEncryptionConfiguration" || !rule || root.children.size() != 1)
     return s3_error(S3Code::kMalformedXML);

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "s3gw/ops/call.h"
+#include "s3gw/ops/setting_put.h"
 #include "s3gw/xml/xml.h"
 
 namespace covey {
@@ -24,7 +25,7 @@ Result<std::string> read_client_key(const Call& call, std::string_view of = "x-a
 // How the object is encrypted that was read or made.
 void set_encryption_headers(const Call& call, const Encryption& encryption, HttpResponse& reply);
 
-Result<std::optional<std::string>> parse_encryption_rule(Call& call, const XmlNode& root);
+Result<std::optional<std::string>> parse_encryption_rule(SettingPut& put, const XmlNode& root);
 std::string show_encryption_rule(std::string_view kept);
 // Whether what is not told otherwise is encrypted here.
 bool encrypts_always(const Call& call);

@@ -11,6 +11,7 @@
 #include "s3gw/ops/error_document.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/minio_admin.h"
+#include "s3gw/ops/minio_health.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
 #include "s3gw/ops/website.h"
@@ -110,7 +111,7 @@ bool rests_on_keys(const Error& error) {
 
 // Nobody is refused because of what this node knows of the keys before the others have said that
 // it is all there is: it may be new, or have been away.
-static Task<Status> identify_surely(Call& call) {
+Task<Status> identify_surely(Call& call) {
   Status known = identify(call);
   if (known || !rests_on_keys(known.error())) co_return known;
   CO_TRY_STATUS(co_await call.gateway.users().confirm(call.runtime().clock.after(kConfirmKeys)));
@@ -128,6 +129,8 @@ static bool asks_itself(const Route& route) {
 // The addressed bucket, if the sender may do there what the route says.
 static Task<Status> open_addressed(Call& call) {
   const Route& route = call.route;
+  if (route.handler == list_buckets && call.who.identity.terms)
+    co_return Status();  // it asks itself
   if (call.bucket_name.empty()) co_return outcome(decide_alone(*call.asker, *route.action, {}));
   if (route.handler == create_bucket) co_return Status();
   // What concerns the bucket itself must see the last change of it.
@@ -346,6 +349,10 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
     if (request.method == "HEAD") without_body(health);
     co_return health;
   }
+  if (request.target.starts_with(kMinioHealthPath) &&
+      bucket_of_host(request.header("host").value_or(""), settings_).empty() &&
+      website_of_host(request.header("host").value_or(""), settings_).empty())
+    if (auto health = answer_minio_health(request, settings_)) co_return std::move(*health);
   Call call{*this, request, new_request_id(runtime_.rng)};
   if (!settings_.domains.empty()) {
     call.bucket_name = website_of_host(request.header("host").value_or(""), settings_);

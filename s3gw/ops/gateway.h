@@ -74,6 +74,8 @@ struct GatewaySettings {
   // Answers GET and HEAD of /-/health ("") and of /-/health/WHAT, unsigned: no bucket can be called
   // so. Null: nothing does.
   std::function<HttpResponse(std::string_view what)> health;
+  // The cluster, in the JSON that `mc admin info` reads. Null: that command is refused.
+  std::function<std::string()> minio_info;
   // New buckets take no ACL, and nothing in them can be made public, until their owner says so.
   bool closed_buckets = false;
   bool encrypts_always = false;            // objects are encrypted also where nobody asks for it

@@ -21,7 +21,6 @@ constexpr size_t kRuleIdMax = 255;
 constexpr uint64_t kDaysMax = 2147483647;
 constexpr uint64_t kKeptVersionsMax = 100;
 constexpr size_t kStoredBytesMax = 256 * kKiB;
-constexpr std::string_view kMinimumSize = "x-amz-transition-default-minimum-object-size";
 constexpr std::string_view kMinimumSizes[] = {"all_storage_classes_128K",
                                               "varies_by_storage_class"};
 
@@ -50,8 +49,8 @@ Result<std::optional<uint64_t>> read_number(const XmlNode& parent, std::string_v
 }
 
 // `least`: 0 or 1.
-Result<std::optional<uint32_t>> read_days(Call& call, const XmlNode& action, std::string_view name,
-                                          uint32_t least = 1) {
+Result<std::optional<uint32_t>> read_days(SettingPut& put, const XmlNode& action,
+                                          std::string_view name, uint32_t least = 1) {
   if (!action.child(name)) return std::optional<uint32_t>();
   const std::string_view text = action.value(name);
   const bool negative = text.starts_with('-');
@@ -63,11 +62,11 @@ Result<std::optional<uint32_t>> read_days(Call& call, const XmlNode& action, std
     message += "' in " + action.name + " action must be nonnegative";
   else
     message += "' for " + action.name + " action must be a positive integer";
-  return call.bad_argument(std::move(message), std::string(name), std::string(text));
+  return put.bad_argument(std::move(message), std::string(name), std::string(text));
 }
 
 // ISO 8601, with or without a time, which has to be midnight.
-Result<std::optional<WallTime>> read_date(Call& call, const XmlNode& action) {
+Result<std::optional<WallTime>> read_date(SettingPut& put, const XmlNode& action) {
   if (!action.child("Date")) return std::optional<WallTime>();
   std::string text(action.value("Date"));
   constexpr size_t kDateSize = 10;  // 2026-12-31
@@ -77,7 +76,7 @@ Result<std::optional<WallTime>> read_date(Call& call, const XmlNode& action) {
   const bool utc =
       zone == std::string::npos || text.find_first_not_of("0:", zone + 1) == std::string::npos;
   if (!utc || date->ms % ms_of(kWholeDay) != 0)
-    return call.bad_argument("'Date' must be at midnight GMT", "Date", text);
+    return put.bad_argument("'Date' must be at midnight GMT", "Date", text);
   return date;
 }
 
@@ -146,11 +145,11 @@ Status refuse_for_versions(const LifecycleFilter& filter, const std::string& act
   return {};
 }
 
-Status read_expiration(Call& call, const XmlNode& node, LifecycleRule& rule) {
+Status read_expiration(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"Days", "Date", "ExpiredObjectDeleteMarker"}));
   if (node.children.size() != 1) return malformed();
-  TRY(rule.expire_days, read_days(call, node, "Days"));
-  TRY(rule.expire_date, read_date(call, node));
+  TRY(rule.expire_days, read_days(put, node, "Days"));
+  TRY(rule.expire_date, read_date(put, node));
   if (!node.child("ExpiredObjectDeleteMarker")) return {};
   const std::string_view flag = node.value("ExpiredObjectDeleteMarker");
   if (flag != "true" && flag != "false") return malformed();
@@ -158,11 +157,12 @@ Status read_expiration(Call& call, const XmlNode& node, LifecycleRule& rule) {
   return refuse_for_versions(rule.filter, "ExpiredObjectDeleteMarker");
 }
 
-Result<uint32_t> read_kept_versions(Call& call, const XmlNode& node, const LifecycleRule& rule) {
+Result<uint32_t> read_kept_versions(SettingPut& put, const XmlNode& node,
+                                    const LifecycleRule& rule) {
   TRY(std::optional<uint64_t> keep, read_number(node, "NewerNoncurrentVersions", kDaysMax));
   if (!keep) return 0u;
   if (*keep == 0 || *keep > kKeptVersionsMax)
-    return call.bad_argument(
+    return put.bad_argument(
         "'NewerNoncurrentVersions' for " + node.name + " action must be an integer from 1 to 100",
         "NewerNoncurrentVersions", std::to_string(*keep));
   if (rule.filter.form == LifecycleFilter::Form::kPrefix)
@@ -171,26 +171,26 @@ Result<uint32_t> read_kept_versions(Call& call, const XmlNode& node, const Lifec
   return static_cast<uint32_t>(*keep);
 }
 
-Status read_past_expiration(Call& call, const XmlNode& node, LifecycleRule& rule) {
+Status read_past_expiration(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"NoncurrentDays", "NewerNoncurrentVersions"}));
-  TRY(rule.expire_past_days, read_days(call, node, "NoncurrentDays"));
+  TRY(rule.expire_past_days, read_days(put, node, "NoncurrentDays"));
   if (!rule.expire_past_days) return malformed();
-  TRY(rule.keep_past, read_kept_versions(call, node, rule));
+  TRY(rule.keep_past, read_kept_versions(put, node, rule));
   return {};
 }
 
-Status read_transition(Call& call, const XmlNode& node, LifecycleRule& rule) {
+Status read_transition(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   const bool past = node.name == "NoncurrentVersionTransition";
   const std::string_view days = past ? "NoncurrentDays" : "Days";
   TRY_STATUS(
       check_children(node, {days, past ? "NewerNoncurrentVersions" : "Date", "StorageClass"}));
   LifecycleTransition to;
   to.storage_class = node.value("StorageClass");
-  TRY(to.days, read_days(call, node, days, 0));
+  TRY(to.days, read_days(put, node, days, 0));
   if (past) {
-    TRY(to.keep, read_kept_versions(call, node, rule));
+    TRY(to.keep, read_kept_versions(put, node, rule));
   } else {
-    TRY(to.date, read_date(call, node));
+    TRY(to.date, read_date(put, node));
   }
   if (to.days.has_value() == to.date.has_value()) return malformed();
   if (to.storage_class.empty()) return malformed();
@@ -205,9 +205,9 @@ Status read_transition(Call& call, const XmlNode& node, LifecycleRule& rule) {
   return {};
 }
 
-Status read_abort(Call& call, const XmlNode& node, LifecycleRule& rule) {
+Status read_abort(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"DaysAfterInitiation"}));
-  TRY(rule.abort_uploads_days, read_days(call, node, "DaysAfterInitiation"));
+  TRY(rule.abort_uploads_days, read_days(put, node, "DaysAfterInitiation"));
   if (!rule.abort_uploads_days) return malformed();
   return refuse_for_versions(rule.filter, node.name);
 }
@@ -235,7 +235,7 @@ Status check_times(const LifecycleRule& rule) {
   return {};
 }
 
-Result<LifecycleRule> read_rule(Call& call, const XmlNode& node) {
+Result<LifecycleRule> read_rule(SettingPut& put, const XmlNode& node) {
   TRY_STATUS(check_children(node,
                             {"ID", "Status", "Filter", "Prefix", "Expiration",
                              "NoncurrentVersionExpiration", "AbortIncompleteMultipartUpload"},
@@ -243,20 +243,20 @@ Result<LifecycleRule> read_rule(Call& call, const XmlNode& node) {
   LifecycleRule rule;
   rule.id = node.value("ID");
   if (rule.id.size() > kRuleIdMax)
-    return call.bad_argument("ID length should not exceed allowed limit of 255", "ID", rule.id);
+    return put.bad_argument("ID length should not exceed allowed limit of 255", "ID", rule.id);
   const std::string_view status = node.value("Status");
   if ((status != "Enabled" && status != "Disabled") || has_control(rule.id)) return malformed();
   rule.enabled = status == "Enabled";
   TRY(rule.filter, read_filter(node));
   bool acts = false;
   for (const XmlNode& child : node.children) {
-    Status (*read)(Call&, const XmlNode&, LifecycleRule&) = nullptr;
+    Status (*read)(SettingPut&, const XmlNode&, LifecycleRule&) = nullptr;
     if (child.name == "Expiration") read = read_expiration;
     if (child.name == "NoncurrentVersionExpiration") read = read_past_expiration;
     if (child.name == "AbortIncompleteMultipartUpload") read = read_abort;
     if (child.name.ends_with("Transition")) read = read_transition;
     if (!read) continue;
-    TRY_STATUS(read(call, child, rule));
+    TRY_STATUS(read(put, child, rule));
     acts = true;
   }
   if (!acts)
@@ -265,14 +265,14 @@ Result<LifecycleRule> read_rule(Call& call, const XmlNode& node) {
   return rule;
 }
 
-Status check_together(Call& call, std::vector<LifecycleRule>& rules) {
+Status check_together(SettingPut& put, std::vector<LifecycleRule>& rules) {
   std::set<std::string_view> ids;
   size_t of_old_form = 0;
   for (LifecycleRule& rule : rules) {
-    if (rule.id.empty()) rule.id = call.runtime().rng.id<OperationId>().hex();
+    if (rule.id.empty()) rule.id = put.new_id();
     if (!ids.insert(rule.id).second)
-      return call.bad_argument("Rule ID must be unique. Found same ID for more than one rule", "ID",
-                               rule.id);
+      return put.bad_argument("Rule ID must be unique. Found same ID for more than one rule", "ID",
+                              rule.id);
     of_old_form += rule.filter.form == LifecycleFilter::Form::kPrefix ? 1 : 0;
   }
   if (of_old_form != 0 && of_old_form != rules.size())
@@ -364,8 +364,8 @@ void write_rule(XmlWriter& xml, const LifecycleRule& rule) {
 
 }  // namespace
 
-Result<std::optional<std::string>> parse_lifecycle(Call& call, const XmlNode& document) {
-  if (call.bucket->consistency == Consistency::kAvailable)
+Result<std::optional<std::string>> parse_lifecycle(SettingPut& put, const XmlNode& document) {
+  if (put.bucket.consistency == Consistency::kAvailable)
     return s3_error(S3Code::kNotImplemented,
                     "Lifecycle rules need a strong bucket: this one is available, its sites take "
                     "writes while they are cut off from each other.");
@@ -373,18 +373,18 @@ Result<std::optional<std::string>> parse_lifecycle(Call& call, const XmlNode& do
       document.children.size() > kRulesMax)
     return malformed();
   Lifecycle lifecycle;
-  lifecycle.minimum_size = call.header_or_empty(kMinimumSize);
+  lifecycle.minimum_size = put.minimum_size;
   if (lifecycle.minimum_size.empty()) lifecycle.minimum_size = kMinimumSizes[0];
   if (std::find(std::begin(kMinimumSizes), std::end(kMinimumSizes), lifecycle.minimum_size) ==
       std::end(kMinimumSizes))
-    return call.bad_argument("Invalid transition default minimum object size",
-                             std::string(kMinimumSize), lifecycle.minimum_size);
+    return put.bad_argument("Invalid transition default minimum object size",
+                            std::string(kMinimumSize), lifecycle.minimum_size);
   for (const XmlNode& node : document.children) {
     if (node.name != "Rule") return malformed();
-    TRY(LifecycleRule rule, read_rule(call, node));
+    TRY(LifecycleRule rule, read_rule(put, node));
     lifecycle.rules.push_back(std::move(rule));
   }
-  TRY_STATUS(check_together(call, lifecycle.rules));
+  TRY_STATUS(check_together(put, lifecycle.rules));
   std::string kept = save_lifecycle(lifecycle);
   if (kept.size() > kStoredBytesMax) return s3_error(S3Code::kMaxMessageLengthExceeded);
   return std::optional(std::move(kept));

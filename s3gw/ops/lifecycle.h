@@ -5,12 +5,16 @@
 #include <string>
 
 #include "s3gw/ops/call.h"
+#include "s3gw/ops/setting_put.h"
 #include "s3gw/xml/xml.h"
 
 namespace covey {
 
+// The header of SettingPut::minimum_size.
+inline constexpr std::string_view kMinimumSize = "x-amz-transition-default-minimum-object-size";
+
 // For the table of settings.
-Result<std::optional<std::string>> parse_lifecycle(Call& call, const XmlNode& document);
+Result<std::optional<std::string>> parse_lifecycle(SettingPut& put, const XmlNode& document);
 std::string show_lifecycle(std::string_view kept);
 void add_lifecycle_headers(std::string_view kept, HttpResponse& reply);
 

@@ -25,7 +25,7 @@ static Result<uint32_t> read_period(const XmlNode& node, uint64_t most) {
   return static_cast<uint32_t>(*count);
 }
 
-Result<std::optional<std::string>> parse_object_lock(Call& call, const XmlNode& root) {
+Result<std::optional<std::string>> parse_object_lock(SettingPut& put, const XmlNode& root) {
   if (root.name != "ObjectLockConfiguration" || root.value("ObjectLockEnabled") != "Enabled")
     return s3_error(S3Code::kMalformedXML);
   BucketLock lock{.enabled = true};
@@ -42,7 +42,7 @@ Result<std::optional<std::string>> parse_object_lock(Call& call, const XmlNode& 
       TRY(lock.years, read_period(*years, kYearsMax));
     }
   }
-  if (call.bucket->versioning != Versioning::kEnabled)
+  if (put.bucket.versioning != Versioning::kEnabled)
     return s3_error(S3Code::kInvalidBucketState,
                     "Versioning must be 'Enabled' on the bucket to apply a Object Lock "
                     "configuration");

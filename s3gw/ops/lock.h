@@ -6,11 +6,12 @@
 #include <string_view>
 
 #include "s3gw/ops/call.h"
+#include "s3gw/ops/setting_put.h"
 #include "s3gw/xml/xml.h"
 
 namespace covey {
 
-Result<std::optional<std::string>> parse_object_lock(Call& call, const XmlNode& root);
+Result<std::optional<std::string>> parse_object_lock(SettingPut& put, const XmlNode& root);
 std::string show_object_lock(std::string_view kept);
 
 // An error of the store, which tells the client when a lock is the reason.

@@ -17,15 +17,27 @@ constexpr Deed kDeeds[] = {
     {"remote-target", "`covey link add NAME URL --bucket BUCKET`, `covey link set`"},
     {"replication/", "`covey link status`, `covey link check`"},
     {"quota", "`covey bucket quota BUCKET --bytes 10G`"},
-    {"service-account", "`covey key create --name NAME --user USER`, `covey key list`"},
+    {"add-service-account", "`covey key create --name USER --user USER`"},
+    {"delete-service-account", "`covey key delete ACCESS_KEY`"},
+    {"update-service-account", "`covey key create`, then `covey key delete ACCESS_KEY`,"},
+    {"service-account", "`covey key list`"},
     {"access-key", "`covey key list`"},
-    {"policy", "`covey user policy put USER readonly`, or a policy of your own with --file"},
-    {"policies", "`covey user policy list USER`"},
-    {"group", "`aws iam create-group` and its kin, with this endpoint"},
+    {"policy/detach", "`covey user policy delete USER NAME`, or `aws iam detach-user-policy`,"},
+    {"policy/attach", "`covey user policy put USER readonly`, or `aws iam attach-user-policy`,"},
+    {"remove-canned-policy", "`covey user policy delete USER NAME`, or `aws iam delete-policy`,"},
+    {"info-canned-policy", "`covey user policy get USER NAME`, or `aws iam get-policy-version`,"},
+    {"policy-entities", "`covey user list`"},
+    {"policy", "`covey user policy put USER NAME --file FILE`"},
+    {"policies", "`covey user policy list USER`, or `aws iam list-policies`,"},
+    {"update-group-members", "`aws iam add-user-to-group` or `remove-user-from-group`"},
+    {"set-group-status", "`aws iam put-group-policy` with a policy that denies everything"},
+    {"groups", "`aws iam list-groups`"},
+    {"group", "`aws iam get-group`"},
     {"add-user", "`covey key create --name NAME`"},
     {"remove-user", "`covey key delete ACCESS_KEY`"},
-    {"set-user-status", "`covey key delete ACCESS_KEY`"},
-    {"user", "`covey user list`, `covey user show USER`"},
+    {"set-user-status", "`covey key delete ACCESS_KEY`, or `covey key import`,"},
+    {"user-info", "`covey user show USER`"},
+    {"user", "`covey user list`"},
     {"trace", "`covey trace`"},
     {"log", "`journalctl -u covey`"},
     {"heal", "`covey repair status`, `covey repair start`"},
@@ -76,6 +88,21 @@ std::optional<HttpResponse> without_remote_targets(const Call& call) {
   return reply;
 }
 
+// The names and sizes of the nodes are not for every user.
+ReplyTask answer_info(Call& call) {
+  CO_TRY_STATUS(co_await identify_surely(call));
+  const AskerRef asker = asker_of(call);
+  if (!decide_service(*asker, "covey:GetStatus", "*").allowed() &&
+      !(asker->who.terms && decide_service(*asker, "admin:ServerInfo", "*").allowed()))
+    co_return s3_error(S3Code::kAccessDenied,
+                       "This key needs a policy that allows covey:GetStatus. On one of the "
+                       "cluster's boxes, as root, `covey status` does it without a key.");
+  HttpResponse reply;
+  reply.set("Content-Type", "application/json");
+  reply.body = Blob::own(call.gateway.settings().minio_info());
+  co_return reply;
+}
+
 }  // namespace
 
 Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
@@ -86,6 +113,12 @@ Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
   auto bucket = co_await call.store().buckets().find(call.bucket_name, call.soon());
   if (!bucket.is(ErrorCode::kNoSuchBucket)) co_return std::optional<HttpResponse>();
   if (auto reply = without_remote_targets(call)) co_return std::move(reply);
+  call.for_minio_admin = true;
+  if (call.http.method == "GET" && call.key.ends_with("/info") && call.key.starts_with("admin/v") &&
+      std::ranges::count(call.key, '/') == 2 && call.gateway.settings().minio_info) {
+    CO_TRY(HttpResponse info, co_await answer_info(call));
+    co_return std::optional(std::move(info));
+  }
   const auto deed = std::find_if(std::begin(kDeeds), std::end(kDeeds), [&call](const Deed& one) {
     return call.key.find(one.asked) != std::string::npos;
   });
@@ -93,13 +126,15 @@ Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
 }
 
 std::optional<HttpResponse> minio_admin_reply(const Call& call, const Error& error) {
-  if (!is_for_minio(call) || !error.message.starts_with(kRefusal)) return std::nullopt;
+  if (!call.for_minio_admin) return std::nullopt;
+  const S3Code answer = answer_of(error, false);
+  const S3CodeRow& code = describe(answer);
   std::string text = "{\"Code\":";
-  append_json_string(text, describe(S3Code::kNotImplemented).name);
+  append_json_string(text, code.name);
   text += ",\"Message\":";
-  append_json_string(text, error.message);
+  append_json_string(text, client_message(error, answer));
   HttpResponse reply;
-  reply.status = describe(S3Code::kNotImplemented).status;
+  reply.status = code.status;
   reply.set("Content-Type", "application/json");
   reply.body = Blob::own(text + "}");
   return reply;

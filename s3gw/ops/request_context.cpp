@@ -9,6 +9,7 @@
 #include "store/iam/iam.h"
 #include "store/iam/principal_tags.h"
 #include "store/iam/session.h"
+#include "store/objects/users/key_terms.h"
 #include "store/policy/names.h"
 
 namespace covey {
@@ -149,11 +150,14 @@ std::shared_ptr<const PolicySet> policies_of(const Call& call) {
   return all && !who.anonymous ? all->of(who.user_id) : nullptr;
 }
 
-// What the session was made with.
+// What the session was made with, or the key. A session of a key has no policies of its own.
 static std::shared_ptr<const PolicySet> limits_of(const Call& call) {
   const auto& session = call.who.identity.session;
   const Iam* iam = call.gateway.settings().iam;
-  if (!session || !session->limited() || !iam) return nullptr;
+  if (!session || !session->limited() || !iam) {
+    const auto& terms = call.who.identity.terms;
+    return terms ? terms->limits : nullptr;
+  }
   auto limits = std::make_shared<PolicySet>();
   if (!session->policy.empty())
     limits->emplace("the session's policy", Policy::stored(session->policy));

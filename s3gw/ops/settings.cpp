@@ -26,7 +26,7 @@ static tl::unexpected<Error> not_built(std::string what) {
 }
 
 // Nobody pays anything here; what it asks of requests holds (access.cpp).
-static Kept parse_request_payment(Call&, const XmlNode& root) {
+static Kept parse_request_payment(SettingPut&, const XmlNode& root) {
   std::string_view payer = root.value("Payer");
   if (root.name != "RequestPaymentConfiguration" ||
       (payer != "BucketOwner" && payer != "Requester"))
@@ -42,11 +42,11 @@ static std::string show_request_payment(std::string_view kept) {
 }
 
 // Kept and told: there is no faster way in than the one that everybody has.
-static Kept parse_accelerate(Call& call, const XmlNode& root) {
+static Kept parse_accelerate(SettingPut& put, const XmlNode& root) {
   std::string_view status = root.value("Status");
   if (root.name != "AccelerateConfiguration" || (status != "Enabled" && status != "Suspended"))
     return s3_error(S3Code::kMalformedXML);
-  if (call.bucket_name.find('.') != std::string::npos)
+  if (put.bucket.name.find('.') != std::string::npos)
     return s3_error(S3Code::kInvalidRequest,
                     "S3 Transfer Acceleration is not supported for buckets with periods (.) in "
                     "their names");
@@ -72,13 +72,13 @@ Result<std::string> check_ownership(std::string_view name, const Acl& acl,
   return std::string(name);
 }
 
-static Kept parse_ownership(Call& call, const XmlNode& root) {
+static Kept parse_ownership(SettingPut& put, const XmlNode& root) {
   const XmlNode* rule = root.child("Rule");
   if (root.name != "OwnershipControls" || !rule || root.children.size() != 1 ||
       !ownership_named(rule->value("ObjectOwnership")))
     return s3_error(S3Code::kMalformedXML);
   TRY(std::string kept,
-      check_ownership(rule->value("ObjectOwnership"), call.bucket->acl, call.bucket->owner));
+      check_ownership(rule->value("ObjectOwnership"), put.bucket.acl, put.bucket.owner));
   return std::optional(std::move(kept));
 }
 
@@ -101,7 +101,7 @@ void close_settings(std::map<std::string, std::string>& settings) {
   settings["publicAccessBlock"] = to_string(PublicAccessBlock{true, true, true, true});
 }
 
-static Kept parse_public_access(Call&, const XmlNode& root) {
+static Kept parse_public_access(SettingPut&, const XmlNode& root) {
   if (root.name != "PublicAccessBlockConfiguration") return s3_error(S3Code::kMalformedXML);
   PublicAccessBlock block;
   for (auto& [name, member] : kPublicAccess) {
@@ -123,17 +123,17 @@ static std::string show_public_access(std::string_view kept) {
 }
 
 // Once set it can be suspended, never taken back.
-static Kept parse_versioning(Call& call, const XmlNode& root) {
+static Kept parse_versioning(SettingPut& put, const XmlNode& root) {
   if (root.name != "VersioningConfiguration") return s3_error(S3Code::kMalformedXML);
   if (root.value("MfaDelete") == "Enabled") return not_built("MfaDelete");
   const XmlNode* status = root.child("Status");
   if (!status) return s3_error(S3Code::kIllegalVersioningConfigurationException);
   if (!versioning_named(status->text)) return s3_error(S3Code::kMalformedXML);
-  if (call.bucket->consistency == Consistency::kAvailable)
+  if (put.bucket.consistency == Consistency::kAvailable)
     return s3_error(S3Code::kNotImplemented,
                     "Versioning needs a strong bucket: this one is available, and keeps what loses "
                     "to concurrent writes as versions of its own.");
-  if (call.bucket->lock.enabled && status->text != versioning_name(Versioning::kEnabled))
+  if (put.bucket.lock.enabled && status->text != versioning_name(Versioning::kEnabled))
     return s3_error(S3Code::kInvalidBucketState,
                     "An Object Lock configuration is present on this bucket, so the versioning "
                     "state cannot be changed.");
@@ -153,7 +153,7 @@ static std::string show_versioning(std::string_view kept) {
   return xml.take();
 }
 
-static Kept parse_tags(Call&, const XmlNode& root) {
+static Kept parse_tags(SettingPut&, const XmlNode& root) {
   const XmlNode* set = root.child("TagSet");
   if (root.name != "Tagging" || !set) return s3_error(S3Code::kMalformedXML);
   TRY(std::string kept, read_bucket_tags(*set));
@@ -269,6 +269,27 @@ const BucketSetting* find_bucket_setting(std::string_view name) {
   return nullptr;
 }
 
+tl::unexpected<Error> SettingPut::bad_argument(std::string message, std::string name,
+                                               std::string value) {
+  error_elements.emplace_back("ArgumentName", std::move(name));
+  error_elements.emplace_back("ArgumentValue", std::move(value));
+  return s3_error(S3Code::kInvalidArgument, std::move(message));
+}
+
+Kept parse_setting(std::string_view name, SettingPut& put, const XmlNode& document) {
+  const BucketSetting& setting = *find_bucket_setting(name);
+  TRY_STATUS(check_shape(document, setting.shape));
+  return setting.parse(put, document);
+}
+
+static Kept parse_sent(Call& call, std::string_view name, const XmlNode& document) {
+  auto new_id = [&call] { return call.runtime().rng.id<OperationId>().hex(); };
+  SettingPut put{*call.bucket, new_id, call.header_or_empty(kMinimumSize)};
+  Kept kept = parse_setting(name, put, document);
+  for (auto& element : put.error_elements) call.error_elements.push_back(std::move(element));
+  return kept;
+}
+
 // ---- the operations
 
 ReplyTask get_bucket_setting(Call& call) {
@@ -307,8 +328,7 @@ ReplyTask put_bucket_setting(Call& call) {
   if (!setting.parse) co_return not_built("PUT of the sub-resource ?" + std::string(setting.name));
   if (body.empty()) co_return s3_error(S3Code::kMissingRequestBodyError);
   CO_TRY(XmlNode document, parse_xml(body));
-  CO_TRY_STATUS(check_shape(document, setting.shape));
-  CO_TRY(std::optional<std::string> value, setting.parse(call, document));
+  CO_TRY(std::optional<std::string> value, parse_sent(call, setting.name, document));
   if (value && setting.check) {
     std::string kept = *value;
     CO_TRY_STATUS(co_await setting.check(call, std::move(kept)));

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "s3gw/ops/call.h"
+#include "s3gw/ops/setting_put.h"
 #include "s3gw/xml/xml.h"
 
 namespace covey {
@@ -24,7 +25,7 @@ struct BucketSetting {
   Unset unset;
   // What is kept of a PUT's document; nullopt when it says what holds without any setting. An
   // error refuses it. nullptr: not built.
-  Result<std::optional<std::string>> (*parse)(Call& call, const XmlNode& document) = nullptr;
+  Result<std::optional<std::string>> (*parse)(SettingPut& put, const XmlNode& document) = nullptr;
   // What is kept as a document; nullptr: it is one.
   std::string (*show)(std::string_view kept) = nullptr;
   // Several of them, each with an id.

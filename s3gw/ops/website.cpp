@@ -66,7 +66,7 @@ static Result<WebsiteRule> read_routing_rule(const XmlNode& node) {
   return rule;
 }
 
-Result<Website> read_website(Call& call, const XmlNode& root) {
+Result<Website> read_website(SettingPut& put, const XmlNode& root) {
   Website site;
   if (root.name != "WebsiteConfiguration") return s3_error(S3Code::kMalformedXML);
   const XmlNode *all = root.child("RedirectAllRequestsTo"), *index = root.child("IndexDocument"),
@@ -81,14 +81,14 @@ Result<Website> read_website(Call& call, const XmlNode& root) {
     return site;
   }
   if (!index)
-    return call.bad_argument(
+    return put.bad_argument(
         "A value for IndexDocument Suffix must be provided if "
         "RedirectAllRequestsTo is empty",
         "IndexDocument", "null");
   site.index = index->value("Suffix");
   if (site.index.empty() || site.index.find('/') != std::string::npos)
-    return call.bad_argument("The IndexDocument Suffix is not well formed", "IndexDocument",
-                             site.index);
+    return put.bad_argument("The IndexDocument Suffix is not well formed", "IndexDocument",
+                            site.index);
   if (error) {
     site.error = error->value("Key");
     if (site.error.empty()) return s3_error(S3Code::kMalformedXML);
@@ -130,8 +130,8 @@ static void write_routing_rule(XmlWriter& xml, const WebsiteRule& rule) {
   xml.close("RoutingRule");
 }
 
-Result<std::optional<std::string>> parse_website(Call& call, const XmlNode& root) {
-  TRY(Website site, read_website(call, root));
+Result<std::optional<std::string>> parse_website(SettingPut& put, const XmlNode& root) {
+  TRY(Website site, read_website(put, root));
   XmlWriter xml("WebsiteConfiguration");
   if (site.all) write_redirect(xml, "RedirectAllRequestsTo", *site.all);
   if (!site.index.empty()) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "s3gw/ops/call.h"
+#include "s3gw/ops/setting_put.h"
 #include "s3gw/xml/xml.h"
 
 namespace covey {
@@ -33,7 +34,7 @@ struct Website {
 Result<Website> read_website(Call& call, const XmlNode& document);
 
 // The setting ?website (settings.cpp).
-Result<std::optional<std::string>> parse_website(Call& call, const XmlNode& root);
+Result<std::optional<std::string>> parse_website(SettingPut& put, const XmlNode& root);
 
 // The bucket whose website a Host header names: "b.s3-website.s3.example.org"; empty: none.
 std::string website_of_host(std::string_view host, const GatewaySettings& settings);

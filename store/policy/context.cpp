@@ -103,6 +103,10 @@ std::vector<std::string> values_of(const PolicyKey& key, std::string_view tag, R
     return {account_of(question.owner)};
   if (name == "aws:viaawsservice" || name == "aws:principalisawsservice") return {"false"};
   if (const std::string* said = context.find(name)) return {*said};
+  if (question.as_minio) {
+    if (name == "aws:userid") return {std::string(question.who.name)};
+    if (name == "aws:referer" || name == "aws:useragent" || name == "s3:versionid") return {""};
+  }
   return value_of_user(name, question.who);
 }
 

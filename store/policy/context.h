@@ -59,6 +59,8 @@ struct PolicyQuestion {
   const RequestContext& context;
   // Of the object that is there; nullptr: nobody has looked.
   const std::map<std::string, std::string>* tags = nullptr;
+  // Actions, resources and some keys are matched as MinIO matches them.
+  bool as_minio = false;
 };
 
 // How much one decision may compare, in characters. What would take longer denies.

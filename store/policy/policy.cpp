@@ -42,12 +42,22 @@ bool names_action(const PolicyStatement& statement, std::string_view lower, Read
   // Policies that allow "*" are older than these actions: an upgrade must not hand out the cluster.
   const bool by_name_only = statement.allow && is_cluster_action(lower);
   if (by_name_only && statement.not_action) return false;
+  const bool implied = reading.question.as_minio && lower == "s3:getobject";
   const bool listed = std::any_of(statement.actions.begin(), statement.actions.end(),
                                   [&](const std::string& pattern) {
+                                    if (implied && pattern == "s3:getobjectversion") return true;
                                     return (!by_name_only || is_cluster_action(pattern)) &&
                                            matches(pattern, lower, reading.steps);
                                   });
   return listed != statement.not_action;
+}
+
+// To MinIO a bucket is "BUCKET/", so "BUCKET/*" names the bucket too.
+bool is_resource(std::string_view pattern, Reading& reading) {
+  const std::string_view resource = reading.question.resource;
+  if (!reading.question.as_minio || resource.find('/') != std::string_view::npos)
+    return matches(pattern, resource, reading.steps);
+  return pattern == resource || matches(pattern, std::string(resource) + "/", reading.steps);
 }
 
 bool names_resource(const PolicyStatement& statement, Reading& reading) {
@@ -55,12 +65,12 @@ bool names_resource(const PolicyStatement& statement, Reading& reading) {
   bool listed = false, unknown = false;
   for (const Pattern& pattern : statement.resources) {
     if (pattern.variables.empty()) {
-      listed |= matches(pattern.text, reading.question.resource, reading.steps);
+      listed |= is_resource(pattern.text, reading);
       continue;
     }
     const auto filled = pattern.filled(value_of);
     unknown |= !filled;
-    listed |= filled && matches(*filled, reading.question.resource, reading.steps);
+    listed |= filled && is_resource(*filled, reading);
   }
   if (!statement.not_resource) return listed;
   // What a variable without a value excepts is not known: nothing is allowed by it.

@@ -7,7 +7,8 @@
 #include "base/core/check.h"
 #include "base/core/ids.h"
 #include "base/core/log.h"
-#include "proto/rows.pb.h"
+#include "proto/iam.pb.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -31,6 +32,16 @@ bool printable(std::string_view text) {
 }
 
 }  // namespace
+
+Status check_access_key(std::string_view access_key, std::string_view secret_key) {
+  if (access_key.size() >= kAccessKeyBytesMin && access_key.size() <= kAccessKeyBytesMax &&
+      secret_key.size() >= kSecretBytesMin && secret_key.size() <= kSecretBytesMax &&
+      printable(access_key))
+    return {};
+  return fail(
+      ErrorCode::kInvalid,
+      "an access key has 3 to 128 printable characters without '/' and ',', a secret 8 to 128");
+}
 
 KeyUsers::KeyUsers(ControlTables& tables, const std::vector<std::string>& cluster_secrets)
     : tables_(tables), sealer_("covey access keys 1") {
@@ -61,7 +72,7 @@ void KeyUsers::reload(std::string_view access_key) {
 
 std::optional<KeyUsers::Unsealed> KeyUsers::unseal(std::string_view access_key,
                                                    std::string_view bytes_of_row) const {
-  rows::UserKeyRow row;
+  rows::AccessKeyRow row;
   if (!row.ParseFromArray(bytes_of_row.data(), static_cast<int>(bytes_of_row.size())))
     return std::nullopt;
   auto opened = sealer_.open(row.sealed_secret(), access_key);
@@ -78,16 +89,18 @@ std::optional<KeyUsers::Unsealed> KeyUsers::unseal(std::string_view access_key,
   key.display_name = row.display_name();
   key.create_buckets = row.create_buckets();
   key.created = {row.created_ms()};
+  key.terms = terms_in(row);
   return unsealed;
 }
 
 std::string KeyUsers::sealed_row(const AccessKey& key) const {
-  rows::UserKeyRow row;
+  rows::AccessKeyRow row;
   row.set_user_id(key.user_id);
   row.set_display_name(key.display_name);
   row.set_sealed_secret(sealer_.seal(key.secret_key, key.access_key));
   row.set_create_buckets(key.create_buckets);
   row.set_created_ms(key.created.ms);
+  if (key.terms) put_terms(*key.terms, row);
   return row.SerializeAsString();
 }
 
@@ -125,18 +138,16 @@ std::vector<AccessKey> KeyUsers::list() const {
 }
 
 Task<Status> KeyUsers::put(AccessKey key, TimePoint deadline) {
-  bool good =
-      key.access_key.size() >= kAccessKeyBytesMin && key.access_key.size() <= kAccessKeyBytesMax &&
-      key.secret_key.size() >= kSecretBytesMin && key.secret_key.size() <= kSecretBytesMax &&
-      printable(key.access_key) && !key.user_id.empty() && key.user_id.size() <= kSecretBytesMax;
-  if (!good) {
-    co_return fail(
-        ErrorCode::kInvalid,
-        "an access key has 3 to 128 printable characters without '/' and ',', a secret 8 to 128");
-  }
+  CO_TRY_STATUS(check_access_key(key.access_key, key.secret_key));
+  if (key.user_id.empty() || key.user_id.size() > kSecretBytesMax)
+    co_return fail(ErrorCode::kInvalid, "the id of a user has 1 to 128 characters");
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (tables_.get(kKeyTable, key.access_key))
     co_return fail(ErrorCode::kAlreadyExists, "this access key exists");
+  // The policies of a user from MinIO are written for MinIO's rules, whichever key signs.
+  for (const auto& [name, other] : keys_)
+    if (!key.terms && other.terms && other.user_id == key.user_id)
+      key.terms = std::make_shared<const KeyTerms>(KeyTerms{other.terms->minio_root});
   co_return co_await tables_.put(kKeyTable, key.access_key, sealed_row(key), deadline);
 }
 

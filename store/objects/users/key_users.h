@@ -15,6 +15,9 @@
 
 namespace covey {
 
+// Whether Covey can have such a key. Errors: kInvalid.
+Status check_access_key(std::string_view access_key, std::string_view secret_key);
+
 class KeyUsers : public Users, public SealedTable {
  public:
   // `tables` outlives it. The secrets as for use_secrets(). REQUIRES: sodium_init() was called.

@@ -18,16 +18,16 @@ std::string row_of(std::string_view user_id, std::string_view name) {
   return std::string(user_id) + "/" + std::string(name);
 }
 
+}  // namespace
+
 // Source: AWS, "IAM and AWS STS quotas: IAM name requirements".
-bool good_name(std::string_view name) {
+bool is_iam_name(std::string_view name) {
   return !name.empty() && name.size() <= kNameBytesMax &&
          std::all_of(name.begin(), name.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                   std::string_view("+=,.@_-").find(c) != std::string_view::npos;
          });
 }
-
-}  // namespace
 
 UserPolicies::UserPolicies(ControlTables& tables, Iam* iam) : tables_(tables), iam_(iam) {
   tables_.on_change(kPolicyTable, [this](std::string_view row) { reload(row); });
@@ -96,7 +96,7 @@ std::optional<std::string> UserPolicies::document(std::string_view user_id,
 
 Task<Status> UserPolicies::put(std::string user_id, std::string name, std::string document,
                                TimePoint deadline) {
-  if (!good_name(name))
+  if (!is_iam_name(name))
     co_return fail(ErrorCode::kInvalid,
                    "a policy's name has 1 to 128 letters, digits and characters of +=,.@_-");
   CO_TRY(const Policy policy, Policy::read(document));

@@ -23,6 +23,9 @@ class Iam;  // store/iam/iam.h
 // is a description for operators.
 using PolicySet = std::map<std::string, Policy>;
 
+// Whether a policy or a group can have this name.
+bool is_iam_name(std::string_view name);
+
 class UserPolicies {
  public:
   // Both outlive it. Null `iam`: there are no groups and no managed policies.

@@ -2,6 +2,7 @@
 // the cluster secret.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,8 @@
 
 namespace covey {
 
+struct KeyTerms;  // key_terms.h
+
 struct AccessKey {
   std::string access_key;    // "CV" + 18 characters, or imported
   std::string secret_key;    // plain, in memory only
@@ -20,6 +23,7 @@ struct AccessKey {
   std::string display_name;  // Owner.DisplayName
   bool create_buckets = true;
   WallTime created;
+  std::shared_ptr<const KeyTerms> terms;  // null: none
 };
 
 class Users {

@@ -1,0 +1,94 @@
+#include "node/import/minio_export.h"
+
+#include "node/import/minio_json.h"
+#include "node/import/minio_zip.h"
+#include "s3gw/ops/text.h"
+
+namespace covey {
+namespace {
+
+using ExportFiles = std::map<std::string, std::string>;
+
+tl::unexpected<Error> unreadable_export(const std::string& why) {
+  return fail(ErrorCode::kInvalid,
+              "MinIO's export of its users cannot be read: " + why +
+                  ". Check it with `mc admin cluster iam export`, or import with --no-users");
+}
+
+Result<nlohmann::json> export_part(const ExportFiles& files, const std::string& name) {
+  const auto file = files.find("iam-assets/" + name);
+  if (file == files.end()) return unreadable_export(name + " is missing");
+  nlohmann::json part = parse_foreign(file->second);
+  if (!part.is_object()) return unreadable_export(name + " is not a JSON object");
+  return part;
+}
+
+// "readonly,backup"
+std::vector<std::string> mapped_policies(const nlohmann::json& mapping) {
+  std::vector<std::string> names;
+  const std::string all = foreign_text(mapping, "policy");
+  for (std::string_view rest = all; !rest.empty();) {
+    const size_t comma = std::min(rest.find(','), rest.size());
+    names.emplace_back(trim(rest.substr(0, comma)));
+    rest.remove_prefix(std::min(comma + 1, rest.size()));
+  }
+  return names;
+}
+
+MinioExport::ServiceAccount exported_account(const nlohmann::json& json) {
+  MinioExport::ServiceAccount account{foreign_text(json, "secretKey"),
+                                      foreign_text(json, "parent")};
+  const std::string status = foreign_text(json, "status");
+  account.enabled = status == "on" || status == "enabled" || status.empty();
+  const nlohmann::json &claims = foreign_field(json, "claims"),
+                       &policy = foreign_field(json, "sessionPolicy");
+  // MinIO writes a policy without a version and without statements for "no limit".
+  const bool blank = policy.is_object() && foreign_text(policy, "Version").empty() &&
+                     foreign_field(policy, "Statement").is_null();
+  const bool absent = policy.is_null() && foreign_field(claims, "sessionPolicy").is_null();
+  if (foreign_text(claims, "sa-policy") != "inherited-policy" && !blank && !absent)
+    account.policy = policy.dump();
+  const std::string ends = foreign_text(json, "expiration");
+  if (!ends.empty() && !ends.starts_with("0001-")) account.ends = parse_date(ends);
+  return account;
+}
+
+template <class Holders>
+void attach_mapped(const nlohmann::json& mappings, Holders& holders, MinioExport& all) {
+  for (const auto& [name, mapping] : mappings.items()) {
+    if (const auto holder = holders.find(name); holder != holders.end()) {
+      holder->second.policies = mapped_policies(mapping);
+    } else {
+      all.outsiders.push_back(name);
+    }
+  }
+}
+
+}  // namespace
+
+Result<MinioExport> read_minio_export(std::string_view archive) {
+  const auto files = read_zip(archive, kMinioExportBytesMax);
+  if (!files) return unreadable_export(files.error().message);
+  MinioExport all;
+  TRY(nlohmann::json part, export_part(*files, "policies.json"));
+  for (const auto& [name, document] : part.items()) all.policies[name] = document.dump();
+  TRY(part, export_part(*files, "users.json"));
+  for (const auto& [name, user] : part.items())
+    all.users[name] = {foreign_text(user, "secretKey"), foreign_text(user, "status") == "enabled"};
+  TRY(part, export_part(*files, "groups.json"));
+  for (const auto& [name, group] : part.items())
+    all.groups[name] = {foreign_text(group, "status") != "disabled",
+                        foreign_texts(foreign_field(group, "members"))};
+  TRY(part, export_part(*files, "svcaccts.json"));
+  for (const auto& [name, account] : part.items())
+    all.service_accounts[name] = exported_account(account);
+  TRY(part, export_part(*files, "user_mappings.json"));
+  attach_mapped(part, all.users, all);
+  TRY(part, export_part(*files, "group_mappings.json"));
+  attach_mapped(part, all.groups, all);
+  if (const auto others = export_part(*files, "stsuser_mappings.json"))
+    for (const auto& [name, mapping] : others->items()) all.outsiders.push_back(name);
+  return all;
+}
+
+}  // namespace covey

@@ -1,0 +1,55 @@
+// Reads JSON from another store, in which any value may have any type.
+#pragma once
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace covey {
+
+// Null: it is no JSON, or it is nested so deeply that copying it could exhaust the stack.
+inline nlohmann::json parse_foreign(std::string_view text) {
+  constexpr int kDepthMax = 16;
+  bool too_deep = false;
+  auto see = [&too_deep](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
+    too_deep |= depth > kDepthMax;
+    return !too_deep;
+  };
+  nlohmann::json value = nlohmann::json::parse(text, see, false);
+  return too_deep || value.is_discarded() ? nlohmann::json() : value;
+}
+
+// Null: `object` has no such field, or is no object.
+inline const nlohmann::json& foreign_field(const nlohmann::json& object, const std::string& name) {
+  static const nlohmann::json kAbsent;
+  const auto found = object.find(name);
+  return found == object.end() ? kAbsent : *found;
+}
+
+// Empty: the field is no text.
+inline std::string foreign_text(const nlohmann::json& object, const std::string& name) {
+  const nlohmann::json& value = foreign_field(object, name);
+  return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+// A value or an array of values, each as text. Sorted, because MinIO writes sets in any order.
+inline std::vector<std::string> foreign_texts(const nlohmann::json& value) {
+  std::vector<std::string> texts;
+  if (value.is_null()) return texts;
+  for (const nlohmann::json& one : value.is_array() ? value : nlohmann::json::array({value}))
+    texts.push_back(one.is_string() ? one.get<std::string>() : one.dump());
+  std::sort(texts.begin(), texts.end());
+  return texts;
+}
+
+// A name from the other store in a sentence for people: short, and without control characters.
+inline std::string foreign_name(std::string_view name) {
+  constexpr size_t kBytesMax = 200;
+  const nlohmann::json text = std::string(name.substr(0, kBytesMax));
+  const std::string quoted = text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return quoted.substr(1, quoted.size() - 2);
+}
+
+}  // namespace covey

@@ -1,0 +1,30 @@
+#include "s3gw/ops/minio_health.h"
+
+namespace covey {
+
+std::optional<HttpResponse> answer_minio_health(const HttpRequest& request,
+                                                const GatewaySettings& settings) {
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (!settings.health || !reads || !request.target.starts_with(kMinioHealthPath) ||
+      request.header("authorization") || !named_access_key(request).empty())
+    return std::nullopt;
+  const std::string_view rest = std::string_view(request.target).substr(kMinioHealthPath.size());
+  const std::string_view what = rest.substr(0, rest.find('?'));
+  HttpResponse reply;
+  reply.status = 200;
+  if (what == "ready") {
+    reply.status = settings.health("").status;
+  } else if (what == "cluster" || what == "cluster/read") {
+    reply.status = settings.health(what == "cluster" ? "write" : "read").status;
+    // Scripts ask so before they stop this node.
+    const bool maintenance = rest.find("maintenance=true") != std::string_view::npos;
+    if (maintenance && (reply.status != 200 || settings.health("spare").status != 200))
+      reply.status = 412;
+  } else if (what != "live") {
+    return std::nullopt;
+  }
+  reply.set("Server", "Covey");
+  return reply;
+}
+
+}  // namespace covey
