@@ -67,15 +67,27 @@ Result<PartitionState> Acceptor::partition(PartitionId partition, KvVersion& aft
   return decode_partition_state(stored->bytes);
 }
 
-std::optional<Acceptor::Outcome> Acceptor::fenced(PartitionId partition, const Fence& fence) {
+static void put_fence(PartitionId partition, const Fence& fence, WriteBatch& batch) {
+  std::string value;
+  Writer w(value);
+  w.u8(1);  // format
+  w.u64(fence.generation);
+  batch.put(fence_store_key(partition, fence.bucket), std::move(value));
+}
+
+std::optional<Acceptor::Outcome> Acceptor::fenced(PartitionId partition, const Fence& fence,
+                                                  bool* is_newer) {
   if (fence.bucket.is_zero()) return std::nullopt;
   auto stored = kv_.get(fence_store_key(partition, fence.bucket));
   if (!stored) return refusal(stored.error());
+  // No generation is older than the first.
+  if (is_newer) *is_newer = fence.generation > 1;
   if (!*stored) return std::nullopt;
   Reader r((*stored)->bytes);
   r.u8();  // format
   uint64_t lowest = r.u64();
   if (!r.done()) return refusal(Error{ErrorCode::kCorrupt, "a bucket's fence is malformed", {}});
+  if (is_newer) *is_newer = fence.generation > lowest;
   if (fence.generation >= lowest) return std::nullopt;
   Outcome out;
   out.reply.answer = Answer::kStale;
@@ -185,7 +197,8 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
                                    const std::vector<Attachment>& attachments, const Fence& fence,
                                    uint32_t epoch) {
   CHECK(belong(entry, companions));  // nobody sends a head without its companions
-  if (auto refused = fenced(key.partition, fence))
+  bool raises_fence = false;
+  if (auto refused = fenced(key.partition, fence, &raises_fence))
     if (!SEEDED_BUG("register-accept-unfenced")) return std::move(*refused);
   Outcome out;
   auto state = partition(key.partition, out.after);
@@ -233,6 +246,9 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
     state->promised = ballot;
     out.batch.put(partition_store_key(key.partition), encode_partition_state(*state));
   }
+  // A change of the bucket may have stopped before its fences were raised. No write under the old
+  // settings may follow one under the new.
+  if (raises_fence) put_fence(key.partition, fence, out.batch);
   for (const Attachment& row : attachments)
     out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix), row.value);
   out.batch.put(std::move(store_key), encode_entry(entry));
@@ -366,11 +382,7 @@ Acceptor::Outcome Acceptor::fence(PartitionId id, const Fence& fence) {
     return std::move(*refused);
   }
   Outcome out;
-  std::string value;
-  Writer w(value);
-  w.u8(1);  // format
-  w.u64(fence.generation);
-  out.batch.put(fence_store_key(id, fence.bucket), std::move(value));
+  put_fence(id, fence, out.batch);
   changed(id);
   return out;
 }

@@ -103,8 +103,9 @@ class Acceptor {
   Result<PartitionState> partition(PartitionId partition, KvVersion& after);
   // nullopt: no data of it was reclaimed.
   std::optional<Outcome> without_data(TableId id, std::string_view row);
-  // nullopt: not fenced out.
-  std::optional<Outcome> fenced(PartitionId partition, const Fence& fence);
+  // nullopt: not fenced out. `is_newer`: the fence here is lower than this one.
+  std::optional<Outcome> fenced(PartitionId partition, const Fence& fence,
+                                bool* is_newer = nullptr);
 
  private:
   // What else a replica writes when `fresh` takes the place of `old` (nullptr: there was no row).

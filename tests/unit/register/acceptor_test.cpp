@@ -173,6 +173,24 @@ TEST_CASE("a fence refuses older generations") {
   EXPECT(r.keep(r.acceptor->read(r.key, Want::kRow, fence)).answer == Answer::kYes);
 }
 
+TEST_CASE("a write under a newer generation raises the fence that a change did not") {
+  Replica r;
+  Fence fence;
+  fence.bucket.bytes[0] = 1;
+  Entry entry;
+  const auto write = [&](uint64_t generation) {
+    fence.generation = generation;
+    entry.rank = {ballot(5), entry.rank.seq + 1};
+    return r.keep(r.acceptor->accept(r.key, entry, {}, {}, fence, 1)).answer;
+  };
+  EXPECT(write(1) == Answer::kYes);
+  EXPECT(write(2) == Answer::kYes);
+  EXPECT(write(1) == Answer::kStale);
+  EXPECT(write(4) == Answer::kYes);
+  EXPECT(write(3) == Answer::kStale);
+  EXPECT(write(4) == Answer::kYes);
+}
+
 TEST_CASE("only the row of that rank is marked committed") {
   Replica r;
   r.accept({ballot(5), 2}, "two");
