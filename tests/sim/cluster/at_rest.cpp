@@ -54,6 +54,18 @@ std::string AtRest::row_left(const std::vector<TableId>& tables) {
   return {};
 }
 
+void AtRest::restart_all() {
+  const std::vector<SimNode*> up = world_.in_service();
+  for (SimNode* node : up) {
+    world_.loop.run(node->stop());
+    node->start();
+  }
+  auto back = [&up] {
+    return std::all_of(up.begin(), up.end(), [](SimNode* node) { return node->serving(); });
+  };
+  if (!world_.loop.run_until(back, kAgreeWithin)) world_.complain("a node does not serve again");
+}
+
 // Why not every replica is known to have everything; empty: each is.
 std::string AtRest::not_converged() {
   for (SimNode* node : world_.in_service()) {

@@ -24,6 +24,8 @@ class AtRest {
   void scrub();
   // After the clients have gone nothing may be left that waits for anything, or is kept for it.
   void check_idle();
+  // Every node ends in good order, and serves again.
+  void restart_all();
   // Describes a row of one of these tables of the feeds that some node keeps. Empty: there is none.
   // It does not wait.
   std::string row_left(const std::vector<TableId>& tables);

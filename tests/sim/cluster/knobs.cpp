@@ -111,6 +111,10 @@ void draw_links(SimRng rng, const std::string& only, Knobs& knobs) {
   links.settings.tidy_pause = std::chrono::seconds(5);
   if (rng.chance(0.5)) links.settings.behind_after = std::chrono::seconds(1);
   if (knobs.huge == 0 && rng.chance(0.8)) links.settings.piece_bytes = 12 * kKiB;
+  links.onward_only = links.sites == 2 && links.both_ways && links.removals && rng.chance(0.3);
+  links.lock |= links.onward_only;
+  // No subscriber hears of a write from before its subscription.
+  links.old_doubts = !links.late && !knobs.events && knobs.nodes >= 3 && rng.chance(0.3);
 }
 
 }  // namespace
@@ -186,11 +190,13 @@ bool Knobs::has(Fault fault) const {
 std::string LinkKnobs::describe() const {
   std::string text = fmt::format("{} sites, {}", sites, both_ways ? "both ways" : "one way");
   const std::pair<bool, const char*> all[] = {{removals, "removals"},
+                                              {onward_only, "onward only"},
                                               {backup, "backup"},
                                               {one_writer, "one writer"},
                                               {lock, "lock"},
                                               {late, "late"},
                                               {null_versions, "null versions"},
+                                              {old_doubts, "old doubts"},
                                               {short_graves, "short graves"},
                                               {first, "first"},
                                               {bytes_per_second > 0, "slow"}};

@@ -64,11 +64,13 @@ struct LinkKnobs {
   size_t sites = 0;            // 0: this seed has no links
   bool both_ways = false;      // else each site sends to the next one only
   bool removals = false;       // removed versions go along
+  bool onward_only = false;    // but not back, where all else goes both ways
   bool backup = false;         // the last site keeps them for some days
   bool one_writer = false;     // clients work at the first site only
   bool lock = false;           // all sites have object lock
   bool late = false;           // the links are switched on under load
   bool null_versions = false;  // and so are the versions of the first site
+  bool old_doubts = false;     // the first walks miss writes that are in doubt on one node
   bool short_graves = false;   // graves go while the load is on
   bool first = false;          // some prefixes go before the others
   uint64_t bytes_per_second = 0;

@@ -9,18 +9,12 @@ using namespace std::chrono_literals;
 
 constexpr Duration kSiteDeadline = 10s;
 constexpr size_t kSiteOperations = 14;
+constexpr size_t kKeysInDoubt = 6;
 constexpr size_t kNewestPicked = 2;
 constexpr const char* kDeedNames[] = {"write", "marker", "remove", "tags",
                                       "acl",   "retain", "hold",   "release"};
 
 TimePoint site_deadline(const LinkClients::At& at) { return at->clock().after(kSiteDeadline); }
-
-bool had_no_effect(ErrorCode code) {
-  return code == ErrorCode::kUnavailable || code == ErrorCode::kConflict ||
-         code == ErrorCode::kOverloaded || code == ErrorCode::kNoSpace ||
-         code == ErrorCode::kDenied || code == ErrorCode::kInvalid ||
-         code == ErrorCode::kNoSuchVersion || code == ErrorCode::kPreconditionFailed;
-}
 
 template <class Answer>
 Result<std::string> version_in(const Result<Answer>& answer) {
@@ -48,9 +42,28 @@ Task<void> LinkClients::run() {
   }
 }
 
+Task<void> LinkClients::write(At at, std::string key) {
+  LinkDeed deed;
+  deed.key = std::move(key), deed.called_ns = world_.loop.now().ns;
+  co_await put(std::move(at), std::move(deed));
+}
+
+// A holder that has just written a key writes it again without asking anybody first. Cut off, it
+// keeps that row to itself. No client writes these keys later, which would hide the row.
+Task<void> LinkClients::leave_doubts(At at) {
+  for (size_t i = 0; i < kKeysInDoubt; ++i) co_await write(at, fmt::format("e/{}", i));
+  world_.trace.line("links: n{} is cut off", at->number());
+  for (auto& other : world_.nodes)
+    if (other->id != at->id()) world_.net.cut_both(at->id(), other->id);
+  Scope writes;
+  for (size_t i = 0; i < kKeysInDoubt; ++i) writes.spawn(write(at, fmt::format("e/{}", i)));
+  co_await writes.join();
+}
+
 Task<void> LinkClients::operate(At at, LinkDeed deed) {
   const uint64_t dice = rng_.below(world_.knobs.links.lock ? 130 : 90);
   deed.called_ns = world_.loop.now().ns;
+  deed.before_versions = !sites_[deed.site]->has_versions();
   if (dice < 22) co_return co_await put(at, std::move(deed));
   if (dice < 27) co_return co_await upload(at, std::move(deed));
   if (dice < 34) {
@@ -67,9 +80,13 @@ Task<void> LinkClients::operate(At at, LinkDeed deed) {
   if (!sites_[deed.site]->has_versions()) co_return;
   deed.version = picked->info.version_id;
   if (dice < 62 || picked->marker) {
+    Scope rival;
+    if (world_.knobs.links.onward_only && !picked->marker && rng_.chance(0.5))
+      rival.spawn(lock_at_other_site(at, deed));
     deed.kind = LinkDeed::Kind::kRemove;
     deed.bypass = world_.knobs.links.lock && rng_.chance(0.6);
-    co_return co_await remove(at, std::move(deed));
+    co_await remove(at, std::move(deed));
+    co_return co_await rival.join();
   }
   if (dice < 90) co_return co_await change_detail(at, std::move(deed));
   co_await change_lock(at, std::move(deed));
@@ -216,6 +233,14 @@ Task<void> LinkClients::change_lock(At at, LinkDeed deed) {
   LockRequest request{sites_[deed.site], deed.key, deed.version, deed.lock, deed.bypass};
   auto done = co_await at->objects().set_lock(std::move(request), site_deadline(at));
   record(at, std::move(deed), version_in(done));
+}
+
+// Without removals on the way back, a lock's own change row does not bring its version back.
+// REQUIRES: there are two sites.
+Task<void> LinkClients::lock_at_other_site(At at, LinkDeed deed) {
+  deed.site = 1 - deed.site;
+  deed.saw = ObjectInfo();
+  co_await change_lock(std::move(at), std::move(deed));
 }
 
 // ---- reading

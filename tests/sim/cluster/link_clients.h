@@ -23,6 +23,8 @@ class LinkClients {
 
   // One client's work.
   Task<void> run();
+  // Cuts the node off, with writes of the first site that are in doubt on it.
+  Task<void> leave_doubts(At at);
   // The longest pause of a client.
   Duration think_max() const;
   size_t copies() const { return copies_; }
@@ -34,6 +36,7 @@ class LinkClients {
   Task<std::string> examine(At at, size_t site, SiteVersion version);
 
  private:
+  Task<void> write(At at, std::string key);
   Task<void> operate(At at, LinkDeed deed);
   Task<Result<SiteVersion>> describe(At at, size_t site, ListedVersion listed);
   Task<Result<SiteVersion>> pick_version(At at, size_t site, std::string key);
@@ -47,6 +50,7 @@ class LinkClients {
   Task<void> remove(At at, LinkDeed deed);
   Task<void> change_detail(At at, LinkDeed deed);
   Task<void> change_lock(At at, LinkDeed deed);
+  Task<void> lock_at_other_site(At at, LinkDeed deed);
   // Takes the answer down: the version that it names, or an error.
   void record(const At& at, LinkDeed deed, Result<std::string> answer);
 

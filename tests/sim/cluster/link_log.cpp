@@ -67,11 +67,19 @@ int linked_write(const ObjectInfo& info) {
   return it == info.user_metadata.end() ? 0 : std::atoi(it->second.c_str());
 }
 
+bool had_no_effect(ErrorCode code) {
+  return code == ErrorCode::kUnavailable || code == ErrorCode::kConflict ||
+         code == ErrorCode::kOverloaded || code == ErrorCode::kNoSpace ||
+         code == ErrorCode::kDenied || code == ErrorCode::kInvalid ||
+         code == ErrorCode::kNoSuchVersion || code == ErrorCode::kPreconditionFailed;
+}
+
 // ---- what is to reach whom
 
 bool LinkLog::reaches(size_t from, size_t to) const { return from <= to || knobs_.both_ways; }
 
 bool LinkLog::removal_reaches(size_t from, size_t to) const {
+  if (knobs_.onward_only && from > to) return false;
   return from == to || (knobs_.removals && reaches(from, to) && (aged_ || !is_backup(to)));
 }
 
@@ -89,6 +97,15 @@ bool LinkLog::removal_is_certain(const LinkDeed& removal, size_t site) const {
 bool LinkLog::may_be_removed(const Story& story, size_t site) const {
   return any_deed(story.deeds, [&](const LinkDeed& deed) {
     return deed.kind == Kind::kRemove && reaches(deed.site, site);
+  });
+}
+
+// A request from before the bucket had versions, and without an answer, may take effect late. It
+// then replaces the object without keeping it (docs/adr/0013-versions.md).
+bool LinkLog::may_be_overwritten(const LinkDeed& write) const {
+  return std::any_of(deeds_.begin(), deeds_.end(), [&](const LinkDeed& deed) {
+    return deed.before_versions && !deed.acknowledged && deed.key == write.key &&
+           deed.site == write.site && ended_before(write, deed);
   });
 }
 
@@ -126,7 +143,8 @@ std::string LinkLog::is_kept(const Story& story, size_t site) const {
   const bool owed = any_deed(story.deeds, [&](const LinkDeed& deed) {
     // Before a bucket has versions, a write takes the place of the last one.
     const bool makes = deed.kind == Kind::kWrite || deed.kind == Kind::kMarker;
-    return makes && deed.acknowledged && deed.version != kNullVersion && reaches(deed.site, site);
+    return makes && deed.acknowledged && deed.version != kNullVersion && reaches(deed.site, site) &&
+           !may_be_overwritten(deed);
   });
   return owed ? "was acknowledged, and is missing" : "";
 }

@@ -19,6 +19,8 @@ inline constexpr const char* kNullVersion = "null";
 
 // The number in the metadata of an object; 0: it has none.
 int linked_write(const ObjectInfo& info);
+// Whether a request that failed so has changed nothing.
+bool had_no_effect(ErrorCode code);
 
 // A version as a site shows it. A delete marker has only its key, id and date.
 struct SiteVersion {
@@ -42,6 +44,7 @@ struct LinkDeed {
   bool bypass = false;
   ObjectInfo saw;  // the version at that site, just before
   bool acknowledged = false;
+  bool before_versions = false;  // its client was not told yet that the bucket has them
   int64_t called_ns = 0, returned_ns = INT64_MAX;  // it may take effect at any time in between
 };
 
@@ -82,6 +85,7 @@ class LinkLog {
   bool removal_reaches(size_t from, size_t to) const;
   bool removal_is_certain(const LinkDeed& removal, size_t site) const;
   bool lock_reaches(const LinkDeed& lock, size_t site) const;
+  bool may_be_overwritten(const LinkDeed& write) const;
   bool may_be_removed(const Story& story, size_t site) const;
 
   std::string gather(const std::vector<SiteListing>& sites, Stories& stories) const;

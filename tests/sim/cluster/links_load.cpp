@@ -22,7 +22,9 @@ constexpr Duration kBackupKeeps = 3 * 24h;
 constexpr Duration kLongAfter = 8 * 24h;  // graves and transfers that broke off are kept for a week
 // Only the clock that VersionsLoad misleads is further off.
 constexpr Duration kYearsOff = 365 * 24h;
+constexpr int kMoreLooksMax = 2;
 constexpr size_t kSiteClients = 3;
+constexpr Duration kWalkedWithin = 20s;
 
 std::string site_name(size_t site) { return "site-" + std::to_string(site); }
 std::string link_name(size_t to) { return "to-" + std::to_string(to); }
@@ -100,8 +102,13 @@ Task<Status> LinksLoad::set_up() {
     if (!neighbours(site).empty()) steps_.push_back({Step::Kind::kRules, site});
   }
   if (knobs_.late) co_return Status();
+  if (knobs_.old_doubts) co_await clients_.leave_doubts(at);
   for (const Step& step : std::exchange(steps_, {})) co_await insist(step);
   log_.linked(0);
+  if (!knobs_.old_doubts) co_return Status();
+  co_await world_.loop.sleep(kWalkedWithin);
+  world_.net.heal();
+  co_await world_.loop.sleep(kWalkedWithin);
   co_return Status();
 }
 
@@ -133,7 +140,7 @@ Task<Status> LinksLoad::set_rules(At at, Step step) {
     rule.set_id(link_name(to)), rule.set_link(link_name(to)), rule.set_bucket(site_name(to));
     rule.set_priority(rules.rules_size());
     rule.set_existing(true), rule.set_markers(true), rule.set_replicas(true);
-    rule.set_removals(knobs_.removals);
+    rule.set_removals(knobs_.removals && (to > step.site || !knobs_.onward_only));
     if (step.walk && (walk.empty() || rng_.chance(0.5))) walk = link_name(to);
   }
   CO_TRY(std::string value, co_await at->storage().links().prepare(
@@ -347,18 +354,16 @@ void LinksLoad::check_aged() {
       return;
   // Clients may have been at work again since check_rest().
   for (auto& node : world_.nodes) node->host.clock.jump_wall(kLongAfter);
-  const std::vector<SimNode*> up = world_.in_service();
-  for (SimNode* node : up) {
-    world_.loop.run(node->stop());
-    node->start();
-  }
-  auto back = [&up] {
-    return std::all_of(up.begin(), up.end(), [](SimNode* node) { return node->serving(); });
-  };
-  if (!world_.loop.run_until(back, kCaughtUpWithin))
-    return world_.complain("links: a node does not serve again");
+  AtRest(world_).restart_all();
+  if (!world_.good()) return;
   log_.aged();
   if (knobs_.backup) world_.loop.run_for(3 * knobs_.settings.tidy_pause);
+  // A look passes over the graves of a feed whose cursors its node has not read yet.
+  for (int left = kMoreLooksMax; !knobs_.backup && left > 0 && world_.good(); --left) {
+    world_.loop.run_for(3 * knobs_.settings.tidy_pause);
+    if (AtRest(world_).row_left({TableId::kGraves}).empty()) break;
+    AtRest(world_).restart_all();
+  }
   if (!knobs_.backup) wait_until_gone({TableId::kGraves});
   if (world_.good()) wait_for_sites();
 }
