@@ -12,6 +12,7 @@ Status Accounts::open(const std::vector<std::string>& secrets) {
   encryption_ = std::make_unique<EncryptionKeys>(tables_, clock_, secrets);
   targets_ = std::make_unique<EventTargets>(tables_, secrets);
   links_ = std::make_unique<LinkTable>(tables_, secrets);
+  imports_ = std::make_unique<ImportTable>(tables_, secrets);
   return {};
 }
 
@@ -21,6 +22,7 @@ void Accounts::use_secrets(const std::vector<std::string>& secrets) {
   encryption_->table().use_secrets(secrets);
   targets_->use_secrets(secrets);
   links_->use_secrets(secrets);
+  imports_->use_secrets(secrets);
 }
 
 }  // namespace covey

@@ -1,5 +1,6 @@
 // Accounts: users, roles, their keys and policies, the keys that objects are encrypted with,
-// the targets of events, and links. Every node holds all of them in memory (store/table).
+// the targets of events, links and the import. Every node holds all of them in memory
+// (store/table).
 #pragma once
 
 #include <memory>
@@ -11,6 +12,7 @@
 #include "store/feed/targets.h"
 #include "store/iam/iam.h"
 #include "store/iam/session_keys.h"
+#include "store/import/import_table.h"
 #include "store/link/link_table.h"
 #include "store/objects/users/key_users.h"
 #include "store/objects/users/user_policies.h"
@@ -30,7 +32,8 @@ class Accounts {
   void use_secrets(const std::vector<std::string>& secrets);
   // Those with secrets in them.
   std::vector<SealedTable*> sealed() {
-    return {users_.get(), session_keys_.get(), &encryption_->table(), targets_.get(), links_.get()};
+    return {users_.get(),   session_keys_.get(), &encryption_->table(),
+            targets_.get(), links_.get(),        imports_.get()};
   }
 
   // Where all below is stored.
@@ -43,6 +46,7 @@ class Accounts {
   EncryptionKeys& encryption() { return *encryption_; }
   EventTargets& targets() { return *targets_; }
   LinkTable& links() { return *links_; }
+  ImportTable& imports() { return *imports_; }
 
  private:
   Clock& clock_;
@@ -54,6 +58,7 @@ class Accounts {
   std::unique_ptr<UserPolicies> policies_;
   std::unique_ptr<EventTargets> targets_;
   std::unique_ptr<LinkTable> links_;
+  std::unique_ptr<ImportTable> imports_;
 };
 
 }  // namespace covey

@@ -5,6 +5,7 @@
 
 #include "base/async/runtime.h"
 #include "store/feed/tables.h"
+#include "store/import/state_table.h"
 #include "store/merged/service.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/read_only.h"
@@ -44,6 +45,7 @@ class RowLayer {
   ConflictLog conflicts_;
   ObjectTables tables_;
   FeedTables feed_tables_;
+  ImportStateTable import_table_;
   std::unique_ptr<RegisterService> registers_;
   std::unique_ptr<ReadOnlyRegisters> read_only_;
   std::unique_ptr<RowSync> sync_;

@@ -71,6 +71,9 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.services = iam_api_.get();
   settings.events = event_api_.get();
   settings.links = link_api_.get();
+  settings.wait_until_open = [this](BucketRef bucket) {
+    return deps_.storage.imports().wait_until_open(std::move(bucket));
+  };
   settings.level = [this] { return deps_.cluster.layout()->level; };
   return settings;
 }

@@ -347,7 +347,7 @@ Task<void> Server::wait_for_peers() {
 }
 
 Status Server::serve_s3() {
-  storage_->start(sink_maker(config_.region), carrier_maker());
+  storage_->start(sink_maker(config_.region), carrier_maker(), {});
   bucket_logs_ = std::make_unique<BucketLogs>(runtime_, storage_->objects().store(), config_.region,
                                               config_.bucket_log_interval);
   request_log_->use_bucket_logs(bucket_logs_.get());

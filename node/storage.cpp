@@ -2,6 +2,7 @@
 
 #include "base/core/codec.h"
 #include "store/feed/service.h"
+#include "store/import/service.h"
 #include "store/link/service.h"
 #include "store/meta/node_rows.h"
 
@@ -83,7 +84,9 @@ Events& Storage::events() { return *feeds_; }
 
 Links& Storage::links() { return *links_; }
 
-void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier) {
+Imports& Storage::imports() { return *imports_; }
+
+void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store) {
   objects_ =
       std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
                                                       topology_, *blocks_, *rows_, *accounts_},
@@ -121,6 +124,10 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier) {
   };
   for (Job& job : feeds_->start(objects_->store().buckets(), std::move(make_sink)))
     jobs_.start(scope_, std::move(job));
+  imports_ = std::make_unique<ImportService>(ImportService::Deps{
+      runtime_, rows_->registers(), topology_, objects_->store(), *links_, *feeds_,
+      accounts_->imports(), tuning_.imports, peers_.self(), std::move(make_old_store)});
+  jobs_.start(scope_, imports_->job());
 }
 
 Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
@@ -130,17 +137,20 @@ Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
 }
 
 void Storage::end_waiting() {
+  if (imports_) imports_->end_waiting();
   if (feeds_) feeds_->request_stop();
   if (links_) links_->request_stop();
 }
 
 Task<void> Storage::stop_events() {
+  if (imports_) imports_->request_stop();
   if (links_) co_await links_->stop();
   if (feeds_) co_await feeds_->stop();
 }
 
 void Storage::request_stop() {
   scope_.request_stop();
+  if (imports_) imports_->request_stop();
   if (rows_) rows_->request_stop();
 }
 

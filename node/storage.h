@@ -18,6 +18,8 @@
 #include "node/storage_mover.h"
 #include "proto/peers.h"
 #include "store/feed/events.h"
+#include "store/import/imports.h"
+#include "store/import/settings.h"
 #include "store/link/links.h"
 #include "store/link/settings.h"
 #include "store/sync/resync.h"
@@ -25,6 +27,7 @@
 namespace covey {
 
 class FeedService;
+class ImportService;
 class LinkService;
 
 // Counts this start of the node, durably: the new number. Errors: kCorrupt, kNoSpace, kIo.
@@ -38,6 +41,7 @@ struct StorageTuning {
   ResyncSettings resync;
   size_t unsettled_max = kUnsettledMax;  // RowSync's
   LinkSettings links;
+  ImportSettings imports;
 };
 
 class Storage {
@@ -56,7 +60,7 @@ class Storage {
   // What runs for long is to end soon: before those are joined who wait for it.
   void request_stop();
   // Begins what goes on in the background; the topology has a layout and the peers answer.
-  void start(SinkMaker make_sink, CarrierMaker make_carrier);
+  void start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store);
   // Readers of queues and watchers get their answers now, so that their requests end.
   void end_waiting();
   // Saves how far events and links are. Call it while the other nodes are still reached.
@@ -74,6 +78,7 @@ class Storage {
   ObjectLayer& objects() { return *objects_; }
   Events& events();
   Links& links();
+  Imports& imports();
   // All zero before start().
   std::optional<TimePoint> compared(PartitionId partition) const {
     return resync_ ? resync_->compared(partition) : std::nullopt;
@@ -106,6 +111,7 @@ class Storage {
   std::unique_ptr<ObjectLayer> objects_;
   std::unique_ptr<FeedService> feeds_;
   std::unique_ptr<LinkService> links_;
+  std::unique_ptr<ImportService> imports_;
   std::unique_ptr<Resync> resync_;
 };
 

@@ -1,5 +1,5 @@
 # Protobuf messages without gRPC: node/grpc carries raw bytes, so no gRPC code is generated.
-protos = ['rows', 'peer', 'iam', 'feed', 'link', 'replication', 'home']
+protos = ['rows', 'peer', 'iam', 'feed', 'link', 'replication', 'home', 'import']
 proto_sources = []
 proto_headers = []
 foreach name : protos

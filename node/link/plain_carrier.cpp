@@ -130,6 +130,10 @@ class PlainCarrier final : public Carrier {
     }
     if (wish.object.encryption.kind == Encryption::Kind::kClient)
       co_return fail(kNeverSendable, std::string(kUnderClientKey));
+    if (!ends.bucket->import.id.empty()) {
+      CO_TRY(const bool fetched, co_await deps_.store.far().save_null(ends.bucket, thing.key));
+      if (fetched) co_return fail(ErrorCode::kStale, "it changed while it was sent");
+    }
     const Result<S3Reply> there = co_await client_.call(ends.call("HEAD", thing.key));
     if (!there && !leaves_open(there.error())) co_return tl::unexpected(there.error());
 

@@ -7,6 +7,7 @@
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
 #include "store/objects/refusal.h"
+#include "store/objects/versions/version_name.h"
 
 namespace covey {
 
@@ -41,6 +42,7 @@ static Terms terms_of(const Call& call, std::string_view expected_owner_header) 
 
 // Where requesters pay they must say that they know; the owner does not.
 static Status check(const Terms& terms, const Identity& who, const BucketState& bucket) {
+  if (bucket.import.closed) return closed_for_import(bucket);
   if (terms.expected_owner && *terms.expected_owner != bucket.owner)
     return fail(ErrorCode::kDenied, "the bucket has another owner than the request expects");
   if (!bucket.settings.contains("requestPayment")) return {};
@@ -151,9 +153,28 @@ Task<bool> policies_changed(Call& call) {
   co_return changed;
 }
 
+Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness freshness) {
+  CO_TRY(BucketRef state,
+         co_await call.store().buckets().find(std::move(name), call.soon(), freshness));
+  const auto& wait = call.gateway.settings().wait_until_open;
+  if (!state->import.closed) co_return state;
+  if (!wait) co_return closed_for_import(*state);
+  co_return co_await wait(std::move(state));
+}
+
+Task<bool> may_have_old_id(Call& call, std::string bucket, std::string version) {
+  if (!is_old_id(version)) co_return false;
+  const auto state = co_await call.store().buckets().find(std::move(bucket), call.soon());
+  // Where the bucket cannot be read now, the request fails for that reason.
+  co_return state ? (*state)->has_old_ids : !state.is(ErrorCode::kNoSuchBucket);
+}
+
 Task<Result<OpenBucket>> open_bucket(Call& call, AccessRequest wish) {
   std::string name = wish.bucket;
-  CO_TRY(BucketRef state, co_await call.store().buckets().find(name, call.soon(), wish.freshness));
+  Result<BucketRef> found = co_await call.store().buckets().find(name, call.soon(), wish.freshness);
+  if (found && (*found)->import.closed)
+    found = co_await find_open_bucket(call, name, wish.freshness);
+  CO_TRY(BucketRef state, std::move(found));
   auto opened = co_await open_state(call, state, wish);
   if (!opened.is(ErrorCode::kDenied)) co_return opened;
   // A right given a moment ago through another node counts.

@@ -61,7 +61,8 @@ struct Call {
   ServiceApi* service = nullptr;                                    // null: the request is for S3
   std::vector<std::pair<std::string, std::string>> error_elements;  // <Key>, <ArgumentName>, ...
   std::vector<std::pair<std::string, std::string>> error_headers;   // ETag of a 304 or 412, ...
-  bool changes_iam = false;                                         // for the audit log
+  bool has_old_id = false;       // ?versionId is in another store's form, which its bucket may have
+  bool changes_iam = false;      // for the audit log
   bool for_minio_admin = false;  // its client reads errors as JSON
   std::string log_reason;        // `reason` in the logs, if the request succeeds
 
@@ -138,6 +139,10 @@ struct AccessRequest {
   Freshness freshness = Freshness::kCached;
   AskerRef asker = nullptr;  // null: the call's
 };
+// The bucket's state, once no import keeps it closed. Errors: kNoSuchBucket, kUnavailable.
+Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness freshness);
+// Whether a version of the bucket may have this id, which is none of Covey's.
+Task<bool> may_have_old_id(Call& call, std::string bucket, std::string version);
 // Opens the bucket if the sender may do all of `wish` there. The rights are checked again if the
 // bucket changes during the request. Errors: kDenied; kNoSuchBucket; kNoSuchKey only if the sender
 // may list the bucket.

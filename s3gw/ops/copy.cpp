@@ -7,6 +7,7 @@
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
 #include "store/objects/refusal.h"
+#include "store/objects/versions/version_name.h"
 
 namespace covey {
 
@@ -30,6 +31,12 @@ static AccessRequest wish_of_source(const Call& call, Asks asks, const CopySourc
 }
 
 Task<Result<OpenBucket>> open_source(Call& call, CopySource source) {
+  if (source.version && !parse_version(*source.version)) {
+    const bool old = co_await may_have_old_id(call, source.bucket, *source.version);
+    if (!old)
+      co_return call.bad_argument("Invalid version id specified", "x-amz-copy-source",
+                                  *source.version);
+  }
   AccessRequest wish = wish_of_source(call, Asks::kSource, source);
   auto bucket = co_await open_bucket(call, std::move(wish));
   if (!bucket) co_return tl::unexpected<Error>(copy_source_error(std::move(bucket).error()));

@@ -78,7 +78,8 @@ static Result<DeleteItem> read_item(Call& call, const XmlNode& node) {
   if (key->text.size() > kObjectKeyBytesMax)
     item.error = s3_error(S3Code::kKeyTooLongError).value();
   if (std::string version(node.value("VersionId")); !version.empty()) {
-    if (!parse_version(version)) item.error = s3_error(S3Code::kNoSuchVersion).value();
+    if (!parse_version(version) && !call.bucket->has_old_ids)
+      item.error = s3_error(S3Code::kNoSuchVersion).value();
     item.request.version = std::move(version);
   }
   if (node.child("ETag"))

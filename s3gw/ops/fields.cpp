@@ -251,7 +251,7 @@ Result<ObjectAttributes> read_attributes(Call& call) {
 Result<std::optional<std::string>> read_version(Call& call) {
   const std::string* given = call.param("versionId");
   if (!given) return std::optional<std::string>();
-  if (parse_version(*given)) return std::optional<std::string>(*given);
+  if (call.has_old_id || parse_version(*given)) return std::optional<std::string>(*given);
   return call.bad_argument("Invalid version id specified", "versionId", *given);
 }
 
@@ -327,8 +327,6 @@ Result<CopySource> read_copy_source(Call& call) {
         "Copy Source must mention the source bucket and key: "
         "sourcebucket/sourcekey",
         "x-amz-copy-source", std::string(given));
-  if (source->version && !parse_version(*source->version))
-    return call.bad_argument("Invalid version id specified", "x-amz-copy-source", *source->version);
   return std::move(*source);
 }
 

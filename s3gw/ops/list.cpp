@@ -226,7 +226,8 @@ ReplyTask list_object_versions(Call& call) {
   if (request.key_marker.empty() && !request.version_marker.empty())
     co_return call.bad_argument("A version-id marker cannot be specified without a key marker.",
                                 "version-id-marker", request.version_marker);
-  if (!request.version_marker.empty() && !parse_version(request.version_marker))
+  if (!request.version_marker.empty() && !parse_version(request.version_marker) &&
+      !(call.bucket->has_old_ids && is_old_id(request.version_marker)))
     co_return call.bad_argument("Invalid version id specified", "version-id-marker",
                                 request.version_marker);
   ListVersionsRequest sent = request;

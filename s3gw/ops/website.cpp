@@ -256,8 +256,9 @@ static Task<HttpResponse> serve_state(Call& call, const BucketState& bucket, std
     co_return error_page(call, none, S3Code::kNoSuchWebsiteConfiguration);
   }
   auto document = parse_xml(kept->second);
+  SettingPut put{bucket};
   Result<Website> site =
-      document ? read_website(call, *document) : tl::unexpected<Error>(document.error());
+      document ? read_website(put, *document) : tl::unexpected<Error>(document.error());
   if (!site) co_return error_page(call, site.error(), S3Code::kInternalError);
   if (site->all) co_return lead(call, *site->all, "", std::move(path));
   auto page = co_await serve(call, *site, path);

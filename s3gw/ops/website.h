@@ -31,7 +31,7 @@ struct Website {
   std::vector<WebsiteRule> rules;
 };
 // Errors: as AWS answers a PUT of it.
-Result<Website> read_website(Call& call, const XmlNode& document);
+Result<Website> read_website(SettingPut& put, const XmlNode& document);
 
 // The setting ?website (settings.cpp).
 Result<std::optional<std::string>> parse_website(SettingPut& put, const XmlNode& root);

@@ -18,6 +18,7 @@ bool wants(const rows::EventRules::Rule& rule, std::string_view key, rows::Chang
 
 std::string version_id_of(const rows::ChangeRow& change) {
   if (!change.versioned()) return {};
+  if (!change.old_id().empty()) return change.old_id();
   const VersionName name{change.order() == 0 || change.null_version(), change.order(),
                          VersionId::from_bytes(change.version()).value_or(VersionId{})};
   return name.text();

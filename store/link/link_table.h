@@ -20,6 +20,8 @@ using LinkRef = std::shared_ptr<const rows::LinkRow>;
 bool may_link(const rows::LinkRow& link, std::string_view owner);
 // Whether the link's hours include this minute of the day.
 bool within_hours(const rows::LinkRow& link, uint32_t minute);
+// The minute of the day in the node's time zone.
+uint32_t local_minute(WallTime now);
 
 class LinkTable final : public SealedRows<rows::LinkRow> {
  public:

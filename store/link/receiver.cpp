@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/jobs.h"
 #include "base/async/together.h"
 #include "base/core/utf8.h"
 #include "store/objects/linked/foreign_version.h"
@@ -223,13 +224,13 @@ Task<Status> Receiver::transfer(Asked& asked, std::string key, rows::HeadRow the
            co_await transfers.begin(asked.at, std::move(key), std::move(theirs), call.piece_bytes(),
                                     asked.deadline));
     asked.answer.set_transfer(std::string(begun.id.view()));
-    for (uint32_t number : begun.pieces) asked.answer.add_pieces(number);
+    for (const auto& [number, etag] : begun.pieces) asked.answer.add_pieces(number);
     co_return Status();
   }
   const UploadId id = UploadId::from_bytes(call.transfer()).value_or(UploadId{});
   if (call.verb() == rows::LinkCall::PIECE)
-    co_return co_await transfers.put_piece(asked.at, std::move(key), id, call.piece(), piece,
-                                           asked.deadline);
+    co_return co_await outcome_of(
+        transfers.put_piece(asked.at, std::move(key), id, call.piece(), piece, asked.deadline));
   Transfers::Ending ending{key, id, theirs, {}, call.piece_bytes()};
   for (const rows::ManifestPart& sent : call.parts()) {
     CO_TRY(rows::ManifestPart part, admit_part(sent));

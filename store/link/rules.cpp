@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "store/objects/versions/version_name.h"
+
 namespace covey {
 namespace {
 
@@ -34,7 +36,7 @@ const rows::LinkRules::Rule* Destination::of_version(std::string_view key,
     if (!key.starts_with(rule.prefix()) || !has_tags(version, rule)) continue;
     const bool marker_goes = version.by_lifecycle() ? rule.removals() : rule.markers();
     const bool goes =
-        (!version.deletion() || marker_goes) && (version.id().empty() || rule.replicas());
+        (!version.deletion() || marker_goes) && (!is_replica(version) || rule.replicas());
     return goes ? &rule : nullptr;
   }
   return nullptr;
@@ -56,7 +58,9 @@ bool Destination::covers(std::string_view key) const {
 }
 
 bool is_in_time(const rows::LinkRules::Rule& rule, const rows::HeadRow& version) {
-  return rule.existing() ||
+  if (rule.existing()) return true;
+  // The date of an imported version is by another store's clock.
+  return version.imported().empty() &&
          std::max(version.modified_ms(), version.arrived_ms()) >= rule.since_ms();
 }
 

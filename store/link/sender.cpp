@@ -1,7 +1,6 @@
 #include "store/link/sender.h"
 
 #include <algorithm>
-#include <ctime>
 
 #include "base/core/log.h"
 #include "store/objects/buckets/step.h"
@@ -17,13 +16,6 @@ constexpr Duration kCarrierIdleAfter = std::chrono::minutes(5);  // then its con
 constexpr Duration kProbeAloneFor = std::chrono::seconds(90);
 constexpr Duration kForgetEndedEvery = std::chrono::minutes(10);
 constexpr Duration kLookAtKeysEvery = std::chrono::milliseconds(50);
-
-uint32_t local_minute(WallTime now) {
-  const std::time_t seconds = now.ms / 1000;
-  std::tm local{};
-  localtime_r(&seconds, &local);
-  return static_cast<uint32_t>(local.tm_hour * 60 + local.tm_min);
-}
 
 }  // namespace
 

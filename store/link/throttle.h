@@ -38,6 +38,9 @@ class Throttle {
   // those of `body`. The throttle outlives the reader.
   std::unique_ptr<BodyReader> paced(std::unique_ptr<BodyReader> body);
 
+  // Waits until so many bytes have had their time. Errors: kCancelled.
+  Task<Status> pace(uint64_t bytes);
+
   // 0: no limit.
   void set_rate(uint64_t bytes_per_second) { rate_ = bytes_per_second; }
   // While it is closed, all who wait get kCancelled.
@@ -45,7 +48,6 @@ class Throttle {
 
  private:
   class PacedReader;
-  Task<Status> pace(uint64_t bytes);
   void notify();
 
   Runtime runtime_;

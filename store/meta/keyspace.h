@@ -24,6 +24,9 @@ enum class TableId : uint8_t {
   kChanges = 0x1a,  // companions of heads: head key, order, version id, aspect -> ChangeRow
   kWaiting = 0x1b,  // bucket id, subscriber, 0x00, the rest of a change row's key -> WaitingRow
   kGraves = 0x1c,   // companions of heads: removed versions of linked buckets, keyed as kVersions
+  // The import (docs/adr/0019-import.md).
+  kAliases = 0x1d,  // companions of heads: head key, hash of an old id -> VersionMessage
+  kImports = 0x1e,  // id of an import -> ImportState
   // Beside registers.
   kAttachments = 0x20,  // [table][partition u16 BE][owner version id 16][suffix] -> immutable row
   kPartitions = 0x21,   // [table][partition u16 BE] -> promised ballot, floor

@@ -41,6 +41,8 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kChanges:
     case TableId::kWaiting:
     case TableId::kGraves:
+    case TableId::kAliases:
+    case TableId::kImports:
     case TableId::kBlockRefs: return {.exists = true, .of_registers = true, .purged = true};
 
     case TableId::kAvailableHeads:

@@ -11,6 +11,7 @@
 #include "store/objects/refusal.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
+#include "store/objects/tables/version_write.h"
 #include "store/objects/versions/find_version.h"
 #include "store/objects/versions/locks.h"
 #include "store/objects/versions/order.h"
@@ -34,7 +35,7 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
   head.key = std::move(key);
   std::optional<VersionName> name;
   if (version) {
-    CO_TRY(name, co_await known_version(head.at, std::move(*version), deadline));
+    CO_TRY(name, co_await known_version(head.at, head.key, std::move(*version), deadline));
   }
   if (name && !name->null && head.at->space.available) {
     CO_TRY_STATUS(co_await find_merged_version(head, name->text(), deadline));
@@ -51,7 +52,7 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
     head.inline_body = std::move(read.attachment);
   }
   if (head.row.deletion()) {
-    const MetMarker marker{name_of(head.row).text(), head.row.modified_ms()};
+    const MetMarker marker{shown_id(head.row), head.row.modified_ms()};
     co_return fail(name ? ErrorCode::kDeleteMarker : ErrorCode::kNoSuchKey, "it was deleted",
                    to_string(marker));
   }
@@ -158,10 +159,28 @@ Task<Status> Heads::find_merged_version(HeadAt& head, std::string version, TimeP
   co_return fail(ErrorCode::kNoSuchVersion, "no such version");
 }
 
+// The old store may have been a Covey cluster, too. Then only the mark tells its ids from ours.
+static bool may_be_old_id(const BucketState& bucket, std::string_view text,
+                          const std::optional<VersionName>& name) {
+  if (!bucket.has_old_ids || !bucket.has_versions() || !is_old_id(text)) return false;
+  if (!name || !is_marked(name->order)) return true;
+  return (name->order & kOrderMarkMask) != mark_of(bucket.id);
+}
+
 // A bucket may have got its first versions a moment ago, through another node.
-Task<Result<VersionName>> Heads::known_version(OpenBucket& at, std::string text,
+Task<Result<VersionName>> Heads::known_version(OpenBucket& at, std::string key, std::string text,
                                                TimePoint deadline) {
   auto version = parse_version(text);
+  if (may_be_old_id(*at, text, version) && rows_.layout()->level >= kImportLevel) {
+    RegisterKey name = head_key(at->space, key);
+    name.table = TableId::kAliases, name.key = alias_key(name.key, text);
+    CO_TRY(ReadResult alias, co_await rows_.read(at, std::move(name), false, deadline));
+    rows::VersionMessage known;
+    if (alias.row && !known.ParseFromString(*alias.row))
+      co_return fail(ErrorCode::kCorrupt, "the row of an old version id does not decode");
+    if (const auto id = VersionId::from_bytes(known.version()))
+      co_return VersionName{false, known.order(), *id};
+  }
   if (version && !version->null && !at->has_versions() && !at->space.available) {
     CO_TRY_STATUS(co_await rows_.refresh(at, deadline));
     if (!at->has_versions()) version.reset();
@@ -183,6 +202,7 @@ Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
     CO_TRY_STATUS(co_await rows_.put_chunks(at, partition, chunks, deadline));
   }
   CO_TRY_STATUS(co_await encryption_.seal_by_newest(row, deadline));
+  if (!row.old_id().empty() && rows_.layout()->level < kImportLevel) row.clear_old_id();
   rows::HeadMutation want;
   want.set_kind(row.id().empty() ? rows::HeadMutation::PUT : rows::HeadMutation::ARRIVE);
   *want.mutable_row() = row.SerializeAsString();
@@ -200,6 +220,25 @@ Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
     CO_TRY_STATUS(co_await rows_.put_chunks(at, partition, std::move(chunks), deadline));
   }
   co_return Status();
+}
+
+Task<Status> Heads::write_fetched(OpenBucket& at, std::string key, rows::HeadRow far,
+                                  rows::HeadRow body, std::vector<Attachment> attachments,
+                                  TimePoint deadline) {
+  CO_TRY_STATUS(co_await encryption_.seal_by_newest(body, deadline));
+  body.clear_far(), body.clear_far_encrypted();
+  rows::HeadMutation want;
+  want.set_kind(rows::HeadMutation::FETCHED);
+  want.mutable_conditions()->set_if_version(far.version());
+  *want.mutable_target() = to_message(name_of(far));
+  take_body(*want.mutable_rewrapped(), body);
+  const auto written = co_await change(at, std::move(key), std::move(want), body.version(),
+                                       std::move(attachments), deadline);
+  if (written) co_return Status();
+  if (written.is(ErrorCode::kPreconditionFailed) || written.is(ErrorCode::kNoSuchKey) ||
+      written.is(ErrorCode::kDeleteMarker))
+    co_return fail(ErrorCode::kNoSuchVersion, "the version is not far any more");
+  co_return tl::unexpected<Error>(written.error());
 }
 
 }  // namespace covey

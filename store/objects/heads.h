@@ -41,7 +41,8 @@ class Heads {
   Task<Result<HeadAt>> find(OpenBucket bucket, std::string key, std::optional<std::string> version,
                             bool with_inline, TimePoint deadline);
   // The version that a client names. Errors: kNoSuchVersion.
-  Task<Result<VersionName>> known_version(OpenBucket& at, std::string text, TimePoint deadline);
+  Task<Result<VersionName>> known_version(OpenBucket& at, std::string key, std::string text,
+                                          TimePoint deadline);
   // REQUIRES: the bucket has versions.
   Task<Status> find_past_version(HeadAt& head, VersionName version, bool with_inline,
                                  TimePoint deadline);
@@ -54,6 +55,10 @@ class Heads {
   Task<Status> write(OpenBucket& at, std::string key, rows::HeadRow& row,
                      rows::ConditionsMessage conditions, std::vector<Attachment> attachments,
                      TimePoint deadline);
+  // Gives the far version `far` the body that `body` names, whose manifest is durable. Errors:
+  // kNoSuchVersion (it has a body by now, or is gone).
+  Task<Status> write_fetched(OpenBucket& at, std::string key, rows::HeadRow far, rows::HeadRow body,
+                             std::vector<Attachment> attachments, TimePoint deadline);
   // Changes an object as its bucket's versioning has it. In a bucket with versions the answer may
   // be lost with the node that wrote it: then the version with the id `made` is looked for, since a
   // client would write a second one. Replies with the row, or the part of it that names the

@@ -17,7 +17,8 @@ objects_lib = static_library('objects', run_command(together, '--at-most=8', 'ob
   'quotas/size_book.cpp', 'reclaim/reclaim_uploads.cpp', 'refusal.cpp', 'store.cpp', 'tables/change_rows.cpp', 'tables/keys.cpp', 'tables/named_data.cpp',
   'uploads/upload_rows.cpp', 'uploads/uploads.cpp', 'users/key_users.cpp', 'users/user_policies.cpp', 'versions/find_version.cpp',
   'versions/lock.cpp', 'versions/locks.cpp', 'versions/version_name.cpp', 'versions/merge.cpp', 'tables/version_write.cpp',
-  'linked/foreign_version.cpp', 'linked/linked_versions.cpp', 'linked/transfers.cpp', check: true).stdout().split(),
+  'linked/foreign_version.cpp', 'linked/linked_versions.cpp', 'linked/transfers.cpp', 'tables/import_changes.cpp',
+  'bodies/reader_source.cpp', 'imported/body_fetcher.cpp', 'imported/far_bodies.cpp', 'imported/imported_versions.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [base_dep, ring_dep, proto_dep, meta_dep, register_dep, merged_dep, block_dep, table_dep, crypt_dep, policy_dep, iam_dep, sodium_dep, crypto_dep, xxhash_dep], override_options: on_requests)
 objects_dep = declare_dependency(link_with: [objects_lib, objects_seedable_lib], include_directories: root_inc,

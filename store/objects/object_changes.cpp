@@ -10,7 +10,7 @@ namespace covey {
 
 static DeleteResult deleted(const OpenBucket& at, const rows::HeadRow& row) {
   if (!at->has_versions()) return {};
-  return {name_of(row).text(), row.deletion()};
+  return {shown_id(row), row.deletion()};
 }
 
 Task<Result<DeleteResult>> ObjectChanges::remove(DeleteRequest request, TimePoint deadline) {
@@ -20,7 +20,7 @@ Task<Result<DeleteResult>> ObjectChanges::remove(DeleteRequest request, TimePoin
   set_conditions(*want.mutable_conditions(), request.conditions);
   if (request.version) {
     CO_TRY(VersionName version,
-           co_await heads_.known_version(at, std::move(*request.version), deadline));
+           co_await heads_.known_version(at, request.key, std::move(*request.version), deadline));
     if (at->space.available && !version.null) {
       BucketRows::BodyOf body = [id = version.id](const BucketState&) {
         return kRemoveVersion + std::string(id.view());
@@ -75,7 +75,7 @@ Task<Result<ObjectInfo>> ObjectChanges::change(OpenBucket bucket, std::string ke
                                                rows::HeadMutation want, TimePoint deadline) {
   CO_TRY(OpenBucket at, co_await rows_.writable(std::move(bucket), deadline));
   if (version) {
-    CO_TRY(VersionName name, co_await heads_.known_version(at, std::move(*version), deadline));
+    CO_TRY(VersionName name, co_await heads_.known_version(at, key, std::move(*version), deadline));
     if (!name.null && at->space.available)
       co_return fail(ErrorCode::kNoSuchVersion, "only the current version can be changed here");
     *want.mutable_target() = to_message(name);

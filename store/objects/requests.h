@@ -202,6 +202,11 @@ struct ListedVersion {
   // For rewrapping: the encryption key (store/crypt) of the body, and the id of that key's version.
   // An empty id means that there are several, or that the manifest has them.
   std::string sealed_by, sealed_by_version;
+  // For imports.
+  uint64_t order = 0;
+  VersionId id;          // the random part of its id
+  std::string imported;  // HeadRow::imported
+  bool far = false;      // its body is still in the old store
 };
 struct ListVersionsResult {
   std::vector<ListedVersion> versions;

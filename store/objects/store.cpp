@@ -31,7 +31,12 @@ Store::Store(Runtime runtime, Scope& scope, MemoryBudget& memory, Registers& reg
                completion_),
       rewrapper_(runtime, rows_, heads_, data_, encryption_),
       linked_(runtime, rows_, heads_, locks_, data_, encryption_, admission_, bodies_),
-      transfers_(runtime, rows_, heads_, upload_rows_, encryption_, admission_, bodies_) {}
+      transfers_(runtime, rows_, heads_, upload_rows_, encryption_, admission_, bodies_),
+      imported_(runtime, rows_, heads_, encryption_, bodies_),
+      fetcher_(runtime, heads_, encryption_, bodies_, transfers_),
+      far_(runtime, scope, heads_, data_, fetcher_) {
+  data_.far = &far_;
+}
 
 Task<Result<ObjectInfo>> Store::put(PutRequest request, BodySource& body, TimePoint deadline) {
   return writer_.put(std::move(request), body, deadline);
@@ -80,7 +85,19 @@ Task<Result<ListVersionsResult>> Store::list_versions(ListVersionsRequest reques
                                                       TimePoint deadline) {
   if (request.bucket->space.available)
     return list_merged_versions(*available_, clock_, std::move(request), deadline);
+  if (request.bucket->has_old_ids && is_old_id(request.version_marker))
+    return list_behind_old_id(std::move(request), deadline);
   return covey::list_versions(rows_, std::move(request), deadline);
+}
+
+Task<Result<ListVersionsResult>> Store::list_behind_old_id(ListVersionsRequest request,
+                                                           TimePoint deadline) {
+  const auto name = co_await heads_.known_version(request.bucket, request.key_marker,
+                                                  request.version_marker, deadline);
+  if (!name && !name.is(ErrorCode::kNoSuchVersion)) co_return tl::unexpected<Error>(name.error());
+  // The version may be gone, and its id may look like one without an order.
+  request.version_marker = name && name->order > 0 ? name->text() : "gone";
+  co_return co_await covey::list_versions(rows_, std::move(request), deadline);
 }
 
 Task<Result<std::vector<PartInfo>>> Store::object_parts(OpenBucket bucket, std::string key,

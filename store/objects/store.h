@@ -22,6 +22,9 @@
 #include "store/objects/encryption/object_encryption.h"
 #include "store/objects/encryption/object_rewrapper.h"
 #include "store/objects/heads.h"
+#include "store/objects/imported/body_fetcher.h"
+#include "store/objects/imported/far_bodies.h"
+#include "store/objects/imported/imported_versions.h"
 #include "store/objects/linked/linked_versions.h"
 #include "store/objects/linked/transfers.h"
 #include "store/objects/object_changes.h"
@@ -82,9 +85,14 @@ class Store final : public ObjectStore {
   ObjectEncryption& encryption() { return encryption_; }
   LinkedVersions& linked() { return linked_; }
   Transfers& transfers() { return transfers_; }
+  ImportedVersions& imported() { return imported_; }
+  FarBodies& far() { return far_; }
   Admission& admission() { return admission_; }
 
  private:
+  Task<Result<ListVersionsResult>> list_behind_old_id(ListVersionsRequest request,
+                                                      TimePoint deadline);
+
   Clock& clock_;
   MergedRows* available_;
   // Each may use those above it.
@@ -110,6 +118,9 @@ class Store final : public ObjectStore {
   ObjectRewrapper rewrapper_;
   LinkedVersions linked_;
   Transfers transfers_;
+  ImportedVersions imported_;
+  BodyFetcher fetcher_;
+  FarBodies far_;
 };
 
 }  // namespace covey

@@ -47,7 +47,7 @@ std::string version_in(std::string_view value) {
   rows::HeadRow row;
   const bool good =
       entry && row.ParseFromArray(entry->row.data(), static_cast<int>(entry->row.size()));
-  return good ? name_of(row).text() : std::string();
+  return good ? shown_id(row) : std::string();
 }
 
 std::string describe(const ObjectName& object) {

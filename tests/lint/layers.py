@@ -22,6 +22,7 @@ STORE = {
     "merged": {"meta", "quorum", "register"},
     "objects": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged"},
     "feed": {"meta", "quorum", "table", "crypt", "register", "objects"},
+    "import": {"meta", "table", "crypt", "register", "objects", "feed", "link"},
     "link": {"meta", "quorum", "table", "crypt", "register", "objects", "feed"},
     "sync": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged", "objects"},
 }

@@ -24,7 +24,7 @@ struct Fetch {
   std::optional<Result<Blob>> bytes;
 };
 
-struct Piece {
+struct ReadPiece {
   PartitionId home = 0;
   BlockId block;
   uint32_t offset = 0, size = 0;             // of plain bytes
@@ -36,7 +36,7 @@ struct Piece {
 };
 
 // The piece of an encrypted block: its chunks are fetched, opened and cut.
-Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, Piece piece, TimePoint deadline) {
+Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline) {
   const SealedRange range = sealed_range(piece.offset, piece.size, piece.block_size);
   CO_TRY(Blob sealed,
          co_await blocks.get(piece.home, piece.block, static_cast<uint32_t>(range.offset),
@@ -54,7 +54,7 @@ Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, Piece piece, TimePoint 
   co_return plain.slice(range.skip, piece.size);
 }
 
-Task<Result<Blob>> get_leased(Pool& cpu, Blocks& blocks, Piece piece, TimePoint deadline,
+Task<Result<Blob>> get_leased(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline,
                               MemoryLease lease) {
   Result<Blob> bytes = fail(ErrorCode::kCancelled);
   if (piece.cipher) {
@@ -66,7 +66,7 @@ Task<Result<Blob>> get_leased(Pool& cpu, Blocks& blocks, Piece piece, TimePoint 
   co_return leased(std::move(*bytes), std::move(lease));
 }
 
-Task<void> fetch(Pool& cpu, Blocks& blocks, Piece piece, TimePoint deadline, MemoryLease lease,
+Task<void> fetch(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline, MemoryLease lease,
                  std::shared_ptr<Fetch> out) {
   out->bytes.emplace(
       co_await get_leased(cpu, blocks, std::move(piece), deadline, std::move(lease)));
@@ -94,7 +94,7 @@ class ExtentReader : public BodyReader {
     if (pieces_.empty() && ahead_.empty()) co_return Blob();
     if (ahead_.empty() && pieces_.size() == 1) {  // the last or only one: nothing to overlap with
       MemoryLease lease = lease_next();
-      Piece piece = take_piece(lease);
+      ReadPiece piece = take_piece(lease);
       if (!piece.memory.empty()) co_return piece.memory;
       co_return co_await get_leased(runtime_.cpu, blocks_, std::move(piece), deadline(),
                                     std::move(lease));
@@ -118,8 +118,8 @@ class ExtentReader : public BodyReader {
   }
 
   // The next piece, or as little of it as goes without a lease.
-  Piece take_piece(const MemoryLease& lease) {
-    Piece piece = pieces_.front();
+  ReadPiece take_piece(const MemoryLease& lease) {
+    ReadPiece piece = pieces_.front();
     const uint32_t unit = piece.cipher ? kCipherChunkBytes : kShortStepBytes;
     uint32_t step = unit - piece.offset % unit;
     if (lease || !piece.memory.empty() || piece.size <= step) {
@@ -137,7 +137,7 @@ class ExtentReader : public BodyReader {
       MemoryLease lease = lease_next();
       if (!lease && pieces_.front().memory.empty() && !ahead_.empty()) break;
       auto slot = std::make_shared<Fetch>();
-      Piece piece = take_piece(lease);
+      ReadPiece piece = take_piece(lease);
       if (!piece.memory.empty()) {
         slot->bytes.emplace(std::move(piece.memory));
         slot->done.set();
@@ -191,7 +191,7 @@ class ExtentReader : public BodyReader {
       plan_blocks(extent, std::move(cipher));
       co_return Status();
     }
-    Piece piece;
+    ReadPiece piece;
     piece.memory = Blob::copy(extent.inline_body());
     if (cipher) {
       CO_TRY(Blob plain, cipher->open(piece.memory.view(), 0));
@@ -213,7 +213,7 @@ class ExtentReader : public BodyReader {
       uint64_t index = at / block_bytes, within = at % block_bytes;
       // Steps begin at their multiples, so that none reads the chunk of a checksum twice.
       uint64_t size = std::min({end - at, block_bytes - within, step - within % step});
-      Piece piece;
+      ReadPiece piece;
       piece.home = extent.home();
       piece.block = {version, static_cast<uint32_t>(index)};
       piece.offset = static_cast<uint32_t>(within);
@@ -237,7 +237,7 @@ class ExtentReader : public BodyReader {
   rows::HeadRow head_;
   std::string client_key_;
   uint64_t at_, end_;
-  std::deque<Piece> pieces_;
+  std::deque<ReadPiece> pieces_;
   std::deque<std::shared_ptr<Fetch>> ahead_;
 };
 

@@ -18,6 +18,7 @@ namespace covey {
 class Blocks;
 class BucketDirectory;
 class BucketRows;
+class FarBodies;
 class Heads;
 class ObjectEncryption;
 struct HeadAt;
@@ -67,6 +68,7 @@ class ObjectData {
   Task<Status> check(ObjectName object, TimePoint deadline);
   // Told of each object of which data turned out to be lost, every time.
   std::function<void(ObjectName object)> on_lost;
+  FarBodies* far = nullptr;  // reads what is still in an old store. Set before the first call
 
  private:
   // Enough of a HeadAt to find it again.

@@ -81,6 +81,27 @@ bool is_public(const BucketState& bucket) {
   return by_acl || (bucket.policy && bucket.policy->is_public());
 }
 
+std::string to_string(const BucketImport& import) {
+  return (import.closed ? "closed " : "open ") + std::to_string(import.term) + " " + import.id;
+}
+
+BucketImport parse_bucket_import(std::string_view text) {
+  BucketImport import;
+  if (text.empty()) return import;
+  import.closed = !text.starts_with("open ");
+  text.remove_prefix(text.find(' ') + 1);
+  std::from_chars(text.data(), text.data() + text.size(), import.term);
+  import.id = text.substr(text.find(' ') + 1);
+  return import;
+}
+
+tl::unexpected<Error> closed_for_import(const BucketState& bucket) {
+  return fail(ErrorCode::kUnavailable,
+              "The bucket " + bucket.name +
+                  " is closed for an import. Use the old store until `covey import switch`.",
+              "ServiceUnavailable");
+}
+
 void parse_settings(BucketState& bucket) {
   auto setting = [&bucket](const char* name) -> std::string_view {
     auto it = bucket.settings.find(name);
@@ -110,6 +131,9 @@ void parse_settings(BucketState& bucket) {
   uint64_t keep_ms = keep.empty() ? 0 : kKeepRemovedMsMax;  // what cannot be read deletes nothing
   std::from_chars(keep.data(), keep.data() + keep.size(), keep_ms);
   bucket.keep_removed = std::chrono::milliseconds(std::min(keep_ms, kKeepRemovedMsMax));
+  bucket.import = parse_bucket_import(setting(kImportSetting));
+  bucket.imported = !setting(kImportedSetting).empty();
+  bucket.has_old_ids = bucket.imported || !setting(kLinkedSetting).empty();
 }
 
 }  // namespace covey

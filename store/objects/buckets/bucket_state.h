@@ -69,6 +69,20 @@ inline constexpr const char* kLinkedSetting = "linked";  // "1": a link has writ
 inline constexpr const char* kKeepRemovedSetting = "keep-removed";
 inline constexpr uint64_t kKeepRemovedMsMax = 100 * 365 * 86'400'000ull;
 
+// The settings for imports (store/import). S3 clients see neither.
+inline constexpr const char* kImportSetting = "import";      // a BucketImport
+inline constexpr const char* kImportedSetting = "imported";  // "1": an import has made the bucket
+
+// The import that works on a bucket.
+struct BucketImport {
+  std::string id;       // empty: none does
+  uint64_t term = 0;    // writes of the import under another term are refused
+  bool closed = false;  // clients may not use the bucket
+};
+// As it is stored: "closed" or "open", the term and the id, with spaces between them.
+std::string to_string(const BucketImport& import);
+BucketImport parse_bucket_import(std::string_view text);
+
 // A bucket under one generation. The state is shared and never changes, so its settings are parsed
 // once. Every change of the bucket makes a new state with the next generation.
 struct BucketState {
@@ -102,11 +116,16 @@ struct BucketState {
   bool replicates = false;  // it has kReplicationSetting
   bool linked = false;      // that, or kLinkedSetting
   Duration keep_removed{0};
+  BucketImport import;
+  bool imported = false;     // it has kImportedSetting
+  bool has_old_ids = false;  // that, or kLinkedSetting: versions may have the ids of another store
   KeySpace space;
 };
 using BucketRef = std::shared_ptr<const BucketState>;
 // Sets the members that are parsed from the settings.
 void parse_settings(BucketState& bucket);
+// The answer to a client's request while `import.closed`: kUnavailable.
+tl::unexpected<Error> closed_for_import(const BucketState& bucket);
 // Whether its policy or its ACL allows something to everybody.
 bool is_public(const BucketState& bucket);
 

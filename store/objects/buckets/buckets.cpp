@@ -47,7 +47,7 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   row.set_id(std::string(draw_bucket_id(runtime_.rng, partitions).view()));
   row.set_generation(1);
   row.set_owner(owner);
-  row.set_created_ms(runtime_.clock.wall_now().ms);
+  row.set_created_ms(bucket.created.ms != 0 ? bucket.created.ms : runtime_.clock.wall_now().ms);
   row.set_region(bucket.region);
   row.set_index_shards(kIndexShardsDefault);
   row.set_available(bucket.consistency == Consistency::kAvailable);
@@ -104,7 +104,7 @@ Task<Result<BucketRef>> Buckets::edit(std::string name, BucketEdit edit, TimePoi
   for (int tries = 0;; ++tries) {
     CO_TRY(rows::BucketRow row, co_await directory_.row(name, step(runtime_.clock, deadline)));
     uint64_t expect = row.generation();
-    edit(row);
+    CO_TRY_STATUS(edit(row));
     row.set_generation(expect + 1);
     row.set_deleting(false);
     auto changed = co_await bucket_register_.change(name, expect, row, deadline);
@@ -121,8 +121,21 @@ Task<Result<BucketRef>> Buckets::set(std::string name, std::string setting,
       (*row.mutable_settings())[setting] = *value;
     else
       row.mutable_settings()->erase(setting);
+    return Status();
   };
   return edit(std::move(name), std::move(change), deadline);
+}
+
+Task<Result<BucketRef>> Buckets::change_settings(std::string name, SettingsChange change,
+                                                 TimePoint deadline) {
+  auto of_row = [change = std::move(change)](rows::BucketRow& row) -> Status {
+    std::map<std::string, std::string> settings(row.settings().begin(), row.settings().end());
+    TRY_STATUS(change(settings));
+    row.clear_settings();
+    row.mutable_settings()->insert(settings.begin(), settings.end());
+    return {};
+  };
+  return edit(std::move(name), std::move(of_row), deadline);
 }
 
 Task<Result<BucketRef>> Buckets::grant(std::string name, std::string user, Grant grant,
@@ -130,12 +143,13 @@ Task<Result<BucketRef>> Buckets::grant(std::string name, std::string user, Grant
   auto change = [user = std::move(user), grant](rows::BucketRow& row) {
     if (!grant.read && !grant.write && !grant.owner) {
       row.mutable_grants()->erase(user);
-      return;
+      return Status();
     }
     rows::BucketRow::Grant& to = (*row.mutable_grants())[user];
     to.set_read(grant.read);
     to.set_write(grant.write);
     to.set_owner(grant.owner);
+    return Status();
   };
   return edit(std::move(name), std::move(change), deadline);
 }
@@ -150,6 +164,7 @@ Task<Result<BucketRef>> Buckets::give(std::string name, std::string user, TimePo
     }
     row.mutable_grants()->erase(user);
     row.set_owner(user);
+    return Status();
   };
   return edit(std::move(name), std::move(change), deadline);
 }

@@ -28,6 +28,7 @@ struct NewBucket {
   std::string name, owner, region;
   Consistency consistency = Consistency::kStrong;
   std::map<std::string, std::string> settings;  // as BucketState's
+  WallTime created;                             // 0: now
 };
 
 // How new a bucket's settings must be. Cached settings may be seconds old, but replicas refuse
@@ -58,6 +59,11 @@ class Buckets {
   // requests under older generations.
   Task<Result<BucketRef>> set(std::string name, std::string setting,
                               std::optional<std::string> value, TimePoint deadline);
+  // Likewise for several settings at once. `change` gets the newest ones, maybe more than once. Its
+  // error is the result, and nothing is written then.
+  using SettingsChange = std::function<Status(std::map<std::string, std::string>& settings)>;
+  Task<Result<BucketRef>> change_settings(std::string name, SettingsChange change,
+                                          TimePoint deadline);
   Task<Result<BucketRef>> grant(std::string name, std::string user, Grant grant,
                                 TimePoint deadline);
   // Makes `user` the owner. The old owner loses the owner's rights. The owners of objects do not
@@ -66,7 +72,7 @@ class Buckets {
 
  private:
   // Raises the generation over what `edit` makes of the row; again if somebody else was faster.
-  using BucketEdit = std::function<void(rows::BucketRow&)>;
+  using BucketEdit = std::function<Status(rows::BucketRow&)>;
   Task<Result<BucketRef>> edit(std::string name, BucketEdit edit, TimePoint deadline);
   Task<Status> delete_available(std::string name, rows::BucketRow row, TimePoint deadline);
   Task<Result<bool>> shard_is_empty(RangeQuery query, TimePoint deadline);

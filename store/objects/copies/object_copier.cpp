@@ -65,6 +65,7 @@ rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& reques
   row.clear_noncurrent_ms();
   row.clear_restored();
   row.clear_id(), row.clear_arrived_ms(), row.clear_removed_ms();
+  row.clear_far(), row.clear_far_encrypted(), row.clear_old_id(), row.clear_imported();
   row.clear_tags_stamp(), row.clear_acl_stamp();
   row.clear_retentions(), row.clear_holds(), row.clear_compliance_until_ms();
   row.clear_extents();
@@ -124,7 +125,8 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
     std::vector<Attachment> attachments;
     std::vector<rows::ManifestPart> parts;
     // A reference to the source's blocks is a register, which a site that is cut off cannot write.
-    if (at->space.available || row.inline_body() || !may_share(from, encryption)) {
+    if (at->space.available || row.inline_body() || source.row.far() ||
+        !may_share(from, encryption)) {
       CO_TRY(std::unique_ptr<BodySource> body,
              co_await sources_.body(source, 0, source.row.size(), std::move(algorithm)));
       CO_TRY(StoredBody stored,
@@ -193,7 +195,7 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
       CO_TRY(QuotaShare fits,
              co_await admission_.admit(upload.at, request.to.key, length, deadline));
     }
-    if (upload.at->space.available || !may_share(from, encryption)) {
+    if (upload.at->space.available || source.row.far() || !may_share(from, encryption)) {
       VersionId version = runtime_.rng.id<VersionId>();
       CO_TRY(std::unique_ptr<BodySource> body,
              co_await sources_.body(source, first, length, algorithm));

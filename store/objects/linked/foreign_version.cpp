@@ -67,8 +67,12 @@ Status check_headers(const rows::HeadRow& version) {
   return {};
 }
 
-Status check_version(const rows::HeadRow& version) {
+}  // namespace
+
+Status check_foreign_version(const rows::HeadRow& version) {
   if (version.version().size() != VersionId::kSize) return bad_version("id");
+  if (!version.old_id().empty() && (!is_old_id(version.old_id()) || is_null(version)))
+    return bad_version("id");
   if (!leaves_room(version.order())) return bad_version("order");
   if (version.ByteSizeLong() > kRowBytesMax * 3 / 4 || version.size() > kObjectBytesMax ||
       version.parts() > kPartNumberMax || (version.deletion() && version.size() > 0))
@@ -84,8 +88,6 @@ Status check_version(const rows::HeadRow& version) {
   TRY_STATUS(check_digests(version.etag(), version.checksum()));
   return check_headers(version);
 }
-
-}  // namespace
 
 rows::HeadRow brief_version(const rows::HeadRow& version) {
   rows::HeadRow brief;
@@ -106,7 +108,7 @@ rows::HeadRow whole_version(const rows::HeadRow& version) {
   rows::HeadRow whole = brief_version(version);
   whole.set_etag(version.etag()), whole.set_modified_ms(version.modified_ms());
   whole.set_storage_class(version.storage_class()), whole.set_parts(version.parts());
-  whole.set_by_lifecycle(version.by_lifecycle());
+  whole.set_by_lifecycle(version.by_lifecycle()), whole.set_old_id(version.old_id());
   *whole.mutable_headers() = version.headers();
   *whole.mutable_user_metadata() = version.user_metadata();
   if (version.has_checksum()) *whole.mutable_checksum() = version.checksum();
@@ -116,7 +118,7 @@ rows::HeadRow whole_version(const rows::HeadRow& version) {
 
 Result<rows::HeadRow> admit_version(const BucketState& bucket, const rows::HeadRow& sent) {
   rows::HeadRow version = whole_version(sent);
-  TRY_STATUS(check_version(version));
+  TRY_STATUS(check_foreign_version(version));
   if (has_locks(version) && !bucket.lock.enabled)
     return fail(ErrorCode::kInvalid,
                 "the version has a lock, and the bucket " + bucket.name + " has no object lock");

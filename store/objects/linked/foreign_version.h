@@ -19,4 +19,7 @@ Result<rows::ManifestPart> admit_part(const rows::ManifestPart& sent);
 // What to ask of ObjectEncryption. The keys of the other cluster mean nothing here.
 Encryption encryption_here(const BucketState& bucket, const rows::HeadRow& sent);
 
+// Whether clients can be shown this row of another store. Errors: kInvalid.
+Status check_foreign_version(const rows::HeadRow& version);
+
 }  // namespace covey

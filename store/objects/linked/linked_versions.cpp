@@ -68,8 +68,9 @@ Task<Result<std::optional<rows::HeadRow>>> LinkedVersions::find_named(OpenBucket
                                                                       std::string version_id,
                                                                       TimePoint deadline) {
   std::optional<rows::HeadRow> found;
-  const std::optional<VersionName> name = parse_version(version_id);
-  if (!name) co_return found;
+  const auto name = co_await heads_.known_version(at, key, std::move(version_id), deadline);
+  if (name.is(ErrorCode::kNoSuchVersion)) co_return found;
+  if (!name) co_return tl::unexpected<Error>(name.error());
   HeadAt head;
   head.at = std::move(at), head.key = std::move(key);
   Status read = co_await heads_.find_past_version(head, *name, false, deadline);

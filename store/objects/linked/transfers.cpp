@@ -18,10 +18,17 @@ constexpr int kFinishTriesMax = 4;
 constexpr Duration kTransferRenewedEvery = std::chrono::minutes(10);
 
 std::string transfer_name(const rows::HeadRow& theirs, uint64_t piece_bytes) {
-  std::string name = theirs.id();
+  // The name of a far version's data is drawn anew whenever the version is imported.
+  std::string name = theirs.far() ? theirs.version() : theirs.id();
   Writer w(name);
   w.u64(theirs.order()), w.u64(piece_bytes);
+  if (theirs.far()) w.u8(1);
   return name;
+}
+
+// A far version counts for its bucket's quota already.
+bool is_of_far_version(const rows::UploadRow& upload) {
+  return upload.transfer().size() > VersionId::kSize + 2 * sizeof(uint64_t);
 }
 
 // The parts of the version, with the extents of their pieces.
@@ -101,7 +108,8 @@ Task<Result<Transfers::Begun>> Transfers::begin(OpenBucket bucket, std::string k
     begun.id = *open;
     CO_TRY(std::vector<rows::PartRow> pieces,
            co_await uploads_.parts(at, key, *open, 0, kPiecesMax, deadline));
-    for (const rows::PartRow& piece : pieces) begun.pieces.push_back(piece.part().number());
+    for (const rows::PartRow& piece : pieces)
+      begun.pieces[piece.part().number()] = piece.part().etag();
     co_return begun;
   }
   begun.id = runtime_.rng.id<UploadId>();
@@ -133,11 +141,12 @@ Task<Result<UploadAt>> Transfers::find_open(OpenBucket at, std::string key, Uplo
   co_return upload;
 }
 
-Task<Status> Transfers::put_piece(OpenBucket at, std::string key, UploadId id, uint32_t number,
-                                  BodySource& body, TimePoint deadline) {
+Task<Result<std::string>> Transfers::put_piece(OpenBucket at, std::string key, UploadId id,
+                                               uint32_t number, BodySource& body,
+                                               TimePoint deadline) {
   if (number == 0 || number > kPiecesMax) co_return fail(ErrorCode::kInvalid, "no such piece");
   CO_TRY(UploadAt upload, co_await find_open(std::move(at), key, id, deadline));
-  if (admission_.limited(upload.at)) {  // as a part has to
+  if (admission_.limited(upload.at) && !is_of_far_version(upload.row)) {  // as a part has to
     const auto least = static_cast<uint64_t>(std::max<int64_t>(0, body.declared_bytes()));
     CO_TRY(QuotaShare fits, co_await admission_.admit(upload.at, key, least, deadline));
   }
@@ -149,8 +158,9 @@ Task<Status> Transfers::put_piece(OpenBucket at, std::string key, UploadId id, u
   const Encryption encryption = from_message(upload.row.attributes().encryption());
   CO_TRY(StoredBody stored, co_await bodies_.store(upload.at, std::move(key), data, number,
                                                    sealed_by(encryption, {}), body, deadline));
-  co_return co_await uploads_.write_part(upload, part_row(number, data, std::move(stored)),
-                                         deadline);
+  const rows::PartRow row = part_row(number, data, std::move(stored));
+  CO_TRY_STATUS(co_await uploads_.write_part(upload, row, deadline));
+  co_return row.part().etag();
 }
 
 Task<Status> Transfers::move(UploadAt& upload, rows::UploadRow::State to, TimePoint deadline) {
@@ -174,10 +184,11 @@ Task<Status> Transfers::finish(OpenBucket at, Ending ending, TimePoint deadline)
          co_await uploads_.parts(upload.at, ending.key, ending.id, 0, kPiecesMax, deadline));
   CO_TRY(std::vector<rows::ManifestPart> parts, join_pieces(ending, stored));
   QuotaShare share;
-  if (admission_.limited(upload.at)) {
+  if (admission_.limited(upload.at) && !ending.theirs.far()) {
     CO_TRY(share, co_await admission_.admit(upload.at, ending.key, ending.theirs.size(), deadline));
   }
-  rows::HeadRow head = std::move(ending.theirs);
+  rows::HeadRow head = ending.theirs;
+  head.clear_far();
   head.set_version(std::string(runtime_.rng.id<VersionId>().view()));
   head.clear_encryption();
   if (upload.row.attributes().has_encryption())
@@ -192,8 +203,13 @@ Task<Status> Transfers::finish(OpenBucket at, Ending ending, TimePoint deadline)
   for (int tries = 0; tries < kFinishTriesMax; ++tries) {
     rows::ConditionsMessage no_conditions;
     std::vector<Attachment> none;
-    written = co_await heads_.write(upload.at, ending.key, head, std::move(no_conditions),
-                                    std::move(none), deadline);
+    if (ending.theirs.far()) {
+      written = co_await heads_.write_fetched(upload.at, ending.key, ending.theirs, head,
+                                              std::move(none), deadline);
+    } else {
+      written = co_await heads_.write(upload.at, ending.key, head, std::move(no_conditions),
+                                      std::move(none), deadline);
+    }
     if (!written.is(ErrorCode::kConflict)) break;  // that one is certainly not written
   }
   if (!written) {

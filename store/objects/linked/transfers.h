@@ -2,10 +2,14 @@
 // whose parts are the pieces. So the pieces outlast a broken line and the death of any node, and an
 // abandoned transfer expires as any upload does.
 //
-// `theirs` comes from admit_version(). Errors, beside those named: those of ObjectStore.
+// A far body comes in the same way.
+//
+// `theirs` comes from admit_version(), or is a far version. Errors, beside those named: those of
+// ObjectStore.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -44,14 +48,14 @@ class Transfers {
 
   struct Begun {
     UploadId id;
-    std::vector<uint32_t> pieces;  // that are here, counted from 1
+    std::map<uint32_t, std::string> pieces;  // that are here, counted from 1, with their ETags
   };
   // Finds the open transfer of this version in such pieces, or makes one.
   Task<Result<Begun>> begin(OpenBucket at, std::string key, rows::HeadRow theirs,
                             uint64_t piece_bytes, TimePoint deadline);
-  // Errors: kNoSuchUpload.
-  Task<Status> put_piece(OpenBucket at, std::string key, UploadId id, uint32_t number,
-                         BodySource& body, TimePoint deadline);
+  // Returns the ETag of the piece. Errors: kNoSuchUpload.
+  Task<Result<std::string>> put_piece(OpenBucket at, std::string key, UploadId id, uint32_t number,
+                                      BodySource& body, TimePoint deadline);
 
   struct Ending {
     std::string key;

@@ -40,10 +40,10 @@ static std::string end_of_run(const ShardStream& heads) {
 }
 
 // Versions of a key that come after the marker have a lower order. One that is gone leaves no trace
-// if it was "null": then all are shown again.
+// if it was "null" or had an old id: then all are shown again.
 static uint64_t order_behind(const std::string& marker, const rows::HeadRow& head) {
   auto version = parse_version(marker);
-  if (!version) return 0;
+  if (!version) return UINT64_MAX;
   if (!version->null) return version->order;
   if (is_null(head)) return head.order();
   return head.has_null() ? head.null().order() : UINT64_MAX;
@@ -102,6 +102,21 @@ static Task<Status> refill_past(BucketRows& rows, OpenBucket& at,
   co_return Status();
 }
 
+ListedVersion listed_version(const BucketState& bucket, std::string key, const rows::HeadRow& row,
+                             bool latest) {
+  ListedVersion version;
+  version.object = listed_object(std::move(key), row);
+  version.version = VersionId::from_bytes(row.version()).value_or(VersionId{});
+  version.version_id = version_id(bucket, row);
+  if (version.version_id.empty()) version.version_id = "null";
+  version.latest = latest;
+  version.deletion = row.deletion();
+  tell_keys(version, row);
+  version.order = row.order(), version.id = VersionId::from_bytes(id_of(row)).value_or(VersionId{});
+  version.imported = row.imported(), version.far = row.far();
+  return version;
+}
+
 // Adds versions until the page is full.
 class VersionPage {
  public:
@@ -110,14 +125,7 @@ class VersionPage {
   // False: the page is full, and there is more.
   bool add(const std::string& key, const rows::HeadRow& row, bool latest) {
     if (full()) return false;
-    ListedVersion version;
-    version.object = listed_object(key, row);
-    version.version = VersionId::from_bytes(row.version()).value_or(VersionId{});
-    version.version_id = version_id(*bucket_, row);
-    if (version.version_id.empty()) version.version_id = "null";
-    version.latest = latest;
-    version.deletion = row.deletion();
-    tell_keys(version, row);
+    ListedVersion version = listed_version(*bucket_, key, row, latest);
     result.next_key = key, result.next_version = version.version_id;
     result.versions.push_back(std::move(version));
     return true;

@@ -87,6 +87,7 @@ std::optional<Thing> thing_of(std::string_view change_key) {
 void describe_version(const rows::HeadRow& version, rows::ChangeRow& change) {
   change.set_version(id_of(version));
   change.set_order(version.order());
+  change.set_old_id(version.old_id());
   change.set_null_version(version.null_version());
   change.set_size(version.size());
   change.set_etag(version.etag());

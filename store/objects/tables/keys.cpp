@@ -2,6 +2,7 @@
 
 #include "base/core/codec.h"
 #include "proto/rows.pb.h"
+#include "store/objects/bodies/digest.h"
 
 namespace covey {
 
@@ -68,6 +69,17 @@ std::string head_key_of(std::string_view version_key) {
 
 uint64_t order_of_version_key(std::string_view version_key) {
   return ~Reader(version_key.substr(version_key.size() - sizeof(uint64_t))).u64_be();
+}
+
+static constexpr size_t kAliasHashBytes = 16;
+
+std::string alias_key(std::string_view head_key, std::string_view old_id) {
+  return std::string(head_key) + digest(DigestKind::kSha256, old_id).substr(0, kAliasHashBytes);
+}
+
+std::string head_key_of_alias(std::string_view alias_key) {
+  return std::string(
+      alias_key.substr(0, alias_key.size() - std::min(alias_key.size(), kAliasHashBytes)));
 }
 
 RegisterKey part_key(const KeySpace& space, std::string_view key, const UploadId& upload,

@@ -39,6 +39,9 @@ std::string version_key(std::string_view head_key, uint64_t order);
 std::string versions_end(std::string_view head_key);
 std::string head_key_of(std::string_view version_key);
 uint64_t order_of_version_key(std::string_view version_key);
+// The key of the row that leads from an old id to its version, and the way back to the head's.
+std::string alias_key(std::string_view head_key, std::string_view old_id);
+std::string head_key_of_alias(std::string_view alias_key);
 // Parts live in the partition of the object's key.
 RegisterKey part_key(const KeySpace& space, std::string_view key, const UploadId& upload,
                      uint32_t number);

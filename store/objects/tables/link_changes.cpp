@@ -70,29 +70,12 @@ Status arrive(VersionWrite& change, LinkedKey at, rows::HeadRow fresh, int64_t n
     merge_locks(fresh, *at.grave);  // else this bucket might use one of its stamps again
     change.drop_grave(fresh.order());
   }
-  const bool has_null = at.head && (is_null(*at.head) || at.head->has_null());
-  if (at.taken || (has_null && is_null(fresh)))
+  if (at.taken || (has_null_version(at.head) && is_null(fresh)))
     return fail(ErrorCode::kInvalid,
                 "both sides wrote this key before they had versions or were linked: remove one of "
                 "the two versions");
   fresh.set_arrived_ms(now_ms);
-  change.write.reply = fresh.SerializeAsString();
-  if (at.head) change.settle(*at.head);
-  if (at.head && fresh.order() < at.head->order()) {
-    if (is_null(fresh)) *at.head->mutable_null() = message_of(fresh);
-    change.keep(moved_aside(std::move(fresh), now_ms));
-    change.put(*at.head);
-    return {};
-  }
-  fresh.set_conditional(true);
-  if (at.highest > fresh.order()) fresh.set_highest_order(at.highest);
-  if (at.head) {
-    fresh.set_replaced(at.head->version());
-    if (has_null)
-      *fresh.mutable_null() = is_null(*at.head) ? message_of(*at.head) : at.head->null();
-    change.keep(moved_aside(std::move(*at.head), now_ms));
-  }
-  change.put(fresh);
+  change.insert(std::move(at.head), at.highest, std::move(fresh), now_ms);
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include "base/core/seeded_bug.h"
 #include "proto/sorted_bytes.h"
 #include "store/objects/tables/keys.h"
+#include "store/objects/tables/version_write.h"
 #include "store/objects/tables/wire.h"
 #include "store/objects/versions/version_name.h"
 
@@ -45,7 +46,8 @@ Status check_write_conditions(const rows::ConditionsMessage& want, const rows::H
     return fail(ErrorCode::kPreconditionFailed, "the condition does not hold", header);
   };
   if (want.if_absent() && current) return failed("");
-  if (!want.if_version().empty() && (!current || current->version() != want.if_version()))
+  if (!want.if_version().empty() && (!current || current->version() != want.if_version()) &&
+      !(current && SEEDED_BUG("import-fetched-blind")))
     return failed("");
   for (const auto& [key, value] : want.if_tags()) {
     if (!current) return failed("");
@@ -215,7 +217,7 @@ std::string version_id(const BucketState& bucket, const rows::HeadRow& row) {
   if (bucket.space.available)
     return VersionId::from_bytes(row.version()).value_or(VersionId{}).hex();
   // The state may be of a moment before.
-  return bucket.has_versions() || row.order() > 0 ? name_of(row).text() : std::string();
+  return bucket.has_versions() || row.order() > 0 ? shown_id(row) : std::string();
 }
 
 std::string to_string(const rows::HeadRow& row) { return row.SerializeAsString(); }
@@ -269,7 +271,7 @@ ObjectInfo object_info(const BucketState& bucket, std::string key, const rows::H
   if (row.has_lock()) info.lock = from_message(row.lock());
   if (row.has_encryption()) info.encryption = from_message(row.encryption());
   info.order = row.order();
-  info.replica = !row.id().empty();
+  info.replica = is_replica(row);
   return info;
 }
 
@@ -302,13 +304,8 @@ void change_row(rows::HeadRow& row, const rows::HeadMutation& want) {
   if (want.kind() == rows::HeadMutation::TAGS) *row.mutable_tags() = want.tags();
   if (want.kind() == rows::HeadMutation::ACL) row.set_acl(want.acl());
   if (want.kind() == rows::HeadMutation::STORAGE_CLASS) row.set_storage_class(want.storage_class());
-  if (want.kind() != rows::HeadMutation::REWRAP) return;
-  const rows::HeadRow& body = want.rewrapped();
-  if (body.has_cipher()) *row.mutable_cipher() = body.cipher();
-  *row.mutable_extents() = body.extents();
-  *row.mutable_chunk_offset() = body.chunk_offset();
-  *row.mutable_chunk_part() = body.chunk_part();
-  row.set_first_chunk(body.first_chunk());
+  if (want.kind() == rows::HeadMutation::REWRAP) take_extents(row, want.rewrapped());
+  if (want.kind() == rows::HeadMutation::FETCHED) take_body(row, want.rewrapped());
 }
 
 Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& current,
@@ -318,6 +315,7 @@ Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& 
   if (current && !blind(mutation)) {
     TRY(now, parse<rows::HeadRow>(*current, "head row"));
   }
+  if (is_of_import(want)) return import_without_versions(std::move(now), want);
   TRY_STATUS(check_write_conditions(want.conditions(), now ? &*now : nullptr));
   Write write;
   switch (want.kind()) {
@@ -336,6 +334,7 @@ Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& 
     case rows::HeadMutation::ACL:
     case rows::HeadMutation::STORAGE_CLASS:
     case rows::HeadMutation::REWRAP:
+    case rows::HeadMutation::FETCHED:
       if (!now) return fail(ErrorCode::kNoSuchKey, "no such object");
       change_row(*now, want);
       write.row = write.reply = now->SerializeAsString();

@@ -55,13 +55,15 @@ std::string encode_change(const BucketState& bucket, rows::HeadMutation want);
 
 Result<rows::HeadRow> parse_head(std::string_view row);
 std::string to_string(const rows::HeadRow& row);
-// Applies a change of the tags, the ACL, the storage class or the body's keys to the row.
+// Applies a change of the tags, the ACL, the storage class or the body to the row.
 void change_row(rows::HeadRow& row, const rows::HeadMutation& want);
 // Checks the conditions of a write against the current head, which may be a delete marker.
 // `current` is nullptr if the key is missing.
 Status check_write_conditions(const rows::ConditionsMessage& want, const rows::HeadRow* current);
 ObjectInfo object_info(const BucketState& bucket, std::string key, const rows::HeadRow& row);
 ListedObject listed_object(std::string key, const rows::HeadRow& row);
+ListedVersion listed_version(const BucketState& bucket, std::string key, const rows::HeadRow& row,
+                             bool latest);
 // Sets sealed_by and sealed_by_version.
 void tell_keys(ListedVersion& version, const rows::HeadRow& row);
 // Empty in a bucket that never had versions.
@@ -157,6 +159,16 @@ class GraveTable final : public PlainTable {
   std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
 };
 
+// Leads from the id that a version had in another store to its order: companions of the heads.
+// import_changes.cpp
+class AliasTable final : public PlainTable {
+ public:
+  TableId id() const override { return TableId::kAliases; }
+  Result<Write> apply(const std::optional<std::string>& current,
+                      const Mutation& mutation) const override;
+  std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
+};
+
 class UploadTable : public PlainTable {
  public:
   TableId id() const override { return TableId::kUploads; }
@@ -219,12 +231,13 @@ struct ObjectTables {
         available_uploads(TableId::kAvailableUploads, uploads, nullptr, nullptr),
         available_parts(TableId::kAvailableParts, parts, nullptr, nullptr) {}
   std::vector<const RegisterTable*> all() const {
-    return {&heads,    &uploads, &parts,           &buckets,           &refs,
-            &versions, &graves,  &available_heads, &available_uploads, &available_parts};
+    return {&heads,  &uploads, &parts,           &buckets,           &refs,           &versions,
+            &graves, &aliases, &available_heads, &available_uploads, &available_parts};
   }
   HeadTable heads;
   VersionTable versions;
   GraveTable graves;
+  AliasTable aliases;
   UploadTable uploads;
   PartTable parts;
   BucketTable buckets;

@@ -163,8 +163,9 @@ std::vector<CompanionRange> HeadTable::looks_at(std::string_view key,
                                                 const Mutation& mutation) const {
   if (!of_versions(mutation)) return {};
   auto want = parse_change(mutation);
-  if (!want || (!want->has_target() && !is_of_links(*want))) return {};
+  if (!want || (!want->has_target() && !is_of_links(*want) && !is_of_import(*want))) return {};
   auto head = parse_current(current);
+  if (head && is_of_import(*want)) return import_looks_at(key, *head, *want);
   if (head && is_of_links(*want)) return link_looks_at(key, *head, *want);
   if (!head || !*head) return {};
   const Place place = place_of(**head, want->target());
@@ -182,6 +183,7 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
   TRY(rows::HeadMutation want, parse_change(mutation));
   TRY(std::optional<rows::HeadRow> now, parse_current(current));
   if (is_of_links(want)) return apply_of_link(key, std::move(now), remains, past, want);
+  if (is_of_import(want)) return apply_of_import(key, std::move(now), remains, past, want);
   if (want.kind() == rows::HeadMutation::PUT) {
     TRY_STATUS(check_write_conditions(want.conditions(), now ? &*now : nullptr));
     return put_version(key, std::move(now), remains, want);
@@ -194,6 +196,7 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
     case rows::HeadMutation::ACL:
     case rows::HeadMutation::STORAGE_CLASS:
     case rows::HeadMutation::REWRAP:
+    case rows::HeadMutation::FETCHED:
     case rows::HeadMutation::RETENTION:
     case rows::HeadMutation::HOLD: return change_version(key, std::move(*now), want, past);
     case rows::HeadMutation::TIDY: {

@@ -50,6 +50,29 @@ void VersionWrite::replace(rows::HeadRow head, const rows::HeadRow& version) {
   put(head);
 }
 
+void VersionWrite::insert(std::optional<rows::HeadRow> head, uint64_t highest, rows::HeadRow fresh,
+                          int64_t noncurrent_ms) {
+  write.reply = fresh.SerializeAsString();
+  if (!fresh.old_id().empty())
+    write.companions.push_back(
+        {TableId::kAliases, alias_key(key, fresh.old_id()), message_of(fresh).SerializeAsString()});
+  if (head) settle(*head);
+  if (head && fresh.order() < head->order()) {
+    if (is_null(fresh)) *head->mutable_null() = message_of(fresh);
+    keep(moved_aside(std::move(fresh), noncurrent_ms));
+    return put(*head);
+  }
+  fresh.set_conditional(true);
+  if (highest > fresh.order()) fresh.set_highest_order(highest);
+  if (head) {
+    fresh.set_replaced(head->version());
+    if (has_null_version(head))
+      *fresh.mutable_null() = is_null(*head) ? message_of(*head) : head->null();
+    keep(moved_aside(std::move(*head), noncurrent_ms));
+  }
+  put(fresh);
+}
+
 // In the place of a head the next newest comes back. Its row stays where it is, and the removed one
 // gets a tombstone there as well. No order is given twice, so the new head or the tombstone keeps
 // the highest one. The next version then lies above every past row, and all of them count: none may
@@ -59,6 +82,8 @@ Status VersionWrite::remove(rows::HeadRow head, const rows::HeadRow& version,
   write.reply = reply_naming(version);
   settle(head);
   drop(version.order());
+  if (!version.old_id().empty())
+    write.companions.push_back({TableId::kAliases, alias_key(key, version.old_id()), {}, true});
   if (version.order() != head.order()) {
     if (is_null(version)) head.clear_null();
     put(head);
@@ -99,10 +124,32 @@ rows::HeadRow moved_aside(rows::HeadRow row, int64_t now_ms) {
   return row;
 }
 
+bool has_null_version(const std::optional<rows::HeadRow>& head) {
+  return head && (is_null(*head) || head->has_null());
+}
+
+void take_extents(rows::HeadRow& row, const rows::HeadRow& from) {
+  if (from.has_cipher()) *row.mutable_cipher() = from.cipher();
+  *row.mutable_extents() = from.extents();
+  *row.mutable_chunk_offset() = from.chunk_offset();
+  *row.mutable_chunk_part() = from.chunk_part();
+  row.set_first_chunk(from.first_chunk());
+}
+
+void take_body(rows::HeadRow& row, const rows::HeadRow& from) {
+  row.clear_cipher(), row.clear_encryption();
+  take_extents(row, from);
+  if (from.has_encryption()) *row.mutable_encryption() = from.encryption();
+  row.set_version(from.version()), row.set_parts(from.parts());
+  row.set_inline_body(from.inline_body());
+  row.set_far(from.far()), row.set_far_encrypted(from.far_encrypted());
+}
+
 std::string reply_naming(const rows::HeadRow& row) {
   rows::HeadRow reply;
   reply.set_version(row.version());
   reply.set_id(row.id());
+  reply.set_old_id(row.old_id());
   reply.set_order(row.order());
   reply.set_null_version(is_null(row));
   reply.set_deletion(row.deletion());

@@ -1,5 +1,5 @@
-// One write of a key with versions in the making: its head, past versions and graves. For
-// version_changes.cpp and link_changes.cpp. Pure.
+// One write of a key with versions in the making: its head, past versions, graves and aliases.
+// For version_changes.cpp, link_changes.cpp and import_changes.cpp. Pure.
 #pragma once
 
 #include <optional>
@@ -30,6 +30,10 @@ struct VersionWrite {
   // Each of these makes the whole write, but for graves. `version` is the head or a past one.
   // The version stands as it is given.
   void replace(rows::HeadRow head, const rows::HeadRow& version);
+  // A version that brings its order takes its place, which is free. `highest`: of the key before.
+  // What is not the head is noncurrent from `noncurrent_ms` on.
+  void insert(std::optional<rows::HeadRow> head, uint64_t highest, rows::HeadRow fresh,
+              int64_t noncurrent_ms);
   // `below`: the rows of range_below(), if the version is the head.
   Status remove(rows::HeadRow head, const rows::HeadRow& version,
                 const std::vector<CompanionRow>& below);
@@ -40,6 +44,11 @@ uint64_t highest_order(const rows::HeadRow& head);
 uint64_t highest_order(const std::optional<rows::HeadRow>& head, std::string_view remains);
 // As it stands once it is the head no more.
 rows::HeadRow moved_aside(rows::HeadRow row, int64_t now_ms);
+bool has_null_version(const std::optional<rows::HeadRow>& head);
+// The row names the blocks of `from`, under their keys.
+void take_extents(rows::HeadRow& row, const rows::HeadRow& from);
+// The row has the whole body of `from`, and the name of its data. That body may be a far one.
+void take_body(rows::HeadRow& row, const rows::HeadRow& from);
 // The reply to a write: what names the version.
 std::string reply_naming(const rows::HeadRow& row);
 
@@ -58,5 +67,19 @@ Result<RegisterTable::Write> apply_of_link(std::string_view key, std::optional<r
                                            std::string_view remains,
                                            const std::vector<std::vector<CompanionRow>>& looked,
                                            const rows::HeadMutation& want);
+
+// ---- import_changes.cpp: likewise for IMPORT and DISCARD
+
+bool is_of_import(const rows::HeadMutation& want);
+std::vector<CompanionRange> import_looks_at(std::string_view key,
+                                            const std::optional<rows::HeadRow>& head,
+                                            const rows::HeadMutation& want);
+Result<RegisterTable::Write> apply_of_import(std::string_view key,
+                                             std::optional<rows::HeadRow> head,
+                                             std::string_view remains,
+                                             const std::vector<std::vector<CompanionRow>>& looked,
+                                             const rows::HeadMutation& want);
+Result<RegisterTable::Write> import_without_versions(std::optional<rows::HeadRow> head,
+                                                     const rows::HeadMutation& want);
 
 }  // namespace covey

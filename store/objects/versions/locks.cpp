@@ -72,7 +72,7 @@ Task<Result<ObjectInfo>> Locks::set(LockRequest request, TimePoint deadline) {
   *want.mutable_lock() = to_message(request.lock);
   if (request.version) {
     CO_TRY(VersionName name,
-           co_await heads_.known_version(at, std::move(*request.version), deadline));
+           co_await heads_.known_version(at, request.key, std::move(*request.version), deadline));
     *want.mutable_target() = to_message(name);
   }
   CO_TRY(rows::HeadRow row, co_await change(at, request.key, std::move(want), deadline));

@@ -4,6 +4,7 @@
 //   64 bits = 1 bit: made by a Covey cluster | 43 bits: count | 20 bits: mark of its bucket
 //
 // Orders from below kOrderLevel are 1, 2, 3 and so on. They stay valid, and lie below all others.
+// A version from another store has its date there as the count, and the first bit 0.
 #pragma once
 
 #include <algorithm>
@@ -38,6 +39,13 @@ inline bool leaves_room(uint64_t order) {
 inline uint64_t first_order(const BucketId& bucket, WallTime now) {
   const auto count = static_cast<uint64_t>(std::clamp<int64_t>(now.ms, 0, kFirstCountMax));
   return kOrderOfCovey | count << kOrderMarkBits | mark_of(bucket);
+}
+
+// The order of an imported version. `below`: that of the version before it, or 0. The old store's
+// own order counts, also where its dates are equal or fall.
+inline uint64_t imported_order(WallTime modified, uint64_t below) {
+  const auto count = static_cast<uint64_t>(std::clamp<int64_t>(modified.ms, 1, kFirstCountMax));
+  return std::max(count << kOrderMarkBits, below + 1);
 }
 
 // The order of a new version. `highest`: the highest that the key ever had, or 0. `first`:

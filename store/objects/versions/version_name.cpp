@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <charconv>
 
 namespace covey {
@@ -28,6 +29,15 @@ std::optional<VersionName> parse_version(std::string_view text) {
   if (!id) return std::nullopt;
   name.id = *id;
   return name;
+}
+
+bool is_old_id(std::string_view text) {
+  return !text.empty() && text.size() <= kOldIdBytesMax && text != kNull &&
+         std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
+}
+
+std::string shown_id(const rows::HeadRow& row) {
+  return row.old_id().empty() ? name_of(row).text() : row.old_id();
 }
 
 VersionName name_of(const rows::HeadRow& row) {

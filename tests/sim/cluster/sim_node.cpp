@@ -156,7 +156,8 @@ Task<void> Incarnation::serve_when_ready() {
     ready = co_await cluster_->wait_ready(runtime_.clock.after(1s));
   if (scope_.stop_requested()) co_return;
   storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); },
-                  [this](LinkRef, CarrierDeps deps) { return node_.make_carrier(*this, deps); });
+                  [this](LinkRef, CarrierDeps deps) { return node_.make_carrier(*this, deps); },
+                  {});
   cluster_->own().set_space(node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

@@ -91,6 +91,7 @@ struct ObjectsFixture {
     registers.add_table(tables.heads);
     registers.add_table(tables.versions);
     registers.add_table(tables.graves);
+    registers.add_table(tables.aliases);
     registers.add_table(tables.uploads);
     registers.add_table(tables.parts);
     registers.add_table(tables.buckets);

@@ -1,0 +1,25 @@
+// Compares an import's buckets with those of the old store, a page at a time.
+//
+// Before the switch both sides have to list the same. Afterwards every imported version that stands
+// has to be there, and every version there has to be here, unless a client has removed it. Of a key
+// that clients have changed since, the way back brings only the current object.
+#pragma once
+
+#include <string>
+
+#include "store/import/imports.h"
+#include "store/objects/store.h"
+
+namespace covey {
+
+// Everything outlives the call.
+struct CheckedImport {
+  Runtime runtime;
+  Store& store;
+  OldStore& old;
+  ImportStatus status;
+};
+// As Imports::check.
+Task<Result<ImportCheck>> check_import(const CheckedImport& import, std::string cursor);
+
+}  // namespace covey
