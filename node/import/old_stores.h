@@ -1,8 +1,6 @@
 // The OldStore of a real node: MinIO or any other store, over S3.
 #pragma once
 
-#include <string>
-
 #include "base/async/runtime.h"
 #include "store/import/import_table.h"
 
@@ -10,8 +8,7 @@ namespace covey {
 
 class Accounts;
 
-// `accounts` outlives the maker and its stores. `region`: this cluster's. The stores work only on
-// the thread of a UvLoop.
-OldStoreMaker old_store_maker(Runtime runtime, Accounts& accounts, std::string region);
+// `accounts` outlives the maker and its stores. The stores work only on the thread of a UvLoop.
+OldStoreMaker old_store_maker(Runtime runtime, Accounts& accounts);
 
 }  // namespace covey

@@ -22,7 +22,8 @@ struct Survey {
     bool lock = false;
     uint64_t versions = 0;  // objects, past versions and delete markers
     uint64_t bytes = 0;
-    bool exact = false;  // false: the time ran out, and both counts are lower bounds
+    // False: the time ran out. Both counts are lower bounds, or what a MinIO last counted itself.
+    bool exact = false;
     uint64_t open_uploads = 0;  // multipart uploads, a lower bound. They do not come
   };
   struct Users {

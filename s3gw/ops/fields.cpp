@@ -330,9 +330,8 @@ Result<CopySource> read_copy_source(Call& call) {
   return std::move(*source);
 }
 
-// Read from left to right, more ".." than elements before them. Source: AWS, "Naming Amazon S3
-// objects".
-static bool climbs_out(std::string_view key) {
+// Source: AWS, "Naming Amazon S3 objects".
+bool climbs_out(std::string_view key) {
   size_t depth = 0;
   while (true) {
     size_t slash = key.find('/');

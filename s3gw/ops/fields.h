@@ -63,6 +63,8 @@ Result<CopySource> read_copy_source(Call& call);
 // The bucket of a copy's source, if the sender may read that object.
 Task<Result<OpenBucket>> open_source(Call& call, CopySource source);
 
+// Whether the key, read from left to right, has more ".." than elements before them.
+bool climbs_out(std::string_view key);
 // Errors: KeyTooLongError; InvalidURI unless it is UTF-8 without NUL; BadRequest if ".." leads
 // above the first element ("../a", "a/../../b"; "a/.." is allowed).
 Status check_key(Call& call, std::string_view key);
