@@ -1,5 +1,6 @@
 """Five applications that write without a pause, each in its own bucket with its own key, through one proxy that can be pointed elsewhere."""
 import asyncio
+import contextlib
 import datetime
 import hashlib
 import itertools
@@ -56,6 +57,14 @@ def digest(body):
     return hashlib.sha256(body).hexdigest()
 
 
+def download(s3, **which):
+    """Begins again when the connection breaks within the body, as boto3's download_file() does."""
+    for _ in range(USUAL_ATTEMPTS - 1):
+        with contextlib.suppress(botocore.exceptions.ResponseStreamingError, botocore.exceptions.IncompleteReadError):
+            return s3.get_object(**which)["Body"].read()
+    return s3.get_object(**which)["Body"].read()
+
+
 class Application(threading.Thread):
     """It remembers what was acknowledged, and reads some of it back after each write. Any surprise is kept in `errors`."""
     versions, lock, rest_s = False, False, 0.1
@@ -95,7 +104,7 @@ class Application(threading.Thread):
 
     def read_back(self, s3, key):
         if self.objects[key]:
-            assert digest(s3.get_object(Bucket=self.bucket, Key=key)["Body"].read()) == self.objects[key], f"{key} has another body"
+            assert digest(download(s3, Bucket=self.bucket, Key=key)) == self.objects[key], f"{key} has another body"
         else:
             assert status_for(s3.get_object, Bucket=self.bucket, Key=key) == 404, f"{key} is back"
 
