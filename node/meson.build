@@ -41,6 +41,14 @@ import_settings_lib = static_library('import_settings', run_command(together, 'i
   include_directories: root_inc, dependencies: import_settings_deps, override_options: seldom_run)
 import_settings_dep = declare_dependency(link_with: import_settings_lib, include_directories: root_inc, dependencies: import_settings_deps)
 
+# The old store of an import, and the survey of it.
+old_store_deps = [import_settings_dep, node_link_dep]
+old_store_lib = static_library('old_store', run_command(together, 'old_store',
+  'import/listed_page.cpp', 'import/old_changes.cpp', 'import/old_errors.cpp', 'import/old_headers.cpp', 'import/old_listing.cpp',
+  'import/old_reads.cpp', 'import/old_stores.cpp', 'import/survey.cpp', check: true).stdout().split(),
+  include_directories: root_inc, dependencies: old_store_deps, override_options: seldom_run)
+old_store_dep = declare_dependency(link_with: old_store_lib, include_directories: root_inc, dependencies: old_store_deps)
+
 node_lib = static_library('node', run_command(together, 'node',
   'allocator.cpp', 'cluster_secrets.cpp', 'console_endpoint.cpp', 'damaged_start.cpp', 'disk_watch.cpp', 'ending.cpp', 'external_keys.cpp', 'folder_keys.cpp',
   'gossip_thread.cpp', 'invitations.cpp', 'join_box.cpp', 'known_nodes.cpp', 'known_peers.cpp', 'layout_admin.cpp', 'live_config.cpp',
@@ -49,7 +57,7 @@ node_lib = static_library('node', run_command(together, 'node',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep, import_settings_dep])
+                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep, old_store_dep])
 # Of a template that several libraries use, the linker keeps the first copy that it sees. These libraries come first and whole, so
 # that requests never run a copy from a library with `seldom_run`.
 optimised_libs = [
@@ -58,5 +66,5 @@ optimised_libs = [
   ring_lib, swim_lib, node_grpc_lib, logs_lib, sync_lib, sync_seedable_lib, block_repair_lib, cluster_lib, table_lib, witness_lib]
 executable('covey', 'main.cpp', include_directories: root_inc, link_whole: optimised_libs, link_with: node_lib,
   dependencies: [jemalloc_dep, storage_dep, base_os_dep, swim_dep, cluster_dep, objects_dep, ops_dep, iam_api_dep, http_dep, httplib_dep, node_grpc_dep,
-                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep, import_settings_dep],
+                 witness_dep, kms_dep, notify_dep, node_link_dep, logs_dep, admin_dep, console_dep, doctor_dep, service_dep, cli_dep, home_dep, old_store_dep],
   install: true)

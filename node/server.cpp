@@ -12,6 +12,7 @@
 #include "node/admin/event_health.h"
 #include "node/admin/link_health.h"
 #include "node/join_box.h"
+#include "node/import/old_stores.h"
 #include "node/link/carriers.h"
 #include "node/metadata_place.h"
 #include "node/node_metrics.h"
@@ -347,7 +348,8 @@ Task<void> Server::wait_for_peers() {
 }
 
 Status Server::serve_s3() {
-  storage_->start(sink_maker(config_.region), carrier_maker(), {});
+  storage_->start(sink_maker(config_.region), carrier_maker(),
+                  old_store_maker(runtime_, storage_->accounts()));
   bucket_logs_ = std::make_unique<BucketLogs>(runtime_, storage_->objects().store(), config_.region,
                                               config_.bucket_log_interval);
   request_log_->use_bucket_logs(bucket_logs_.get());
