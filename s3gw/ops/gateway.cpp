@@ -138,8 +138,9 @@ static Task<Status> open_addressed(Call& call) {
   bool listing = route.handler == list_objects || route.handler == list_object_versions;
   bool of_bucket = (call.key.empty() && !listing) || route.handler == preflight;
   Freshness freshness = of_bucket ? Freshness::kNow : Freshness::kCached;
-  if (const std::string* version = call.param("versionId"); version && !parse_version(*version))
+  if (const std::string* version = call.param("versionId"); version && !parse_version(*version)) {
     call.has_old_id = co_await may_have_old_id(call, call.bucket_name, *version);
+  }
   if (asks_itself(route)) {
     CO_TRY(BucketRef state, co_await find_open_bucket(call, call.bucket_name, freshness));
     call.bucket = OpenBucket(std::move(state));
