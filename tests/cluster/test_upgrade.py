@@ -18,7 +18,7 @@ def mixed(request, old):
     yield from running(request, LocalCluster("upgrade"), covey=old)
 
 
-def test_an_upgrade_under_load(mixed, old):
+def test_an_upgrade_under_load(mixed, old, tmp_path):
     client = mixed.client(1)
     client.create_bucket(Bucket="upgraded")
     client.put_object(Bucket="upgraded", Key="before", Body=b"x" * 3_000_000)
@@ -37,6 +37,12 @@ def test_an_upgrade_under_load(mixed, old):
         early = mixed.covey(1, "link", "accept", "edge", "--bucket", "upgraded", "--yes")
         assert early.returncode == 1
         assert "does not know links: upgrade them" in early.stderr
+        secret = tmp_path / "secret"
+        secret.write_text(mixed.env["AWS_SECRET_ACCESS_KEY"])
+        secret.chmod(0o600)
+        early = mixed.covey(1, "import", "s3", mixed.endpoint(3), "--key", mixed.env["AWS_ACCESS_KEY_ID"], "--secret-file", str(secret), "--yes")
+        assert early.returncode == 1
+        assert "does not know imports: upgrade them" in early.stderr
         restart(2, covey=old)
         for k in (2, 3):
             restart(k)

@@ -5,6 +5,7 @@ import json
 import os
 from concurrent.futures import ThreadPoolExecutor
 
+import boto3
 import botocore.exceptions
 
 from local import LocalCluster, served, status_of, wait_until
@@ -49,6 +50,17 @@ class Site(LocalCluster):
         if versions and not lock:
             self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
         return name
+
+    def queue_for(self, bucket, *events, s3=None):
+        """A client of SQS, and the URL of a new queue that gets these events of the bucket."""
+        name = new_name("queue")
+        done = self.covey(1, "event", "target", "add", name, "--queue", "--all-owners", "--reader", "main")
+        assert done.returncode == 0, done.stderr
+        rule = {"QueueArn": f"arn:minio:sqs::{name}:queue", "Events": list(events)}
+        (s3 or self.s3).put_bucket_notification_configuration(Bucket=bucket, NotificationConfiguration={"QueueConfigurations": [rule]})
+        sqs = boto3.client("sqs", endpoint_url=self.endpoint(1), region_name=self.env["AWS_REGION"],
+                           aws_access_key_id=self.key["access_key"], aws_secret_access_key=self.key["secret_key"])
+        return sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"]
 
     def link(self, *args):
         done = self.covey(1, "link", *args, timeout=600)
