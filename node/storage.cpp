@@ -124,9 +124,10 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   };
   for (Job& job : feeds_->start(objects_->store().buckets(), std::move(make_sink)))
     jobs_.start(scope_, std::move(job));
-  imports_ = std::make_unique<ImportService>(ImportService::Deps{
-      runtime_, rows_->registers(), topology_, objects_->store(), *links_, *feeds_,
-      accounts_->imports(), tuning_.imports, peers_.self(), std::move(make_old_store)});
+  imports_ = std::make_unique<ImportService>(
+      ImportService::Deps{runtime_, rows_->registers(), topology_, objects_->store(), *links_,
+                          *feeds_, accounts_->imports(), accounts_->tables(), tuning_.imports,
+                          peers_.self(), std::move(make_old_store)});
   jobs_.start(scope_, imports_->job());
 }
 

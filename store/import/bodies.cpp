@@ -65,7 +65,7 @@ Task<void> BodyJob::run() {
     // An import that rests still says what is left.
     const bool may_count =
         phase == rows::ImportState::FOLLOWING || phase == rows::ImportState::OPEN;
-    if (std::exchange(phase, state.phase()) != state.phase()) next = {};
+    if (std::exchange(phase, state.phase()) != state.phase()) next = {}, counted_ = false;
     const bool due = !counted_ || (state.far().versions() > 0 && has_work());
     if (!may_count || !due || term_.now() < next) {
       (void)co_await term_.sleep(kBodiesLookEvery);

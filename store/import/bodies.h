@@ -19,6 +19,7 @@ class BodyJob {
   Task<void> run();
   // The far versions that stand now.
   Task<Result<rows::ImportCount>> count();
+  void count_again() { counted_ = false; }
   // Puts its figures into the ledger. Call it every second or so.
   void report();
 

@@ -183,8 +183,12 @@ Task<Status> BucketClaims::discard_versions(std::string name, bool far_only) {
     auto page = co_await term_.store.list_versions(request, term_.soon());
     if (page.is(ErrorCode::kNoSuchBucket)) break;
     if (!page) co_return tl::unexpected(page.error());
-    std::erase_if(page->versions, [far_only](const ListedVersion& version) {
-      return far_only ? !version.far : version.imported.empty();
+    std::erase_if(page->versions, [&](const ListedVersion& version) {
+      if (far_only || version.far) return !version.far;
+      // The way back may have replaced it in the old store.
+      const bool last_copy =
+          term_.ledger.state.opened_ms() != 0 && !version.latest && version.version_id == "null";
+      return version.imported.empty() || last_copy;
     });
     auto discard = [&](size_t i) { return discard_listed(term_, *bucket, page->versions[i]); };
     CO_TRY_STATUS(co_await for_each_at_once(term_.runtime.loop, page->versions.size(),

@@ -43,7 +43,7 @@ Task<void> OldFollower::run() {
 Task<Status> OldFollower::listen(OldChanges& changes) {
   while (is_needed()) {
     CO_TRY(std::vector<OldChanges::Change> some, co_await changes.next());
-    heard_ = term_.now();
+    heard_ = term_.now(), has_heard_ = true;
     for (OldChanges::Change& one : some) {
       if (!is_wanted(*term_.import, one.bucket)) continue;
       changed_ = heard_;

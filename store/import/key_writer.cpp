@@ -67,12 +67,13 @@ Task<Status> KeyWriter::write_run(Batch& batch, Run run) {
     } else {
       CO_TRY(std::optional<OldObject> object, co_await read_version(batch, work, step));
       if (!object) continue;
-      if (step.kind == KeyStep::Kind::kAdd && !object->body && !object->row.deletion()) {
-        far_added_.set_versions(far_added_.versions() + 1);
-        far_added_.set_bytes(far_added_.bytes() + object->row.size());
-      }
+      const bool far = step.kind == KeyStep::Kind::kAdd && !object->body && !object->row.deletion();
+      const uint64_t size = object->row.size();
       written = co_await versions.put(batch.bucket, work.there.key, std::move(object->row),
                                       std::move(object->body), term_.soon());
+      // Afterwards, so that a count which has missed the row has not seen this either.
+      if (far) far_added_.set_versions(far_added_.versions() + 1);
+      if (far) far_added_.set_bytes(far_added_.bytes() + size);
     }
     if (written) continue;
     // These two refuse this version alone, and before anything is written.

@@ -39,8 +39,8 @@ void NameCopier::resume_pass() {
 
 bool NameCopier::is_in_step() const { return passed_.epoch != 0 && passed_ == mark(); }
 
-bool NameCopier::passes_in_step() const {
-  return passing_ && pass_began_.epoch != 0 && pass_began_ == mark();
+bool NameCopier::is_complete() const {
+  return is_in_step() && unlisted_.empty() && failed_beyond_ == 0;
 }
 
 Task<Status> NameCopier::pass_page() {
@@ -69,7 +69,6 @@ Task<Status> NameCopier::pass_page() {
   for (const KeyPair& pair : page->pairs) {
     for (const OldVersion& version : pair.there.versions) {
       seen.set_versions(seen.versions() + 1), seen.set_bytes(seen.bytes() + version.size);
-      lacks_details_ = lacks_details_ || (!version.deletion && version.details.empty());
     }
   }
   CO_TRY_STATUS(co_await make_equal(bucket, std::move(page->pairs), false));
@@ -158,7 +157,7 @@ Task<Status> NameCopier::make_equal(const BucketPair& bucket, std::vector<KeyPai
   std::vector<KeyWork> work;
   for (KeyPair& pair : pairs) {
     KeyWork& one = work.emplace_back();
-    if (pair.there.refused.empty()) one.steps = plan_key(pair, versions, thorough_ && !sure);
+    if (pair.there.refused.empty()) one.steps = plan_key(pair, versions, thorough_ || sure);
     if (!pair.there.refused.empty()) one.failed = Error(ErrorCode::kInvalid, pair.there.refused);
     one.there = std::move(pair.there);
   }

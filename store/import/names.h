@@ -36,10 +36,8 @@ class NameCopier {
   void retry_failed();
   // Whether every change since a complete pass was heard of.
   bool is_in_step() const;
-  // Whether the pass under way will end like that.
-  bool passes_in_step() const;
-  // Whether a listing has left out tags and locks.
-  bool lacks_details() const { return lacks_details_; }
+  // Likewise, and nothing has failed that only another pass would try again.
+  bool is_complete() const;
   // Puts the failures into the ledger.
   void report();
   const rows::ImportCount& far_added() const { return writer_.far_added(); }
@@ -68,7 +66,7 @@ class NameCopier {
   OldFollower& follower_;
   KeyWriter writer_;
 
-  bool passing_ = false, thorough_ = false, lacks_details_ = false;
+  bool passing_ = false, thorough_ = false;
   uint64_t pass_ = 0;
   Mark pass_began_, passed_;
   std::string bucket_, cursor_;  // where the pass goes on

@@ -12,6 +12,7 @@ constexpr Duration kBooksEvery = std::chrono::milliseconds(500);
 constexpr Duration kImportIdleFor = std::chrono::milliseconds(100);
 constexpr Duration kChangesGatherFor = std::chrono::milliseconds(500);
 constexpr Duration kStepRetryAfter = std::chrono::seconds(1);
+constexpr Duration kSendersEndWithin = std::chrono::seconds(5);  // after their link is removed
 // A listing that takes no longer is done at the switch, even if all changes were heard of.
 constexpr int64_t kQuickListingMs = 2000;
 constexpr int kPausesPerListing = 10;
@@ -167,7 +168,7 @@ Task<Status> ImportRun::refresh() {
 
 Task<Status> ImportRun::copy_names() {
   const bool first = ledger_.state.phase() == State::NAMES;
-  if (!names_.is_passing() && (first || (!names_.is_in_step() && term_.now() >= next_pass_))) {
+  if (!names_.is_passing() && (first || (!names_.is_complete() && term_.now() >= next_pass_))) {
     co_await follower_.first_try();
     CO_TRY_STATUS(co_await claims_.follow_old_store());
     if (first) names_.resume_pass();
@@ -191,7 +192,8 @@ Task<Status> ImportRun::prepare(ImportRef wish) {
   co_await follower_.first_try();
   CO_TRY_STATUS(co_await refresh());
   CO_TRY_STATUS(co_await way_back_.prepare());
-  if (!names_.is_in_step() && !names_.passes_in_step()) names_.begin_pass(true);
+  // Also when it is in step: MinIO does not tell of a prefix that was deleted by force.
+  if (std::exchange(listed_for_, wish->attempt()) != wish->attempt()) names_.begin_pass(true);
   while (names_.is_passing() && wished()->attempt() == wish->attempt()) {
     CO_TRY_STATUS(co_await names_.pass_page());
     CO_TRY_STATUS(co_await names_.take_changes());
@@ -208,7 +210,8 @@ Task<Result<bool>> ImportRun::take_last_changes(const rows::ImportRow& wish) {
   auto is_quiet = [&] {
     if (!follower_.changed.empty() || !ledger_.state.intents().empty()) return false;
     if (follower_.epoch() != 0) return follower_.was_quiet(quiet, attempt_began_);
-    return term_.now() >= attempt_began_ + quiet;
+    // A line that has broken says nothing: the store may be too busy to tell.
+    return (!follower_.has_heard() || wish.force()) && term_.now() >= attempt_began_ + quiet;
   };
   while (!is_quiet()) {
     if (is_overdue() || wished()->attempt() != wish.attempt()) co_return false;
@@ -220,7 +223,7 @@ Task<Result<bool>> ImportRun::take_last_changes(const rows::ImportRow& wish) {
   if (claims_.news() != news || !deps_.links.table().find(kImportName)) {
     CO_TRY_STATUS(co_await way_back_.prepare());
   }
-  if (!names_.is_in_step() || ledger_.state.pass_ms() < kQuickListingMs) {
+  if (!names_.is_complete() || ledger_.state.pass_ms() < kQuickListingMs) {
     names_.begin_pass(false);
     CO_TRY_STATUS(co_await names_.end_pass());
   } else {
@@ -238,9 +241,10 @@ Task<Status> ImportRun::switch_over(ImportRef wish) {
   CO_TRY(const bool equal, co_await take_last_changes(*wish));
   if (!equal && !is_overdue()) co_return Status();
   if (!equal)
-    co_return co_await answer(*wish,
-                              "the old store still takes writes. Stop the applications that use "
-                              "it, or point them here, and switch again");
+    co_return co_await answer(
+        *wish,
+        "the old store still takes writes, or does not say that it takes none. Stop the "
+        "applications that use it, or point them here, and switch again");
   names_.report();
   if (ledger_.state.failed() > 0 && !wish->force())
     co_return co_await answer(
@@ -270,7 +274,12 @@ Task<Status> ImportRun::open() {
 }
 
 Task<Status> ImportRun::go_back(ImportRef wish) {
-  if (ledger_.state.phase() == State::CLOSED) co_return co_await answer(*wish);
+  // Only now: buckets that are closing may open again, and need their rules then.
+  if (ledger_.state.phase() == State::CLOSED) {
+    CO_TRY_STATUS(co_await ledger_.save_changes());
+    CO_TRY_STATUS(co_await way_back_.end());
+    co_return co_await answer(*wish);
+  }
   if (ledger_.state.phase() == State::OPEN) co_return co_await enter(State::CLOSING);
   auto close = [this](std::string name) { return claims_.set_closed(std::move(name), true); };
   CO_TRY_STATUS(co_await claims_.for_each(close));
@@ -291,28 +300,36 @@ Task<Status> ImportRun::go_back(ImportRef wish) {
                            "again later, or go back with --force",
                            behind));
   }
-  CO_TRY_STATUS(co_await way_back_.end());
   co_return co_await enter(State::CLOSED);
 }
 
 Task<Status> ImportRun::finish(ImportRef wish) {
-  if (wish->force()) {
-    auto discard = [this](std::string name) {
-      return claims_.discard_versions(std::move(name), true);
-    };
-    CO_TRY_STATUS(co_await claims_.for_each(discard));
-  }
   CO_TRY(const rows::ImportCount far, co_await bodies_.count());
-  if (far.versions() == 0) co_return co_await enter(State::ENDING);
+  if (far.versions() == 0 || wish->force()) co_return co_await enter(State::ENDING);
+  bodies_.count_again();
   co_return co_await answer(
       *wish, fmt::format("{} bodies are still in the old store. `covey import status --wait` waits "
                          "for them. With --force their versions are removed here",
                          far.versions()));
 }
 
+// The way back has ended before: it would delete the keys there, and the only copies with them.
+Task<Status> ImportRun::discard_far() {
+  CO_TRY(const rows::ImportCount far, co_await bodies_.count());
+  if (far.versions() == 0) co_return Status();
+  CO_TRY_STATUS(co_await term_.sleep(kSendersEndWithin));
+  auto discard = [this](std::string name) {
+    return claims_.discard_versions(std::move(name), true);
+  };
+  co_return co_await claims_.for_each(discard);
+}
+
 Task<Status> ImportRun::end() {
   if (ledger_.state.phase() == State::ENDING) {
     CO_TRY_STATUS(co_await way_back_.end());
+    if (!ledger_.state.cancelled()) {
+      CO_TRY_STATUS(co_await discard_far());
+    }
     auto leave = [this](std::string name) {
       return ledger_.state.cancelled() ? claims_.remove(std::move(name))
                                        : claims_.release(std::move(name));

@@ -56,6 +56,7 @@ class ImportRun {
   Task<Status> open();
   Task<Status> go_back(ImportRef wish);
   Task<Status> finish(ImportRef wish);
+  Task<Status> discard_far();
   Task<Status> end();
   bool is_overdue() const;
 
@@ -72,6 +73,7 @@ class ImportRun {
 
   bool claimed_ = false;
   TimePoint next_pass_;
+  uint64_t listed_for_ = 0;  // the wish for which the last pass has begun
   uint64_t attempt_ = 0;     // the wish that is being carried out,
   TimePoint attempt_began_;  // and since when
 };

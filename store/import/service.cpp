@@ -232,8 +232,9 @@ Task<Result<BucketRef>> ImportService::wait_until_open(BucketRef bucket) {
   }
   // A node whose term was over may have made the bucket after the import had ended.
   CO_TRY_STATUS(co_await deps_.table.confirm(clock.after(kStepTimeout)));
-  if (const ImportRef now = current(); now && now->id() == bucket->import.id)
-    co_return closed_for_import(*bucket);
+  const ImportRef now = current();
+  const bool unreadable = !now && deps_.control.get("imports", kImportName);
+  if (unreadable || (now && now->id() == bucket->import.id)) co_return closed_for_import(*bucket);
   Buckets::SettingsChange release = [id = bucket->import.id](auto& settings) {
     if (settings.contains(kImportSetting) && parse_bucket_import(settings[kImportSetting]).id == id)
       forget_import(settings);

@@ -29,6 +29,7 @@ class ImportService final : public Imports {
     Links& links;
     Events& events;
     ImportTable& table;
+    const ControlTables& control;  // in which that is stored
     const ImportSettings& settings;
     NodeId self;
     OldStoreMaker make_old_store;  // empty: this node cannot import

@@ -56,8 +56,11 @@ Task<std::string> WayBack::why_behind() {
   uint64_t waiting = 0, failed = 0;
   std::string error;
   std::set<std::string> unheard;
-  for (const auto& [name, bucket] : claims_.all())
-    if (!Destination(link_rules(*bucket), kImportName).empty()) unheard.insert(name);
+  for (const auto& [name, bucket] : claims_.all()) {
+    if (Destination(link_rules(*bucket), kImportName).empty())
+      co_return fmt::format("somebody has removed the replication rule of the bucket {}", name);
+    unheard.insert(name);
+  }
   for (const rows::LinkReport& report : reports.all) {
     if (report.link() != kImportName) continue;
     unheard.erase(report.bucket());

@@ -10,6 +10,8 @@ namespace {
 constexpr Duration kOldSilenceMax = std::chrono::seconds(4);
 // Clients give up after 60 s without progress.
 constexpr Duration kFlightAwaitedMax = std::chrono::seconds(30);
+// The import cannot interrupt the fetch of a reader, so it must not wait long for one.
+constexpr Duration kOtherFlightFor = std::chrono::seconds(1);
 constexpr size_t kFlightsMax = 64;
 // A reader starts the fetch of a large body only while fewer than this are under way.
 constexpr size_t kLargeFlightsMax = 4;
@@ -107,8 +109,12 @@ Task<void> FarBodies::fly(BodyFetcher::Order order, std::shared_ptr<Flight> flig
 }
 
 Task<Result<Fetched>> FarBodies::fetch(BodyFetcher::Order order) {
+  const bool own = !flights_.contains(order.far.version());
   const std::shared_ptr<Flight> flight = join(std::move(order));
-  co_await flight->done.wait();
+  if (own) co_await flight->done.wait();
+  const bool done =
+      co_await flight->done.wait_until(runtime_.clock, runtime_.clock.after(kOtherFlightFor));
+  if (!done) co_return fail(ErrorCode::kCancelled, "the body is on its way for a reader");
   co_return flight->result;
 }
 

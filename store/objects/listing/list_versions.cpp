@@ -40,7 +40,7 @@ static std::string end_of_run(const ShardStream& heads) {
 }
 
 // Versions of a key that come after the marker have a lower order. One that is gone leaves no trace
-// if it was "null" or had an old id: then all are shown again.
+// if it was "null": then all are shown again, as they are behind an id that nobody knows.
 static uint64_t order_behind(const std::string& marker, const rows::HeadRow& head) {
   auto version = parse_version(marker);
   if (!version) return UINT64_MAX;

@@ -58,6 +58,10 @@ Result<RegisterTable::Write> apply_of_import(std::string_view key,
   const uint64_t highest = highest_order(head, remains);
   VersionWrite change{key, {}};
   if (want.kind() == rows::HeadMutation::DISCARD && stands) {
+    // A version that a client removes keeps its alias: a listing may still go on behind it.
+    if (!stands->old_id().empty())
+      change.write.companions.push_back(
+          {TableId::kAliases, alias_key(key, stands->old_id()), {}, true});
     TRY_STATUS(change.remove(std::move(*head), *stands,
                              looked.empty() ? std::vector<CompanionRow>() : looked[0]));
   } else if (want.kind() == rows::HeadMutation::DISCARD) {

@@ -82,8 +82,6 @@ Status VersionWrite::remove(rows::HeadRow head, const rows::HeadRow& version,
   write.reply = reply_naming(version);
   settle(head);
   drop(version.order());
-  if (!version.old_id().empty())
-    write.companions.push_back({TableId::kAliases, alias_key(key, version.old_id()), {}, true});
   if (version.order() != head.order()) {
     if (is_null(version)) head.clear_null();
     put(head);

@@ -31,6 +31,37 @@ TEST_CASE_FIXTURE(ImportFixture,
   EXPECT(info("other", "first"));
 }
 
+TEST_CASE_FIXTURE(ImportFixture, "a listing goes on behind an old id that was removed") {
+  for (const char* id : {"1", "2", "3"}) old->write("k", id, "x", 1);
+  pass();
+  REQUIRE(loop.run(store->remove({b, "k", "root", "2"}, later())));
+  ListVersionsRequest request{b};
+  request.key_marker = "k", request.version_marker = "2";
+  const ListVersionsResult page = loop.run(store->list_versions(request, later())).value();
+  EXPECT((page.versions.size() == 1 && page.versions[0].version_id == "1"));
+}
+
+TEST_CASE_FIXTURE(ImportFixture, "a key that is heard of is asked for its tags") {
+  old->write("k", "v", "x", 1);
+  pass();
+  old->keys["k"][0].tags["new"] = "yes";
+  runner->follower.add({"old", "k"});
+  REQUIRE(loop.run(runner->names.take_changes()));
+  EXPECT(info("k")->tags.size() == 1);
+}
+
+TEST_CASE_FIXTURE(ImportFixture, "after going back, a version that may be the last copy stays") {
+  old->bucket_settings.clear();
+  old->write("k", "", "old", 1), old->write("other", "", "old", 1);
+  pass();
+  runner->ledger.state.set_opened_ms(1);
+  b = loop.run(store->buckets().set("old", "versioning", "Enabled", later())).value();
+  const std::string own = put("k", "mine").value().version_id;
+  REQUIRE(loop.run(runner->claims.set_closed("old", true)));
+  REQUIRE(loop.run(runner->claims.remove("old")));
+  EXPECT(versions() == Texts{"k " + own, "k null"});
+}
+
 TEST_CASE_FIXTURE(ImportFixture, "a later pass writes only what has changed") {
   for (const char* key : {"a", "b", "c", "d"})
     for (int i = 0; i < 3; ++i) old->write(key, fmt::format("v{}", i), sample(5000), 100);
