@@ -11,6 +11,7 @@
 #include "base/os/interfaces.h"
 #include "node/admin/event_health.h"
 #include "node/admin/link_health.h"
+#include "node/import/minio_users.h"
 #include "node/join_box.h"
 #include "node/import/old_stores.h"
 #include "node/link/carriers.h"
@@ -47,6 +48,24 @@ Task<Result<std::string>> answer_trace(RequestLog& log, Json wish) {
   }
   TraceFilter filter{flag_of(wish, "errors"), std::move(bucket), std::move(key)};
   co_return co_await log.trace().next(number_of(wish, "number"), std::move(filter));
+}
+
+Task<Result<std::string>> bring_minio_users(Runtime runtime, Accounts& accounts,
+                                            rows::ImportRow import) {
+  S3Client client(runtime, remote_of(import.old()));
+  MinioUsers users(runtime, client, accounts, std::move(import));
+  co_return co_await users.bring();
+}
+
+ServedImports served_imports(Runtime runtime, Storage& storage, const std::string& region) {
+  Accounts& accounts = storage.accounts();
+  return {storage.imports(),
+          [runtime, &accounts, region](rows::ImportRow import) {
+            return survey(runtime, accounts, region, std::move(import));
+          },
+          [runtime, &accounts](rows::ImportRow import) {
+            return bring_minio_users(runtime, accounts, std::move(import));
+          }};
 }
 
 }  // namespace
@@ -366,9 +385,11 @@ Status Server::serve_s3() {
                  .users = storage_->accounts().users(),
                  .iam = storage_->accounts().iam(),
                  .policies = storage_->accounts().policies(),
+                 .session_keys = storage_->accounts().session_keys(),
                  .encryption = {storage_->accounts().encryption(), storage_->objects().rewrapper()},
                  .events = storage_->events(),
                  .links = storage_->links(),
+                 .imports = served_imports(runtime_, *storage_, config_.region),
                  .sizes = storage_->objects().sizes(),
                  .quotas = storage_->objects().quotas(),
                  .conflicts = storage_->rows().conflicts(),

@@ -36,6 +36,8 @@ std::vector<std::string> split_path(std::string_view target) {
   return parts;
 }
 
+constexpr std::chrono::seconds kImportLookWithin{1};  // the look at the cluster's health waits for it
+
 // What requests get before this node serves S3.
 constexpr std::string_view kAtOnce = "";  // their answer
 constexpr std::string_view kNoS3 = "S3 has not started yet";
@@ -102,6 +104,10 @@ const Admin::Route Admin::kRoutes[] = {
      [](Admin& on, Asked& a) { return on.store_->events.answer(a.method, a.first, a.wish); }},
     {"links", "", kNoObjects,
      [](Admin& on, Asked& a) { return on.store_->links.answer(a.method, a.first, a.wish); }},
+    {"import", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->import.answer(a.method, a.first, a.wish); }},
+    {"folder", "POST", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->folder.answer(a.wish); }},
 };
 
 Admin::Admin(AdminSources sources)
@@ -122,7 +128,7 @@ Admin::Admin(AdminSources sources)
       box_(std::move(sources.box)),
       trace_(clock_, sources.peers, view_) {}
 
-Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const ServedStore& store)
+Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health, const ServedStore& store)
     : names(store.users, store.iam),
       users(clock, names, {store.users, store.policies, store.objects, store.sizes, store.quotas}),
       buckets(clock, names,
@@ -133,18 +139,33 @@ Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const 
                          store.users, topology}),
       targets(clock, names, {store.events, store.objects.buckets(), topology}),
       events(clock, names, {store.events, store.objects.buckets(), topology}, store.region),
-      links({clock, topology, names, store.links, store.events, store.objects.buckets(),
-             store.users, store.policies, store.region, store.closed_buckets}) {}
+      links({clock, topology, names, store.links, store.imports.imports, store.events, store.objects.buckets(),
+             store.users, store.policies, store.region, store.closed_buckets}),
+      import_watch(clock, store.imports.imports, health),
+      import({clock, store.imports, import_watch, store.links, names, store.users}),
+      folder({clock, names, store.users, store.session_keys, store.objects.buckets(), store.region, store.closed_buckets}) {}
 
 void Admin::serve(const ServedStore& store) {
-  store_ = std::make_unique<StoreApis>(clock_, topology_, store);
+  store_ = std::make_unique<StoreApis>(clock_, topology_, health_, store);
+  const ImportWatch& import = store_->import_watch;
   health_.serve(store.sizes);
   numbers_.serve(store.losses,
-                 [&sizes = store.sizes, &quotas = store.quotas, &users = store.users] {
-                   return quota_problems(sizes, quotas, users);
+                 [&sizes = store.sizes, &quotas = store.quotas, &users = store.users, &import] {
+                   std::vector<Problem> all = quota_problems(sizes, quotas, users);
+                   for (Problem& one : import_problems(import.figures())) all.push_back(std::move(one));
+                   return all;
                  });
   activity_.serve(store.requests);
-  metrics_.serve(store.sizes, store.levels, store.requests);
+  metrics_.serve(store.sizes, store.levels, store.requests, import);
+  status_.serve(import);
+}
+
+Task<Status> Admin::look() {
+  activity_.sample();
+  Status looked = co_await health_.look();
+  // Without a majority the last figures stay, and another problem says why.
+  if (store_) (void)co_await store_->import_watch.look(clock_.after(kImportLookWithin));
+  co_return looked;
 }
 
 HttpResponse Admin::refuse(HttpRequest&, int status, std::string_view why) {

@@ -16,6 +16,8 @@
 #include "node/admin/buckets_api.h"
 #include "node/admin/encryption_api.h"
 #include "node/admin/events_api.h"
+#include "node/admin/folder_api.h"
+#include "node/admin/import_api.h"
 #include "node/admin/layout_api.h"
 #include "node/admin/links_api.h"
 #include "node/admin/metrics.h"
@@ -61,9 +63,11 @@ struct ServedStore {
   Users& users;
   const Iam& iam;
   UserPolicies& policies;
+  SessionKeys& session_keys;
   ServedKeys encryption;
   Events& events;
   Links& links;
+  ServedImports imports;
   SizeBook& sizes;
   Quotas& quotas;
   const ConflictLog& conflicts;
@@ -96,10 +100,7 @@ class Admin final : public HttpHandler {
   }
   std::string info_for_mc() const { return health_.info_for_mc(); }
   HealthWatch::Verdict last_health() const { return health_.last(); }
-  Task<Status> look() {
-    activity_.sample();
-    return health_.look();
-  }
+  Task<Status> look();
 
   // Only what may be open to others: /metrics and /health.
   class Public final : public HttpHandler {
@@ -120,7 +121,8 @@ class Admin final : public HttpHandler {
   static const Route kRoutes[];
   // The groups that need the store.
   struct StoreApis {
-    StoreApis(const Clock& clock, const Topology& topology, const ServedStore& store);
+    StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health,
+              const ServedStore& store);
     UserNames names;
     UsersApi users;
     BucketsApi buckets;
@@ -129,6 +131,9 @@ class Admin final : public HttpHandler {
     TargetsApi targets;
     EventsApi events;
     LinksApi links;
+    ImportWatch import_watch;
+    ImportApi import;
+    FolderApi folder;
   };
 
   Task<HttpResponse> dispatch(std::string method, std::string target, Result<std::string> body);

@@ -59,7 +59,7 @@ std::string audit_line(const HttpRequest& request, std::string_view body,
     line["access_key"] = made;
   // As lists show it: what was sent may hold a token.
   const bool has_address =
-      target == "targets/add" || target == "links/add" || target == "links/set";
+      target == "targets/add" || target == "links/add" || target == "links/set" || target == "import/survey" || target == "import/start" || target == "import/set";
   if (has_address && response.status < 400) line["address"] = text_of(answer, "address");
   return dump(line);
 }

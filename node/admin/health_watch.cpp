@@ -4,6 +4,7 @@
 
 #include "node/admin/minio_info.h"
 #include "node/admin/reply.h"
+#include "node/admin/room.h"
 
 namespace covey {
 
@@ -12,6 +13,9 @@ Task<Status> HealthWatch::look() {
   view_.compare_clocks(nodes);
   Health health = judge(nodes);
   last_ = {health.healthy, health.summary}, looked_ = true;
+  if (const auto layout = topology_.layout())
+    if (const auto room = room_of(layout->current, free_bytes(layout->current, nodes)))
+      room_bytes_ = room->bytes;
   problems_.renew(std::move(health.problems), clock_.wall_now());
   nodes_ = std::move(nodes);
   co_return Status();

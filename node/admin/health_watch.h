@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,8 @@ class HealthWatch {
   };
   // What the last look() found.
   Verdict last() const;
+  // How much more of objects the cluster could take then. nullopt: it had no layout.
+  std::optional<uint64_t> room_bytes() const { return room_bytes_; }
   // The problems have their times, and are merged.
   Health judge(const std::vector<NodeView>& nodes);
   // Fills in since when the problems are there.
@@ -58,6 +61,7 @@ class HealthWatch {
   Problems problems_;                // of all nodes, as this one knows them
   Verdict last_;
   std::vector<NodeView> nodes_;  // of the last look()
+  std::optional<uint64_t> room_bytes_;
   bool looked_ = false;
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/os/address.h"
 #include "node/notify/trust.h"
+#include "s3gw/http/header_text.h"
 #include "s3gw/ops/names.h"
 #include "store/crypt/sealed_rows.h"
 
@@ -21,6 +22,17 @@ constexpr size_t kLinkCaBytesMax = 16 << 10;
 constexpr uint64_t kLinkBytesPerSecondMin = 8000;
 constexpr const char* kLinkRegionDefault = "us-east-1";
 
+// How a link differs from an import in its messages.
+struct WayWords {
+  const char *example, *bucket_option, *pause;
+  bool takes_password = false;  // the root of a MinIO may have one with spaces and umlauts
+};
+constexpr WayWords kLinkWords{"https://core.example.net:3900",
+                              "--bucket HERE=THERE names the other bucket",
+                              "covey link pause stops a link"};
+constexpr WayWords kImportWords{"http://old.example.net:9000", "--bucket names a bucket",
+                                "covey import pause stops an import", true};
+
 tl::unexpected<Error> bad_link(std::string why) {
   return fail(ErrorCode::kInvalid, std::move(why));
 }
@@ -32,9 +44,9 @@ bool is_link_word(std::string_view text) {
 }
 
 // No message repeats the address: it may hold a password.
-Result<std::string> link_address(std::string text) {
-  auto wrong = [](std::string_view why) {
-    return bad_link(fmt::format("{}. Write it like https://core.example.net:3900", why));
+Result<std::string> link_address(std::string text, const WayWords& words) {
+  auto wrong = [&words](std::string_view why) {
+    return bad_link(fmt::format("{}. Write it like {}", why, words.example));
   };
   if (!text.starts_with("http://") && !text.starts_with("https://"))
     return wrong("the address begins with https:// or http://");
@@ -46,7 +58,7 @@ Result<std::string> link_address(std::string text) {
         "the address holds a user or a password. Take them out: --key names the access key, and "
         "the command asks for the secret");
   if (server.find_first_of("/?#") != std::string_view::npos)
-    return wrong("the address takes no path; --bucket HERE=THERE names the other bucket");
+    return wrong(fmt::format("the address takes no path; {}", words.bucket_option));
   const auto parsed = parse_address(server, 1);
   if (!is_link_word(server) || !parsed || parsed->port == 0)
     return wrong("the host or the port of the address is wrong");
@@ -66,9 +78,9 @@ Result<std::vector<std::string>> link_prefixes(const Json& given, const char* op
   return all;
 }
 
-Status change_way(rows::LinkRow& link, const Json& wish) {
+Status change_way(rows::LinkRow& link, const Json& wish, const WayWords& words) {
   const Json secrets = part_of(wish, "secrets");
-  TRY(*link.mutable_address(), link_address(text_of(secrets, "address", link.address())));
+  TRY(*link.mutable_address(), link_address(text_of(secrets, "address", link.address()), words));
   if (text_of(wish, "key", link.access_key()) != link.access_key()) link.clear_secret_key();
   link.set_access_key(text_of(wish, "key", link.access_key()));
   link.set_secret_key(text_of(secrets, "secret_key", link.secret_key()));
@@ -80,7 +92,11 @@ Status change_way(rows::LinkRow& link, const Json& wish) {
   };
   if (!fits_scope(link.access_key()))
     return bad_link("--key takes the access key that the other side has made");
-  if (!is_link_word(link.secret_key()))
+  const std::string& secret = link.secret_key();
+  const bool is_password = words.takes_password && !secret.empty() &&
+                           secret.size() <= kLinkWordBytesMax &&
+                           std::ranges::none_of(secret, is_control);
+  if (!is_link_word(secret) && !is_password)
     return bad_link("the secret key is missing, or is more than one word: give only the secret");
   if (!fits_scope(link.region())) return bad_link("--region takes a name such as eu-central-1");
 
@@ -94,10 +110,10 @@ Status change_way(rows::LinkRow& link, const Json& wish) {
   return {};
 }
 
-Status change_pace(rows::LinkRow& link, const Json& wish) {
+Status change_pace(rows::LinkRow& link, const Json& wish, const WayWords& words) {
   link.set_bytes_per_second(number_of(wish, "bytes_per_second", link.bytes_per_second()));
   if (link.bytes_per_second() > 0 && link.bytes_per_second() < kLinkBytesPerSecondMin)
-    return bad_link("--bandwidth is at least 64kbit; covey link pause stops a link");
+    return bad_link(fmt::format("--bandwidth is at least 64kbit; {}", words.pause));
   const uint64_t from = number_of(wish, "from_minute", link.from_minute());
   const uint64_t until = number_of(wish, "until_minute", link.until_minute());
   if (from >= kMinutesOfDay || until >= kMinutesOfDay)
@@ -137,9 +153,21 @@ Result<rows::LinkRow> changed_link(rows::LinkRow link, const Json& wish) {
   link.set_users(flag_of(wish, "users", link.users()));
   if (link.plain() && link.users())
     return bad_link("--users needs another Covey cluster: leave out --plain or --users");
-  TRY_STATUS(change_way(link, wish));
-  TRY_STATUS(change_pace(link, wish));
+  TRY_STATUS(change_way(link, wish, kLinkWords));
+  TRY_STATUS(change_pace(link, wish, kLinkWords));
   return link;
+}
+
+Result<rows::LinkRow> changed_old_store(rows::LinkRow old, const Json& wish) {
+  TRY_STATUS(change_way(old, wish, kImportWords));
+  TRY_STATUS(change_pace(old, wish, kImportWords));
+  return old;
+}
+
+Result<rows::LinkRow> import_pace(const Json& wish) {
+  rows::LinkRow pace;
+  TRY_STATUS(change_pace(pace, wish, kImportWords));
+  return pace;
 }
 
 bool same_way(const rows::LinkRow& a, const rows::LinkRow& b) {

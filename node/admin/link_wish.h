@@ -17,6 +17,10 @@ inline constexpr uint32_t kMinutesOfDay = 24 * 60;
 
 // `link` with the options that `wish` has, all but its owners. A new link has only its name.
 Result<rows::LinkRow> changed_link(rows::LinkRow link, const Json& wish);
+// Likewise for the old store of an import: the way to it, and the pace.
+Result<rows::LinkRow> changed_old_store(rows::LinkRow old, const Json& wish);
+// A row with nothing but the bandwidth and the hours.
+Result<rows::LinkRow> import_pace(const Json& wish);
 // Whether both reach the same store in the same way, so that an earlier greeting still holds.
 bool same_way(const rows::LinkRow& a, const rows::LinkRow& b);
 

@@ -10,6 +10,7 @@
 #include "node/admin/json.h"
 #include "node/admin/user_names.h"
 #include "store/feed/events.h"
+#include "store/import/imports.h"
 #include "store/link/links.h"
 #include "store/objects/buckets/buckets.h"
 #include "store/objects/users/user_policies.h"
@@ -28,6 +29,7 @@ class LinksApi {
     const Topology& topology;
     UserNames& names;
     Links& links;
+    const Imports& imports;
     Events& events;
     Buckets& buckets;
     Users& users;
@@ -68,6 +70,8 @@ class LinksApi {
   // Empty `setting`: the bucket has no rules.
   Task<Status> store_rules(std::string bucket, std::string setting);
   Status check_level() const;
+  // Errors: kConflict (the link is the way back of an import, which alone may change it).
+  Status check_not_way_back(const std::string& link) const;
   TimePoint soon() const;
   static Error of_bucket(const std::string& bucket, const Error& error);
 

@@ -1,5 +1,6 @@
 admin_lib = static_library('admin', run_command(together, 'admin',
   'activity.cpp', 'admin.cpp', 'audit.cpp', 'box_api.cpp', 'buckets_api.cpp', 'cluster_view.cpp', 'encryption_api.cpp', 'event_health.cpp', 'events_api.cpp', 'health.cpp', 'health_watch.cpp', 'jobs.cpp', 'last_hour.cpp', 'layout_api.cpp',
+  'folder_api.cpp', 'import_api.cpp', 'import_health.cpp', 'import_start.cpp',
   'link_accept.cpp', 'link_change.cpp', 'link_health.cpp', 'link_status.cpp', 'link_wish.cpp', 'links_api.cpp',
   'metric_text.cpp', 'metrics.cpp', 'minio_info.cpp', 'old_metrics.cpp', 'own_numbers.cpp', 'peer_questions.cpp', 'policies_api.cpp', 'problems.cpp', 'process_metrics.cpp', 'quotas.cpp',
   'reply.cpp', 'request_metrics.cpp', 'room.cpp', 'rules.cpp', 'secret_api.cpp', 'secret_doubt.cpp', 'sizes.cpp', 'status_api.cpp', 'targets_api.cpp', 'trace_api.cpp', 'unserved.cpp',

@@ -23,6 +23,7 @@ HttpResponse Metrics::answer() const {
   if (sizes_ && sizes_->latest()) tell_sizes(out, *sizes_->latest());
   upkeep_.tell_jobs(out);
   if (requests_) tell_requests(out, *requests_);
+  if (import_) tell_import(out, import_->figures());
   server_(out);
   return text_reply(200, out.take());
 }

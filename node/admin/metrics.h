@@ -5,6 +5,7 @@
 
 #include "base/core/level.h"
 #include "node/admin/health_watch.h"
+#include "node/admin/import_watch.h"
 #include "node/admin/own_numbers.h"
 #include "node/admin/upkeep_api.h"
 #include "s3gw/ops/request_counters.h"
@@ -24,8 +25,8 @@ class Metrics {
 
   // This node serves S3 now. `levels`: of its store.
   void serve(const SizeBook& sizes, std::function<Levels()> levels,
-             const RequestCounters& requests) {
-    sizes_ = &sizes, levels_ = std::move(levels), requests_ = &requests;
+             const RequestCounters& requests, const ImportWatch& import) {
+    sizes_ = &sizes, levels_ = std::move(levels), requests_ = &requests, import_ = &import;
   }
 
   HttpResponse answer() const;
@@ -43,6 +44,7 @@ class Metrics {
   const SizeBook* sizes_ = nullptr;
   std::function<Levels()> levels_;
   const RequestCounters* requests_ = nullptr;
+  const ImportWatch* import_ = nullptr;
 };
 
 }  // namespace covey

@@ -49,8 +49,8 @@ std::string OwnNumbers::text() {
   json["leaving"] = sources_.leaving();
   json["no_room"] = sources_.no_room();
   std::vector<Problem> problems = sources_.problems();
-  if (quota_problems_)
-    for (Problem& problem : quota_problems_()) problems.push_back(std::move(problem));
+  if (store_problems_)
+    for (Problem& problem : store_problems_()) problems.push_back(std::move(problem));
   health_.date(problems);
   json["problems"] = to_json(problems);
   if (losses_) {

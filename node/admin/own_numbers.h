@@ -33,8 +33,8 @@ class OwnNumbers {
       : clock_(clock), health_(health), sources_(std::move(sources)) {}
 
   // This node serves S3 now: from here on its store has more to say.
-  void serve(const Losses& losses, std::function<std::vector<Problem>()> quota_problems) {
-    losses_ = &losses, quota_problems_ = std::move(quota_problems);
+  void serve(const Losses& losses, std::function<std::vector<Problem>()> store_problems) {
+    losses_ = &losses, store_problems_ = std::move(store_problems);
   }
 
   // One JSON object, for the node that asks.
@@ -46,7 +46,7 @@ class OwnNumbers {
   HealthWatch& health_;
   Sources sources_;
   const Losses* losses_ = nullptr;
-  std::function<std::vector<Problem>()> quota_problems_;
+  std::function<std::vector<Problem>()> store_problems_;
 };
 
 // Adds to `node` what its text() said.

@@ -96,6 +96,7 @@ Task<HttpResponse> StatusApi::show() {
     if (Json room = room_json(layout->current, nodes, more); !room.is_null())
       json["room"] = std::move(room);
   }
+  if (import_ && import_->figures().import) json["import"] = import_json(import_->figures());
   json["nodes"] = Json::array();
   for (const NodeView& node : nodes) json["nodes"].push_back(node_json(node, self));
   co_return reply(200, json);

@@ -9,6 +9,7 @@
 #include "base/async/loop.h"
 #include "gossip/ring/room.h"
 #include "node/admin/health_watch.h"
+#include "node/admin/import_watch.h"
 
 namespace covey {
 
@@ -29,6 +30,9 @@ class StatusApi {
         health_(health),
         sources_(std::move(sources)) {}
 
+  // This node serves S3 now.
+  void serve(const ImportWatch& import) { import_ = &import; }
+
   Task<HttpResponse> show();
 
  private:
@@ -40,6 +44,7 @@ class StatusApi {
   ClusterView& view_;
   HealthWatch& health_;
   Sources sources_;
+  const ImportWatch* import_ = nullptr;
   std::optional<Growth> growth_;
   uint32_t growth_of_ = 0;  // the layout's epoch
 };

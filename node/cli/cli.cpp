@@ -9,6 +9,7 @@
 #include "node/admin/version.h"
 #include "node/cli/commands.h"
 #include "node/cli/event_commands.h"
+#include "node/cli/import_commands.h"
 #include "node/cli/link_commands.h"
 #include "node/cli/manual.h"
 #include "node/cli/reload_command.h"
@@ -41,6 +42,7 @@ class Grammar {
     rights();
     for (const CommandRow& row : event_grammar(options_, event_)) add_row(app, row);
     add_row(app, link_grammar(options_, link_));
+    add_row(app, import_grammar(options_, import_));
     texts();
     // Last: every command begins with the footer that its parent has then.
     app.footer(
@@ -579,6 +581,7 @@ class Grammar {
   int& code_;
   EventOptions event_;
   LinkOptions link_;
+  ImportOptions import_;
   uint64_t last_ = 100;  // of `covey who`
 };
 

@@ -5,6 +5,7 @@
 #include "base/core/human.h"
 #include "node/admin/problems.h"
 #include "node/cli/commands.h"
+#include "node/cli/import_text.h"
 
 namespace covey {
 namespace {
@@ -71,6 +72,8 @@ void print_status(const Json& status) {
                flag_of(*layout, "changing") ? ", a change is under way" : "",
                number_of(status, "copies_to_repair"), text_of(status, "cluster"));
   if (auto room = status.find("room"); room != status.end()) print_room(*room);
+  if (auto import = status.find("import"); import != status.end())
+    fmt::print("import from {}: {}\n", text_of(*import, "address"), import_text(*import));
   if (!status["problems"].empty()) fmt::print("\n");
   for (const Problem& problem : problems_from(status["problems"]))
     print_problem(problem, static_cast<int64_t>(number_of(status, "now_ms")));

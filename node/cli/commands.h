@@ -76,6 +76,8 @@ int usage_error(const std::string& what);
 
 // The S3 address of this node; any other node, or a load balancer, does as well.
 std::string own_s3_endpoint(const CliOptions& options);
+// Where a program on this box reaches it.
+std::string local_s3_endpoint(const Config& config);
 
 void print_json(const Json& json);
 void print_bucket(const Json& bucket);

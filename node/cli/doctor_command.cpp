@@ -15,13 +15,6 @@ namespace {
 
 constexpr const char* kDoctorName = "covey doctor";  // whose key it makes
 
-// Where this node serves S3.
-std::string own_endpoint(const Config& config) {
-  Address address = *parse_listen(config.listen_s3);
-  if (unspecified(address.host)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
-  return (config.tls_certificate.empty() ? "http://" : "https://") + address.str();
-}
-
 // With a key that is made for it and taken back.
 Findings examine_s3(const CliOptions& options, const Config& config, WallTime now) {
   Findings findings;
@@ -35,7 +28,7 @@ Findings examine_s3(const CliOptions& options, const Config& config, WallTime no
   // The bucket and the key are removed even when somebody loses patience.
   auto interrupted = std::signal(SIGINT, SIG_IGN);
   S3Session::Access access;
-  access.endpoint = options.endpoint.empty() ? own_endpoint(config) : options.endpoint;
+  access.endpoint = options.endpoint.empty() ? local_s3_endpoint(config) : options.endpoint;
   access.access_key = text_of(made->json, "access_key");
   access.secret_key = text_of(made->json, "secret_key");
   access.region = config.region, access.domain = config.s3_domain, access.now = now;

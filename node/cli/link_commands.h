@@ -6,12 +6,12 @@
 
 #include "node/cli/command_table.h"
 #include "node/cli/commands.h"
+#include "node/cli/way_options.h"
 
 namespace covey {
 
-struct LinkOptions {
-  std::string name, address, bucket;
-  std::string key, secret_file, region, ca, bandwidth, hours;
+struct LinkOptions : WayOptions {
+  std::string name, bucket;
   std::vector<std::string> buckets, prefixes, first, owners;
   bool plain = false, all_owners = false, revoke = false;
   // Each with its opposite, for `set`.

@@ -4,7 +4,6 @@
 
 #include "node/cli/link_commands.h"
 #include "node/cli/link_text.h"
-#include "node/cli/secret_input.h"
 #include "node/cli/terminal_text.h"
 
 namespace covey {
@@ -12,37 +11,9 @@ namespace {
 
 constexpr int64_t kKeepSecondsMax = int64_t{100} * 365 * 86400;  // the node has the exact limit
 
-// Leaves the field out if neither option is given, so that the node keeps what it has.
-Status put_switch(Json& wish, const char* field, bool on, bool off, std::string_view options) {
-  if (on && off) return fail(ErrorCode::kInvalid, fmt::format("give only one of {}", options));
-  if (on || off) wish[field] = on;
-  return {};
-}
-
-Status put_pace(Json& wish, const LinkOptions& link) {
-  if (!link.bandwidth.empty()) {
-    const auto rate = parse_bandwidth(link.bandwidth);
-    if (!rate)
-      return fail(ErrorCode::kInvalid,
-                  "--bandwidth takes bits or bytes a second, such as 20Mbit or 2MB, or unlimited");
-    wish["bytes_per_second"] = *rate;
-  }
-  if (!link.hours.empty()) {
-    const auto hours = parse_hours(link.hours);
-    if (!hours)
-      return fail(ErrorCode::kInvalid,
-                  "--hours takes two different times of the day, such as 22:00-06:00, or all");
-    wish["from_minute"] = hours->from_minute, wish["until_minute"] = hours->until_minute;
-  }
-  if (!link.first.empty()) wish["first"] = link.first;
-  return {};
-}
-
 Result<Json> link_wish(const LinkOptions& link) {
-  Json wish{{"name", link.name}}, secrets = Json::object();
+  Json wish{{"name", link.name}};
   wish["buckets"] = link.buckets, wish["prefixes"] = link.prefixes, wish["owners"] = link.owners;
-  if (!link.key.empty()) wish["key"] = link.key;
-  if (!link.region.empty()) wish["region"] = link.region;
   if (link.plain) wish["plain"] = true;
   if (link.all_owners) wish["all_owners"] = true;
   if (link.revoke && link.owners.empty() && !link.all_owners)
@@ -54,19 +25,8 @@ Result<Json> link_wish(const LinkOptions& link) {
   TRY_STATUS(put_switch(wish, "users", link.users, link.no_users, "--users and --no-users"));
   TRY_STATUS(put_switch(wish, "virtual_hosts", link.virtual_hosts, link.no_virtual_hosts,
                         "--virtual-hosts and --no-virtual-hosts"));
-  TRY_STATUS(put_pace(wish, link));
-  if (link.ca == "system") {
-    wish["ca"] = "";
-  } else if (!link.ca.empty()) {
-    TRY(wish["ca"], certificates_file(link.ca));
-  }
-  if (!link.address.empty()) secrets["address"] = link.address;
-  if (!link.secret_file.empty()) {
-    TRY(secrets["secret_key"], secret_file("--secret-file", link.secret_file));
-  } else if (!link.key.empty()) {
-    TRY(secrets["secret_key"], secret_from_stdin("secret key"));
-  }
-  wish["secrets"] = std::move(secrets);
+  if (!link.first.empty()) wish["first"] = link.first;
+  TRY_STATUS(put_way(wish, link));
   return wish;
 }
 

@@ -72,6 +72,12 @@ std::string owners_of(const Json& shown) {
   return owners.empty() ? "nobody" : owners;
 }
 
+std::string local_s3_endpoint(const Config& config) {
+  Address address = *parse_listen(config.listen_s3);
+  if (unspecified(address.host)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
+  return (config.tls_certificate.empty() ? "http://" : "https://") + address.str();
+}
+
 std::string own_s3_endpoint(const CliOptions& options) {
   const auto config = load_config(find_config(options.config));
   const auto listen = config ? parse_listen(config->listen_s3) : std::nullopt;

@@ -26,6 +26,8 @@ struct S3Remote {
   bool virtual_hosts = false;  // the bucket is a part of the host's name, not of the path
   // A request fails when no byte has moved for so long.
   Duration stall = std::chrono::seconds(60);
+  std::string session_token;  // of a temporary key
+  bool pinned = false;        // `ca` is the server's own certificate, for whatever host
 };
 S3Remote remote_of(const rows::LinkRow& link);
 

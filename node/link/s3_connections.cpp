@@ -18,7 +18,7 @@ constexpr Duration kConnectWithin = std::chrono::seconds(10);
 
 struct S3Connections::Host {
   Host(S3Connections& all, const Address& server)
-      : lookup(all.clock_, all.interrupted_, server), trust(all.remote_.ca) {}
+      : lookup(all.clock_, all.interrupted_, server), trust(all.remote_.ca, all.remote_.pinned) {}
   HostLookup lookup;
   TargetTrust trust;
   Address answered;  // the last time; it is tried first

@@ -65,7 +65,7 @@ std::string path_of_call(const S3Call& call, bool bucket_in_path) {
 }  // namespace
 
 RequestSigner::RequestSigner(const S3Remote& remote, WallTime now)
-    : access_key_(remote.access_key), stamp_(signing_stamp(now)) {
+    : access_key_(remote.access_key), session_token_(remote.session_token), stamp_(signing_stamp(now)) {
   const std::string day = stamp_.substr(0, 8);
   const std::string region = remote.region.empty() ? "us-east-1" : remote.region;
   scope_ = fmt::format("{}/{}/s3/aws4_request", day, region);
@@ -87,6 +87,7 @@ Result<std::string> RequestSigner::head(const S3Call& call, std::string_view hos
   headers.emplace_back("host", host);
   headers.emplace_back("x-amz-content-sha256", payload);
   headers.emplace_back("x-amz-date", stamp_);
+  if (!session_token_.empty()) headers.emplace_back("x-amz-security-token", session_token_);
   std::ranges::sort(headers);
 
   const std::string path = path_of_call(call, bucket_in_path), query = query_as_signed(call.query);

@@ -23,7 +23,7 @@ class RequestSigner {
   void append_chunk(std::string& out, std::string_view data);
 
  private:
-  std::string access_key_, stamp_, scope_, key_;
+  std::string access_key_, session_token_, stamp_, scope_, key_;
   std::string signature_;  // the last one
 };
 

@@ -17,8 +17,9 @@ bool holds_certificates(std::string_view pem);
 // One thread at a time.
 class TargetTrust {
  public:
-  // `ca`: PEM. Empty: the system's authorities.
-  explicit TargetTrust(std::string ca) : ca_(std::move(ca)) {}
+  // `ca`: PEM. Empty: the system's authorities. `pinned`: `ca` is the server's own certificate, and
+  // apply() accepts it for any host.
+  explicit TargetTrust(std::string ca, bool pinned = false) : ca_(std::move(ca)), pinned_(pinned) {}
   TargetTrust(const TargetTrust&) = delete;
   ~TargetTrust();
 
@@ -31,6 +32,7 @@ class TargetTrust {
 
  private:
   std::string ca_;
+  bool pinned_;
   int file_ = -1;
   SSL_CTX* context_ = nullptr;
 };

@@ -1,0 +1,141 @@
+#include "node/admin/import_api.h"
+
+#include <fmt/format.h>
+
+#include "node/admin/link_wish.h"
+#include "node/admin/reply.h"
+
+namespace covey {
+namespace {
+
+constexpr std::chrono::seconds kImportCheckStepWithin{120};
+
+constexpr std::pair<std::string_view, rows::ImportRow::Wish> kImportWishes[] = {
+    {"copy", rows::ImportRow::COPY},     {"prepare", rows::ImportRow::PREPARE},
+    {"switch", rows::ImportRow::SWITCH}, {"finish", rows::ImportRow::FINISH},
+    {"back", rows::ImportRow::BACK},     {"cancel", rows::ImportRow::CANCEL},
+};
+
+}  // namespace
+
+TimePoint ImportApi::soon() const { return call_deadline(sources_.clock); }
+
+Task<HttpResponse> ImportApi::answer(std::string method, std::string verb, Json wish) {
+  Result<Json> done = fail(ErrorCode::kNotFound,
+                           fmt::format("the admin API has no {} /v1/import/{}", method, verb));
+  if (method == "GET" && verb.empty())
+    done = co_await status(flag_of(wish, "brief"));
+  else if (method == "GET" && verb == "uploads")
+    done = co_await open_uploads();
+  else if (method == "GET" && verb == "check")
+    done = co_await check(text_of(wish, "from"));
+  else if (method == "POST" && (verb == "survey" || verb == "start"))
+    done = co_await begin(std::move(wish), verb == "start");
+  else if (method == "POST" && (verb == "pause" || verb == "resume" || verb == "set"))
+    done = co_await adjust(std::move(verb), std::move(wish));
+  else if (method == "POST")
+    done = co_await pass_on(std::move(verb), flag_of(wish, "force"));
+  co_return done ? reply(200, *done) : error_reply(done.error());
+}
+
+Task<Result<ImportRef>> ImportApi::find() {
+  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));  // it confirms all control tables
+  if (ImportRef import = sources_.node.imports.current()) co_return import;
+  co_return fail(ErrorCode::kNotFound,
+                 "there is no import; covey import minio --help says how to start one");
+}
+
+Task<Result<Json>> ImportApi::status(bool brief) {
+  // An import may have begun or ended on another node a moment ago.
+  if (!brief) (void)co_await sources_.users.confirm(soon());
+  CO_TRY_STATUS(co_await sources_.watch.look(soon()));
+  Json json = import_json(sources_.watch.figures());
+  if (brief || text_of(json, "phase") == "none") co_return json;
+  Json back = co_await way_back();
+  json["way_back"] = std::move(back);
+  co_return json;
+}
+
+Task<Json> ImportApi::way_back() {
+  const bool on = sources_.links.table().find(kImportName) != nullptr;
+  Links::Reports reports;
+  if (on) reports = co_await sources_.links.reports(soon());
+  uint64_t waiting = 0, waiting_bytes = 0, failed = 0;
+  std::string error;
+  for (const rows::LinkReport& report : reports.all) {
+    if (report.link() != kImportName) continue;
+    waiting += report.waiting(), waiting_bytes += report.waiting_bytes(), failed += report.failed();
+    if (error.empty()) error = report.error();
+  }
+  Json json;
+  json["on"] = on, json["waiting"] = waiting, json["waiting_bytes"] = waiting_bytes;
+  json["failed"] = failed, json["error"] = error;
+  co_return json;
+}
+
+Task<Result<Json>> ImportApi::open_uploads() {
+  CO_TRY(const ImportRef import, co_await find());
+  rows::ImportRow buckets_only = *import;
+  buckets_only.set_users(false);
+  CO_TRY(const Survey found, co_await sources_.node.survey(std::move(buckets_only)));
+  Json json;
+  json["open_uploads"] = found.open_uploads;
+  json["buckets"] = Json::array();
+  for (const Survey::Bucket& bucket : found.buckets)
+    if (bucket.open_uploads > 0) json["buckets"].push_back(bucket.name);
+  co_return json;
+}
+
+// The cursor may have any bytes, and JSON takes only text.
+Task<Result<Json>> ImportApi::check(std::string from) {
+  std::optional<std::string> cursor = hex_decode(from);
+  if (!cursor) co_return fail(ErrorCode::kInvalid, "\"from\" takes the \"next\" of the last step");
+  if (from.empty()) {
+    CO_TRY_STATUS(co_await find());
+  }
+  CO_TRY(const ImportCheck step,
+         co_await sources_.node.imports.check(std::move(*cursor),
+                                              sources_.clock.after(kImportCheckStepWithin)));
+  Json json;
+  json["compared"] = step.versions, json["bodies"] = step.bodies;
+  json["next"] = hex_encode(step.next);
+  json["differences"] = Json::array();
+  for (const ImportCheck::Difference& one : step.differences)
+    json["differences"].push_back({{"bucket", one.bucket},
+                                   {"key", one.key},
+                                   {"version_id", one.version_id},
+                                   {"what", one.what}});
+  co_return json;
+}
+
+Task<Result<Json>> ImportApi::adjust(std::string verb, Json wish) {
+  CO_TRY(const ImportRef import, co_await find());
+  if (verb != "set") wish = Json::object();
+  CO_TRY(rows::LinkRow old, changed_old_store(import->old(), wish));
+  if (verb != "set") old.set_paused(verb == "pause");
+  const bool fast = flag_of(wish, "fast", import->fast());
+  if (!same_way(old, import->old())) {
+    // With a wrong key, clients could not read the bodies that are still to come.
+    rows::ImportRow tried = *import;
+    *tried.mutable_old() = old;
+    tried.set_users(false);
+    CO_TRY_STATUS(co_await sources_.node.survey(std::move(tried)));
+  }
+  CO_TRY_STATUS(co_await sources_.node.imports.adjust(std::move(old), fast, soon()));
+  co_return co_await status(false);
+}
+
+Task<Result<Json>> ImportApi::pass_on(std::string verb, bool force) {
+  for (const auto& known : kImportWishes) {
+    if (known.first != verb) continue;
+    CO_TRY(const ImportRef import, co_await find());
+    CO_TRY(const uint64_t attempt,
+           co_await sources_.node.imports.wish(known.second, force, soon()));
+    Json json;
+    json["id"] = import->id(), json["attempt"] = attempt;
+    co_return json;
+  }
+  co_return fail(ErrorCode::kNotFound, "the admin API has no POST /v1/import/" + verb);
+}
+
+}  // namespace covey

@@ -1,0 +1,129 @@
+// covey import minio and s3: the survey, and the start. All that can be refused is tried before a
+// user is made.
+#include <fmt/format.h>
+#include <sodium.h>
+
+#include "node/admin/import_api.h"
+#include "node/admin/link_wish.h"
+#include "store/objects/users/key_users.h"
+
+namespace covey {
+namespace {
+
+constexpr std::chrono::seconds kOldStoreAnswersWithin{30};
+constexpr size_t kImportBucketsMax = 256, kOldBucketNameBytesMax = 255;  // of --bucket
+constexpr size_t kImportIdBytes = 8;
+
+Result<rows::ImportRow> import_of(const Json& wish) {
+  rows::ImportRow import;
+  TRY(*import.mutable_old(), changed_old_store({}, wish));
+  import.set_minio(flag_of(wish, "minio"));
+  import.set_users(import.minio() && flag_of(wish, "users", true));
+  import.set_no_way_back(!flag_of(wish, "way_back", true));
+  import.set_fast(flag_of(wish, "fast"));
+  for (const Json& one : part_of(wish, "buckets")) {
+    const std::string name = one.is_string() ? one.get<std::string>() : std::string();
+    if (name.empty() || name.size() > kOldBucketNameBytesMax || name.find('/') != std::string::npos)
+      return fail(ErrorCode::kInvalid, "--bucket takes the name of a bucket, without a path");
+    if (std::count(import.buckets().begin(), import.buckets().end(), name) == 0)
+      import.add_buckets(name);
+    if (static_cast<size_t>(import.buckets_size()) > kImportBucketsMax)
+      return fail(
+          ErrorCode::kInvalid,
+          fmt::format("give at most {} buckets; without --bucket all come", kImportBucketsMax));
+  }
+  return import;
+}
+
+std::string new_import_id() {
+  std::string bytes(kImportIdBytes, '\0');
+  randombytes_buf(bytes.data(), bytes.size());
+  return hex_encode(bytes);
+}
+
+Json survey_json(const Survey& found, std::optional<uint64_t> room_bytes) {
+  Json json;
+  json["buckets"] = Json::array();
+  for (const Survey::Bucket& one : found.buckets)
+    json["buckets"].push_back({{"name", one.name},
+                               {"versioning", one.versioning},
+                               {"lock", one.lock},
+                               {"versions", one.versions},
+                               {"bytes", one.bytes},
+                               {"exact", one.exact},
+                               {"open_uploads", one.open_uploads}});
+  json["versions"] = found.versions, json["bytes"] = found.bytes, json["exact"] = found.exact;
+  json["open_uploads"] = found.open_uploads;
+  json["users"] = nullptr;
+  if (found.users)
+    json["users"] = {{"users", found.users->users},
+                     {"groups", found.users->groups},
+                     {"policies", found.users->policies},
+                     {"service_accounts", found.users->service_accounts},
+                     {"clashes", found.users->clashes}};
+  json["notes"] = found.notes;
+  json["names_seconds"] = found.names_seconds, json["bodies_seconds"] = found.bodies_seconds;
+  json["room_bytes"] = room_bytes ? Json(*room_bytes) : Json();
+  json["fits"] = !room_bytes || found.bytes <= *room_bytes;
+  return json;
+}
+
+}  // namespace
+
+Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::string named) {
+  if (!named.empty() && import.users())
+    co_return fail(ErrorCode::kInvalid,
+                   "MinIO's root comes along and owns the buckets: leave out --owner, or add "
+                   "--no-users");
+  if (!named.empty()) co_return co_await sources_.names.find(std::move(named), soon());
+  const std::optional<AccessKey> key = sources_.users.find(import.old().access_key());
+  if (!key) co_return std::string();
+  if (key->secret_key == import.old().secret_key()) co_return key->user_id;
+  co_return fail(ErrorCode::kAlreadyExists,
+                 fmt::format("the key {0} exists here with another secret. Delete it (covey key "
+                             "delete {0}), or give the buckets to a user with {1}--owner USER",
+                             key->access_key, import.users() ? "--no-users " : ""));
+}
+
+Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
+  AccessKey key = KeyUsers::generate(import.old().access_key(), sources_.clock.wall_now());
+  key.access_key = import.old().access_key(), key.secret_key = import.old().secret_key();
+  const std::string id = key.user_id;
+  const Status stored = co_await sources_.users.put(std::move(key), soon());
+  if (stored) co_return id;
+  co_return fail(stored.code(), fmt::format("the old store's key cannot become a user here: {}. "
+                                            "Give the buckets to another user with --owner USER",
+                                            stored.error().message));
+}
+
+Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
+  CO_TRY(rows::ImportRow import, import_of(wish));
+  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));
+  Imports& imports = sources_.node.imports;
+  CO_TRY_STATUS(co_await imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
+  CO_TRY(std::string owner, co_await known_owner(import, text_of(wish, "owner")));
+  Json json;
+  if (!starts) {
+    CO_TRY(const Survey found, co_await sources_.node.survey(import));
+    json = survey_json(found, sources_.watch.figures().room_bytes);
+  }
+  json["address"] = import.old().address(), json["minio"] = import.minio();
+  json["way_back"] = !import.no_way_back();
+  json["owner"] = owner.empty() ? import.old().access_key() : sources_.names.name_of(owner);
+  json["new_owner"] = owner.empty();
+  json["started"] = starts;
+  if (!starts) co_return json;
+
+  import.set_id(new_import_id());  // the users are marked with it
+  if (import.users()) {
+    CO_TRY(owner, co_await sources_.node.bring_users(import));
+  } else if (owner.empty()) {
+    CO_TRY(owner, co_await make_owner(import));
+  }
+  import.set_owner(owner);
+  CO_TRY_STATUS(
+      co_await imports.start(std::move(import), sources_.clock.after(kOldStoreAnswersWithin)));
+  co_return json;
+}
+
+}  // namespace covey

@@ -1,0 +1,68 @@
+// import: finish and cancel.
+#include <fmt/format.h>
+
+#include "node/cli/import_commands.h"
+#include "node/cli/import_follower.h"
+#include "node/cli/import_text.h"
+
+namespace covey {
+namespace {
+
+// `risk`: empty if the node will refuse, so that nobody is asked in vain.
+int end_import(const CliOptions& options, const std::string& verb, const std::string& risk,
+               const std::string& told) {
+  if (!options.yes && !risk.empty()) {
+    fmt::print(stderr, "! {}\n", risk);
+    if (!confirmed()) return kExitFailed;
+  }
+  const Result<Json> done = ImportFollower(options).carry_out(verb, options.force);
+  if (!done)
+    return import_failed(done.error(), done.is(ErrorCode::kCancelled)
+                                           ? "It goes on: covey import status shows how far it is."
+                                           : "");
+  if (options.json)
+    print_json(*done);
+  else
+    fmt::print("{}\n", told);
+  return kExitOk;
+}
+
+std::string risk_of_finish(const Json& state, bool force) {
+  std::string risk = fmt::format("After this {} is neither read nor written, and there is no way back.",
+                                 text_of(state, "address"));
+  if (const uint64_t failed = number_of(state, "failed"); failed > 0)
+    risk += fmt::format("\n! {} did not come: covey import status", human_count(failed, "key"));
+  if (!force || has_all_bodies(state)) return risk;
+  const std::string count = flag_of(state, "counted")
+                                ? std::to_string(number_of(state, "far_versions"))
+                                : "not counted yet";
+  return risk + "\n! Versions whose bodies have not come are removed here: " + count;
+}
+
+}  // namespace
+
+int run_import_finish(const CliOptions& options, const ImportOptions& import) {
+  int code = kExitOk;
+  const Json state = request_import(options, code);
+  if (code != kExitOk) return code;
+  const bool open = text_of(state, "phase") == "open";
+  return end_import(
+      options, "finish", open ? risk_of_finish(state, options.force) : "",
+      fmt::format("The import is finished. This cluster no longer needs {}.",
+                  text_of(state, "address")));
+}
+
+int run_import_cancel(const CliOptions& options, const ImportOptions& import) {
+  int code = kExitOk;
+  const Json state = request_import(options, code);
+  if (code != kExitOk) return code;
+  const std::string phase = text_of(state, "phase");
+  std::string risk = fmt::format("What came from {} is removed here. Nothing is removed there.",
+                                 text_of(state, "address"));
+  if (phase == "closing") risk += "\n! The old store will never get the writes that still wait.";
+  return end_import(options, "cancel", phase == "open" ? "" : risk,
+                    "The import is cancelled. Users and keys that came with it stay: covey user "
+                    "list shows them.");
+}
+
+}  // namespace covey

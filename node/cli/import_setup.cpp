@@ -1,0 +1,80 @@
+// import: minio, s3, set, pause and resume.
+#include <fmt/format.h>
+
+#include "node/cli/import_commands.h"
+#include "node/cli/import_text.h"
+
+namespace covey {
+namespace {
+
+int start_import(const CliOptions& options, const ImportOptions& import, bool minio) {
+  Json wish{{"minio", minio},
+            {"users", minio && !import.no_users},
+            {"buckets", import.buckets},
+            {"owner", import.owner},
+            {"way_back", !import.no_way_back},
+            {"fast", import.fast},
+            {"virtual_hosts", import.virtual_hosts}};
+  if (const Status put = put_way(wish, import); !put) return usage_error(put.error().message);
+  int code = kExitOk;
+  Json survey = request(options, "POST", "/v1/import/survey", wish, code);
+  if (code != kExitOk) return code;
+  const bool asks = !import.dry_run && !options.yes;
+  if (!options.json || asks) fmt::print(options.json ? stderr : stdout, "{}", survey_text(survey));
+  std::fflush(stdout);
+  if (asks && !confirmed()) return kExitFailed;
+  if (!import.dry_run) {
+    request(options, "POST", "/v1/import/start", wish, code);
+    if (code != kExitOk) return code;
+    survey["started"] = true;
+  }
+  if (options.json)
+    print_json(survey);
+  else
+    fmt::print("\n{}\n", import.dry_run ? "Nothing was changed."
+                                        : "The import has begun. Next: covey import status --wait");
+  return code;
+}
+
+int adjust_import(const CliOptions& options, const std::string& verb, const Json& wish) {
+  int code = kExitOk;
+  const Json state = request(options, "POST", "/v1/import/" + verb, wish, code);
+  if (code != kExitOk) return code;
+  if (options.json)
+    print_json(state);
+  else if (verb == "set")
+    fmt::print("{}", import_details(state));
+  else
+    fmt::print("{}\n", verb == "pause" ? "paused; covey import resume goes on" : "resumed");
+  return code;
+}
+
+}  // namespace
+
+int run_import_minio(const CliOptions& options, const ImportOptions& import) {
+  return start_import(options, import, true);
+}
+
+int run_import_s3(const CliOptions& options, const ImportOptions& import) {
+  return start_import(options, import, false);
+}
+
+int run_import_pause(const CliOptions& options, const ImportOptions& import) {
+  return adjust_import(options, "pause", {});
+}
+
+int run_import_resume(const CliOptions& options, const ImportOptions& import) {
+  return adjust_import(options, "resume", {});
+}
+
+int run_import_set(const CliOptions& options, const ImportOptions& import) {
+  Json wish = Json::object();
+  Status put = put_switch(wish, "fast", import.fast, import.gentle, "--fast and --gentle");
+  if (put) put = put_way(wish, import);
+  if (!put) return usage_error(put.error().message);
+  if (wish.size() == 1 && part_of(wish, "secrets").empty())
+    return usage_error("say what to change; covey import set --help lists it");
+  return adjust_import(options, "set", wish);
+}
+
+}  // namespace covey

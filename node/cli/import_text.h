@@ -1,0 +1,23 @@
+// The survey and the state of an import, as operators read them. Pure.
+#pragma once
+
+#include <string>
+
+#include "node/admin/json.h"
+
+namespace covey {
+
+// Of POST /v1/import/survey: several lines.
+std::string survey_text(const Json& survey);
+
+// All below take the answer to GET /v1/import.
+
+bool has_all_bodies(const Json& import);
+// One line: "applications use this cluster; 62 % of the bodies are here, about 3 h left".
+std::string import_text(const Json& import);
+// What the operator does next.
+std::string import_next(const Json& import);
+// All of `covey import status`.
+std::string import_details(const Json& import);
+
+}  // namespace covey
