@@ -405,6 +405,21 @@ tests:
               summary: "Link core could not send some objects."
               run: covey link status core
       - {eval_time: 60m, alertname: CoveyProblem}
+  - name: CoveyImport
+    interval: 1m
+    input_series:
+      - {series: 'covey_problem{instance="pi1:3903", job="covey", kind="import-failing", severity="warning"}', values: '_x10 1x500'}
+      - {series: 'covey_problem{instance="pi2:3903", job="covey", kind="import-failing", severity="warning"}', values: '_x10 1x500'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: CoveyImport}
+      - eval_time: 15m
+        alertname: CoveyImport
+        exp_alerts:
+          - exp_labels: {kind: import-failing, severity: warning}
+            exp_annotations:
+              summary: "The import from another store needs you: import-failing."
+              run: covey import status
+      - {eval_time: 60m, alertname: CoveyProblem}
   - name: CoveyQuota
     interval: 1m
     input_series:

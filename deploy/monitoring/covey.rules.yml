@@ -222,6 +222,14 @@ groups:
         annotations:
           summary: "Link {{ $labels.link }} could not send some objects."
           run: covey link status {{ $labels.link }}
+      # ---- the import from another store
+      - alert: CoveyImport
+        expr: max by (kind) (covey_problem{kind=~"import-failing|import-keys-failed|import-no-room"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The import from another store needs you: {{ $labels.kind }}."
+          run: covey import status
 
       # ---- decisions
       - alert: CoveyQuota
@@ -233,7 +241,7 @@ groups:
           run: covey {{ with $labels.bucket }}bucket quota {{ . }}{{ else }}user quota {{ $labels.user }}{{ end }}
       - alert: CoveyProblem  # every other kind
         expr: |
-          max by (kind, severity, node) (covey_problem{severity!="note", kind!~"no-quorum|uploads-refused|data-lost|node-down|catching-up|does-not-vote|not-joined|outdated-secret|metadata-damaged|given-up|clock-wrong|clocks-differ|certificate-ends|disk-full|disk-nearly-full|bad-records|layout-change|no-metadata-copy|quota-nearly-used|events-dropped|target-failing|target-behind|events-refused|events-given-up|event-backlog|link-failing|link-behind|link-objects-failed"}) > 0
+          max by (kind, severity, node) (covey_problem{severity!="note", kind!~"no-quorum|uploads-refused|data-lost|node-down|catching-up|does-not-vote|not-joined|outdated-secret|metadata-damaged|given-up|clock-wrong|clocks-differ|certificate-ends|disk-full|disk-nearly-full|bad-records|layout-change|no-metadata-copy|quota-nearly-used|events-dropped|target-failing|target-behind|events-refused|events-given-up|event-backlog|link-failing|link-behind|link-objects-failed|import-failing|import-keys-failed|import-no-room"}) > 0
         for: 15m
         labels: {severity: '{{ if eq $labels.severity "broken" }}critical{{ else }}warning{{ end }}'}
         annotations:

@@ -24,6 +24,10 @@ struct ConsoleRoute {
 
 namespace {
 
+constexpr std::string_view kNewImportFields =
+    "minio users key secrets region buckets owner way_back bytes_per_second from_minute "
+    "until_minute fast";
+
 // The cluster's secret, recovery, encryption keys and joining are left to the command line.
 constexpr ConsoleRoute kConsoleRoutes[] = {
     {"status", "covey:GetStatus", "GET", "/v1/status"},
@@ -40,6 +44,21 @@ constexpr ConsoleRoute kConsoleRoutes[] = {
     {"pause-link", "covey:ManageLinks", "POST", "/v1/links/pause", "name"},
     {"resume-link", "covey:ManageLinks", "POST", "/v1/links/resume", "name"},
     {"retry-link", "covey:ManageLinks", "POST", "/v1/links/retry", "name"},
+    {"import", "covey:GetImport", "GET", "/v1/import"},
+    {"check-import", "covey:GetImport", "GET", "/v1/import/check", "from"},
+    {"import-uploads", "covey:ManageImport", "GET", "/v1/import/uploads"},
+    {"survey-import", "covey:ManageImport", "POST", "/v1/import/survey", kNewImportFields},
+    {"start-import", "covey:ManageImport", "POST", "/v1/import/start", kNewImportFields},
+    {"set-import", "covey:ManageImport", "POST", "/v1/import/set",
+     "bytes_per_second from_minute until_minute fast"},
+    {"pause-import", "covey:ManageImport", "POST", "/v1/import/pause"},
+    {"resume-import", "covey:ManageImport", "POST", "/v1/import/resume"},
+    {"prepare-import", "covey:ManageImport", "POST", "/v1/import/prepare"},
+    {"copy-import", "covey:ManageImport", "POST", "/v1/import/copy"},
+    {"switch-import", "covey:ManageImport", "POST", "/v1/import/switch", "force"},
+    {"back-import", "covey:ManageImport", "POST", "/v1/import/back"},
+    {"finish-import", "covey:ManageImport", "POST", "/v1/import/finish"},
+    {"cancel-import", "covey:ManageImport", "POST", "/v1/import/cancel"},
     {"create-key", "covey:ManageUsers", "POST", "/v1/keys", "name user", true},
     {"end-sessions", "covey:ManageUsers", "POST", "/v1/policies", "user end_sessions"},
     {"grant", "covey:ManageUsers", "POST", "/v1/buckets/{}/grants", "bucket user read write owner"},
@@ -170,7 +189,10 @@ Task<Result<HttpResponse>> ConsoleApi::administer(Call& call, const ConsoleRoute
     admin_.audit(inner, {}, denial);
     co_return denial;
   }
-  CO_TRY(const Json fields, known_fields(route, body));
+  CO_TRY(Json fields, known_fields(route, body));
+  if (const std::string sealed = text_of(fields, "secrets"); !sealed.empty()) {
+    CO_TRY(fields["secrets"], open_secrets(call.who, sealed));
+  }
   CO_TRY(inner.target, admin_target(route, fields));
   HttpResponse response = co_await admin_.answer(inner, dump(fields));
   if (!route.secret || response.status != 200 || call.http.tls) co_return response;

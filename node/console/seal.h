@@ -1,4 +1,5 @@
-// Seals an answer that holds a secret, for connections without TLS. web/core/crypto.js opens it.
+// Seals the secrets in answers and requests, for connections without TLS. web/core/crypto.js is the
+// other end.
 #pragma once
 
 #include <string_view>
@@ -12,5 +13,9 @@ namespace covey {
 // HMAC-SHA256 of that hexadecimal text. Both keys derive from the request's signing key and
 // signature, so only the signer can open it, and only as the answer to this request.
 Json seal_answer(const Authenticated& signer, std::string_view plain);
+// Opens the JSON object that a request brings as HEX: a random IV, and the text under AES-256-CBC.
+// The key derives from the signing key and the IV. REQUIRES: the request's signature covers
+// `sealed`, which therefore needs no MAC. Errors: kInvalid.
+Result<Json> open_secrets(const Authenticated& signer, std::string_view sealed);
 
 }  // namespace covey

@@ -14,7 +14,7 @@ import { clusterMark, otherConsoles } from "./ui/cluster.js";
 import { button, english, icon, outcome, quiet, said, unreadable } from "./ui/parts.js";
 
 // The other pages are fetched when they are opened.
-const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js", links: "links.js" };
+const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js", links: "links.js", import: "import/page.js" };
 const UNDER = { files: "buckets", settings: "buckets" };
 
 let shown = null;  // {name, page, leave, discarded}
@@ -74,7 +74,7 @@ function header() {
     h("a.brand", { href: "#home" }, clusterMark(session), "Covey"),
     h("nav", { "aria-label": t("Pages") },
       link("home", "home", t("Home")), link("buckets", "bucket", t("Buckets")), link("users", "users", t("Users")), link("boxes", "box", t("Boxes")),
-      may("GetLinks") && link("links", "link", t("Links"))),
+      may("GetLinks") && link("links", "link", t("Links")), may("GetImport") && link("import", "import", t("Import"))),
     h("div.me", h("span.who", t("{user} on {box}", { user: session.me.user, box: session.me.node })),
       quiet(icon("sign-out"), signOut, { title: t("Sign out"), "aria-label": t("Sign out") })));
 }

@@ -1,4 +1,4 @@
-// AWS Signature Version 4, and sealed answers. Browsers give no WebCrypto to pages on plain HTTP.
+// AWS Signature Version 4, and sealed secrets. Browsers give no WebCrypto to pages on plain HTTP.
 import CryptoJS from "../lib/cryptojs.js";
 
 const ALGORITHM = "AWS4-HMAC-SHA256";
@@ -44,6 +44,13 @@ export class Signer {
     sent.authorization = `${ALGORITHM} Credential=${this.key}/${begun.scope}, ` +
       `SignedHeaders=${Object.keys(signed).sort().join(";")}, Signature=${signature}`;
     return { headers: sent, unseal: (answer) => unseal(answer, begun.key, signature) };
+  }
+
+  // For the field "secrets" of a request. node/console/seal.h has the format.
+  seal(text) {
+    const iv = CryptoJS.lib.WordArray.create([...crypto.getRandomValues(new Int32Array(4))]);
+    const key = hmac(this.#begin("s3").key, `covey seal request ${iv}`);
+    return `${iv}${CryptoJS.AES.encrypt(text, key, { iv }).ciphertext}`;
   }
 
   presign(path, query, seconds) {

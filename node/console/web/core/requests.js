@@ -72,9 +72,9 @@ export async function signed(method, path, { query = {}, headers = {}, body = ""
 }
 
 // Administration: node/console/console_api.cpp.
-export async function api(name, fields = {}) {
-  const body = typeof fields === "string" ? fields : JSON.stringify(fields);
-  const answer = await signed("POST", "/-/api/" + name, { body, type: "json", silenceMs: 15_000 });
+export async function api(name, fields = {}, { secrets, ...options } = {}) {
+  const body = typeof fields === "string" ? fields : JSON.stringify({ ...fields, secrets: secrets && signer.seal(JSON.stringify(secrets)) });
+  const answer = await signed("POST", "/-/api/" + name, { body, type: "json", silenceMs: 15_000, ...options });
   const opened = answer.response?.sealed ? answer.unseal(answer.response) : answer.response;
   if (!opened) throw new Error(t("The answer was damaged on its way. Try again."));
   return opened;

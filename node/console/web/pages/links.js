@@ -4,11 +4,10 @@ import { api } from "../core/requests.js";
 import { may, session } from "../core/session.js";
 import { action, watch } from "../core/tasks.js";
 import { h } from "../core/view.js";
-import { button, command, empty, english, facts, failure, heads, lacking, outcome, say, unreadable, warning } from "../ui/parts.js";
+import { button, clock, command, empty, english, facts, failure, heads, lacking, outcome, say, unreadable, warning } from "../ui/parts.js";
 
 const total = (buckets, field) => buckets.reduce((sum, one) => sum + one[field], 0);
 const earliest = (buckets, field) => Math.min(...buckets.map((one) => one[field] || Infinity), Infinity);
-const clock = (minute) => [Math.floor(minute / 60), minute % 60].map((part) => String(part).padStart(2, "0")).join(":");
 const hours = (link) => link.from_minute !== link.until_minute && `${clock(link.from_minute)}–${clock(link.until_minute)}`;
 
 // Sentences on some buckets of a link, each with its look.

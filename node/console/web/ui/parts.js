@@ -23,6 +23,7 @@ export const warning = (...content) => h("p.band.warning", icon("warning"), h("s
 export const hidden = (text) => h("span.for-readers", text);
 export const heads = (...cells) => h("thead", h("tr", cells.map((cell) => cell && h("th", { scope: "col", class: cell[1] }, cell[0]))));
 export const facts = (...rows) => h("dl.facts", rows.filter((row) => row?.[1]).map(([name, value]) => [h("dt", name), h("dd", value)]));
+export const clock = (minute) => [Math.floor(minute / 60), minute % 60].map((part) => String(part).padStart(2, "0")).join(":");
 
 // The boxes speak English in every language, so that their sentences can be searched for.
 export const english = (text) => h("span", { lang: "en" }, text);
