@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::chrono::seconds kOldStoreAnswersWithin{30};
 constexpr size_t kImportBucketsMax = 256, kOldBucketNameBytesMax = 255;  // of --bucket
-constexpr size_t kImportIdBytes = 8;
+constexpr size_t kImportIdBytes = 16;
 
 Result<rows::ImportRow> import_of(const Json& wish) {
   rows::ImportRow import;

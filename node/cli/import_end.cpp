@@ -9,13 +9,16 @@ namespace covey {
 namespace {
 
 // `risk`: empty if the node will refuse, so that nobody is asked in vain.
-int end_import(const CliOptions& options, const std::string& verb, const std::string& risk,
-               const std::string& told) {
+int end_import(const CliOptions& options, const std::vector<std::string>& wishes,
+               const std::string& risk, const std::string& told) {
   if (!options.yes && !risk.empty()) {
     fmt::print(stderr, "! {}\n", risk);
     if (!confirmed()) return kExitFailed;
   }
-  const Result<Json> done = ImportFollower(options).carry_out(verb, options.force);
+  ImportFollower follower(options);
+  Result<Json> done;
+  for (const std::string& verb : wishes)
+    if (done) done = follower.carry_out(verb, options.force);
   if (!done)
     return import_failed(done.error(), done.is(ErrorCode::kCancelled)
                                            ? "It goes on: covey import status shows how far it is."
@@ -28,8 +31,9 @@ int end_import(const CliOptions& options, const std::string& verb, const std::st
 }
 
 std::string risk_of_finish(const Json& state, bool force) {
-  std::string risk = fmt::format("After this {} is neither read nor written, and there is no way back.",
-                                 text_of(state, "address"));
+  std::string risk =
+      fmt::format("After this {} is neither read nor written, and there is no way back.",
+                  text_of(state, "address"));
   if (const uint64_t failed = number_of(state, "failed"); failed > 0)
     risk += fmt::format("\n! {} did not come: covey import status", human_count(failed, "key"));
   if (!force || has_all_bodies(state)) return risk;
@@ -46,10 +50,9 @@ int run_import_finish(const CliOptions& options, const ImportOptions& import) {
   const Json state = request_import(options, code);
   if (code != kExitOk) return code;
   const bool open = text_of(state, "phase") == "open";
-  return end_import(
-      options, "finish", open ? risk_of_finish(state, options.force) : "",
-      fmt::format("The import is finished. This cluster no longer needs {}.",
-                  text_of(state, "address")));
+  return end_import(options, {"finish"}, open ? risk_of_finish(state, options.force) : "",
+                    fmt::format("The import is finished. This cluster no longer needs {}.",
+                                text_of(state, "address")));
 }
 
 int run_import_cancel(const CliOptions& options, const ImportOptions& import) {
@@ -59,10 +62,15 @@ int run_import_cancel(const CliOptions& options, const ImportOptions& import) {
   const std::string phase = text_of(state, "phase");
   std::string risk = fmt::format("What came from {} is removed here. Nothing is removed there.",
                                  text_of(state, "address"));
-  if (phase == "closing") risk += "\n! The old store will never get the writes that still wait.";
-  return end_import(options, "cancel", phase == "open" ? "" : risk,
-                    "The import is cancelled. Users and keys that came with it stay: covey user "
-                    "list shows them.");
+  std::vector<std::string> wishes{"cancel"};
+  const bool hurries = phase == "closing" && options.force;
+  if (hurries) wishes.insert(wishes.begin(), "back");
+  if (hurries) risk += "\n! The old store will never get the writes that still wait.";
+  return end_import(
+      options, wishes,
+      hurries || phase == "names" || phase == "following" || phase == "closed" ? risk : "",
+      "The import is cancelled. Users and keys that came with it stay: covey user "
+      "list shows them.");
 }
 
 }  // namespace covey

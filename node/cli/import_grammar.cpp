@@ -23,19 +23,27 @@ class ImportGrammar {
          {json(),
           {"--wait", &import_.wait,
            "show progress until the names are here; after the switch, until all bodies are"}}},
-        {"pause", "stop the work in the background; clients still get every object",
-         run(run_import_pause), "covey import pause", {json()}},
+        {"pause",
+         "stop the work in the background; clients still get every object",
+         run(run_import_pause),
+         "covey import pause",
+         {json()}},
         {"resume", "go on after a pause", run(run_import_resume), "covey import resume", {json()}},
         set(),
         switch_over(),
-        {"check", "compare both stores; exits with 0 if nothing differs", run(run_import_check),
-         "covey import check", {json()}},
+        {"check",
+         "compare both stores; exits with 0 if nothing differs",
+         run(run_import_check),
+         "covey import check",
+         {json()}},
         {"back",
          "return to the old store: close the buckets here, and send it the last writes",
          run(run_import_back),
          "covey import back --run ./point-to-minio",
          {json(),
-          {"--run", &import_.run, "then run this shell command, which points the applications back"},
+          {"--run", &import_.run,
+           "then run this shell command, which points the applications back"},
+          force("also if the old store lacks writes that were made here"),
           yes()}},
         {"finish",
          "end the import and its way back; the old store is no longer needed",
@@ -46,7 +54,8 @@ class ImportGrammar {
          "before the switch or after `back`: remove what was imported; the old store keeps all",
          run(run_import_cancel),
          "covey import cancel",
-         {json(), force("also if the old store still lacks writes that were made here"), yes()}},
+         {json(), force("do not wait for a `back` that still sends writes to the old store"),
+          yes()}},
     };
     return group;
   }
@@ -110,13 +119,13 @@ class ImportGrammar {
   }
 
   CommandRow s3() const {
-    return {"s3", "start an import of the buckets of any S3 store, without its users",
-            run(run_import_s3),
-            "covey import s3 https://s3.example.net --key AK... --region eu-central-1 --bucket "
-            "photos",
-            start("the access key there; the command asks for its secret",
-                  {"--virtual-hosts", &import_.virtual_hosts,
-                   "put the bucket into the host's name"})};
+    return {
+        "s3", "start an import of the buckets of any S3 store, without its users",
+        run(run_import_s3),
+        "covey import s3 https://s3.example.net --key AK... --region eu-central-1 --bucket "
+        "photos",
+        start("the access key there; the command asks for its secret",
+              {"--virtual-hosts", &import_.virtual_hosts, "put the bucket into the host's name"})};
   }
 
   CommandRow folder() const {

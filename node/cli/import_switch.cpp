@@ -71,9 +71,10 @@ class ImportSwitch {
     const Result<Json> undone = follower_.wish("copy", false);
     std::string then = "The switch has not happened, and the old store is still the one in use.";
     if (maybe_pointed_)
-      then += fmt::format(" Applications that point here get 503: point them back to {}, or run "
-                          "covey import switch again.",
-                          text_of(before_, "address"));
+      then += fmt::format(
+          " Applications that point here get 503: point them back to {}, or run "
+          "covey import switch again.",
+          text_of(before_, "address"));
     if (!undone) then += "\nThe switch could not be called off: " + undone.error().message;
     return import_failed(why, then);
   }
@@ -130,19 +131,16 @@ int run_import_back(const CliOptions& options, const ImportOptions& import) {
   Json state = request_import(options, code);
   if (code != kExitOk) return code;
   const std::string address = text_of(state, "address"), phase = text_of(state, "phase");
-  if (!options.yes && phase == "open" && !flag_of(state, "no_way_back")) {
+  const bool loses = options.force || flag_of(state, "no_way_back");
+  if (!options.yes && (phase == "open" || (phase == "closing" && options.force))) {
     fmt::print(stderr,
-               "! The buckets close here for good, and {} gets the last writes. Applications get "
-               "503 until they point there.\n",
+               "! The buckets close here for good. Applications get 503 until they point to {}.\n",
                address);
+    if (loses) fmt::print(stderr, "! What was written here and is not there will be missing.\n");
     if (!confirmed()) return kExitFailed;
   }
   ImportFollower follower(options);
-  // An earlier command may have been interrupted.
-  const bool begun = phase == "closing" || phase == "closed";
-  auto closed = [](const Json& now) { return text_of(now, "phase") != "closing"; };
-  const Result<Json> done = begun ? follower.until(closed, std::chrono::milliseconds(100))
-                                  : follower.carry_out("back", false);
+  const Result<Json> done = follower.carry_out("back", options.force);
   if (!done)
     return import_failed(done.error(), done.is(ErrorCode::kCancelled)
                                            ? "It goes on. To wait for it: covey import back"
@@ -150,11 +148,12 @@ int run_import_back(const CliOptions& options, const ImportOptions& import) {
   const std::string hint = fmt::format("Point the applications to {} now.", address);
   if (!import.run.empty())
     if (const Status ran = follower.interruption().run(import.run); !ran)
-      return import_failed(ran.error(), "The old store has the last writes. " + hint);
+      return import_failed(ran.error(), "The buckets are closed here. " + hint);
   if (options.json) return print_json(*done), kExitOk;
-  fmt::print("The buckets are closed here, and the old store has the last writes.{}\n"
-             "Next: covey import cancel removes what was imported\n",
-             import.run.empty() ? " " + hint : "");
+  fmt::print(
+      "The buckets are closed here{}.{}\n"
+      "Next: covey import cancel removes what was imported\n",
+      loses ? "" : ", and the old store has the last writes", import.run.empty() ? " " + hint : "");
   return kExitOk;
 }
 

@@ -35,9 +35,9 @@ std::string survey_people(const Json& survey) {
   const std::string owner = terminal_text(text_of(survey, "owner"));
   const Json users = part_of(survey, "users");
   if (users.is_null())
-    return fmt::format("No users come. The buckets will belong to {}{}.\n", owner,
-                       flag_of(survey, "new_owner") ? ", a new user with the same key and secret"
-                                                    : "");
+    return fmt::format(
+        "No users come. The buckets will belong to {}{}.\n", owner,
+        flag_of(survey, "new_owner") ? ", a new user with the same key and secret" : "");
   return fmt::format(
       "{}, {}, {} and {} come along, with their secrets.\nThe root {} keeps its key and owns the "
       "buckets.\n",
@@ -84,13 +84,14 @@ std::string phase_text(const Json& import) {
   if (phase == "following") return "ready for the switch; " + bodies_text(import);
   if (phase == "open") return "the buckets are open; " + bodies_text(import);
   if (phase == "closing") return "the buckets are closed; the last writes go to the old store";
-  return "the buckets are closed, and the old store has the last writes";
+  return "the buckets are closed: the import has gone back to the old store";
 }
 
 std::string way_back_text(const Json& import) {
   const Json back = part_of(import, "way_back");
   if (flag_of(import, "no_way_back")) return "none: nothing is written to the old store";
-  if (!flag_of(back, "on")) return number_of(import, "opened_ms") == 0 ? "begins at the switch" : "";
+  if (!flag_of(back, "on"))
+    return number_of(import, "opened_ms") == 0 ? "begins at the switch" : "";
   const uint64_t waiting = number_of(back, "waiting"), failed = number_of(back, "failed");
   std::string text = "the old store gets what is written here, and is up to date";
   if (waiting + failed > 0)
@@ -137,7 +138,8 @@ std::string survey_text(const Json& survey) {
   std::string text = fmt::format(
       "{} at {} has {} with {}{} and {}\n\n", flag_of(survey, "minio") ? "MinIO" : "The store",
       text_of(survey, "address"), human_count(buckets.size(), "bucket"), exact ? "" : "more than ",
-      human_count(number_of(survey, "versions"), "version"), human_size(number_of(survey, "bytes")));
+      human_count(number_of(survey, "versions"), "version"),
+      human_size(number_of(survey, "bytes")));
   if (!buckets.empty()) text += survey_table(buckets) + "\n";
   text += survey_people(survey) + survey_notes(survey);
   text += fmt::format(

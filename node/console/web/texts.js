@@ -632,7 +632,7 @@ export default {
   "Applications use Covey. {percent} % of the files have come.": "Anwendungen nutzen Covey. {percent} % der Dateien sind da.",
   "The buckets are closed. The last changes go to the old store.":
     "Die Buckets sind geschlossen. Die letzten Änderungen gehen zum alten Speicher.",
-  "The old store has everything. Point the applications to it.": "Der alte Speicher hat alles. Stellen Sie die Anwendungen auf ihn um.",
+  "The buckets are closed. Point the applications to the old store.": "Die Buckets sind geschlossen. Stellen Sie die Anwendungen auf den alten Speicher um.",
   "The import is ending.": "Der Import wird beendet.",
   "not counted yet": "noch nicht gezählt",
   "Names and users": "Namen und Benutzer",

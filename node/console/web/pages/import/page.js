@@ -24,7 +24,7 @@ function headline(state) {
     opening: t("The buckets are about to open."),
     open: hasAllFiles(state) ? t("Applications use Covey, and all files have come.") : t("Applications use Covey. {percent} % of the files have come.", { percent }),
     closing: t("The buckets are closed. The last changes go to the old store."),
-    closed: t("The old store has everything. Point the applications to it."),
+    closed: t("The buckets are closed. Point the applications to the old store."),
     ending: t("The import is ending."),
   }[state.phase];
 }
@@ -97,7 +97,7 @@ export default function importPage(params, signal) {
           h("div.figures", filesText(state))))),
         copies && paceSection(state),
         (phase === "following" || phase === "open") && check.view(phase === "open" && hasAllFiles(state) && !checked),
-        phase !== "ending" && steps.wayBackSection(state),
+        phase !== "ending" && phase !== "closed" && steps.wayBackSection(state),
         manages && steps.endSection(state, checked))];
   }
 

@@ -1,0 +1,110 @@
+"""The page of the import, with a second cluster as the old store."""
+import json
+import os
+
+import pytest
+from browsing import Bucket, User, allow, expect, policy
+from local import LocalCluster, running, served
+
+
+@pytest.fixture(scope="module")
+def old(request):
+    yield from running(request, LocalCluster("old", nodes=1))
+
+
+def survey(tab, old, key):
+    tab.click("Import")
+    tab.page.get_by_label("Kind").select_option("s3")
+    tab.page.get_by_label("Address").fill(old.endpoint(1))
+    tab.page.get_by_label("Access key").fill(key[0])
+    tab.page.get_by_label("Secret").fill(key[1])
+    tab.click("See what would come")
+
+
+def test_only_those_with_the_actions_see_and_start_an_import(cluster, new_tab):
+    nobody, watcher = User(cluster, "admin"), User(cluster, policy(allow("covey:GetImport")))
+    tab = new_tab().sign_in(nobody.key)
+    expect(tab.control("Import")).to_have_count(0)
+    tab.open("import")
+    tab.shows("You may not see the import")
+    tab = new_tab().sign_in(watcher.key)
+    tab.click("Import")
+    tab.shows("There is no import")
+    assert nobody.api("import").status_code == 403
+    assert {watcher.api(name).status_code for name in ("survey-import", "start-import", "switch-import", "cancel-import")} == {403}
+
+
+def test_secrets_that_cannot_be_opened_are_refused(carol):
+    for sealed in ("no hex", "00" * 16, "00" * 21, "00" * 48):
+        answer = carol.api("survey-import", key="key", secrets=sealed)
+        assert (answer.status_code, answer.json()["message"]) == (400, "the sealed secrets cannot be opened; try again")
+
+
+def test_an_administrator_moves_in(cluster, old, tab, new_tab):
+    owner = User(old)
+    photos, files = Bucket(owner, "photos", versions=True), {f"<b>{n}</b>": os.urandom(200_000) for n in range(40)}
+    for key, body in files.items():
+        photos.put(key, body)
+    sent = []
+    tab.page.on("request", lambda request: sent.append(request.post_data or ""))
+
+    survey(tab, old, (owner.key[0], "wröng secret"))
+    expect(tab.page.get_by_role("alert")).to_contain_text("SignatureDoesNotMatch")
+    tab.page.get_by_text("More choices").click()
+    tab.page.get_by_label("Mbit/s at most").fill("0.2")
+    tab.check_looks("import-form")
+    survey(tab, old, owner.key)
+    tab.shows("40 files with 7.6\u00a0MiB would come.")
+    tab.check_looks("import-survey")
+    tab.click("Start the import")
+    tab.shows("Applications can switch to Covey now.")
+    assert not any(owner.key[1] in body for body in sent)
+
+    tab.click("Pause")
+    tab.shows("Paused.")
+    assert json.loads(cluster.covey(1, "import", "status", "--json").stdout)["paused"]
+    tab.click("Resume", "Prepare the switch", "Call the switch off", "Prepare the switch")
+    tab.shows("Now point the applications to Covey")
+    tab.check_looks("import-switch")
+    tab.click("Open the buckets")
+    tab.shows("% of the files have come.")
+    expect(tab.control("Finish the import")).to_be_disabled()
+    tab.shows("still to come.")
+    tab.check_looks("import")
+
+    watcher = new_tab(locale="de-DE").sign_in(User(cluster, policy(allow("covey:GetImport"))).key)
+    watcher.click("Import")
+    watcher.shows("Anwendungen nutzen Covey.")
+    expect(watcher.control("Anhalten")).to_have_count(0)
+    watcher.check_looks("import-german")
+
+    tab.click("Change the pace")
+    tab.page.get_by_label("Mbit/s at most").fill("")
+    tab.click("Save")
+    tab.shows("all files have come.")
+    photos.put("<i>late</i>")
+    tab.click("Compare both stores")
+    expect(tab.section("Check")).to_contain_text("photos/<i>late</i>")
+    tab.check_looks("import-check")
+    tab.click("Finish the import", "End the way back and finish")
+    tab.shows("Move in from another store")
+
+    old.kill(1)
+    here = cluster.client_of(*owner.key, 1, timeout=120)
+    assert {key: served(here.get_object, Bucket="photos", Key=key)["Body"].read() for key in files} == files
+    old.start(1)
+
+
+def test_an_administrator_goes_back_and_cancels(cluster, old, tab):
+    owner = User(old)
+    notes = Bucket(owner, "notes")
+    notes.put("first")
+    survey(tab, old, owner.key)
+    tab.click("Start the import", "Prepare the switch", "Open the buckets")
+    tab.shows("Applications use Covey")
+    served(cluster.client_of(*owner.key, 1, timeout=120).put_object, Bucket="notes", Key="second", Body=b"new")
+    tab.click("Go back to the old store", "Close the buckets")
+    tab.shows("Point the applications to the old store.")
+    assert notes.contents() == {"first": b"x", "second": b"new"}
+    tab.click("Cancel the import", "Remove what was imported")
+    tab.shows("Move in from another store")

@@ -1,0 +1,166 @@
+"""covey import folder."""
+import json
+import os
+import random
+import subprocess
+
+import pytest
+
+from local import wait_until
+from process import BINARY, OwnNode, certificate
+
+MIB = 1 << 20
+
+
+@pytest.fixture
+def folder(tmp_path):
+    (tmp_path / "files").mkdir()
+    return tmp_path / "files"
+
+
+def write(folder, files):
+    for name, body in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(body)
+
+
+def copy(cluster, folder, *options, code=0):
+    done = cluster.try_import("folder", str(folder), "--bucket", "files", "--json", *options)
+    assert done.returncode == code, done.stdout + done.stderr
+    return json.loads(done.stdout)
+
+
+def contents(s3):
+    keys = [one["Key"] for one in s3.list_objects_v2(Bucket="files").get("Contents", [])]
+    return {key: s3.get_object(Bucket="files", Key=key)["Body"].read() for key in keys}
+
+
+def command(cluster, folder, *options):
+    return [BINARY, "--config", os.path.join(cluster.dir, "node1", "covey.toml"), "import", "folder", str(folder), "--bucket", "files",
+            *options]
+
+
+def test_files_come_with_type_and_date_and_only_once(single, folder):
+    files = {"empty": b"", "a/b/Cat.JPG": os.urandom(70_000), "ä +%&?#<x>\n.txt": b"odd", "film.mp4": os.urandom(40 * MIB),
+             **{f"many/{n}": str(n).encode() for n in range(200)}}
+    write(folder, files)
+    os.utime(folder / "a/b/Cat.JPG", ns=(0, 1_500_000_000_250_000_000))
+    os.utime(folder / "film.mp4", (0, 1_400_000_000))
+    keys = single.covey(1, "key", "list", "--json").stdout
+
+    done = copy(single, folder)
+    assert (done["made"], done["sent"], done["sent_bytes"]) == (True, len(files), sum(map(len, files.values())))
+    assert contents(single.s3) == files
+    cat, film = (single.s3.head_object(Bucket="files", Key=key) for key in ("a/b/Cat.JPG", "film.mp4"))
+    assert (cat["ContentType"], cat["Metadata"]) == ("image/jpeg", {"mtime": "1500000000.25"})
+    assert (film["ContentType"], film["Metadata"], film["ETag"][-3:]) == ("video/mp4", {"mtime": "1400000000"}, '-3"')
+    assert single.covey(1, "key", "list", "--json").stdout == keys
+
+    (folder / "many/7").write_bytes(b"8")
+    os.utime(folder / "many/7", (0, 1))
+    done = copy(single, folder)
+    assert (done["made"], done["sent"], done["were_there"]) == (False, 1, len(files) - 1)
+    assert contents(single.s3) == {**files, "many/7": b"8"}
+
+
+def test_it_names_what_it_skips(single, folder):
+    write(folder, {"good": b"good"})
+    (folder / "link").symlink_to("good")
+    (folder / "loop").symlink_to(".")
+    os.mkfifo(folder / "pipe")
+    done = copy(single, folder, "--prefix", "in")
+    assert {one["path"]: one["why"] for one in done["some_skipped"]} == {
+        "link": "a symbolic link", "loop": "a symbolic link", "pipe": "a device, a pipe or a socket"}
+
+    write(folder, {os.fsdecode(b"caf\xe9"): b"", "/".join(["x" * 250] * 5): b"", "closed": b"", "locked/file": b""})
+    for name in ("closed", "locked"):
+        (folder / name).chmod(0)
+    powerless = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+    done = subprocess.run([*powerless, *command(single, folder, "--prefix", "in/")], text=True, capture_output=True)
+    (folder / "locked").chmod(0o700)
+    assert (done.returncode, done.stdout) == (1, "files: 0 files with 0 B sent, 1 there already, 7 skipped\n"), done.stderr
+    for said in ("caf?: the name is not UTF-8", "x: the key would have more than 1024 bytes", "closed: cannot be read: Permission denied",
+                 "locked/: cannot be read: Permission denied", "run the same command again"):
+        assert said in done.stderr
+    assert contents(single.s3) == {"in/good": b"good"}
+
+
+@pytest.mark.parametrize("changes", [False, True])
+def test_a_large_file_goes_on_after_a_kill_unless_it_has_changed(single, folder, changes):
+    body = random.randbytes(96 * MIB)
+    write(folder, {"large": body})
+    single.s3.create_bucket(Bucket="files")
+    foreign = single.s3.create_multipart_upload(Bucket="files", Key="large")["UploadId"]
+    keys = single.covey(1, "key", "list", "--json").stdout
+
+    def uploads():
+        return [one["UploadId"] for one in single.s3.list_multipart_uploads(Bucket="files").get("Uploads", [])]
+
+    def has_a_part():
+        return any(part["Size"] > MIB for upload in uploads()
+                   for part in single.s3.list_parts(Bucket="files", Key="large", UploadId=upload).get("Parts", []))
+
+    with subprocess.Popen(command(single, folder, "--bandwidth", "8MB")) as first:
+        try:
+            wait_until("a part is there", has_a_part)
+        finally:
+            first.kill()
+    if changes:
+        body = bytes(reversed(body))
+        write(folder, {"large": body})
+    done = copy(single, folder)
+    assert (done["sent_bytes"] == len(body)) == changes
+    assert contents(single.s3) == {"large": body}
+    assert uploads() == [foreign]
+    assert single.covey(1, "key", "list", "--json").stdout == keys
+
+
+def test_it_outlasts_a_restart_of_the_node(single, folder):
+    files = {f"{n}": os.urandom(100_000) for n in range(60)}
+    write(folder, files)
+    single.s3.create_bucket(Bucket="files")
+    with subprocess.Popen(command(single, folder, "--bandwidth", "1MB")) as running:
+        try:
+            wait_until("some are there", lambda: single.s3.list_objects_v2(Bucket="files")["KeyCount"])
+            single.kill(1)
+            single.start(1)
+            assert running.wait(600) == 0
+        finally:
+            running.kill()
+    assert contents(single.s3) == files
+
+
+def test_a_full_bucket_stops_it_with_the_reason(single, folder):
+    write(folder, {f"{n}": bytes(2000) for n in range(100)})
+    single.s3.create_bucket(Bucket="files", ObjectLockEnabledForBucket=True)
+    assert single.covey(1, "bucket", "quota", "files", "--bytes", "1000").returncode == 0
+    assert "quota" in copy(single, folder, code=1)["error"]
+    assert single.covey(1, "bucket", "quota", "files", "--none").returncode == 0
+    copy(single, folder)
+    assert len(contents(single.s3)) == 100
+
+
+def test_mistakes_change_nothing(single, folder):
+    assert single.covey(1, "key", "create", "--name", "bob").returncode == 0
+    for arguments, said in (([f"{folder}/missing"], "No such file"), ([f"{single.dir}/node1/meta"], "a folder of this node itself"),
+                            ([folder], "--owner USER"), ([folder, "--owner", "bop"], "did you mean bob"),
+                            ([folder, "--prefix", "../up"], "--prefix takes"), ([folder, "--bandwidth", "20"], "--bandwidth takes")):
+        assert said in single.refusal_of("folder", *map(str, arguments), "--bucket", "files")
+    assert "a bucket's name has" in single.refusal_of("folder", str(folder), "--bucket", "files/2019")
+    assert json.loads(single.covey(1, "bucket", "list", "--json").stdout) == []
+    assert copy(single, folder, "--owner", "bob")["owner"] == "bob"
+    assert "belongs to bob" in single.refusal_of("folder", str(folder), "--bucket", "files", "--owner",
+                                                 single.s3.list_buckets()["Owner"]["ID"])
+
+
+def test_it_reaches_a_node_whose_certificate_has_another_name(folder, tmp_path):
+    write(folder, {"file": b"body"})
+    authority, authority_key = certificate(tmp_path, "authority")
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
+                    "-subj", "/CN=s3.example.net", "-CA", authority, "-CAkey", authority_key, "-keyout", "node.key", "-out", "node.crt"],
+                   cwd=tmp_path, check=True, capture_output=True)
+    with OwnNode(tmp_path / "node", tls_certificate=f'"{tmp_path}/node.crt"', tls_key=f'"{tmp_path}/node.key"') as node:
+        node.start().new_key("owner")
+        done = subprocess.run([BINARY, "--config", node.config, "import", "folder", folder, "--bucket", "files"], text=True,
+                              capture_output=True)
+        assert done.stdout == "made the bucket files of owner\nfiles: 1 file with 4 B sent, 0 there already, 0 skipped\n", done.stderr
