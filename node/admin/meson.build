@@ -5,6 +5,6 @@ admin_lib = static_library('admin', run_command(together, 'admin',
   'metric_text.cpp', 'metrics.cpp', 'minio_info.cpp', 'old_metrics.cpp', 'own_numbers.cpp', 'peer_questions.cpp', 'policies_api.cpp', 'problems.cpp', 'process_metrics.cpp', 'quotas.cpp',
   'reply.cpp', 'request_metrics.cpp', 'room.cpp', 'rules.cpp', 'secret_api.cpp', 'secret_doubt.cpp', 'sizes.cpp', 'status_api.cpp', 'targets_api.cpp', 'trace_api.cpp', 'unserved.cpp',
   'upkeep_api.cpp', 'user_lists.cpp', 'user_names.cpp', 'users_api.cpp', check: true).stdout().split(),
-  include_directories: root_inc, dependencies: [base_dep, ring_dep, cluster_dep, proto_dep, objects_dep, block_repair_dep, http_dep, ops_dep, identity_dep, logs_dep, feed_dep, link_dep, events_api_dep, notify_dep, json_dep], override_options: seldom_run)
+  include_directories: root_inc, dependencies: [base_dep, ring_dep, cluster_dep, proto_dep, objects_dep, block_repair_dep, http_dep, ops_dep, identity_dep, logs_dep, feed_dep, link_dep, import_dep, events_api_dep, notify_dep, json_dep], override_options: seldom_run)
 admin_dep = declare_dependency(link_with: admin_lib, include_directories: root_inc,
-  dependencies: [base_dep, ring_dep, cluster_dep, proto_dep, objects_dep, block_repair_dep, http_dep, ops_dep, identity_dep, logs_dep, feed_dep, link_dep, events_api_dep, notify_dep, json_dep])
+  dependencies: [base_dep, ring_dep, cluster_dep, proto_dep, objects_dep, block_repair_dep, http_dep, ops_dep, identity_dep, logs_dep, feed_dep, link_dep, import_dep, events_api_dep, notify_dep, json_dep])

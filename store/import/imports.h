@@ -43,8 +43,8 @@ class Imports {
   // (the cluster's level), kAlreadyExists (another import, a link of its name, a bucket that exists
   // here), kInvalid (the old store does not answer, refuses, or lacks a bucket that is named).
   virtual Task<Status> may_start(rows::ImportRow import, TimePoint deadline) = 0;
-  // Sets `name`, `id`, `created_ms`, `wish` and `attempt`. REQUIRES: `owner` exists. Errors: as
-  // may_start().
+  // Sets `name`, `created_ms`, `wish`, `attempt`, and `id` if that is empty. REQUIRES: `owner`
+  // exists. Errors: as may_start().
   virtual Task<Status> start(rows::ImportRow import, TimePoint deadline) = 0;
   // Replaces ImportRow::old and ImportRow::fast: to pause, to resume, for another pace or key.
   virtual Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) = 0;

@@ -159,7 +159,8 @@ Task<Status> ImportService::may_start(rows::ImportRow import, TimePoint deadline
 
 Task<Status> ImportService::start(rows::ImportRow import, TimePoint deadline) {
   CO_TRY_STATUS(co_await may_start(import, deadline));
-  import.set_name(kImportName), import.set_id(deps_.runtime.rng.id<OperationId>().hex());
+  import.set_name(kImportName);
+  if (import.id().empty()) import.set_id(deps_.runtime.rng.id<OperationId>().hex());
   import.set_created_ms(deps_.runtime.clock.wall_now().ms);
   import.clear_wish(), import.clear_attempt(), import.clear_force();
   co_return co_await deps_.table.put(std::move(import), deadline);
