@@ -36,7 +36,8 @@ std::vector<std::string> split_path(std::string_view target) {
   return parts;
 }
 
-constexpr std::chrono::seconds kImportLookWithin{1};  // the look at the cluster's health waits for it
+constexpr std::chrono::seconds kImportLookWithin{
+    1};  // the look at the cluster's health waits for it
 
 // What requests get before this node serves S3.
 constexpr std::string_view kAtOnce = "";  // their answer
@@ -128,7 +129,8 @@ Admin::Admin(AdminSources sources)
       box_(std::move(sources.box)),
       trace_(clock_, sources.peers, view_) {}
 
-Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health, const ServedStore& store)
+Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health,
+                            const ServedStore& store)
     : names(store.users, store.iam),
       users(clock, names, {store.users, store.policies, store.objects, store.sizes, store.quotas}),
       buckets(clock, names,
@@ -139,11 +141,13 @@ Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const 
                          store.users, topology}),
       targets(clock, names, {store.events, store.objects.buckets(), topology}),
       events(clock, names, {store.events, store.objects.buckets(), topology}, store.region),
-      links({clock, topology, names, store.links, store.imports.imports, store.events, store.objects.buckets(),
-             store.users, store.policies, store.region, store.closed_buckets}),
+      links({clock, topology, names, store.links, store.imports.imports, store.events,
+             store.objects.buckets(), store.users, store.policies, store.region,
+             store.closed_buckets}),
       import_watch(clock, store.imports.imports, health),
       import({clock, store.imports, import_watch, store.links, names, store.users}),
-      folder({clock, names, store.users, store.session_keys, store.objects.buckets(), store.region, store.closed_buckets}) {}
+      folder({clock, names, store.users, store.session_keys, store.objects.buckets(), store.region,
+              store.closed_buckets}) {}
 
 void Admin::serve(const ServedStore& store) {
   store_ = std::make_unique<StoreApis>(clock_, topology_, health_, store);
@@ -152,7 +156,8 @@ void Admin::serve(const ServedStore& store) {
   numbers_.serve(store.losses,
                  [&sizes = store.sizes, &quotas = store.quotas, &users = store.users, &import] {
                    std::vector<Problem> all = quota_problems(sizes, quotas, users);
-                   for (Problem& one : import_problems(import.figures())) all.push_back(std::move(one));
+                   for (Problem& one : import_problems(import.figures()))
+                     all.push_back(std::move(one));
                    return all;
                  });
   activity_.serve(store.requests);

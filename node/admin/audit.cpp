@@ -58,8 +58,9 @@ std::string audit_line(const HttpRequest& request, std::string_view body,
   else if (std::string made = text_of(answer, "access_key"); !made.empty())
     line["access_key"] = made;
   // As lists show it: what was sent may hold a token.
-  const bool has_address =
-      target == "targets/add" || target == "links/add" || target == "links/set" || target == "import/survey" || target == "import/start" || target == "import/set";
+  const bool has_address = target == "targets/add" || target == "links/add" ||
+                           target == "links/set" || target == "import/survey" ||
+                           target == "import/start" || target == "import/set";
   if (has_address && response.status < 400) line["address"] = text_of(answer, "address");
   return dump(line);
 }

@@ -36,9 +36,10 @@ Task<HttpResponse> FolderApi::answer(Json wish) {
 Result<AccessKey> FolderApi::key_of(const std::string& user) const {
   for (const AccessKey& key : sources_.users.list())
     if (key.user_id == user) return key;
-  return fail(ErrorCode::kInvalid,
-              fmt::format("the bucket's owner {0} has no key: covey key create --name {0} --user {0}",
-                          sources_.names.name_of(user)));
+  return fail(
+      ErrorCode::kInvalid,
+      fmt::format("the bucket's owner {0} has no key: covey key create --name {0} --user {0}",
+                  sources_.names.name_of(user)));
 }
 
 Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string owner) {
@@ -46,10 +47,10 @@ Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string own
     std::set<std::string> ids;
     for (const AccessKey& key : sources_.users.list()) ids.insert(key.user_id);
     if (ids.size() != 1)
-      co_return fail(
-          ErrorCode::kInvalid,
-          ids.empty() ? "a new bucket needs an owner: make one with covey key create --name NAME"
-                      : "say who owns the new bucket: --owner USER; covey user list shows them");
+      co_return fail(ErrorCode::kInvalid,
+                     ids.empty()
+                         ? "a new bucket needs an owner: make one with covey key create --name NAME"
+                         : "say who owns the new bucket: --owner USER; covey user list shows them");
     owner = *ids.begin();
   }
   CO_TRY_STATUS(key_of(owner));

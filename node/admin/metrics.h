@@ -24,8 +24,8 @@ class Metrics {
         server_(std::move(server)) {}
 
   // This node serves S3 now. `levels`: of its store.
-  void serve(const SizeBook& sizes, std::function<Levels()> levels,
-             const RequestCounters& requests, const ImportWatch& import) {
+  void serve(const SizeBook& sizes, std::function<Levels()> levels, const RequestCounters& requests,
+             const ImportWatch& import) {
     sizes_ = &sizes, levels_ = std::move(levels), requests_ = &requests, import_ = &import;
   }
 

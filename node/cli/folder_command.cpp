@@ -72,7 +72,8 @@ class FolderImport {
   FolderImport(Runtime runtime, const FolderPlan& plan)
       : runtime_(runtime),
         plan_(plan),
-        sender_({runtime, plan.bucket, plan.pace.bytes_per_second(), [this] { return client(); }}) {}
+        sender_({runtime, plan.bucket, plan.pace.bytes_per_second(), [this] { return client(); }}) {
+  }
 
   void count(FolderWalk walk) {
     while (const std::optional<FolderEntry> entry = walk.next()) {
@@ -113,11 +114,11 @@ class FolderImport {
                  human_count(sent_, "file"), human_size(sender_.sent_bytes()), were_there_,
                  skipped_);
     std::fflush(stdout);
-    if (stopped_)
-      fmt::print(stderr, "covey: {}\n", terminal_text(stopped_->message));
+    if (stopped_) fmt::print(stderr, "covey: {}\n", terminal_text(stopped_->message));
     if (stopped_ || lost_ > 0)
-      fmt::print(stderr, "Not everything has come. When the cause is gone, run the same command "
-                         "again: it sends only what is missing.\n");
+      fmt::print(stderr,
+                 "Not everything has come. When the cause is gone, run the same command "
+                 "again: it sends only what is missing.\n");
     return stopped_ || lost_ > 0 ? kExitFailed : kExitOk;
   }
 
@@ -139,7 +140,8 @@ class FolderImport {
     remote.secret_key = text_of(reply.json, "secret_key");
     remote.session_token = text_of(reply.json, "token");
     client_ = std::make_shared<S3Client>(runtime_, std::move(remote));
-    renew_at_.ms = clock.wall_now().ms + static_cast<int64_t>(number_of(reply.json, "valid_s")) * 500;
+    renew_at_.ms =
+        clock.wall_now().ms + static_cast<int64_t>(number_of(reply.json, "valid_s")) * 500;
     co_return client_;
   }
   Result<AdminReply> ask_session() const {
@@ -183,7 +185,8 @@ class FolderImport {
     ++skipped_, lost_ += entry.lost ? 1 : 0;
     std::string path = terminal_text(entry.path);
     if (!is_utf8(path))
-      std::ranges::replace_if(path, [](unsigned char c) { return c > '~'; }, '?');
+      std::ranges::replace_if(
+          path, [](unsigned char c) { return c > '~'; }, '?');
     line_.clear();
     fmt::print(stderr, "skipped {}: {}\n", path, terminal_text(entry.skipped));
     if (some_skipped_.size() < kFolderSkipsKept)
@@ -200,8 +203,8 @@ class FolderImport {
   std::string progress_text() {
     uint64_t done = done_bytes_;
     for (const FolderSender::Progress& one : under_way_) done += one.done_bytes;
-    const std::string text = fmt::format("{} of {} files, {} of {}", sent_ + were_there_, all_files_,
-                                         human_size(done), human_size(all_bytes_));
+    const std::string text = fmt::format("{} of {} files, {} of {}", sent_ + were_there_,
+                                         all_files_, human_size(done), human_size(all_bytes_));
     const TimePoint now = runtime_.clock.now();
     const bool rests = outside_hours(plan_.pace, runtime_.clock.wall_now());
     // The pace counts from the last moment at which nothing was to send.
@@ -212,7 +215,8 @@ class FolderImport {
     const auto ms = static_cast<double>(ms_of(now - began_));
     const auto sent = static_cast<double>(sender_.sent_bytes() - sent_before_);
     if (ms < 1000 || sent == 0 || done >= all_bytes_) return text;
-    const double left_ms = std::clamp(static_cast<double>(all_bytes_ - done) / sent * ms, 1e3, 1e12);
+    const double left_ms =
+        std::clamp(static_cast<double>(all_bytes_ - done) / sent * ms, 1e3, 1e12);
     return fmt::format("{}, {}/s, about {} left", text,
                        human_size(static_cast<uint64_t>(sent / ms * 1000)),
                        human_span(static_cast<int64_t>(left_ms)));
@@ -264,7 +268,8 @@ int run_import_folder(const CliOptions& options, const ImportOptions& import) {
   const Json admitted = request(options, "POST", "/v1/folder", wish, code);
   if (code != kExitOk) return code;
   if (flag_of(admitted, "made") && !options.json)
-    fmt::print("made the bucket {} of {}\n", import.bucket, terminal_text(text_of(admitted, "owner")));
+    fmt::print("made the bucket {} of {}\n", import.bucket,
+               terminal_text(text_of(admitted, "owner")));
   std::fflush(stdout);
   if (outside_hours(plan->pace, WallTime{int64_t{1000} * ::time(nullptr)}))
     fmt::print(stderr, "waiting for the hours {}\n", import.hours);

@@ -58,9 +58,9 @@ Result<FileDigests> digests_of(int fd, uint64_t first, uint64_t bytes) {
 
 std::string mtime_text(const timespec& time) {
   const bool borrows = time.tv_sec < 0 && time.tv_nsec > 0;
-  std::string text =
-      fmt::format("{}{}.{:09}", time.tv_sec < 0 ? "-" : "", std::abs(time.tv_sec + (borrows ? 1 : 0)),
-                  borrows ? 1'000'000'000 - time.tv_nsec : time.tv_nsec);
+  std::string text = fmt::format("{}{}.{:09}", time.tv_sec < 0 ? "-" : "",
+                                 std::abs(time.tv_sec + (borrows ? 1 : 0)),
+                                 borrows ? 1'000'000'000 - time.tv_nsec : time.tv_nsec);
   text.erase(text.find_last_not_of('0') + 1);
   if (text.ends_with('.')) text.pop_back();
   return text;
@@ -223,8 +223,8 @@ Task<Status> FolderSender::send_in_parts(const Source& source, Progress& progres
   upload.there.bucket = source.bucket, upload.there.key = source.key;
   upload.part_bytes = std::max(kFolderPartBytes, source.size / (kLabelPart - 2) + 1);
   upload.count = static_cast<uint32_t>((source.size + upload.part_bytes - 1) / upload.part_bytes);
-  std::string label = hex_encode(
-      digest(DigestKind::kSha256, fmt::format("{} {} {}", source.inode, source.size, source.mtime)));
+  std::string label = hex_encode(digest(
+      DigestKind::kSha256, fmt::format("{} {} {}", source.inode, source.size, source.mtime)));
   label.resize(kFolderLabelBytes);
   CO_TRY_STATUS(co_await find_upload(upload, label));
   if (upload.there.id.empty()) {

@@ -39,7 +39,8 @@ Result<FolderWalk> FolderWalk::open(const std::string& folder, size_t key_bytes_
   for (const std::string& path : avoided)
     if (::stat(path.c_str(), &info) == 0) walk.avoided_.emplace_back(info.st_dev, info.st_ino);
   std::shared_ptr<DIR> top = open_folder(AT_FDCWD, folder.c_str(), 0);
-  if (!top) return fail(ErrorCode::kInvalid, fmt::format("the folder {} {}", folder, cannot_read()));
+  if (!top)
+    return fail(ErrorCode::kInvalid, fmt::format("the folder {} {}", folder, cannot_read()));
   if (::fstat(::dirfd(top.get()), &info) == 0 && walk.avoids(info))
     return fail(ErrorCode::kInvalid, folder + " is a folder of this node itself: name another one");
   walk.levels_.push_back({std::move(top), {}});

@@ -68,7 +68,8 @@ int run_import_check(const CliOptions& options, const ImportOptions& import) {
                 {"differences", check.differences}});
     return check.exit_code();
   }
-  fmt::print("{}; the sample had {}\n", check.conclude(), human_count(check.also, "body", "bodies"));
+  fmt::print("{}; the sample had {}\n", check.conclude(),
+             human_count(check.also, "body", "bodies"));
   if (check.differing > 0 && (before_switch || waits))
     fmt::print("What applications have written just now may still be on its way: check again.\n");
   if (check.differing == 0 && text_of(state, "phase") == "open" && has_all_bodies(state))

@@ -47,7 +47,8 @@ int run_link_check(const CliOptions& options, const LinkOptions& link) {
                link_text(state));
   Comparison check(options, "/v1/links/check", "only_there");
   for (const std::string& bucket : buckets)
-    if (code = check.compare({{"name", link.name}, {"bucket", bucket}}); code != kExitOk) return code;
+    if (code = check.compare({{"name", link.name}, {"bucket", bucket}}); code != kExitOk)
+      return code;
   print_link_check(options, link.name, check, unfinished);
   return check.exit_code();
 }

@@ -82,7 +82,8 @@ Task<Status> PlainUploads::find(const PlainEnds& ends, Upload& upload) {
     upload.upload.id = begun_[name].id;
   } else {
     co_await abandon(ends, key);
-    CO_TRY(const std::vector<UploadThere> open, co_await uploads_there(ends.client, ends.there, key));
+    CO_TRY(const std::vector<UploadThere> open,
+           co_await uploads_there(ends.client, ends.there, key));
     const std::string etag = hex_encode(digest(DigestKind::kMd5, upload.label));
     for (const UploadThere& other : open) {
       if (other.key != key) continue;
@@ -143,7 +144,8 @@ Task<Result<bool>> PlainUploads::send(const PlainEnds& ends, ObjectInfo object,
   for (size_t i = 0; i < kPartsAtOnce; ++i) senders.push_back(send_parts(ends, upload));
   CO_TRY_STATUS(co_await together(std::move(senders)));
 
-  const Status completed = co_await complete_there(ends.client, upload.upload, upload.parts, upload.sizes.size());
+  const Status completed =
+      co_await complete_there(ends.client, upload.upload, upload.parts, upload.sizes.size());
   if (!completed) {
     // Parts that the store does not accept would be offered again for ever.
     if (refusal_of(completed.error()).status == 400) co_await abandon(ends, name.second);

@@ -65,7 +65,9 @@ std::string path_of_call(const S3Call& call, bool bucket_in_path) {
 }  // namespace
 
 RequestSigner::RequestSigner(const S3Remote& remote, WallTime now)
-    : access_key_(remote.access_key), session_token_(remote.session_token), stamp_(signing_stamp(now)) {
+    : access_key_(remote.access_key),
+      session_token_(remote.session_token),
+      stamp_(signing_stamp(now)) {
   const std::string day = stamp_.substr(0, 8);
   const std::string region = remote.region.empty() ? "us-east-1" : remote.region;
   scope_ = fmt::format("{}/{}/s3/aws4_request", day, region);

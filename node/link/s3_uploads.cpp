@@ -45,8 +45,7 @@ Task<Result<PartsThere>> parts_there(S3Client& client, UploadThere upload, uint3
   for (size_t page = 0; page < kPartPagesMax; ++page) {
     S3Call call = upload_call("GET", upload);
     if (after > 0) call.query.emplace_back("part-number-marker", std::to_string(after));
-    CO_TRY(const XmlNode list,
-           co_await ask_document(client, std::move(call), "ListPartsResult"));
+    CO_TRY(const XmlNode list, co_await ask_document(client, std::move(call), "ListPartsResult"));
     const uint32_t before = after;
     for (const XmlNode& part : list.children) {
       const uint64_t number = listed_number(part, "PartNumber");
@@ -60,7 +59,8 @@ Task<Result<PartsThere>> parts_there(S3Client& client, UploadThere upload, uint3
   co_return parts;
 }
 
-Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::string bucket, std::string prefix) {
+Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::string bucket,
+                                                     std::string prefix) {
   S3Call call;
   call.bucket = bucket;
   call.query.emplace_back("uploads", "");
@@ -93,8 +93,7 @@ Task<Status> complete_there(S3Client& client, UploadThere upload, PartsThere par
   S3Call call = upload_call("POST", upload);
   call.headers.emplace_back("content-type", "application/xml");
   call.body = Blob::own(xml.take());
-  CO_TRY_STATUS(
-      co_await ask_document(client, std::move(call), "CompleteMultipartUploadResult"));
+  CO_TRY_STATUS(co_await ask_document(client, std::move(call), "CompleteMultipartUploadResult"));
   co_return Status();
 }
 
