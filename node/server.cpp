@@ -59,7 +59,7 @@ Task<Result<std::string>> bring_minio_users(Runtime runtime, Accounts& accounts,
 
 ServedImports served_imports(Runtime runtime, Storage& storage, const std::string& region) {
   Accounts& accounts = storage.accounts();
-  return {storage.imports(),
+  return {storage.imports(), accounts.session_keys(), runtime.rng,
           [runtime, &accounts, region](rows::ImportRow import) {
             return survey(runtime, accounts, region, std::move(import));
           },
@@ -385,7 +385,6 @@ Status Server::serve_s3() {
                  .users = storage_->accounts().users(),
                  .iam = storage_->accounts().iam(),
                  .policies = storage_->accounts().policies(),
-                 .session_keys = storage_->accounts().session_keys(),
                  .encryption = {storage_->accounts().encryption(), storage_->objects().rewrapper()},
                  .events = storage_->events(),
                  .links = storage_->links(),

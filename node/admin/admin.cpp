@@ -146,8 +146,8 @@ Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const 
              store.closed_buckets}),
       import_watch(clock, store.imports.imports, health),
       import({clock, store.imports, import_watch, store.links, names, store.users}),
-      folder({clock, names, store.users, store.session_keys, store.objects.buckets(), store.region,
-              store.closed_buckets}) {}
+      folder({clock, names, store.users, store.imports.session_keys, store.objects.buckets(),
+              store.region, store.closed_buckets}) {}
 
 void Admin::serve(const ServedStore& store) {
   store_ = std::make_unique<StoreApis>(clock_, topology_, health_, store);

@@ -63,7 +63,6 @@ struct ServedStore {
   Users& users;
   const Iam& iam;
   UserPolicies& policies;
-  SessionKeys& session_keys;
   ServedKeys encryption;
   Events& events;
   Links& links;

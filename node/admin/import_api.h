@@ -8,6 +8,7 @@
 #include "node/admin/import_watch.h"
 #include "node/admin/user_names.h"
 #include "node/import/survey.h"
+#include "store/iam/session_keys.h"
 #include "store/link/links.h"
 
 namespace covey {
@@ -15,6 +16,8 @@ namespace covey {
 // What the node has for imports. Everything outlives the admin API.
 struct ServedImports {
   Imports& imports;
+  SessionKeys& session_keys;  // for folders
+  Rng& rng;
   std::function<Task<Result<Survey>>(rows::ImportRow)> survey;
   // Brings MinIO's users, and returns the id that its root has here.
   std::function<Task<Result<std::string>>(rows::ImportRow)> bring_users;

@@ -1,7 +1,6 @@
 // covey import minio and s3: the survey, and the start. All that can be refused is tried before a
 // user is made.
 #include <fmt/format.h>
-#include <sodium.h>
 
 #include "node/admin/import_api.h"
 #include "node/admin/link_wish.h"
@@ -12,7 +11,6 @@ namespace {
 
 constexpr std::chrono::seconds kOldStoreAnswersWithin{30};
 constexpr size_t kImportBucketsMax = 256, kOldBucketNameBytesMax = 255;  // of --bucket
-constexpr size_t kImportIdBytes = 16;
 
 Result<rows::ImportRow> import_of(const Json& wish) {
   rows::ImportRow import;
@@ -33,12 +31,6 @@ Result<rows::ImportRow> import_of(const Json& wish) {
           fmt::format("give at most {} buckets; without --bucket all come", kImportBucketsMax));
   }
   return import;
-}
-
-std::string new_import_id() {
-  std::string bytes(kImportIdBytes, '\0');
-  randombytes_buf(bytes.data(), bytes.size());
-  return hex_encode(bytes);
 }
 
 Json survey_json(const Survey& found, std::optional<uint64_t> room_bytes) {
@@ -114,7 +106,7 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   json["started"] = starts;
   if (!starts) co_return json;
 
-  import.set_id(new_import_id());  // the users are marked with it
+  import.set_id(sources_.node.rng.id<OperationId>().hex());  // the users are marked with it
   if (import.users()) {
     CO_TRY(owner, co_await sources_.node.bring_users(import));
   } else if (owner.empty()) {

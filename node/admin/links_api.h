@@ -22,6 +22,9 @@ namespace covey {
 inline constexpr std::chrono::seconds kLinkRequestWithin{120};
 inline constexpr std::chrono::seconds kGreetedWithin{20};
 
+// Errors: kConflict (the link is the way back of an import, which alone may change it).
+Status check_not_way_back(const Imports& imports, const std::string& link);
+
 class LinksApi {
  public:
   struct Sources {
@@ -70,8 +73,6 @@ class LinksApi {
   // Empty `setting`: the bucket has no rules.
   Task<Status> store_rules(std::string bucket, std::string setting);
   Status check_level() const;
-  // Errors: kConflict (the link is the way back of an import, which alone may change it).
-  Status check_not_way_back(const std::string& link) const;
   TimePoint soon() const;
   static Error of_bucket(const std::string& bucket, const Error& error);
 

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/os/uv_loop.h"
 #include "node/cli/commands.h"
 #include "node/cli/progress_line.h"
 
@@ -31,7 +32,8 @@ class Comparison {
   const CliOptions& options_;
   const std::string target_;
   const char* const also_summed_;
-  ProgressLine progress_;
+  UvLoop clock_{"covey"};
+  ProgressLine progress_{clock_};
 };
 
 }  // namespace covey

@@ -233,7 +233,7 @@ class FolderImport {
   uint64_t sent_ = 0, were_there_ = 0, skipped_ = 0, lost_ = 0;
   Json some_skipped_ = Json::array();
 
-  ProgressLine line_;
+  ProgressLine line_{runtime_.clock};
   std::list<FolderSender::Progress> under_way_;  // one for each worker
   uint64_t done_bytes_ = 0;                      // of the files that have ended
   uint64_t looked_bytes_ = 0, sent_before_ = 0;
@@ -271,12 +271,12 @@ int run_import_folder(const CliOptions& options, const ImportOptions& import) {
     fmt::print("made the bucket {} of {}\n", import.bucket,
                terminal_text(text_of(admitted, "owner")));
   std::fflush(stdout);
-  if (outside_hours(plan->pace, WallTime{int64_t{1000} * ::time(nullptr)}))
-    fmt::print(stderr, "waiting for the hours {}\n", import.hours);
 
   ignore_sigpipe();
   CHECK(sodium_init() >= 0);
   UvLoop loop("covey");
+  if (outside_hours(plan->pace, loop.wall_now()))
+    fmt::print(stderr, "waiting for the hours {}\n", import.hours);
   UvPool pool("files", kFolderThreads);
   OsDisk disk(pool);
   OsRng rng;

@@ -26,13 +26,12 @@ Result<Json> ImportFollower::wish(const std::string& verb, bool force) const {
 
 Result<Json> ImportFollower::until(const std::function<bool(const Json&)>& reached,
                                    std::chrono::milliseconds every) {
-  ProgressLine progress;
-  for (auto well_at = std::chrono::steady_clock::now();;) {
+  ProgressLine progress(clock_);
+  for (TimePoint well_at = now();;) {
     const Result<Json> state = ask("GET", "/v1/import", {{"brief", true}});
     if (state && (text_of(*state, "phase") == "none" || reached(*state))) return state;
-    const auto now = std::chrono::steady_clock::now();
-    if (state && text_of(*state, "error").empty()) well_at = now;
-    if (now - well_at > kImportPatience) {
+    if (state && text_of(*state, "error").empty()) well_at = now();
+    if (now() - well_at > kImportPatience) {
       TRY_STATUS(state);
       return fail(ErrorCode::kInvalid, "the import does not go on: " + text_of(*state, "error"));
     }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "base/os/uv_loop.h"
 #include "node/cli/commands.h"
 #include "node/cli/interruption.h"
 
@@ -25,12 +26,14 @@ class ImportFollower {
   Result<Json> until(const std::function<bool(const Json&)>& reached,
                      std::chrono::milliseconds every);
 
+  TimePoint now() const { return clock_.now(); }
   Interruption& interruption() { return interruption_; }
 
  private:
   Result<Json> ask(const std::string& method, const std::string& target, const Json& body) const;
 
   const CliOptions& options_;
+  UvLoop clock_{"covey"};
   Interruption interruption_;
 };
 

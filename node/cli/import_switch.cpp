@@ -62,7 +62,7 @@ class ImportSwitch {
                  own_s3_endpoint(options_));
       TRY_STATUS(interruption.wait_for_enter());
     }
-    paused_at_ = std::chrono::steady_clock::now();
+    paused_at_ = follower_.now();
     return import_.run.empty() ? Status() : interruption.run(import_.run);
   }
 
@@ -80,7 +80,7 @@ class ImportSwitch {
   }
 
   int tell_done(const Json& state) const {
-    const int64_t paused_ms = ms_of(std::chrono::steady_clock::now() - paused_at_);
+    const int64_t paused_ms = ms_of(follower_.now() - paused_at_);
     if (options_.json) {
       Json json = state;
       json["paused_ms"] = paused_ms;
@@ -103,7 +103,7 @@ class ImportSwitch {
   ImportFollower follower_;
   std::optional<uint64_t> open_uploads_;
   bool maybe_pointed_ = false;
-  std::chrono::steady_clock::time_point paused_at_;
+  TimePoint paused_at_;
 };
 
 }  // namespace

@@ -9,16 +9,19 @@
 #include <chrono>
 #include <string>
 
+#include "base/async/clock.h"
+
 namespace covey {
 
 class ProgressLine {
  public:
-  ProgressLine() = default;
+  // `clock` outlives it.
+  explicit ProgressLine(const Clock& clock) : clock_(clock), logged_(clock.now()) {}
   ProgressLine(const ProgressLine&) = delete;
   ~ProgressLine() { clear(); }
 
   void show(std::string text) {
-    const auto now = std::chrono::steady_clock::now();
+    const TimePoint now = clock_.now();
     if (!terminal_ && now - logged_ < kLogEvery) return;
     logged_ = now, shown_ = terminal_;
     winsize window{};  // a line that wraps cannot be replaced
@@ -35,7 +38,8 @@ class ProgressLine {
   static constexpr std::chrono::seconds kLogEvery{30};
   const bool terminal_ = ::isatty(STDERR_FILENO) == 1;
   bool shown_ = false;
-  std::chrono::steady_clock::time_point logged_ = std::chrono::steady_clock::now();
+  const Clock& clock_;
+  TimePoint logged_;
 };
 
 }  // namespace covey
