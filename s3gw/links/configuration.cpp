@@ -6,6 +6,7 @@
 #include "s3gw/links/destination.h"
 #include "s3gw/links/rules_document.h"
 #include "s3gw/ops/reply.h"
+#include "store/import/import_table.h"
 
 namespace covey {
 namespace {
@@ -21,7 +22,8 @@ Result<std::string> link_meant(Call& call, const LinkTable& table, std::string_v
   if (earlier) return earlier->link();
   std::vector<std::string> usable;
   for (const LinkRef& link : table.list())
-    if (may_link(*link, call.bucket->owner)) usable.push_back(link->name());
+    if (may_link(*link, call.bucket->owner) && link->name() != kImportName)
+      usable.push_back(link->name());
   if (usable.size() == 1) return usable.front();
   if (usable.empty())
     return s3_error(S3Code::kInvalidRequest,
@@ -31,6 +33,17 @@ Result<std::string> link_meant(Call& call, const LinkTable& table, std::string_v
                   fmt::format("The bucket's owner may use several links: {}. End the Role in the "
                               "name of one, or name the destination as {}.",
                               fmt::join(usable, ", "), destination_arn("LINK", "BUCKET")));
+}
+
+// The way back of an import has the key of the old store's root, and has to carry every write. So
+// no client may aim it at another bucket, or take its rule away.
+Status check_no_way_back(const rows::LinkRules& rules) {
+  for (const auto& rule : rules.rules())
+    if (rule.link() == kImportName)
+      return s3_error(S3Code::kInvalidBucketState,
+                      "The link import is the way back to the old store, and only the import "
+                      "changes its rules. Wait for `covey import finish`.");
+  return {};
 }
 
 bool may_share_objects(const rows::LinkRules::Rule& a, const rows::LinkRules::Rule& b) {
@@ -72,6 +85,7 @@ ReplyTask get_link_rules(Call& call, Events& events) {
 
 ReplyTask put_link_rules(Call& call, Links& links, Events& events, const XmlNode& document) {
   const rows::LinkRules before = link_rules(*call.bucket);
+  CO_TRY_STATUS(check_no_way_back(before));
   CO_TRY(rows::LinkRules rules, read_link_rules(call, document, before));
   // A link may have been added or allowed a moment ago, through another node.
   CO_TRY_STATUS(co_await links.table().confirm(call.soon()));
@@ -81,6 +95,7 @@ ReplyTask put_link_rules(Call& call, Links& links, Events& events, const XmlNode
     CO_TRY(std::string link, link_meant(call, links.table(), rules.role(), earlier));
     rule.set_link(std::move(link));
   }
+  CO_TRY_STATUS(check_no_way_back(rules));
   CO_TRY_STATUS(check_priorities(rules));
   const TimePoint deadline = call.runtime().clock.after(kPrepareWithin);
   auto stored = co_await links.prepare(call.bucket.state(), std::move(rules), "", deadline);
@@ -92,6 +107,7 @@ ReplyTask put_link_rules(Call& call, Links& links, Events& events, const XmlNode
 }
 
 ReplyTask delete_link_rules(Call& call, Events& events) {
+  CO_TRY_STATUS(check_no_way_back(link_rules(*call.bucket)));
   std::optional<std::string> none;
   CO_TRY_STATUS(co_await keep_rules(call, events, kReplicationSetting, std::move(none)));
   // AWS answers 204, which MinIO's clients take for an error.

@@ -2,7 +2,7 @@
 import json
 import os
 
-from holdings import assert_same, holdings
+from holdings import assert_same, holdings, status_for
 from local import wait_until
 from sites import MIB, Site, become_equal, listed_versions, put_in_parts, set_tags
 
@@ -49,3 +49,17 @@ def test_events_name_old_ids(single, minio):
 
     wait_until("both changes are told", has_both)
     assert told == {("ObjectTagging:Put", ids[1]), ("ObjectRemoved:Delete", ids[0])}
+
+
+def test_no_client_changes_or_borrows_the_way_back(single, minio):
+    bucket, other = minio.bucket(versions=True), minio.bucket(versions=True)
+    single.begin(minio, "--fast")
+    single.switch()
+    here = single.s3_of(minio.key)
+    here.create_bucket(Bucket="later")
+    rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": f"arn:covey:s3::import:{other}"}}
+    for name in (bucket, "later"):
+        assert status_for(here.put_bucket_replication, Bucket=name, ReplicationConfiguration={"Role": "", "Rules": [rule]}) == 409
+    assert status_for(here.delete_bucket_replication, Bucket=bucket) == 409
+    here.put_object(Bucket=bucket, Key="k", Body=b"1")
+    wait_until("the write is in MinIO", lambda: status_for(minio.s3.head_object, Bucket=bucket, Key="k") == 200)
