@@ -156,8 +156,10 @@ class Surveyor {
     call.query.emplace_back("encoding-type", "url");
     const Result<XmlNode> uploads =
         co_await ask_document(client_, std::move(call), "ListMultipartUploadsResult");
-    if (uploads)
-      bucket.open_uploads = std::ranges::count(uploads->children, "Upload", &XmlNode::name);
+    // MinIO lists the uploads of all its buckets for each one.
+    for (size_t i = 0; uploads && i < uploads->children.size(); ++i)
+      if (const XmlNode& upload = uploads->children[i]; upload.name == "Upload")
+        bucket.open_uploads += upload_ids_.emplace(upload.value("UploadId")).second;
     co_return co_await count_page(index, "");
   }
 
@@ -258,6 +260,7 @@ class Surveyor {
   size_t next_bucket_ = 0;
   std::map<size_t, std::string> cursors_;  // of the buckets that have more pages
   std::map<std::string, std::set<std::string>> bucket_notes_;  // the buckets of each note
+  std::set<std::string> upload_ids_;
   nlohmann::json usage_;
   uint64_t listed_ = 0, far_ = 0;  // versions; those whose bodies do not come with the names
   bool tells_changes_ = false;

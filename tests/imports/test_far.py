@@ -25,8 +25,8 @@ def upload(s3, bucket, key, body, sizes, **options):
 
 
 def switch_with_far_bodies(cluster, minio, line):
-    """The bandwidth lets no body of 100 KB through before the pause. Returns a client."""
-    cluster.begin(minio, "--bandwidth", "1KB", "--fast", url=line.url)
+    """The bandwidth lets no body of 1 MiB through before the pause. Returns a client."""
+    cluster.begin(minio, "--bandwidth", "64kbit", "--fast", url=line.url)
     cluster.wait_for_names()
     cluster.imports("pause")
     cluster.switch()
