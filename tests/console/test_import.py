@@ -17,7 +17,7 @@ def survey(tab, old, key):
     tab.page.get_by_label("Kind").select_option("s3")
     tab.page.get_by_label("Address").fill(old.endpoint(1))
     tab.page.get_by_label("Access key").fill(key[0])
-    tab.page.get_by_label("Secret").fill(key[1])
+    tab.page.get_by_label("Secret", exact=True).fill(key[1])
     tab.click("See what would come")
 
 

@@ -24,6 +24,10 @@ def write(folder, files):
         (folder / name).write_bytes(body)
 
 
+def owner(cluster):
+    return cluster.s3.list_buckets()["Owner"]["ID"]
+
+
 def copy(cluster, folder, *options, code=0):
     done = cluster.try_import("folder", str(folder), "--bucket", "files", "--json", *options)
     assert done.returncode == code, done.stdout + done.stderr
@@ -48,7 +52,7 @@ def test_files_come_with_type_and_date_and_only_once(single, folder):
     os.utime(folder / "film.mp4", (0, 1_400_000_000))
     keys = single.covey(1, "key", "list", "--json").stdout
 
-    done = copy(single, folder)
+    done = copy(single, folder, "--owner", owner(single))
     assert (done["made"], done["sent"], done["sent_bytes"]) == (True, len(files), sum(map(len, files.values())))
     assert contents(single.s3) == files
     cat, film = (single.s3.head_object(Bucket="files", Key=key) for key in ("a/b/Cat.JPG", "film.mp4"))
@@ -68,7 +72,7 @@ def test_it_names_what_it_skips(single, folder):
     (folder / "link").symlink_to("good")
     (folder / "loop").symlink_to(".")
     os.mkfifo(folder / "pipe")
-    done = copy(single, folder, "--prefix", "in")
+    done = copy(single, folder, "--prefix", "in", "--owner", owner(single))
     assert {one["path"]: one["why"] for one in done["some_skipped"]} == {
         "link": "a symbolic link", "loop": "a symbolic link", "pipe": "a device, a pipe or a socket"}
 
@@ -149,8 +153,7 @@ def test_mistakes_change_nothing(single, folder):
     assert "a bucket's name has" in single.refusal_of("folder", str(folder), "--bucket", "files/2019")
     assert json.loads(single.covey(1, "bucket", "list", "--json").stdout) == []
     assert copy(single, folder, "--owner", "bob")["owner"] == "bob"
-    assert "belongs to bob" in single.refusal_of("folder", str(folder), "--bucket", "files", "--owner",
-                                                 single.s3.list_buckets()["Owner"]["ID"])
+    assert "belongs to bob" in single.refusal_of("folder", str(folder), "--bucket", "files", "--owner", owner(single))
 
 
 def test_it_reaches_a_node_whose_certificate_has_another_name(folder, tmp_path):
