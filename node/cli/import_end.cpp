@@ -50,6 +50,11 @@ int run_import_finish(const CliOptions& options, const ImportOptions& import) {
   const Json state = request_import(options, code);
   if (code != kExitOk) return code;
   const bool open = text_of(state, "phase") == "open";
+  // With --yes the node decides, by a count of its own.
+  if (open && !options.yes && !options.force && number_of(state, "far_versions") > 0)
+    return import_failed({ErrorCode::kInvalid, "it is too early: " + import_text(state)},
+                         "covey import status --wait waits for the bodies. --force removes the "
+                         "versions whose bodies have not come.");
   return end_import(options, {"finish"}, open ? risk_of_finish(state, options.force) : "",
                     fmt::format("The import is finished. This cluster no longer needs {}.",
                                 text_of(state, "address")));

@@ -8,6 +8,7 @@ namespace covey {
 namespace {
 
 constexpr std::chrono::milliseconds kWishAskedEvery{100};  // applications wait for a switch
+constexpr int kWishTries = 5;
 constexpr std::chrono::seconds kImportPatience{300};
 
 }  // namespace
@@ -17,11 +18,17 @@ Result<Json> ImportFollower::ask(const std::string& method, const std::string& t
   TRY(const Config config, load_config(find_config(options_.config)));
   TRY(AdminReply reply, ask_admin(config, method, target, body));
   if (reply.status == 200) return std::move(reply.json);
-  return fail(ErrorCode::kInvalid, text_of(reply.json, "message", "the node's answer is damaged"));
+  return fail(reply.status == 503 ? ErrorCode::kOverloaded : ErrorCode::kInvalid,
+              text_of(reply.json, "message", "the node's answer is damaged"));
 }
 
 Result<Json> ImportFollower::wish(const std::string& verb, bool force) const {
-  return ask("POST", "/v1/import/" + verb, force ? Json{{"force", true}} : Json());
+  // A node may die just when the applications have been pointed here. The same wish counts once.
+  for (int tries = 1;; ++tries) {
+    Result<Json> stored = ask("POST", "/v1/import/" + verb, force ? Json{{"force", true}} : Json());
+    if (!stored.is(ErrorCode::kOverloaded) || tries == kWishTries) return stored;
+    ::sleep(1);
+  }
 }
 
 Result<Json> ImportFollower::until(const std::function<bool(const Json&)>& reached,

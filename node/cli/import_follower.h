@@ -11,7 +11,8 @@
 
 namespace covey {
 
-// Errors of all: kCancelled (Ctrl-C), kUnavailable (no node answers), and kInvalid for the rest.
+// Errors of all: kCancelled (Ctrl-C), kUnavailable (this node does not answer), kOverloaded (too
+// few others do), and kInvalid for the rest.
 class ImportFollower {
  public:
   explicit ImportFollower(const CliOptions& options) : options_(options) {}

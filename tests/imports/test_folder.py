@@ -144,6 +144,18 @@ def test_a_full_bucket_stops_it_with_the_reason(single, folder):
     assert len(contents(single.s3)) == 100
 
 
+def test_a_bucket_may_encrypt_with_a_key_of_its_own(single, folder):
+    files = {"small": b"small", "large": os.urandom(17 * MIB)}
+    write(folder, files)
+    assert single.covey(1, "kms", "create", "archive").returncode == 0
+    single.s3.create_bucket(Bucket="files")
+    single.s3.put_bucket_encryption(Bucket="files", ServerSideEncryptionConfiguration={
+        "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "archive"}}]})
+    assert copy(single, folder)["sent"] == 2
+    assert copy(single, folder)["were_there"] == 2
+    assert contents(single.s3) == files
+
+
 def test_mistakes_change_nothing(single, folder):
     assert single.covey(1, "key", "create", "--name", "bob").returncode == 0
     for arguments, said in (([f"{folder}/missing"], "No such file"), ([f"{single.dir}/node1/meta"], "a folder of this node itself"),
