@@ -97,10 +97,14 @@ Task<Result<ListedPage>> OldListing::first_page_of(std::string key) {
   head.key = key;
   const Result<S3Reply> reply = co_await client_.call(std::move(head));
   if (!reply && refusal_of(reply.error()).status != 404) co_return old_failure(reply.error());
-  // It answers for a folder too.
-  if (!reply || reply->header("x-amz-version-id").empty()) co_return page;
-  co_return fail(ErrorCode::kInvalid,
-                 "the old store does not list this key among those that begin like it. Rename it");
+  // It answers for a folder too, which has no version.
+  const std::string_view version = reply ? reply->header("x-amz-version-id") : "";
+  if (version.empty() || version == "null") co_return page;
+  co_return fail(
+      ErrorCode::kInvalid,
+      fmt::format(
+          "the old store does not list the key {} among those that begin like it. Rename it there",
+          key));
 }
 
 Task<Result<std::vector<OldEntry>>> OldListing::entries_of(std::string key) {

@@ -107,8 +107,10 @@ Task<Result<S3Reply>> OldReads::read_despite_etag(Reading reading) {
   const OldName& name = reading.name;
   Result<S3Reply> reply = co_await send(reading, false);
   if (!reply) co_return co_await explain(reading, reply.error());
-  if (!minio_ && looks_like_md5(name.etag) && looks_like_md5(unquote_etag(reply->header("etag"))))
-    co_return changed_there();
+  const std::string_view sent = unquote_etag(reply->header("etag"));
+  // SeaweedFS holds If-Match against the current version, whichever one is asked for.
+  if (sent == name.etag) co_return reply;
+  if (!minio_ && looks_like_md5(name.etag) && looks_like_md5(sent)) co_return changed_there();
   OldListing listing(client_, minio_, name.bucket, !name.version.empty());
   CO_TRY(const OldKey listed, co_await listing.look_up(name.key));
   for (const OldVersion& version : listed.versions)

@@ -142,6 +142,10 @@ class Minio(OldStore):
 
 
 class SeaweedFs(OldStore):
+    def client(self, key):
+        """Of several first writes to a bucket, some can get 500."""
+        return s3_client(self.url, key, attempts=5)
+
     def command(self):
         identity = {"name": "root", "actions": ["Admin", "Read", "Write", "List", "Tagging"],
                     "credentials": [{"accessKey": self.key["access_key"], "secretKey": self.key["secret_key"]}]}
@@ -149,7 +153,16 @@ class SeaweedFs(OldStore):
                  for kind, more in (("", 0), (".grpc", 101))]
         return [program("weed"), "-logtostderr", "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3", *ports,
                 "-s3.port.iceberg=0", "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100",
+                "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock",
                 "-s3.config=" + self.write("s3.json", json.dumps({"identities": [identity]}))]
+
+    def wait_ready(self):
+        """It answers some seconds before it can store a body."""
+        super().wait_ready()
+        which = {"Bucket": self.bucket(), "Key": "k"}
+        wait_until("SeaweedFS stores a body", lambda: self.s3.put_object(Body=bytes(10_000), **which))
+        self.s3.delete_object(**which)
+        self.s3.delete_bucket(Bucket=which["Bucket"])
 
 
 class Garage(OldStore):

@@ -37,7 +37,7 @@ def test_applications_go_on_and_everything_is_the_same(cluster, old, record_prop
     with Applications(old, lambda bucket: old.key, kinds=(Logger, Cache, Uploader, *[Editor] * has_versions)) as applications:
         applications.write_more()
         assert "does not tell its changes" in cluster.begin(old, "--fast")
-        assert cluster.wait_for_names()["failed"] == 0
+        assert cluster.wait_for_names()["some_failed"] == []
         record_property("pause_s", round(pause := applications.switch(cluster), 1))
         print(f"writes paused for {pause:.1f} s")
         assert cluster.wait_for_bodies()["unproven"] == 0
@@ -61,6 +61,7 @@ def test_no_key_is_lost_where_a_store_lists_by_folders(single, old, versions):
     with ThreadPoolExecutor(4) as pool:
         written = sorted(pool.map(put, keys + ["d-1", "e", "g"] * 3 * versions))
     single.begin(old, "--fast")
+    assert single.wait_for_names()["some_failed"] == []
     single.switch()
     assert_same(sorted(version[:2] for version in listed(single.s3_of(old.key), bucket)), written)
     single.imports("check")
