@@ -178,12 +178,38 @@ def test_cors(mc, bucket, home):
     assert mc("cors", "get", name) == [{"status": "not found"}]
 
 
-def test_admin_names_the_command(plain, bucket):
+def test_admin_names_the_command(plain, bucket, home):
     """MinIO's own API is not there. What does the same is."""
-    wanted = [(["admin", "info", "covey"], "covey status"), (["admin", "user", "list", "covey"], "covey user list"),
-              (["admin", "user", "add", "covey", "somebody", "secret-of-his"], "covey key create"),
-              (["admin", "policy", "list", "covey"], "covey user policy"), (["quota", "info", f"covey/{bucket}"], "covey bucket quota"),
-              (["admin", "accesskey", "list", "covey"], "covey key list")]
-    for words, command in wanted:
-        said = plain(*words, by=refused)
-        assert "not S3" in said and command in said, said
+    (home / "policy.json").write_text('{"Version": "2012-10-17", "Statement": []}')
+    wanted = {
+        "user list covey": "covey user list", "user add covey somebody a-long-secret": "covey key create",
+        "user info covey somebody": "covey user show", "user remove covey somebody": "covey key delete",
+        "user disable covey somebody": "covey key delete", "user policy covey somebody": "covey user show",
+        "user svcacct add covey somebody": "covey key create", "user svcacct list covey somebody": "covey key list",
+        "user svcacct info covey KEY": "covey key list", "user svcacct remove covey KEY": "covey key delete",
+        "user svcacct disable covey KEY": "covey key delete", "accesskey list covey": "covey key list",
+        "policy list covey": "covey user policy list", f"policy create covey mine {home}/policy.json": "covey user policy put",
+        "policy info covey mine": "covey user policy get", "policy remove covey mine": "covey user policy delete",
+        "policy attach covey mine --user somebody": "covey user policy put", "policy detach covey mine --user somebody": "covey user policy delete",
+        "policy entities covey": "covey user list", "group add covey staff somebody": "aws iam add-user-to-group",
+        "group list covey": "aws iam list-groups", "group info covey staff": "aws iam get-group",
+        "group remove covey staff somebody": "remove-user-from-group", "group disable covey staff": "aws iam put-group-policy"}
+    for words, command in wanted.items():
+        said = plain("admin", *words.split(), by=refused)
+        assert "not S3" in said and command in said, f"{words}: {said}"
+    assert "covey bucket quota" in plain("quota", "info", f"covey/{bucket}", by=refused)
+
+
+def test_ready_ends(mc, plain):
+    for options in ((), ("--cluster-read",)):
+        assert mc("ready", "covey", *options)[-1]["healthy"]
+    assert "status=ok" in plain("ping", "covey", "--count", "1").decode()
+
+
+def test_admin_info(plain, cluster, nodes, home):
+    assert "covey:GetStatus" in plain("admin", "info", "covey", by=refused)
+    key = json.loads(cluster.covey(1, "key", "create", "--name", "watches", "--json").stdout)
+    assert cluster.covey(1, "user", "policy", "put", "watches", "covey-admin").returncode == 0
+    host = cluster.endpoint(1).replace("http://", f"http://{key['access_key']}:{key['secret_key']}@")
+    said = run([tool("mc"), "admin", "info", "covey"], nodes.environment(home, MC_HOST_covey=host)).decode()
+    assert said.count("Version: Covey") == len(cluster.nodes), said

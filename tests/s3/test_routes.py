@@ -68,7 +68,7 @@ def test_an_upload_needs_both(s3, wire, bucket):
 
 
 @pytest.mark.parametrize("method,path,command", [
-    ("GET", "v3/info", "covey status"), ("PUT", "v3/add-user", "covey key create"), ("GET", "v3/list-users", "covey user list"),
+    ("GET", "v3/storageinfo", "covey status"), ("PUT", "v3/add-user", "covey key create"), ("GET", "v3/list-users", "covey user list"),
     ("PUT", "v3/add-canned-policy", "covey user policy put"), ("POST", "v3/idp/builtin/policy/attach", "covey user policy put"),
     ("PUT", "v3/add-service-account", "covey key create"), ("POST", "v3/service", "systemctl restart covey"), ("GET", "v4/new", "covey --help")])
 def test_minios_admin_api_is_another(wire, method, path, command):
@@ -79,8 +79,25 @@ def test_minios_admin_api_is_another(wire, method, path, command):
     assert f"`{command}" in error["Message"]
 
 
+def test_minios_info_is_not_for_everybody(wire):
+    for answer in (wire.request("GET", "/minio/admin/v3/info"), wire.plain("GET", "/minio/admin/v3/info")):
+        error = json.loads(answer.body)
+        assert (answer.status, error["Code"]) == (403, "AccessDenied") and "`covey status`" in error["Message"]
+    assert json.loads(wire.request("GET", "/minio/admin/v3/info", secret="another").body)["Code"] == "SignatureDoesNotMatch"
+
+
 def test_a_bucket_may_be_called_minio(wire, s3, new_bucket):
     new_bucket("minio")
     s3.put_object(Bucket="minio", Key="admin/v3/info", Body=b"x")
     answer = wire.request("GET", "/minio/admin/v3/info")
     assert (answer.status, answer.body) == (200, b"x")
+    s3.put_object(Bucket="minio", Key="health/live", Body=b"y")
+    assert wire.request("GET", "/minio/health/live").body == wire.presigned("GET", "/minio/health/live").body == b"y"
+    assert (wire.plain("GET", "/minio/health/live").status, wire.plain("GET", "/minio/health/other").status) == (200, 403)
+
+
+@pytest.mark.parametrize("method", ["GET", "HEAD"])
+@pytest.mark.parametrize("check", ["live", "ready", "cluster", "cluster/read"])
+def test_minios_health_checks_need_no_signature(wire, method, check):
+    answer = wire.plain(method, f"/minio/health/{check}")
+    assert (answer.status, answer.body) == (200, b"")
