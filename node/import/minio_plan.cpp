@@ -296,7 +296,10 @@ class MinioPlanner {
   // False: the key stays behind.
   bool is_free_key(std::string_view kind, const std::string& name, const std::string& secret) {
     if (key_was_here(name)) {
-      if (!came_earlier(name, secret))
+      if (came_earlier(name, secret))
+        list("These keys are here from an earlier import, and keep the rights that they have here",
+             name);
+      else
         clash(fmt::format("The {} {} does not come: its access key is here already.", kind,
                           foreign_name(name)));
       return false;

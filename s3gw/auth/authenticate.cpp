@@ -133,14 +133,14 @@ Status check_signed_headers(const HttpRequest& request, const Claim& claim) {
   return {};
 }
 
-Status check_scope(const Claim& claim, const AuthSettings& settings) {
+Status check_scope(const Claim& claim, const Users& users, const AuthSettings& settings) {
   std::string lead = claim.presigned ? "Error parsing the X-Amz-Credential parameter; "
                                      : "The authorization header is malformed; ";
   const sigv4::Credential& given = claim.credential;
   auto malformed = [&](std::string what) { return s3_error(malformed_code(claim), lead + what); };
   const bool s3 = settings.service == "s3";
   // IAM has no region, and clients of STS sign for the one of whatever they are set to.
-  if (s3 && given.region != settings.region) {
+  if (s3 && !sigv4::takes_region(given, users, settings.region)) {
     return malformed("the region '" + given.region + "' is wrong; expecting '" + settings.region +
                      "'");
   }
@@ -407,7 +407,7 @@ Result<Authenticated> authenticate(const HttpRequest& request, const Users& user
   }
   TRY(Claim claim,
       authorization ? header_claim(request, *authorization) : query_claim(params, now));
-  TRY_STATUS(check_scope(claim, settings));
+  TRY_STATUS(check_scope(claim, users, settings));
   if (!claim.presigned) {
     int64_t skew = sigv4::parse_stamp(claim.stamp)->ms - now.ms;
     if (skew > kSkewMsMax || skew < -kSkewMsMax) {

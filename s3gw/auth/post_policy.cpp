@@ -217,7 +217,7 @@ Result<Identity> authenticate_post(const PostForm& form, const Users& users,
   if (*algorithm != sigv4::kAlgorithm || !credential || !sigv4::parse_stamp(*stamp)) {
     return s3_error(S3Code::kInvalidArgument, "The form's signature fields are malformed.");
   }
-  if (credential->region != settings.region || credential->service != "s3" ||
+  if (!sigv4::takes_region(*credential, users, settings.region) || credential->service != "s3" ||
       credential->terminator != "aws4_request") {
     return s3_error(S3Code::kAuthorizationHeaderMalformed,
                     "The authorization header is malformed; the region '" + credential->region +

@@ -155,10 +155,17 @@ std::optional<Credential> parse_credential(std::string_view text) {
     size_t slash = text.find('/');
     if ((slash == std::string_view::npos) != (i == 4)) return std::nullopt;
     *fields[i] = std::string(text.substr(0, slash));
-    if (fields[i]->empty()) return std::nullopt;
+    // MinIO's admin clients sign for no region.
+    if (fields[i]->empty() && fields[i] != &credential.region) return std::nullopt;
     if (i < 4) text.remove_prefix(slash + 1);
   }
   return credential;
+}
+
+bool takes_region(const Credential& credential, const Users& users, std::string_view region) {
+  if (credential.region == region || region.empty()) return true;
+  const auto key = users.find(credential.access_key);
+  return key && key->terms;
 }
 
 bool equal(std::string_view a, std::string_view b) {

@@ -7,6 +7,7 @@
 
 #include "base/async/clock.h"
 #include "base/core/result.h"
+#include "store/objects/users/users.h"
 
 namespace covey::sigv4 {
 
@@ -37,6 +38,9 @@ struct Credential {
   std::string scope() const { return day + "/" + region + "/" + service + "/" + terminator; }
 };
 std::optional<Credential> parse_credential(std::string_view text);
+// Whether it may sign for a store in `region`; empty: in any. Keys from MinIO may name any region,
+// as they could there.
+bool takes_region(const Credential& credential, const Users& users, std::string_view region);
 
 // Without telling by its time where the difference is.
 bool equal(std::string_view a, std::string_view b);

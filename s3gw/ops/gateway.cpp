@@ -90,7 +90,7 @@ static bool is_form(const Call& call) {
 AuthSettings auth_settings(const Call& call) {
   const GatewaySettings& gateway = call.gateway.settings();
   AuthSettings settings;
-  settings.region = gateway.region;
+  settings.region = call.for_minio_admin ? std::string() : gateway.region;
   settings.host_bucket = bucket_of_host(call.http.header("host").value_or(""), gateway);
   settings.session_keys = gateway.session_keys;
   settings.iam = gateway.iam;

@@ -275,6 +275,10 @@ def test_a_session_and_a_new_key_have_the_rules_of_their_user(single, minio):
     session = make("s3", aws_access_key_id=given["AccessKeyId"], aws_secret_access_key=given["SecretAccessKey"],
                    aws_session_token=given["SessionToken"], **where)
     assert (answer(session, "head_bucket", Bucket=bucket), answer(session, "put_object", Bucket=bucket, Key="k")) == ("allowed", "denied")
+    elsewhere = make("s3", aws_access_key_id="app", aws_secret_access_key=user["secret_key"], **where | {"region_name": "garage"})
+    elsewhere.meta.events.register_first("needs-retry.s3", lambda response, **_: seen.append(response[0].status_code))
+    seen = []
+    assert answer(elsewhere, "list_objects_v2", Bucket=bucket) == "allowed" and seen == [200]  # without being told the region
     further = single.s3_of(json.loads(covey(single, "key", "create", "--name", "app", "--user", "app", "--json")))
     further.create_bucket(Bucket="made-later")
     assert answer(single.s3_of(user), "put_object", Bucket="made-later", Key="k") == "allowed"
