@@ -12,8 +12,8 @@
 #include "node/admin/event_health.h"
 #include "node/admin/link_health.h"
 #include "node/import/minio_users.h"
-#include "node/join_box.h"
 #include "node/import/old_stores.h"
+#include "node/join_box.h"
 #include "node/link/carriers.h"
 #include "node/metadata_place.h"
 #include "node/node_metrics.h"
@@ -59,12 +59,17 @@ Task<Result<std::string>> bring_minio_users(Runtime runtime, Accounts& accounts,
 
 ServedImports served_imports(Runtime runtime, Storage& storage, const std::string& region) {
   Accounts& accounts = storage.accounts();
-  return {storage.imports(), accounts.session_keys(), runtime.rng,
+  return {storage.imports(),
+          accounts.session_keys(),
+          runtime.rng,
           [runtime, &accounts, region](rows::ImportRow import) {
             return survey(runtime, accounts, region, std::move(import));
           },
           [runtime, &accounts](rows::ImportRow import) {
             return bring_minio_users(runtime, accounts, std::move(import));
+          },
+          [runtime, &accounts](std::string import_id) {
+            return remove_minio_users(runtime, accounts, std::move(import_id));
           }};
 }
 

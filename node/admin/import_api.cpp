@@ -129,8 +129,19 @@ Task<Result<Json>> ImportApi::pass_on(std::string verb, bool force) {
   for (const auto& known : kImportWishes) {
     if (known.first != verb) continue;
     CO_TRY(const ImportRef import, co_await find());
+    bool with_users = known.second == rows::ImportRow::CANCEL && import->users();
+    if (with_users) {
+      // After a switch they may own objects that stay. A switch under way may outrun the wish.
+      CO_TRY(const ImportStatus now, co_await sources_.node.imports.status(soon()));
+      with_users = now.state.opened_ms() == 0 && (now.import->wish() != rows::ImportRow::SWITCH ||
+                                                  now.state.answered() >= now.import->attempt());
+    }
     CO_TRY(const uint64_t attempt,
            co_await sources_.node.imports.wish(known.second, force, soon()));
+    // A later import would not touch these users, so they would keep the rights of today.
+    if (with_users) {
+      CO_TRY_STATUS(co_await sources_.node.remove_users(import->id()));
+    }
     Json json;
     json["id"] = import->id(), json["attempt"] = attempt;
     co_return json;

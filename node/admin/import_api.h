@@ -21,6 +21,7 @@ struct ServedImports {
   std::function<Task<Result<Survey>>(rows::ImportRow)> survey;
   // Brings MinIO's users, and returns the id that its root has here.
   std::function<Task<Result<std::string>>(rows::ImportRow)> bring_users;
+  std::function<Task<Status>(std::string import_id)> remove_users;  // those that it has brought
 };
 
 class ImportApi {

@@ -113,8 +113,13 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
     CO_TRY(owner, co_await make_owner(import));
   }
   import.set_owner(owner);
-  CO_TRY_STATUS(
-      co_await imports.start(std::move(import), sources_.clock.after(kOldStoreAnswersWithin)));
+  const std::string id = import.id();
+  Status started =
+      co_await imports.start(std::move(import), sources_.clock.after(kOldStoreAnswersWithin));
+  // The next attempt has another id, and would take these users for the cluster's own.
+  if (const ImportRef now = imports.current(); !started && (!now || now->id() != id))
+    (void)co_await sources_.node.remove_users(id);
+  CO_TRY_STATUS(std::move(started));
   co_return json;
 }
 

@@ -74,10 +74,10 @@ int run_import_cancel(const CliOptions& options, const ImportOptions& import) {
   return end_import(
       options, wishes,
       hurries || phase == "names" || phase == "following" || phase == "closed" ? risk : "",
-      fmt::format("The import is cancelled. Its users and keys stay{}.",
-                  number_of(state, "opened_ms") == 0
-                      ? ""
-                      : ", and so do objects that were written here, with their buckets"));
+      number_of(state, "opened_ms") == 0
+          ? "The import is cancelled."
+          : "The import is cancelled. Its users and keys stay, and so do objects that were written "
+            "here, with their buckets.");
 }
 
 }  // namespace covey
