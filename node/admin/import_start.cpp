@@ -117,8 +117,9 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   Status started =
       co_await imports.start(std::move(import), sources_.clock.after(kOldStoreAnswersWithin));
   // The next attempt has another id, and would take these users for the cluster's own.
-  if (const ImportRef now = imports.current(); !started && (!now || now->id() != id))
-    (void)co_await sources_.node.remove_users(id);
+  const ImportRef now = imports.current();
+  const bool left_behind = !started && (!now || now->id() != id);
+  if (left_behind) (void)co_await sources_.node.remove_users(id);
   CO_TRY_STATUS(std::move(started));
   co_return json;
 }

@@ -33,6 +33,11 @@ Task<Result<MinioExport>> fetch_minio_export(Runtime runtime, S3Client& client) 
     co_return fail(ErrorCode::kInvalid,
                    "the store does not export its users, as MinIO has done since mid-2022. Import "
                    "with --no-users, or with covey import s3");
+  if (reply.error().message.find("empty actions") != std::string::npos)
+    co_return fail(
+        ErrorCode::kInvalid,
+        "MinIO cannot export its users, because this release of it cannot read back a "
+        "policy with NotAction. Rewrite that policy with Action, or import with --no-users");
   co_return tl::unexpected<Error>(std::move(reply).error());
 }
 

@@ -40,7 +40,7 @@ POLICIES = {
     "keeps-versions": [allow("*", "*"), deny("DeleteObjectVersion ListBucketVersions", "*")],
     "versions-only": [allow("GetObjectVersion DeleteObjectVersion ListBucketVersions GetObjectVersionTagging", "*")],
     "creates": [allow("CreateBucket", "new-*"), allow("ListAllMyBuckets", "*")],
-    "all-but": [{"Effect": "Allow", "NotAction": ["s3:DeleteObject", "s3:ForceDeleteBucket", "s3:CreateBucket"], "Resource": [ARN + "*"]}],
+    "no-force": [allow("Get* List* PutObject ForceDeleteBucket", "*"), deny("GetObjectT*", "*")],
     "by-tag": [allow("GetObject", "data/*", Condition={"StringEquals": {"s3:ExistingObjectTag/class": ["open"]}})],
     "by-address": [allow("GetObject", "data/*", Condition={"IpAddress": {"aws:SourceIp": ["127.0.0.0/8"]}}),
                    allow("PutObject", "data/*", Condition={"IpAddress": {"aws:SourceIp": ["192.0.2.0/24"]}})],
@@ -177,7 +177,9 @@ def test_every_key_has_the_rights_that_it_had(single, minio):
         for operation, arguments in requests(number, *versions):
             old, new = answer(there, operation, **arguments), answer(here, operation, **arguments)
             answers.append(old)
-            if old != new:
+            # Older releases of MinIO forget to ask for the right to set a legal hold.
+            forgotten = "ObjectLockLegalHoldStatus" in arguments and name in ("writeonly", "no-force", "narrow account of root", "narrow account of member")
+            if new != ("denied" if forgotten else old):
                 differences.append(f"{name}: {operation} {arguments}: MinIO {old}, Covey {new}")
     print(f"{len(clients)} senders, {len(answers)} requests, {answers.count('denied')} denied")
     assert not differences, "\n".join(differences)
@@ -190,8 +192,7 @@ def test_every_key_has_the_rights_that_it_had(single, minio):
 def test_no_right_reaches_beyond_the_buckets_from_minio(single, minio):
     own = single.bucket()
     theirs, admin = minio.bucket(), minio.user("boss", "consoleAdmin")
-    minio.policy("all-but", *POLICIES["all-but"])
-    keys = [minio.key, admin, minio.user("other", "all-but")]
+    keys = [minio.key, admin, minio.service_account(minio.key["access_key"])]
     single.begin(minio, "--fast")
     single.switch()
     for key in keys:
