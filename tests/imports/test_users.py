@@ -199,8 +199,9 @@ def test_no_right_reaches_beyond_the_buckets_from_minio(single, minio):
         s3 = single.s3_of(key)
         assert answer(s3, "list_buckets") == [theirs]
         assert answer(s3, "put_object", Bucket=own, Key="k") == "denied"
+    for user in (minio.key["access_key"], "boss"):
         for action in ("covey:ManageUsers", "covey:GetStatus", "iam:CreateUser"):
-            assert not json.loads(single.covey(1, "access", "explain", action, "*", "--user", key["access_key"], "--json").stdout)["allowed"]
+            assert not json.loads(single.covey(1, "access", "explain", action, "*", "--user", user, "--json").stdout)["allowed"]
     covey(single, "bucket", "allow", own, "--user", "boss", "--write")
     assert answer(single.s3_of(admin), "put_object", Bucket=own, Key="k") == "allowed"
     # Scripts ask for this with the root's key.
