@@ -131,6 +131,32 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
   co_return result;
 }
 
+bool RowWriter::knows_fence(PartitionId partition, const Ballot& ballot, const Fence& fence) const {
+  if (fence.bucket.is_zero()) return true;
+  const auto learnt = fences_learnt_.find({partition, fence.bucket});
+  return learnt != fences_learnt_.end() && learnt->second == ballot;
+}
+
+Task<Status> RowWriter::learn_fence(RegisterKey key, Ballot ballot, Fence fence,
+                                    TimePoint deadline) {
+  constexpr size_t kFencesLearntMax = 65'536;
+  const PartitionId partition = key.partition;
+  CO_TRY(const ReplicasRef at, calls_.replicas(partition));
+  Request request;
+  request.verb = Verb::kRead, request.want = Want::kRank;
+  request.key = std::move(key), request.fence = fence;
+  Replies replies;
+  Status asked;
+  if (!at->alone())
+    asked = co_await calls_.on_quorum(at, std::move(request), calls_.within(kAcceptStep, deadline),
+                                      replies);
+  if (asked.is(ErrorCode::kStale)) co_await raise_fence(partition, fence);
+  if (!asked) co_return asked;
+  if (fences_learnt_.size() >= kFencesLearntMax) fences_learnt_.clear();
+  fences_learnt_[{partition, fence.bucket}] = ballot;
+  co_return Status();
+}
+
 // Others know of a newer generation of the bucket. The fence did not reach this replica: it would
 // go on to take rows that no quorum takes, and gateways would never hear that the bucket has
 // changed.

@@ -5,6 +5,8 @@
 // pinned: whoever comes next prepares above and learns.
 #pragma once
 
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "store/register/attempt.h"
@@ -48,6 +50,13 @@ class RowWriter {
   // The same for a state in doubt on which something is to rest: `state` is then the chosen one.
   Task<Attempt<void>> commit(RegisterKey key, KeyState& state, Ballot ballot, TimePoint deadline);
 
+  // This replica may have missed a fence while it was away. It would then take a row that all
+  // others refuse, and the next holder would find that row and commit it. So a quorum is asked
+  // before the first write to a bucket under a ballot.
+  bool knows_fence(PartitionId partition, const Ballot& ballot, const Fence& fence) const;
+  // Errors: kStale (the generation is fenced out), kUnavailable.
+  Task<Status> learn_fence(RegisterKey key, Ballot ballot, Fence fence, TimePoint deadline);
+
  private:
   Task<SendResult> send(Request accept, TimePoint deadline);
   // The same for a feed row, or a head with a change row.
@@ -66,6 +75,7 @@ class RowWriter {
   Holdings& holdings_;
   CommitNotices& notices_;
   const TableSet& tables_;
+  std::map<std::pair<PartitionId, BucketId>, Ballot> fences_learnt_;  // up to kFencesLearntMax
 };
 
 }  // namespace covey

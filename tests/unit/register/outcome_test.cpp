@@ -193,12 +193,13 @@ TEST_CASE("a holder that missed a fence hears of it with the first write that th
   };
   Fence fence;
   fence.bucket.bytes[0] = 1;
+  fence.generation = 1;
+  Mutation first = NumberTable::put(3), old = NumberTable::put(1);
+  first.fence = old.fence = fence;
+  REQUIRE(three.loop.run(three.write(Three::kA, first)).has_value());
   fence.generation = 2;
   auto& b = *three.node(Three::kB).now->service;
   REQUIRE(three.loop.run(b.fence(0, fence, three.loop.after(milliseconds(1000)))).has_value());
-  Mutation old = NumberTable::put(1);
-  old.fence = fence;
-  old.fence.generation = 1;
   three.begin();
   EXPECT_FALSE(three.loop.run(three.write(Three::kA, old)).has_value());
   EXPECT(three.loop.run(three.write(Three::kA, old)).is(ErrorCode::kStale));
@@ -207,6 +208,25 @@ TEST_CASE("a holder that missed a fence hears of it with the first write that th
   fresh.fence = fence;
   EXPECT(three.loop.run(three.write(Three::kA, fresh)).has_value());
   EXPECT(three.read(Three::kA) == 2);
+}
+
+TEST_CASE("a holder that missed a fence before its first write to the bucket takes no old row") {
+  Three three;
+  three.holds(Three::kA);
+  const auto before = three.read(Three::kA);
+  three.fate = [](int, int to, bool reply, Verb verb) -> Delays {
+    return !reply && verb == Verb::kFence && to == Three::kA ? lost() : in_ms(1);
+  };
+  Fence fence;
+  fence.bucket.bytes[0] = 1;
+  fence.generation = 2;
+  auto& b = *three.node(Three::kB).now->service;
+  REQUIRE(three.loop.run(b.fence(0, fence, three.loop.after(milliseconds(1000)))).has_value());
+  Mutation old = NumberTable::put(7);
+  old.fence = fence;
+  old.fence.generation = 1;
+  EXPECT(three.loop.run(three.write(Three::kA, old)).is(ErrorCode::kStale));
+  EXPECT(three.read(Three::kA) == before);
 }
 
 TEST_CASE("a fence that no quorum confirmed in time still reaches every replica") {
