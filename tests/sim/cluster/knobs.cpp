@@ -117,6 +117,32 @@ void draw_links(SimRng rng, const std::string& only, Knobs& knobs) {
   links.old_doubts = !links.late && !knobs.events && knobs.nodes >= 3 && rng.chance(0.3);
 }
 
+void draw_import(SimRng rng, const std::string& only, Knobs& knobs) {
+  ImportKnobs& import = knobs.import;
+  import.drawn = rng.chance(0.2) || only == "import";
+  if (!import.drawn) return;
+  for (bool* each : {&import.follow, &import.odd_ids, &import.odd_dates, &import.new_settings,
+                     &import.fast, &import.early_clients})
+    *each = rng.chance(0.5);
+  import.details = rng.chance(0.7), import.part_sizes = rng.chance(0.7);
+  import.unsorted = rng.chance(0.3);
+  if (rng.chance(0.6)) import.page_keys = 1 + rng.below(3);
+  import.way_back = rng.chance(0.6);
+  if (rng.chance(0.1)) import.end = ImportKnobs::End::kCancel;
+  if (import.way_back && rng.chance(0.25)) import.end = ImportKnobs::End::kBack;
+  import.pauses = rng.chance(0.3);
+  if (rng.chance(0.5)) import.bytes_per_second = (knobs.huge > 0 ? 200 : 10) * kKiB;
+  // The pieces of a body are kept as an upload, which has to outlast their coming. It expires at
+  // the next look of a node whose clock is years ahead, as with `versions`.
+  if (knobs.versions) import.bytes_per_second = 0, knobs.reclaim_pause = Knobs().reclaim_pause;
+  if (import.bytes_per_second > 0 || knobs.has(Fault::kClockJump))
+    knobs.upload_expiry = Knobs().upload_expiry;
+  import.only_readers = rng.chance(0.15);
+  import.strays = knobs.nodes >= 3 && rng.chance(0.5);
+  import.settings.pass_pause = std::chrono::seconds(2 + rng.below(28));
+  if (rng.chance(0.4)) import.settings.awaited_bytes = 16 * kKiB;
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -180,6 +206,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.versions = SimRng(seed).split("versions").chance(0.4) || only == "versions";
   draw_events(SimRng(seed).split("events"), only, knobs);
   draw_links(SimRng(seed).split("links"), only, knobs);
+  draw_import(SimRng(seed).split("import"), only, knobs);
   return knobs;
 }
 
@@ -205,6 +232,27 @@ std::string LinkKnobs::describe() const {
   return text;
 }
 
+std::string ImportKnobs::describe() const {
+  std::string text = end == End::kFinish ? "finished" : end == End::kBack ? "back" : "cancelled";
+  const std::pair<bool, const char*> all[] = {{follow, "follow"},
+                                              {details, "details"},
+                                              {part_sizes, "part sizes"},
+                                              {unsorted, "unsorted"},
+                                              {odd_ids, "odd ids"},
+                                              {odd_dates, "odd dates"},
+                                              {new_settings, "new settings"},
+                                              {way_back, "way back"},
+                                              {fast, "fast"},
+                                              {pauses, "pauses"},
+                                              {bytes_per_second > 0, "slow"},
+                                              {early_clients, "early clients"},
+                                              {only_readers, "only readers"},
+                                              {strays, "strays"}};
+  for (const auto& [on, name] : all)
+    if (on) text += fmt::format(", {}", name);
+  return text;
+}
+
 std::string Knobs::describe() const {
   std::string text = fmt::format(
       "{} nodes, {} zones, {} clients x {} operations on {} keys{}; loss {:.2f}, "
@@ -222,6 +270,7 @@ std::string Knobs::describe() const {
   if (!changes.empty()) text += fmt::format("; {} machines, changes:", machines);
   for (Change change : changes) text += fmt::format(" {}", change_name(change));
   if (links.sites > 0) text += "; links: " + links.describe();
+  if (import.drawn) text += "; import: " + import.describe();
   return text;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/async/clock.h"
 #include "base/core/limits.h"
+#include "store/import/settings.h"
 #include "store/link/settings.h"
 #include "store/sync/row_sync.h"
 #include "tests/sim/sim_net.h"
@@ -78,6 +79,31 @@ struct LinkKnobs {
   std::string describe() const;
 };
 
+// An import from another store (import_load.h).
+struct ImportKnobs {
+  bool drawn = false;
+  // ---- the old store
+  bool follow = false;        // it tells of its changes
+  bool details = false;       // its listings show changes of tags and locks
+  bool part_sizes = false;    // it tells how an object was uploaded
+  bool unsorted = false;      // it does not list by key
+  bool odd_ids = false;       // its version ids have any form
+  bool odd_dates = false;     // dates are equal, fall, or lie in the future
+  bool new_settings = false;  // buckets are made, and their versioning changes, under the import
+  size_t page_keys = 1000;
+  // ---- the operator
+  enum class End { kFinish, kBack, kCancel } end = End::kFinish;  // kCancel: without a switch
+  bool way_back = false, fast = false;
+  bool pauses = false;  // from before the switch until the clients here have ended
+  uint64_t bytes_per_second = 0;
+  // ---- here
+  bool early_clients = false;  // they wait for the opening
+  bool only_readers = false;
+  bool strays = false;  // import_strays.h
+  ImportSettings settings;
+  std::string describe() const;
+};
+
 struct Knobs {
   // ---- the cluster
   size_t nodes = 3;
@@ -109,6 +135,7 @@ struct Knobs {
   // The buckets have subscribers (events_load.h); among them a watcher; with too little room.
   bool events = false, watched = false, small_backlog = false;
   LinkKnobs links;
+  ImportKnobs import;
   bool encrypt = false;  // all bodies; their key is rotated now and then
   double huge = 0;       // bodies of several blocks; multipart uploads of several parts
   // ---- what goes wrong

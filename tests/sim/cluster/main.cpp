@@ -6,7 +6,8 @@
 //
 // --log: what the nodes say of themselves, too. --twice runs each seed two times and compares the
 // histories' hashes; --fault has that fault only (knobs.cpp; "network": loss, delay and the like).
-// --with-links passes over the seeds that draw no links, and does not count them.
+// --with-links passes over the seeds that draw no links, and does not count them; --with-import
+// likewise.
 #include <sodium.h>
 
 #include <cstdlib>
@@ -25,7 +26,7 @@ using Unsigned = unsigned long long;
 struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
-  bool twice = false, with_links = false;
+  bool twice = false, with_links = false, with_import = false;
   std::string fault, bug;
 };
 
@@ -49,6 +50,8 @@ Args parse(int argc, char** argv) {
       args.twice = true;
     } else if (arg == "--with-links") {
       args.with_links = true;
+    } else if (arg == "--with-import") {
+      args.with_import = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -56,7 +59,7 @@ Args parse(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
-                   "[--fault NAME] [--with-links]\n",
+                   "[--fault NAME] [--with-links] [--with-import]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -67,8 +70,11 @@ Args parse(int argc, char** argv) {
 
 // The first one from `seed` on that is to be run.
 uint64_t next_seed(uint64_t seed, const Args& args) {
-  while (args.with_links && Knobs::draw(seed, args.fault).links.sites == 0) ++seed;
-  return seed;
+  for (;; ++seed) {
+    const Knobs knobs = Knobs::draw(seed, args.fault);
+    if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn))
+      return seed;
+  }
 }
 
 struct Totals {
@@ -138,6 +144,11 @@ int run(const Args& args) {
   std::printf("subscribers heard %llu events\n", static_cast<Unsigned>(c.events));
   std::printf("links made %llu requests; at the end %llu versions from other sites read\n",
               static_cast<Unsigned>(c.link_requests), static_cast<Unsigned>(c.replicas));
+  std::printf(
+      "%llu imports opened, and asked for %llu bodies; their check compared %llu versions; at the "
+      "end %llu objects read\n",
+      static_cast<Unsigned>(c.switches), static_cast<Unsigned>(c.old_reads),
+      static_cast<Unsigned>(c.compared), static_cast<Unsigned>(c.imported));
   std::printf(
       "damage: %llu bits flipped, %llu files cut, %llu writes misdirected, %llu metadata rows "
       "spoilt; %llu copies were found bad, %llu fetched for them; at the end %llu copies read, "

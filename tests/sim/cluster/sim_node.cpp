@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "store/objects/imported/old_store.h"
+
 namespace covey::sim {
 namespace {
 
@@ -116,6 +118,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.resync.every = node_.resync_every;
   tuning.unsettled_max = node_.unsettled_max;
   tuning.links = node_.links;
+  tuning.imports = node_.imports;
   storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, *peers_,
                                        *cluster_, boot_, tuning);
   for (const std::string& dir : node_.config.data_dirs) {
@@ -156,8 +159,11 @@ Task<void> Incarnation::serve_when_ready() {
     ready = co_await cluster_->wait_ready(runtime_.clock.after(1s));
   if (scope_.stop_requested()) co_return;
   storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); },
-                  [this](LinkRef, CarrierDeps deps) { return node_.make_carrier(*this, deps); },
-                  {});
+                  [this](const LinkRef& link, CarrierDeps deps) {
+                    return (link->plain() ? node_.make_plain_carrier : node_.make_carrier)(*this,
+                                                                                           deps);
+                  },
+                  [this](const rows::ImportRow&) { return node_.make_old_store(*this); });
   cluster_->own().set_space(node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

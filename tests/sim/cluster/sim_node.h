@@ -118,6 +118,9 @@ class SimNode {
   std::function<std::unique_ptr<EventSink>(Incarnation&, const rows::TargetRow&)> make_sink;
   // For links. Empty: the world has none.
   std::function<std::unique_ptr<Carrier>(Incarnation&, CarrierDeps)> make_carrier;
+  // For an import, and its way back. Empty: the world has none.
+  std::function<std::unique_ptr<OldStore>(Incarnation&)> make_old_store;
+  std::function<std::unique_ptr<Carrier>(Incarnation&, CarrierDeps)> make_plain_carrier;
   // A node here has adopted a layout.
   std::function<void(const LayoutState&)> on_layout = [](const LayoutState&) {};
 
@@ -136,6 +139,7 @@ class SimNode {
   uint64_t journal_file_bytes = 0;
   size_t unsettled_max = kUnsettledMax;
   LinkSettings links;
+  ImportSettings imports;
   Config config;
   ClusterSecret secret;
   MemoryRows rows;  // what LMDB holds

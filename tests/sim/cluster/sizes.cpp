@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "proto/rows.pb.h"
@@ -100,6 +101,12 @@ Task<std::string> missized(std::shared_ptr<Incarnation> at, std::set<BucketId> w
   if (!sizes.silent.empty())
     co_return fmt::format("{} partitions told nothing", sizes.silent.size());
   for (const BucketId& id : without) sizes.buckets.erase(id);
+  // The uploads of a deleted bucket stay until they expire.
+  std::erase_if(sizes.buckets, [&](const auto& one) {
+    const auto is_it = [&one](const BucketRef& bucket) { return bucket->id == one.first; };
+    return one.second == Usage{.uploads = one.second.uploads} &&
+           std::none_of(buckets->begin(), buckets->end(), is_it);
+  });
   co_return difference(sizes.buckets, found);
 }
 

@@ -9,6 +9,7 @@
 #include "tests/sim/cluster/endangered.h"
 #include "tests/sim/cluster/events_load.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/import_load.h"
 #include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/operator.h"
 #include "tests/sim/cluster/recovery.h"
@@ -64,6 +65,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->unsettled_max = knobs.unsettled_max;
     nodes.back()->reclaim_pause = knobs.reclaim_pause;
     nodes.back()->links = knobs.links.settings;
+    nodes.back()->imports = knobs.import.settings;
     nodes.back()->config.upload_expiry = knobs.upload_expiry;
     nodes.back()->config.memory_cap_bytes = knobs.memory_cap_bytes;
     if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;
@@ -139,11 +141,16 @@ std::vector<SimNode*> World::in_service() const {
 
 bool World::run() {
   if (form()) {
+    if (knobs.import.drawn) {
+      import_ = std::make_unique<ImportLoad>(*this, SimRng(seed).split("old store"));
+      import_->start();
+    }
     Operator admin(*this, rng.split("operator"));
     Scope changes;
     changes.spawn(admin.run(changes));
     if (!knobs.changes.empty()) changes.spawn(admin.keep(changes));
     work(true);
+    if (import_) import_->calm();
     bool healthy = heal();
     if (healthy && !knobs.changes.empty()) {
       work(false);
@@ -154,6 +161,7 @@ bool World::run() {
     CHECK(ended);
     if (healthy && good_) last_checks();
   }
+  if (import_) import_->stop();
   if (events_) events_->stop();
   if (links_) links_->stop();
   for (auto& node : nodes) loop.run(node->end());
@@ -224,6 +232,7 @@ void World::work(bool with_faults) {
   for (size_t i = 0; available_ && i < knobs.clients; ++i) scope.spawn(available_->run());
   for (size_t i = 0; versions_ && i < knobs.clients; ++i) scope.spawn(versions_->run());
   if (links_) links_->spawn_clients(scope);
+  if (import_) import_->spawn_clients(scope);
   Faults trouble(*this, rng.split("faults"));
   Scope faults;
   if (with_faults) faults.spawn(trouble.run(faults));
@@ -363,6 +372,7 @@ void World::check_versions() {
 // Uploads may still expire.
 void World::check_sizes() {
   std::set<BucketId> with_versions;
+  if (import_) with_versions = import_->with_versions();
   if (versions_) with_versions.insert(versions_->bucket());
   for (size_t i = 0; links_ && i < links_->sites().size(); ++i)
     with_versions.insert(links_->sites()[i]->id);
@@ -375,6 +385,7 @@ void World::check_sizes() {
 }
 
 void World::last_checks() {
+  if (import_) import_->check();
   loop.run(look_at_everything());
   if (good_ && links_) links_->check();
   if (good_) AtRest(*this).converge();
@@ -383,15 +394,18 @@ void World::last_checks() {
   if (good_ && events_) events_->check();
   if (good_ && links_) links_->check_rest();
   if (knobs.reclaim && good_) {
-    AtRest(*this).reclaim(history.copies() + (links_ ? links_->copies() : 0));
+    AtRest(*this).reclaim(history.copies() + (links_ ? links_->copies() : 0) +
+                          (import_ ? import_->copies() : 0));
     loop.run(look_at_everything());
     if (good_ && versions_) check_versions();
     if (good_ && links_) links_->check();
+    if (good_ && import_) import_->check();
   }
   if (good_) AtRest(*this).scrub();
   if (good_) check_sizes();
   if (good_ && knobs.two_dead && !TwoDead(*this).run()) return;
   if (good_ && knobs.two_dead && links_) links_->check();
+  if (good_ && knobs.two_dead && import_) import_->check();
   if (good_ && knobs.lose_majority) MajorityLoss(*this).run();
   loop.run_for(kSettle);
   AtRest(*this).check_idle();

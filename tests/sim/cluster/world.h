@@ -25,6 +25,9 @@ struct Counts {
   uint64_t events = 0;  // that subscribers heard
   uint64_t link_requests = 0,
            replicas = 0;  // between sites; versions from another site, in the end
+  // Imports that opened; bodies asked of old stores; versions that their check compared, and
+  // objects that were read after their end.
+  uint64_t switches = 0, old_reads = 0, compared = 0, imported = 0;
   // Damage that was done to data and metadata at rest; copies that were found bad, those fetched in
   // their place, and all that were read at the end and found good.
   uint64_t flips = 0, files_cut = 0, misdirected = 0, rows_spoilt = 0;
@@ -35,6 +38,8 @@ struct Counts {
     not_done += other.not_done, unknown += other.unknown, cut_off += other.cut_off;
     power_cuts += other.power_cuts, kills += other.kills, events += other.events;
     link_requests += other.link_requests, replicas += other.replicas;
+    switches += other.switches, old_reads += other.old_reads;
+    compared += other.compared, imported += other.imported;
     flips += other.flips, files_cut += other.files_cut, misdirected += other.misdirected;
     rows_spoilt += other.rows_spoilt, bad_copies += other.bad_copies;
     fetched_copies += other.fetched_copies, good_copies += other.good_copies;
@@ -44,6 +49,7 @@ struct Counts {
 
 class AvailableLoad;
 class EventsLoad;
+class ImportLoad;
 class LinksLoad;
 class VersionsLoad;
 class Operator;
@@ -124,6 +130,7 @@ class World {
   std::unique_ptr<VersionsLoad> versions_;    // likewise
   std::unique_ptr<EventsLoad> events_;        // likewise
   std::unique_ptr<LinksLoad> links_;          // likewise
+  std::unique_ptr<ImportLoad> import_;        // likewise
   bool good_ = true;
   uint64_t steps_ = 0;
   uint32_t epoch_ = 0;  // the newest that a node has adopted
