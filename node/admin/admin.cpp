@@ -145,7 +145,8 @@ Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const 
              store.objects.buckets(), store.users, store.policies, store.region,
              store.closed_buckets}),
       import_watch(clock, store.imports.imports, health),
-      import({clock, store.imports, import_watch, store.links, names, store.users}),
+      import({clock, store.imports, import_watch, store.links, names, store.users,
+              store.objects.buckets()}),
       folder({clock, names, store.users, store.imports.session_keys, store.objects.buckets(),
               store.region, store.closed_buckets}) {}
 

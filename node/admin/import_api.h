@@ -10,6 +10,7 @@
 #include "node/import/survey.h"
 #include "store/iam/session_keys.h"
 #include "store/link/links.h"
+#include "store/objects/buckets/buckets.h"
 
 namespace covey {
 
@@ -33,6 +34,7 @@ class ImportApi {
     Links& links;
     UserNames& names;
     Users& users;
+    Buckets& buckets;
   };
   // Everything outlives it.
   explicit ImportApi(Sources sources) : sources_(std::move(sources)) {}
@@ -64,6 +66,7 @@ class ImportApi {
   Task<Result<Json>> begin(Json wish, bool starts);
   // The id of the user who will own the buckets; empty: that user has yet to be made.
   Task<Result<std::string>> known_owner(rows::ImportRow import, std::string named);
+  Task<Status> check_no_own_buckets(AccessKey root);
   Task<Result<std::string>> make_owner(rows::ImportRow import);
 
   Sources sources_;

@@ -70,11 +70,30 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
   if (!named.empty()) co_return co_await sources_.names.find(std::move(named), soon());
   const std::optional<AccessKey> key = sources_.users.find(import.old().access_key());
   if (!key) co_return std::string();
-  if (key->secret_key == import.old().secret_key()) co_return key->user_id;
+  if (key->secret_key == import.old().secret_key()) {
+    if (import.users() && !key->terms) {
+      CO_TRY_STATUS(co_await check_no_own_buckets(*key));
+    }
+    co_return key->user_id;
+  }
   co_return fail(ErrorCode::kAlreadyExists,
                  fmt::format("the key {0} exists here with another secret. Delete it (covey key "
                              "delete {0}), or give the buckets to a user with {1}--owner USER",
                              key->access_key, import.users() ? "--no-users " : ""));
+}
+
+// The policies from MinIO hold in all buckets of the user who has the root's key.
+Task<Status> ImportApi::check_no_own_buckets(AccessKey root) {
+  CO_TRY(const std::vector<BucketRef> all, co_await sources_.buckets.all(soon()));
+  for (const BucketRef& bucket : all)
+    if (bucket->owner == root.user_id)
+      co_return fail(
+          ErrorCode::kAlreadyExists,
+          fmt::format("the root's key is here already, and its user owns the bucket {0}. MinIO's "
+                      "users would reach that bucket. Give it to another user (covey bucket give "
+                      "{0} --user USER), or import with --no-users",
+                      bucket->name));
+  co_return Status();
 }
 
 Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {

@@ -19,7 +19,7 @@ Result<nlohmann::json> export_part(const ExportFiles& files, const std::string& 
   const auto file = files.find("iam-assets/" + name);
   if (file == files.end()) return unreadable_export(name + " is missing");
   nlohmann::json part = parse_foreign(file->second);
-  if (!part.is_object()) return unreadable_export(name + " is not a JSON object");
+  if (!part.is_object()) return unreadable_export(name + " is too large, or not a JSON object");
   return part;
 }
 
@@ -53,6 +53,17 @@ MinioExport::ServiceAccount exported_account(const nlohmann::json& json) {
   return account;
 }
 
+Status check_mappings(const nlohmann::json& mappings) {
+  constexpr ptrdiff_t kMappedMax = 100'000;
+  ptrdiff_t mapped = 0;
+  for (const nlohmann::json& mapping : mappings) {
+    const std::string names = foreign_text(mapping, "policy");
+    mapped += 1 + std::count(names.begin(), names.end(), ',');
+  }
+  if (mapped > kMappedMax) return unreadable_export("it attaches too many policies");
+  return {};
+}
+
 template <class Holders>
 void attach_mapped(const nlohmann::json& mappings, Holders& holders, MinioExport& all) {
   for (const auto& [name, mapping] : mappings.items()) {
@@ -83,8 +94,10 @@ Result<MinioExport> read_minio_export(std::string_view archive) {
   for (const auto& [name, account] : part.items())
     all.service_accounts[name] = exported_account(account);
   TRY(part, export_part(*files, "user_mappings.json"));
+  TRY_STATUS(check_mappings(part));
   attach_mapped(part, all.users, all);
   TRY(part, export_part(*files, "group_mappings.json"));
+  TRY_STATUS(check_mappings(part));
   attach_mapped(part, all.groups, all);
   if (const auto others = export_part(*files, "stsuser_mappings.json"))
     for (const auto& [name, mapping] : others->items()) all.outsiders.push_back(name);

@@ -9,16 +9,24 @@
 
 namespace covey {
 
-// Null: it is no JSON, or it is nested so deeply that copying it could exhaust the stack.
+// Null: it is no JSON, or so deep or so large that it could exhaust the stack or the memory.
 inline nlohmann::json parse_foreign(std::string_view text) {
-  constexpr int kDepthMax = 16;
-  bool too_deep = false;
-  auto see = [&too_deep](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
-    too_deep |= depth > kDepthMax;
-    return !too_deep;
-  };
-  nlohmann::json value = nlohmann::json::parse(text, see, false);
-  return too_deep || value.is_discarded() ? nlohmann::json() : value;
+  constexpr int kDepthMax = 16, kValuesMax = 1'000'000;
+  int depth = 0, values = 0;
+  bool in_text = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (in_text && c == '\\') ++i;
+    if (c == '"') in_text = !in_text;
+    if (in_text) continue;
+    if (c == '[' || c == '{') ++depth, ++values;
+    if (c == ']' || c == '}') --depth;
+    if (c == ',') ++values;
+    if (depth > kDepthMax || values > kValuesMax) return {};
+  }
+  nlohmann::json value = nlohmann::json::parse(text, nullptr, false);
+  if (value.is_discarded()) return {};
+  return value;
 }
 
 // Null: `object` has no such field, or is no object.

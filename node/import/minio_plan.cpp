@@ -14,6 +14,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kMinioSentencesMax = 100, kMinioNamesShownMax = 10;
+constexpr size_t kMinioRowsMax = 40'000;
 constexpr std::string_view kRootPolicy =
     R"({"Statement":[{"Effect":"Allow","Action":["s3:*","admin:ServerInfo"],"Resource":"*"}]})";
 
@@ -71,6 +72,12 @@ class MinioPlanner {
     for (const auto& [name, account] : minio_.service_accounts) plan_account(name, account);
     for (const std::string& name : minio_.outsiders)
       list("Users and groups of LDAP or OpenID do not come", name);
+    // Each row has a mark beside it, and the cluster needs room for its own users, too.
+    if (plan_.wanted.size() > kMinioRowsMax)
+      return fail(ErrorCode::kInvalid,
+                  fmt::format("MinIO's users, keys and rights take {} rows, and at most {} can "
+                              "come. Remove unused ones there, or import with --no-users",
+                              plan_.wanted.size(), kMinioRowsMax));
     std::vector<std::string>& notes = plan_.survey.notes;
     for (const auto& [what, names] : lists_)
       notes.insert(notes.begin(), what + ": " + some_names(names) + ".");
@@ -133,7 +140,9 @@ class MinioPlanner {
   }
 
   void want_user(const std::string& id, const std::string& name) {
-    want(user_row(id), iam_row(user_row(id), id, name, id).SerializeAsString());
+    rows::IamRow row = iam_row(user_row(id), id, name, id);
+    row.set_minio_root(plan_.root);
+    want(user_row(id), row.SerializeAsString());
   }
   void want_key(AccessKey key, KeyTerms terms) {
     const auto known = key_here(key.access_key);
@@ -189,6 +198,9 @@ class MinioPlanner {
     plan_.root = !import_.owner().empty() ? import_.owner()
                  : known                  ? known->user_id
                                           : derived_id("", "root", access_key);
+    // The root of another MinIO may have had that name. Its buckets are not for these users.
+    if (import_.owner().empty() && !known && users_before_.contains(plan_.root))
+      plan_.root = derived_id(import_.id(), "root", access_key);
     if (!before && !users_before_.contains(plan_.root)) {
       root_ = want_root_user(plan_.root, access_key);
       want_key({access_key, secret, root_->id, root_->name}, {});

@@ -8,6 +8,7 @@
 #include "node/link/home_buckets.h"
 #include "node/link/home_plan.h"
 #include "proto/home.pb.h"
+#include "proto/protocol.h"
 #include "store/link/rules.h"
 
 namespace covey {
@@ -67,6 +68,15 @@ class Following {
   }
 
   Task<Status> run(rows::HomeAnswer& answer) {
+    // A node that does not know terms would serve such a key without its policy and its expiry.
+    const bool has_terms = std::any_of(users_.begin(), users_.end(), [](const auto& row) {
+      if (row.first.first != kHomeKeys) return false;
+      const std::optional<AccessKey> key = access_key_of(row.first.second, row.second.value);
+      return key && key->terms;
+    });
+    if (has_terms && deps_.topology.layout()->level < kImportLevel)
+      co_return fail(ErrorCode::kNotImplemented,
+                     "Some nodes there do not know keys that came from MinIO: upgrade them.");
     CO_TRY_STATUS(co_await deps_.tables.put(kHomesTable, "turn/" + home_, turn_, deps_.soon()));
     marks_ = read_home_marks(deps_.tables);
     const HomeRows here = read_user_rows(deps_.tables, deps_.users, marks_);

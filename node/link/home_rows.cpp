@@ -3,7 +3,6 @@
 #include "base/core/ids.h"
 #include "proto/home.pb.h"
 #include "proto/iam.pb.h"
-#include "store/objects/bodies/digest.h"
 #include "store/objects/users/key_terms.h"
 #include "store/policy/pattern.h"
 
@@ -76,7 +75,7 @@ std::string value_of_key(const AccessKey& key) {
   if (key.terms) {
     put_terms(*key.terms, row);
     row.set_secret_with_terms(key.secret_key);
-    row.set_secret_key(hex_encode(digest(DigestKind::kSha256, "terms " + key.secret_key)));
+    row.clear_secret_key();
   }
   return row.SerializeAsString();
 }

@@ -255,7 +255,8 @@ Decision decide(const Asker& asker, const Question& what, const BucketState& buc
   const PolicyQuestion question = question_of(asker, what, arn, bucket, object);
   const Decision limited = within_limits(asker, question, decision);
   const bool unnamed = limited.verdict == Verdict::kDenied && limited.policy.empty();
-  if (!unnamed || !bucket.policy || what.action->open_to == OpenTo::kNobody) return limited;
+  if (!unnamed || asker.who.terms || !bucket.policy || what.action->open_to == OpenTo::kNobody)
+    return limited;
   // What a bucket gives to this very session its own policies need not allow, only not deny.
   const Policy::Ruling theirs = bucket.policy->ask(question);
   if (theirs.answer != Answer::kAllow || !names_session(*theirs.by)) return limited;

@@ -163,7 +163,9 @@ Status check_caller(const IamCall& call, const WantedRole& wanted, const Request
   for (const char* action : {"sts:AssumeRole", kTagSession}) {
     if (action == kTagSession && wanted.tags.empty()) break;
     const Decision decision = decide_service(asker, action, wanted.arn);
-    if (decision.allowed() || (decision.policy.empty() && !asker.limits)) continue;
+    // A key from MinIO may do only what a policy allows.
+    if (decision.allowed() || (decision.policy.empty() && !asker.limits && !asker.who.terms))
+      continue;
     return may_not(caller_arn(call), action, wanted.arn, full_reason(decision));
   }
   if (wanted.source_identity.empty()) return {};

@@ -287,6 +287,40 @@ def test_a_session_and_a_new_key_have_the_rules_of_their_user(single, minio):
     assert answer(single.s3_of(minio.key), "list_buckets") == ["made-later", bucket]
 
 
+def test_the_rules_of_minio_have_no_side_door(single, minio):
+    mine, other = minio.bucket(versions=True), minio.bucket()
+    version = minio.s3.put_object(Bucket=mine, Key="secret/k", Body=b"x")["VersionId"]
+    minio.policy("tenant", allow("*", mine, f"{mine}/*"), deny("GetObject", f"{mine}/secret/*"))
+    tenant = minio.user("tenant", "tenant")
+    single.begin(minio, "--fast")
+    single.switch()
+    for target, expected in ((other, "denied"), (mine, "allowed")):
+        logging = {"LoggingEnabled": {"TargetBucket": target, "TargetPrefix": "logs/"}}
+        assert answer(single.s3_of(tenant), "put_bucket_logging", Bucket=mine, BucketLoggingStatus=logging) == expected
+
+    make, where = botocore.session.get_session().create_client, {"endpoint_url": single.endpoint(1), "region_name": "us-east-1"}
+    covey(single, "user", "policy", "put", "main", "admin")
+    trust = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": "sts:AssumeRole"}]}
+    iam = make("iam", aws_access_key_id=single.key["access_key"], aws_secret_access_key=single.key["secret_key"], **where)
+    role = iam.create_role(RoleName="open", AssumeRolePolicyDocument=json.dumps(trust))["Role"]["Arn"]
+    sts = make("sts", aws_access_key_id="tenant", aws_secret_access_key=tenant["secret_key"], **where)
+    assert answer(sts, "assume_role", RoleArn=role, RoleSessionName="try") == "denied"
+
+    covey(single, "key", "delete", "tenant", "--yes")
+    anew = single.s3_of(json.loads(covey(single, "key", "create", "--name", "tenant", "--user", "tenant", "--json")))
+    assert answer(anew, "put_object", Bucket=mine, Key="k") == "allowed"
+    assert answer(anew, "get_object", Bucket=mine, Key="secret/k", VersionId=version) == "denied"
+
+
+def test_the_roots_key_must_own_no_other_buckets(single, minio):
+    covey(single, "key", "import", "--secret-key-stdin", "--access-key", minio.key["access_key"], "--name", "ours", stdin=minio.key["secret_key"])
+    single.s3_of(minio.key).create_bucket(Bucket="from-before")
+    done = single.try_begin(minio)
+    assert done.returncode != 0 and "covey bucket give from-before" in done.stdout + done.stderr
+    covey(single, "bucket", "give", "from-before", "--user", "main")
+    single.begin(minio)
+
+
 def test_the_key_must_be_the_roots(single, minio):
     for policy in ("consoleAdmin", "readwrite"):
         done = single.try_begin(minio, key=minio.user(f"u-{policy}", policy))

@@ -145,9 +145,10 @@ Task<Status> KeyUsers::put(AccessKey key, TimePoint deadline) {
   if (tables_.get(kKeyTable, key.access_key))
     co_return fail(ErrorCode::kAlreadyExists, "this access key exists");
   // The policies of a user from MinIO are written for MinIO's rules, whichever key signs.
-  for (const auto& [name, other] : keys_)
-    if (!key.terms && other.terms && other.user_id == key.user_id)
-      key.terms = std::make_shared<const KeyTerms>(KeyTerms{other.terms->minio_root});
+  rows::IamRow user;
+  user.ParseFromString(tables_.get("iam", "user " + key.user_id).value_or(""));
+  if (!key.terms && !user.minio_root().empty())
+    key.terms = std::make_shared<const KeyTerms>(KeyTerms{user.minio_root()});
   co_return co_await tables_.put(kKeyTable, key.access_key, sealed_row(key), deadline);
 }
 

@@ -1,6 +1,7 @@
 #include "node/import/minio_plan.h"
 
 #include "base/core/ids.h"
+#include "node/import/minio_json.h"
 #include "node/import/minio_zip.h"
 #include "proto/home.pb.h"
 #include "s3gw/auth/auth.h"
@@ -47,6 +48,31 @@ TEST_CASE_FIXTURE(Planning, "a second run wants the same rows") {
   EXPECT(again.wanted == here.rows);
   EXPECT(again.survey.clashes.empty());
   for (const auto& [key, row] : again.wanted) EXPECT(subject_of(key, row.value));
+}
+
+TEST_CASE_FIXTURE(Planning, "the root of another store does not become that of the first") {
+  const std::string first = plan().root;
+  bring();
+  here.brought.clear();
+  here.rows.erase({kHomeKeys, "root"});
+  import.set_id("2");
+  import.mutable_old()->set_secret_key("another-secret");
+  EXPECT(plan().root != first);
+  EXPECT(key_in(plan(), "root").user_id == plan().root);
+}
+
+TEST_CASE_FIXTURE(Planning, "more users than the control tables hold are refused") {
+  for (int i = 0; i < 14'000; ++i)
+    minio.users["user" + std::to_string(i)] = {"a-secret", true, {"all"}};
+  EXPECT(plan_minio_users(minio, import, here, kPlanned).is(ErrorCode::kInvalid));
+}
+
+TEST_CASE("JSON that is too deep, or has too many values, is not read") {
+  EXPECT(parse_foreign(R"({"a":["[[[[[[[[[[[[[[[[[[[[\"[[", {}]})").is_object());
+  EXPECT(parse_foreign(std::string(20, '[') + std::string(20, ']')).is_null());
+  std::string many = "[";
+  for (int i = 0; i < 600'000; ++i) many += "{},";
+  EXPECT(parse_foreign(many + "1]").is_null());
 }
 
 TEST_CASE_FIXTURE(Planning, "a later import leaves alone what an earlier one has brought") {
@@ -119,7 +145,7 @@ TEST_CASE_FIXTURE(Planning,
                   "a cluster that does not know terms does not get the secret over a link") {
   rows::HomeAccessKey row;
   REQUIRE(row.ParseFromString(plan().wanted.at({kHomeKeys, "short"}).value));
-  EXPECT(row.secret_key().size() == 64);
+  EXPECT(row.secret_key().empty());
 }
 
 TEST_CASE("an archive that is cut off, damaged or too large is refused") {
