@@ -25,7 +25,7 @@ constexpr Duration kSurveyCounts = std::chrono::seconds(6);
 constexpr Duration kSurveyEnds = std::chrono::seconds(10);
 constexpr size_t kBucketsSurveyedAtOnce = 4;
 constexpr size_t kBucketNotesMax = 100, kBucketsNamedInNote = 3;
-// What a small cluster reaches in a local network with --fast (docs/results-import.md).
+// Rough figures for a small cluster in a local network, with --fast.
 constexpr double kNamesPerSecond = 400, kBodiesPerSecond = 100, kBodyBytesPerSecond = 50e6;
 constexpr double kGentleSlowdown = 3;
 
