@@ -229,11 +229,15 @@ Task<Result<Orphans::Suspects>> Orphans::suspects(PartitionId home) {
     CO_TRY_STATUS(co_await find_own_refusals());
   }
   CO_TRY(std::set<VersionId> objects, co_await with_attachments(home));
+  // The only copy of an orphan may have been damaged. Its repair ends when the version is refused.
+  CO_TRY(const std::vector<BlockKey> lacking, blocks_.repairs().waiting(home));
+  for (const BlockKey& block : lacking) objects.insert(block.id.version);
   if (old.empty() && objects.empty() && !own_.contains(home)) co_return Suspects();
   NamedBlocks names(kv_, home);
   while (!names.done()) {  // most are named by a row: those first, while it costs one walk
     CO_TRY(NamedBlocks::Some some, names.next());
-    for (const NamedBlocks::Named& one : some.blocks) old.erase(one.id.version);
+    for (const NamedBlocks::Named& one : some.blocks)
+      old.erase(one.id.version), objects.erase(one.id.version);
     for (const VersionId& object : some.objects) objects.erase(object);
     co_await runtime_.loop.yield();
   }

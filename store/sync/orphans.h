@@ -95,7 +95,7 @@ class Orphans final : public PeerHandler {
   OrphanSettings settings_;
   std::map<PartitionId, std::set<VersionId>> own_;  // refusals for this node as judge, not final
   bool own_found_ = false;
-  // Objects whose attachments are here and that no row here named, since when.
+  // Versions with attachments here, or with blocks to repair, that no row here named: since when.
   std::map<PartitionId, std::map<VersionId, TimePoint>> unnamed_;
   std::optional<PartitionId> at_;  // under way
   uint64_t dropped_ = 0;

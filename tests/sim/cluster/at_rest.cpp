@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "store/sync/named_blocks.h"
 #include "tests/sim/cluster/placement.h"
 
 namespace covey::sim {
@@ -14,7 +15,8 @@ using namespace std::chrono_literals;
 
 constexpr Duration kReclaimWithin = 3min;
 constexpr size_t kPartsPerUpload = 2;
-constexpr Duration kScrubWithin = 10min;
+// A damaged orphan ends its repair after two looks for orphans, which may be hours apart.
+constexpr Duration kScrubWithin = 4h;
 constexpr size_t kListedAtOnce = 256;
 constexpr Duration kIdleWithin = 1min;
 constexpr Duration kAgreeWithin = 3min;
@@ -139,14 +141,41 @@ void AtRest::reclaim(size_t copies) {
   world_.trace.line("reclaimed");
 }
 
+// A block that no row names is an orphan. None is judged while a row of its partition lacks its
+// manifest, as that of an upload may until it expires (docs/adr/0009-needed-data.md).
+static bool waits_for_a_manifest(const std::vector<SimNode*>& up, const BlockKey& block) {
+  bool unclear = false;
+  for (SimNode* node : up) {
+    if (!node->serving()) return false;
+    for (NamedBlocks names(node->now()->kv(), block.home); !names.done();) {
+      const Result<NamedBlocks::Some> some = names.next();
+      if (!some) return false;
+      unclear = unclear || some->unclear;
+      for (const NamedBlocks::Named& one : some->blocks)
+        if (one.id.version == block.id.version) return false;
+    }
+  }
+  return unclear;
+}
+
 bool AtRest::scrubbed() const {
   std::vector<SimNode*> up = world_.in_service();
-  return std::all_of(up.begin(), up.end(), [](SimNode* node) {
+  for (SimNode* node : up) {
     if (!node->serving()) return false;
-    Storage& storage = node->now()->storage();
-    return !storage.blocks().scrub().progress().running &&
-           storage.blocks().service().usage().to_repair == 0;
-  });
+    BlockLayer& blocks = node->now()->storage().blocks();
+    if (blocks.scrub().progress().running) return false;
+    if (blocks.service().usage().to_repair == 0) continue;
+    bool any = false;
+    for (PartitionId home = 0; home < world_.knobs.partitions; ++home) {
+      const auto waiting = blocks.service().repairs().waiting(home);
+      if (!waiting) return false;
+      for (const BlockKey& block : *waiting)
+        if (!waits_for_a_manifest(up, block)) return false;
+      any = any || !waiting->empty();
+    }
+    if (!any) return false;
+  }
+  return true;
 }
 
 Task<void> AtRest::read_copies(SimNode& node) {

@@ -160,6 +160,17 @@ TEST_CASE("orphans: old blocks without any row go on every replica, young ones s
   EXPECT(*c.sweep(0) == 0);
 }
 
+TEST_CASE("orphans: a repair ends when no row names the block and nobody has it") {
+  OrphanCluster c(1);
+  REQUIRE(c.accept_head(1, 2));
+  RepairQueue& repairs = c.nodes[0].service->repairs();
+  for (const uint8_t version : {1, 2}) repairs.add({kHome, block(version, 0)});
+  EXPECT(*c.sweep(0) == 0);
+  c.loop.run_for(kAge + seconds(1));
+  EXPECT(*c.sweep(0) == 1);
+  EXPECT((c.refused(0, 1) && !c.refused(0, 2)));
+}
+
 TEST_CASE("orphans: nothing is judged while any node keeps a row for others") {
   OrphanCluster c(9);
   c.fill(1);
