@@ -31,7 +31,8 @@ class Typist:
 @contextlib.contextmanager
 def at_terminal(cluster, *args):
     ours, theirs = pty.openpty()
-    with subprocess.Popen([BINARY, "--config", os.path.join(cluster.dir, "node1", "covey.toml"), "import", *args],
+    # A test run in the background of a shell has SIGINT ignored, and the command would inherit that.
+    with subprocess.Popen(["env", "--default-signal=INT", BINARY, "--config", os.path.join(cluster.dir, "node1", "covey.toml"), "import", *args],
                           stdin=theirs, stdout=theirs, stderr=theirs) as process:
         try:
             yield Typist(ours, process)
