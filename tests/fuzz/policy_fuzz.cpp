@@ -4,6 +4,7 @@
 // sources: s3gw/http/request.cpp store/objects/bodies/checksum.cpp store/objects/bodies/digest.cpp
 // sources: s3gw/auth/signer.cpp store/iam/*.cpp store/crypt/cluster_sealer.cpp
 // sources: store/crypt/sealed_text.cpp store/policy/*.cpp proto/iam.proto
+// sources: base/async/event.cpp
 // packages: libsodium libcrypto libxxhash protobuf
 #include <sodium.h>
 
