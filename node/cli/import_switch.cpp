@@ -55,12 +55,11 @@ class ImportSwitch {
     TRY_STATUS(interruption.sleep({}));
     maybe_pointed_ = true;
     if (import_.run.empty() && !options_.yes) {
-      fmt::print(stderr,
-                 "This cluster has caught up. Now point the applications to {}, or stop them.\n"
-                 "Their requests wait here for up to 20 s. Press Enter at once when that is done; "
-                 "Ctrl-C gives up. ",
-                 own_s3_endpoint(options_));
-      TRY_STATUS(interruption.wait_for_enter());
+      TRY_STATUS(interruption.wait_for_enter(fmt::format(
+          "This cluster has caught up. Now point the applications to {}, or stop them.\n"
+          "Their requests wait here for up to 20 s. Press Enter at once when that is done; "
+          "Ctrl-C gives up. ",
+          own_s3_endpoint(options_))));
     }
     paused_at_ = follower_.now();
     return import_.run.empty() ? Status() : interruption.run(import_.run);

@@ -40,8 +40,10 @@ Status Interruption::wait(int fd, int timeout_ms) {
   return fail(ErrorCode::kCancelled, "interrupted");
 }
 
-Status Interruption::wait_for_enter() {
+Status Interruption::wait_for_enter(const std::string& question) {
+  // Before the question, or a quick answer would be thrown away too.
   ::tcflush(STDIN_FILENO, TCIFLUSH);
+  fmt::print(stderr, "{}", question);
   TRY_STATUS(wait(STDIN_FILENO, -1));
   char line[4096];
   if (::read(STDIN_FILENO, line, sizeof line) > 0) return {};

@@ -19,8 +19,8 @@ class Interruption {
   Interruption(const Interruption&) = delete;
 
   Status sleep(std::chrono::milliseconds span) { return wait(-1, static_cast<int>(span.count())); }
-  // Until a line is typed. What was typed earlier does not count.
-  Status wait_for_enter();
+  // Prints the question and waits for a line. What was typed before the question does not count.
+  Status wait_for_enter(const std::string& question);
   // Runs `sh -c command`, which prints to standard error. Errors: kIo (it fails).
   Status run(const std::string& command);
 
