@@ -26,6 +26,10 @@ std::string shown_old_id(const OldVersion& version) {
   return version.id.empty() ? "null" : version.id;
 }
 
+std::string refused_there(const Error& error) {
+  return "it cannot be compared, since the old store refuses it: " + error.message;
+}
+
 const char* what_differs(const ListedVersion& here, const OldVersion& there) {
   if (here.deletion != there.deletion) return "it is a delete marker on one side only";
   if (here.object.size != there.size) return "the size differs";
@@ -163,37 +167,39 @@ class PageCheck {
     // The ETag also differs after an upload in other parts, and in a bucket that encrypts.
     if (pair.here[0].object.etag == theirs.etag) co_return "";
     OldName name{bucket_.here->name, pair.there.key, theirs.id, theirs.etag};
-    CO_TRY(const bool same, co_await has_same_bytes(pair.here[0], std::move(name)));
-    co_return same ? "" : other;
+    co_return co_await compare_bytes(pair.here[0], std::move(name), other);
   }
 
-  // Of a range that is drawn at random. True also if the version has gone meanwhile.
-  Task<Result<bool>> has_same_bytes(const ListedVersion& version, OldName name) {
+  // What is wrong with a range that is drawn at random: `differs`, or that the old store refuses
+  // it. Empty also if the version has gone meanwhile.
+  Task<Result<std::string>> compare_bytes(const ListedVersion& version, OldName name,
+                                          const char* differs) {
     const uint64_t length = std::min(version.object.size, kSampleBytes);
-    if (length == 0 || version.far) co_return true;
+    if (length == 0 || version.far) co_return "";
     const uint64_t first = import_.runtime.rng.below(version.object.size - length + 1);
     GetRequest request;
     request.bucket = bucket_.here, request.key = version.object.key;
     request.version = version.version_id;
     request.range = RangeSpec{first, first + length - 1, std::nullopt};
     Result<GetResult> got = co_await import_.store.get(std::move(request), soon());
-    if (got.is(ErrorCode::kNoSuchKey) || got.is(ErrorCode::kNoSuchVersion)) co_return true;
-    if (got.is(ErrorCode::kCorrupt)) co_return false;
+    if (got.is(ErrorCode::kNoSuchKey) || got.is(ErrorCode::kNoSuchVersion)) co_return "";
+    if (got.is(ErrorCode::kCorrupt)) co_return differs;
     if (!got) co_return tl::unexpected(got.error());
-    if (got->refused || got->info.version != version.version) co_return true;
+    if (got->refused || got->info.version != version.version) co_return "";
     const Result<std::string> ours = co_await read_all(std::move(got->body));
-    if (ours.is(ErrorCode::kCorrupt)) co_return false;
+    if (ours.is(ErrorCode::kCorrupt)) co_return differs;
     if (!ours) co_return tl::unexpected(ours.error());
     auto stream = co_await import_.old.open(std::move(name), first, length);
-    if (stream.is(ErrorCode::kStale)) co_return true;
-    if (stream.is(ErrorCode::kInvalid)) co_return false;
+    if (stream.is(ErrorCode::kStale)) co_return "";
+    if (stream.is(ErrorCode::kInvalid)) co_return refused_there(stream.error());
     if (!stream) co_return tl::unexpected(stream.error());
     CO_TRY(const std::string theirs, co_await read_all(std::move(*stream)));
-    co_return *ours == theirs;
+    co_return *ours == theirs ? "" : differs;
   }
 
   Task<Status> compare_sample(const ListedVersion& version) {
     const std::string& key = version.object.key;
+    std::string what;
     for (int look = 0; look < kCheckLooksMax; ++look) {
       if (look > 0) co_await import_.runtime.clock.sleep(kLookAgainAfter);
       CO_TRY(const VersionOrGrave now,
@@ -203,16 +209,16 @@ class PageCheck {
       const Result<OldObject> there = co_await import_.old.describe(name, false);
       if (there.is(ErrorCode::kStale)) co_return Status();
       if (!there && !there.is(ErrorCode::kInvalid)) co_return tl::unexpected(there.error());
+      what = there ? "the metadata, the tags or the locks differ" : refused_there(there.error());
+      if (!there) continue;
       // Clients may have changed its tags or locks here. The way back brings only some of that.
-      const std::string details = there ? details_hash(there->row) : "unknown";
       const bool changed_here = !now.version->imported().ends_with(details_hash(*now.version));
-      if (!changed_here && !now.version->imported().ends_with(details)) continue;
-      CO_TRY(const bool same, co_await has_same_bytes(version, name));
-      if (!same) add({{}, key, version.version_id, "the bytes differ"});
+      if (!changed_here && !now.version->imported().ends_with(details_hash(there->row))) continue;
+      CO_TRY(what, co_await compare_bytes(version, name, "the bytes differ"));
       if (!version.far) ++result_.bodies;
-      co_return Status();
+      break;
     }
-    add({{}, key, version.version_id, "the metadata, the tags or the locks differ"});
+    if (!what.empty()) add({{}, key, version.version_id, std::move(what)});
     co_return Status();
   }
 
