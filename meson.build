@@ -56,6 +56,11 @@ sodium_dep = dependency('libsodium')
 crypto_dep = dependency('libcrypto', static: false)
 ssl_dep = dependency('openssl', static: false)
 isal_dep = dependency('libisal')
+ipsec_dep = declare_dependency()  # store/crypt/wide_gcm.h
+if host_machine.cpu_family() == 'x86_64'
+  ipsec_dep = declare_dependency(compile_args: '-DCOVEY_IPSEC_MB',
+                                 dependencies: meson.get_compiler('cpp').find_library('IPSec_MB', static: true))
+endif
 zlib_dep = dependency('zlib')
 zstd_dep = dependency('libzstd')
 xxhash_dep = dependency('libxxhash')

@@ -40,9 +40,9 @@ uint32_t BlockReads::read_step(PartitionId home) const {
 }
 
 Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                                   TimePoint deadline) {
+                                   TimePoint deadline, CheckedBy by) {
   BlockKey key{home, id};
-  auto local = co_await segments_.get(key, offset, size);
+  auto local = co_await segments_.get(key, offset, size, by);
   if (local) co_return std::move(local->bytes);
   if (local.is(ErrorCode::kInvalid)) co_return tl::unexpected<Error>(std::move(local).error());
   const bool ours = replicas_of(topology_, home).self_in;

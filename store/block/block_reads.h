@@ -26,7 +26,7 @@ class BlockReads {
 
   // As the functions of Blocks with these names.
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                         TimePoint deadline);
+                         TimePoint deadline, CheckedBy by);
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline);
   uint32_t read_step(PartitionId home) const;
 

@@ -54,8 +54,8 @@ Task<Status> BlockService::put_any_copy(PartitionId home, BlockId id, BlockOwner
 }
 
 Task<Result<Blob>> BlockService::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                                     TimePoint deadline) {
-  return reads_.get(home, id, offset, size, deadline);
+                                     TimePoint deadline, CheckedBy by) {
+  return reads_.get(home, id, offset, size, deadline, by);
 }
 
 Task<bool> BlockService::lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) {

@@ -42,7 +42,7 @@ class BlockService : public Blocks, public PeerHandler {
   Task<Status> put_any_copy(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
                             TimePoint deadline) override;
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                         TimePoint deadline) override;
+                         TimePoint deadline, CheckedBy by = CheckedBy::kChecksums) override;
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
   uint32_t read_step(PartitionId home) const override;
   Task<Status> drop_local(PartitionId home, VersionId version) override;

@@ -37,6 +37,14 @@ struct BlockOwner {
   uint32_t part = 0;  // 0: a plain object
 };
 
+// Who finds out whether the bytes of a read are the ones that were stored.
+enum class CheckedBy {
+  kChecksums,
+  // The caller decrypts them, which proves more. If that fails, the caller reads them again by
+  // kChecksums: so a bad copy is found and replaced.
+  kCaller,
+};
+
 class Blocks {
  public:
   virtual ~Blocks() = default;
@@ -60,7 +68,7 @@ class Blocks {
   // fetched again from another node. Errors: kNotFound (every replica says that it has no good
   // copy), kUnavailable.
   virtual Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                                 TimePoint deadline) = 0;
+                                 TimePoint deadline, CheckedBy by = CheckedBy::kChecksums) = 0;
 
   // Whether one of these blocks has no good copy on any replica. Copies are not read, so damage
   // that no read has met yet is not noticed.

@@ -12,14 +12,14 @@ constexpr int kMovesMax = 8;  // of a block while it is read
 
 }  // namespace
 
-Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t offset,
-                                                       uint32_t size) {
+Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t offset, uint32_t size,
+                                                       CheckedBy by) {
   for (int tries = 0;; ++tries) {
     CO_TRY(std::optional<BlockPlace> place, index_.find(key));
     if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
     if (offset + static_cast<uint64_t>(size) > place->payload_bytes)
       co_return fail(ErrorCode::kInvalid, "beyond the block's end");
-    Result<Blob> bytes = co_await read_at(*place, offset, size);
+    Result<Blob> bytes = co_await read_at(*place, offset, size, by);
     if (bytes) co_return Stored{std::move(*bytes), place->payload_bytes};
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(bytes).error()));
   }
@@ -46,14 +46,20 @@ Task<Result<std::shared_ptr<File>>> SegmentReader::file_of(BlockPlace place) {
   co_return opened;
 }
 
-// Bytes [offset, offset + size) of the block at `place`, verified.
-Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uint32_t size) {
+// Bytes [offset, offset + size) of the block at `place`.
+Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uint32_t size,
+                                          CheckedBy by) {
   CO_TRY(std::shared_ptr<File> file, co_await file_of(place));
+  const uint64_t payload = place.start + place.head_bytes;
+  if (by == CheckedBy::kCaller) {
+    CO_TRY(Blob unchecked, co_await file->read(payload + offset, size));
+    if (unchecked.size() != size) co_return fail(ErrorCode::kCorrupt, "a block ends too early");
+    co_return unchecked;
+  }
   // The checksums end 4 bytes before the payload.
   size_t first_chunk = offset / kChunkBytes,
          end_chunk = (offset + size + kChunkBytes - 1) / kChunkBytes;
   size_t chunks = (place.payload_bytes + kChunkBytes - 1) / kChunkBytes;
-  uint64_t payload = place.start + place.head_bytes;
   uint64_t crcs_at = payload - 4 - 4 * chunks;
   uint64_t from = payload + first_chunk * kChunkBytes;
   uint64_t to = payload + std::min<uint64_t>(end_chunk * kChunkBytes, place.payload_bytes);

@@ -25,13 +25,13 @@ class SegmentReader {
     uint32_t block_bytes = 0;  // of the whole block
   };
   // As the functions of SegmentStore with these names.
-  Task<Result<Stored>> get(BlockKey key, uint32_t offset, uint32_t size);
+  Task<Result<Stored>> get(BlockKey key, uint32_t offset, uint32_t size, CheckedBy by);
   Task<Result<RecordHead>> head_of(BlockKey key);
   Task<Result<std::pair<RecordHead, Blob>>> read_record(BlockKey key);
 
  private:
   Task<Result<std::shared_ptr<File>>> file_of(BlockPlace place);
-  Task<Result<Blob>> read_at(BlockPlace place, uint32_t offset, uint32_t size);
+  Task<Result<Blob>> read_at(BlockPlace place, uint32_t offset, uint32_t size, CheckedBy by);
   Task<Result<std::pair<RecordHead, Blob>>> record_at(BlockPlace place, BlockKey key);
   Status unreadable(const BlockKey& key, const BlockPlace& place, int tries, Error error);
 

@@ -63,10 +63,11 @@ class SegmentStore {
   Task<Status> make_room() { return writer_.make_room(); }
   Level waiting() const { return writer_.waiting(); }  // blocks for the disk
 
-  // Returns verified bytes. Errors: kNotFound; kCorrupt (the copy is set aside and not used again),
+  // Errors: kNotFound; kCorrupt (the copy is set aside and not used again),
   // kIo.
-  Task<Result<SegmentReader::Stored>> get(BlockKey key, uint32_t offset, uint32_t size) {
-    return reader_.get(key, offset, size);
+  Task<Result<SegmentReader::Stored>> get(BlockKey key, uint32_t offset, uint32_t size,
+                                          CheckedBy by = CheckedBy::kChecksums) {
+    return reader_.get(key, offset, size, by);
   }
   // The head of the block's record. Errors: kNotFound, kCorrupt, kIo.
   Task<Result<RecordHead>> head_of(BlockKey key) { return reader_.head_of(key); }

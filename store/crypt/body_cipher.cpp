@@ -12,32 +12,15 @@
 
 #include "base/core/check.h"
 #include "store/crypt/unsigned_bytes.h"
+#include "store/crypt/wide_gcm.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kGcmNonceBytes = 12;
 constexpr size_t kXChaChaNonceBytes = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES;
 static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == kCipherTagBytes);
 
-// The chunk's number, in the last eight bytes.
-template <size_t kBytes>
-std::array<unsigned char, kBytes> nonce_of(uint64_t chunk) {
-  std::array<unsigned char, kBytes> nonce{};
-  for (size_t i = 0; i < 8; ++i) nonce[kBytes - 1 - i] = static_cast<unsigned char>(chunk >> 8 * i);
-  return nonce;
-}
-
-// One key over many chunks.
-class Chunks {
- public:
-  virtual ~Chunks() = default;
-  // `to` has room for the tag behind the bytes.
-  virtual void seal(std::string_view plain, uint64_t chunk, unsigned char* to) = 0;
-  virtual bool open(std::string_view sealed, uint64_t chunk, unsigned char* to) = 0;
-};
-
-class GcmChunks : public Chunks {
+class GcmChunks : public ChunkCipher {
  public:
   GcmChunks(const DataKey& key, bool sealing) : context_(EVP_CIPHER_CTX_new()) {
     // Fetched once: OpenSSL 3 would look it up for every body.
@@ -79,7 +62,7 @@ class GcmChunks : public Chunks {
   EVP_CIPHER_CTX* context_;
 };
 
-class XChaChaChunks : public Chunks {
+class XChaChaChunks : public ChunkCipher {
  public:
   explicit XChaChaChunks(const DataKey& key) : key_(key) {}
   void seal(std::string_view plain, uint64_t chunk, unsigned char* to) override {
@@ -98,9 +81,10 @@ class XChaChaChunks : public Chunks {
   const DataKey& key_;
 };
 
-std::unique_ptr<Chunks> chunks_of(CipherKind kind, const DataKey& key, bool sealing) {
-  if (kind == CipherKind::kAes256Gcm) return std::make_unique<GcmChunks>(key, sealing);
-  return std::make_unique<XChaChaChunks>(key);
+std::unique_ptr<ChunkCipher> chunks_of(CipherKind kind, const DataKey& key, bool sealing) {
+  if (kind != CipherKind::kAes256Gcm) return std::make_unique<XChaChaChunks>(key);
+  std::unique_ptr<ChunkCipher> wide = wide_gcm(key);
+  return wide ? std::move(wide) : openssl_gcm(key, sealing);
 }
 
 // Never empty, so that a body without bytes has an owner as well.
@@ -114,6 +98,10 @@ Blob blob_of(std::shared_ptr<unsigned char[]> buffer, size_t size) {
 }
 
 }  // namespace
+
+std::unique_ptr<ChunkCipher> openssl_gcm(const DataKey& key, bool sealing) {
+  return std::make_unique<GcmChunks>(key, sealing);
+}
 
 std::optional<CipherKind> cipher_kind(uint32_t number) {
   for (CipherKind kind : {CipherKind::kAes256Gcm, CipherKind::kXChaCha20Poly1305})

@@ -169,8 +169,8 @@ class LocalBlocks : public Blocks {
     blocks[id] = std::string(payload.view());
     co_return Status();
   }
-  Task<Result<Blob>> get(PartitionId, BlockId id, uint32_t offset, uint32_t size,
-                         TimePoint) override {
+  Task<Result<Blob>> get(PartitionId, BlockId id, uint32_t offset, uint32_t size, TimePoint,
+                         CheckedBy = CheckedBy::kChecksums) override {
     auto it = blocks.find(id);
     if (it == blocks.end() || offset + size > it->second.size())
       co_return fail(ErrorCode::kNotFound);

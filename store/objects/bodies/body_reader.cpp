@@ -35,23 +35,28 @@ struct ReadPiece {
   uint64_t first_chunk = 0;                  // the body's chunk with which the block begins
 };
 
+Task<Result<Blob>> open_sealed(Pool& cpu, const ReadPiece& piece, Blob sealed, uint64_t first) {
+  // What is in this processor's cache is opened sooner than handed to another one.
+  if (piece.is_quick && sealed.size() <= kOpenedHereBytes)
+    co_return piece.cipher->open(sealed.view(), first);
+  auto open = [cipher = piece.cipher, sealed = std::move(sealed), first] {
+    return cipher->open(sealed.view(), first);
+  };
+  co_return co_await cpu.run(std::move(open));
+}
+
 // The piece of an encrypted block: its chunks are fetched, opened and cut.
 Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline) {
   const SealedRange range = sealed_range(piece.offset, piece.size, piece.block_size);
-  CO_TRY(Blob sealed,
-         co_await blocks.get(piece.home, piece.block, static_cast<uint32_t>(range.offset),
-                             static_cast<uint32_t>(range.size), deadline));
-  const uint64_t first = piece.first_chunk + range.first;
-  // What is in this processor's cache is opened sooner than handed to another one.
-  if (piece.is_quick && sealed.size() <= kOpenedHereBytes) {
-    CO_TRY(Blob here, piece.cipher->open(sealed.view(), first));
-    co_return here.slice(range.skip, piece.size);
+  for (CheckedBy by = CheckedBy::kCaller;; by = CheckedBy::kChecksums) {
+    CO_TRY(Blob sealed,
+           co_await blocks.get(piece.home, piece.block, static_cast<uint32_t>(range.offset),
+                               static_cast<uint32_t>(range.size), deadline, by));
+    Result<Blob> plain =
+        co_await open_sealed(cpu, piece, std::move(sealed), piece.first_chunk + range.first);
+    if (plain) co_return plain->slice(range.skip, piece.size);
+    if (by == CheckedBy::kChecksums) co_return plain;
   }
-  auto open = [cipher = std::move(piece.cipher), sealed = std::move(sealed), first] {
-    return cipher->open(sealed.view(), first);
-  };
-  CO_TRY(Blob plain, co_await cpu.run(std::move(open)));
-  co_return plain.slice(range.skip, piece.size);
 }
 
 Task<Result<Blob>> get_leased(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline,
@@ -146,6 +151,8 @@ class ExtentReader : public BodyReader {
             fetch(runtime_.cpu, blocks_, std::move(piece), deadline(), std::move(lease), slot));
       }
       ahead_.push_back(std::move(slot));
+      // What the page cache gives at once is sent while the processor's cache still has it.
+      if (ahead_.back()->done.is_set()) break;
     }
   }
 

@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "store/crypt/chunk_cipher.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -102,5 +103,21 @@ TEST_CASE("what is cut off is refused before it is opened") {
   for (size_t size : {1, 15, 16, 65535, 65537, 65552, 70'031}) {
     CAPTURE(size);
     EXPECT_FALSE(cipher.open(sealed.slice(0, size).view(), 0).has_value());
+  }
+}
+
+TEST_CASE(
+    "the fastest AES-GCM of this processor seals as OpenSSL does, and opens what that seals") {
+  const BodyCipher cipher(CipherKind::kAes256Gcm, key_of(9));
+  const auto openssl = openssl_gcm(key_of(9), true);
+  for (size_t size : {1, 15, 16, 17, 255, 256, 767, 768, 769, 4096, 65519, 65520}) {
+    CAPTURE(size);
+    const uint64_t chunk = 0x0102030405ULL * size;
+    std::string theirs(sealed_bytes(size), '\0');
+    openssl->seal(sample(size), chunk, reinterpret_cast<unsigned char*>(theirs.data()));
+    EXPECT(cipher.seal(sample(size), chunk).view() == theirs);
+    EXPECT(cipher.open(theirs, chunk).value_or(Blob()).view() == sample(size));
+    theirs.back() ^= 1;
+    EXPECT(cipher.open(theirs, chunk).is(ErrorCode::kCorrupt));
   }
 }
