@@ -24,6 +24,8 @@
 
 namespace covey {
 
+class Md5Queue;
+
 class Iam;          // store/iam/iam.h
 class SessionKeys;  // store/iam/session_keys.h
 struct Session;     // store/iam/session.h
@@ -112,10 +114,10 @@ struct ChecksumPlan {
 
 // The body of a PUT or UploadPart as the store wants it: unframed (aws-chunked), every signature,
 // length, Content-MD5 and x-amz-checksum-* (header or trailer) verified at finish(). Digests run
-// on `cpu`, the slow ones separately. Errors before the body is read (S3Code): kInvalidRequest,
-// kInvalidDigest, kMissingContentLength, ...
+// on the pool of `hashing`. Errors before the body is read (S3Code):
+// kInvalidRequest, kInvalidDigest, kMissingContentLength, ...
 Result<std::unique_ptr<BodySource>> open_body(HttpRequest& request, const Authenticated& who,
-                                              ChecksumPlan plan, Pool& cpu);
+                                              ChecksumPlan plan, Md5Queue& hashing);
 
 // The whole of a small body (XML, JSON, POST fields), verified like the above. Above `max_bytes`:
 // kMaxMessageLengthExceeded.

@@ -12,6 +12,7 @@
 #include "s3gw/auth/auth.h"
 #include "s3gw/auth/checksum_headers.h"
 #include "s3gw/auth/chunked.h"
+#include "s3gw/auth/md5_queue.h"
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/errors/errors.h"
 
@@ -19,7 +20,8 @@ namespace covey {
 namespace {
 
 constexpr size_t kInlineHashBytesMax = 32 * kKiB;
-constexpr size_t kInlineChunksMax = 16;  // each is a signature
+constexpr int64_t kLanesFromBytes = 128 * kKiB;  // a shorter body gains less than it would wait
+constexpr size_t kInlineChunksMax = 16;          // each is a signature
 
 tl::unexpected<Error> invalid_body(std::string message, S3Code code = S3Code::kInvalidRequest) {
   return s3_error(code, std::move(message));
@@ -38,7 +40,7 @@ struct Expected {
 // The digests, shared by the source and the jobs on the pool. Only one job of each touches its
 // digests at a time.
 struct BodyHashes {
-  explicit BodyHashes(const Expected& expected) : expect(expected), md5(DigestKind::kMd5) {
+  explicit BodyHashes(const Expected& expected) : expect(expected) {
     if (expected.compute) checksum.emplace(expected.compute->digest);
     if (expected.crc64nvme) crc64nvme.emplace(DigestKind::kCrc64Nvme);
     if (expected.who.payload == Payload::kSigned || signed_chunks())
@@ -49,9 +51,7 @@ struct BodyHashes {
     return expect.who.payload == Payload::kStreaming ||
            expect.who.payload == Payload::kStreamingTrailer;
   }
-  // Another slow digest than MD5 is worth a job of its own.
-  bool apart() const { return sha256 || (checksum && is_slow(expect.compute->digest)); }
-  void update_md5(const Blob& piece) { md5.update(piece.view()); }
+  bool has_others() const { return sha256 || checksum || crc64nvme; }
   void update_others(const Blob& piece, const std::vector<AwsChunkedDecoder::ChunkEnd>& ends) {
     if (checksum) checksum->update(piece.view());
     if (crc64nvme) crc64nvme->update(piece.view());
@@ -71,7 +71,7 @@ struct BodyHashes {
   }
 
   const Expected expect;
-  Digest md5;
+  Md5 md5;
   std::optional<Digest> sha256, checksum, crc64nvme;
   std::string previous;        // signature of the chunk before
   bool bad_signature = false;  // read after the jobs are done
@@ -81,8 +81,11 @@ struct BodyHashes {
 
 class SignedBody : public BodySource {
  public:
-  SignedBody(HttpBody& body, Expected expected, Pool& cpu)
+  // `hashing`: null for a body that is hashed by itself.
+  SignedBody(HttpBody& body, Expected expected, Pool& cpu, Md5Queue* hashing)
       : body_(body), hashes_(std::make_shared<BodyHashes>(expected)), cpu_(cpu) {
+    if (hashing && (expected.bytes < 0 || expected.bytes >= kLanesFromBytes))
+      upload_.emplace(*hashing);
     const Authenticated& who = hashes_->expect.who;
     if (who.payload != Payload::kUnsigned && who.payload != Payload::kSigned) {
       decoder_ = std::make_unique<AwsChunkedDecoder>(hashes_->signed_chunks());
@@ -211,7 +214,7 @@ class SignedBody : public BodySource {
     co_await hashes_idle();  // of the piece before
     BodyHashes& h = *hashes_;
     if (piece.size() <= kInlineHashBytesMax && ends.size() <= kInlineChunksMax) {
-      h.update_md5(piece);
+      h.md5.update(piece.view());
       h.update_others(piece, ends);
       co_return;
     }
@@ -219,16 +222,10 @@ class SignedBody : public BodySource {
       if (--shared->jobs == 0) shared->idle.set();
     };
     ++h.jobs;
-    if (!h.apart()) {
-      cpu_.submit(
-          [shared = hashes_, piece, ends = std::move(ends)] {
-            shared->update_md5(piece);
-            shared->update_others(piece, ends);
-          },
-          done);
-      co_return;
-    }
-    cpu_.submit([shared = hashes_, piece] { shared->update_md5(piece); }, done);
+    if (upload_) upload_->submit(h.md5, piece, done);
+    if (!upload_)
+      cpu_.submit([shared = hashes_, piece] { shared->md5.update(piece.view()); }, done);
+    if (!h.has_others()) co_return;
     ++h.jobs;
     cpu_.submit(
         [shared = hashes_, piece, ends = std::move(ends)] { shared->update_others(piece, ends); },
@@ -276,6 +273,7 @@ class SignedBody : public BodySource {
   HttpBody& body_;
   std::shared_ptr<BodyHashes> hashes_;
   Pool& cpu_;
+  std::optional<Md5Queue::Upload> upload_;
   std::unique_ptr<AwsChunkedDecoder> decoder_;
   uint64_t received_ = 0;
 };
@@ -340,13 +338,13 @@ Result<Expected> read_expected(const HttpRequest& request, const Authenticated& 
 }  // namespace
 
 Result<std::unique_ptr<BodySource>> open_body(HttpRequest& request, const Authenticated& who,
-                                              ChecksumPlan plan, Pool& cpu) {
+                                              ChecksumPlan plan, Md5Queue& hashing) {
   TRY(Expected expected, read_expected(request, who));
   expected.crc64nvme =
       plan.crc64nvme_too && expected.compute && expected.compute->digest != DigestKind::kCrc64Nvme;
   if (!expected.compute) expected.compute = find_checksum_algorithm(plan.algorithm);
   return std::unique_ptr<BodySource>(
-      std::make_unique<SignedBody>(*request.body, std::move(expected), cpu));
+      std::make_unique<SignedBody>(*request.body, std::move(expected), hashing.pool(), &hashing));
 }
 
 Task<Result<std::string>> read_small_body(HttpRequest& request, Authenticated who, size_t max_bytes,
@@ -363,7 +361,7 @@ Task<Result<std::string>> read_small_body(HttpRequest& request, Authenticated wh
   } else {
     CO_TRY(expected, read_expected(request, who));
   }
-  SignedBody body(*request.body, std::move(expected), cpu);
+  SignedBody body(*request.body, std::move(expected), cpu, nullptr);
   std::string text;
   while (true) {
     CO_TRY(Blob piece, co_await body.next(64 * kKiB));

@@ -16,12 +16,13 @@ size_t BodyQueue::room() const {
   return most - std::min(most, bytes_);
 }
 
-void BodyQueue::push(std::string_view piece, const std::shared_ptr<std::string>& block) {
-  bool in_block =
-      block && piece.data() >= block->data() && piece.data() < block->data() + block->size();
+void BodyQueue::push(std::string_view piece, const Blob& block) {
+  const bool in_block = piece.data() >= block.data() && piece.data() < block.data() + block.size();
   // A slice keeps the whole block: copy what is small beside it.
-  pieces_.push_back(in_block && piece.size() * 2 >= block->size() ? Blob(block, piece)
-                                                                  : Blob::copy(piece));
+  pieces_.push_back(
+      in_block && piece.size() * 2 >= block.size()
+          ? block.slice(static_cast<size_t>(piece.data() - block.data()), piece.size())
+          : Blob::copy(piece));
   bytes_ += piece.size();
 }
 

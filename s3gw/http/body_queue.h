@@ -19,8 +19,8 @@ class BodyQueue {
   size_t room() const;
   // The handler has room for so much.
   void make_room(size_t bytes) { wanted_ = bytes; }
-  // `block`: the buffer that `piece` may be a part of; may be null.
-  void push(std::string_view piece, const std::shared_ptr<std::string>& block);
+  // `block`: the buffer that `piece` may be a part of; may be empty.
+  void push(std::string_view piece, const Blob& block);
   // Up to `bytes_max` of the first piece. REQUIRES: !empty().
   Blob pop(size_t bytes_max);
 

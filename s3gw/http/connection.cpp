@@ -101,18 +101,17 @@ void HttpConnection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buf) {
     *buf = uv_buf_init(shared_buffer(), kReadBytes);
     return;
   }
-  self.block_ = std::make_shared<std::string>();
-  self.block_->resize(size);
-  *buf = uv_buf_init(self.block_->data(), static_cast<unsigned>(size));
+  const auto bytes = std::make_shared_for_overwrite<char[]>(size);
+  self.block_ = Blob(bytes, {bytes.get(), size});
+  *buf = uv_buf_init(bytes.get(), static_cast<unsigned>(size));
 }
 
 void HttpConnection::on_read(uv_stream_t* stream, ssize_t size, const uv_buf_t* buf) {
   auto& self = *static_cast<HttpConnection*>(stream->data);
-  if (size == 0) return;
   std::shared_ptr<HttpConnection> alive = self.shared_from_this();
   if (size < 0) return size == UV_EOF ? self.peer_ended() : self.close();
-  self.received({buf->base, static_cast<size_t>(size)});
-  self.block_.reset();
+  if (size > 0) self.received({buf->base, static_cast<size_t>(size)});
+  self.block_ = Blob();
 }
 
 void HttpConnection::received(std::string_view bytes) {
@@ -153,7 +152,7 @@ void HttpConnection::send_tls_output() {
 void HttpConnection::take(std::string_view plain) {
   if (!pending_.empty()) {
     pending_.append(plain);
-    block_.reset();
+    block_ = Blob();
   }
   std::string joined = std::move(pending_);
   pending_.clear();

@@ -95,9 +95,8 @@ class HttpConnection : private HttpParser::BodySink,
   Phase phase_ = Phase::kIdle;
   TimePoint deadline_;
 
-  std::string pending_;                 // received, not yet parsed: pipelined requests
-  std::shared_ptr<std::string> block_;  // what uv reads into while a large body arrives
-  std::string_view reading_;  // the buffer being parsed, part of block_ when block_ is set
+  std::string pending_;  // received, not yet parsed: pipelined requests
+  Blob block_;           // what uv reads into while a large body arrives
   BodyQueue body_;
   BodyPace body_pace_;
   Event body_arrived_;

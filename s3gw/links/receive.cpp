@@ -108,7 +108,7 @@ Decision may_bring_users(const Call& call) {
 ReplyTask serve_link_call(Call& call, Links& links) {
   CO_TRY_STATUS(check_protected(call));
   CO_TRY_STATUS(co_await require(call, may_bring_objects));
-  CO_TRY(auto body, open_body(call.http, call.who, ChecksumPlan(), call.runtime().cpu));
+  CO_TRY(auto body, open_body(call.http, call.who, ChecksumPlan(), call.gateway.hashing()));
   if (body->declared_bytes() < 0) co_return s3_error(S3Code::kMissingContentLength);
   if (static_cast<uint64_t>(body->declared_bytes()) > kLinkRequestBytesMax)
     co_return s3_error(S3Code::kEntityTooLarge);

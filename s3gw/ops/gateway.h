@@ -9,6 +9,7 @@
 
 #include "base/async/runtime.h"
 #include "s3gw/auth/auth.h"
+#include "s3gw/auth/md5_queue.h"
 #include "s3gw/http/http.h"
 #include "s3gw/ops/request_counters.h"
 #include "s3gw/ops/request_record.h"
@@ -104,6 +105,7 @@ class Gateway : public HttpHandler {
   HttpResponse refuse(HttpRequest& request, int status, std::string_view why) override;
 
   Runtime& runtime() { return runtime_; }
+  Md5Queue& hashing() { return hashing_; }
   ObjectStore& store() { return store_; }
   Users& users() { return users_; }
   const GatewaySettings& settings() const { return settings_; }
@@ -116,6 +118,7 @@ class Gateway : public HttpHandler {
   void report_on(Call& call, const Error* error, HttpResponse& reply);
 
   Runtime runtime_;
+  Md5Queue hashing_{runtime_.cpu, runtime_.clock};
   ObjectStore& store_;
   Users& users_;
   GatewaySettings settings_;

@@ -144,7 +144,7 @@ ReplyTask upload_part(Call& call) {
   CO_TRY_STATUS(check_part_algorithm(call, upload));
   ChecksumPlan plan{upload.checksum_algorithm};
   if (plan.algorithm.empty()) plan = {std::string(kDefaultChecksum), true};
-  CO_TRY(auto body, open_body(call.http, call.who, std::move(plan), call.runtime().cpu));
+  CO_TRY(auto body, open_body(call.http, call.who, std::move(plan), call.gateway.hashing()));
   if (body->declared_bytes() > static_cast<int64_t>(kPutBytesMax))
     co_return s3_error(S3Code::kEntityTooLarge);
   CO_TRY(PartInfo part,

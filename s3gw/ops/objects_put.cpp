@@ -24,7 +24,7 @@ ReplyTask put_object(Call& call) {
   CO_TRY(request.client_key, read_client_key(call));
   request.conditions = read_write_conditions(call);
   ChecksumPlan plan{std::string(kDefaultChecksum)};
-  CO_TRY(auto body, open_body(call.http, call.who, std::move(plan), call.runtime().cpu));
+  CO_TRY(auto body, open_body(call.http, call.who, std::move(plan), call.gateway.hashing()));
   CO_TRY_STATUS(check_size(call, *body));
   CO_TRY(ObjectInfo made, co_await call.store().put(std::move(request), *body, call.long_after()));
   HttpResponse reply = empty_reply(200);

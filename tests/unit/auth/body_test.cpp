@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "s3gw/auth/auth.h"
+#include "s3gw/auth/md5_queue.h"
 #include "s3gw/errors/errors.h"
 #include "tests/unit/auth/requests.h"
 #include "tests/unit/test.h"
@@ -89,7 +90,9 @@ Result<Read> receive(Upload& upload, size_t piece, size_t max_bytes = 1 << 20) {
   TextBody body(upload.body, piece);
   InlinePool pool;
   upload.request.body = &body;
-  auto source = open_body(upload.request, upload.who, {}, pool);
+  HeldClock clock;
+  Md5Queue hashing(pool, clock);
+  auto source = open_body(upload.request, upload.who, {}, hashing);
   if (!source) return fail(source.code(), source.error().message, source.error().detail);
   return run(read_all(**source, max_bytes));
 }

@@ -40,6 +40,27 @@ class TextBody : public HttpBody {
 };
 
 // Runs everything at once, where it is.
+// Its time passes when the test says so.
+class HeldClock : public Clock {
+ public:
+  TimePoint now() const override { return now_; }
+  WallTime wall_now() const override { return {}; }
+  TimerId schedule(TimePoint, std::function<void()> fn) override {
+    timers_.push_back(std::move(fn));
+    return {};
+  }
+  void cancel(TimerId) override {}
+  // Runs all timers, whatever their times.
+  void pass(Duration span) {
+    now_ = now_ + span;
+    for (const auto& timer : std::exchange(timers_, {})) timer();
+  }
+
+ private:
+  TimePoint now_;
+  std::vector<std::function<void()>> timers_;
+};
+
 class InlinePool : public Pool {
  public:
   void submit(std::function<void()> work, std::function<void()> done) override { work(), done(); }
