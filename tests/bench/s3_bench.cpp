@@ -6,7 +6,7 @@
 //   --seconds 10 --pids 1,2,3
 //
 // Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. get, head and
-// delete use the keys that a put of the same --prefix and --keys made.
+// delete use the keys that a put of the same --prefix and --keys made; fill puts each of them once.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -117,7 +117,7 @@ class Worker {
   void run(Steady::time_point until, Totals& totals) {
     while (Steady::now() < until) {
       uint64_t n = next_++;
-      if (o_.op == "delete" && n >= o_.keys) break;
+      if ((o_.op == "delete" || o_.op == "fill") && n >= o_.keys) break;
       auto start = Steady::now();
       bool ok = one(n);
       micros_.push_back(static_cast<uint32_t>(
@@ -148,7 +148,7 @@ class Worker {
   }
   bool one(uint64_t n) {
     std::string path = "/" + o_.bucket + "/" + o_.prefix + std::to_string(n % o_.keys);
-    if (o_.op == "put") return call("PUT", path, "", body_, sha_, 200);
+    if (o_.op == "put" || o_.op == "fill") return call("PUT", path, "", body_, sha_, 200);
     if (o_.op == "get") return call("GET", path, "", "", kEmptySha, 200);
     if (o_.op == "head") return call("HEAD", path, "", "", kEmptySha, 200);
     if (o_.op == "delete") return call("DELETE", path, "", "", kEmptySha, 204);
@@ -191,7 +191,8 @@ class Worker {
 
 int main(int argc, char** argv) {
   Options o = parse(argc, argv);
-  std::string body(o.op == "multipart" ? 8 << 20 : o.op == "put" ? o.size : 0, '\0');
+  const bool puts = o.op == "put" || o.op == "fill";
+  std::string body(o.op == "multipart" ? 8 << 20 : puts ? o.size : 0, '\0');
   uint64_t state = 88172645463325252ull;
   for (char& c : body)
     state ^= state << 13, state ^= state >> 7, state ^= state << 17, c = static_cast<char>(state);
