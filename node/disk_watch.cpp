@@ -31,6 +31,13 @@ DiskWatch::DiskWatch(const Config& config, Disk& disk) : config_(config), disk_(
   for (const std::string& dir : config.data_dirs) add(dir, &One::data);
   add(config.meta_dir, &One::tables);
   add(config.journal == "meta" ? config.meta_dir : config.data_dirs.front(), &One::journal);
+  for (One& one : disks_) {
+    auto is_slow = [&config](const std::string& folder) {
+      const auto at = std::find(config.data_dirs.begin(), config.data_dirs.end(), folder);
+      return config.slow_dirs.contains(static_cast<size_t>(at - config.data_dirs.begin()));
+    };
+    one.slow = std::all_of(one.folders.begin(), one.folders.end(), is_slow);
+  }
 }
 
 void DiskWatch::add(const std::string& folder, bool One::*what) {
@@ -74,7 +81,9 @@ BoxSpace DiskWatch::space(const Blocks::Usage& blocks) const {
   box.capacity_bytes = offered_bytes(config_, data_space());
   box.block_bytes = blocks.used_bytes, box.garbage_bytes = blocks.reclaimable_bytes;
   box.row_bytes = rows.used_bytes;
+  if (!config_.slow_dirs.empty()) box.slow = {blocks.slow_bytes, 0};
   for (const One& disk : disks_) {
+    if (disk.slow) box.slow->free_bytes += disk.space.free_bytes;
     if (disk.data)
       box.free_bytes.push_back(disk.space.free_bytes);
     else if (disk.tables)
@@ -120,6 +129,8 @@ std::vector<Problem> DiskWatch::problems() const {
                                config_.name, used / (total / 100), joined_by_and(disk.folders),
                                human_size(disk.space.free_bytes));
     problem.means = "uploads are refused when it is full";
+    if (!disk.slow && !config_.slow_dirs.empty())
+      problem.means = "large bodies go to the slow disks; metadata and small bodies need this one";
     problems.push_back(std::move(problem));
   }
   return problems;
@@ -147,9 +158,15 @@ Json DiskWatch::json() const {
   Json all = Json::array();
   for (const One& disk : disks_)
     all.push_back({{"folder", disk.folders.front()},
+                   {"tier", disk.slow ? "slow" : "fast"},
                    {"size_bytes", disk.space.total_bytes},
                    {"free_bytes", disk.space.free_bytes}});
   return all;
+}
+
+int64_t written_ms(const std::string& path) {
+  struct stat info;
+  return ::stat(path.c_str(), &info) == 0 ? int64_t{info.st_mtime} * 1000 : 0;
 }
 
 uint64_t offered_bytes(const Config& config, const DiskSpace& disks) {

@@ -20,6 +20,7 @@ class DiskWatch {
   struct One {  // file system
     std::vector<std::string> folders;
     bool data = false, tables = false, journal = false;  // what stands there
+    bool slow = false;  // a slow data folder, and nothing that needs a fast disk
     DiskSpace space;
   };
 
@@ -55,6 +56,9 @@ class DiskWatch {
   bool no_room_ = false;
   KvFull rows_ = KvFull::kNo;
 };
+
+// When the file was last written, since 1970; 0: not known.
+int64_t written_ms(const std::string& path);
 
 // What this node offers: `capacity`, or what the disks of data_dirs have where that is less.
 uint64_t offered_bytes(const Config& config, const DiskSpace& disks);

@@ -145,6 +145,8 @@ Task<Result<Json>> LayoutAdmin::recovery(std::vector<std::string> lost) {
   json["partitions"] = plan.partitions;
   json["partitions_gone"] = plan.remains.gone;
   json["partitions_without_quorum"] = plan.remains.no_quorum;
+  const auto state = cluster_.layout();
+  json["coded"] = state && state->current.has_columns();
   co_return json;
 }
 

@@ -14,9 +14,9 @@ subdir('cli')
 # Everything between the disks and the S3 API; the simulation runs it too.
 storage_lib = static_library('storage', run_command(together, 'storage',
   'accounts.cpp', 'block_layer.cpp', 'object_layer.cpp', 'row_layer.cpp', 'storage.cpp', 'storage_mover.cpp', check: true).stdout().split(), include_directories: root_inc,
-  dependencies: [objects_dep, feed_dep, link_dep, import_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
+  dependencies: [objects_dep, forms_dep, feed_dep, link_dep, import_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: root_inc,
-  dependencies: [objects_dep, feed_dep, link_dep, import_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
+  dependencies: [objects_dep, forms_dep, feed_dep, link_dep, import_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep])
 
 subdir('witness')
 

@@ -20,6 +20,7 @@
 #include "node/node_views.h"
 #include "node/notify/sinks.h"
 #include "node/own_problems.h"
+#include "store/forms/service.h"
 
 namespace covey {
 namespace {
@@ -229,8 +230,10 @@ void Server::open_cluster() {
 }
 
 Task<Status> Server::open_storage() {
+  StorageTuning tuning;
+  tuning.written_ms = written_ms;
   storage_ = std::make_unique<Storage>(runtime_, jobs_, config_, secrets_, local_.kv(), *witness_,
-                                       *cluster_, local_.this_start().boot);
+                                       *cluster_, local_.this_start().boot, std::move(tuning));
   CO_TRY_STATUS(co_await storage_->open(disk_failed));
   CO_TRY_STATUS(check_secret(config_, local_.kv(), *storage_));
   external_keys_ =
@@ -278,6 +281,7 @@ Status Server::start_admin() {
       .cpu = runtime_.cpu,
       .peers = *witness_,
       .topology = *cluster_,
+      .classes = storage_->forms().classes(),
       .nodes = nodes,
       .retired = [this] { return cluster_->standing().retired(); },
       .metrics = [this](MetricText& out) { tell_metrics(out); },
@@ -285,6 +289,7 @@ Status Server::start_admin() {
       .audit = [this](const std::string& line) { audit_log_->add(line); },
       .own = {.blocks = storage_->blocks().service(),
               .space = [this] { return disks_->space(storage_->blocks().service().usage()); },
+              .forms = [this] { return storage_->forms().figures(); },
               .no_room = [this] { return disks_->no_room(); },
               .behind = [this] { return behind(*storage_, *cluster_); },
               .leaving = [this] { return cluster_->mover().leaving(); },

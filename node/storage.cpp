@@ -2,6 +2,7 @@
 
 #include "base/core/codec.h"
 #include "store/feed/service.h"
+#include "store/forms/service.h"
 #include "store/import/service.h"
 #include "store/link/service.h"
 #include "store/meta/node_rows.h"
@@ -57,6 +58,9 @@ Storage::~Storage() { CHECK(scope_.running() == 0); }
 Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   SegmentOptions segments;
   segments.dirs = config_.data_dirs;
+  segments.slow_dirs = config_.slow_dirs;
+  segments.evict_below_percent = tuning_.evict_below_percent;
+  segments.written_ms = tuning_.written_ms;
   segments.segment_bytes = tuning_.segment_bytes;
   segments.align_from_bytes = tuning_.align_from_bytes;
   segments.fatal = std::move(fatal);
@@ -75,8 +79,12 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
                                                            peers_, topology_, *feeds_,
                                                            accounts_->links(), tuning_.links});
   peers_.serve(PeerService::kLink, *links_);
+  forms_ = std::make_unique<FormService>(FormService::Deps{runtime_, scope_, kv_, peers_, topology_,
+                                                           blocks_->service(), accounts_->tables(),
+                                                           tuning_.forms_pause});
   mover_ = std::make_unique<StorageMover>(runtime_, kv_, rows_->registers(), rows_->sync(),
-                                          blocks_->repair(), accounts_->tables(), topology_);
+                                          blocks_->repair(), accounts_->tables(), forms_->classes(),
+                                          topology_);
   co_return Status{};
 }
 
@@ -107,6 +115,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   objects_->expirer().behind = behind;
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
+  jobs_.start(scope_, forms_->job());
   jobs_.start(scope_, objects_->losses().job());
   jobs_.start(scope_, blocks_->orphans().job());
   jobs_.start(scope_, accounts_->tables().job());

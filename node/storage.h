@@ -27,6 +27,7 @@
 namespace covey {
 
 class FeedService;
+class FormService;
 class ImportService;
 class LinkService;
 
@@ -40,6 +41,9 @@ struct StorageTuning {
   Duration reclaim_pause = ReclaimSettings().pause;
   ResyncSettings resync;
   size_t unsettled_max = kUnsettledMax;  // RowSync's
+  Duration forms_pause = std::chrono::seconds(10);
+  uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
+  decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
   LinkSettings links;
   ImportSettings imports;
 };
@@ -74,6 +78,7 @@ class Storage {
   BlockLayer& blocks() { return *blocks_; }
   RowLayer& rows() { return *rows_; }
   Accounts& accounts() { return *accounts_; }
+  FormService& forms() { return *forms_; }
   // REQUIRES: start() was called.
   ObjectLayer& objects() { return *objects_; }
   Events& events();
@@ -107,6 +112,7 @@ class Storage {
   std::unique_ptr<BlockLayer> blocks_;
   std::unique_ptr<RowLayer> rows_;
   std::unique_ptr<Accounts> accounts_;
+  std::unique_ptr<FormService> forms_;
   std::unique_ptr<StorageMover> mover_;
   std::unique_ptr<ObjectLayer> objects_;
   std::unique_ptr<FeedService> feeds_;

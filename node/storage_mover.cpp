@@ -50,6 +50,8 @@ Task<Result<std::vector<uint64_t>>> StorageMover::sizes() {
     int64_t objects = 0;
     if (auto usage = registers_.acceptor().usage().of(p))
       for (const auto& [bucket, held] : *usage) objects += held.bytes;
+    // Coded objects take half of their size here.
+    if (topology_.layout()->current.has_columns()) objects /= 2;
     sizes.push_back(std::max(blocks_.estimate(p), static_cast<uint64_t>(objects)));
   }
   co_return sizes;

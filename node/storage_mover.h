@@ -3,6 +3,7 @@
 
 #include "base/async/runtime.h"
 #include "node/cluster/data_mover.h"
+#include "store/forms/classes.h"
 #include "store/meta/kv.h"
 #include "store/sync/block_repair.h"
 #include "store/sync/row_sync.h"
@@ -14,13 +15,15 @@ class StorageMover final : public DataMover {
  public:
   // Everything outlives it.
   StorageMover(Runtime runtime, Kv& kv, RegisterService& registers, RowSync& rows,
-               BlockRepair& blocks, ControlStore& control, const Topology& topology)
+               BlockRepair& blocks, ControlStore& control, const StorageClasses& classes,
+               const Topology& topology)
       : runtime_(runtime),
         kv_(kv),
         registers_(registers),
         rows_(rows),
         blocks_(blocks),
         control_(control),
+        classes_(classes),
         topology_(topology) {}
 
   Task<Status> catch_up_rows(PartitionId partition, TimePoint deadline) override;
@@ -29,6 +32,7 @@ class StorageMover final : public DataMover {
   Task<Status> catch_up_control(TimePoint deadline) override;
   Task<Status> purge_rows(PartitionId partition) override;
   Task<Status> purge_blocks(PartitionId partition, TimePoint deadline) override;
+  bool wants_columns() const override { return classes_.of_any().coded; }
   Task<Result<std::vector<uint64_t>>> sizes() override;
 
  private:
@@ -38,6 +42,7 @@ class StorageMover final : public DataMover {
   RowSync& rows_;
   BlockRepair& blocks_;
   ControlStore& control_;
+  const StorageClasses& classes_;
   const Topology& topology_;
 };
 

@@ -28,6 +28,7 @@ enum class PeerService : uint8_t {
   kUsage = 11,      // what buckets hold: store/sync
   kFeed = 12,       // queues, watchers and reports of feeds: store/feed
   kLink = 13,       // reports of links: store/link
+  kForms = 14,      // who has its column of a coded version: store/forms
 };
 
 // A message: a small head (serialized by the service's own encoding) and, for blocks, a body that

@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // This is the highest level that this release knows; it also knows all lower levels. Messages,
 // fields and rows that an older release would not understand get the next number. They are sent and
 // stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 7;
+inline constexpr uint32_t kClusterLevel = 8;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -30,5 +30,6 @@ inline constexpr uint32_t kFeedLevel = 5;  // buckets may have subscribers (docs
 inline constexpr uint32_t kLinkLevel = 6;  // buckets may be linked (docs/adr/0018-links.md)
 // Versions may have far bodies and the ids of another store (docs/adr/0019-import.md).
 inline constexpr uint32_t kImportLevel = 7;
+inline constexpr uint32_t kFormsLevel = 8;  // bodies may be coded (docs/adr/0020-forms.md)
 
 }  // namespace covey

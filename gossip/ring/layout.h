@@ -34,9 +34,13 @@ struct Layout {
   // bootstrap). A node that left and came back has a new tenure. So a node that was off meanwhile
   // knows that its old data is outdated.
   std::vector<std::vector<uint32_t>> since;
+  // For each index of `assignment`, where a partition has three replicas: that replica's column
+  // (columns.h). Empty until the cluster first codes objects.
+  std::vector<std::vector<uint8_t>> columns;
   bool operator==(const Layout&) const = default;
 
   uint32_t partitions() const { return static_cast<uint32_t>(assignment.size()); }
+  bool has_columns() const { return !columns.empty(); }
   // In ring order: requests for a partition are routed to the first live one.
   std::vector<NodeId> replicas(PartitionId partition) const;
   const Member* find(const NodeId& id) const;

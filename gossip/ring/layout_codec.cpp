@@ -7,15 +7,18 @@
 // The first two fields stand there in every later format, so that an older release can say what it
 // lacks. Format 2, still read, has no level, no count of replicas and no recovery; 3 only no level.
 // Format 5 stands for 4 where the buckets' partition has more than `copies` replicas: releases that
-// do not know that refuse it.
+// do not know that refuse it. Format 6 stands for both where the layouts have columns: there a
+// partition with three replicas is followed by their columns, a byte each.
 // Decoding accepts only what encoding makes: sorted unique members, distinct indices in range.
 #include <xxhash.h>
 
+#include <algorithm>
 #include <set>
 
 #include "base/core/check.h"
 #include "base/core/codec.h"
 #include "gossip/ring/bucket_copies.h"
+#include "gossip/ring/columns.h"
 #include "gossip/ring/topology.h"
 #include "proto/protocol.h"
 
@@ -24,6 +27,7 @@ namespace {
 
 constexpr uint8_t kFormat = 4;
 constexpr uint8_t kFormatWithBucketCopies = 5;
+constexpr uint8_t kFormatWithColumns = 6;
 constexpr uint8_t kFormatWithoutRecovery = 2;
 constexpr uint8_t kFormatWithoutLevel = 3;
 constexpr size_t kChecksumBytes = 8;
@@ -53,6 +57,8 @@ void write_layout(Writer& w, const Layout& layout) {
       w.u16(layout.assignment[p][i]);
       w.varint(layout.since.empty() ? 0 : layout.since[p][i]);
     }
+    if (!layout.has_columns()) continue;
+    for (const uint8_t column : layout.columns[p]) w.u8(column);
   }
 }
 
@@ -110,6 +116,15 @@ Status read_recovery(Reader& r, LayoutState& state) {
   return {};
 }
 
+Result<std::vector<uint8_t>> read_columns(Reader& r, size_t replicas) {
+  constexpr uint8_t kAll[kColumns] = {0, 1, 2};
+  if (replicas != kColumns) return {};
+  std::vector<uint8_t> columns{r.u8(), r.u8(), r.u8()};
+  if (!std::is_permutation(columns.begin(), columns.end(), kAll))
+    return tl::unexpected<Error>(malformed("columns"));
+  return columns;
+}
+
 Result<Layout> read_layout(Reader& r, uint8_t format) {
   Layout layout;
   const bool counted = format > kFormatWithoutRecovery;
@@ -128,7 +143,7 @@ Result<Layout> read_layout(Reader& r, uint8_t format) {
   const PartitionId buckets = buckets_partition(layout.partitions());
   for (uint64_t p = 0; p < partitions; ++p) {
     auto& replicas = layout.assignment[p];
-    const bool more = format == kFormatWithBucketCopies && p == buckets;
+    const bool more = format >= kFormatWithBucketCopies && p == buckets;
     const uint32_t count = counted ? r.u8() : layout.copies;
     if (count == 0 || count > (more ? kBucketCopies : layout.copies))
       return tl::unexpected<Error>(malformed("replicas"));
@@ -142,6 +157,8 @@ Result<Layout> read_layout(Reader& r, uint8_t format) {
       replicas.push_back(index);
       layout.since[p].push_back(static_cast<uint32_t>(since));
     }
+    if (format != kFormatWithColumns) continue;
+    TRY(layout.columns.emplace_back(), read_columns(r, count));
   }
   if (!r.ok()) return tl::unexpected<Error>(malformed("assignment"));
   return layout;
@@ -152,6 +169,12 @@ bool has_bucket_copies(const LayoutState& state) {
     return layout.assignment[buckets_partition(layout.partitions())].size() > layout.copies;
   };
   return has(state.current) || (state.next && has(*state.next));
+}
+
+uint8_t format_of(const LayoutState& state) {
+  CHECK(!state.next || state.next->has_columns() == state.current.has_columns());
+  if (state.current.has_columns()) return kFormatWithColumns;
+  return has_bucket_copies(state) ? kFormatWithBucketCopies : kFormat;
 }
 
 }  // namespace
@@ -167,7 +190,7 @@ Error outdated_release(uint32_t level, uint32_t known) {
 std::string encode_layout_state(const LayoutState& state) {
   std::string out;
   Writer w(out);
-  w.u8(has_bucket_copies(state) ? kFormatWithBucketCopies : kFormat);
+  w.u8(format_of(state));
   w.u32(state.level);
   w.raw(state.cluster.view());
   w.u32(state.epoch);
@@ -191,7 +214,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   LayoutState state;
   const uint8_t format = r.u8();
   if (format >= kFormat) state.level = r.u32();
-  if (format > kFormatWithBucketCopies)
+  if (format > kFormatWithColumns)
     return tl::unexpected<Error>(outdated_release(state.level, kClusterLevel));
   if (format < kFormatWithoutRecovery) return tl::unexpected<Error>(malformed("format"));
   if (sum.u64() != XXH3_64bits(body.data(), body.size()))
@@ -209,7 +232,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
       return tl::unexpected<Error>(malformed("partition counts differ"));
     state.next = std::move(next);
   }
-  if ((format == kFormatWithBucketCopies) != has_bucket_copies(state))
+  if (std::max(format, kFormat) != format_of(state))
     return tl::unexpected<Error>(malformed("replicas"));
   TRY(state.departed, read_ids(r, kDepartedMax, "departed"));
   if (format >= kFormatWithoutLevel) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gossip/ring/columns.h"
+
 namespace covey {
 namespace {
 
@@ -39,6 +41,7 @@ Layout left_of(const Layout& layout, const std::vector<NodeId>& lost, uint32_t e
       left.since[p].push_back(epoch);
     }
   }
+  if (layout.has_columns()) number_columns(layout, left);
   return left;
 }
 

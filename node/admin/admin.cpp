@@ -99,6 +99,8 @@ const Admin::Route Admin::kRoutes[] = {
      [](Admin& on, Asked& a) { return on.store_->policies.explain(a.wish); }},
     {"kms", "", kNoKeys,
      [](Admin& on, Asked& a) { return on.store_->encryption.answer(a.method, a.first, a.wish); }},
+    {"classes", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.classes_.answer(a.method, a.first, a.wish); }},
     {"targets", "", kNoObjects,
      [](Admin& on, Asked& a) { return on.store_->targets.answer(a.method, a.first, a.wish); }},
     {"events", "", kNoObjects,
@@ -127,14 +129,15 @@ Admin::Admin(AdminSources sources)
       layout_(topology_, std::move(sources.layout)),
       secret_(std::move(sources.secret)),
       box_(std::move(sources.box)),
-      trace_(clock_, sources.peers, view_) {}
+      trace_(clock_, sources.peers, view_),
+      classes_(clock_, topology_, sources.classes) {}
 
 Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health,
                             const ServedStore& store)
     : names(store.users, store.iam),
       users(clock, names, {store.users, store.policies, store.objects, store.sizes, store.quotas}),
       buckets(clock, names,
-              {store.objects, store.users, store.sizes, store.conflicts, store.region,
+              {store.objects, store.users, store.sizes, store.conflicts, topology, store.region,
                store.closed_buckets}),
       policies(clock, names, {store.policies, store.users, store.objects, topology}),
       encryption(clock, {store.encryption.keys, store.encryption.rewrapper, store.objects,

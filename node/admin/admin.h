@@ -14,6 +14,7 @@
 
 #include "node/admin/box_api.h"
 #include "node/admin/buckets_api.h"
+#include "node/admin/classes_api.h"
 #include "node/admin/encryption_api.h"
 #include "node/admin/events_api.h"
 #include "node/admin/folder_api.h"
@@ -38,6 +39,7 @@ struct AdminSources {
   Pool& cpu;
   Peers& peers;
   const Topology& topology;
+  StorageClasses& classes;
   std::function<std::vector<NodeView>()> nodes;   // what gossip knows
   std::function<std::string()> retired;           // why this node serves nothing any more
   std::function<void(MetricText&)> metrics;       // adds what is not known here
@@ -153,6 +155,7 @@ class Admin final : public HttpHandler {
   SecretApi secret_;
   BoxApi box_;
   TraceApi trace_;
+  ClassesApi classes_;
   std::unique_ptr<StoreApis> store_;  // null until this node serves S3
 };
 

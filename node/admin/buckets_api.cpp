@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "node/admin/classes_api.h"
 #include "node/admin/quotas.h"
 #include "node/admin/reply.h"
 #include "node/admin/rules.h"
@@ -32,6 +33,7 @@ Json bucket_json(const BucketState& bucket, const Users& users) {
   const bool restricted =
       bucket.public_access.restrict_buckets && bucket.policy && bucket.policy->is_public();
   json["public"] = is_public(bucket) && !restricted;
+  if (!bucket.storage_class.empty()) json["storage_class"] = bucket.storage_class;
   json["keeps_versions"] = bucket.versioning == Versioning::kEnabled;
   json["locks_new_objects"] = bucket.lock.mode != Retention::kNone;
   json["grants"] = Json::array();
@@ -79,6 +81,14 @@ Task<Result<BucketRef>> BucketsApi::change_quota(std::string bucket, Json wish) 
                                                     call_deadline(clock_));
 }
 
+Task<Result<BucketRef>> BucketsApi::change_class(std::string bucket, Json wish) {
+  CO_TRY_STATUS(check_forms_level(sources_.topology));
+  CO_TRY(std::optional<std::string> name, storage_class_named(text_of(wish, "storage_class")));
+  if (name == "STANDARD") name.reset();
+  co_return co_await sources_.objects.buckets().set(std::move(bucket), kStorageClassSetting,
+                                                    std::move(name), call_deadline(clock_));
+}
+
 Task<Result<std::string>> BucketsApi::find_user(Json wish) {
   std::string user = text_of(wish, "user"), access = text_of(wish, "key");
   if (user.empty()) user = text_of(wish, "user_id");  // as earlier releases ask
@@ -111,6 +121,8 @@ Task<HttpResponse> BucketsApi::answer(std::string method, std::string name, std:
     if (bucket && rest == "conflicts") co_return conflicts(**bucket);
   } else if (method == "POST" && rest == "quota") {
     bucket = co_await change_quota(name, std::move(wish));
+  } else if (method == "POST" && rest == "class") {
+    bucket = co_await change_class(name, std::move(wish));
   } else if (method == "POST") {
     auto user = co_await find_user(wish);
     if (!user) co_return error_reply(user.error());

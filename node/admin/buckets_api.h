@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "gossip/ring/topology.h"
 #include "node/admin/user_names.h"
 #include "store/merged/conflict_log.h"
 #include "store/objects/objects.h"
@@ -17,6 +18,7 @@ class BucketsApi {
     Users& users;
     SizeBook& sizes;
     const ConflictLog& conflicts;
+    const Topology& topology;
     std::string region;
     bool closed_buckets = false;  // how new ones begin: GatewaySettings
   };
@@ -33,6 +35,7 @@ class BucketsApi {
   Task<Result<std::string>> find_user(Json wish);
   // `wish`: as for changed_quota().
   Task<Result<BucketRef>> change_quota(std::string bucket, Json wish);
+  Task<Result<BucketRef>> change_class(std::string bucket, Json wish);
   HttpResponse conflicts(const BucketState& bucket) const;
 
   const Clock& clock_;

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "base/core/human.h"
+#include "node/admin/form_figures.h"
 #include "node/admin/room.h"
 
 namespace covey {
@@ -354,6 +355,7 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   tell_refused_bodies(*layout, nodes, up, reach, buckets, health);
   tell_losses(lost_objects(nodes), health);
   tell_down(*layout, nodes, up, reach, now, health);
+  if (auto at_risk = coded_at_risk(nodes)) health.problems.push_back(std::move(*at_risk));
   tell_behind(nodes, health);
   tell_copies(nodes, health);
   if (!layout->joint()) tell_lone_box(layout->current, nodes, health);

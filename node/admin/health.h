@@ -12,6 +12,7 @@
 #include "node/admin/problems.h"
 #include "node/admin/unserved.h"
 #include "node/cluster/cluster_clock.h"
+#include "store/forms/figures.h"
 
 namespace covey {
 
@@ -25,6 +26,11 @@ struct LostObjects {
   uint64_t count = 0;  // with those that are not named
 };
 
+// The part of a node's bytes that is on its slow disks.
+struct SlowSpace {
+  uint64_t used_bytes = 0, free_bytes = 0;
+};
+
 // One node as this one knows it, from gossip and from its own answer.
 struct NodeView {
   NodeId id;
@@ -33,6 +39,8 @@ struct NodeView {
   Duration since_seen{};
   uint64_t capacity_bytes = 0, used_bytes = 0, free_bytes = 0;
   std::optional<uint64_t> room_bytes;  // what it can still take, when it says so
+  std::optional<SlowSpace> slow;       // if it has slow disks
+  FormFigures forms;
   uint64_t copies_owed = 0, quarantined = 0, to_repair = 0;
   uint64_t partitions_behind = 0, rows_behind = 0;  // of its metadata, since it was away
   std::string behind_because;  // why it did not catch up when it last tried; empty: it did not fail

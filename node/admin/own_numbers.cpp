@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "node/admin/form_figures.h"
 #include "node/admin/version.h"
 #include "s3gw/ops/text.h"
 
@@ -42,6 +43,10 @@ std::string OwnNumbers::text() {
   json["used_bytes"] = space.used_bytes();
   json["free_bytes"] = std::accumulate(space.free_bytes.begin(), space.free_bytes.end(), 0ull);
   json["room_bytes"] = room_on(space);
+  if (space.slow)
+    json["slow_used_bytes"] = space.slow->used_bytes,
+    json["slow_free_bytes"] = space.slow->free_bytes;
+  json["forms"] = to_json(sources_.forms());
   const Behind behind = sources_.behind();
   json["partitions_behind"] = behind.partitions;
   json["rows_behind"] = behind.rows;
@@ -80,6 +85,9 @@ void take_numbers(const Json& said, NodeView& node) {
   node.to_repair = number_of(said, "to_repair");
   node.leaving = number_of(said, "leaving");
   if (!said.is_object()) return;
+  if (said.contains("slow_free_bytes"))
+    node.slow = {number_of(said, "slow_used_bytes"), number_of(said, "slow_free_bytes")};
+  node.forms = form_figures_from(part_of(said, "forms"));
   node.lost = lost_from(said);
   node.no_room = flag_of(said, "no_room");
   node.problems = problems_from(part_of(said, "problems"));
@@ -88,6 +96,8 @@ void take_numbers(const Json& said, NodeView& node) {
 void OwnNumbers::tell(MetricText& out) const {
   const Blocks::Usage usage = sources_.blocks.usage();
   out.add("covey_block_used_bytes", "Blocks of objects on this node.", usage.used_bytes);
+  out.add("covey_block_slow_bytes", "Of those, the blocks on slow disks.", usage.slow_bytes);
+  tell_forms(out, sources_.forms());
   out.add("covey_block_reclaimable_bytes", "Deleted blocks whose space is not free yet.",
           usage.reclaimable_bytes);
   out.add("covey_copies_owed", "Copies of blocks that some replica still has to get.",

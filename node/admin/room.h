@@ -18,6 +18,7 @@ struct BoxSpace {
   std::vector<uint64_t> free_bytes;  // of each disk of data_dirs
   // Of the disk of meta_dir, with what rows have given up, where it is none of those.
   std::optional<uint64_t> rows_free_bytes;
+  std::optional<SlowSpace> slow;
   bool refuses = false;  // large uploads: a disk is full
   uint64_t used_bytes() const { return block_bytes + row_bytes; }
 };

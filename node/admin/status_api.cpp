@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "node/admin/form_figures.h"
 #include "node/admin/reply.h"
 #include "node/admin/room.h"
 #include "node/admin/version.h"
@@ -25,6 +26,9 @@ Json node_json(const NodeView& node, const NodeId& self) {
   json["capacity_bytes"] = node.capacity_bytes;
   json["used_bytes"] = node.used_bytes;
   json["free_bytes"] = node.free_bytes;
+  if (node.slow)
+    json["slow_used_bytes"] = node.slow->used_bytes,
+    json["slow_free_bytes"] = node.slow->free_bytes;
   json["copies_owed"] = node.copies_owed;
   json["partitions_behind"] = node.partitions_behind;
   json["rows_behind"] = node.rows_behind;
@@ -96,6 +100,7 @@ Task<HttpResponse> StatusApi::show() {
     if (Json room = room_json(layout->current, nodes, more); !room.is_null())
       json["room"] = std::move(room);
   }
+  json["coding"] = coding_json(nodes);
   if (import_ && import_->figures().import) json["import"] = import_json(import_->figures());
   json["nodes"] = Json::array();
   for (const NodeView& node : nodes) json["nodes"].push_back(node_json(node, self));

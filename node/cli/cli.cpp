@@ -7,6 +7,7 @@
 
 #include "base/core/nearest.h"
 #include "node/admin/version.h"
+#include "node/cli/class_commands.h"
 #include "node/cli/commands.h"
 #include "node/cli/event_commands.h"
 #include "node/cli/import_commands.h"
@@ -38,6 +39,7 @@ class Grammar {
     status();
     keys();
     buckets();
+    add_row(app, class_grammar(options_, class_));
     encryption_keys();
     rights();
     for (const CommandRow& row : event_grammar(options_, event_)) add_row(app, row);
@@ -582,6 +584,7 @@ class Grammar {
   EventOptions event_;
   LinkOptions link_;
   ImportOptions import_;
+  ClassOptions class_;
   uint64_t last_ = 100;  // of `covey who`
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/core/human.h"
 #include "node/admin/problems.h"
+#include "node/cli/class_commands.h"
 #include "node/cli/commands.h"
 #include "node/cli/import_text.h"
 
@@ -72,6 +73,7 @@ void print_status(const Json& status) {
                flag_of(*layout, "changing") ? ", a change is under way" : "",
                number_of(status, "copies_to_repair"), text_of(status, "cluster"));
   if (auto room = status.find("room"); room != status.end()) print_room(*room);
+  fmt::print("{}", forms_text(status));
   if (auto import = status.find("import"); import != status.end())
     fmt::print("import from {}: {}\n", text_of(*import, "address"), import_text(*import));
   if (!status["problems"].empty()) fmt::print("\n");

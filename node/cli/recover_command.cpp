@@ -46,7 +46,11 @@ void print_recovery_losses(const Json& plan) {
         "! everything in {} of {} partitions, about {} % of all objects: no other node has a "
         "copy\n",
         gone, all, (gone * 100 + all - 1) / all);
-  if (uint64_t some = number_of(plan, "partitions_without_quorum"); some > 0)
+  const uint64_t some = number_of(plan, "partitions_without_quorum");
+  if (some > 0 && flag_of(plan, "coded"))
+    fmt::print("! all coded objects in {} of {} partitions: one box has only half of each\n", some,
+               all);
+  if (some > 0)
     fmt::print(
         "- in {} of {} partitions: the writes that only the lost nodes had, normally those of "
         "their last moments\n",

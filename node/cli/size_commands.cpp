@@ -108,6 +108,8 @@ void print_bucket(const Json& bucket) {
                flag_of(grant, "read") ? " read" : "", flag_of(grant, "write") ? " write" : "",
                flag_of(grant, "owner") ? " own" : "");
   if (bucket.contains("versions")) fmt::print("  {}\n", text_of(bucket, "versions"));
+  if (bucket.contains("storage_class"))
+    fmt::print("  new objects get the class {}\n", text_of(bucket, "storage_class"));
   if (bucket.contains("log")) fmt::print("  requests are logged {}\n", text_of(bucket, "log"));
   for (const Json& rule : bucket.value("rules", Json::array()))
     fmt::print("  rule {}\n", rule.get<std::string>());

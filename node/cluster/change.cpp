@@ -4,6 +4,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/seeded_bug.h"
+#include "gossip/ring/columns.h"
 
 namespace covey {
 namespace {
@@ -60,6 +61,9 @@ class PartitionJudge {
       if (rows_here) rows.push_back(node);
       if (all_here) all.push_back(node);
       if (!rows_here && !in_.away.contains(node)) everybody = false;
+      const bool needed =
+          is_needed_for_columns(in_.state, p, node) && !SEEDED_BUG("forms-away-excused");
+      if (needed && !all_here) out_.safe = false, out_.needed.insert(node);
       count(p, sets, node, all_here);
     }
     if (everybody && is_majority(sets.next, rows)) flags |= kRowsThere;

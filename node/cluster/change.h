@@ -72,6 +72,7 @@ struct ChangeVerdict {
   ChangeView view;
   bool safe = false;           // the new layout may start alone
   bool whole = false;          // and all nodes that are up have completed their part
+  std::set<NodeId> needed;     // nodes without whose blocks it is not safe (gossip/ring/columns.h)
   uint32_t cannot_finish = 0;  // partitions without a live quorum in the next layout
   uint32_t cannot_serve = 0;   // partitions without a live quorum in the current one
 };

@@ -112,6 +112,7 @@ Task<void> Cluster::step() {
     co_await planner_.begin_when_settled();
   }
   if (!changes_.busy()) co_await levels_.look();
+  if (!changes_.busy() && mover_.data().wants_columns()) co_await levels_.add_columns();
 }
 
 // A node without a layout adopts that of the one cluster gossip shows.

@@ -35,6 +35,9 @@ class DataMover {
   virtual Task<Status> purge_rows(PartitionId partition) = 0;
   virtual Task<Status> purge_blocks(PartitionId partition, TimePoint deadline) = 0;
 
+  // Whether objects are to be coded, so that the layout needs columns (gossip/ring/columns.h).
+  virtual bool wants_columns() const { return false; }
+
   // About how many bytes this node holds of each partition.
   virtual Task<Result<std::vector<uint64_t>>> sizes() = 0;
 };

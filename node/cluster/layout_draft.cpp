@@ -4,6 +4,7 @@
 
 #include "base/core/human.h"
 #include "gossip/ring/bucket_copies.h"
+#include "gossip/ring/columns.h"
 #include "proto/protocol.h"
 
 namespace covey {
@@ -177,6 +178,7 @@ Result<LayoutState> LayoutDrafts::joint_of(const LayoutDraft& draft) const {
   TRY(joint.next,
       assign_layout(&joint.current, draft.members, joint.current.partitions(), joint.epoch));
   if (joint.level >= kBucketCopiesLevel) add_bucket_copies(joint.current, joint.epoch, *joint.next);
+  if (joint.current.has_columns()) number_columns(joint.current, *joint.next);
   if (joint.next->members == joint.current.members && joint.current.short_of_copies() == 0 &&
       !lacks_bucket_copies(joint))
     return fail(ErrorCode::kInvalid, "there is nothing to change: see covey node list");

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/core/human.h"
 #include "base/core/log.h"
+#include "gossip/ring/columns.h"
 
 namespace covey {
 namespace {
@@ -31,9 +33,13 @@ std::vector<std::string> LayoutPlanner::problems(const LayoutState& joint) const
       if (gossip_.alive(node)) live.push_back(node);
     return is_majority(nodes, live);
   };
+  std::set<std::string> needed;
   for (PartitionId p = 0; p < joint.current.partitions(); ++p) {
     ReplicaSets sets = replica_sets(joint, p);
     no_source += !up(sets.current), no_target += !up(sets.next);
+    for (const NodeId& node : sets.next)
+      if (!gossip_.alive(node) && is_needed_for_columns(joint, p, node))
+        needed.insert(joint.next->find(node)->name);
   }
   std::vector<std::string> list;
   if (no_source > 0)
@@ -42,6 +48,9 @@ std::vector<std::string> LayoutPlanner::problems(const LayoutState& joint) const
   if (no_target > 0)
     list.push_back("too few of the nodes that stay are up: " + human_count(no_target, "partition") +
                    " would have no quorum");
+  for (const std::string& name : needed)
+    list.push_back("node " + name +
+                   " would get a share of coded objects, and is down: start it, or remove it too");
   return list;
 }
 
@@ -143,6 +152,11 @@ Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
   }
   for (const Move& move : moves_of(*joint.next, joint.current))
     ++nodes[move.to].out, nodes[move.to].out_bytes += sizes[move.partition];
+  // Who loses its column gets both blocks of each pair: at most as much again as it has.
+  for (PartitionId p = 0; p < joint.current.partitions(); ++p)
+    for (const NodeId& node : joint.next->replicas(p))
+      if (column_of(joint.current, p, node) && !column_of(*joint.next, p, node))
+        plan.bytes += sizes[p], nodes[node].in_bytes += sizes[p];
   for (auto& [id, node] : nodes) {
     look_for_room(plan, id, node);
     plan.nodes.push_back(std::move(node));

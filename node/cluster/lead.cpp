@@ -163,10 +163,14 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
   if (verdict.cannot_finish > 0 && now - change_.no_quorum_since >= kNoQuorumMax)
     return "too few nodes of the new layout are up to take writes";
   for (const Member& member : state.next->members) {
-    if (state.current.find(member.id)) continue;
     auto since = change_.away_since.find(member.id);
-    if (since != change_.away_since.end() && now - since->second >= kJoinerAwayMax)
+    if (since == change_.away_since.end()) continue;
+    const bool joins = !state.current.find(member.id);
+    if (joins && now - since->second >= kJoinerAwayMax)
       return "node " + member.name + ", which was to join, is away";
+    // While the layout is joint, nobody could remove or replace it.
+    if (!joins && verdict.needed.contains(member.id) && now - since->second >= kNeededAwayMax)
+      return "node " + member.name + ", which was to get a share of coded objects, is away";
   }
   return {};
 }

@@ -25,6 +25,8 @@ inline constexpr Duration kAwayGrace = std::chrono::seconds(60);
 // A change is taken back when a node that was to come is away for so long, or when the new layout
 // lacks a live quorum for so long (writes stand still then).
 inline constexpr Duration kJoinerAwayMax = std::chrono::minutes(15);
+// Less for a member that was to get a share of coded objects: they have no replica to spare.
+inline constexpr Duration kNeededAwayMax = std::chrono::minutes(3);
 inline constexpr Duration kNoQuorumMax = std::chrono::seconds(20);
 inline constexpr Duration kReportEvery = std::chrono::milliseconds(500);
 inline constexpr Duration kHeardWithin = std::chrono::seconds(5);

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/core/log.h"
+#include "gossip/ring/columns.h"
+#include "proto/protocol.h"
 
 namespace covey {
 
@@ -34,6 +36,17 @@ Task<void> LevelRise::look() {
   LayoutChanges::Turn turn(changes_);
   Status done = co_await changes_.propose(state, std::move(next));
   if (!done) log_debug("raising the level waits: {}", to_string(done.error()));
+}
+
+Task<void> LevelRise::add_columns() {
+  const std::shared_ptr<const LayoutState> state = layouts_.state();
+  if (state->joint() || state->level < kFormsLevel || state->current.has_columns()) co_return;
+  LayoutState next = *state;
+  next.epoch += 1;
+  number_columns(state->current, next.current);
+  LayoutChanges::Turn turn(changes_);
+  Status done = co_await changes_.propose(*state, std::move(next));
+  if (!done) log_debug("the layout has no columns yet: {}", to_string(done.error()));
 }
 
 }  // namespace covey

@@ -26,6 +26,9 @@ class LevelRise {
 
   // REQUIRES: there is a layout.
   Task<void> look();
+  // Likewise in an epoch of its own, and only once objects are to be coded: from then on changes of
+  // the layout wait for more nodes (gossip/ring/columns.h).
+  Task<void> add_columns();
 
  private:
   uint32_t common() const;

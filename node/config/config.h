@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,6 +39,7 @@ struct Config {
   uint64_t capacity_bytes = 0;  // 0: the size of the file systems of data_dirs
   std::string meta_dir = "meta";
   std::vector<std::string> data_dirs = {"data"};
+  std::set<size_t> slow_dirs;  // those of data_dirs that say tier = "slow", by their places
   // "data": the journal is in the first of data_dirs, "meta": in meta_dir.
   std::string journal = "data";
   std::string secret_file = "secret";

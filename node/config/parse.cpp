@@ -87,7 +87,9 @@ void take_settings(const toml::table& table, const std::vector<Statement>& writt
     const std::string name(key.str());
     const size_t line = key.source().begin.line;
     const Setting* setting = find_setting(name);
-    if (node.is_table() || node.is_array_of_tables()) {
+    const bool sections =
+        node.is_array_of_tables() && !node.as_array()->front().as_table()->is_inline();
+    if (node.is_table() || sections) {
       errors.add(line, no_sections(name));
     } else if (!setting) {
       errors.add(line, fmt::format("unknown setting `{}`; {}", name, suggestion(name)));

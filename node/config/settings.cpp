@@ -102,6 +102,30 @@ Field texts(std::vector<std::string> Config::*member, size_t min, size_t max,
   });
 }
 
+// Each is a path, or a table with a path and a tier. The first holds the journal, so it is fast.
+bool take_data_dirs(const toml::node& node, Config& config) {
+  const toml::array* array = node.as_array();
+  if (!array || array->empty() || array->size() > kDataDirsMax) return false;
+  std::vector<std::string> dirs;
+  std::set<size_t> slow;
+  for (const toml::node& item : *array) {
+    const toml::table* table = item.as_table();
+    const toml::node* path = table ? table->get("path") : &item;
+    if (!path || !path->is_string() || !any_path(path->as_string()->get())) return false;
+    if (table && table->size() > 1) {
+      const std::string tier = (*table)["tier"].value_or(std::string());
+      if (table->size() > 2 || (tier != "fast" && (tier != "slow" || dirs.empty()))) return false;
+      if (tier == "slow") slow.insert(dirs.size());
+    }
+    dirs.push_back(path->as_string()->get());
+  }
+  config.data_dirs = std::move(dirs), config.slow_dirs = std::move(slow);
+  return true;
+}
+bool same_data_dirs(const Config& a, const Config& b) {
+  return a.data_dirs == b.data_dirs && a.slow_dirs == b.slow_dirs;
+}
+
 std::vector<Setting> with_log_settings(std::vector<Setting> all) {
   using namespace std::chrono_literals;
   const std::vector<Setting> logs = {
@@ -135,8 +159,10 @@ const std::vector<Setting>& settings() {
       {"capacity", "a size of at least 100MB like \"200GB\" or \"1.5TiB\"",
        size(&Config::capacity_bytes, 100'000'000)},
       {"meta_dir", "a folder", text(&Config::meta_dir, any_path)},
-      {"data_dirs", "a list of 1 to 16 folders, [\"/mnt/disk1\"]",
-       texts(&Config::data_dirs, 1, kDataDirsMax, any_path)},
+      {"data_dirs",
+       "a list of 1 to 16 folders, [\"/mnt/disk1\"]; any but the first may be "
+       "{ path = \"/mnt/usb\", tier = \"slow\" }",
+       {take_data_dirs, same_data_dirs}},
       {"journal", "\"data\" (in the first of data_dirs) or \"meta\" (in meta_dir)",
        one_of(&Config::journal, {"data", "meta"})},
       {"secret_file", "a file that holds the cluster secret", text(&Config::secret_file, any_path)},

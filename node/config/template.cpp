@@ -43,7 +43,9 @@ std::string config_template(const ChosenSettings& c) {
   out +=
       "# How much of the disks to use (default: all of the file systems of data_dirs).\n"
       "#capacity = \"200GB\"\n\n";
-  out += "# Metadata wants the fastest, most durable disk; data can go on several.\n";
+  out +=
+      "# Metadata wants the fastest, most durable disk; data can go on several.\n"
+      "# A slow one is written { path = \"/mnt/usb\", tier = \"slow\" }, and is never the first.\n";
   out += line("meta_dir", c.meta_dir, "meta");
   out += c.data_dir.empty() ? "#data_dirs = [\"data\"]\n"
                             : fmt::format("data_dirs = {}\n", toml_list({c.data_dir}));

@@ -217,6 +217,7 @@ static Status check_redirect(Call& call, std::string_view to) {
 Result<ObjectAttributes> read_attributes(Call& call) {
   ObjectAttributes attributes;
   attributes.owner = maker(call);
+  if (!call.bucket->storage_class.empty()) attributes.storage_class = call.bucket->storage_class;
   if (std::string name = call.header_or_empty("x-amz-storage-class"); !name.empty())
     attributes.storage_class = std::move(name);
   TRY(attributes.acl, read_new_acl(call));

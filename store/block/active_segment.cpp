@@ -10,14 +10,19 @@ namespace {
 
 // After the disk was found full puts are refused at once for so long.
 constexpr Duration kFullFor = std::chrono::seconds(1);
+constexpr uint64_t kLeftToMetadataShare = 20;  // a 20th of a fast disk
 
 }  // namespace
 
-ActiveSegment::ActiveSegment(Runtime runtime, SegmentFiles& files, uint64_t segment_bytes)
+ActiveSegment::ActiveSegment(Runtime runtime, SegmentFiles& files, const SegmentOptions& options,
+                             Tier tier)
     : runtime_(runtime),
       files_(files),
-      segment_bytes_(segment_bytes),
-      ballast_(runtime.disk, files.dirs(), segment_bytes) {}
+      segment_bytes_(options.segment_bytes),
+      ballast_(runtime.disk, files.dirs(), segment_bytes_) {
+  for (size_t dir = 0; dir < options.dirs.size(); ++dir)
+    if (options.tier_of(dir) == tier) dirs_.push_back(dir);
+}
 
 Task<Status> ActiveSegment::open(size_t dir) {
   CO_TRY_STATUS(co_await ballast_.open(dir));
@@ -67,12 +72,15 @@ Task<void> ActiveSegment::close() {
 // In the directory with the most room. A put leaves the ballast alone and needs it there.
 Task<Status> ActiveSegment::next(bool move) {
   std::vector<std::pair<uint64_t, size_t>> dirs;  // free bytes, number
-  for (size_t dir = 0; dir < files_.dirs().size(); ++dir) {
+  for (const size_t dir : dirs_) {
     auto space = co_await runtime_.disk.space(files_.dirs()[dir]);
+    const bool scarce =
+        space && space->free_bytes < space->total_bytes / kLeftToMetadataShare + segment_bytes_;
+    if (scarce && !move && elsewhere_ && elsewhere_()) continue;
     dirs.emplace_back(space ? space->free_bytes : 0, dir);
   }
   std::sort(dirs.rbegin(), dirs.rend());
-  Status made = fail(ErrorCode::kNoSpace, "there is no data directory");
+  Status made = fail(ErrorCode::kNoSpace, "the data directories are full: delete or add space");
   for (const auto& [free_bytes, dir] : dirs) {
     if (!move) {
       made = co_await ballast_.restore(dir);

@@ -1,5 +1,5 @@
-// ActiveSegment: the segment that records are appended to, and the space for the next one. A write
-// of compaction may use the ballast (ballast.h), a put may not.
+// ActiveSegment: the segment of a tier that records are appended to, and the space for the next
+// one. A write of compaction may use the ballast (ballast.h), a put may not.
 //
 // Loop thread only.
 #pragma once
@@ -10,12 +10,17 @@
 #include "base/async/runtime.h"
 #include "store/block/ballast.h"
 #include "store/block/segment_files.h"
+#include "store/block/segment_options.h"
 
 namespace covey {
 
 class ActiveSegment {
  public:
-  ActiveSegment(Runtime runtime, SegmentFiles& files, uint64_t segment_bytes);
+  ActiveSegment(Runtime runtime, SegmentFiles& files, const SegmentOptions& options, Tier tier);
+
+  // While `elsewhere` says that another tier has room, puts leave some of each disk to the
+  // metadata.
+  void leave_room_while(std::function<bool()> elsewhere) { elsewhere_ = std::move(elsewhere); }
 
   // Looks at the ballast and the free space of a data directory. Errors: kIo.
   Task<Status> open(size_t dir);
@@ -43,6 +48,8 @@ class ActiveSegment {
   Runtime runtime_;
   SegmentFiles& files_;
   uint64_t segment_bytes_;
+  std::vector<size_t> dirs_;  // of its tier
+  std::function<bool()> elsewhere_;
   Ballast ballast_;
   uint64_t id_ = 0;
   std::shared_ptr<File> file_;

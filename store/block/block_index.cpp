@@ -10,9 +10,28 @@
 namespace covey {
 namespace {
 
+constexpr size_t kForgottenMax = 4096;  // then every version counts as forgotten
+
 std::string index_prefix(PartitionId home) { return block_row_prefix(TableId::kBlockIndex, home); }
 
 std::string index_key(const BlockKey& block) { return block_row_key(TableId::kBlockIndex, block); }
+
+Result<std::vector<BlockIndex::Listed>> list_places(Kv& kv, const SegmentFiles& files,
+                                                    std::string begin, std::string end,
+                                                    size_t limit) {
+  std::vector<BlockIndex::Listed> listed;
+  auto rows = kv.scan(std::move(begin), std::move(end));
+  for (; rows->valid() && listed.size() < limit; rows->next()) {
+    auto key = decode_block_row_key(rows->key());
+    if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
+    TRY(BlockPlace place, decode_block_place(rows->value()));
+    const Segment* segment = files.find(place.segment);
+    if (!segment) continue;
+    listed.push_back({key->id, place.payload_bytes, segment->written, place.segment, segment->dir});
+  }
+  TRY_STATUS(rows->status());
+  return listed;
+}
 
 }  // namespace
 
@@ -136,19 +155,14 @@ Result<bool> BlockIndex::refused_for_good(VersionId version) const {
 Result<std::vector<BlockIndex::Listed>> BlockIndex::list(PartitionId home,
                                                          std::optional<BlockId> after,
                                                          size_t limit) const {
-  std::vector<Listed> listed;
   std::string begin = after ? index_key({home, *after}) + '\0' : index_prefix(home);
-  auto rows = kv_.scan(std::move(begin), index_prefix(home + 1));
-  for (; rows->valid() && listed.size() < limit; rows->next()) {
-    auto key = decode_block_row_key(rows->key());
-    if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
-    TRY(BlockPlace place, decode_block_place(rows->value()));
-    const Segment* segment = files_.find(place.segment);
-    if (!segment) continue;
-    listed.push_back({key->id, place.payload_bytes, segment->written});
-  }
-  TRY_STATUS(rows->status());
-  return listed;
+  return list_places(kv_, files_, std::move(begin), index_prefix(home + 1), limit);
+}
+
+Result<std::vector<BlockIndex::Listed>> BlockIndex::blocks_of(PartitionId home,
+                                                              const VersionId& version) const {
+  return list_places(kv_, files_, index_key({home, {version, 0}}),
+                     index_key({home, {version, UINT32_MAX}}), SIZE_MAX);
 }
 
 std::optional<BlockId> BlockIndex::first_of(PartitionId home, const VersionId& version) const {
@@ -187,6 +201,12 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
     found.emplace_back(*key, place);
   }
   CO_TRY_STATUS(rows->status());
+  for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
+    const std::string prefix = version_row_key(table, home, version);
+    rows.reset();
+    rows = kv_.scan(prefix, prefix + std::string(VersionId::kSize + 1, '\xff'));
+    for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));
+  }
   rows.reset();
   for (const auto& [key, place] : found) forget(batch, key, place);
   // Not the segments' rows: this batch is logged, the index rows that a segment's position speaks
@@ -200,18 +220,29 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
   co_return written;
 }
 
-Task<Status> BlockIndex::forget(std::vector<BlockKey> keys) {
+Task<Status> BlockIndex::forget(std::vector<BlockKey> keys, WriteBatch batch) {
   Placed found;
   for (const BlockKey& key : keys) {
     CO_TRY(std::optional<BlockPlace> place, find(key));
     if (place) found.emplace_back(key, *place);
   }
-  if (found.empty()) co_return Status();
-  WriteBatch batch;
-  for (const auto& [key, place] : found) forget(batch, key, place);
+  for (const auto& [key, place] : found) {
+    forget(batch, key, place);
+    if (forgotten_.size() < kForgottenMax) forgotten_.insert(key.id.version);
+  }
+  if (batch.empty()) co_return Status();
+  ++forgettings_;
   Status written = co_await kv_.write(std::move(batch));
   if (!written) unforget(found);
   co_return written;
+}
+
+Task<Status> BlockIndex::fold_if_forgotten(VersionId version) {
+  if (forgotten_.size() < kForgottenMax && !forgotten_.contains(version)) co_return Status();
+  const uint64_t before = forgettings_;
+  CO_TRY_STATUS(co_await kv_.fold());
+  if (forgettings_ == before) forgotten_.clear();
+  co_return Status();
 }
 
 Task<Status> BlockIndex::write_found(WriteBatch batch) {

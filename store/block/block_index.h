@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,10 +43,13 @@ class BlockIndex {
     BlockId id;
     uint32_t bytes = 0;
     TimePoint written;  // at the latest; blocks from before the start: at the start
+    uint64_t segment = 0;
+    size_t dir = 0;  // number of its data directory
   };
   // Blocks of one partition in order, from behind `after` on.
   Result<std::vector<Listed>> list(PartitionId home, std::optional<BlockId> after,
                                    size_t limit) const;
+  Result<std::vector<Listed>> blocks_of(PartitionId home, const VersionId& version) const;
   std::optional<BlockId> first_of(PartitionId home, const VersionId& version) const;
   // Whether a block of the version was or may have been written after `since`.
   bool written_since(PartitionId home, const VersionId& version, TimePoint since) const;
@@ -73,8 +77,11 @@ class BlockIndex {
   void unforget(const Placed& blocks);
   // Forgets every block of the version and refuses later ones; durable when it completes.
   Task<Status> drop(PartitionId home, VersionId version);
-  // After a crash the blocks may be back.
-  Task<Status> forget(std::vector<BlockKey> keys);
+  // Visible before it suspends, together with `batch`. After a crash the blocks may be back.
+  Task<Status> forget(std::vector<BlockKey> keys, WriteBatch batch);
+  // Before a block of the version is written. A start repeats the journal's erasures, and one of
+  // them could undo a place that was saved without the journal.
+  Task<Status> fold_if_forgotten(VersionId version);
   // Writes without the journal. Folds first if the tables in memory are full, because recovery may
   // find more than they take at once.
   Task<Status> write_found(WriteBatch batch);
@@ -95,6 +102,8 @@ class BlockIndex {
   SegmentFiles& files_;
   uint64_t live_bytes_ = 0, dead_bytes_ = 0;
   std::map<PartitionId, uint64_t> home_bytes_;  // of live records
+  std::set<VersionId> forgotten_;               // since fold_if_forgotten() last folded
+  uint64_t forgettings_ = 0;
 };
 
 }  // namespace covey

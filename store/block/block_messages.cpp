@@ -45,6 +45,7 @@ std::string encode_block_message(const BlockMessage& m) {
       for (const BlockId& id : m.ids) write_id(w, id);
       w.u32(m.epoch);
       break;
+    case BlockMessageKind::kListCut:
     case BlockMessageKind::kList:
       w.u8(m.after ? 1 : 0);
       write_id(w, m.after.value_or(BlockId{}));
@@ -82,6 +83,7 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
       m.epoch = r.u32();
       break;
     }
+    case BlockMessageKind::kListCut:
     case BlockMessageKind::kList: {
       bool after = r.u8() == 1;
       BlockId id = read_id(r);

@@ -13,18 +13,30 @@
 namespace covey {
 
 enum class BlockMessageKind : uint8_t {
-  kPut = 1,      // id, owner, CRC-32C of the body; body: the block. Reply: empty
+  kPut = 1,      // id, owner, CRC-32C of the body; body: the block. Reply: empty, or as kHas's byte
+                 // if the node is still not covered
   kGet = 2,      // id, offset, size. Reply: CRC-32C of the body; body: the bytes
-  kHas = 3,      // ids. Reply: one byte for each, '1': here, or its version refused. With `id`, the
-                 // only one of ids: whoever asks sends it then, unless the answer is kConflict, as
-                 // it is on its way from elsewhere
+  kHas = 3,      // ids. Reply: a Holding for each. With `id`, the only one of ids: whoever asks
+                 // sends a block that is lacking, unless the answer is kConflict, as it is on its
+                 // way from elsewhere
   kFetch = 4,    // id. Reply: as kPut, body: the whole block
   kSettled = 5,  // ids: every replica under layout epoch `epoch` has them. No reply
   kList = 6,  // `after` or from the start, limit, epoch. Reply: a BlockList. kStale: the node has
               // not adopted that epoch
   kRefused = 7,  // ids. Reply: one byte for each, '1': its version is refused for good, not only
                  // until a judge says more
+  kListCut = 8,  // as kList, of its coded versions; `bytes` counts the pairs that are cut down
 };
+
+// What a node has of a block. The last two are of coded versions only (coverage.h).
+enum class Holding : char {
+  kLacks = '0',
+  kHas = '1',       // or its version is refused
+  kCovered = '2',   // it does not need the block
+  kUncovered = '3'  // it has the block, and needs another one of that pair
+};
+constexpr bool is_there(Holding one) { return one == Holding::kHas || one == Holding::kUncovered; }
+constexpr bool is_covered(Holding one) { return one == Holding::kHas || one == Holding::kCovered; }
 
 struct BlockMessage {
   BlockMessageKind kind = BlockMessageKind::kHas;

@@ -6,7 +6,6 @@
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
 #include "base/core/log.h"
-#include "store/quorum/gather.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -25,17 +24,21 @@ bool no_good_copy(const Result<T>& read) {
 }  // namespace
 
 BlockReads::BlockReads(Runtime runtime, Scope& scope, Peers& peers, const Topology& topology,
-                       SegmentStore& segments, BlockTransfer& transfer, RepairQueue& repairs)
+                       SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
+                       PairRestorer& restorer, RepairQueue& repairs)
     : runtime_(runtime),
       scope_(scope),
       peers_(peers),
       topology_(topology),
       segments_(segments),
+      coverage_(coverage),
       transfer_(transfer),
+      restorer_(restorer),
       repairs_(repairs) {}
 
-uint32_t BlockReads::read_step(PartitionId home) const {
-  const bool ours = replicas_of(topology_, home).self_in;
+uint32_t BlockReads::read_step(PartitionId home, BlockId id) const {
+  const bool ours = coverage_.is_possible() ? segments_.index().has({home, id})
+                                            : replicas_of(topology_, home).self_in;
   return ours ? kLocalReadBytes : static_cast<uint32_t>(kBlockBytesMax);
 }
 
@@ -52,31 +55,58 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
   message.id = id;
   message.offset = offset;
   message.size = size;
-  Result<Blob> read = co_await read_elsewhere(home, std::move(message), ours, deadline);
+  Result<Blob> read = co_await read_elsewhere(home, message, ours, deadline);
+  // Between two questions a replica may have traded its copies for its column, or the other way.
+  if (read.is(ErrorCode::kNotFound) && coverage_.is_possible()) {
+    local = co_await segments_.get(key, offset, size, by);
+    if (local) co_return std::move(local->bytes);
+    read = co_await read_elsewhere(home, std::move(message), ours, deadline);
+  }
   if (read.is(ErrorCode::kNotFound) && !no_good_copy(local))
     co_return fail(ErrorCode::kUnavailable, "the copy here cannot be read now");
   co_return read;
 }
 
 Task<bool> BlockReads::lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) {
-  for (size_t at = 0; at < ids.size(); at += kBlockIdsMax) {
-    std::vector<BlockId> left;
-    for (size_t i = at; i < std::min(ids.size(), at + kBlockIdsMax); ++i)
-      if (!segments_.index().has({home, ids[i]})) left.push_back(ids[i]);
-    for (const NodeId& node : nearest_first(topology_, replicas_of(topology_, home).others)) {
-      if (left.empty()) break;
-      std::vector<BlockId> asked = left;
-      auto held = co_await transfer_.held_at(node, home, std::move(asked), deadline);
-      if (!held) co_return false;
-      size_t kept = 0;
-      for (size_t i = 0; i < left.size(); ++i)
-        if (!(*held)[i]) left[kept++] = left[i];
-      left.resize(kept);
-    }
-    if (!left.empty()) co_return true;
-    co_await runtime_.loop.yield();
-  }
-  co_return false;
+  const auto lost = co_await restorer_.lost_of(home, std::move(ids), deadline);
+  co_return lost && !lost->empty();
+}
+
+Task<Result<Blob>> BlockReads::compute(BlockMessage message, Gather<Result<Blob>> reads,
+                                       TimePoint deadline) {
+  co_await computing_.acquire();
+  const BlockKey key{message.home, message.id};
+  const bool has_come =
+      !reads.who([](const Result<Blob>& read) { return read.has_value(); }).empty();
+  Result<FetchedBlock> block = fail(ErrorCode::kCancelled);
+  if (!has_come) block = co_await restorer_.compute(key, deadline);
+  computing_.release();
+  if (!block) co_return tl::unexpected<Error>(std::move(block).error());
+  if (message.offset + uint64_t{message.size} > block->payload.size())
+    co_return fail(ErrorCode::kInvalid, "beyond the block's end");
+  const Blob piece = block->payload.slice(message.offset, message.size);
+  // A short piece must not keep the whole block in memory.
+  co_return 2 * piece.size() < block->payload.size() ? Blob::copy(piece.view()) : piece;
+}
+
+// `sources` are asked in their order, and this node stands for compute(). It comes before those
+// that are down.
+void BlockReads::add_computing(std::vector<NodeId>& sources, size_t asked) const {
+  if (!coverage_.is_possible() || has_node(sources, topology_.self())) return;
+  auto is_down = [this](const NodeId& node) { return !topology_.alive(node); };
+  sources.insert(
+      std::find_if(sources.begin() + static_cast<ptrdiff_t>(asked), sources.end(), is_down),
+      topology_.self());
+}
+
+// Whether one of the sources that have not answered is only slow.
+Task<bool> BlockReads::is_worth_waiting(std::vector<NodeId> silent, BlockKey key, bool ours) {
+  const bool computes = std::erase(silent, topology_.self()) > 0;
+  std::vector<NodeId> asked = computes ? replicas_of(topology_, key.home).others : silent;
+  const std::vector<NodeId> there = co_await transfer_.who_answers(std::move(asked), key);
+  if (computes && there.size() + ours >= 2) co_return true;
+  co_return std::any_of(there.begin(), there.end(),
+                        [&](const NodeId& node) { return has_node(silent, node); });
 }
 
 Task<Result<Blob>> BlockReads::read_at(NodeId node, BlockMessage message, TimePoint deadline) {
@@ -96,22 +126,31 @@ Task<Result<Blob>> BlockReads::read_at(NodeId node, BlockMessage message, TimePo
 
 Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage message, bool ours,
                                               TimePoint deadline) {
-  const std::vector<NodeId> nodes = nearest_first(topology_, replicas_of(topology_, home).others);
+  const BlockKey key{home, message.id};
+  std::vector<NodeId> nodes = nearest_first(topology_, replicas_of(topology_, home).others);
+  if (coverage_.is_cut(key) || nodes.empty())
+    coverage_.keeper_first(key, nodes), add_computing(nodes, 0);
   Gather<Result<Blob>> reads;
   size_t seen = 0, missing = 0;  // of the answers
   TimePoint late = runtime_.clock.now(), doubt = runtime_.clock.after(kDoubtAfter);
   while (true) {
     for (; seen < reads.answers().size(); ++seen) {
       Result<Blob>& bytes = reads.answers()[seen].reply;
-      if (bytes && ours) repairs_.add({home, message.id});
+      if (bytes && ours && !coverage_.is_covered(key)) repairs_.add(key);
       if (bytes) co_return std::move(bytes);
-      if (no_good_copy(bytes)) ++missing;
+      if (!no_good_copy(bytes)) continue;
+      ++missing, late = runtime_.clock.now();
+      add_computing(nodes, reads.asked());
     }
     const size_t asked = reads.asked();
     if (asked == nodes.size() && reads.complete()) break;
     if (asked < nodes.size() && (reads.complete() || runtime_.clock.now() >= late)) {
       late = runtime_.clock.after(late_after(nodes, asked, message.size));
-      reads.ask(scope_, nodes[asked], read_at(nodes[asked], message, deadline));
+      const NodeId& node = nodes[asked];
+      reads.ask(scope_, node,
+                node == topology_.self() ? compute(message, reads, deadline)
+                                         : read_at(node, message, deadline));
+      if (seen < reads.answers().size()) continue;
     }
     const bool all_asked = reads.asked() == nodes.size();
     TimePoint until = std::min(deadline, all_asked ? doubt : std::min(late, doubt));
@@ -120,8 +159,8 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
     if (runtime_.clock.now() >= deadline) break;
     if (runtime_.clock.now() < doubt) continue;
     doubt = runtime_.clock.after(kDoubtAfter);  // from when they are asked
-    std::vector<NodeId> there = co_await transfer_.who_answers(reads.silent(), {home, message.id});
-    if (!there.empty() || seen < reads.answers().size()) continue;
+    const bool slow = co_await is_worth_waiting(reads.silent(), key, ours);
+    if (slow || seen < reads.answers().size()) continue;
     if (all_asked) break;
     late = runtime_.clock.now();
   }

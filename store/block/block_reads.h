@@ -1,5 +1,5 @@
 // BlockReads: reads a block: the local copy, else the nearest, asking the next one when an answer
-// is late (read_times.h).
+// is late (read_times.h). A block of a coded version is computed when its keeper does not give it.
 //
 // Loop thread only.
 #pragma once
@@ -16,24 +16,29 @@
 #include "store/block/read_times.h"
 #include "store/block/repair_queue.h"
 #include "store/block/segment_store.h"
+#include "store/quorum/gather.h"
 
 namespace covey {
 
 class BlockReads {
  public:
   BlockReads(Runtime runtime, Scope& scope, Peers& peers, const Topology& topology,
-             SegmentStore& segments, BlockTransfer& transfer, RepairQueue& repairs);
+             SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
+             PairRestorer& restorer, RepairQueue& repairs);
 
   // As the functions of Blocks with these names.
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
                          TimePoint deadline, CheckedBy by);
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline);
-  uint32_t read_step(PartitionId home) const;
+  uint32_t read_step(PartitionId home, BlockId id) const;
 
  private:
   Task<Result<Blob>> read_elsewhere(PartitionId home, BlockMessage message, bool ours,
                                     TimePoint deadline);
   Task<Result<Blob>> read_at(NodeId node, BlockMessage message, TimePoint deadline);
+  void add_computing(std::vector<NodeId>& sources, size_t asked) const;
+  Task<Result<Blob>> compute(BlockMessage message, Gather<Result<Blob>> reads, TimePoint deadline);
+  Task<bool> is_worth_waiting(std::vector<NodeId> silent, BlockKey key, bool ours);
   Duration late_after(const std::vector<NodeId>& nodes, size_t asked, uint32_t bytes) const;
 
   Runtime runtime_;
@@ -41,9 +46,12 @@ class BlockReads {
   Peers& peers_;
   const Topology& topology_;
   SegmentStore& segments_;
+  const Coverage& coverage_;
   BlockTransfer& transfer_;
+  PairRestorer& restorer_;
   RepairQueue& repairs_;
   ReadTimes times_;
+  Semaphore computing_{8};  // each holds three blocks, beside the memory for reads
 };
 
 }  // namespace covey

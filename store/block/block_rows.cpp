@@ -17,6 +17,10 @@ std::string block_row_key(TableId table, const BlockKey& block) {
   return key;
 }
 
+std::string version_row_key(TableId table, PartitionId home, const VersionId& version) {
+  return block_row_prefix(table, home).append(version.view());
+}
+
 std::optional<BlockKey> decode_block_row_key(std::string_view key) {
   Reader r(key);
   r.u8();

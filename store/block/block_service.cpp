@@ -5,6 +5,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
+#include "base/core/human.h"
 
 namespace covey {
 namespace {
@@ -26,10 +27,12 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
       topology_(topology),
       segments_(segments),
       transfer_(runtime, memory, peers, topology, segments),
+      coverage_(kv, topology, segments.index()),
+      restorer_(runtime, topology, segments, coverage_, transfer_),
       debts_(runtime, scope, kv, topology, segments, transfer_),
-      repairs_(runtime, scope, kv, topology, segments, transfer_),
+      repairs_(runtime, scope, kv, topology, segments, coverage_, transfer_, restorer_),
       writes_(runtime, scope, memory, peers, topology, segments, transfer_, debts_),
-      reads_(runtime, scope, peers, topology, segments, transfer_, repairs_) {
+      reads_(runtime, scope, peers, topology, segments, coverage_, transfer_, restorer_, repairs_) {
   peers.serve(PeerService::kBlock, *this);
   segments.on_damaged([this](const BlockKey& key) { repairs_.add(key); });
 }
@@ -62,7 +65,9 @@ Task<bool> BlockService::lost(PartitionId home, std::vector<BlockId> ids, TimePo
   return reads_.lost(home, std::move(ids), deadline);
 }
 
-uint32_t BlockService::read_step(PartitionId home) const { return reads_.read_step(home); }
+uint32_t BlockService::read_step(PartitionId home, BlockId id) const {
+  return reads_.read_step(home, id);
+}
 
 Task<Status> BlockService::drop_local(PartitionId home, VersionId version) {
   return segments_.drop(home, version);
@@ -71,6 +76,7 @@ Task<Status> BlockService::drop_local(PartitionId home, VersionId version) {
 Blocks::Usage BlockService::usage() const {
   Usage usage;
   usage.used_bytes = segments_.index().live_bytes();
+  usage.slow_bytes = segments_.slow_bytes();
   usage.reclaimable_bytes = segments_.index().dead_bytes();
   usage.free_bytes = space_.free_bytes;
   usage.total_bytes = space_.total_bytes;
@@ -95,6 +101,8 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       CO_TRY(MemoryLease held, co_await memory_.copies.acquire(request.body.size(), until));
       Blob payload = leased(std::move(request.body), std::move(held));
       CO_TRY_STATUS(co_await debts_.put_here(std::move(message), std::move(payload)));
+      if (coverage_.is_possible() && holding_of(key) == Holding::kUncovered)
+        reply.head = static_cast<char>(Holding::kUncovered);
       co_return reply;
     }
     case BlockMessageKind::kGet: {
@@ -105,13 +113,8 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       co_return reply;
     }
     case BlockMessageKind::kHas:
-      // A refused version is as good as there: it must not be sent. Where nobody can tell whether
-      // it was refused, whoever asks may give up its copy because of the answer.
-      for (const BlockId& id : message.ids) {
-        BlockKey one{message.home, id};
-        const bool refused = segments_.index().may_be_named(id.version).is(ErrorCode::kStale);
-        reply.head += segments_.index().has(one) || refused ? '1' : '0';
-      }
+      for (const BlockId& id : message.ids)
+        reply.head += static_cast<char>(holding_of({message.home, id}));
       if (reply.head == "0" && message.id == message.ids[0]) {
         CO_TRY_STATUS(transfer_.arrivals().expect(key, from));
       }
@@ -131,6 +134,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       co_return reply;
     }
     case BlockMessageKind::kSettled: debts_.settled(message); co_return reply;
+    case BlockMessageKind::kListCut:
     case BlockMessageKind::kList: {
       CO_TRY(reply.head, serve_list(message));
       co_return reply;
@@ -139,15 +143,34 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
   co_return fail(ErrorCode::kInvalid, "an unknown block message");
 }
 
+// A refused version is as good as there: it must not be sent. Where nobody can tell whether it was
+// refused, whoever asks may give up its copy because of the answer.
+Holding BlockService::holding_of(const BlockKey& key) {
+  if (segments_.index().may_be_named(key.id.version).is(ErrorCode::kStale)) return Holding::kHas;
+  const bool here = segments_.index().has(key);
+  if (!coverage_.is_possible()) return here ? Holding::kHas : Holding::kLacks;
+  if (coverage_.is_covered(key)) return here ? Holding::kHas : Holding::kCovered;
+  if (here) repairs_.add(key);  // whoever asks waits for it
+  return here ? Holding::kUncovered : Holding::kLacks;
+}
+
 Result<std::string> BlockService::serve_list(const BlockMessage& message) {
   // Who has adopted an epoch keeps what comes later as a debt to its replicas; so a list and the
   // debts together are complete.
   if (message.epoch > topology_.layout()->epoch)
     return fail(ErrorCode::kStale, "this node has not adopted that layout yet");
   size_t limit = std::min<size_t>(message.limit, kBlockIdsMax);
+  BlockList list;
+  if (message.kind == BlockMessageKind::kListCut) {
+    const auto after = message.after ? std::optional(message.after->version) : std::nullopt;
+    TRY(const auto rows, coverage_.rows(message.home, after, limit));
+    list.more = rows.size() == limit;
+    for (const auto& [version, row] : rows)
+      list.items.push_back({{version, 0}, row.cut ? row.pairs : 0});
+    return encode_block_list(list);
+  }
   TRY(std::vector<BlockIndex::Listed> found,
       segments_.index().list(message.home, message.after, limit));
-  BlockList list;
   list.more = found.size() == limit;
   for (const BlockIndex::Listed& one : found) list.items.push_back({one.id, one.bytes});
   return encode_block_list(list);
@@ -173,13 +196,39 @@ std::vector<Job> BlockService::jobs() {
   all.push_back(repairs_.job());
   all.push_back(debts_.job());
   for (Job* one : {&compaction, &space, &files}) all.push_back(std::move(*one));
+  if (!segments_.has_slow_dirs()) return all;
+  Job& eviction = all.emplace_back();
+  eviction.name = "slow-disks";
+  eviction.pass = [this](Scope&) { return evict(); };
+  eviction.pause = every(kRound);
+  eviction.progress = [this] {
+    return JobProgress{human_size(segments_.slow_bytes()) + " are on slow disks"};
+  };
+  eviction.warns = true;
   return all;
 }
 
+// It goes on while there is garbage, with rests: a coded terabyte leaves thousands of segments.
 Task<Status> BlockService::compact() {
-  bool more = true;
-  for (size_t i = 0; i < kCompactionsPerRound && more && !scope_.stop_requested(); ++i) {
-    CO_TRY(more, co_await segments_.compact_one());
+  for (bool more = true; more;) {
+    const TimePoint began = runtime_.clock.now();
+    for (size_t i = 0; i < kCompactionsPerRound && more && !scope_.stop_requested(); ++i) {
+      CO_TRY(more, co_await segments_.compact_one());
+    }
+    const Duration rest = std::min(kRound, runtime_.clock.now() - began);
+    if (more) more = co_await scope_.sleep(runtime_.clock, rest);
+  }
+  co_return Status();
+}
+
+// At the pace of the slow disk, which has half of its time for clients.
+Task<Status> BlockService::evict() {
+  for (bool more = true; more;) {
+    const TimePoint began = runtime_.clock.now();
+    CO_TRY(more, co_await segments_.evict_one());
+    if (!more) break;
+    CO_TRY_STATUS(co_await outcome_of(segments_.compact_one()));
+    more = co_await scope_.sleep(runtime_.clock, runtime_.clock.now() - began);
   }
   co_return Status();
 }

@@ -1,6 +1,6 @@
 // BlockService: blocks replicated over the replicas of their home partition. It answers the other
 // nodes' questions about blocks and joins the parts, each of which has a header: block_writes.h,
-// block_reads.h, block_debts.h, repair_queue.h, block_transfer.h.
+// block_reads.h, block_debts.h, repair_queue.h, block_transfer.h, coverage.h, pair_restorer.h.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ class BlockService : public Blocks, public PeerHandler {
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
                          TimePoint deadline, CheckedBy by = CheckedBy::kChecksums) override;
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
-  uint32_t read_step(PartitionId home) const override;
+  uint32_t read_step(PartitionId home, BlockId id) const override;
   Task<Status> drop_local(PartitionId home, VersionId version) override;
   Usage usage() const override;
   // Memory of copies whose writers have gone on.
@@ -54,13 +54,17 @@ class BlockService : public Blocks, public PeerHandler {
   // ---- for store/sync
   SegmentStore& segments() { return segments_; }
   BlockTransfer& transfer() { return transfer_; }
+  Coverage& coverage() { return coverage_; }
+  PairRestorer& restorer() { return restorer_; }
   RepairQueue& repairs() { return repairs_; }
 
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
 
  private:
   Result<std::string> serve_list(const BlockMessage& message);
+  Holding holding_of(const BlockKey& key);
   Task<Status> compact();
+  Task<Status> evict();
   Task<Status> measure_space();
 
   Runtime runtime_;
@@ -69,6 +73,8 @@ class BlockService : public Blocks, public PeerHandler {
   const Topology& topology_;
   SegmentStore& segments_;
   BlockTransfer transfer_;
+  Coverage coverage_;
+  PairRestorer restorer_;
   BlockDebts debts_;
   RepairQueue repairs_;
   BlockWrites writes_;

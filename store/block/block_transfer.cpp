@@ -14,10 +14,10 @@ constexpr size_t kSendingBytesMin = 2 * kMiB;
 constexpr Duration kBringTimeout = std::chrono::seconds(10);
 constexpr Duration kDoubtAnswer = std::chrono::milliseconds(1000);
 
-// A question that is answered by one byte for each block, '1': yes.
-Task<Result<std::vector<bool>>> ask_of_each(Peers& peers, NodeId node, BlockMessageKind kind,
-                                            PartitionId home, std::vector<BlockId> ids,
-                                            TimePoint deadline) {
+// A question that is answered by one byte for each block.
+Task<Result<std::vector<Holding>>> ask_of_each(Peers& peers, NodeId node, BlockMessageKind kind,
+                                               PartitionId home, std::vector<BlockId> ids,
+                                               TimePoint deadline) {
   BlockMessage message;
   message.kind = kind;
   message.home = home;
@@ -28,9 +28,14 @@ Task<Result<std::vector<bool>>> ask_of_each(Peers& peers, NodeId node, BlockMess
   CO_TRY(PeerMessage reply,
          co_await peers.call(node, PeerService::kBlock, std::move(request), deadline));
   if (reply.head.size() != asked) co_return fail(ErrorCode::kInvalid, "an answer of wrong length");
-  std::vector<bool> yes;
-  for (char c : reply.head) yes.push_back(c == '1');
-  co_return yes;
+  std::vector<Holding> answers;
+  for (char c : reply.head) answers.push_back(static_cast<Holding>(c));
+  co_return answers;
+}
+
+Status covered_by(std::string_view answer) {
+  if (answer.empty() || is_covered(static_cast<Holding>(answer[0]))) return {};
+  return fail(ErrorCode::kConflict, "the node still has to compute its share of a coded block");
 }
 
 }  // namespace
@@ -46,9 +51,9 @@ BlockTransfer::BlockTransfer(Runtime runtime, MemoryBudget& memory, Peers& peers
 
 Task<Result<BlockList>> BlockTransfer::list_at(NodeId node, PartitionId home,
                                                std::optional<BlockId> after, size_t limit,
-                                               TimePoint deadline) {
+                                               TimePoint deadline, BlockMessageKind kind) {
   BlockMessage message;
-  message.kind = BlockMessageKind::kList;
+  message.kind = kind;
   message.home = home;
   message.after = after;
   message.limit = static_cast<uint32_t>(limit);
@@ -60,18 +65,19 @@ Task<Result<BlockList>> BlockTransfer::list_at(NodeId node, PartitionId home,
   co_return decode_block_list(reply.head);
 }
 
-Task<Result<std::vector<bool>>> BlockTransfer::held_at(NodeId node, PartitionId home,
-                                                       std::vector<BlockId> ids,
-                                                       TimePoint deadline) {
+Task<Result<std::vector<Holding>>> BlockTransfer::held_at(NodeId node, PartitionId home,
+                                                          std::vector<BlockId> ids,
+                                                          TimePoint deadline) {
   return ask_of_each(peers_, node, BlockMessageKind::kHas, home, std::move(ids), deadline);
 }
 
 Task<Result<bool>> BlockTransfer::refused_at(NodeId node, BlockKey key, TimePoint deadline) {
   std::vector<BlockId> one;
   one.push_back(key.id);
-  CO_TRY(std::vector<bool> refused, co_await ask_of_each(peers_, node, BlockMessageKind::kRefused,
-                                                         key.home, std::move(one), deadline));
-  co_return refused[0];
+  CO_TRY(std::vector<Holding> refused,
+         co_await ask_of_each(peers_, node, BlockMessageKind::kRefused, key.home, std::move(one),
+                              deadline));
+  co_return refused[0] == Holding::kHas;
 }
 
 Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimePoint deadline) {
@@ -110,7 +116,8 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
   question.head = encode_block_message(ask);
   CO_TRY(PeerMessage held, co_await peers_.call(node, PeerService::kBlock, std::move(question),
                                                 runtime_.clock.after(kBringTimeout)));
-  if (held.head == "1") co_return Status();
+  if (held.head.size() != 1) co_return fail(ErrorCode::kInvalid, "an answer of wrong length");
+  if (static_cast<Holding>(held.head[0]) != Holding::kLacks) co_return covered_by(held.head);
   CO_TRY(auto record, co_await segments_.read_record(key));
   BlockMessage message;
   message.kind = BlockMessageKind::kPut;
@@ -124,9 +131,9 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
   TimePoint until = runtime_.clock.after(kBringTimeout);
   CO_TRY(MemoryLease turn, co_await sending_to(node).acquire(push.body.size(), until));
   auto pushed = co_await peers_.call(node, PeerService::kBlock, std::move(push), until);
-  if (!pushed && !pushed.is(ErrorCode::kStale))
-    co_return tl::unexpected<Error>(std::move(pushed).error());
-  co_return Status();
+  if (pushed.is(ErrorCode::kStale)) co_return Status();
+  if (!pushed) co_return tl::unexpected<Error>(std::move(pushed).error());
+  co_return covered_by(pushed->head);
 }
 
 MemoryShare& BlockTransfer::sending_to(NodeId node) {
@@ -150,13 +157,13 @@ Level BlockTransfer::sending() const {
 
 Task<std::vector<NodeId>> BlockTransfer::who_answers(std::vector<NodeId> nodes, BlockKey key) {
   Scope scope;
-  Gather<Result<std::vector<bool>>> asked;
+  Gather<Result<std::vector<Holding>>> asked;
   const std::vector<BlockId> ids(1, key.id);
   const TimePoint until = runtime_.clock.after(kDoubtAnswer);
   for (const NodeId& node : nodes)
     if (node != peers_.self()) asked.ask(scope, node, held_at(node, key.home, ids, until));
   co_await scope.join();
-  std::vector<NodeId> there = asked.who([](const Result<std::vector<bool>>& held) {
+  std::vector<NodeId> there = asked.who([](const Result<std::vector<Holding>>& held) {
     return !held.is(ErrorCode::kTimeout) && !held.is(ErrorCode::kUnavailable);
   });
   if (has_node(nodes, peers_.self())) there.push_back(peers_.self());

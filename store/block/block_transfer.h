@@ -42,11 +42,12 @@ class BlockTransfer {
   // Blocks of a partition that the node has, from behind `after` on. Errors: kStale (it has not
   // adopted this node's layout epoch), those of Peers::call.
   Task<Result<BlockList>> list_at(NodeId node, PartitionId home, std::optional<BlockId> after,
-                                  size_t limit, TimePoint deadline);
+                                  size_t limit, TimePoint deadline,
+                                  BlockMessageKind kind = BlockMessageKind::kList);
   // Which of the blocks the node has, or has refused, be it only until a judge says more. REQUIRES:
   // at most kBlockIdsMax ids.
-  Task<Result<std::vector<bool>>> held_at(NodeId node, PartitionId home, std::vector<BlockId> ids,
-                                          TimePoint deadline);
+  Task<Result<std::vector<Holding>>> held_at(NodeId node, PartitionId home,
+                                             std::vector<BlockId> ids, TimePoint deadline);
   // Whether the node has refused the block's version for good. Errors: kInvalid (its binary does
   // not know the question), those of Peers::call.
   Task<Result<bool>> refused_at(NodeId node, BlockKey key, TimePoint deadline);
@@ -60,8 +61,9 @@ class BlockTransfer {
   Task<Status> keep(FetchedBlock fetched);
   // Whoever fetches a block for this node takes its turn here.
   Arrivals& arrivals() { return arrivals_; }
-  // The other way round: the node has the block when it completes, or has refused its version.
-  // Errors: kConflict (the block is on its way there from elsewhere), others.
+  // The other way round: the node is covered for the block when it completes, or has refused its
+  // version. Errors: kConflict (the block is on its way there from elsewhere, or the node still has
+  // to compute its column), others.
   Task<Status> bring(BlockKey key, NodeId node);
 
   // What may be on its way to the node at once: each member sends as much as leaves the others

@@ -74,9 +74,9 @@ class Blocks {
   // that no read has met yet is not noticed.
   virtual Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) = 0;
 
-  // The best size for one get(). Where this node should have a copy: a piece that stays in the
+  // The best size for one get(). Where this node should have the block: a piece that stays in the
   // processor's cache from the check to the socket. Elsewhere: a whole block.
-  virtual uint32_t read_step(PartitionId home) const = 0;
+  virtual uint32_t read_step(PartitionId home, BlockId id) const = 0;
 
   // Marks all local blocks of `version` as deleted, and refuses later ones. Compaction then frees
   // their space. Durable when it completes. REQUIRES: no row names the version any more, as the
@@ -85,6 +85,7 @@ class Blocks {
 
   struct Usage {
     uint64_t used_bytes = 0;         // live records
+    uint64_t slow_bytes = 0;         // of those, in slow folders
     uint64_t reclaimable_bytes = 0;  // deleted, not yet compacted
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;

@@ -7,12 +7,11 @@
 #include <cstdint>
 
 #include "base/async/runtime.h"
-#include "store/block/active_segment.h"
 #include "store/block/block_index.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/segment_files.h"
 #include "store/block/segment_reader.h"
-#include "store/block/segment_writer.h"
+#include "store/block/tiers.h"
 #include "store/meta/kv.h"
 
 namespace covey {
@@ -20,14 +19,17 @@ namespace covey {
 class Compaction {
  public:
   Compaction(Disk& disk, Kv& kv, SegmentFiles& files, BlockIndex& index, DamagedBlocks& damaged,
-             SegmentReader& reader, ActiveSegment& active, SegmentWriter& writer);
+             SegmentReader& reader, Tiers& tiers);
 
   // As SegmentStore::compact_one.
   Task<Result<bool>> compact_one();
+  // Moves all but the small bodies of a closed segment to the slow tier. False: it is busy.
+  Task<Result<bool>> evict(uint64_t segment);
 
  private:
   uint64_t most_garbage() const;
-  Task<Status> move_live(uint64_t segment, File& file);
+  Task<Status> compact(uint64_t segment);
+  Task<Status> move_live(uint64_t segment, bool evicts);
   Task<Status> remove_segment(uint64_t segment);
 
   Disk& disk_;
@@ -36,8 +38,7 @@ class Compaction {
   BlockIndex& index_;
   DamagedBlocks& damaged_;
   SegmentReader& reader_;
-  ActiveSegment& active_;
-  SegmentWriter& writer_;
+  Tiers& tiers_;
   bool running_ = false;
 };
 

@@ -23,13 +23,16 @@ std::string row_of(const BlockKey& key) { return block_row_key(TableId::kBlockRe
 }  // namespace
 
 RepairQueue::RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& topology,
-                         SegmentStore& segments, BlockTransfer& transfer)
+                         SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
+                         PairRestorer& restorer)
     : runtime_(runtime),
       scope_(scope),
       kv_(kv),
       topology_(topology),
       segments_(segments),
-      transfer_(transfer) {}
+      coverage_(coverage),
+      transfer_(transfer),
+      restorer_(restorer) {}
 
 // Rows of earlier releases are empty.
 Result<std::optional<WallTime>> RepairQueue::wanted_since(const BlockKey& key) const {
@@ -116,6 +119,29 @@ Task<Status> RepairQueue::repair_round() {
   co_return Status();
 }
 
+// What is needed in its place joins the queue.
+bool RepairQueue::is_needed(const BlockKey& key) {
+  bool needed = false;
+  for (const BlockId& id : coverage_.lacking(key)) {
+    needed = needed || id == key.id;
+    if (id != key.id) add({key.home, id});
+  }
+  return needed;
+}
+
+Task<Status> RepairQueue::restore(BlockKey key) {
+  const auto lost = co_await restorer_.lost_of(key.home, std::vector(1, key.id),
+                                               runtime_.clock.after(kFetchTimeout));
+  if (lost && !lost->empty())
+    co_return fail(ErrorCode::kNotFound, "two blocks of its pair are lost");
+  CO_TRY(FetchedBlock block,
+         co_await restorer_.compute(key, runtime_.clock.after(2 * kFetchTimeout)));
+  CO_TRY_STATUS(co_await transfer_.keep(std::move(block)));
+  ++repaired_;
+  log_info("block {} {} was computed from its pair", key.id.version.hex(), key.id.index);
+  co_return Status();
+}
+
 // A replica can be left with a row of an object that others have given back: the parts of an upload
 // that stays 'completing', say. Who refused the
 // version for good did so on proof that no row will name it again (a displaced head, an ended
@@ -131,7 +157,7 @@ Task<void> RepairQueue::repair_one(BlockKey key, Semaphore& slots) {
   auto given_back = [&] {
     return segments_.index().refused_for_good(key.id.version).value_or(false);
   };
-  bool done = !replicas.self_in || segments_.index().has(key) || given_back();
+  bool done = !replicas.self_in || given_back() || !is_needed(key);
   size_t lacking = 0, damaged = 0, refusing = 0;
   for (const NodeId& node : replicas.others) {
     if (done || !topology_.alive(node)) continue;
@@ -157,13 +183,19 @@ Task<void> RepairQueue::repair_one(BlockKey key, Semaphore& slots) {
     auto refused = co_await transfer_.refused_at(node, key, runtime_.clock.after(kFetchTimeout));
     if (refused && *refused) ++refusing;
   }
+  bool may_come = false;
+  if (!done && coverage_.is_possible()) {
+    const Status restored = co_await restore(key);
+    done = restored.has_value();
+    may_come = !restored.is(ErrorCode::kNotFound) && !restored.is(ErrorCode::kCorrupt);
+  }
   bool unchanged = replicas_of(topology_, key.home).all == replicas.all;
   if (!done && refusing > 0 && lacking == replicas.others.size() && unchanged) {
     done = true;
     log_info("block {} {} is not repaired: no replica has it, and its version was given back",
              key.id.version.hex(), key.id.index);
   }
-  if (!done && lacking + damaged == replicas.others.size() && unchanged && on_lost) {
+  if (!done && !may_come && lacking + damaged == replicas.others.size() && unchanged && on_lost) {
     auto since = wanted_since(key);
     if (since && *since) on_lost(key, **since);
   }

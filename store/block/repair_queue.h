@@ -14,7 +14,7 @@
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
 #include "gossip/ring/topology.h"
-#include "store/block/block_transfer.h"
+#include "store/block/pair_restorer.h"
 #include "store/block/segment_store.h"
 #include "store/meta/kv.h"
 
@@ -23,10 +23,11 @@ namespace covey {
 class RepairQueue {
  public:
   RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& topology,
-              SegmentStore& segments, BlockTransfer& transfer);
+              SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
+              PairRestorer& restorer);
 
   // This node should have the block and has no good copy: it will be fetched, soon and until it
-  // comes.
+  // comes. Of a coded version, the block is fetched that makes this node covered.
   void add(const BlockKey& key);
   // Those of a partition that are still to be repaired. Errors: kCorrupt, kIo.
   Result<std::vector<BlockKey>> waiting(PartitionId home) const;
@@ -43,6 +44,8 @@ class RepairQueue {
  private:
   Task<Status> repair_round();
   Task<void> repair_one(BlockKey key, Semaphore& slots);
+  bool is_needed(const BlockKey& key);
+  Task<Status> restore(BlockKey key);
   Result<std::optional<WallTime>> wanted_since(const BlockKey& key) const;
 
   Runtime runtime_;
@@ -50,7 +53,9 @@ class RepairQueue {
   Kv& kv_;
   const Topology& topology_;
   SegmentStore& segments_;
+  const Coverage& coverage_;
   BlockTransfer& transfer_;
+  PairRestorer& restorer_;
   BlockKey cursor_;
   uint64_t size_ = 0, repaired_ = 0;
   bool fresh_ = false;  // there are new ones

@@ -69,11 +69,11 @@ void SegmentFiles::remember(WriteBatch& batch, uint64_t segment) const {
   batch.put(row_key(segment), std::move(value));
 }
 
-Task<Result<bool>> SegmentFiles::find_deleted(size_t dir, uint64_t active) {
+Task<Result<bool>> SegmentFiles::find_deleted(size_t dir, std::function<bool(uint64_t)> active) {
   // Only those whose file has its name by now; compaction forgets a segment before its file goes.
   std::vector<uint64_t> expected;
   for (const auto& [id, segment] : segments_)
-    if (segment.dir == dir && (segment.closed || id == active)) expected.push_back(id);
+    if (segment.dir == dir && (segment.closed || active(id))) expected.push_back(id);
   auto names = co_await disk_.list(folder(dir));
   if (!names)
     co_return fail(names.code(), names.error().message + ": is the disk of " + dirs_[dir] +

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -26,6 +27,10 @@ struct Segment {
   bool closed = true;
   bool deleted = false;  // by somebody else, while this process had it
   TimePoint written;     // the last time something was
+  // For eviction.h.
+  bool was_read = false;  // for a client, since `used_ms`
+  bool evicted = false;   // only small bodies are left
+  int64_t used_ms = 0;    // when it was last read or written; 0: not looked up yet
 };
 
 class SegmentFiles {
@@ -40,6 +45,7 @@ class SegmentFiles {
   std::string path(uint64_t segment) const;
 
   std::map<uint64_t, Segment>& all() { return segments_; }
+  const std::map<uint64_t, Segment>& all() const { return segments_; }
   bool contains(uint64_t segment) const { return segments_.contains(segment); }
   // nullptr: it is gone.
   const Segment* find(uint64_t segment) const;
@@ -58,11 +64,13 @@ class SegmentFiles {
   // The row of a segment in Kv: the position up to which the index knows its records.
   static std::string row_key(uint64_t segment);
   void remember(WriteBatch& batch, uint64_t segment) const;
+  // Of the row with its `used_ms`.
+  static std::string use_key(uint64_t segment) { return row_key(segment) + 'u'; }
 
-  // Marks the segments of a directory whose files somebody has deleted. `active` is the one that is
+  // Marks the segments of a directory whose files somebody has deleted. `active` are those that are
   // written now. Returns whether any of them has live blocks. Errors: kNotFound, kIo (the folder
   // cannot be listed; nothing is concluded).
-  Task<Result<bool>> find_deleted(size_t dir, uint64_t active);
+  Task<Result<bool>> find_deleted(size_t dir, std::function<bool(uint64_t)> active);
 
  private:
   Disk& disk_;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,13 +16,24 @@ namespace covey {
 // start has to scan.
 inline constexpr uint64_t kUnsavedSegments = 2;
 
+enum class Tier : uint8_t { kFast, kSlow };
+// A body below this size stays on a fast disk: a slow one would seek for longer than it reads.
+inline constexpr uint32_t kSlowBodyBytesMin = 256 * kKiB;
+
 struct SegmentOptions {
   std::vector<std::string> dirs;           // data directories; segments stand in DIR/segments
+  std::set<size_t> slow_dirs;              // by their numbers in `dirs`; never the first
   uint64_t segment_bytes = kSegmentBytes;  // a multiple of kDirectAlign
   // A write of at least this size begins and ends at multiples of kDirectAlign.
   size_t align_from_bytes = kDirectBytesMin;
+  // While less of a fast disk is free, bodies go from there to the slow ones.
+  uint64_t evict_below_percent = 20;
+  // When a file was last written, for segments from before there was a slow folder. 0: not known.
+  std::function<int64_t(const std::string& path)> written_ms;
   // Called when the disk failed. Its state is unknown then: main() ends the process.
   std::function<void(const Error&)> fatal;
+
+  Tier tier_of(size_t dir) const { return slow_dirs.contains(dir) ? Tier::kSlow : Tier::kFast; }
 };
 
 }  // namespace covey

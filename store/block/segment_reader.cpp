@@ -19,6 +19,7 @@ Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t of
     if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
     if (offset + static_cast<uint64_t>(size) > place->payload_bytes)
       co_return fail(ErrorCode::kInvalid, "beyond the block's end");
+    if (files_.contains(place->segment)) files_.at(place->segment).was_read = true;
     Result<Blob> bytes = co_await read_at(*place, offset, size, by);
     if (bytes) co_return Stored{std::move(*bytes), place->payload_bytes};
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(bytes).error()));

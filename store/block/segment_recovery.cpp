@@ -18,14 +18,14 @@ constexpr size_t kErasedAtOnce = 4096;
 }  // namespace
 
 SegmentRecovery::SegmentRecovery(Runtime runtime, Kv& kv, SegmentFiles& files, BlockIndex& index,
-                                 DamagedBlocks& damaged, ActiveSegment& active,
-                                 uint64_t segment_bytes, std::function<void(BlockKey)> recovered)
+                                 DamagedBlocks& damaged, Tiers& tiers, uint64_t segment_bytes,
+                                 std::function<void(BlockKey)> recovered)
     : runtime_(runtime),
       kv_(kv),
       files_(files),
       index_(index),
       damaged_(damaged),
-      active_(active),
+      tiers_(tiers),
       segment_bytes_(segment_bytes),
       recovered_(std::move(recovered)) {}
 
@@ -49,7 +49,7 @@ Task<Status> SegmentRecovery::run() {
       }
       CO_TRY_STATUS(co_await open_segment(Reader(*raw).u64_be(), dir));
     }
-    CO_TRY_STATUS(co_await active_.open(dir));
+    CO_TRY_STATUS(co_await tiers_.active(tiers_.of_dir(dir)).open(dir));
   }
   // A data folder may be older than the metadata, or empty.
   auto is_lost = [this](const BlockPlace& place) {

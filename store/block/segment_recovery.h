@@ -8,10 +8,10 @@
 #include <functional>
 
 #include "base/async/runtime.h"
-#include "store/block/active_segment.h"
 #include "store/block/block_index.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/segment_files.h"
+#include "store/block/tiers.h"
 #include "store/meta/kv.h"
 
 namespace covey {
@@ -20,7 +20,7 @@ class SegmentRecovery {
  public:
   // `recovered` is called for each block that the index did not know.
   SegmentRecovery(Runtime runtime, Kv& kv, SegmentFiles& files, BlockIndex& index,
-                  DamagedBlocks& damaged, ActiveSegment& active, uint64_t segment_bytes,
+                  DamagedBlocks& damaged, Tiers& tiers, uint64_t segment_bytes,
                   std::function<void(BlockKey)> recovered);
 
   // Errors: kCorrupt, kIo, kNoSpace.
@@ -37,7 +37,7 @@ class SegmentRecovery {
   SegmentFiles& files_;
   BlockIndex& index_;
   DamagedBlocks& damaged_;
-  ActiveSegment& active_;
+  Tiers& tiers_;
   uint64_t segment_bytes_;
   std::function<void(BlockKey)> recovered_;
   uint64_t unsaved_bytes_ = 0;  // of segments: the next start would read them again

@@ -8,7 +8,7 @@
 // kUnsavedSegments were written, which bounds what a start has to scan.
 //
 // Each part has a header: segment_files.h, block_index.h, segment_writer.h, segment_reader.h,
-// segment_recovery.h, compaction.h.
+// segment_recovery.h, compaction.h, tiers.h, eviction.h.
 //
 // Loop thread only.
 #pragma once
@@ -21,14 +21,13 @@
 
 #include "base/async/runtime.h"
 #include "base/core/level.h"
-#include "store/block/active_segment.h"
 #include "store/block/block_index.h"
 #include "store/block/compaction.h"
 #include "store/block/damaged_blocks.h"
+#include "store/block/eviction.h"
 #include "store/block/segment_files.h"
 #include "store/block/segment_options.h"
 #include "store/block/segment_reader.h"
-#include "store/block/segment_writer.h"
 #include "store/meta/kv.h"
 
 namespace covey {
@@ -55,13 +54,13 @@ class SegmentStore {
   // The same for a caller that already has chunk_crcs_of(payload).
   Task<Status> put(BlockKey key, BlockOwner owner, Blob payload, WriteBatch batch,
                    std::vector<uint32_t> chunk_crcs) {
-    return writer_.put(key, std::move(owner), std::move(payload), std::move(batch),
-                       std::move(chunk_crcs));
+    return tiers_.put(key, std::move(owner), std::move(payload), std::move(batch),
+                      std::move(chunk_crcs));
   }
   // Makes sure that a whole block can be put: creates the next segment if the active one is too
   // full. Errors: kNoSpace, kIo, kUnavailable, kOverloaded.
-  Task<Status> make_room() { return writer_.make_room(); }
-  Level waiting() const { return writer_.waiting(); }  // blocks for the disk
+  Task<Status> make_room() { return tiers_.make_room(); }
+  Level waiting() const { return tiers_.waiting(); }  // blocks for the disk
 
   // Errors: kNotFound; kCorrupt (the copy is set aside and not used again),
   // kIo.
@@ -80,7 +79,14 @@ class SegmentStore {
   Task<Status> drop(PartitionId home, VersionId version) { return index_.drop(home, version); }
   // Forgets blocks that belong to other nodes now. After a crash they may be back, which does no
   // harm.
-  Task<Status> forget(std::vector<BlockKey> keys) { return index_.forget(std::move(keys)); }
+  Task<Status> forget(std::vector<BlockKey> keys) { return forget(std::move(keys), WriteBatch()); }
+  // The same in one step with `batch`, and visible before it suspends.
+  Task<Status> forget(std::vector<BlockKey> keys, WriteBatch batch) {
+    return index_.forget(std::move(keys), std::move(batch));
+  }
+  // Writes the block anew, to this tier or the only one. Errors: kNotFound, kCorrupt, those of
+  // put().
+  Task<Status> relocate(BlockKey key, Tier to);
 
   // Sets the function that is called for each copy that was found bad and set aside.
   void on_damaged(std::function<void(const BlockKey&)> callback) {
@@ -97,7 +103,14 @@ class SegmentStore {
   // than half of it has to be garbage, or less while the disk is full. True if it did something.
   Task<Result<bool>> compact_one() { return compaction_.compact_one(); }
 
+  // Moves the bodies of one segment to the slow folders, if a fast one is too full. True if it did;
+  // compaction then frees the space.
+  Task<Result<bool>> evict_one() { return eviction_.evict_one(); }
+
   const std::vector<std::string>& dirs() const { return options_.dirs; }
+  bool has_slow_dirs() const { return tiers_.has_slow(); }
+  Tier tier_of(size_t dir) const { return options_.tier_of(dir); }
+  uint64_t slow_bytes() const;  // of live records
 
  private:
   SegmentOptions options_;
@@ -108,9 +121,9 @@ class SegmentStore {
   BlockIndex index_;
   DamagedBlocks damaged_;
   SegmentReader reader_;
-  ActiveSegment active_;
-  SegmentWriter writer_;
+  Tiers tiers_;
   Compaction compaction_;
+  Eviction eviction_;
 };
 
 }  // namespace covey

@@ -28,6 +28,7 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
                                 std::vector<uint32_t> chunk_crcs) {
   CHECK(payload.size() <= kBlockBytesMax);
   if (failed_) co_return fail(ErrorCode::kIo, "the disk failed");
+  CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
   CO_TRY_STATUS(index_.may_be_named(key.id.version));
   if (waiting_.size() >= kWaitingMax)
     co_return fail(ErrorCode::kOverloaded, "too many blocks wait for the disk");
@@ -48,14 +49,15 @@ Task<Status> SegmentWriter::make_room() {
   co_return co_await append(pending);
 }
 
-Task<Status> SegmentWriter::move(BlockKey key, BlockOwner owner, Blob payload) {
+Task<Status> SegmentWriter::move(BlockKey key, BlockOwner owner, Blob payload, MovedBy by) {
   Pending pending{key, std::move(owner), std::move(payload), {}, true, {}, {}};
+  pending.compacts = by == MovedBy::kCompaction;
   co_return co_await append(pending);
 }
 
-// What compaction moves waits one at a time, beside the puts.
+// Compaction and store/forms each move one block at a time, beside the puts.
 Level SegmentWriter::waiting() const {
-  return {"blocks_for_disk", waiting_.size(), kWaitingMax + 1};
+  return {"blocks_for_disk", waiting_.size(), kWaitingMax + 2};
 }
 
 Task<Status> SegmentWriter::append(Pending& pending) {
@@ -69,12 +71,13 @@ Task<Status> SegmentWriter::append(Pending& pending) {
   co_return std::move(pending.status);
 }
 
-// Puts and moves never share a group: they may use different space.
+// Compaction and others never share a group: they may use different space.
 std::vector<SegmentWriter::Pending*> SegmentWriter::next_group() {
   std::vector<Pending*> group;
   size_t bytes = 0;
-  const bool move = waiting_.front()->move;
-  while (!waiting_.empty() && !waiting_.front()->only_room && waiting_.front()->move == move &&
+  const bool compacts = waiting_.front()->compacts;
+  while (!waiting_.empty() && !waiting_.front()->only_room &&
+         waiting_.front()->compacts == compacts &&
          (group.empty() || bytes + waiting_.front()->payload.size() <= kGroupBytesMax)) {
     bytes += waiting_.front()->payload.size();
     group.push_back(waiting_.front());
@@ -107,7 +110,8 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
   while (next < group.size()) {
     Status ready = fail(ErrorCode::kIo, "the disk failed");
     // After a failed sync nobody knows what the next one would say.
-    if (!failed_) ready = co_await active_.ready(group[next]->payload.size(), group[next]->move);
+    if (!failed_)
+      ready = co_await active_.ready(group[next]->payload.size(), group[next]->compacts);
     if (ready.is(ErrorCode::kIo)) disk_failed(ready.error());
     if (!ready) {
       for (; next < group.size(); ++next) {
@@ -203,10 +207,10 @@ Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
     // Recovery may look at it again: the next record remembers the position.
     return named;
   }
-  // Two may have brought the block at the same time: the record of the first is garbage now. (What
-  // compaction moves it counts itself.)
+  // Two may have brought the block at the same time: the record of the first is garbage now, as
+  // is the old one of a block that was moved.
   auto before = index_.find(pending.key);
-  if (!pending.move && before && *before && files_.contains((*before)->segment))
+  if (before && *before && files_.contains((*before)->segment))
     index_.count_dead(pending.key.home, **before);
   index_.count_live(pending.key.home, place);
   BlockIndex::remember(pending.batch, pending.key, place);

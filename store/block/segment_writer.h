@@ -18,6 +18,9 @@
 
 namespace covey {
 
+// Only compaction may use the ballast: it frees more than it takes.
+enum class MovedBy { kCompaction, kOther };
+
 class SegmentWriter {
  public:
   // `options` outlives it, too; `scope` is joined by its owner.
@@ -30,9 +33,9 @@ class SegmentWriter {
   Task<Status> put(BlockKey key, BlockOwner owner, Blob payload, WriteBatch batch,
                    std::vector<uint32_t> chunk_crcs);
   Task<Status> make_room();
-  // Writes a block that is here already as a new record. Its old place is the caller's to count.
+  // Writes a block that is here already as a new record. Its old one is garbage then.
   // Errors: kStale (it was dropped meanwhile), those of put().
-  Task<Status> move(BlockKey key, BlockOwner owner, Blob payload);
+  Task<Status> move(BlockKey key, BlockOwner owner, Blob payload, MovedBy by);
   // Later requests get kUnavailable.
   void close() { closed_ = true; }
 
@@ -45,11 +48,12 @@ class SegmentWriter {
     BlockOwner owner;
     Blob payload;
     WriteBatch batch;
-    bool move = false;  // by compaction
+    bool move = false;
     Event done;
     Status status;
     bool only_room = false;            // nothing is written
     std::vector<uint32_t> chunk_crcs;  // empty: not computed yet
+    bool compacts = false;
   };
 
   Task<Status> append(Pending& pending);

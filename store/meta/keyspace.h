@@ -47,6 +47,8 @@ enum class TableId : uint8_t {
   kRefused =
       0x43,  // store/block: version ids whose blocks were reclaimed and may never be named again
   kBlockRepairs = 0x44,  // store/block: as kBlockDebts: blocks that this node lacks and looks for
+  kCoded = 0x45,         // store/block: home u16 BE, version id -> CodedRow
+  kCopyClasses = 0x46,   // store/forms: home u16 BE, version id, holder -> owner, storage class
   kNode =
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };

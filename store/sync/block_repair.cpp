@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/core/log.h"
-#include "store/sync/named_blocks.h"
 #include "store/sync/named_versions.h"
 
 namespace covey {
@@ -21,6 +20,10 @@ constexpr Duration kFetchTimeout = std::chrono::seconds(20);
 constexpr Duration kLastOnesWithin = std::chrono::seconds(5);
 constexpr int kBusyRetries = 6;
 constexpr Duration kBusyPause = std::chrono::milliseconds(250);
+constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 pairs each
+constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
+// What is written meanwhile comes as a debt. After a longer break all is looked at again.
+constexpr Duration kPlaceKeptFor = std::chrono::seconds(30);
 constexpr size_t kLostLogged = 8;  // in one call
 // Round trips that differ by less than this, or by less than a factor of two, are alike. More than
 // this node's own queue adds while it is refilled: gossip measures it, of one source earlier than
@@ -56,7 +59,8 @@ BlockRepair::BlockRepair(Runtime runtime, Kv& kv, const Topology& topology, Bloc
       topology_(topology),
       blocks_(blocks),
       turns_(runtime.clock),
-      pace_(kFetchesMax) {}
+      pace_(kFetchesMax),
+      hand_over_(runtime, topology, blocks) {}
 
 uint64_t BlockRepair::estimate(PartitionId partition) const {
   return blocks_.segments().index().bytes_of(partition);
@@ -72,14 +76,44 @@ Status BlockRepair::still(const CatchUp& run) const {
 }
 
 bool BlockRepair::lacks(const BlockKey& key) const {
-  return !blocks_.segments().index().has(key) &&
+  const std::vector<BlockId> needed = blocks_.coverage().lacking(key);
+  return std::count(needed.begin(), needed.end(), key.id) > 0 &&
          !blocks_.segments().index().refused(key.id.version);
 }
 
-// What a node that was replaced has is not waited for, though it is asked: or a block that nobody
-// else has would keep its heir from the layout for ever.
-bool BlockRepair::may_come_back(const NodeId& node) const {
-  return !topology_.layout()->replaced(node);
+// Adds what this node needs, given that the block exists.
+void BlockRepair::want(PartitionId partition, Wanted exists, std::vector<Wanted>& wanted) const {
+  for (const BlockId& id : blocks_.coverage().lacking({partition, exists.id})) {
+    if (blocks_.segments().index().refused(id.version)) return;
+    if (wanted.empty() || wanted.back().id != id)
+      wanted.push_back({id, exists.bytes, id == exists.id});
+  }
+}
+
+std::unique_ptr<BlockRepair::Place> BlockRepair::take_place(PartitionId partition, uint32_t epoch) {
+  auto kept = places_.extract(partition);
+  if (kept && kept.mapped()->epoch == epoch && runtime_.clock.now() < kept.mapped()->valid_until)
+    return std::move(kept.mapped());
+  auto fresh = std::make_unique<Place>();
+  fresh->epoch = epoch;
+  return fresh;
+}
+
+Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
+  // Of all first: a node that has not cut a version down yet would bring both blocks of each pair.
+  for (const NodeId& node : run.others)
+    if (topology_.alive(node)) (void)co_await adopt_cut(run, node, kQuickAnswerWithin);
+  for (const NodeId& node : run.others) {
+    Status done = co_await adopt_cut(run, node, kListTimeout);
+    if (done) done = co_await from_node(run, node);
+    if (done) continue;
+    CO_TRY_STATUS(still(run));
+    if (!silent_error(done)) co_return done;
+    log_debug("no blocks of partition {} from {}: {}", run.partition, short_name(node),
+              to_string(done.error()));
+    silent += blocks_.restorer().may_come_back(run.partition, node);
+  }
+  co_return Status();
 }
 
 Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, TimePoint deadline) {
@@ -93,28 +127,28 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   // They take turns with the lists, from partition to partition, and share in the blocks.
   if (near > 1) std::rotate(all.begin(), all.begin() + partition % near, all.begin() + near);
   CatchUp run{partition, replicas.epoch, deadline, std::move(all), near, {}};
-  if (will_be_alone(partition)) {
-    CO_TRY_STATUS(co_await verify_own(run));
-  }
+  CO_TRY_STATUS(co_await hand_over_.verify_if_alone(partition, deadline));
   CO_TRY(std::vector<BlockKey> waiting, blocks_.repairs().waiting(partition));
   ++progress_.partitions;
   size_t silent = 0;
-  Status done;
-  for (const NodeId& node : run.others) {
-    done = co_await from_node(run, node);
-    if (done) continue;
-    Status going = still(run);
-    if (!going) done = std::move(going);
-    if (!going || !silent_error(done)) break;
-    log_debug("no blocks of partition {} from {}: {}", partition, short_name(node),
-              to_string(done.error()));
-    silent += may_come_back(node);
-    done = Status();
-  }
+  run.place = take_place(partition, run.epoch);
+  Status done = co_await from_all(run, silent);
+  if (done && blocks_.coverage().is_possible()) done = co_await complete_cut(run);
   if (done) done = co_await check_rows(run, silent);
+  run.place->valid_until = runtime_.clock.after(kPlaceKeptFor);
+  if (done.is(ErrorCode::kTimeout)) places_[partition] = std::move(run.place);
   --progress_.partitions;
   CO_TRY_STATUS(std::move(done));
-  if (silent > 0 && silent == run.others.size())
+  if (run.unrestored && lacks({partition, *run.unrestored}))
+    co_return fail(
+        ErrorCode::kUnavailable,
+        fmt::format("block {} {} is coded, and a replica with a share of it does not answer",
+                    run.unrestored->version.hex(), run.unrestored->index));
+  auto is_awaited = [&](const NodeId& node) {
+    return topology_.layout()->replaced(node) || blocks_.restorer().may_come_back(partition, node);
+  };
+  if (silent > 0 &&
+      std::cmp_equal(silent, std::count_if(run.others.begin(), run.others.end(), is_awaited)))
     co_return fail(ErrorCode::kUnavailable, "no other replica of the partition answers");
   if (silent == 0) {
     Status settled = co_await settle_repairs(partition, std::move(waiting));
@@ -149,26 +183,85 @@ Task<Status> BlockRepair::settle_repairs(PartitionId partition, std::vector<Bloc
   co_return Status();
 }
 
+Task<Status> BlockRepair::adopt_cut(CatchUp& run, NodeId node, Duration within) {
+  if (!blocks_.coverage().column(run.partition)) co_return Status();
+  for (Walk& walk = run.place->cut[node]; !walk.whole;) {
+    CO_TRY_STATUS(still(run));
+    const TimePoint until = std::min(run.deadline, runtime_.clock.after(within));
+    CO_TRY(const BlockList list,
+           co_await blocks_.transfer().list_at(node, run.partition, walk.after, kListedAtOnce,
+                                               until, BlockMessageKind::kListCut));
+    CO_TRY_STATUS(co_await blocks_.coverage().adopt(run.partition, list.items));
+    if (!list.items.empty()) walk.after = list.items.back().id;
+    walk.whole = !list.more || list.items.empty();
+  }
+  co_return Status();
+}
+
+// The pairs that this node knows of by itself: the replica that would list them may be silent.
+Task<Status> BlockRepair::complete_cut(CatchUp& run) {
+  for (Walk& walk = run.place->own_cut; !walk.whole;) {
+    CO_TRY_STATUS(still(run));
+    const auto after = walk.after ? std::optional(walk.after->version) : std::nullopt;
+    CO_TRY(const auto rows, blocks_.coverage().rows(run.partition, after, kCutAtOnce));
+    std::vector<Wanted> wanted;
+    for (const auto& [version, row] : rows)
+      for (uint32_t pair = 0; row.cut && pair < row.pairs; ++pair)
+        want(run.partition, {block_of(version, pair, 0), kBlockBytes}, wanted);
+    for (Wanted& one : wanted) one.listed = false;
+    CO_TRY_STATUS(co_await fetch_all(run, topology_.self(), std::move(wanted)));
+    if (!rows.empty()) walk.after = BlockId{rows.back().first};
+    walk.whole = rows.size() < kCutAtOnce;
+    co_await runtime_.loop.yield();
+  }
+  co_return Status();
+}
+
+// After the loss of two boxes every coded pair is lost. Trying each would take longer than a call
+// may.
+Task<void> BlockRepair::leave_out_lost(const CatchUp& run, std::vector<Wanted>& wanted) {
+  std::vector<BlockId> ids;
+  for (const Wanted& one : wanted)
+    if (!one.listed) ids.push_back(one.id);
+  if (ids.empty()) co_return;
+  const auto lost = co_await blocks_.restorer().lost_of(
+      run.partition, std::move(ids),
+      std::min(run.deadline, runtime_.clock.after(kQuickAnswerWithin)));
+  if (!lost) co_return;
+  std::erase_if(wanted, [&](const Wanted& one) {
+    return std::binary_search(lost->begin(), lost->end(), one.id);
+  });
+}
+
+// Errors: kNotFound (nobody has it, or nobody needs it), kUnavailable.
+Task<Result<FetchedBlock>> BlockRepair::restore(CatchUp& run, BlockKey key, TimePoint deadline) {
+  Result<FetchedBlock> block = co_await blocks_.restorer().obtain(key, deadline);
+  if (!block.is(ErrorCode::kUnavailable)) co_return block;
+  const bool unneeded = co_await blocks_.restorer().is_given_back(key, deadline);
+  if (unneeded) co_return fail(ErrorCode::kNotFound, "its version was given back");
+  if (!run.unrestored || !lacks({key.home, *run.unrestored})) run.unrestored = key.id;
+  co_return block;
+}
+
 // Everything that the node has of the partition and this one lacks.
 Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node) {
-  std::optional<BlockId> after;
-  for (bool more = true; more;) {
+  for (Walk& walk = run.place->blocks[node]; !walk.whole;) {
     CO_TRY_STATUS(still(run));
     TimePoint until = std::min(run.deadline, runtime_.clock.after(kListTimeout));
-    CO_TRY(BlockList list,
-           co_await blocks_.transfer().list_at(node, run.partition, after, kListedAtOnce, until));
+    CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
+                                                               kListedAtOnce, until));
     std::vector<Wanted> wanted;
-    for (const BlockList::Item& item : list.items) {
-      if (lacks({run.partition, item.id})) wanted.push_back({item.id, item.bytes});
-    }
-    if (!list.items.empty()) after = list.items.back().id;
-    more = list.more && !list.items.empty();
+    for (const BlockList::Item& item : list.items)
+      want(run.partition, {item.id, item.bytes}, wanted);
     CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
+    if (!list.items.empty()) walk.after = list.items.back().id;
+    walk.whole = !list.more || list.items.empty();
   }
   co_return Status();
 }
 
 Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted) {
+  co_await leave_out_lost(run, wanted);
   Batch batch;
   batch.sources = alike(run, node);
   for (const Wanted& one : wanted) ++batch.open, batch.open_bytes += one.bytes;
@@ -268,11 +361,16 @@ Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wante
   TimePoint start = runtime_.clock.now();
   const TimePoint until = run.deadline + kLastOnesWithin;
   const NodeId first = idlest(batch.sources);
-  auto copy = co_await copy_from(first, key, until);
-  if (!copy && first != node) {
+  const bool is_cut = blocks_.coverage().is_cut(key);
+  Result<FetchedBlock> copy = fail(ErrorCode::kNotFound);
+  if (wanted.listed) copy = co_await copy_from(is_cut ? node : first, key, until);
+  if (wanted.listed && !copy && !is_cut && first != node) {
     std::erase(batch.sources, first);  // the rest it may lack as well
     copy = co_await copy_from(node, key, until);
   }
+  const bool not_there = copy.is(ErrorCode::kNotFound) || copy.is(ErrorCode::kCorrupt);
+  if (not_there && (!wanted.listed || blocks_.coverage().is_possible()))
+    copy = co_await restore(run, key, until);
   pace_.finished(runtime_.clock.now() - start);
   --on_wire_;
   freed_.set();
@@ -298,20 +396,21 @@ Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wante
 }
 
 Task<Status> BlockRepair::check_rows(CatchUp& run, size_t silent) {
-  NamedBlocks names(kv_, run.partition);
+  NamedBlocks names = run.place->names.value_or(NamedBlocks(kv_, run.partition));
   while (!names.done()) {
     CO_TRY_STATUS(still(run));
     CO_TRY(NamedBlocks::Some some, names.next());
     std::vector<Wanted> wanted;
     for (const NamedBlocks::Named& one : some.blocks) {
-      if (lacks({run.partition, one.id})) wanted.push_back({one.id, one.bytes});
-      if (wanted.size() < kBlockIdsMax) continue;
+      want(run.partition, {one.id, one.bytes}, wanted);
+      if (wanted.size() < kBlockIdsMax - 1) continue;
       CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent));
       wanted.clear();
     }
     if (!wanted.empty()) {
       CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent));
     }
+    run.place->names.emplace(names);
     co_await runtime_.loop.yield();
   }
   co_return Status();
@@ -321,23 +420,33 @@ Task<Status> BlockRepair::check_rows(CatchUp& run, size_t silent) {
 Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent) {
   for (const NodeId& node : run.others) {
     if (wanted.empty()) co_return Status();
+    // It may have cut them down, and was silent a moment ago.
+    if (blocks_.coverage().column(run.partition) && !run.place->cut[node].whole) continue;
     std::vector<BlockId> ids;
     for (const Wanted& one : wanted) ids.push_back(one.id);
     TimePoint until = std::min(run.deadline, runtime_.clock.after(kListTimeout));
     auto held = co_await blocks_.transfer().held_at(node, run.partition, std::move(ids), until);
     if (!held) {
-      silent += may_come_back(node);
+      silent += blocks_.restorer().may_come_back(run.partition, node);
       continue;
     }
     std::vector<Wanted> there, left;
-    for (size_t i = 0; i < wanted.size(); ++i) ((*held)[i] ? there : left).push_back(wanted[i]);
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      wanted[i].listed = is_there((*held)[i]);
+      (wanted[i].listed ? there : left).push_back(wanted[i]);
+    }
     Status fetched = co_await fetch_all(run, node, std::move(there));
     if (!fetched && !silent_error(fetched)) co_return fetched;
     if (!fetched) {
-      silent += may_come_back(node);
+      silent += blocks_.restorer().may_come_back(run.partition, node);
       continue;
     }
     wanted = std::move(left);  // what is not here now was refused there: reclaimed
+  }
+  if (!wanted.empty() && silent == 0 && blocks_.coverage().is_possible()) {
+    for (Wanted& one : wanted) one.listed = false;
+    const Status restored = co_await fetch_all(run, topology_.self(), wanted);
+    if (!restored) co_return restored;
   }
   std::erase_if(wanted, [&](const Wanted& one) { return !lacks({run.partition, one.id}); });
   if (wanted.empty()) co_return Status();

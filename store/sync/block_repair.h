@@ -6,6 +6,9 @@
 // Whoever needs a partition's blocks asks here: a change of the layout, the resync, the scrub. Each
 // partition catches up once at a time; a second caller waits, and finds most of it done.
 //
+// Of a version that other replicas have cut down, this one takes only its column
+// (store/block/coverage.h).
+//
 // Blocks that are written meanwhile come by themselves, as debts of the nodes that take them under
 // this layout epoch. Only lists of such nodes count. So this works for a replica of the current
 // layout, for one of the next, and for one that was away.
@@ -23,6 +26,8 @@
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
 #include "store/quorum/replicas.h"
+#include "store/sync/hand_over.h"
+#include "store/sync/named_blocks.h"
 #include "store/sync/pace.h"
 
 namespace covey {
@@ -50,7 +55,9 @@ class BlockRepair {
   // Drops this node's blocks of a partition that it is no replica of, each after all replicas had
   // it. Errors: kInvalid (it is a replica), kUnavailable (a replica does not answer; some may be
   // dropped), kStale (the layout changed meanwhile).
-  Task<Status> purge(PartitionId partition, TimePoint deadline);
+  Task<Status> purge(PartitionId partition, TimePoint deadline) {
+    return hand_over_.purge(partition, deadline);
+  }
 
   // Bytes of the partition's blocks here.
   uint64_t estimate(PartitionId partition) const;
@@ -68,6 +75,19 @@ class BlockRepair {
   static constexpr size_t kListedAtOnce = 1024;  // of a partition's blocks
   static constexpr Duration kListTimeout = std::chrono::seconds(10);
 
+  struct Walk {  // through a list
+    std::optional<BlockId> after;
+    bool whole = false;
+  };
+  // How far a call has come. One that follows a timeout goes on here: just to look at a large
+  // partition may take longer than a call.
+  struct Place {
+    uint32_t epoch = 0;
+    TimePoint valid_until;
+    std::map<NodeId, Walk> cut, blocks;  // of the other replicas
+    Walk own_cut;
+    std::optional<NamedBlocks> names;
+  };
   struct CatchUp {  // what one call of catch_up works on
     PartitionId partition;
     uint32_t epoch;
@@ -75,15 +95,13 @@ class BlockRepair {
     std::vector<NodeId> others;  // nearest first
     size_t near = 0;             // of these, from the first on, are about as near
     Report report;
-  };
-  struct Verified {  // of the partition's blocks here
-    uint32_t epoch = 0;
-    std::optional<BlockId> last;
-    bool whole = false;
+    std::optional<BlockId> unrestored = {};  // a replica that is needed for it does not answer
+    std::unique_ptr<Place> place = {};
   };
   struct Wanted {
     BlockId id;
     uint64_t bytes = 0;
+    bool listed = true;  // the node has this very block, and not just another one of its pair
   };
   struct Batch {  // fetches under way
     Scope scope;
@@ -94,7 +112,13 @@ class BlockRepair {
 
   Status still(const CatchUp& run) const;
   bool lacks(const BlockKey& key) const;
-  bool may_come_back(const NodeId& node) const;
+  void want(PartitionId partition, Wanted exists, std::vector<Wanted>& wanted) const;
+  Task<Status> adopt_cut(CatchUp& run, NodeId node, Duration within);
+  std::unique_ptr<Place> take_place(PartitionId partition, uint32_t epoch);
+  Task<Status> from_all(CatchUp& run, size_t& silent);
+  Task<Status> complete_cut(CatchUp& run);
+  Task<void> leave_out_lost(const CatchUp& run, std::vector<Wanted>& wanted);
+  Task<Result<FetchedBlock>> restore(CatchUp& run, BlockKey key, TimePoint deadline);
   Task<Status> from_node(CatchUp& run, NodeId node);
   Task<Status> fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted);
   void no_longer_open(Batch& batch, const Wanted& one);
@@ -107,11 +131,6 @@ class BlockRepair {
   Task<Status> settle_repairs(PartitionId partition, std::vector<BlockKey> waiting);
   Task<Status> check_rows(CatchUp& run, size_t silent);
   Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent);
-  // hand_over.cpp
-  bool will_be_alone(PartitionId partition) const;
-  Task<Status> verify_own(const CatchUp& run);
-  Task<Status> hand_over(PartitionId partition, std::vector<BlockId> ids, NodeId node,
-                         TimePoint deadline);
 
   Runtime runtime_;
   Kv& kv_;
@@ -119,7 +138,8 @@ class BlockRepair {
   BlockService& blocks_;
   Turns<PartitionId> turns_;  // to catch up
   Pace pace_;
-  std::map<PartitionId, Verified> verified_;
+  HandOver hand_over_;
+  std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time
   size_t held_ = 0, on_wire_ = 0;     // blocks under way; of these, not yet here
   std::map<NodeId, size_t> sending_;  // by node; only those that do
   Event freed_;

@@ -180,7 +180,7 @@ class LocalBlocks : public Blocks {
     co_return std::any_of(ids.begin(), ids.end(),
                           [this](const BlockId& id) { return !blocks.contains(id); });
   }
-  uint32_t read_step(PartitionId) const override { return 256 * 1024; }
+  uint32_t read_step(PartitionId, BlockId) const override { return 256 * 1024; }
   Task<Status> drop_local(PartitionId, VersionId version) override {
     std::erase_if(blocks, [&](const auto& entry) { return entry.first.version == version; });
     co_return Status();

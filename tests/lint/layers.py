@@ -21,6 +21,7 @@ STORE = {
     "block": {"meta", "quorum"},
     "merged": {"meta", "quorum", "register"},
     "objects": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged"},
+    "forms": {"meta", "quorum", "table", "register", "block", "merged", "objects"},
     "feed": {"meta", "quorum", "table", "crypt", "register", "objects"},
     "import": {"meta", "table", "crypt", "register", "objects", "feed", "link"},
     "link": {"meta", "quorum", "table", "crypt", "register", "objects", "feed"},

@@ -214,10 +214,16 @@ class ExtentReader : public BodyReader {
     VersionId version = VersionId::from_bytes(extent.version()).value_or(VersionId{});
     uint64_t at = extent.offset(), end = extent.offset() + extent.size();
     uint64_t block_bytes = std::max<uint64_t>(1, extent.block_bytes());
-    uint64_t step = blocks_.read_step(extent.home());
-    if (cipher) step = step / (kCipherChunkBytes + kCipherTagBytes) * kCipherChunkBytes;
+    // Another node may have sealed it by AES, which this processor does in software.
+    const bool is_quick = cipher_kind(extent.cipher().algorithm()) == CipherKind::kAes256Gcm &&
+                          fastest_cipher() == CipherKind::kAes256Gcm;
+    uint64_t step = 0;
     while (at < end) {
       uint64_t index = at / block_bytes, within = at % block_bytes;
+      if (step == 0 || within == 0) {
+        step = blocks_.read_step(extent.home(), {version, static_cast<uint32_t>(index)});
+        if (cipher) step = step / (kCipherChunkBytes + kCipherTagBytes) * kCipherChunkBytes;
+      }
       // Steps begin at their multiples, so that none reads the chunk of a checksum twice.
       uint64_t size = std::min({end - at, block_bytes - within, step - within % step});
       ReadPiece piece;
@@ -226,7 +232,7 @@ class ExtentReader : public BodyReader {
       piece.offset = static_cast<uint32_t>(within);
       piece.size = static_cast<uint32_t>(size);
       piece.cipher = cipher;
-      piece.is_quick = extent.cipher().algorithm() == static_cast<uint32_t>(CipherKind::kAes256Gcm);
+      piece.is_quick = is_quick;
       if (cipher) piece.block_size = std::min(block_bytes, extent.cipher().size() - (at - within));
       piece.first_chunk = (at - within) / kCipherChunkBytes;
       pieces_.push_back(std::move(piece));

@@ -122,6 +122,7 @@ void parse_settings(BucketState& bucket) {
   if (std::string_view policy = setting("policy"); !policy.empty())
     bucket.policy = std::make_shared<const Policy>(Policy::stored(policy));
   bucket.quota = parse_quota(setting("quota"));
+  bucket.storage_class = setting(kStorageClassSetting);
   bucket.notifies = !setting(kNotificationSetting).empty();
   const std::string_view watched = setting(kWatchedSetting);
   std::from_chars(watched.data(), watched.data() + watched.size(), bucket.watched_until.ms);

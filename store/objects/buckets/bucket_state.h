@@ -69,6 +69,8 @@ inline constexpr const char* kLinkedSetting = "linked";  // "1": a link has writ
 inline constexpr const char* kKeepRemovedSetting = "keep-removed";
 inline constexpr uint64_t kKeepRemovedMsMax = 100 * 365 * 86'400'000ull;
 
+// The class of new objects whose client names none. S3 clients do not see it.
+inline constexpr const char* kStorageClassSetting = "storage-class";
 // The settings for imports (store/import). S3 clients see neither.
 inline constexpr const char* kImportSetting = "import";      // a BucketImport
 inline constexpr const char* kImportedSetting = "imported";  // "1": an import has made the bucket
@@ -110,11 +112,12 @@ struct BucketState {
   Versioning versioning = Versioning::kNever;
   BucketLock lock;  // from the setting "object-lock"; then versioning stays on, whatever it says
   bool has_versions() const { return versioning != Versioning::kNever; }
-  Quota quota;              // from the setting "quota", which S3 clients do not see
-  bool notifies = false;    // it has kNotificationSetting
-  WallTime watched_until;   // from kWatchedSetting
-  bool replicates = false;  // it has kReplicationSetting
-  bool linked = false;      // that, or kLinkedSetting
+  std::string storage_class;  // from kStorageClassSetting; empty: STANDARD
+  Quota quota;                // from the setting "quota", which S3 clients do not see
+  bool notifies = false;      // it has kNotificationSetting
+  WallTime watched_until;     // from kWatchedSetting
+  bool replicates = false;    // it has kReplicationSetting
+  bool linked = false;        // that, or kLinkedSetting
   Duration keep_removed{0};
   BucketImport import;
   bool imported = false;     // it has kImportedSetting

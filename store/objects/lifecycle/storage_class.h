@@ -1,6 +1,6 @@
-// Storage classes: names that clients give objects. Covey keeps all objects alike; the name is kept
-// with the object, shown, and changed by lifecycle rules. Classes whose objects AWS has to restore
-// before they can be read are not among them: clients would not even try to read.
+// Storage classes: names that clients give objects. The name is kept with the object, shown, and
+// changed by lifecycle rules; store/forms says how each class is stored. Classes whose objects AWS
+// has to restore before they can be read are not among them: clients would not even try to read.
 #pragma once
 
 #include <algorithm>

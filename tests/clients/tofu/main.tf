@@ -118,6 +118,23 @@ resource "aws_s3_bucket_lifecycle_configuration" "main" {
     }
   }
   rule {
+    id     = "archive"
+    status = "Enabled"
+    filter { prefix = "archive/" }
+    transition {
+      days          = 30
+      storage_class = "STANDARD_IA"
+    }
+    transition {
+      days          = 90
+      storage_class = "GLACIER_IR"
+    }
+    noncurrent_version_transition {
+      noncurrent_days = 30
+      storage_class   = "STANDARD_IA"
+    }
+  }
+  rule {
     id     = "uploads"
     status = "Enabled"
     filter {}

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/cluster/forms_load.h"
+
 namespace covey::sim {
 namespace {
 
@@ -87,7 +89,8 @@ std::string Client::random_key() { return world_.keys[rng_.below(world_.keys.siz
 TimePoint Client::deadline(const At& at) { return at->clock().after(kDeadline); }
 
 size_t Client::body_size() {
-  if (rng_.chance(world_.knobs.huge)) return kBlockBytes + rng_.below(2 * kBlockBytes);
+  if (rng_.chance(world_.knobs.forms.drawn ? 0.3 : world_.knobs.huge))
+    return kBlockBytes + rng_.below((world_.knobs.forms.drawn ? 5 : 4) * kBlockBytes / 2);
   if (rng_.chance(world_.knobs.large)) return kInlineBytesMax + 1 + rng_.below(30'000);
   return rng_.chance(0.05) ? 0 : rng_.below(kInlineBytesMax + 1);
 }
@@ -173,6 +176,7 @@ Task<bool> Client::put(At at, std::string key, KeyOp::Kind kind) {
   request.bucket = world_.bucket;
   request.key = key;
   request.attributes.user_metadata["w"] = std::to_string(op.write);
+  request.attributes.storage_class = draw_class(world_.knobs, op.write);
   if (at->cluster().layout()->level == kSimNewestRelease)
     request.attributes.headers["cache-control"] = kNewerMark;  // protobuf shuffles two of a map
   if (kind == KeyOp::Kind::kCreate) request.conditions.if_none_match.push_back("*");

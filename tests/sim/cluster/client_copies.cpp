@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "tests/sim/cluster/client.h"
+#include "tests/sim/cluster/forms_load.h"
 
 namespace covey::sim {
 namespace {}  // namespace
@@ -21,6 +22,7 @@ Task<void> Client::copy(At at, std::string from, std::string to) {
   ObjectAttributes attributes;
   attributes.user_metadata["w"] = std::to_string(write.write);
   request.replace = std::move(attributes);
+  request.storage_class = draw_class(world_.knobs, write.write);
   auto done = co_await at->objects().copy(std::move(request), deadline(at));
   Status status;
   if (!done) {
@@ -45,6 +47,7 @@ Task<Result<UploadId>> Client::start_upload(At at, std::string key, int write) {
   request.bucket = world_.bucket;
   request.key = key;
   request.attributes.user_metadata["w"] = std::to_string(write);
+  request.attributes.storage_class = draw_class(world_.knobs, write);
   CO_TRY(UploadInfo upload,
          co_await at->objects().uploads().create(std::move(request), deadline(at)));
   co_return upload.id;

@@ -115,16 +115,36 @@ class Look {
     return have;
   }
 
+  static bool has_block(Incarnation& at, const BlockKey& key) {
+    return at.storage().blocks().service().segments().index().has(key);
+  }
+
+  // Whether the block, or else both others of its pair, are left after any one machine is lost.
+  // With a machine that may lose its data, that is the one.
+  bool survives_a_loss(const BlockKey& key) const {
+    if (!world_.knobs.forms.drawn) return false;
+    for (const auto& lost : world_.nodes) {
+      if (may_lose_ && lost->number != world_.knobs.victim) continue;
+      auto is_left = [&](const BlockId& id) {
+        return std::any_of(world_.nodes.begin(), world_.nodes.end(), [&](const auto& node) {
+          if (node == lost) return false;
+          return node->serving() ? has_block(*node->now(), {key.home, id}) : node->life() > 0;
+        });
+      };
+      const std::array<BlockId, 2> others = others_of(key.id);
+      if (!is_left(key.id) && !(is_left(others[0]) && is_left(others[1]))) return false;
+    }
+    return true;
+  }
+
   void look_at_extent(const rows::Extent& extent) {
     if (!extent.inline_body().empty() || extent.block_bytes() == 0 || extent.size() == 0) return;
     auto version = VersionId::from_bytes(extent.version());
     uint64_t size = extent.block_bytes(), end = extent.offset() + extent.size();
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i) {
       BlockKey key{extent.home(), {VersionId{*version}, static_cast<uint32_t>(i)}};
-      size_t have = count([&key](Incarnation& at) {
-        return at.storage().blocks().service().segments().index().has(key);
-      });
-      if (have < majority(extent.home()))
+      size_t have = count([&key](Incarnation& at) { return has_block(at, key); });
+      if (have < majority(extent.home()) && !survives_a_loss(key))
         complain(fmt::format("block {} of an object that stands is on {} nodes, at home in {}", i,
                              have, extent.home()));
     }

@@ -10,8 +10,9 @@ namespace covey::sim {
 
 // Of an object whose head is chosen (a majority of the partition's replicas has the very row) every
 // block is on as many nodes as a majority has, wherever they are, and no replica has refused its
-// version for good. A node that is down is believed to have everything; of the machine that may
-// lose its data nothing is asked. Returns the first thing that is not so; empty: all is.
+// version for good. A coded block has to survive the loss of any one machine. A node that is down
+// is believed to have everything; of the machine that may lose its data nothing is asked. Returns
+// the first thing that is not so; empty: all is.
 std::string endangered(World& world);
 
 }  // namespace covey::sim

@@ -116,7 +116,8 @@ void Faults::damage(Fault fault, SimNode& victim) {
 std::string Faults::any_segment(SimNode& node) {
   std::vector<std::string> segments;
   for (std::string& path : node.host.disk.paths())
-    if (path.starts_with("/data/segments/") && node.host.disk.file_size(path) > 0)
+    if (path.starts_with("/data/") && path.find("/segments/") != path.npos &&
+        node.host.disk.file_size(path) > 0)
       segments.push_back(std::move(path));
   return segments.empty() ? std::string() : segments[rng_.below(segments.size())];
 }

@@ -87,10 +87,10 @@ bool LinkLog::removal_reaches(size_t from, size_t to) const {
 // still has the version may bring it again.
 bool LinkLog::removal_is_certain(const LinkDeed& removal, size_t site) const {
   if (!removal.acknowledged || !removal_reaches(removal.site, site)) return false;
-  if (!knobs_.short_graves) return true;
+  if (!knobs_.short_graves && !ageing_) return true;
   for (size_t other = 0; other < knobs_.sites; ++other)
     if (reaches(other, site) && !removal_reaches(removal.site, other)) return false;
-  return removal.called_ns > linked_ns_;
+  return !knobs_.short_graves || removal.called_ns > linked_ns_;
 }
 
 // Also on its way: a site in between passes on only what it has.

@@ -7,7 +7,7 @@
 // --log: what the nodes say of themselves, too. --twice runs each seed two times and compares the
 // histories' hashes; --fault has that fault only (knobs.cpp; "network": loss, delay and the like).
 // --with-links passes over the seeds that draw no links, and does not count them; --with-import
-// likewise.
+// and --with-forms likewise.
 #include <sodium.h>
 
 #include <cstdlib>
@@ -26,7 +26,7 @@ using Unsigned = unsigned long long;
 struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
-  bool twice = false, with_links = false, with_import = false;
+  bool twice = false, with_links = false, with_import = false, with_forms = false;
   std::string fault, bug;
 };
 
@@ -52,6 +52,8 @@ Args parse(int argc, char** argv) {
       args.with_links = true;
     } else if (arg == "--with-import") {
       args.with_import = true;
+    } else if (arg == "--with-forms") {
+      args.with_forms = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -59,7 +61,7 @@ Args parse(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
-                   "[--fault NAME] [--with-links] [--with-import]\n",
+                   "[--fault NAME] [--with-links] [--with-import] [--with-forms]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -72,7 +74,8 @@ Args parse(int argc, char** argv) {
 uint64_t next_seed(uint64_t seed, const Args& args) {
   for (;; ++seed) {
     const Knobs knobs = Knobs::draw(seed, args.fault);
-    if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn))
+    if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
+        (!args.with_forms || knobs.forms.drawn))
       return seed;
   }
 }
@@ -149,6 +152,9 @@ int run(const Args& args) {
       "end %llu objects read\n",
       static_cast<Unsigned>(c.switches), static_cast<Unsigned>(c.old_reads),
       static_cast<Unsigned>(c.compared), static_cast<Unsigned>(c.imported));
+  std::printf("at the end %llu MiB were coded, and %llu MiB in slow folders\n",
+              static_cast<Unsigned>(c.coded_bytes >> 20),
+              static_cast<Unsigned>(c.slow_bytes >> 20));
   std::printf(
       "damage: %llu bits flipped, %llu files cut, %llu writes misdirected, %llu metadata rows "
       "spoilt; %llu copies were found bad, %llu fetched for them; at the end %llu copies read, "

@@ -1,5 +1,5 @@
 cluster_sim_sources = files('at_rest.cpp', 'available_load.cpp', 'bodies.cpp', 'client.cpp', 'client_copies.cpp', 'endangered.cpp', 'event_log.cpp',
-  'events_load.cpp', 'faults.cpp', 'history.cpp', 'import_clients.cpp', 'import_load.cpp', 'import_log.cpp', 'import_strays.cpp', 'knobs.cpp',
+  'events_load.cpp', 'faults.cpp', 'forms_load.cpp', 'history.cpp', 'import_clients.cpp', 'import_load.cpp', 'import_log.cpp', 'import_strays.cpp', 'knobs.cpp',
   'link_clients.cpp', 'link_log.cpp', 'link_wire.cpp', 'links_load.cpp',
   'old_buckets.cpp', 'old_line.cpp', 'operator.cpp', 'placement.cpp', 'recovery.cpp', 'seeded_sodium.cpp', 'sim_node.cpp', 'sizes.cpp', 'two_dead.cpp', 'versions_load.cpp',
   'way_back.cpp', 'world.cpp')
@@ -16,7 +16,7 @@ test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') ==
 # The same with seeded bugs, one at a time (base/core/seeded_bug.h).
 executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
   include_directories: root_inc, link_with: cluster_world_lib,
-  dependencies: [meta_seeded_dep, block_seeded_dep, objects_seeded_dep, feed_seeded_dep, link_seeded_dep, import_seeded_dep, register_seeded_dep,
+  dependencies: [meta_seeded_dep, block_seeded_dep, objects_seeded_dep, forms_seeded_dep, feed_seeded_dep, link_seeded_dep, import_seeded_dep, register_seeded_dep,
                  sync_seeded_dep, block_repair_seeded_dep, cluster_seeded_dep] + cluster_sim_deps)
 if get_option('b_sanitize') == 'none'
   test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '60', '--seed', '5001'], suite: 'sim', timeout: 1200)
@@ -29,8 +29,9 @@ endif
 # a bad copy of a partition that was given up, back after a kill (176083),
 # a 412 for the write's own row, by a holder that had started again (193376), a block whose record compaction could not see (312110), a past
 # version without its small body on a replica that had missed it as the head (312325), a small body kept for others that came after a newer one (500482),
-# change rows that a small disk had no room to forget at once (263), a change row kept for a head whose marks a power cut took (2787).
-foreach seed : ['263', '2787', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
+# change rows that a small disk had no room to forget at once (263), a change row kept for a head whose marks a power cut took (2787),
+# a change that waited for a dead member's share of coded objects (822, 3724), a check that called a refused version different (7512).
+foreach seed : ['263', '822', '2787', '3724', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
   '176083', '193376', '312110', '312325', '500482']
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach

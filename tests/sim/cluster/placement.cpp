@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "proto/rows.pb.h"
+#include "store/block/block_rows.h"
+#include "store/forms/service.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
 #include "store/sync/partition_walk.h"
@@ -19,7 +21,8 @@ using Rows = std::map<std::string, Rank>;  // by place; no tombstones
 
 class Placement {
  public:
-  Placement(World& world, const LayoutState& state) : world_(world), state_(state) {}
+  Placement(World& world, const LayoutState& state, bool forms)
+      : world_(world), state_(state), forms_(forms) {}
 
   std::string look() {
     for (PartitionId p = 0; p < state_.current.partitions() && wrong_.empty(); ++p) {
@@ -27,6 +30,7 @@ class Placement {
       look_at_replicas();
       look_at_others();
     }
+    for (const auto& [key, use] : uses_) look_at_form(key, use);
     return wrong_;
   }
 
@@ -77,6 +81,7 @@ class Placement {
       return complain(node, "a head cannot be read");
     auto version = VersionId::from_bytes(head.version());
     if (!version) return complain(node, "a head has no version");
+    const Form form = node.now()->storage().forms().classes().form_of(head.storage_class());
     if (head.inline_body()) look_for(node, VersionId{*version}, std::string(kInlineSuffix));
     for (int i = 0; i < head.chunk_offset_size(); ++i) {
       std::string suffix = manifest_suffix(head, static_cast<uint32_t>(i));
@@ -84,9 +89,9 @@ class Placement {
       std::string bytes = look_for(node, VersionId{*version}, suffix);
       if (!chunk.ParseFromString(bytes)) complain(node, "a manifest cannot be read");
       for (const rows::ManifestPart& part : chunk.parts())
-        for (const rows::Extent& extent : part.extents()) look_at_extent(extent);
+        for (const rows::Extent& extent : part.extents()) look_at_extent(extent, form);
     }
-    for (const rows::Extent& extent : head.extents()) look_at_extent(extent);
+    for (const rows::Extent& extent : head.extents()) look_at_extent(extent, form);
   }
 
   std::string look_for(SimNode& node, const VersionId& version, const std::string& suffix) {
@@ -96,17 +101,50 @@ class Placement {
     return {};
   }
 
-  void look_at_extent(const rows::Extent& extent) {
+  void look_at_extent(const rows::Extent& extent, Form form) {
     if (!extent.inline_body().empty() || extent.block_bytes() == 0 || extent.size() == 0) return;
     auto version = VersionId::from_bytes(extent.version());
     uint64_t size = extent.block_bytes(), end = extent.offset() + extent.size();
+    if (forms_ && version)
+      uses_[{extent.home(), {*version, 0}}].add(form,
+                                                static_cast<uint32_t>((end + size - 1) / size));
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i)
       for (SimNode* node : replicas(extent.home())) {
         BlockKey key{extent.home(), {VersionId{*version}, static_cast<uint32_t>(i)}};
-        if (!node->now()->storage().blocks().service().segments().index().has(key))
+        if (!node->now()->storage().blocks().service().coverage().is_covered(key))
           complain(*node,
                    fmt::format("block {} of a version at home in {} is missing", i, extent.home()));
       }
+  }
+
+  // The reference of a copy that was replaced counts until it is given back, so a version that
+  // could be coded need not be.
+  void look_at_form(const BlockKey& first, const FormWish& use) {
+    partition_ = first.home;
+    for (SimNode* node : replicas(first.home)) {
+      SegmentStore& segments = node->now()->storage().blocks().service().segments();
+      const std::optional<uint8_t> column = column_of(state_, first.home, node->id);
+      const bool coded = use.form.coded && column;
+      if (coded && is_referenced(*node, first)) continue;
+      for (uint32_t pair = 0; pair < use.blocks / 2; ++pair)
+        for (uint8_t in = 0; in < kColumns; ++in) {
+          const bool wanted = coded ? in == *column : in != kXorColumn;
+          if (segments.index().has({first.home, block_of(first.id.version, pair, in)}) != wanted)
+            complain(*node,
+                     fmt::format("it {} column {} of {}, which is {}", wanted ? "lacks" : "has", in,
+                                 first.id.version.hex(), coded ? "coded" : "copies"));
+        }
+    }
+  }
+
+  static bool is_referenced(SimNode& node, const BlockKey& first) {
+    const std::string prefix = version_row_key(TableId::kCopyClasses, first.home, first.id.version);
+    auto rows = node.now()->kv().scan(prefix, prefix_end(prefix));
+    for (; rows->valid(); rows->next()) {
+      const std::string_view name = rows->value().substr(VersionId::kSize);
+      if (!node.now()->storage().forms().classes().form_of(name).coded) return true;
+    }
+    return false;
   }
 
   void look_at_others() {
@@ -122,6 +160,8 @@ class Placement {
 
   World& world_;
   const LayoutState& state_;
+  const bool forms_;
+  std::map<BlockKey, FormWish> uses_;  // by the first block of each version
   PartitionId partition_ = 0;
   std::string wrong_;
 };
@@ -130,7 +170,12 @@ class Placement {
 
 std::string misplaced(World& world) {
   auto state = world.in_service().front()->now()->cluster().layout();
-  return Placement(world, *state).look();
+  return Placement(world, *state, false).look();
+}
+
+std::string misshapen(World& world) {
+  auto state = world.in_service().front()->now()->cluster().layout();
+  return Placement(world, *state, true).look();
 }
 
 }  // namespace covey::sim

@@ -11,5 +11,7 @@ namespace covey::sim {
 // nobody has anything of another partition. Returns the first thing that is not so; empty: all is.
 // REQUIRES: the nodes in service serve under one layout.
 std::string misplaced(World& world);
+// The same, and each replica has just the blocks that the classes of the objects ask for.
+std::string misshapen(World& world);
 
 }  // namespace covey::sim

@@ -138,6 +138,8 @@ class SimNode {
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
   size_t unsettled_max = kUnsettledMax;
+  Duration forms_pause = StorageTuning().forms_pause;
+  uint64_t evict_below_percent = StorageTuning().evict_below_percent;
   LinkSettings links;
   ImportSettings imports;
   Config config;

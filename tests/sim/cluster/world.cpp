@@ -9,6 +9,7 @@
 #include "tests/sim/cluster/endangered.h"
 #include "tests/sim/cluster/events_load.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/forms_load.h"
 #include "tests/sim/cluster/import_load.h"
 #include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/operator.h"
@@ -70,6 +71,12 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->config.memory_cap_bytes = knobs.memory_cap_bytes;
     if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;
     if (!knobs.encrypt) nodes.back()->config.encryption = "off";
+    if (knobs.forms.drawn) nodes.back()->forms_pause = knobs.forms.pause;
+    if (knobs.forms.crowded) nodes.back()->evict_below_percent = 101;
+    if (knobs.forms.slow_dirs) {
+      nodes.back()->config.data_dirs.emplace_back("/data/slow");
+      nodes.back()->config.slow_dirs = {1};
+    }
     nodes.back()->on_trouble = [this](const std::string& what) { complain(what); };
     nodes.back()->on_layout = [this](const LayoutState& state) { adopted(state); };
   }
@@ -149,6 +156,8 @@ bool World::run() {
     Scope changes;
     changes.spawn(admin.run(changes));
     if (!knobs.changes.empty()) changes.spawn(admin.keep(changes));
+    FormsLoad forms(*this, SimRng(seed).split("classes"));
+    if (knobs.forms.drawn) changes.spawn(forms.run(changes));
     work(true);
     if (import_) import_->calm();
     bool healthy = heal();
@@ -159,7 +168,7 @@ bool World::run() {
     changes.request_stop();
     bool ended = loop.run_until([&] { return changes.running() == 0; }, kWorkWithin);
     CHECK(ended);
-    if (healthy && good_) last_checks();
+    if (healthy && good_) last_checks(forms);
   }
   if (import_) import_->stop();
   if (events_) events_->stop();
@@ -384,7 +393,7 @@ void World::check_sizes() {
   if (!wrong.empty()) complain("what buckets hold: " + wrong);
 }
 
-void World::last_checks() {
+void World::last_checks(FormsLoad& forms) {
   if (import_) import_->check();
   loop.run(look_at_everything());
   if (good_ && links_) links_->check();
@@ -402,6 +411,11 @@ void World::last_checks() {
     if (good_ && import_) import_->check();
   }
   if (good_) AtRest(*this).scrub();
+  if (good_ && knobs.forms.drawn) {
+    forms.check();
+    loop.run(look_at_everything());
+    if (good_ && (knobs.two_dead || knobs.lose_majority)) forms.undo_all();
+  }
   if (good_) check_sizes();
   if (good_ && knobs.two_dead && !TwoDead(*this).run()) return;
   if (good_ && knobs.two_dead && links_) links_->check();

@@ -32,7 +32,8 @@ struct Counts {
   // their place, and all that were read at the end and found good.
   uint64_t flips = 0, files_cut = 0, misdirected = 0, rows_spoilt = 0;
   uint64_t bad_copies = 0, fetched_copies = 0, good_copies = 0;
-  std::map<std::string, uint64_t> most;  // that a node held of something (Level)
+  uint64_t coded_bytes = 0, slow_bytes = 0;  // at the end
+  std::map<std::string, uint64_t> most;      // that a node held of something (Level)
   void add(const Counts& other) {
     ok += other.ok, refused += other.refused, missing += other.missing;
     not_done += other.not_done, unknown += other.unknown, cut_off += other.cut_off;
@@ -43,12 +44,14 @@ struct Counts {
     flips += other.flips, files_cut += other.files_cut, misdirected += other.misdirected;
     rows_spoilt += other.rows_spoilt, bad_copies += other.bad_copies;
     fetched_copies += other.fetched_copies, good_copies += other.good_copies;
+    coded_bytes += other.coded_bytes, slow_bytes += other.slow_bytes;
     for (const auto& [name, used] : other.most) most[name] = std::max(most[name], used);
   }
 };
 
 class AvailableLoad;
 class EventsLoad;
+class FormsLoad;
 class ImportLoad;
 class LinksLoad;
 class VersionsLoad;
@@ -119,7 +122,7 @@ class World {
   void check_conditions_allowed();
   void check_versions();
   void check_sizes();
-  void last_checks();
+  void last_checks(FormsLoad& forms);
   // No node holds more of anything than its limit allows; called at every step.
   void look_for_endangered();
   void watch();

@@ -210,6 +210,21 @@ TEST_CASE("what does not go together is told in the line of what is there") {
   says(wrong(head + "meta_dir = \"$HOME/meta\""), "c:3: `meta_dir`");
 }
 
+TEST_CASE("any data folder but the first may be slow") {
+  auto config =
+      parse_config(R"(data_dirs = ["/a", {path = "/b", tier = "slow"}, {path = "/c"}])", "c");
+  REQUIRE(config);
+  EXPECT(config->data_dirs == std::vector<std::string>{"/a", "/b", "/c"});
+  EXPECT(config->slow_dirs == std::set<size_t>{1});
+  // As Ansible writes it.
+  EXPECT(wrong("data_dirs = [\n  { path = \"/a\", tier = \"fast\" },\n  { path = \"/b\", tier = "
+               "\"slow\" },\n]\nzone = \"z\"") == "");
+  for (const char* list :
+       {R"([{path = "/a", tier = "slow"}])", R"(["/a", {tier = "slow"}])",
+        R"(["/a", {path = "/b", tier = "usb"}])", R"(["/a", {path = "/b", teir = "slow"}])"})
+    says(wrong(std::string("data_dirs = ") + list), "any but the first may be");
+}
+
 TEST_CASE("a text of a user stands in the file as it is") {
   for (const char* text : {"C:\\new", "say \"a\"", "tab\there", "Jürgens Platte"}) {
     auto config = parse_config("meta_dir = " + toml_text("/" + std::string(text)), "c");

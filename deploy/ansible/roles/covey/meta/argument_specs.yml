@@ -89,6 +89,10 @@ argument_specs:
             type: path
             required: true
             description: Where it is mounted.
+          tier:
+            type: str
+            choices: [fast, slow]
+            description: A slow disk takes what is cold. The first disk is always fast.
           format:
             type: path
             description: The device that may be formatted when no disk has the label. It must be blank.

@@ -31,6 +31,9 @@ covey_disk_token: "{{ 'LABEL=' ~ covey_disk.label if covey_disk.label is defined
 covey_data_dirs: >-
   {{ covey_disks | map(attribute='path') | map('regex_replace', '/*$', '/covey') | list
      or ['/var/lib/covey/data'] }}
+covey_slow_dirs: >-
+  {{ covey_disks | selectattr('tier', 'defined') | selectattr('tier', 'eq', 'slow')
+     | map(attribute='path') | map('regex_replace', '/*$', '/covey') | list }}
 # Folders that the package does not know.
 covey_own_folders: "{{ (covey_data_dirs + [covey_meta_dir]) | reject('match', '/var/lib/covey/') | list }}"
 

@@ -1,0 +1,27 @@
+// Columns: which share of a coded body each of a partition's three replicas keeps
+// (docs/adr/0020-forms.md). A replica keeps its column while it stays, so that no change of the
+// layout makes it build another one. Pure.
+#pragma once
+
+#include <optional>
+
+#include "gossip/ring/layout.h"
+
+namespace covey {
+
+inline constexpr uint8_t kColumns = 3;
+
+// Gives columns to every partition that has three replicas. Who has one in `before` keeps it.
+void number_columns(const Layout& before, Layout& layout);
+
+// nullopt: the node is no replica, or the partition has no columns.
+std::optional<uint8_t> column_of(const Layout& layout, PartitionId partition, const NodeId& node);
+// Likewise. While the layout is joint, a replica of both layouts needs the same column in both.
+std::optional<uint8_t> column_of(const LayoutState& state, PartitionId partition,
+                                 const NodeId& node);
+
+// Whether the next layout may begin only after this one of its replicas has its blocks. Others are
+// excused while they are away. REQUIRES: the state is joint.
+bool is_needed_for_columns(const LayoutState& state, PartitionId partition, const NodeId& node);
+
+}  // namespace covey

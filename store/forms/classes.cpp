@@ -1,0 +1,44 @@
+#include "store/forms/classes.h"
+
+#include "store/objects/lifecycle/storage_class.h"
+
+namespace covey {
+namespace {
+
+constexpr char kClassTable[] = "storage-classes";  // a class's name -> the words of its form
+constexpr char kClassPausedRow[] = "paused";       // no class is called so
+
+}  // namespace
+
+Form StorageClasses::form_of(std::string_view name) const {
+  const std::string words = tables_.get(kClassTable, name.empty() ? "STANDARD" : name).value_or("");
+  return {words.find("coded") != words.npos, words.find("slow") != words.npos};
+}
+
+Form StorageClasses::of_any() const {
+  Form any;
+  for (const std::string_view name : kStorageClasses) {
+    const Form form = form_of(name);
+    any.coded = any.coded || form.coded, any.slow = any.slow || form.slow;
+  }
+  return any;
+}
+
+bool StorageClasses::is_paused() const {
+  return tables_.get(kClassTable, kClassPausedRow) == "yes";
+}
+
+void StorageClasses::on_change(std::function<void()> watcher) {
+  tables_.on_change(kClassTable, [watcher = std::move(watcher)](std::string_view) { watcher(); });
+}
+
+Task<Status> StorageClasses::set(std::string name, Form form, TimePoint deadline) {
+  std::string words = std::string(form.coded ? "coded" : "copies") + (form.slow ? " slow" : "");
+  return tables_.put(kClassTable, std::move(name), std::move(words), deadline);
+}
+
+Task<Status> StorageClasses::pause(bool paused, TimePoint deadline) {
+  return tables_.put(kClassTable, kClassPausedRow, paused ? "yes" : "no", deadline);
+}
+
+}  // namespace covey

@@ -1,0 +1,36 @@
+// StorageClasses: the form that the operator has given each storage class. A control table.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "store/table/control.h"
+
+namespace covey {
+
+struct Form {
+  bool coded = false;  // two halves and their XOR, in place of three copies
+  bool slow = false;   // in slow folders, where a box has any
+  bool operator==(const Form&) const = default;
+};
+
+class StorageClasses {
+ public:
+  // `tables` outlives it.
+  explicit StorageClasses(ControlTables& tables) : tables_(tables) {}
+
+  // An empty name means STANDARD.
+  Form form_of(std::string_view name) const;
+  Form of_any() const;  // what at least one class has
+  bool is_paused() const;
+  void on_change(std::function<void()> watcher);
+
+  // Errors of both: as ControlTables::put.
+  Task<Status> set(std::string name, Form form, TimePoint deadline);
+  Task<Status> pause(bool paused, TimePoint deadline);
+
+ private:
+  ControlTables& tables_;
+};
+
+}  // namespace covey

@@ -1,0 +1,79 @@
+// FormService: the job that brings this node's blocks into the form of their objects' classes.
+//
+// A pass first counts all partitions, and then works on those that need it. All replicas go through
+// the versions in the same order, so copies go soon after the XOR blocks have come.
+//
+// Loop thread only.
+#pragma once
+
+#include <deque>
+
+#include "base/async/jobs.h"
+#include "store/forms/coder.h"
+#include "store/forms/figures.h"
+#include "store/forms/wishes.h"
+
+namespace covey {
+
+class FormService final : public PeerHandler {
+ public:
+  struct Deps {  // everything outlives it
+    Runtime runtime;
+    Scope& scope;
+    Kv& kv;
+    Peers& peers;
+    const Topology& topology;
+    BlockService& blocks;
+    ControlTables& tables;
+    Duration pause;  // between two passes, at least
+  };
+  // Registers itself as the handler of PeerService::kForms.
+  explicit FormService(Deps deps);
+
+  StorageClasses& classes() { return classes_; }
+  const StorageClasses& classes() const { return classes_; }
+  FormFigures figures() const;
+  Job job();
+
+  Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
+
+ private:
+  struct Work {
+    Coding coding;
+    FormPlan plan;
+    uint64_t to_move_bytes = 0;
+  };
+  Task<Status> pass();
+  Task<Status> count_and_work();
+  Task<Status> visit(PartitionId home, bool works);
+  Task<Result<bool>> next_versions(PartitionId home, std::optional<BlockId>& after,
+                                   FormWishes& wishes);
+  Result<Work> look_at(PartitionId home, const VersionId& version, const FormWish& wish);
+  Task<Status> work_on(PartitionId home, Work work);
+  Task<Status> cut_prepared(PartitionId home);
+  Task<Status> follow_hints();
+  void count_freed(PartitionId home, uint64_t bytes);
+  Status note(Status done);
+  Task<Status> forget_rows_of(PartitionId home);
+  std::string why_no_coding(PartitionId home) const;
+  JobProgress progress() const;
+
+  Deps deps_;
+  StorageClasses classes_;
+  CopyClasses copies_;
+  FormPace pace_;
+  Coder coder_;
+  std::vector<FormFigures> counted_;  // by partition
+  std::vector<Coding> prepared_;      // of the partition at hand, and not yet asked about
+  uint64_t prepared_bytes_ = 0;
+  std::deque<FormMessage> hints_;
+  TimePoint next_pass_;
+  bool changed_ = false;  // a class has, since the pass began
+  Form any_;              // as the pass began
+  Status failed_;         // the first thing in this pass that an operator should hear of
+  // Found in this pass. Each further try would read a block in vain.
+  bool is_full_ = false, slow_is_full_ = false;
+  std::string waits_;
+};
+
+}  // namespace covey

@@ -1,0 +1,31 @@
+// FormsLoad: an operator who gives storage classes a form, takes it back, and pauses the work.
+#pragma once
+
+#include "store/forms/classes.h"
+#include "tests/sim/cluster/world.h"
+
+namespace covey::sim {
+
+// The class of an object that a client writes.
+std::string draw_class(const Knobs& knobs, int write);
+
+class FormsLoad {
+ public:
+  FormsLoad(World& world, SimRng rng) : world_(world), rng_(rng) {}
+
+  Task<void> run(Scope& scope);
+  // After the faults: every node brings every body into its form, and then has nothing left to do.
+  void check();
+  // A single box brings no coded object back, so all become copies before most nodes are lost.
+  void undo_all();
+
+ private:
+  Task<Status> set(std::string name, Form form);
+  void settle(const std::function<std::string()>& unfinished);
+  std::string left_to_do() const;
+
+  World& world_;
+  SimRng rng_;
+};
+
+}  // namespace covey::sim
