@@ -93,6 +93,7 @@ class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
       waiting_.splice(waiting_.begin(), turn);
     }
     --turns_, count_ -= through.size();
+    idle_until_ = {};  // what is left has waited already
     for (const auto& done : through) done();
     start_turns();
   }
