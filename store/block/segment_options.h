@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/async/disk.h"
 #include "base/core/limits.h"
 #include "base/core/result.h"
 

@@ -13,7 +13,8 @@ def cluster(clean_process_environment):
     made = local.LocalCluster("clients-coded", settings=['lifecycle_day = "2s"'])
     try:
         made.up().wait_healthy()
-        assert made.covey(1, "class", "set", "STANDARD_IA", "--coded").returncode == 0
+        for name in ("STANDARD_IA", "GLACIER_IR"):
+            assert made.covey(1, "class", "set", name, "--coded").returncode == 0
         yield made
     finally:
         made.down()
@@ -62,9 +63,10 @@ def test_mc_ilm_makes_objects_cold(nodes, bucket, big_file, home, without_a_node
         return run([tool("mc"), *words], nodes.environment(home, MC_HOST_covey=host))
 
     mc("cp", str(big_file), f"covey/{bucket}/big")
-    mc("ilm", "rule", "add", "--transition-days", "1", "--transition-tier", "STANDARD_IA", f"covey/{bucket}")
+    # mc itself refuses STANDARD_IA before 30 days.
+    mc("ilm", "rule", "add", "--transition-days", "1", "--transition-tier", "GLACIER_IR", f"covey/{bucket}")
     without_a_node()
-    assert b"STANDARD_IA" in mc("ls", f"covey/{bucket}")
+    assert b"GLACIER_IR" in mc("ls", f"covey/{bucket}")
     mc("cp", f"covey/{bucket}/big", str(home / "back"))
     assert sha256(home / "back") == sha256(big_file)
 
