@@ -66,8 +66,10 @@ void BlockWrites::leave_behind(Delivery& delivery, bool all) {
   for (const auto& [node, waiter] : delivery.queued)
     if (all || trailing_.behind(node)) nodes.push_back(node);
   for (const NodeId& node : nodes) {
+    // First the share: its new limit may give the copy its turn, which takes it out of `queued`.
+    MemoryShare& share = transfer_.sending_to(node);
     auto found = delivery.queued.find(node);
-    if (found != delivery.queued.end()) transfer_.sending_to(node).abandon(*found->second);
+    if (found != delivery.queued.end()) share.abandon(*found->second);
   }
 }
 
