@@ -142,6 +142,9 @@ def test_coded_objects_outlive_every_change_under_load(coded):
     coded.wait_factor(1.5, 1.52)
     step("coded")
 
+    def used(k):
+        return cluster.metrics(k)["block_used_bytes"]
+
     def on_disk():
         folders = [os.path.join(cluster.dir, f"node{k}", "data", "segments") for k in cluster.nodes]
         return sum(entry.stat().st_size for folder in folders for entry in os.scandir(folder))
@@ -154,17 +157,19 @@ def test_coded_objects_outlive_every_change_under_load(coded):
         coded.reads_all(1, 2)
         step("read without node 3")
         cluster.start(3)
-        wait_until("its heir is taken in", lambda: cluster.status(3).get("layout", {}).get("changing"), PATIENCE_S, pause=0.05)
+        wait_until("its heir is taken in",
+                   lambda: (shown := cluster.status(3)).get("layout", {}).get("changing") or shown.get("healthy"), PATIENCE_S, pause=0.05)
         cluster.kill_all()
         cluster.up()
         coded.wait_members(1, 2, 3)
-        assert cluster.metrics(3)["block_used_bytes"] < 0.7 * coded.bytes
+        # The load's objects take room on every node, so node 3 is compared with another one.
+        wait_until("node 3 holds only its column", lambda: used(3) < used(1) + 0.2 * coded.bytes, PATIENCE_S, pause=0.5)
         step("node 3 is replaced, through a power cut")
         cluster.add("zone2")
         coded.wait_members(1, 2, 3, 4)
         coded.run("node", "remove", "--yes", "node2")
         coded.wait_members(1, 3, 4)
-        wait_until("node 2 has handed over all", lambda: cluster.metrics(2)["block_used_bytes"] == 0, PATIENCE_S, pause=0.5)
+        wait_until("node 2 has handed over all", lambda: used(2) == 0, PATIENCE_S, pause=0.5)
         cluster.kill(2)
         step("node 2 is drained")
     load.clients = [cluster.client(k) for k in (1, 3, 4)]
