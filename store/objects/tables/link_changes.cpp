@@ -67,7 +67,7 @@ Status arrive(VersionWrite& change, LinkedKey at, rows::HeadRow fresh, int64_t n
   if (at.version) return known_already();
   if (at.grave && !SEEDED_BUG("link-graveless")) {
     if (!outweighs(fresh, *at.grave)) return not_here();
-    merge_locks(fresh, *at.grave);  // else this bucket might use one of its stamps again
+    inherit(fresh, *at.grave);
     change.drop_grave(fresh.order());
   }
   if (at.taken || (has_null_version(at.head) && is_null(fresh)))
@@ -99,7 +99,7 @@ Status bury_unknown(VersionWrite& change, LinkedKey at, rows::HeadRow grave) {
   if (SEEDED_BUG("link-silent")) return known_already();
   if (at.grave) {
     if (!merge_locks(*at.grave, grave)) return known_already();
-    merge_locks(grave, *at.grave);
+    inherit(grave, *at.grave);
   }
   change.keep_grave(grave);
   if (!at.taken) change.drop(grave.order());

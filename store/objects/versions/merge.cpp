@@ -174,12 +174,19 @@ bool merge_locks(rows::HeadRow& mine, const rows::HeadRow& theirs) {
   return merge_sayings(mine, theirs, Aspect::kLegalHold) || retention;
 }
 
+// Without a stamp, tags and ACL are those of the PUT, which every copy of the version has seen.
+void inherit(rows::HeadRow& next, const rows::HeadRow& last) {
+  merge_locks(next, last);
+  if (last.tags_stamp() != 0) merge_aspect(next, last, Aspect::kTags);
+  if (last.acl_stamp() != 0) merge_aspect(next, last, Aspect::kAcl);
+}
+
 rows::HeadRow grave_of(const rows::HeadRow& version, int64_t now_ms) {
   rows::HeadRow grave;
   grave.set_version(id_of(version)), grave.set_order(version.order());
   grave.set_null_version(version.null_version());
   grave.set_removed_ms(now_ms), grave.set_arrived_ms(version.arrived_ms());
-  merge_locks(grave, version);
+  inherit(grave, version);
   return grave;
 }
 

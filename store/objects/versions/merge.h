@@ -34,7 +34,10 @@ bool merge_aspect(rows::HeadRow& mine, const rows::HeadRow& theirs, Aspect aspec
 // The same for retention and legal hold together.
 bool merge_locks(rows::HeadRow& mine, const rows::HeadRow& theirs);
 
-// What is left of a removed version: its name, and the locks that the removal has seen.
+// A grave takes the place of a version, or the other way round. The bucket may have sent its
+// changes on, so it must not forget them, or use one of their stamps again.
+void inherit(rows::HeadRow& next, const rows::HeadRow& last);
+// What is left of a removed version: its name, and the locks, tags and ACL that it had.
 rows::HeadRow grave_of(const rows::HeadRow& version, int64_t now_ms);
 // Whether the version has a lock that its removal had not seen, be it over or not.
 bool outweighs(const rows::HeadRow& version, const rows::HeadRow& grave);

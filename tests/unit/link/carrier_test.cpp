@@ -229,6 +229,18 @@ TEST_CASE_FIXTURE(Sites, "a grave changes when the lock that outweighed it has e
   EXPECT(versions("y").empty());
 }
 
+TEST_CASE_FIXTURE(Sites,
+                  "a version that a lock brings back has the tags that it was removed with") {
+  const std::string id = write("x", "v");
+  agree();
+  REQUIRE(loop.run(store->set_tags(site("x"), "k", id, {{"t", "last"}}, later())));
+  REQUIRE(drop("x", id));
+  lock("y", id, {.legal_hold = true});
+  agree();
+  EXPECT(info("x", id).tags == info("y", id).tags);
+  EXPECT(info("x", id).tags.contains("t"));
+}
+
 TEST_CASE_FIXTURE(Sites, "who bypasses governance has decided for both sides") {
   const std::string id = write("x", "v");
   lock("x", id, {Retention::kGovernance, in_an_hour()});
