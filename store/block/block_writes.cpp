@@ -50,12 +50,19 @@ Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payl
     delivery->queued.erase(node);
     CO_TRY(turn, std::move(waited));
   }
-  delivery->left_at[node] = runtime_.clock.now();
+  const TimePoint left = delivery->left_at[node] = runtime_.clock.now();
+  Turns& turns = turns_[node];
+  const std::pair<TimePoint, uint64_t> name(left, ++copies_sent_);
+  turns.emplace(name, std::move(*turn));
   PeerMessage request;
   request.head = encode_block_message(message);
   request.body = std::move(payload);
   auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
+  turns.erase(name);
   if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
+  // Copies that count as lost would keep large blocks from their turn until their deadline.
+  while (!turns.empty() && left - turns.begin()->first.first >= kStalledAfter)
+    turns.erase(turns.begin());
   co_return Status();
 }
 

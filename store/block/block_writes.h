@@ -45,6 +45,8 @@ class BlockWrites {
     TimePoint at;    // when it last did
     TimePoint left;  // when the youngest of them left
   };
+  // The turns of the copies on their way to a node, by when they left and by their number.
+  using Turns = std::map<std::pair<TimePoint, uint64_t>, MemoryLease>;
   // One block on its way to its replicas.
   struct Delivery {
     Gather<Status> copies;
@@ -79,6 +81,8 @@ class BlockWrites {
   BlockTransfer& transfer_;
   BlockDebts& debts_;
   std::map<NodeId, CopiesTaken> copies_taken_;
+  std::map<NodeId, Turns> turns_;
+  uint64_t copies_sent_ = 0;
   TrailingCopies trailing_;
 };
 
