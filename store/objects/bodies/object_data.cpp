@@ -120,7 +120,7 @@ Task<Result<std::vector<rows::ManifestPart>>> ObjectData::parts(HeadAt& head, Ti
 }
 
 Task<Status> ObjectData::check_blocks(HeadAt& head, const std::vector<rows::ManifestPart>& parts,
-                                      TimePoint deadline) {
+                                      TimePoint ask_until, TimePoint deadline) {
   std::map<PartitionId, std::vector<BlockId>> blocks;  // by their home
   for (const rows::ManifestPart& part : parts) {
     for (const rows::Extent& extent : part.extents()) {
@@ -132,7 +132,7 @@ Task<Status> ObjectData::check_blocks(HeadAt& head, const std::vector<rows::Mani
     }
   }
   for (auto& [home, ids] : blocks) {
-    bool lost = co_await blocks_.lost(home, std::move(ids), step(runtime_.clock, deadline));
+    bool lost = co_await blocks_.lost(home, std::move(ids), step(runtime_.clock, ask_until));
     if (!lost) continue;
     Error missing{ErrorCode::kNotFound, "no replica has a good copy of a block", {}};
     Error why =
@@ -153,7 +153,7 @@ Task<Status> ObjectData::check(ObjectName object, TimePoint deadline) {
   if (head.row.far()) co_return Status();
   if (head.row.inline_body()) co_return co_await load_inline_body(head, deadline);
   CO_TRY(std::vector<rows::ManifestPart> all, co_await parts(head, deadline));
-  co_return co_await check_blocks(head, all, deadline);
+  co_return co_await check_blocks(head, all, deadline, deadline);
 }
 
 }  // namespace covey

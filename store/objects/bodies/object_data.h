@@ -60,9 +60,10 @@ class ObjectData {
   // One chunk of the manifest.
   Task<Result<rows::ManifestChunk>> chunk(HeadAt& head, uint32_t index, TimePoint deadline);
 
-  // kCorrupt when a block that `parts` name is known to be lost.
+  // kCorrupt when a block that `parts` name is known to be lost. A replica that has not answered
+  // by `ask_until` may have the block.
   Task<Status> check_blocks(HeadAt& head, const std::vector<rows::ManifestPart>& parts,
-                            TimePoint deadline);
+                            TimePoint ask_until, TimePoint deadline);
   // Whether every replica of some of the object's data lacks a good copy: kCorrupt. What nobody has
   // read since it was damaged is not seen. Errors, beside that: as ObjectStore::get.
   Task<Status> check(ObjectName object, TimePoint deadline);

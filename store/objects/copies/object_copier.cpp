@@ -35,6 +35,9 @@ Result<Head> check_source(Result<Head> found, const Conditions& conditions) {
 }
 
 constexpr int kSourceRetriesMax = 4;
+// A copy goes on without the answer of a silent replica. Its next step may fail, and the two
+// together must not take much longer than one step.
+constexpr Duration kBlocksAskedFor = std::chrono::seconds(1);
 
 void set_checksum(rows::HeadRow& row, const Checksum& checksum) {
   row.clear_checksum();
@@ -140,7 +143,8 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
       attachments = name_body(std::move(stored), version, row);
     } else {
       CO_TRY(parts, co_await sources_.parts(source, deadline));
-      CO_TRY_STATUS(co_await data_.check_blocks(source, parts, deadline));
+      CO_TRY_STATUS(co_await data_.check_blocks(source, parts,
+                                                runtime_.clock.after(kBlocksAskedFor), deadline));
       CO_TRY(Checksum checksum, co_await sources_.checksum(source, parts, std::move(algorithm)));
       set_checksum(row, checksum);
       if (by) {
@@ -231,7 +235,8 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
     *part.mutable_checksum() = to_row(digests.checksum);
     std::vector<rows::ManifestPart> referenced;
     referenced.push_back(part);
-    CO_TRY_STATUS(co_await data_.check_blocks(source, referenced, deadline));
+    CO_TRY_STATUS(co_await data_.check_blocks(source, referenced,
+                                              runtime_.clock.after(kBlocksAskedFor), deadline));
     if (by) {
       CO_TRY_STATUS(co_await encryption_.reseal(referenced, source.client_key, *by, deadline));
     }
