@@ -44,8 +44,8 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint 
   while (true) {
     for (const auto& [node, reply] : replies.answers()) {
       if (reply.answer == Answer::kStale) co_return bucket_changed();
-      if (reply.answer == Answer::kError && reply.code == ErrorCode::kNoSpace)
-        error = Error{ErrorCode::kNoSpace, reply.message, {}};
+      const bool lasts = reply.code == ErrorCode::kNoSpace || reply.code == ErrorCode::kTooLarge;
+      if (reply.answer == Answer::kError && lasts) error = Error{reply.code, reply.message, {}};
     }
     if (at->sets.quorum(replies.who(said_yes))) co_return Status();
     bool arrived = co_await more(replies, deadline);

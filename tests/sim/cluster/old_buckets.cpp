@@ -98,6 +98,9 @@ KeptVersion OldBuckets::new_object(bool locks) {
   for (uint32_t number = 1; number <= parts; ++number) {
     size_t bytes = 1 + rng_.below(kInlineBytesMax);
     if (rng_.chance(0.65)) bytes += kInlineBytesMax + rng_.below(40'000);
+    // Small parts stand in the manifest. A batch has to fit into a quarter of a journal file.
+    if (bytes <= kInlineBytesMax)
+      bytes = std::min<size_t>(bytes, world_.knobs.journal_file_bytes / 5 / parts);
     if (rng_.chance(world_.knobs.huge / 2)) bytes += kBlockBytes + rng_.below(kBlockBytes);
     if (number == parts && rng_.chance(0.05)) bytes = 0;
     version.body.push_back({version.write, number, bytes});
