@@ -65,7 +65,7 @@ def test_nodes_and_minio_are_killed_on_the_way(cluster, minio):
 
 @pytest.mark.long
 def test_back_to_minio_before_finish(cluster, minio):
-    lived = Lived(minio, 200, users=5)
+    lived = Lived(minio, OBJECTS, users=5)
     with Applications(minio, lived.key_for) as applications:
         cluster.begin(minio, "--fast")
         cluster.wait_for_names()
