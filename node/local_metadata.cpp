@@ -16,7 +16,7 @@ namespace covey {
 
 LocalMetadata::LocalMetadata(const Config& config, Runtime runtime,
                              std::function<void(const Error&)> fatal)
-    : config_(config), runtime_(runtime), fatal_(std::move(fatal)) {}
+    : config_(config), runtime_(runtime), fatal_(std::move(fatal)), check_note_(config.meta_dir) {}
 
 Task<Status> LocalMetadata::open(const SecretRing& secrets) {
   start_.fresh = ::access(config_.identity_file().c_str(), F_OK) != 0;
@@ -49,15 +49,21 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   auto in_place = [config = config_] { return keep_metadata_in_place(config); };
   Status kept = co_await runtime_.cpu.run(in_place);
   if (!kept) log_warn("{}", kept.error().message);
-  options.fatal = fatal_;
+  options.fatal = [this](const Error& error) {
+    error.code == ErrorCode::kCorrupt ? met_damage(error) : fatal_(error);
+  };
   options.may_archive = [this] { return !snapshots_ || snapshots_->may_archive(); };
-  options.check = true;
-  options.damaged = [this](const Error& error) { on_damage(error.message); };
+  const bool unchecked = check_note_.begin_unchecked();
+  options.check = !unchecked, options.check_as_read = unchecked;
+  options.damaged = [this](const Error& error) { met_damage(error); };
   VerifierSettings verified;
   verified.interval = config_.metadata_check_interval;
   verified.file = config_.meta_dir + "/meta.mdb";
-  verified.verified = runtime_.clock.wall_now();  // open_local_kv() checks everything
+  if (!unchecked) verified.verified = runtime_.clock.wall_now();
+  verified.passed = [this] { check_note_.end(); };
   auto opened = co_await open_local_kv(std::move(options), runtime_);
+  if (opened.is(ErrorCode::kCorrupt)) check_note_.found_damage();
+  if (opened && !unchecked) check_note_.end();
   // Without the data directory's disk nothing is known about the journal.
   if (opened.is(ErrorCode::kCorrupt) && is_own(config_.data_dirs.front()))
     damaged_ = opened.error().message;
@@ -68,11 +74,25 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   settings.interval = config_.snapshot_interval;
   MetaFolders folders(config_.data_dirs.front());
   verifier_ = std::make_unique<Verifier>(runtime_, *kv_, std::move(verified));
+  if (unchecked) {
+    log_info(
+        "the metadata is large: its pages are checked as they are read, and all of them in the "
+        "background");
+    verifier_->ask();
+  }
   snapshots_ =
       std::make_unique<Snapshots>(runtime_, *kv_, *verifier_, std::move(folders), settings);
   CO_TRY_STATUS(co_await snapshots_->open());
   CO_TRY(start_.boot, co_await count_start(*kv_));
   co_return Status{};
+}
+
+// Pages that are checked as they are read may show damage at any step of the start.
+void LocalMetadata::met_damage(const Error& error) {
+  if (damaged_) return;
+  damaged_ = error.message;
+  check_note_.found_damage();
+  if (started_) on_damage(*damaged_);
 }
 
 bool LocalMetadata::is_own(const std::string& data_dir) const {
@@ -81,16 +101,21 @@ bool LocalMetadata::is_own(const std::string& data_dir) const {
 }
 
 void LocalMetadata::start(Jobs& jobs) {
+  started_ = true;
+  if (damaged_) on_damage(*damaged_);
   jobs.start(scope_, snapshots_->job());
   jobs.start(scope_, verifier_->job());
 }
 
 Task<void> LocalMetadata::close() {
   if (!kv_) co_return;
-  auto folded = co_await kv_->fold();
+  co_await runtime_.loop.yield();  // damage is told a turn after it was met
+  Status folded;
+  if (!damaged_) folded = co_await kv_->fold();
   if (!folded) log_warn("the journal was not folded: {}", folded.error().message);
   co_await kv_->close();  // cancels a snapshot
   co_await scope_.join();
+  check_note_.end();
 }
 
 std::vector<Problem> LocalMetadata::problems() const {

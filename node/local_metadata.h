@@ -11,6 +11,7 @@
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
 #include "node/admin/problems.h"
+#include "node/check_note.h"
 #include "node/config/config.h"
 #include "node/identity/secrets.h"
 #include "node/witness/witness.h"
@@ -38,7 +39,7 @@ class LocalMetadata {
   Kv& kv() { return *kv_; }
   Verifier& verifier() { return *verifier_; }
   Snapshots& snapshots() { return *snapshots_; }
-  // After open() has failed: the metadata is damaged (says how).
+  // The metadata was found damaged (says how). It is known at the latest after close().
   const std::optional<std::string>& damaged() const { return damaged_; }
   // Told once when metadata in use is found damaged. Set it before start().
   std::function<void(const std::string& what)> on_damage = [](const std::string&) {};
@@ -46,14 +47,17 @@ class LocalMetadata {
 
  private:
   Task<Status> open_store(const SecretRing& secrets);
+  void met_damage(const Error& error);
   bool is_own(const std::string& data_dir) const;
 
   const Config& config_;
   Runtime runtime_;
   std::function<void(const Error&)> fatal_;
+  CheckNote check_note_;
   NodeIdentity identity_;
   Witness::Start start_;
   std::optional<std::string> damaged_;
+  bool started_ = false;
   std::unique_ptr<Kv> kv_;
   std::unique_ptr<Verifier> verifier_;
   std::unique_ptr<Snapshots> snapshots_;

@@ -52,7 +52,7 @@ old_store_dep = declare_dependency(link_with: old_store_lib, include_directories
 node_lib = static_library('node', run_command(together, 'node',
   'allocator.cpp', 'cluster_secrets.cpp', 'console_endpoint.cpp', 'damaged_start.cpp', 'disk_watch.cpp', 'ending.cpp', 'external_keys.cpp', 'folder_keys.cpp',
   'gossip_thread.cpp', 'invitations.cpp', 'join_box.cpp', 'known_nodes.cpp', 'known_peers.cpp', 'layout_admin.cpp', 'live_config.cpp',
-  'local_metadata.cpp', 'member_file.cpp', 'memory_guard.cpp', 'metadata_place.cpp', 'node_folders.cpp', 'node_metrics.cpp',
+  'check_note.cpp', 'local_metadata.cpp', 'member_file.cpp', 'memory_guard.cpp', 'metadata_place.cpp', 'node_folders.cpp', 'node_metrics.cpp',
   'node_views.cpp', 'offline.cpp', 'own_meta.cpp', 'own_problems.cpp', 'read_only_mode.cpp', 'rebuild.cpp', 'rebuild_command.cpp',
   's3_endpoint.cpp', 'secret_inquiry.cpp', 'secret_rotation.cpp', 'serve.cpp', 'server.cpp', check: true).stdout().split(),
   include_directories: root_inc,

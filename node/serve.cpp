@@ -79,11 +79,12 @@ int serve_node(const Config& settings) {
     if (started) {
       run_task(loop, wait_for(stop));
       log_info("stopping");
-    } else if (!server.damaged()) {
+    }
+    run_task(loop, server.stop());
+    if (!started && !server.damaged()) {
       tell_failed_start(config, started.error());
       code = kExitFailed;
     }
-    run_task(loop, server.stop());
     if (server.ending().why() == Ending::Why::kFailed) code = kExitFailed;
     if (server.ending().why() == Ending::Why::kClone) code = kExitClone;
     again = server.ending().reborn() || server.ending().joining();

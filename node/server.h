@@ -51,7 +51,7 @@ class Server {
   Result<Reloaded> reload() { return settings_.reload(); }
   // After stop(): why the node ended, and what is to be done before it starts again.
   const Ending& ending() const { return ending_; }
-  // After a start() that failed: this node's metadata is damaged (says how).
+  // After a start() that failed, and stop(): this node's metadata is damaged (says how).
   const std::optional<std::string>& damaged() const { return local_.damaged(); }
 
  private:

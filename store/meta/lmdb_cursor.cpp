@@ -1,5 +1,6 @@
 #include "store/meta/lmdb_cursor.h"
 
+#include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
 
 namespace covey {
@@ -9,6 +10,7 @@ void LmdbCursor::corrupt(const char* how) {
 }
 
 void LmdbCursor::stop_at(Error error) {
+  if (error_) return;  // the first one says more
   error_ = std::move(error);
   valid_ = false;
   // A long one is on another thread, and its owner tells.
@@ -19,9 +21,30 @@ bool LmdbCursor::in_namespace(size_t level) const {
   return view_of(at_).starts_with(name_space_[level]);
 }
 
+// REQUIRES: the Lmdb has paths.
+bool LmdbCursor::check_path(size_t level, std::string_view lmdb_key) {
+  Result<std::string> last =
+      lmdb_.paths_->check(level == 0 ? RowKind::kRoot : RowKind::kLong, lmdb_key);
+  if (last) checked_to_[level] = std::move(*last);
+  if (!last) stop_at(last.error());
+  return last.has_value();
+}
+
+int LmdbCursor::step(size_t level) {
+  MDB_cursor* cursor = reader_.cursors[level];
+  if (lmdb_.unchecked()) {
+    const int rc = mdb_cursor_get(cursor, &at_, nullptr, MDB_GET_CURRENT);
+    if (rc != MDB_SUCCESS) return rc;
+    if (view_of(at_) >= checked_to_[level] && !check_path(level, view_of(at_)))
+      return MDB_CORRUPTED;
+  }
+  return mdb_cursor_get(cursor, &at_, &data_, MDB_NEXT);
+}
+
 int LmdbCursor::find(size_t level, std::string_view rest) {
   probe_ = name_space_[level];
   probe_.append(rest.substr(0, level == 0 ? kRootChunkBytes : kLongChunkBytes));
+  if (lmdb_.unchecked() && !check_path(level, probe_)) return MDB_CORRUPTED;
   if (probe_.empty()) return mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_FIRST);
   at_ = val_of(probe_);
   return mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_SET_RANGE);
@@ -35,10 +58,7 @@ void LmdbCursor::seek(std::string_view key) {
   settle(0, find(0, target), target);
 }
 
-void LmdbCursor::next() {
-  int rc = mdb_cursor_get(reader_.cursors[level_], &at_, &data_, MDB_NEXT);
-  settle(level_, rc, {});
-}
+void LmdbCursor::next() { settle(level_, step(level_), {}); }
 
 void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
   valid_ = false;
@@ -51,7 +71,7 @@ void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
       --level;  // this namespace ends: go on after the row that named it
       prefix_.resize(prefix_bytes_[level]);
       rest = {};
-      rc = mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_NEXT);
+      rc = step(level);
       continue;
     }
     std::string_view lmdb_key = view_of(at_), stored = view_of(data_);

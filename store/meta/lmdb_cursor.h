@@ -36,6 +36,8 @@ class LmdbCursor final : public FoldCursor {
   // `rest` is what the key must reach within this level's namespace.
   void settle(size_t level, int rc, std::string_view rest);
   int find(size_t level, std::string_view rest);
+  int step(size_t level);
+  bool check_path(size_t level, std::string_view lmdb_key);
   bool in_namespace(size_t level) const;
   void corrupt(const char* how);
   void stop_at(Error error);
@@ -51,7 +53,8 @@ class LmdbCursor final : public FoldCursor {
   std::string prefix_;  // the chunks above level_
   std::string long_key_;
   std::string probe_;
-  std::string_view last_;  // the LMDB key before, at level 0: rows must ascend
+  std::string checked_to_[kKeyLevels];  // what LmdbPaths::check has returned last
+  std::string_view last_;               // the LMDB key before, at level 0: rows must ascend
   bool valid_ = false;
   std::string_view key_, value_;
 };

@@ -11,6 +11,7 @@
 #include "base/core/log.h"
 #include "store/meta/lmdb_check.h"
 #include "store/meta/lmdb_cursor.h"
+#include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
 #include "store/meta/lmdb_target.h"
 
@@ -22,11 +23,20 @@ constexpr size_t kRowsPerTransaction = 2048;
 constexpr size_t kMapGrowthsMax = 16;  // per fold: each doubles the map
 constexpr std::string_view kNamespaceKey = "next namespace";
 
+struct FoldedInto {
+  MDB_dbi rows, longs, meta;
+  LmdbPaths* unchecked;  // may be null
+};
+
 // One write transaction. After an error code nothing but abort makes sense.
 class FoldTransaction {
  public:
-  FoldTransaction(MDB_txn* txn, MDB_dbi rows, MDB_dbi longs, MDB_dbi meta)
-      : txn_(txn), rows_(rows), long_(longs), meta_(meta) {}
+  FoldTransaction(MDB_txn* txn, const FoldedInto& into)
+      : txn_(txn),
+        rows_(into.rows),
+        long_(into.longs),
+        meta_(into.meta),
+        unchecked_(into.unchecked) {}
 
   int apply(std::string_view key, const std::optional<std::string>& value) {
     std::string name_space[kKeyLevels], lmdb_key[kKeyLevels];
@@ -35,6 +45,7 @@ class FoldTransaction {
       size_t chunk_bytes = level == 0 ? kRootChunkBytes : kLongChunkBytes;
       lmdb_key[level] = name_space[level];
       lmdb_key[level].append(key.substr(0, chunk_bytes));
+      if (!may_touch(level, lmdb_key[level])) return MDB_CORRUPTED;
       if (key.size() < chunk_bytes) break;
       key.remove_prefix(chunk_bytes);
       int rc = child(level, lmdb_key[level], value.has_value(), name_space[level + 1]);
@@ -63,6 +74,9 @@ class FoldTransaction {
  private:
   static RowKind kind(size_t level) { return level == 0 ? RowKind::kRoot : RowKind::kLong; }
   MDB_dbi dbi(size_t level) const { return level == 0 ? rows_ : long_; }
+  bool may_touch(size_t level, std::string_view key) const {
+    return !unchecked_ || unchecked_->check(kind(level), key);
+  }
 
   int put(RowKind row_kind, MDB_dbi dbi, std::string_view key, std::string_view value) {
     MDB_val k = val_of(key), data{kRowCrcBytes + value.size(), nullptr};
@@ -111,6 +125,7 @@ class FoldTransaction {
   }
 
   int is_empty(std::string_view name_space, bool& empty) {
+    if (!may_touch(1, name_space)) return MDB_CORRUPTED;
     MDB_cursor* cursor = nullptr;
     int rc = mdb_cursor_open(txn_, long_, &cursor);
     if (rc != MDB_SUCCESS) return rc;
@@ -123,6 +138,7 @@ class FoldTransaction {
 
   MDB_txn* txn_;
   MDB_dbi rows_, long_, meta_;
+  LmdbPaths* unchecked_;
 };
 
 // A commit that failed has changed nothing, and all its pages are written again next time. That is
@@ -138,8 +154,8 @@ int failed_commit(MDB_env* env, const LmdbSpace& space, int rc) {
   return rc;
 }
 
-int fold_rows(MDB_env* env, LmdbSpace& space, MDB_dbi rows, MDB_dbi longs, MDB_dbi meta,
-              const MemTable& table, FoldPosition position) {
+int fold_rows(MDB_env* env, LmdbSpace& space, const FoldedInto& into, const MemTable& table,
+              FoldPosition position) {
   auto at = table.rows().begin();
   auto end = table.rows().end();
   do {
@@ -147,7 +163,7 @@ int fold_rows(MDB_env* env, LmdbSpace& space, MDB_dbi rows, MDB_dbi longs, MDB_d
     MDB_txn* txn = nullptr;
     int rc = mdb_txn_begin(env, nullptr, 0, &txn);
     if (rc != MDB_SUCCESS) return rc;
-    FoldTransaction transaction(txn, rows, longs, meta);
+    FoldTransaction transaction(txn, into);
     for (size_t n = 0; rc == MDB_SUCCESS && at != end && n < kRowsPerTransaction; ++at, ++n)
       rc = transaction.apply(at->first, at->second.value);
     if (rc == MDB_SUCCESS && at == end) rc = transaction.store_position(position);
@@ -168,7 +184,7 @@ Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition posi
   int rc = MDB_SUCCESS;
   for (size_t growths = 0; growths <= kMapGrowthsMax; ++growths) {
     auto work = [this, table, position] {
-      return fold_rows(env_, *space_, rows_, long_, meta_, *table, position);
+      return fold_rows(env_, *space_, {rows_, long_, meta_, unchecked()}, *table, position);
     };
     rc = co_await writer_.run(std::move(work));
     if (rc != MDB_MAP_FULL) break;
@@ -184,6 +200,9 @@ Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition posi
     log_info("growing the metadata map to {} MiB", options_.map_bytes / kMiB);
     int grown = mdb_env_set_mapsize(env_, options_.map_bytes);
     if (grown != MDB_SUCCESS) co_return lmdb_error(grown, "growing the map");
+  }
+  if (rc == MDB_CORRUPTED && paths_) {
+    CO_TRY_STATUS(paths_->damage());
   }
   co_return lmdb_error(rc, "folding");
 }
@@ -211,15 +230,24 @@ class Lmdb::PinnedCheck final : public FoldCheck {
   PinnedCheck(Lmdb& lmdb, LmdbReader reader, std::unique_ptr<LmdbCheck> check)
       : lmdb_(lmdb), reader_(reader), check_(std::move(check)) {}
   ~PinnedCheck() override {
+    if (passed_ && lmdb_.unchecked()) {
+      lmdb_.paths_->end();
+      lmdb_.release(std::exchange(lmdb_.first_state_, {}));
+    }
     lmdb_.release(reader_);
     lmdb_.long_cursor_gone();
   }
-  Result<bool> step(uint64_t bytes) override { return check_->step(bytes); }
+  Result<bool> step(uint64_t bytes) override {
+    Result<bool> done = check_->step(bytes);
+    passed_ = done.value_or(false);
+    return done;
+  }
 
  private:
   Lmdb& lmdb_;
   LmdbReader reader_;
   std::unique_ptr<LmdbCheck> check_;
+  bool passed_ = false;
 };
 
 Result<std::unique_ptr<FoldCheck>> Lmdb::check() {

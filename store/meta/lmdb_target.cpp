@@ -15,6 +15,7 @@
 #include "base/core/ids.h"
 #include "base/core/seeded_bug.h"
 #include "store/meta/lmdb_cursor.h"
+#include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
 
 namespace covey {
@@ -74,6 +75,7 @@ Lmdb::Lmdb(std::string file, LmdbOptions options, Pool& writer)
     : file_(std::move(file)), options_(options), writer_(writer) {}
 
 Lmdb::~Lmdb() {
+  if (first_state_.txn) release(first_state_);
   for (LmdbReader& reader : idle_) {
     for (MDB_cursor* cursor : reader.cursors) mdb_cursor_close(cursor);
     mdb_txn_abort(reader.txn);
@@ -94,7 +96,13 @@ Status Lmdb::open_env() {
   if (!std::filesystem::exists(file_) && !SEEDED_BUG("meta-created-in-place")) {
     TRY_STATUS(create_file(folder));
   }
+  if (options_.check_as_read) {
+    TRY(paths_, LmdbPaths::open(file_));
+  }
   TRY_STATUS(open_at(file_));
+  if (paths_) {
+    TRY(first_state_, acquire());
+  }
   space_ = std::make_unique<LmdbSpace>(env_);
   space_->top_up();
   return sync_folder(folder);
@@ -159,6 +167,8 @@ Status Lmdb::check_format(MDB_txn* txn) {
                                                  file_, format, kMetadataFormat));
   return {};
 }
+
+LmdbPaths* Lmdb::unchecked() const { return paths_ && paths_->needed() ? paths_.get() : nullptr; }
 
 Result<LmdbReader> Lmdb::acquire() {
   if (!idle_.empty()) {
@@ -262,6 +272,9 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
       buffer = name_space;
       buffer.append(lmdb_key);
       lmdb_key = buffer;
+    }
+    if (LmdbPaths* paths = unchecked()) {
+      TRY(const std::string last, paths->check(kind, lmdb_key));
     }
     MDB_val at = val_of(lmdb_key), data;
     MDB_cursor* cursor = reader.cursors[level];

@@ -31,7 +31,11 @@ static_assert(kRootChunkBytes + 2 * kLongChunkBytes > kKvKeyBytesMax);
 
 struct LmdbOptions {
   uint64_t map_bytes = 64 * kGiB;  // address space, not memory or disk; doubled when it is full
+  // Pages are checked before LMDB reads them, until a check() has passed (lmdb_paths.h).
+  bool check_as_read = false;
 };
+
+class LmdbPaths;
 
 // A read transaction with a cursor per level of the key encoding.
 struct LmdbReader {
@@ -76,6 +80,8 @@ class Lmdb : public FoldTarget {
   Result<LmdbReader> acquire();
   void release(LmdbReader reader);
   Result<std::optional<std::string>> look_up(LmdbReader& reader, std::string_view key);
+  // Null: LMDB may read any page.
+  LmdbPaths* unchecked() const;
 
   std::string file_;
   LmdbOptions options_;
@@ -87,6 +93,8 @@ class Lmdb : public FoldTarget {
   bool long_cursor_ = false;      // there is one
   bool growing_ = false;          // the map is to be moved: no transaction may be under way
   Event long_gone_;
+  std::unique_ptr<LmdbPaths> paths_;
+  LmdbReader first_state_;  // keeps what paths_ reads
 };
 
 }  // namespace covey

@@ -70,6 +70,7 @@ Task<Result<std::unique_ptr<Kv>>> open_local_kv(KvOptions options, Runtime runti
     CO_TRY_STATUS(co_await check_file(options.dir + "/meta.mdb", runtime, parts->thread));
   }
   LmdbOptions lmdb_options;
+  lmdb_options.check_as_read = options.check_as_read;
   auto lmdb = Lmdb::open(options.dir + "/meta.mdb", lmdb_options, parts->thread);
   if (!lmdb) co_return tl::unexpected<Error>(lmdb.error());
   parts->lmdb = std::move(*lmdb);

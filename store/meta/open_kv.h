@@ -38,6 +38,8 @@ struct KvOptions {
   std::function<void(const Error&)> damaged;
   // LMDB's file is read as a whole before it is opened (lmdb_check.h). open_local_kv() only.
   bool check = false;
+  // Instead, its pages are checked as they are read, until verify() has passed (lmdb_paths.h).
+  bool check_as_read = false;
 
   uint64_t journal_file_bytes = 16 * kMiB;
   size_t journal_files_max = 6;

@@ -52,6 +52,7 @@ Task<Status> Verifier::pass() {
     ++passes_;
     verified_ = begun_at;
     took_ = runtime_.clock.now() - begun;
+    settings_.passed();
   }
   running_ = false;
   Status done = last_;

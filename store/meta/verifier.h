@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/async/event.h"
@@ -25,6 +26,7 @@ struct VerifierSettings {
   // Its size says how much there is to read; empty: nothing is known of that.
   std::string file;
   WallTime verified;  // everything was checked then, before the store was opened; 0: never
+  std::function<void()> passed = [] {};
 };
 
 class Verifier {

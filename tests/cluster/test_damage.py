@@ -17,6 +17,7 @@ from test_amnesia import check, folder, ids, node_id, replaced, stop, write
 pytestmark = pytest.mark.long
 PAGE = 4096
 DAMAGED = "its metadata was damaged"
+AS_READ = "its pages are checked as they are read"
 KINDS = ["flips", "hidden rows", "journal"]
 
 
@@ -129,6 +130,43 @@ def test_a_damaged_store_is_refilled(cluster, bucket):
     # The refilled node has its rows: with one other it serves everything.
     cluster.kill(2 if k == 1 else 1)
     check(cluster, bucket, expected, [n for n in (k, 3 if k != 3 else 2)])
+
+
+def test_a_large_store_serves_before_it_is_checked(cluster, bucket):
+    """The size of the file decides, so unused pages at its end make it large."""
+    def start_large():
+        os.truncate(lmdb(cluster, 3), max(100 << 20, os.path.getsize(lmdb(cluster, 3))))
+        said = cluster.log(3).count(AS_READ)
+        cluster.start(3)
+        return cluster.log(3).count(AS_READ) > said
+
+    def note():
+        return folder(cluster, 3, "meta/unchecked")
+
+    expected = write(cluster, bucket, "large", 12, 3)
+    older(cluster, 3)
+    old, before = ids(cluster)[3], len(set_aside(cluster, 3))
+    cluster.kill(3)
+    assert start_large()
+    check(cluster, bucket, expected)
+    wait_until("the check has passed", lambda: repair_status(cluster, 3)["metadata"]["passes"] > 0)
+    assert not os.path.exists(note())
+
+    # A process that died in its check, and a machine that lost power in it.
+    with open("/proc/sys/kernel/random/boot_id") as f:
+        this_boot = f.read()
+    for boot, as_read in ((this_boot, False), ("another\n", True)):
+        stop(cluster, 3)
+        with open(os.open(note(), os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
+            f.write(f"boot {boot}")
+        assert start_large() == as_read
+
+    stop(cluster, 3)
+    hide_rows(lmdb(cluster, 3))
+    start_large()
+    check(cluster, bucket, expected)
+    reborn(cluster, 3, old, before)
+    check(cluster, bucket, expected)
 
 
 @pytest.mark.parametrize("asked", [("meta", "snapshot"), ("repair", "start"), ()])

@@ -2,6 +2,7 @@
 #include <cstdio>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <string>
 
 #include "store/meta/lmdb_check.h"
@@ -186,4 +187,116 @@ TEST_CASE("the check finds every flip that could change an answer, and nothing i
       EXPECT(lmdb->get("key-" + std::to_string(10000 + k))->has_value());
   }
   EXPECT(caught > 300);
+}
+
+namespace {
+
+using RowMap = std::map<std::string, std::string>;
+
+// Three levels of pages, with long keys, long values and free pages.
+RowMap write_mixed_rows(LmdbFixture& t, const std::string& file) {
+  auto lmdb = t.open(file);
+  RowMap all;
+  for (int round = 0; round < 3; ++round) {
+    MemTable rows;
+    for (int n = 0; n < 150; ++n) {
+      std::string key = std::to_string(1000 + t.rng.below(9000));
+      key.append(n % 30 == 0 ? 600 : 250, 'k');
+      all[key] = key.substr(0, 4) + std::string(n % 25 == 1 ? 3000 : 20, 'v');
+      rows.set(key, all[key], 1);
+    }
+    t.fold(*lmdb, std::move(rows));
+  }
+  return all;
+}
+
+// Each of these is false when it meets damage, and fails the test on a wrong answer.
+bool gets_right(Lmdb& lmdb, const RowMap& all, const std::string& key) {
+  const auto found = lmdb.get(key);
+  if (found.is(ErrorCode::kCorrupt)) return false;
+  REQUIRE(found.has_value());
+  REQUIRE(*found == (all.contains(key) ? std::optional(all.at(key)) : std::nullopt));
+  return true;
+}
+
+bool scans_right(Lmdb& lmdb, const RowMap& all, const std::string& from, int rows) {
+  auto cursor = lmdb.cursor();
+  auto wanted = all.lower_bound(from);
+  for (cursor->seek(from); cursor->valid() && rows-- > 0; cursor->next(), ++wanted) {
+    REQUIRE(wanted != all.end());
+    REQUIRE((cursor->key() == wanted->first && cursor->value() == wanted->second));
+  }
+  if (cursor->status().is(ErrorCode::kCorrupt)) return false;
+  REQUIRE((cursor->valid() || wanted == all.end()));
+  return true;
+}
+
+bool reads_right(Lmdb& lmdb, const RowMap& all, SimRng& rng) {
+  std::vector<std::string> keys;
+  for (const auto& [key, value] : all) keys.push_back(key), keys.push_back(key + "-not");
+  for (size_t left = keys.size(); left > 0; --left) {
+    std::swap(keys[left - 1], keys[rng.below(left)]);
+    const std::string& key = keys[left - 1];
+    if (!(rng.chance(0.1) ? scans_right(lmdb, all, key, 40) : gets_right(lmdb, all, key)))
+      return false;
+  }
+  return scans_right(lmdb, all, "", 1000);
+}
+
+}  // namespace
+
+TEST_CASE("pages that are checked as they are read give no wrong answer after any flip") {
+  LmdbFixture t;
+  const std::string file = t.dir.path() + "/meta.mdb";
+  const RowMap all = write_mixed_rows(t, file);
+  std::ifstream in(file, std::ios::binary);
+  const std::string sound((std::istreambuf_iterator<char>(in)), {});
+  int caught = 0;
+  for (int n = 0; n < 1200; ++n) {
+    std::string bytes = sound;
+    size_t at = t.rng.below(bytes.size());
+    if (n % 2 == 0) at = at / 4096 * 4096 + t.rng.below(40);  // headers steer LMDB
+    bytes[at] = static_cast<char>(bytes[at] ^ (1 << t.rng.below(8)));
+    std::ofstream(file, std::ios::binary | std::ios::trunc) << bytes;
+    CAPTURE(at);
+    auto lmdb = Lmdb::open(file, LmdbOptions{.check_as_read = true}, t.host.pool);
+    if (lmdb && reads_right(**lmdb, all, t.rng)) continue;
+    ++caught;
+    REQUIRE(!check_lmdb_file(file));
+  }
+  EXPECT(caught > 300);
+}
+
+TEST_CASE("a file that is checked as it is read takes writes, before and after the whole check") {
+  LmdbFixture t;
+  const std::string file = t.dir.path() + "/meta.mdb";
+  RowMap all = write_mixed_rows(t, file);
+  auto lmdb = Lmdb::open(file, LmdbOptions{.check_as_read = true}, t.host.pool).value();
+  for (int round = 0; round < 12; ++round) {
+    MemTable rows;
+    auto erased = all.lower_bound(std::to_string(1000 + t.rng.below(9000)));
+    for (int n = 0; n < 40 && erased != all.end(); ++n)
+      rows.set(erased->first, std::nullopt, 2), erased = all.erase(erased);
+    for (int n = 0; n < 30; ++n) {
+      const std::string key = std::to_string(1000 + t.rng.below(9000)) + std::string(300, 'n');
+      rows.set(key, all[key] = std::string(t.rng.below(5000), 'w'), 2);
+    }
+    t.fold(*lmdb, std::move(rows));
+    REQUIRE(reads_right(*lmdb, all, t.rng));
+    if (round == 6) REQUIRE(lmdb->check().value()->step(kGiB).value());
+  }
+  EXPECT(check_lmdb_file(file).has_value());
+}
+
+TEST_CASE("a fold does not write into a damaged page of a file that is checked as it is read") {
+  LmdbFixture t;
+  const std::string file = t.dir.path() + "/meta.mdb";
+  t.fold(*t.open(file), thousand_rows());
+  REQUIRE(damage(file, "value-500-end", 3) > 0);
+  auto lmdb = Lmdb::open(file, LmdbOptions{.check_as_read = true}, t.host.pool).value();
+  EXPECT(lmdb->get("key-10000")->has_value());
+  auto rows = std::make_shared<MemTable>();
+  rows->set("key-10500a", "new", 2);
+  EXPECT(t.loop.run(lmdb->fold(rows, FoldPosition{8, 3})).is(ErrorCode::kCorrupt));
+  EXPECT((*lmdb->position())->sequence == 7);
 }

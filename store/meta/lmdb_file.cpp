@@ -1,0 +1,228 @@
+#include "store/meta/lmdb_file.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <bit>
+#include <cerrno>
+#include <utility>
+
+#include "base/core/limits.h"
+
+namespace covey {
+namespace {
+
+// LMDB 0.9's file, on machines of 64 bits and little-endian.
+static_assert(sizeof(size_t) == 8 && std::endian::native == std::endian::little);
+constexpr size_t kPageHeaderBytes = 16;
+constexpr size_t kNodeHeaderBytes = 8;
+constexpr size_t kMetaBytes = 24 + 2 * LmdbTree::kBytes + 16;
+constexpr uint32_t kLmdbMagic = 0xBEEFC0DE, kDataVersion = 1;
+constexpr uint16_t kBranch = 0x01, kLeaf = 0x02, kOverflow = 0x04, kMetaPage = 0x08;
+constexpr uint16_t kIntegerKey = 0x08, kNoSubdir = 0x4000;  // of the free list's database
+constexpr uint64_t kPageBytesMin = 512, kPageBytesMax = 64 * kKiB;
+// The last pages of a transaction may be free again before they are written.
+constexpr uint64_t kUnwrittenPagesMax = 64 * 1024;
+constexpr uint64_t kReadAheadBytes = kMiB;
+
+size_t even(size_t n) { return (n + 1) & ~size_t{1}; }
+
+size_t node_offset(const LmdbPage& page, size_t i) {
+  return load_native<uint16_t>(page.bytes.data() + kPageHeaderBytes + 2 * i);
+}
+
+// What a node's header says, which is not known to be true.
+struct NodeHeader {
+  NodeHeader(const char* at, bool leaf)
+      : flags(load_native<uint16_t>(at + 4)),
+        key_bytes(load_native<uint16_t>(at + 6)),
+        size(load_native<uint32_t>(at) | (leaf ? 0 : uint64_t{flags} << 32)) {
+    if (leaf) value_bytes = flags & LmdbNode::kLongValue ? sizeof(uint64_t) : size;
+  }
+  uint16_t flags, key_bytes;
+  uint64_t size, value_bytes = 0;
+};
+
+}  // namespace
+
+LmdbNode LmdbPage::node(size_t i) const {
+  const char* at = bytes.data() + node_offset(*this, i);
+  const NodeHeader header(at, leaf);
+  const char* key = at + kNodeHeaderBytes;
+  return {header.flags,
+          header.size,
+          {key, header.key_bytes},
+          {key + header.key_bytes, header.value_bytes}};
+}
+
+tl::unexpected<Error> LmdbFile::damaged(uint64_t page, std::string_view how) const {
+  return fail(ErrorCode::kCorrupt, fmt::format("page {} of {}: {}", page, name_, how));
+}
+
+LmdbFile::~LmdbFile() {
+  if (fd_ >= 0) ::close(fd_);
+}
+
+Result<std::unique_ptr<LmdbFile>> LmdbFile::open(std::string name,
+                                                 std::optional<uint64_t> transaction) {
+  std::unique_ptr<LmdbFile> file(new LmdbFile(std::move(name)));
+  TRY_STATUS(file->open_file(transaction));
+  return file;
+}
+
+// A sector that cannot be read is as lost as one that reads wrong.
+Status LmdbFile::read(char* to, uint64_t bytes, uint64_t at) const {
+  for (uint64_t done = 0; done < bytes;) {
+    ssize_t n = ::pread(fd_, to + done, bytes - done, static_cast<off_t>(at + done));
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0)
+      return fail(ErrorCode::kCorrupt,
+                  fmt::format("{} cannot be read at byte {}: {}", name_, at + done,
+                              n < 0 ? std::strerror(errno) : "it ends before"));
+    done += static_cast<uint64_t>(n);
+  }
+  return {};
+}
+
+LmdbTree LmdbTree::parse(const char* at) {
+  LmdbTree db;
+  db.flags = load_native<uint16_t>(at + 4);
+  db.depth = load_native<uint16_t>(at + 6);
+  db.branches = load_native<uint64_t>(at + 8);
+  db.leaves = load_native<uint64_t>(at + 16);
+  db.overflows = load_native<uint64_t>(at + 24);
+  db.entries = load_native<uint64_t>(at + 32);
+  db.root = load_native<uint64_t>(at + 40);
+  return db;
+}
+
+Result<LmdbFile::State> LmdbFile::read_state(uint64_t at, size_t number) const {
+  char bytes[kPageHeaderBytes + kMetaBytes];
+  TRY_STATUS(read(bytes, sizeof bytes, at));
+  const char* body = bytes + kPageHeaderBytes;
+  if (load_native<uint16_t>(bytes + 10) != kMetaPage || load_native<uint32_t>(body) != kLmdbMagic)
+    return damaged(number, "this is no meta page");
+  State meta;
+  meta.version = load_native<uint32_t>(body + 4);
+  meta.page_bytes = load_native<uint32_t>(body + 24);  // stands in the free list's record
+  meta.free = LmdbTree::parse(body + 24);
+  meta.main = LmdbTree::parse(body + 24 + LmdbTree::kBytes);
+  meta.last_page = load_native<uint64_t>(body + 24 + 2 * LmdbTree::kBytes);
+  meta.transaction = load_native<uint64_t>(body + 24 + 2 * LmdbTree::kBytes + 8);
+  if (!std::has_single_bit(meta.page_bytes) || meta.page_bytes < kPageBytesMin ||
+      meta.page_bytes > kPageBytesMax)
+    return damaged(number, "its page size is none");
+  // Transaction n is written to meta page n mod 2; a new file has number 0 on both.
+  if (meta.transaction != 0 && meta.transaction % 2 != number)
+    return damaged(number, "its transaction stands on the wrong page");
+  return meta;
+}
+
+Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
+  fd_ = ::open(name_.c_str(), O_RDONLY | O_CLOEXEC);
+  struct stat about {};
+  if (fd_ < 0 || ::fstat(fd_, &about) != 0)
+    return fail(errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
+                fmt::format("cannot open {}: {}", name_, std::strerror(errno)));
+  TRY(State first, read_state(0, 0));
+  TRY(State second, read_state(first.page_bytes, 1));
+  if (first.version != second.version) return damaged(1, "its version is another one");
+  if (first.version != kDataVersion)
+    return fail(ErrorCode::kInvalid,
+                fmt::format("{} is of another LMDB: start the version that wrote it", name_));
+  if (first.page_bytes != second.page_bytes) return damaged(1, "its page size is another one");
+  state_ = first.transaction < second.transaction ? second : first;
+  if (transaction) {
+    state_ = *transaction % 2 == 0 ? first : second;
+    if (state_.transaction != *transaction)
+      return fail(ErrorCode::kOverloaded, "the state to be checked was overwritten");
+  } else if (first.transaction + 1 != second.transaction &&
+             second.transaction + 1 != first.transaction &&
+             first.transaction + second.transaction != 0) {
+    return damaged(0, "the meta pages are of transactions that do not follow each other");
+  }
+  pages_ = (static_cast<uint64_t>(about.st_size) + state_.page_bytes - 1) / state_.page_bytes;
+  if (state_.last_page >= pages_ + kUnwrittenPagesMax)
+    return damaged(0, "it names pages beyond the end of the file");
+  if ((state_.free.flags & ~kNoSubdir) != kIntegerKey || state_.main.flags != 0)
+    return damaged(0, "its databases are of another kind");
+  return {};
+}
+
+void LmdbFile::read_ahead() const {
+  const uint64_t bytes = pages_ * state_.page_bytes;
+  const uint64_t memory = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
+                          static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  if (bytes > memory / 4) return;
+  std::vector<char> buffer(kReadAheadBytes);
+  for (uint64_t at = 0; at < bytes; at += buffer.size())
+    if (::pread(fd_, buffer.data(), buffer.size(), static_cast<off_t>(at)) <= 0) return;
+}
+
+Result<LmdbPage> LmdbFile::page(uint64_t number, bool leaf) const {
+  if (number < 2 || number > state_.last_page) return damaged(number, "there is no such page");
+  LmdbPage page{number, std::vector<char>(state_.page_bytes), 0, leaf};
+  TRY_STATUS(read(page.bytes.data(), state_.page_bytes, number * state_.page_bytes));
+  const char* header = page.bytes.data();
+  const auto lower = load_native<uint16_t>(header + 12), upper = load_native<uint16_t>(header + 14);
+  if (load_native<uint64_t>(header) != number) return damaged(number, "it bears another number");
+  if (load_native<uint16_t>(header + 10) != (leaf ? kLeaf : kBranch))
+    return damaged(number, "it is of another kind");
+  if (lower <= kPageHeaderBytes || lower % 2 != 0 || lower > upper || upper > state_.page_bytes)
+    return damaged(number, "its bounds are impossible");
+  page.nodes = (lower - kPageHeaderBytes) / 2;
+  TRY_STATUS(check_nodes(page));
+  return page;
+}
+
+// The nodes fill the page from its upper bound to its end, each byte once.
+Status LmdbFile::check_nodes(const LmdbPage& page) const {
+  const size_t upper = load_native<uint16_t>(page.bytes.data() + 14);
+  std::vector<std::pair<size_t, size_t>> spans;  // begin, end
+  spans.reserve(page.nodes);
+  for (size_t i = 0; i < page.nodes; ++i) {
+    const size_t at = node_offset(page, i);
+    if (at < upper || at + kNodeHeaderBytes > page.bytes.size())
+      return damaged(page.number, "a row stands outside of its page");
+    const NodeHeader header(page.bytes.data() + at, page.leaf);
+    const uint64_t bytes = kNodeHeaderBytes + header.key_bytes + header.value_bytes;
+    if (bytes > page.bytes.size() - at)
+      return damaged(page.number, "a row is longer than its page");
+    spans.emplace_back(at, at + even(bytes));
+  }
+  std::sort(spans.begin(), spans.end());
+  size_t end = upper;
+  for (const auto& [begins, ends] : spans) {
+    if (begins != end) return damaged(page.number, "its rows overlap or leave a gap");
+    end = ends;
+  }
+  if (end != page.bytes.size()) return damaged(page.number, "its rows do not fill it");
+  return {};
+}
+
+Result<uint64_t> LmdbFile::long_value_at(const LmdbPage& page, const LmdbNode& node) const {
+  const auto first = load_native<uint64_t>(node.value.data());
+  if (first >= pages_ || (kPageHeaderBytes - 1 + node.size) / state_.page_bytes >= pages_ - first)
+    return damaged(page.number, "a value stands beyond the file's end");
+  return first;
+}
+
+Result<uint32_t> LmdbFile::read_long_value(uint64_t first_page, uint64_t bytes,
+                                           std::string& value) const {
+  char header[kPageHeaderBytes];
+  TRY_STATUS(read(header, sizeof header, first_page * state_.page_bytes));
+  const auto pages = load_native<uint32_t>(header + 12);
+  if (load_native<uint64_t>(header) != first_page ||
+      load_native<uint16_t>(header + 10) != kOverflow ||
+      pages < (kPageHeaderBytes - 1 + bytes) / state_.page_bytes + 1 ||
+      first_page + pages - 1 > state_.last_page)
+    return damaged(first_page, "it is not the long value that it should be");
+  value.resize(bytes);
+  TRY_STATUS(read(value.data(), bytes, first_page * state_.page_bytes + kPageHeaderBytes));
+  return pages;
+}
+
+}  // namespace covey

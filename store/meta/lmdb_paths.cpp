@@ -1,0 +1,167 @@
+#include "store/meta/lmdb_paths.h"
+
+#include <utility>
+
+#include "base/core/limits.h"
+
+namespace covey {
+namespace {
+
+constexpr uint64_t kKeptPagesBytesMax = 2 * kMiB;
+
+// The first node of a branch has no key.
+size_t first_key(const LmdbPage& page) { return page.leaf ? 0 : 1; }
+
+// In a leaf: the first row that is not below the key. In a branch: the node that leads to the key.
+size_t place_of(const LmdbPage& page, std::string_view key) {
+  size_t low = first_key(page), high = page.nodes;
+  while (low < high) {
+    const size_t middle = (low + high) / 2;
+    const std::string_view there = page.node(middle).key;
+    if (page.leaf ? there < key : there <= key) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low - first_key(page);
+}
+
+}  // namespace
+
+LmdbPaths::LmdbPaths(std::shared_ptr<const LmdbFile> file, LmdbCheck::Outline outline)
+    : file_(std::move(file)), outline_(std::move(outline)) {}
+
+Result<std::unique_ptr<LmdbPaths>> LmdbPaths::open(std::string file) {
+  TRY(const std::shared_ptr<const LmdbFile> opened, LmdbFile::open(std::move(file), std::nullopt));
+  TRY(LmdbCheck::Outline outline, LmdbCheck(opened).outline());
+  std::unique_ptr<LmdbPaths> paths(new LmdbPaths(opened, std::move(outline)));
+  // LMDB would make a missing database anew, and empty.
+  for (const RowKind kind : {RowKind::kRoot, RowKind::kLong, RowKind::kMeta})
+    if (!paths->outline_.trees.contains(kind))
+      return opened->damaged(opened->state().main.root, "a database is missing");
+  // The few rows of that database are on one page.
+  TRY(const std::string last, paths->check(RowKind::kMeta, kPositionKey));
+  return paths;
+}
+
+void LmdbPaths::end() {
+  const std::lock_guard lock(mutex_);
+  needed_ = false;
+  kept_.clear(), outline_ = {};
+}
+
+Status LmdbPaths::damage() {
+  const std::lock_guard lock(mutex_);
+  return damage_;
+}
+
+Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key) {
+  const std::lock_guard lock(mutex_);
+  if (!needed_) return std::string();
+  TRY_STATUS(damage_);
+  Result<std::string> last = check_around(kind, lmdb_key);
+  if (!last) damage_ = tl::unexpected(last.error());
+  return last;
+}
+
+Result<std::string> LmdbPaths::check_around(RowKind kind, std::string_view key) {
+  Path path{kind, outline_.trees[kind], {}};
+  if (path.tree.root == LmdbTree::kNoPage && path.tree.entries == 0) return std::string();
+  if (path.tree.depth == 0 || path.tree.depth > kLmdbTreeLevelsMax)
+    return file_->damaged(path.tree.root, "its tree has no possible depth");
+  while (path.turns.size() < path.tree.depth) {
+    TRY_STATUS(descend(path));
+    path.turns.back().at = place_of(*path.turns.back().page, key);
+  }
+  const LmdbPage& leaf = *path.turns.back().page;
+  const size_t at = path.turns.back().at;
+  // A row whose key is damaged stands next to where its key belongs, or its page is out of order.
+  TRY_STATUS(at > 0 ? check_long_value(kind, leaf, at - 1) : check_beside(path, false));
+  if (at < leaf.nodes) {
+    TRY_STATUS(check_long_value(kind, leaf, at));
+  }
+  if (at + 1 >= leaf.nodes) {
+    TRY_STATUS(check_beside(path, true));
+  }
+  return std::string(leaf.node(leaf.nodes - 1).key);
+}
+
+// The leaf to the right or the left of the path's.
+Status LmdbPaths::check_beside(Path path, bool right) {
+  auto at_edge = [right](const Turn& turn) {
+    return turn.at == (right ? turn.page->nodes - 1 : 0);
+  };
+  path.turns.pop_back();
+  while (!path.turns.empty() && at_edge(path.turns.back())) path.turns.pop_back();
+  if (path.turns.empty()) return {};
+  right ? ++path.turns.back().at : --path.turns.back().at;
+  while (path.turns.size() < path.tree.depth) {
+    TRY_STATUS(descend(path));
+    path.turns.back().at = right ? 0 : path.turns.back().page->nodes - 1;
+  }
+  return check_long_value(path.kind, *path.turns.back().page, path.turns.back().at);
+}
+
+// Adds the page that the last turn leads to.
+Status LmdbPaths::descend(Path& path) {
+  const bool leaf = path.turns.size() + 1 == path.tree.depth;
+  const uint64_t number =
+      path.turns.empty() ? path.tree.root : path.turns.back().page->node(path.turns.back().at).size;
+  auto kept = kept_.find(number);
+  if (kept == kept_.end() || kept->second->leaf != leaf) {
+    if (number < outline_.other_pages.size() && outline_.other_pages[number])
+      return file_->damaged(number, "it is used twice, here as a page of a tree");
+    TRY(LmdbPage page, file_->page(number, leaf));
+    TRY_STATUS(check_rows(path.kind, page));
+    if (kept_.size() * page.bytes.size() >= kKeptPagesBytesMax) kept_.clear();
+    kept = kept_.insert_or_assign(number, std::make_shared<LmdbPage>(std::move(page))).first;
+  }
+  TRY_STATUS(check_bounds(path, *kept->second));
+  path.turns.push_back({kept->second});
+  return {};
+}
+
+// Without the long values: each would be a read of its own.
+Status LmdbPaths::check_rows(RowKind kind, const LmdbPage& page) const {
+  std::string_view last;
+  for (size_t i = first_key(page); i < page.nodes; ++i) {
+    const LmdbNode node = page.node(i);
+    if (node.key <= std::exchange(last, node.key))
+      return file_->damaged(page.number, "its keys are out of order");
+    if (!page.leaf) continue;
+    if (node.flags == LmdbNode::kLongValue) {
+      TRY(const uint64_t first, file_->long_value_at(page, node));
+      if (outline_.other_pages[first])
+        return file_->damaged(first, "it is used twice, here as a long value");
+    } else if (node.flags != 0 || !row_intact(kind, node.key, node.value)) {
+      return file_->damaged(page.number, "the checksum of a row does not match");
+    }
+  }
+  return {};
+}
+
+// The page's keys lie between those of the branches above it.
+Status LmdbPaths::check_bounds(const Path& path, const LmdbPage& page) const {
+  if (page.nodes <= first_key(page)) return {};
+  const std::string_view lowest = page.node(first_key(page)).key;
+  const std::string_view highest = page.node(page.nodes - 1).key;
+  for (const auto& [above, at] : path.turns)
+    if ((at > 0 && lowest < above->node(at).key) ||
+        (at + 1 < above->nodes && highest >= above->node(at + 1).key))
+      return file_->damaged(page.number, "its keys are out of order");
+  return {};
+}
+
+Status LmdbPaths::check_long_value(RowKind kind, const LmdbPage& leaf, size_t i) const {
+  const LmdbNode node = leaf.node(i);
+  if (node.flags != LmdbNode::kLongValue) return {};
+  std::string value;
+  TRY(const uint64_t first, file_->long_value_at(leaf, node));
+  if (const auto read = file_->read_long_value(first, node.size, value); !read)
+    return tl::unexpected(read.error());
+  if (row_intact(kind, node.key, value)) return {};
+  return file_->damaged(leaf.number, "the checksum of a row does not match");
+}
+
+}  // namespace covey
