@@ -24,6 +24,15 @@ void add_blocks(const Extents& extents, PartitionId partition, NamedBlocks::Some
   }
 }
 
+// A head says whether it has a manifest. Looking for one would read a page far away for each
+// object.
+void take_without_manifest(NamedData& data, NamedBlocks::Some& some) {
+  auto has_none = [](const NamedData::Object& object) { return object.chunks == 0; };
+  for (const NamedData::Object& object : data.objects)
+    if (has_none(object)) some.objects.push_back(object.version);
+  std::erase_if(data.objects, has_none);
+}
+
 }  // namespace
 
 Status NamedBlocks::add(const NamedData& data, Some& some) const {
@@ -62,6 +71,7 @@ Result<NamedBlocks::Some> NamedBlocks::next() {
     if (!entry || entry->tombstone) continue;
     NamedData data;
     add_named(table, entry->row, data);
+    if (traits_of(table).names == RowNames::kOfHead) take_without_manifest(data, some);
     TRY_STATUS(add(data, some));
   }
   TRY_STATUS(rows->status());
