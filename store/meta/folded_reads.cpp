@@ -8,7 +8,9 @@
 namespace covey {
 namespace {
 
-constexpr uint64_t kVerifyStepBytes = 256 * kKiB;
+constexpr uint64_t kVerifyStepBytesMin = 256 * kKiB;
+// Each step waits for two turns of the loop, which are long while other jobs walk over cold pages.
+constexpr uint64_t kVerifyStepsPerSecond = 32;
 
 }  // namespace
 
@@ -49,12 +51,13 @@ Task<Status> FoldedReads::verify(uint64_t bytes_per_second) {
 Task<Status> FoldedReads::verify_now(uint64_t bytes_per_second) {
   co_await rows_.folds_ended();
   CO_TRY(std::unique_ptr<FoldCheck> check, target_.check());
+  const uint64_t bytes = std::max(kVerifyStepBytesMin, bytes_per_second / kVerifyStepsPerSecond);
   const Duration pause = std::chrono::nanoseconds(std::chrono::seconds(1)) *
-                         static_cast<int64_t>(kVerifyStepBytes) /
+                         static_cast<int64_t>(bytes) /
                          static_cast<int64_t>(std::max<uint64_t>(bytes_per_second, 1));
   while (check) {
     Result<bool> done = false;
-    std::function<void()> step = [&check, &done] { done = check->step(kVerifyStepBytes); };
+    std::function<void()> step = [&check, &done, bytes] { done = check->step(bytes); };
     co_await target_.aside(std::move(step));
     if (!done) co_return tl::unexpected<Error>(done.error());
     if (*done) break;
