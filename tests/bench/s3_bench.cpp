@@ -7,6 +7,7 @@
 //
 // Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. get, head and
 // delete use the keys that a put of the same --prefix and --keys made; fill puts each of them once.
+// --first N begins with that key, and --stride N goes over the keys in steps of N.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -29,7 +30,7 @@ namespace {
 struct Options {
   std::vector<std::string> endpoints, pids;
   std::string bucket = "bench", op = "put", prefix = "k";
-  size_t size = 4096, inflight = 16, keys = 100000;
+  size_t size = 4096, inflight = 16, keys = 100000, first = 0, stride = 1;
   double seconds = 10;
   Credentials who;
 };
@@ -74,6 +75,10 @@ Options parse(int argc, char** argv) {
       o.inflight = std::stoull(value);
     else if (name == "--keys")
       o.keys = std::stoull(value);
+    else if (name == "--first")
+      o.first = std::stoull(value);
+    else if (name == "--stride")
+      o.stride = std::stoull(value);
     else if (name == "--seconds")
       o.seconds = std::stod(value);
     else
@@ -147,7 +152,7 @@ class Worker {
     return reply.status == want;
   }
   bool one(uint64_t n) {
-    std::string path = "/" + o_.bucket + "/" + o_.prefix + std::to_string(n % o_.keys);
+    std::string path = "/" + o_.bucket + "/" + o_.prefix + std::to_string(n * o_.stride % o_.keys);
     if (o_.op == "put" || o_.op == "fill") return call("PUT", path, "", body_, sha_, 200);
     if (o_.op == "get") return call("GET", path, "", "", kEmptySha, 200);
     if (o_.op == "head") return call("HEAD", path, "", "", kEmptySha, 200);
@@ -197,7 +202,7 @@ int main(int argc, char** argv) {
   for (char& c : body)
     state ^= state << 13, state ^= state >> 7, state ^= state << 17, c = static_cast<char>(state);
   std::string sha = sha256_hex(body);
-  std::atomic<uint64_t> next{0};
+  std::atomic<uint64_t> next{o.first};
   std::atomic<bool> stop{false};
   Totals totals;
   double cpu_before = 0;
