@@ -63,7 +63,9 @@ def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
 def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, tab, bucket, tmp_path):
     bucket.put("kept", bytes(1 << 20))
     tab.click("Boxes", "Invite a box")
-    [code] = zxingcpp.read_barcodes(PIL.Image.open(io.BytesIO(tab.page.locator(".qr").screenshot(caret="initial"))))
+    picture = PIL.Image.open(io.BytesIO(tab.page.locator(".qr").screenshot(caret="initial")))
+    # A row of a QR code may by chance be a valid bar code, too.
+    [code] = zxingcpp.read_barcodes(picture, formats=zxingcpp.BarcodeFormat.QRCode)
     command = tab.main.locator(".command code")
     expect(command).to_have_text(code.text)
     with OwnNode(tmp_path / "old", made=shlex.split(code.text)[1:3], name="attic", capacity='"10GiB"') as old:
