@@ -29,12 +29,12 @@ if get_option('b_sanitize') == 'none'
   # its security fixes.
   protobuf_dep = dependency('protobuf', static: true)
   pkg_config = find_program('pkgconfig', 'pkg-config')  # the target's: a cross file calls it pkgconfig
-  grpc_inside = ['grpc++', 'grpc', 'gpr', 'upb', 'address_sorting', 're2']
+  grpc_inside = ['grpc', 'gpr', 'upb', 'address_sorting', 're2']
   if get_option('prefer_static')  # deploy/package
     grpc_inside += ['cares', 'z']
   endif
   grpc_link = []
-  foreach flag : run_command(pkg_config, '--static', '--libs-only-l', 'grpc++', check: true).stdout().split()
+  foreach flag : run_command(pkg_config, '--static', '--libs-only-l', 'grpc', check: true).stdout().split()
     name = flag.substring(2)
     inside = name.startswith('absl_') or name in grpc_inside
     grpc_link += inside ? '-l:lib' + name + '.a' : flag
@@ -44,7 +44,7 @@ if get_option('b_sanitize') == 'none'
                                     dependencies: meson.get_compiler('cpp').find_library('jemalloc_pic', static: true))
 else
   protobuf_dep = dependency('protobuf')
-  grpc_dep = [dependency('grpc++'), dependency('absl_synchronization')]
+  grpc_dep = [dependency('grpc'), dependency('absl_synchronization')]
   jemalloc_dep = declare_dependency()
 endif
 
@@ -74,7 +74,6 @@ meson.get_compiler('cpp').has_header('tl/expected.hpp', required: true)  # libex
 llhttp_dep = subproject('llhttp', default_options: ['werror=false', 'warning_level=0']).get_variable('llhttp_dep')
 thread_dep = dependency('threads')
 protoc = find_program('protoc')
-grpc_cpp_plugin = find_program('grpc_cpp_plugin')
 
 subdir('base')
 subdir('proto')

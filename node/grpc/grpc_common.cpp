@@ -2,19 +2,66 @@
 
 #include <absl/synchronization/mutex.h>
 #include <fmt/format.h>
-#include <grpc/grpc_security_constants.h>
+#include <grpc/grpc_security.h>
 #include <grpc/support/log.h>
 
 #include <algorithm>
 #include <atomic>
 #include <ctime>
 
+#include "base/core/codec.h"
 #include "base/core/log.h"
 
 namespace covey {
 namespace {
 constexpr std::string_view kPeerPath = "/covey.Peer.";
+
+grpc_slice slice_of(Blob blob) {
+  if (blob.empty()) return grpc_empty_slice();
+  auto* kept = new Blob(std::move(blob));
+  return grpc_slice_new_with_user_data(
+      const_cast<char*>(kept->data()), kept->size(),
+      [](void* user) { delete static_cast<Blob*>(user); }, kept);
+}
+
+std::string_view view_of(const grpc_slice& slice) {
+  return {reinterpret_cast<const char*>(GRPC_SLICE_START_PTR(slice)), GRPC_SLICE_LENGTH(slice)};
+}
+
+// gRPC hands a message over in small slices.
+std::string joined(const grpc_byte_buffer& buffer) {
+  const grpc_slice_buffer& slices = buffer.data.raw.slice_buffer;
+  std::string bytes;
+  bytes.reserve(slices.length);
+  for (size_t i = 0; i < slices.count; ++i) bytes.append(view_of(slices.slices[i]));
+  return bytes;
+}
+
 }  // namespace
+
+grpc_arg number_setting(const char* name, int value) {
+  return {GRPC_ARG_INTEGER, const_cast<char*>(name), {.integer = value}};
+}
+
+grpc_arg text_setting(const char* name, const std::string& value) {
+  return {GRPC_ARG_STRING, const_cast<char*>(name), {.string = const_cast<char*>(value.c_str())}};
+}
+
+grpc_arg quota_setting(grpc_resource_quota& quota) {
+  return {GRPC_ARG_POINTER,
+          const_cast<char*>(GRPC_ARG_RESOURCE_QUOTA),
+          {.pointer = {&quota, grpc_resource_quota_arg_vtable()}}};
+}
+
+void add_common_settings(std::vector<grpc_arg>& settings) {
+  settings.insert(
+      settings.end(),
+      {number_setting(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, kGrpcMessageBytesMax),
+       number_setting(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, kGrpcMessageBytesMax),
+       number_setting(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0),
+       number_setting(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 8 * kMiB),
+       number_setting(GRPC_ARG_HTTP2_BDP_PROBE, 0), number_setting(GRPC_ARG_ENABLE_CHANNELZ, 0)});
+}
 
 PeerMethods::PeerMethods(uint32_t protocol)
     : frames(fmt::format("{}{}/Frames", kPeerPath, protocol)),
@@ -28,50 +75,35 @@ std::optional<std::string> other_protocol(const std::string& path, uint32_t mine
       mine, path.substr(kPeerPath.size(), end - kPeerPath.size()));
 }
 
-grpc::Slice slice_of(Blob blob) {
-  if (blob.empty()) return grpc::Slice();
-  auto* kept = new Blob(std::move(blob));
-  return grpc::Slice(
-      const_cast<char*>(kept->data()), kept->size(),
-      [](void* user) { delete static_cast<Blob*>(user); }, kept);
+std::string text_of(const grpc_slice& slice) { return std::string(view_of(slice)); }
+
+GrpcBuffer buffer_of(Blob first, Blob second) {
+  const size_t count = second.empty() ? 1 : 2;
+  grpc_slice slices[2] = {slice_of(std::move(first)), slice_of(std::move(second))};
+  GrpcBuffer buffer(grpc_raw_byte_buffer_create(slices, count));
+  for (const grpc_slice& slice : slices) grpc_slice_unref(slice);
+  return buffer;
 }
 
-Blob blob_of(const grpc::ByteBuffer& buffer) {
-  std::vector<grpc::Slice> slices;
-  if (!buffer.Dump(&slices).ok() || slices.empty()) return {};
-  if (slices.size() == 1) {
-    auto kept = std::make_shared<grpc::Slice>(std::move(slices[0]));
-    std::string_view view(reinterpret_cast<const char*>(kept->begin()), kept->size());
-    return Blob(std::move(kept), view);
-  }
-  std::string joined;
-  joined.reserve(buffer.Length());
-  for (const grpc::Slice& s : slices)
-    joined.append(reinterpret_cast<const char*>(s.begin()), s.size());
-  return Blob::own(std::move(joined));
-}
-
-std::optional<std::vector<wire::Entry>> decode_frame(const grpc::ByteBuffer& buffer) {
-  Blob bytes = blob_of(buffer);
+std::optional<std::vector<wire::Entry>> decode_frame(const grpc_byte_buffer& buffer) {
   wire::Frame frame;
-  if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
+  if (!frame.ParseFromString(joined(buffer))) return std::nullopt;
   std::vector<wire::Entry> entries;
   entries.reserve(static_cast<size_t>(frame.entries_size()));
   for (wire::Entry& entry : *frame.mutable_entries()) entries.push_back(std::move(entry));
   return entries;
 }
 
-grpc::ByteBuffer encode_bulk(const wire::Entry& entry, Blob body) {
+GrpcBuffer encode_bulk(const wire::Entry& entry, Blob body) {
   std::string head;
   Writer writer(head);
   writer.u32(static_cast<uint32_t>(entry.ByteSizeLong()));
   entry.AppendToString(&head);
-  grpc::Slice slices[2] = {slice_of(Blob::own(std::move(head))), slice_of(std::move(body))};
-  return grpc::ByteBuffer(slices, slices[1].size() > 0 ? 2 : 1);
+  return buffer_of(Blob::own(std::move(head)), std::move(body));
 }
 
-std::optional<BulkMessage> decode_bulk(const grpc::ByteBuffer& buffer) {
-  Blob bytes = blob_of(buffer);
+std::optional<BulkMessage> decode_bulk(const grpc_byte_buffer& buffer) {
+  const Blob bytes = Blob::own(joined(buffer));
   Reader reader(bytes.view());
   std::string_view head = reader.raw(reader.u32());
   BulkMessage message;
@@ -92,11 +124,15 @@ bool Trust::trusts(const CaKey& signer) {
   return std::find(trusted_.begin(), trusted_.end(), signer) != trusted_.end();
 }
 
-std::optional<CertifiedNode> Trust::identify(const grpc::AuthContext& context) {
-  if (!context.IsPeerAuthenticated()) return std::nullopt;
-  auto certificates = context.FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
-  if (certificates.size() != 1) return std::nullopt;
-  std::string pem(certificates[0].data(), certificates[0].size());
+std::optional<CertifiedNode> Trust::identify(grpc_call* call) {
+  const GrpcOwned<grpc_auth_context, grpc_auth_context_release> context(
+      grpc_call_auth_context(call));
+  if (!context || !grpc_auth_context_peer_is_authenticated(context.get())) return std::nullopt;
+  auto certificates =
+      grpc_auth_context_find_properties_by_name(context.get(), GRPC_X509_PEM_CERT_PROPERTY_NAME);
+  const grpc_auth_property* first = grpc_auth_property_iterator_next(&certificates);
+  if (!first || grpc_auth_property_iterator_next(&certificates)) return std::nullopt;
+  std::string pem(first->value, first->value_length);
   std::lock_guard lock(mutex_);
   if (auto it = known_.find(pem); it != known_.end()) return it->second;
   auto node = certified_node(pem, trusted_);
@@ -137,55 +173,6 @@ void prepare_grpc() {
     gpr_set_log_verbosity(GPR_LOG_SEVERITY_ERROR);
     gpr_set_log_function(on_grpc_log);
   });
-}
-
-Status FrameQueue::append(const wire::Entry& entry) {
-  size_t size = entry.ByteSizeLong();
-  std::lock_guard lock(mutex_);
-  if (closed_) return fail(ErrorCode::kUnavailable, "the connection to the peer ended");
-  if (queued_bytes_ + size > kStreamQueueBytesMax)
-    return fail(ErrorCode::kOverloaded, "too much waits for this peer");
-  if (chunks_.empty() || chunks_.back().bytes.size() + size > kFrameBytes) chunks_.emplace_back();
-  Chunk& chunk = chunks_.back();
-  size_t before = chunk.bytes.size();
-  Writer writer(chunk.bytes);
-  writer.u8(0x0A);  // field 1, length-delimited: Frame.entries
-  writer.varint(size);
-  entry.AppendToString(&chunk.bytes);
-  queued_bytes_ += chunk.bytes.size() - before;
-  if (entry.id() > chunk.last_id) chunk.last_id = entry.id();
-  return {};
-}
-
-std::optional<grpc::ByteBuffer> FrameQueue::begin_write() {
-  std::unique_lock lock(mutex_);
-  if (writing_ || closed_ || chunks_.empty()) return std::nullopt;
-  Chunk chunk = std::move(chunks_.front());
-  chunks_.pop_front();
-  queued_bytes_ -= chunk.bytes.size();
-  if (chunk.last_id > sent_through_) sent_through_ = chunk.last_id;
-  writing_ = true;
-  lock.unlock();
-  grpc::Slice slice = slice_of(Blob::own(std::move(chunk.bytes)));
-  return grpc::ByteBuffer(&slice, 1);
-}
-
-bool FrameQueue::end_write() {
-  std::lock_guard lock(mutex_);
-  writing_ = false;
-  return closed_;
-}
-
-bool FrameQueue::close() {
-  std::lock_guard lock(mutex_);
-  if (closed_) return false;
-  closed_ = true;
-  return !writing_;
-}
-
-uint64_t FrameQueue::sent_through() {
-  std::lock_guard lock(mutex_);
-  return sent_through_;
 }
 
 }  // namespace covey

@@ -1,9 +1,8 @@
-// Shared by the two files that include gRPC: bytes in and out, the frame queue, channel settings.
+// Shared by the files that include gRPC: its objects, bytes in and out, settings, whom we trust.
 #pragma once
 
-#include <grpcpp/grpcpp.h>
+#include <grpc/grpc.h>
 
-#include <deque>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -11,10 +10,24 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/core/codec.h"
 #include "node/grpc/transport.h"
 
 namespace covey {
+
+template <auto kRelease>
+struct GrpcRelease {
+  void operator()(auto* object) const { kRelease(object); }
+};
+template <class T, auto kRelease>
+using GrpcOwned = std::unique_ptr<T, GrpcRelease<kRelease>>;
+using GrpcCall = GrpcOwned<grpc_call, grpc_call_unref>;
+using GrpcBuffer = GrpcOwned<grpc_byte_buffer, grpc_byte_buffer_destroy>;
+
+// Settings of a channel or a server. They refer to their arguments.
+grpc_arg number_setting(const char* name, int value);
+grpc_arg text_setting(const char* name, const std::string& value);
+grpc_arg quota_setting(grpc_resource_quota& quota);
+void add_common_settings(std::vector<grpc_arg>& settings);
 
 // The paths of both methods name the protocol, so that another one is refused before a message.
 struct PeerMethods {
@@ -24,15 +37,14 @@ struct PeerMethods {
 // Why `path` is refused if it is a method of another protocol than `mine`; nullopt: it is not.
 std::optional<std::string> other_protocol(const std::string& path, uint32_t mine);
 
-// A slice that keeps `blob` alive instead of copying it.
-grpc::Slice slice_of(Blob blob);
-// The bytes of a buffer, shared when it is one slice, else joined.
-Blob blob_of(const grpc::ByteBuffer& buffer);
+std::string text_of(const grpc_slice& slice);
+// A message that keeps both blobs alive instead of copying them.
+GrpcBuffer buffer_of(Blob first, Blob second = {});
 
 // nullopt: not a frame.
-std::optional<std::vector<wire::Entry>> decode_frame(const grpc::ByteBuffer& buffer);
-grpc::ByteBuffer encode_bulk(const wire::Entry& entry, Blob body);
-std::optional<BulkMessage> decode_bulk(const grpc::ByteBuffer& buffer);
+std::optional<std::vector<wire::Entry>> decode_frame(const grpc_byte_buffer& buffer);
+GrpcBuffer encode_bulk(const wire::Entry& entry, Blob body);
+std::optional<BulkMessage> decode_bulk(const grpc_byte_buffer& buffer);
 
 // Whom we trust, and who stands at the other end of a connection. Checking a certificate costs two
 // signatures, so what was found is kept. Any thread.
@@ -41,7 +53,7 @@ class Trust {
   explicit Trust(std::vector<CaKey> trusted) : trusted_(std::move(trusted)) {}
   void set(std::vector<CaKey> trusted);
   // nullopt: its certificate is none of a node, or not signed by whom we trust now.
-  std::optional<CertifiedNode> identify(const grpc::AuthContext& context);
+  std::optional<CertifiedNode> identify(grpc_call* call);
   bool trusts(const CaKey& signer);
 
  private:
@@ -53,31 +65,5 @@ class Trust {
 // Once, before gRPC is used; more calls do nothing. Its own messages go to our log: a refused
 // handshake at most once in 10 s as one line.
 void prepare_grpc();
-
-// Entries wait here, already encoded, until the writer is free. Concatenated encodings of a
-// repeated field are one message, so a frame is made by appending. Any thread.
-class FrameQueue {
- public:
-  Status append(const wire::Entry& entry);
-  // The next frame if the writer is free and something waits; the writer is busy from then on.
-  std::optional<grpc::ByteBuffer> begin_write();
-  // The writer is free. True if the stream is closed, so that the caller ends it now.
-  bool end_write();
-  // True the first time, unless a write is under way: then end_write() says so.
-  bool close();
-  uint64_t sent_through();
-
- private:
-  struct Chunk {
-    std::string bytes;
-    uint64_t last_id = 0;
-  };
-  std::mutex mutex_;
-  std::deque<Chunk> chunks_;
-  size_t queued_bytes_ = 0;
-  uint64_t sent_through_ = 0;
-  bool writing_ = false;
-  bool closed_ = false;
-};
 
 }  // namespace covey

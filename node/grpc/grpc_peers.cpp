@@ -31,7 +31,8 @@ wire::Entry reply_entry(uint64_t id, Result<PeerMessage>& result) {
 
 class GrpcPeersImpl final : public GrpcPeers {
  public:
-  explicit GrpcPeersImpl(PeersOptions options) : options_(std::move(options)) {}
+  explicit GrpcPeersImpl(PeersOptions options)
+      : options_(std::move(options)), transport_(options_.loop) {}
   ~GrpcPeersImpl() override { CHECK(stopped_ || !started_); }
 
   NodeId self() const override { return options_.identity.id; }
@@ -51,8 +52,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     events.bulk = [this](NodeId from, BulkMessage request, std::function<void(BulkMessage)> reply) {
       on_bulk(from, std::move(request), std::move(reply));
     };
-    TRY(server_, start_peer_server(options_.loop, *tls_, options_.listen, options_.protocol,
-                                   std::move(events)));
+    TRY(server_, transport_.listen(*tls_, options_.listen, options_.protocol, std::move(events)));
     started_ = true;
     return {};
   }
@@ -111,17 +111,15 @@ class GrpcPeersImpl final : public GrpcPeers {
     if (std::exchange(stopping_, true)) co_return;
     for (auto& [id, link] : links_) link->stop();
     for (auto& [id, link] : links_) co_await link->drained();
-    if (server_) server_->stop();
-    co_await scope_.join();
-    co_await options_.loop.yield();  // what gRPC posted before it stopped has run by then
+    if (server_) co_await server_->stop();
     co_await scope_.join();
     stopped_ = true;
   }
 
  private:
   std::unique_ptr<Link> new_link(NodeId node) {
-    Link::Context context{options_.loop, options_.clock,    tls_,
-                          self(),        options_.protocol, ++links_made_ << 32};
+    Link::Context context{transport_, options_.clock,    tls_,
+                          self(),     options_.protocol, ++links_made_ << 32};
     return std::make_unique<Link>(std::move(context), node);
   }
 
@@ -144,12 +142,6 @@ class GrpcPeersImpl final : public GrpcPeers {
     --renewing_;
   }
 
-  // Replies of one turn of the loop to one stream leave together.
-  struct Inbound {
-    size_t running = 0;
-    bool flush_posted = false;
-  };
-
   Task<Result<PeerMessage>> dispatch(PeerService service, NodeId from, PeerMessage request) {
     auto index = static_cast<size_t>(service);
     PeerHandler* handler = index < kServices ? handlers_[index] : nullptr;
@@ -170,9 +162,9 @@ class GrpcPeersImpl final : public GrpcPeers {
       if (entry.kind() == wire::Entry::TELL) {
         if (scope_.running() < 2 * kPeerRequestsMax)
           scope_.spawn(hear(service, from, message_of(entry)));
-      } else if (inbound_[from].running >= kPeerRequestsMax) {
+      } else if (running_[from] >= kPeerRequestsMax) {
         Result<PeerMessage> refused = fail(ErrorCode::kOverloaded, "this node has too much to do");
-        send(stream, from, reply_entry(entry.id(), refused));
+        send(*stream, reply_entry(entry.id(), refused));
       } else {
         scope_.spawn(answer(stream, service, from, entry.id(), message_of(entry)));
       }
@@ -181,24 +173,18 @@ class GrpcPeersImpl final : public GrpcPeers {
 
   Task<void> answer(std::shared_ptr<FrameStream> stream, PeerService service, NodeId from,
                     uint64_t id, PeerMessage request) {
-    ++inbound_[from].running;
+    ++running_[from];
     Result<PeerMessage> result = co_await dispatch(service, from, std::move(request));
-    --inbound_[from].running;
+    --running_[from];
     Blob body = result ? result->body : Blob();
     wire::Entry entry = reply_entry(id, result);
     if (!body.empty()) entry.set_body(std::string(body.view()));
-    send(stream, from, std::move(entry));
+    send(*stream, entry);
   }
 
-  void send(const std::shared_ptr<FrameStream>& stream, NodeId from, wire::Entry entry) {
-    (void)stream->append(entry);  // fails only when the caller is gone or far behind
-    Inbound& inbound = inbound_[from];
-    if (inbound.flush_posted || stopping_) return;
-    inbound.flush_posted = true;
-    options_.loop.post([this, stream, from] {
-      inbound_[from].flush_posted = false;
-      stream->flush();
-    });
+  static void send(FrameStream& stream, const wire::Entry& entry) {
+    (void)stream.append(entry);  // fails only when the caller is gone or far behind
+    stream.flush();
   }
 
   void on_bulk(NodeId from, BulkMessage request, std::function<void(BulkMessage)> reply) {
@@ -226,12 +212,13 @@ class GrpcPeersImpl final : public GrpcPeers {
   }
 
   PeersOptions options_;
+  Transport transport_;
   std::shared_ptr<const TlsMaterial> tls_;
   uint64_t secrets_change_ = 0, links_made_ = 0;
   size_t renewing_ = 0;  // connections with older secrets that are still there
   std::array<PeerHandler*, kServices> handlers_{};
   std::unordered_map<NodeId, std::unique_ptr<Link>> links_;
-  std::unordered_map<NodeId, Inbound> inbound_;
+  std::unordered_map<NodeId, size_t> running_;  // requests of each peer
   size_t bulk_running_ = 0;
   bool started_ = false, stopping_ = false, stopped_ = false;
   Scope scope_;

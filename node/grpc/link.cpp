@@ -54,7 +54,7 @@ void Link::set_address(Address address) {
     old->close();
     on_down(number, "its address changed", ~0ull);
   }
-  channels_ = open_channels(context_.loop, *context_.tls, peer_, address_, context_.protocol);
+  channels_ = context_.transport.dial(*context_.tls, peer_, address_, context_.protocol);
   ever_failed_ = false;
   backoff_ = kReconnectMin;
   last_wanted_ = context_.clock.now();
@@ -203,7 +203,7 @@ Task<Result<PeerMessage>> Link::stream_call(PeerService service, std::string hea
   uint64_t id = next_id_++;
   wire::Entry entry = make_entry(wire::Entry::REQUEST, id, service, std::move(head));
   CO_TRY_STATUS(stream_->append(entry));
-  flush_soon();
+  stream_->flush();
   Pending pending;
   pending_.emplace(id, &pending);
   bool answered = co_await pending.done.wait_until(context_.clock, deadline);
@@ -241,23 +241,10 @@ void Link::tell(PeerService service, std::string head) {
   if (state_ != State::kUp) return;
   last_wanted_ = context_.clock.now();
   wire::Entry entry = make_entry(wire::Entry::TELL, 0, service, std::move(head));
-  if (!stream_->append(entry) || tell_timer_ != 0 || flush_posted_) return;
+  if (!stream_->append(entry) || tell_timer_ != 0) return;
   tell_timer_ = context_.clock.schedule(context_.clock.after(kTellDelay), [this] {
     tell_timer_ = 0;
     if (stream_) stream_->flush();
-  });
-}
-
-// Once per turn of the loop, so that calls made in the same turn share a frame.
-void Link::flush_soon() {
-  if (flush_posted_) return;
-  flush_posted_ = true;
-  ++callers_;  // keeps this object until the post has run
-  idle_.reset();
-  context_.loop.post([this] {
-    flush_posted_ = false;
-    if (stream_) stream_->flush();
-    if (--callers_ == 0 && streams_open_ == 0) idle_.set();
   });
 }
 

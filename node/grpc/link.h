@@ -34,7 +34,7 @@ bool of_another_secret(std::string_view why);
 class Link {
  public:
   struct Context {
-    Loop& loop;
+    Transport& transport;
     Clock& clock;
     std::shared_ptr<const TlsMaterial> tls;
     NodeId self;
@@ -74,7 +74,6 @@ class Link {
   void on_down(uint64_t stream, std::string why, uint64_t sent_through);
   void fail_calls(const std::string& why, uint64_t sent_through);
   void schedule_reconnect();
-  void flush_soon();
   size_t in_flight() const { return pending_.size() + bulk_.size(); }
 
   Context context_;
@@ -94,7 +93,6 @@ class Link {
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, Pending*> pending_;
   std::unordered_set<BulkCall*> bulk_;
-  bool flush_posted_ = false;
   TimerId tell_timer_ = 0, reconnect_timer_ = 0;
   Event idle_;
   size_t callers_ = 0;

@@ -10,6 +10,7 @@
 #include "base/async/clock.h"
 #include "base/async/loop.h"
 #include "base/async/net.h"
+#include "base/async/task.h"
 #include "base/core/blob.h"
 #include "base/core/ids.h"
 #include "base/core/limits.h"
@@ -33,6 +34,7 @@ class FrameStream {
   // Queues an entry; it leaves with the next flush, or with the frame under way. kOverloaded above
   // kStreamQueueBytesMax.
   virtual Status append(const wire::Entry& entry) = 0;
+  // What is queued leaves within a few turns of the loop, with the entries that these turns add.
   virtual void flush() = 0;
   // Ends the stream; nothing queued is sure to leave. Its down() still comes.
   virtual void close() = 0;
@@ -67,8 +69,6 @@ class PeerChannels {
   virtual std::shared_ptr<BulkCall> call(BulkMessage request, Duration timeout,
                                          std::function<void(Result<BulkMessage>)> done) = 0;
 };
-std::unique_ptr<PeerChannels> open_channels(Loop& loop, const TlsMaterial& tls, NodeId peer,
-                                            const Address& address, uint32_t protocol);
 
 // What the listening side hands up.
 struct ServerEvents {
@@ -86,12 +86,29 @@ class PeerServer {
   // From now on handshakes use these, and nothing is taken from connections whose certificate they
   // do not trust: their streams end.
   virtual void renew(const TlsMaterial& tls) = 0;
-  // Ends every stream and call and waits for gRPC's callbacks: nothing is posted afterwards.
-  virtual void stop() = 0;
+  // Ends every stream and call, and waits until the loop has let go of their `stream` and `reply`.
+  // Call it before destruction.
+  virtual Task<void> stop() = 0;
 };
-// Errors: kUnavailable (the address cannot be bound).
-Result<std::unique_ptr<PeerServer>> start_peer_server(Loop& loop, const TlsMaterial& tls,
-                                                      const Address& listen, uint32_t protocol,
-                                                      ServerEvents events);
+
+class Poller;
+
+// gRPC for one node. It outlives its channels and its server.
+class Transport {
+ public:
+  explicit Transport(Loop& loop);
+  // REQUIRES: every stream is down, every bulk call is done, and the server has stopped.
+  ~Transport();
+
+  std::unique_ptr<PeerChannels> dial(const TlsMaterial& tls, NodeId peer, const Address& address,
+                                     uint32_t protocol);
+  // Errors: kUnavailable (the address cannot be bound).
+  Result<std::unique_ptr<PeerServer>> listen(const TlsMaterial& tls, const Address& address,
+                                             uint32_t protocol, ServerEvents events);
+
+ private:
+  Loop& loop_;
+  std::unique_ptr<Poller> poller_;
+};
 
 }  // namespace covey

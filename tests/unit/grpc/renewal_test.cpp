@@ -94,10 +94,11 @@ Task<void> stop(RenewingNode& a, RenewingNode& b) {
 // Dials `to` with these certificates; whether it was taken, and heard anything.
 struct Dial {
   std::atomic<bool> up{false}, down{false};
+  Transport transport;
   std::unique_ptr<PeerChannels> channels;
   std::shared_ptr<FrameStream> stream;
-  Dial(TestLoop& loop, const TlsMaterial& tls, RenewingNode& to) {
-    channels = open_channels(loop, tls, to.id(), to.address(), kPeerProtocol);
+  Dial(TestLoop& loop, const TlsMaterial& tls, RenewingNode& to) : transport(loop) {
+    channels = transport.dial(tls, to.id(), to.address(), kPeerProtocol);
     StreamEvents events;
     events.up = [this] { up = true; };
     events.frame = [](std::vector<wire::Entry>) {};
