@@ -54,7 +54,7 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   };
   options.may_archive = [this] { return !snapshots_ || snapshots_->may_archive(); };
   const bool unchecked = check_note_.begin_unchecked();
-  options.check = !unchecked, options.check_as_read = unchecked;
+  options.check = !unchecked, options.check_as_read = options.folds_later = unchecked;
   options.damaged = [this](const Error& error) { met_damage(error); };
   VerifierSettings verified;
   verified.interval = config_.metadata_check_interval;

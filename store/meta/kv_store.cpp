@@ -78,12 +78,15 @@ Task<Status> KvStore::open() {
   JournalRecovery recovery(files_);
   CO_TRY_STATUS(co_await recovery.load(position));
   const std::vector<JournalFile>& found = files_.closed();
+  // The writes of the start still need room in the tables.
+  const size_t kept_bytes_max =
+      options_.folds_later ? options_.table_bytes_max / 16 * 15 : options_.fold_bytes;
   for (size_t i = 0; i < found.size(); ++i) {
     std::function<void(uint64_t, WriteBatch)> sink = [this](uint64_t sequence, WriteBatch batch) {
       rows_.apply(std::move(batch), sequence);
     };
     CO_TRY_STATUS(co_await recovery.replay(i, std::move(sink)));
-    if (rows_.bytes() < options_.fold_bytes) continue;
+    if (rows_.bytes() < kept_bytes_max) continue;
     CO_TRY_STATUS(
         co_await rows_.fold_replayed({recovery.last_sequence(), found[i].header.generation}));
   }
@@ -103,6 +106,12 @@ Task<Status> KvStore::open() {
   }
   if (options_.damage) *options_.damage = recovery.damage();
   CO_TRY_STATUS(co_await journal_.start(last));
+  if (options_.folds_later && rows_.bytes() > 0) {
+    rows_.start_fold();
+    upkeep_.start_refill();
+    upkeep_.start_archiving();
+    co_return Status();
+  }
   Status folded = co_await rows_.fold_once();
   // A full disk still serves reads and deletes: the replayed rows stay in the table.
   if (!folded && !folded.is(ErrorCode::kNoSpace)) co_return folded;

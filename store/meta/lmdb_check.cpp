@@ -76,6 +76,7 @@ Status LmdbCheck::enter(uint64_t page) {
     if (read.node(i).key.size() != sizeof(uint64_t))
       return damaged(page, "a key of the free list has another length");
   ++(read.leaf ? tree.found.leaves : tree.found.branches);
+  if (!read.leaf) file_->prefetch(read, 0, read.nodes);
   stack_.push_back({std::move(read)});
   return {};
 }

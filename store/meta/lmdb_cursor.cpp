@@ -22,9 +22,10 @@ bool LmdbCursor::in_namespace(size_t level) const {
 }
 
 // REQUIRES: the Lmdb has paths.
-bool LmdbCursor::check_path(size_t level, std::string_view lmdb_key) {
-  Result<std::string> last =
-      lmdb_.paths_->check(level == 0 ? RowKind::kRoot : RowKind::kLong, lmdb_key);
+bool LmdbCursor::check_path(size_t level, std::string_view lmdb_key, bool walking) {
+  using Reason = LmdbPaths::Reason;
+  Result<std::string> last = lmdb_.paths_->check(level == 0 ? RowKind::kRoot : RowKind::kLong,
+                                                 lmdb_key, walking ? Reason::kWalk : Reason::kKey);
   if (last) checked_to_[level] = std::move(*last);
   if (!last) stop_at(last.error());
   return last.has_value();
@@ -35,7 +36,7 @@ int LmdbCursor::step(size_t level) {
   if (lmdb_.unchecked()) {
     const int rc = mdb_cursor_get(cursor, &at_, nullptr, MDB_GET_CURRENT);
     if (rc != MDB_SUCCESS) return rc;
-    if (view_of(at_) >= checked_to_[level] && !check_path(level, view_of(at_)))
+    if (view_of(at_) >= checked_to_[level] && !check_path(level, view_of(at_), true))
       return MDB_CORRUPTED;
   }
   return mdb_cursor_get(cursor, &at_, &data_, MDB_NEXT);
@@ -44,7 +45,7 @@ int LmdbCursor::step(size_t level) {
 int LmdbCursor::find(size_t level, std::string_view rest) {
   probe_ = name_space_[level];
   probe_.append(rest.substr(0, level == 0 ? kRootChunkBytes : kLongChunkBytes));
-  if (lmdb_.unchecked() && !check_path(level, probe_)) return MDB_CORRUPTED;
+  if (lmdb_.unchecked() && !check_path(level, probe_, false)) return MDB_CORRUPTED;
   if (probe_.empty()) return mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_FIRST);
   at_ = val_of(probe_);
   return mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_SET_RANGE);

@@ -37,7 +37,7 @@ class LmdbCursor final : public FoldCursor {
   void settle(size_t level, int rc, std::string_view rest);
   int find(size_t level, std::string_view rest);
   int step(size_t level);
-  bool check_path(size_t level, std::string_view lmdb_key);
+  bool check_path(size_t level, std::string_view lmdb_key, bool walking);
   bool in_namespace(size_t level) const;
   void corrupt(const char* how);
   void stop_at(Error error);

@@ -162,6 +162,13 @@ void LmdbFile::read_ahead() const {
     if (::pread(fd_, buffer.data(), buffer.size(), static_cast<off_t>(at)) <= 0) return;
 }
 
+void LmdbFile::prefetch(const LmdbPage& branch, size_t first_node, size_t count) const {
+  for (size_t i = first_node; i < std::min(first_node + count, branch.nodes); ++i)
+    if (const uint64_t page = branch.node(i).size; page < pages_)
+      (void)::posix_fadvise(fd_, static_cast<off_t>(page * state_.page_bytes),
+                            static_cast<off_t>(state_.page_bytes), POSIX_FADV_WILLNEED);
+}
+
 Result<LmdbPage> LmdbFile::page(uint64_t number, bool leaf) const {
   if (number < 2 || number > state_.last_page) return damaged(number, "there is no such page");
   LmdbPage page{number, std::vector<char>(state_.page_bytes), 0, leaf};

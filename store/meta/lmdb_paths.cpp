@@ -8,6 +8,8 @@ namespace covey {
 namespace {
 
 constexpr uint64_t kKeptPagesBytesMax = 2 * kMiB;
+// At every so many leaves, a walk asks for so many of those that follow.
+constexpr size_t kPrefetchEvery = 8, kPrefetchLeaves = 48;
 
 // The first node of a branch has no key.
 size_t first_key(const LmdbPage& page) { return page.leaf ? 0 : 1; }
@@ -46,7 +48,7 @@ Result<std::unique_ptr<LmdbPaths>> LmdbPaths::open(std::string file) {
 }
 
 void LmdbPaths::end() {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard alone(in_use_);
   needed_ = false;
   kept_.clear(), outline_ = {};
 }
@@ -56,23 +58,29 @@ Status LmdbPaths::damage() {
   return damage_;
 }
 
-Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key) {
-  const std::lock_guard lock(mutex_);
+Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key, Reason reason) {
+  const std::shared_lock shared(in_use_);
   if (!needed_) return std::string();
-  TRY_STATUS(damage_);
-  Result<std::string> last = check_around(kind, lmdb_key);
-  if (!last) damage_ = tl::unexpected(last.error());
+  TRY_STATUS(damage());
+  Result<std::string> last = check_around(kind, lmdb_key, reason);
+  if (last) return last;
+  const std::lock_guard lock(mutex_);
+  damage_ = tl::unexpected(last.error());
   return last;
 }
 
-Result<std::string> LmdbPaths::check_around(RowKind kind, std::string_view key) {
-  Path path{kind, outline_.trees[kind], {}};
+Result<std::string> LmdbPaths::check_around(RowKind kind, std::string_view key, Reason reason) {
+  Path path{kind, outline_.trees.at(kind), {}};
   if (path.tree.root == LmdbTree::kNoPage && path.tree.entries == 0) return std::string();
   if (path.tree.depth == 0 || path.tree.depth > kLmdbTreeLevelsMax)
     return file_->damaged(path.tree.root, "its tree has no possible depth");
   while (path.turns.size() < path.tree.depth) {
     TRY_STATUS(descend(path));
     path.turns.back().at = place_of(*path.turns.back().page, key);
+  }
+  if (reason == Reason::kWalk && path.turns.size() > 1) {
+    const Turn& above = path.turns[path.turns.size() - 2];
+    if (above.at % kPrefetchEvery == 0) file_->prefetch(*above.page, above.at + 1, kPrefetchLeaves);
   }
   const LmdbPage& leaf = *path.turns.back().page;
   const size_t at = path.turns.back().at;
@@ -108,18 +116,25 @@ Status LmdbPaths::descend(Path& path) {
   const bool leaf = path.turns.size() + 1 == path.tree.depth;
   const uint64_t number =
       path.turns.empty() ? path.tree.root : path.turns.back().page->node(path.turns.back().at).size;
-  auto kept = kept_.find(number);
-  if (kept == kept_.end() || kept->second->leaf != leaf) {
-    if (number < outline_.other_pages.size() && outline_.other_pages[number])
-      return file_->damaged(number, "it is used twice, here as a page of a tree");
-    TRY(LmdbPage page, file_->page(number, leaf));
-    TRY_STATUS(check_rows(path.kind, page));
-    if (kept_.size() * page.bytes.size() >= kKeptPagesBytesMax) kept_.clear();
-    kept = kept_.insert_or_assign(number, std::make_shared<LmdbPage>(std::move(page))).first;
-  }
-  TRY_STATUS(check_bounds(path, *kept->second));
-  path.turns.push_back({kept->second});
+  TRY(std::shared_ptr<const LmdbPage> page, sound_page(path.kind, number, leaf));
+  TRY_STATUS(check_bounds(path, *page));
+  path.turns.push_back({std::move(page)});
   return {};
+}
+
+Result<std::shared_ptr<const LmdbPage>> LmdbPaths::sound_page(RowKind kind, uint64_t number,
+                                                              bool leaf) {
+  std::unique_lock lock(mutex_);
+  if (auto kept = kept_.find(number); kept != kept_.end() && kept->second->leaf == leaf)
+    return kept->second;
+  lock.unlock();
+  if (number < outline_.other_pages.size() && outline_.other_pages[number])
+    return file_->damaged(number, "it is used twice, here as a page of a tree");
+  TRY(LmdbPage page, file_->page(number, leaf));
+  TRY_STATUS(check_rows(kind, page));
+  lock.lock();
+  if (kept_.size() * page.bytes.size() >= kKeptPagesBytesMax) kept_.clear();
+  return kept_[number] = std::make_shared<LmdbPage>(std::move(page));
 }
 
 // Without the long values: each would be a read of its own.

@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,7 +32,9 @@ class LmdbPaths {
   // LMDB may then look the key up, write it, and step to the rows on both sides of it. Returns the
   // last key of its leaf: a cursor asks again before it steps on from that key or a later one.
   // Errors: kCorrupt, also for every key after the first damage.
-  Result<std::string> check(RowKind kind, std::string_view lmdb_key);
+  // kWalk: a cursor has come to the end of a leaf, so the next leaves are prefetched.
+  enum class Reason { kKey, kWalk };
+  Result<std::string> check(RowKind kind, std::string_view lmdb_key, Reason reason = Reason::kKey);
   // What check() has found.
   Status damage();
 
@@ -47,17 +50,20 @@ class LmdbPaths {
   };
 
   LmdbPaths(std::shared_ptr<const LmdbFile> file, LmdbCheck::Outline outline);
-  Result<std::string> check_around(RowKind kind, std::string_view key);
+  Result<std::string> check_around(RowKind kind, std::string_view key, Reason reason);
   Status check_beside(Path path, bool right);
   Status descend(Path& path);
+  Result<std::shared_ptr<const LmdbPage>> sound_page(RowKind kind, uint64_t number, bool leaf);
   Status check_rows(RowKind kind, const LmdbPage& page) const;
   Status check_bounds(const Path& path, const LmdbPage& page) const;
   Status check_long_value(RowKind kind, const LmdbPage& leaf, size_t i) const;
 
   const std::shared_ptr<const LmdbFile> file_;
   std::atomic<bool> needed_ = true;
-  std::mutex mutex_;  // for all below
+  std::shared_mutex in_use_;  // every check shares it, and end() takes it
   LmdbCheck::Outline outline_;
+  // For all below. Nobody reads the disk under it: a fold would keep the loop waiting.
+  std::mutex mutex_;
   std::map<uint64_t, std::shared_ptr<const LmdbPage>> kept_;  // pages that have passed
   Status damage_;
 };

@@ -40,6 +40,8 @@ struct KvOptions {
   bool check = false;
   // Instead, its pages are checked as they are read, until verify() has passed (lmdb_paths.h).
   bool check_as_read = false;
+  // The store serves before it has folded what it replayed. Each row may need a page from the disk.
+  bool folds_later = false;
 
   uint64_t journal_file_bytes = 16 * kMiB;
   size_t journal_files_max = 6;

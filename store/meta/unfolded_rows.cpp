@@ -63,7 +63,10 @@ void UnfoldedRows::start_fold_if_due() {
                             (no_more_files && files_.spares() <= 1 &&
                              journal_.held_bytes() > options_.journal_file_bytes) ||
                             journal_.held_bytes() > options_.journal_file_bytes * 5 / 2;
-  if (!due) return;
+  if (due) start_fold();
+}
+
+void UnfoldedRows::start_fold() {
   running_ = true;
   scope_.spawn(fold_in_background());
 }

@@ -44,6 +44,8 @@ class UnfoldedRows {
   Task<Status> fold_replayed(FoldPosition covered);
   void replayed(KvVersion last) { visible_ = last; }
   void start_fold_if_due();
+  // REQUIRES: no fold is under way.
+  void start_fold();
   // REQUIRES: no fold is under way. Errors: kNoSpace (tried again later), kIo.
   Task<Status> fold_once();
   // As Kv::fold.

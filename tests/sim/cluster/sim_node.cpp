@@ -50,6 +50,7 @@ Task<Status> Incarnation::open_metadata() {
   // A fold covers several of the smaller files.
   options.fold_bytes = node_.journal_file_bytes <= kFoldBytes ? 4 * kFoldBytes : kFoldBytes;
   options.batch_bytes_max = 64 * kKiB;
+  options.folds_later = node_.number % 2 == 0;
   options.fatal = [this](const Error& error) { disk_failed(error); };
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.dir));
   CO_TRY(kv_, co_await open_kv(std::move(options), runtime_, *target_));

@@ -70,6 +70,7 @@ void crash_and_check(SimKv& t, Run& run, Scope& scope) {
 
 void one_seed(uint64_t seed, int crashes) {
   SimKv t(seed);
+  t.options.folds_later = seed % 2 == 0;
   t.host.disk.faults.latency_max = std::chrono::microseconds(50);
   t.host.disk.faults.sync_latency = std::chrono::microseconds(300);
   REQUIRE(t.start().has_value());
@@ -100,6 +101,7 @@ TEST_CASE("a crash while it starts again loses nothing either") {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);
     SimKv t(seed);
+    t.options.folds_later = seed % 2 == 0;
     REQUIRE(t.start().has_value());
     Run run;
     for (int round = 0; round < 6; ++round) {

@@ -137,6 +137,26 @@ TEST_CASE("when no further journal file can be had those that are full are folde
   }
 }
 
+TEST_CASE("a store that folds later serves while its first fold takes an hour") {
+  SimKv t(5);
+  REQUIRE(t.start().has_value());
+  REQUIRE(t.loop.run(t.kv->write(one_put("before", "kept"))).has_value());
+  t.host.disk.crash();
+  t.stop();
+
+  Clock& clock = t.host.runtime().clock;
+  const TimePoint began = clock.now();
+  t.options.folds_later = true;
+  t.fold_pace = [&clock] { return clock.sleep(std::chrono::hours(1)); };
+  REQUIRE(t.start().has_value());
+  REQUIRE(t.loop.run(t.kv->write(one_put("after", "taken"))).has_value());
+  EXPECT(value_of(*t.kv, "before") == "kept");
+  EXPECT(clock.now() - began < std::chrono::seconds(1));
+  EXPECT(t.target->get("before").value() == std::nullopt);
+  t.loop.run_for(std::chrono::hours(2));
+  EXPECT(t.target->get("before").value() == "kept");
+}
+
 TEST_CASE("more than the queue takes is refused, not queued") {
   SimKv t(3);
   t.host.disk.faults.sync_latency = std::chrono::seconds(1);

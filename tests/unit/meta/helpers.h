@@ -58,6 +58,7 @@ struct SimKv {
     uint64_t crashes = host.disk.crashes();
     auto dead = [this, crashes] { return host.disk.crashes() != crashes; };
     target = std::make_unique<MemoryTarget>(loop, rows, dead);
+    target->pace = fold_pace;
     KvOptions copy = options;
     auto opened = loop.run(open_kv(std::move(copy), host.runtime(), *target));
     if (!opened) return tl::unexpected<Error>(opened.error());
@@ -75,6 +76,7 @@ struct SimKv {
   SimHost host;
   KvOptions options;
   MemoryRows rows;
+  std::function<Task<void>()> fold_pace;
   std::unique_ptr<MemoryTarget> target;
   std::unique_ptr<Kv> kv;
   int fatal_calls = 0;
