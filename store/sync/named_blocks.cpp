@@ -8,7 +8,7 @@
 namespace covey {
 namespace {
 
-constexpr size_t kNamingRowsAtOnce = 512;
+constexpr size_t kNamingRowsAtOnce = 64;  // every dozen may be a page that the disk has to bring
 constexpr size_t kBlocksAtOnce = 8192;
 
 template <class Extents>

@@ -14,7 +14,9 @@
 namespace covey {
 
 inline constexpr size_t kSyncPageRows = 2048;  // in one comparison
-inline constexpr size_t kSyncWalkRows = 1024;  // walked without letting others run
+// Walked without letting others run. Few, since every dozen may be a page that the disk has to
+// bring.
+inline constexpr size_t kSyncWalkRows = 64;
 
 class OwnRows {
  public:

@@ -17,7 +17,21 @@ constexpr Duration kStep = std::chrono::seconds(5);
 constexpr Duration kBlocksStep = std::chrono::seconds(8);
 constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests first
 
+constexpr int64_t kObjectsPerPause = 100'000, kPausesMax = 12;
+
+// 0 while they are not counted.
+int64_t objects_in(UsageRows& usage, PartitionId partition) {
+  int64_t objects = 0;
+  if (const auto buckets = usage.of(partition))
+    for (const auto& [bucket, used] : *buckets) objects += used.objects;
+  return objects;
+}
+
 }  // namespace
+
+Duration comparison_pause(Duration usual, int64_t objects) {
+  return usual * std::clamp<int64_t>(objects / kObjectsPerPause, 1, kPausesMax);
+}
 
 Resync::Resync(Runtime runtime, Kv& kv, RowSync& rows, RegisterService& registers,
                ControlStore& control, const Topology& topology, ResyncSettings settings)
@@ -163,7 +177,8 @@ void Resync::follow_time() {
   for (auto& [partition, state] : states_) {
     if (state.running) continue;  // `compared` is about to be set
     const Duration age = now - state.compared;
-    if (age >= settings_.every || (state.reconnected && age >= settings_.after_reconnect))
+    if (age >= comparison_pause(settings_.every, state.objects) ||
+        (state.reconnected && age >= settings_.after_reconnect))
       state.due = true;
   }
 }
@@ -301,6 +316,7 @@ Task<void> Resync::work(PartitionId partition) {
   if (!caught_up) state.due = true;
   if (!caught_up) state.not_before = runtime_.clock.after(settings_.retry);
   if (caught_up) state.compared = runtime_.clock.now();
+  state.objects = objects_in(registers_.acceptor().usage(), partition);
 }
 
 Task<void> Resync::purge_left() {

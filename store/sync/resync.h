@@ -34,6 +34,10 @@ struct ResyncSettings {
   Duration purge_after = std::chrono::seconds(60);
 };
 
+// The time between two comparisons of a partition with so many objects. A comparison reads all its
+// rows, so a node with millions would do little else at the usual pace.
+Duration comparison_pause(Duration usual, int64_t objects);
+
 class Resync {
  public:
   // Everything outlives it.
@@ -73,7 +77,8 @@ class Resync {
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
-    TimePoint compared;  // with all replicas
+    TimePoint compared;   // with all replicas
+    int64_t objects = 0;  // at that time
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();

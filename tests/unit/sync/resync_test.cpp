@@ -65,6 +65,14 @@ TEST_CASE("a node that returns is behind until it has compared every partition")
   EXPECT(c.blocks_compared == static_cast<int>(kTestPartitions));
 }
 
+TEST_CASE("a partition with many objects is compared less often, but every two hours") {
+  using std::chrono::minutes;
+  EXPECT(comparison_pause(minutes(10), 0) == minutes(10));
+  EXPECT(comparison_pause(minutes(10), 199'999) == minutes(10));
+  EXPECT(comparison_pause(minutes(10), 300'000) == minutes(30));
+  EXPECT(comparison_pause(minutes(10), 50'000'000) == minutes(120));
+}
+
 TEST_CASE("without a quorum a node stays behind; when a peer comes back it compares at once") {
   Watched c;
   c.crash(2);
