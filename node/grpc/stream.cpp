@@ -7,6 +7,8 @@ namespace {
 
 // A frame waits for so many turns of the loop, and takes along the entries that these add.
 constexpr int kFrameTurns = 4;
+// Long turns bring enough entries, or belong to background work that must not delay a frame.
+constexpr auto kFrameWaitMax = std::chrono::microseconds(500);
 
 }  // namespace
 
@@ -56,13 +58,15 @@ uint64_t FrameQueue::sent_through() {
 }
 
 void Stream::flush() {
-  if (!std::exchange(flush_posted_, true)) write_after(kFrameTurns);
+  if (flush_due_) return;
+  flush_due_ = std::chrono::steady_clock::now() + kFrameWaitMax;
+  write_after(kFrameTurns);
 }
 
 void Stream::write_after(int turns) {
   loop_.post([this, self = shared_from_this(), turns] {
-    if (turns > 1) return write_after(turns - 1);
-    flush_posted_ = false;
+    if (turns > 1 && std::chrono::steady_clock::now() < *flush_due_) return write_after(turns - 1);
+    flush_due_.reset();
     if (auto batch = next_write()) poller_.start_here(call_.get(), std::move(batch));
   });
 }

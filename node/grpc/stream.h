@@ -1,9 +1,11 @@
 // Stream: one end of a long-lived call that carries frames both ways.
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -67,7 +69,7 @@ class Stream : public FrameStream, public std::enable_shared_from_this<Stream> {
   // Null: nothing is to be written now.
   std::unique_ptr<Batch> next_write();
 
-  bool flush_posted_ = false;  // loop thread only
+  std::optional<std::chrono::steady_clock::time_point> flush_due_;  // loop thread only
 };
 
 }  // namespace covey
