@@ -8,6 +8,7 @@
 #include "node/link/home_sender.h"
 #include "node/live_config.h"
 #include "node/web_fetch.h"
+#include "s3gw/auth/auth.h"
 #include "s3gw/events/service.h"
 #include "s3gw/iam/oidc.h"
 #include "s3gw/iam/service.h"
@@ -88,6 +89,7 @@ Status S3Endpoint::listen() {
   TRY(auto tls, load_tls(deps_.config));
   http_.set_tls(std::move(tls));
   http_.set_clock(deps_.runtime.clock);
+  http_.spread(deps_.config.gateway_loops, prepare_signature);
   return http_.listen(*parse_listen(deps_.config.listen_s3));
 }
 

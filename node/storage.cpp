@@ -57,6 +57,7 @@ Storage::~Storage() { CHECK(scope_.running() == 0); }
 
 Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   SegmentOptions segments;
+  segments.reads_whole_blocks = config_.gateway_loops > 0;
   segments.dirs = config_.data_dirs;
   segments.slow_dirs = config_.slow_dirs;
   segments.evict_below_percent = tuning_.evict_below_percent;

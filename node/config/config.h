@@ -30,6 +30,9 @@ struct SettingWarning {
   std::string message;  // "covey.toml:7: ..."
 };
 
+// By the number of cores. A small box gets none: the changes of thread would only cost it time.
+uint64_t usual_gateway_loops();
+
 struct Config {
   std::string file;  // the path of the settings file
   std::vector<SettingWarning> warnings;
@@ -66,6 +69,7 @@ struct Config {
   std::chrono::seconds kms_cache = std::chrono::minutes(5);  // how long an opened key is used
 
   uint64_t memory_cap_bytes = 256ull << 20;
+  uint64_t gateway_loops = usual_gateway_loops();
   uint64_t disk_warning_percent = 90;
   std::string log_level = "info";
   std::string access_log = "off";  // "off", "errors", "writes", "all"

@@ -1,5 +1,6 @@
 // The table of settings: name, what is allowed, how it is stored.
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "base/core/private_url.h"
@@ -221,6 +222,7 @@ const std::vector<Setting>& settings() {
        duration(&Config::upload_expiry, 1h)},
       {"memory_cap", "a size of at least 64MiB, like \"256MiB\"",
        size(&Config::memory_cap_bytes, 64ull << 20)},
+      {"gateway_loops", "a number from 0 to 64, like 4", count(&Config::gateway_loops, 0, 64)},
       {"disk_warning", "a number of percent from 10 to 100, like 90",
        count(&Config::disk_warning_percent, 10, 100)},
       {"reclaim_delay", "a time of at least one second, like \"10m\"",
@@ -245,6 +247,11 @@ const Setting* find_setting(std::string_view name) {
   auto found = std::find_if(settings().begin(), settings().end(),
                             [name](const Setting& one) { return one.name == name; });
   return found == settings().end() ? nullptr : &*found;
+}
+
+uint64_t usual_gateway_loops() {
+  const uint64_t cores = std::thread::hardware_concurrency();
+  return cores < 8 ? 0 : std::min<uint64_t>(cores / 4, 8);
 }
 
 std::vector<std::string_view> changed_settings(const Config& before, const Config& after) {

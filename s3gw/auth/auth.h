@@ -101,6 +101,9 @@ std::string aws_uri_encode(std::string_view text, bool keep_slash);
 // none.
 std::string named_access_key(const HttpRequest& request);
 
+// Sets `signed_digest`, which spares authenticate() a part of its work. Any thread.
+void prepare_signature(HttpRequest& request);
+
 // Anonymous when the request carries no credentials at all. Looks at headers and query only; the
 // body is checked by the source that open_body() returns.
 Result<Authenticated> authenticate(const HttpRequest& request, const Users& users,

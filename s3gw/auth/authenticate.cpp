@@ -321,14 +321,21 @@ std::vector<std::string> other_hosts(std::string_view host) {
 // REQUIRES: out.scope, date and signing_key are set.
 Status check_signature(const HttpRequest& request, const Claim& claim, const QueryParams& params,
                        std::string_view payload, Authenticated& out) {
-  auto matches = [&](std::string_view query, std::string_view host) -> Result<bool> {
-    TRY(std::string canonical, canonical_request(request, claim, query, payload, host));
+  auto signs = [&](std::string_view digest) {
     std::string to_sign(sigv4::kAlgorithm);
     to_sign.append("\n").append(out.date).append("\n").append(out.scope).append("\n");
-    to_sign.append(sigv4::sha256_hex(canonical));
+    to_sign.append(digest);
     out.seed_signature = sigv4::hmac_hex(out.signing_key, to_sign);
     return sigv4::equal(out.seed_signature, claim.signature);
   };
+  auto matches = [&](std::string_view query, std::string_view host) -> Result<bool> {
+    TRY(std::string canonical, canonical_request(request, claim, query, payload, host));
+    return signs(sigv4::sha256_hex(canonical));
+  };
+  // The digest covers the payload that the header names. Other services hash their body instead.
+  const bool prepared =
+      !request.signed_digest.empty() && request.header("x-amz-content-sha256") == payload;
+  if (prepared && signs(request.signed_digest)) return {};
   const std::string sorted = canonical_query(params, RepeatedValues::kSorted);
   TRY(bool good, matches(sorted, {}));
   if (good) return {};
@@ -371,6 +378,20 @@ std::string named_access_key(const HttpRequest& request) {
   if (name.empty()) name = value_behind(query, "X-Amz-Credential=", "/%&");
   if (name.empty()) name = value_behind(query, "AWSAccessKeyId=", "&");
   return std::string(name);
+}
+
+void prepare_signature(HttpRequest& request) {
+  const auto authorization = request.header("authorization");
+  const auto payload = request.header("x-amz-content-sha256");
+  if (!authorization || !payload) return;
+  const size_t mark = request.target.find('?');
+  Result<QueryParams> params;
+  if (mark != std::string::npos) params = parse_query(request.target.substr(mark + 1));
+  const Result<Claim> claim = header_claim(request, *authorization);
+  if (!params || !claim || !check_signed_headers(request, *claim)) return;
+  const std::string query = canonical_query(*params, RepeatedValues::kSorted);
+  if (auto canonical = canonical_request(request, *claim, query, *payload, {}))
+    request.signed_digest = sigv4::sha256_hex(*canonical);
 }
 
 Result<Authenticated> authenticate(const HttpRequest& request, const Users& users,

@@ -58,15 +58,12 @@ struct TlsWrite {
 
 }  // namespace
 
-HttpConnection::HttpConnection(HttpHost& host,
-                               std::unique_ptr<uv_stream_t, void (*)(uv_stream_t*)> stream,
-                               std::string remote, std::shared_ptr<TlsContext> tls)
+HttpConnection::HttpConnection(HttpHost& host, Socket stream, std::string remote,
+                               std::shared_ptr<TlsContext> tls)
     : host_(host), stream_(std::move(stream)), remote_(std::move(remote)) {
   stream_->data = this;
   if (tls) tls_ = std::make_unique<TlsSession>(std::move(tls));
 }
-
-HttpConnection::~HttpConnection() = default;
 
 void HttpConnection::open() {
   keep_ = shared_from_this();
@@ -82,6 +79,13 @@ void HttpConnection::enter(Phase phase, Duration limit) {
 
 void HttpConnection::read_on() {
   if (reading_on_ || peer_ended_ || phase_ == Phase::kClosed) return;
+  auto on_read = [](uv_stream_t* stream, ssize_t size, const uv_buf_t* buf) {
+    auto& self = *static_cast<HttpConnection*>(stream->data);
+    std::shared_ptr<HttpConnection> alive = self.shared_from_this();
+    if (size < 0) return size == UV_EOF ? self.peer_ended() : self.close();
+    if (size > 0) self.received({buf->base, static_cast<size_t>(size)});
+    self.block_ = Blob();
+  };
   reading_on_ = uv_read_start(stream_.get(), on_alloc, on_read) == 0;
 }
 
@@ -104,14 +108,6 @@ void HttpConnection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buf) {
   const auto bytes = std::make_shared_for_overwrite<char[]>(size);
   self.block_ = Blob(bytes, {bytes.get(), size});
   *buf = uv_buf_init(bytes.get(), static_cast<unsigned>(size));
-}
-
-void HttpConnection::on_read(uv_stream_t* stream, ssize_t size, const uv_buf_t* buf) {
-  auto& self = *static_cast<HttpConnection*>(stream->data);
-  std::shared_ptr<HttpConnection> alive = self.shared_from_this();
-  if (size < 0) return size == UV_EOF ? self.peer_ended() : self.close();
-  if (size > 0) self.received({buf->base, static_cast<size_t>(size)});
-  self.block_ = Blob();
 }
 
 void HttpConnection::received(std::string_view bytes) {
@@ -163,8 +159,14 @@ void HttpConnection::take(std::string_view plain) {
       break;
     HttpParser::State before = parser_.state();
     bytes.remove_prefix(parser_.feed(bytes, *this));
-    if (parser_.state() == HttpParser::State::kFailed)
-      return refuse(parser_.refuse_status(), parser_.refuse_why());
+    if (parser_.state() == HttpParser::State::kFailed) {
+      if (phase_ != Phase::kAnswering)
+        return host_.start(
+            refuse(shared_from_this(), parser_.refuse_status(), std::string(parser_.refuse_why())));
+      // The body's framing is bad: the handler hears of it and answers.
+      close_after_ = true;
+      return body_arrived_.set();
+    }
     if (before == HttpParser::State::kHead) {
       if (parser_.state() == HttpParser::State::kHead) {
         if (phase_ == Phase::kIdle && parser_.head_begun())
@@ -201,6 +203,12 @@ void HttpConnection::on_body(std::string_view piece) {
   continue_sent_ = true;  // the client did not wait
   body_.push(piece, block_);
   if (body_.room() == 0) hold_back();
+}
+
+HttpConnection::BodyState HttpConnection::body_state() const {
+  if (!continue_sent_) return BodyState::kAwaited;
+  if (!body_.empty()) return BodyState::kReady;
+  return parser_.state() == HttpParser::State::kDone ? BodyState::kTaken : BodyState::kAwaited;
 }
 
 Task<Result<Blob>> HttpConnection::next(size_t max_bytes) {
@@ -240,7 +248,7 @@ Task<Result<Blob>> HttpConnection::next(size_t max_bytes) {
 Task<void> HttpConnection::answer(std::shared_ptr<HttpConnection> self) {
   report_.transfer = {};
   report_.transfer.began = host_.loop().now();
-  HttpResponse response = co_await host_.handler().handle(parser_.request());
+  HttpResponse response = co_await host_.handle(*this, parser_.request());
   enter(Phase::kAnswering, host_.limits().write_stall);
   if (!may_keep_alive(parser_, continue_sent_, body_pace_.received())) close_after_ = true;
   if (response.close) close_after_ = true;
@@ -259,7 +267,7 @@ Task<void> HttpConnection::answer(std::shared_ptr<HttpConnection> self) {
 Task<bool> HttpConnection::send_response(HttpResponse response) {
   Framing framing;
   int status = response.status;
-  bool bodyless = status == 204 || status == 304 || status < 200;
+  bool bodyless = is_bodyless(status);
   framing.head_only = parser_.request().method == "HEAD" || bodyless;
   bool http_1_0 = parser_.http_1_0();
   Blob first = response.body;
@@ -268,8 +276,8 @@ Task<bool> HttpConnection::send_response(HttpResponse response) {
     if (!piece) {  // nothing was promised yet
       log_warn("{} {}: {}", parser_.request().method, path_of(parser_.request()),
                to_string(piece.error()));
-      response = host_.handler().refuse(parser_.request(), 503,
-                                        "The data cannot be read now. Please try again.");
+      response = co_await host_.refuse(parser_.request(), 503,
+                                       "The data cannot be read now. Please try again.");
       if (!report_.has_report()) report_.replace(std::move(response.report));
       first = response.body;
       framing.content_length = static_cast<int64_t>(first.size());
@@ -439,15 +447,12 @@ Task<void> HttpConnection::drain(std::shared_ptr<HttpConnection> self) {
   next_request();
 }
 
-void HttpConnection::refuse(int status, std::string_view why) {
-  if (phase_ == Phase::kAnswering) {
-    // The body's framing is bad: the handler hears of it and answers.
-    close_after_ = true;
-    body_arrived_.set();
-    return;
-  }
+Task<void> HttpConnection::refuse(std::shared_ptr<HttpConnection> self, int status,
+                                  std::string why) {
+  hold_back();
+  enter(Phase::kRefusing, host_.limits().write_stall);
   parser_.request().remote = remote_;
-  HttpResponse response = host_.handler().refuse(parser_.request(), status, why);
+  HttpResponse response = co_await host_.refuse(parser_.request(), status, std::move(why));
   Framing framing;
   framing.close = true;
   framing.content_length = static_cast<int64_t>(response.body.size());
@@ -456,7 +461,7 @@ void HttpConnection::refuse(int status, std::string_view why) {
   if (tls_) {
     tls_->send(bytes);
     send_tls_output();
-  } else {
+  } else if (phase_ != Phase::kClosed) {
     // A client whose buffer is full of our answers does not get this one.
     uv_buf_t out = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
     uv_try_write(stream_.get(), &out, 1);
@@ -510,7 +515,8 @@ void HttpConnection::check_time() {
     return;
   }
   if (now < deadline_) return;
-  if (phase_ == Phase::kHead) return refuse(408, "the head of the request came too slowly");
+  if (phase_ == Phase::kHead)
+    return host_.start(refuse(shared_from_this(), 408, "the head of the request came too slowly"));
   close();
 }
 

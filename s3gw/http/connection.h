@@ -8,6 +8,7 @@
 
 #include <uv.h>
 
+#include <atomic>
 #include <coroutine>
 #include <memory>
 #include <string>
@@ -33,9 +34,11 @@ class HttpHost {
  public:
   virtual ~HttpHost() = default;
   virtual UvLoop& loop() = 0;
-  virtual HttpHandler& handler() = 0;
+  // As those of HttpHandler.
+  virtual Task<HttpResponse> handle(HttpConnection& connection, HttpRequest& request) = 0;
+  virtual Task<HttpResponse> refuse(HttpRequest& request, int status, std::string why) = 0;
   virtual const HttpLimits& limits() const = 0;
-  virtual bool draining() const = 0;
+  virtual bool draining() const = 0;  // any thread
   virtual std::string_view date() = 0;
   // Starts the coroutine that answers the connection's request.
   virtual void start(Task<void> task) = 0;
@@ -46,10 +49,10 @@ class HttpConnection : private HttpParser::BodySink,
                        private HttpBody,
                        public std::enable_shared_from_this<HttpConnection> {
  public:
-  // `stream` is an accepted uv_tcp_t or uv_pipe_t, owned from here on.
-  HttpConnection(HttpHost& host, std::unique_ptr<uv_stream_t, void (*)(uv_stream_t*)> stream,
-                 std::string remote, std::shared_ptr<TlsContext> tls);
-  ~HttpConnection() override;
+  // An accepted uv_tcp_t or uv_pipe_t.
+  using Socket = std::unique_ptr<uv_stream_t, void (*)(uv_stream_t*)>;
+  HttpConnection(HttpHost& host, Socket stream, std::string remote,
+                 std::shared_ptr<TlsContext> tls);
 
   void open();
   // Once a second: ends what took too long.
@@ -58,11 +61,14 @@ class HttpConnection : private HttpParser::BodySink,
   bool idle() const { return phase_ == Phase::kIdle; }
   void close();
 
+  // What the handler's next read of the body would do: wait, return a piece, or find the end.
+  enum class BodyState { kAwaited, kReady, kTaken };
+  BodyState body_state() const;
+
  private:
-  enum class Phase { kIdle, kHead, kAnswering, kLingering, kClosed };
+  enum class Phase { kIdle, kHead, kAnswering, kRefusing, kLingering, kClosed };
 
   static void on_alloc(uv_handle_t* handle, size_t suggested, uv_buf_t* buf);
-  static void on_read(uv_stream_t* stream, ssize_t size, const uv_buf_t* buf);
 
   void received(std::string_view bytes);
   void take(std::string_view plain);  // through the parser, as far as it goes now
@@ -70,6 +76,7 @@ class HttpConnection : private HttpParser::BodySink,
   void peer_ended();
   void on_body(std::string_view piece) override;
   Task<Result<Blob>> next(size_t max_bytes) override;
+  // Any thread.
   bool ending() const override { return broken_ || peer_ended_ || host_.draining(); }
 
   Task<void> answer(std::shared_ptr<HttpConnection> self);
@@ -79,14 +86,14 @@ class HttpConnection : private HttpParser::BodySink,
   Task<bool> send(std::vector<Blob> pieces);
   void next_request();
   void linger();
-  void refuse(int status, std::string_view why);
+  Task<void> refuse(std::shared_ptr<HttpConnection> self, int status, std::string why);
   void send_tls_output();
   void read_on();
   void hold_back();
   void enter(Phase phase, Duration limit);
 
   HttpHost& host_;
-  std::unique_ptr<uv_stream_t, void (*)(uv_stream_t*)> stream_;
+  Socket stream_;
   std::shared_ptr<HttpConnection> keep_;  // while the socket is open
   std::string remote_;
   std::unique_ptr<TlsSession> tls_;
@@ -101,7 +108,8 @@ class HttpConnection : private HttpParser::BodySink,
   BodyPace body_pace_;
   Event body_arrived_;
   bool body_wanted_ = false, body_late_ = false;
-  bool reading_on_ = false, peer_ended_ = false, continue_sent_ = false, broken_ = false;
+  bool reading_on_ = false, continue_sent_ = false;
+  std::atomic<bool> peer_ended_ = false, broken_ = false;
   bool close_after_ = false, writing_ = false;
   AnswerReport report_;  // of the answer under way
 };

@@ -44,6 +44,8 @@ struct HttpRequest {
   std::string_view tls_version;  // "1.2", "1.3"; empty without TLS
   std::string remote;            // "192.0.2.7:40312"; "uid 1000" on a Unix socket
   HttpBody* body = nullptr;      // never null while a handler runs
+  // The digest of what the client has signed, if another loop has computed it ahead; else empty.
+  std::string signed_digest;
 
   // The first header of that (lower-case) name.
   std::optional<std::string_view> header(std::string_view name) const;

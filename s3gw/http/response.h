@@ -25,4 +25,6 @@ struct Framing {
 std::string format_head(const HttpResponse& response, const Framing& framing,
                         std::string_view date);
 
+inline bool is_bodyless(int status) { return status == 204 || status == 304 || status < 200; }
+
 }  // namespace covey

@@ -1,15 +1,18 @@
 #include "s3gw/http/server.h"
 
+#include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 
 #include "base/core/log.h"
+#include "s3gw/http/loop_thread.h"
 #include "s3gw/http/response.h"
 
 namespace covey {
@@ -17,17 +20,6 @@ namespace {
 
 constexpr int kBacklog = 1024;
 constexpr Duration kTick = std::chrono::seconds(1);
-
-template <class Handle>
-std::unique_ptr<uv_stream_t, void (*)(uv_stream_t*)> new_stream(uv_loop_t* loop,
-                                                                int (*init)(uv_loop_t*, Handle*)) {
-  auto* handle = new Handle;
-  init(loop, handle);
-  return {reinterpret_cast<uv_stream_t*>(handle),
-          [](uv_stream_t* s) { delete reinterpret_cast<Handle*>(s); }};
-}
-
-int pipe_init(uv_loop_t* loop, uv_pipe_t* pipe) { return uv_pipe_init(loop, pipe, 0); }
 
 std::string peer_of(uv_tcp_t* tcp) {
   sockaddr_storage from{};
@@ -76,11 +68,25 @@ struct HttpServer::Listener {
 };
 
 HttpServer::HttpServer(UvLoop& loop, HttpHandler& handler, HttpLimits limits)
-    : loop_(loop), handler_(handler), limits_(std::move(limits)) {}
+    : loop_(loop),
+      handler_(handler),
+      limits_(std::move(limits)),
+      here_(loop, handler, nullptr, limits_) {}
 
 HttpServer::~HttpServer() {
-  CHECK(connections_.empty());
   if (ticker_ != 0) loop_.cancel(ticker_);
+}
+
+void HttpServer::spread(size_t loops, const HttpRelay::Prepare& prepare) {
+  for (size_t i = 0; i < loops; ++i)
+    threads_.push_back(std::make_unique<HttpLoopThread>("gateway-" + std::to_string(i), loop_,
+                                                        handler_, limits_, prepare));
+}
+
+size_t HttpServer::connections() const {
+  size_t count = here_.count();
+  for (const auto& thread : threads_) count += thread->count();
+  return count;
 }
 
 Status HttpServer::listen(const Address& address) {
@@ -163,78 +169,63 @@ Status HttpServer::listen_unix(const std::string& path) {
   return {};
 }
 
+// libuv binds a socket to the loop that accepts it. So the loop that serves it gets a duplicate.
 void HttpServer::accept(Listener& listener) {
-  auto stream = listener.unix_socket ? new_stream<uv_pipe_t>(loop_.uv(), pipe_init)
-                                     : new_stream<uv_tcp_t>(loop_.uv(), uv_tcp_init);
-  auto drop = [](std::unique_ptr<uv_stream_t, void (*)(uv_stream_t*)> unwanted) {
-    uv_close(reinterpret_cast<uv_handle_t*>(unwanted.release()), Listener::free_on_close);
-  };
-  if (uv_accept(listener.handle, stream.get()) != 0) return drop(std::move(stream));
-  std::string remote;
+  const UvHandle<uv_any_handle> accepted(new uv_any_handle);
   if (listener.unix_socket) {
-    remote = user_of(reinterpret_cast<uv_handle_t*>(stream.get()));
+    uv_pipe_init(loop_.uv(), &accepted->pipe, 0);
   } else {
-    auto* tcp = reinterpret_cast<uv_tcp_t*>(stream.get());
-    uv_tcp_nodelay(tcp, 1);
-    remote = peer_of(tcp);
+    uv_tcp_init(loop_.uv(), &accepted->tcp);
   }
-  if (connections_.size() >= limits_.connections_max || draining_) {
-    if (!tls_) {
-      HttpRequest unread;
-      unread.remote = remote;
-      HttpResponse busy = handler_.refuse(unread, 503, "too many connections");
-      Framing framing;
-      framing.close = true;
-      framing.content_length = static_cast<int64_t>(busy.body.size());
-      std::string bytes = format_head(busy, framing, date());
-      bytes.append(busy.body.view());
-      uv_buf_t out = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
-      uv_try_write(stream.get(), &out, 1);
-      const TimePoint now = loop_.now();
-      const HttpTransfer transfer{now, busy.status, 0, busy.body.size(), now, true};
-      if (busy.counter) busy.counter->count(transfer);
-      if (busy.report) busy.report->sent(transfer);
-    }
-    return drop(std::move(stream));
+  uv_os_fd_t fd = -1;
+  if (uv_accept(listener.handle, &accepted->stream) != 0 || uv_fileno(&accepted->handle, &fd) != 0)
+    return;
+  if (!listener.unix_socket) uv_tcp_nodelay(&accepted->tcp, 1);
+  std::string remote = listener.unix_socket ? user_of(&accepted->handle) : peer_of(&accepted->tcp);
+  if (connections() >= limits_.connections_max) return turn_away(fd, std::move(remote));
+  const int kept = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
+  if (kept < 0) return turn_away(fd, std::move(remote));
+  if (listener.unix_socket || threads_.empty()) {
+    here_.expect();
+    return here_.add(kept, listener.unix_socket, std::move(remote),
+                     listener.unix_socket ? nullptr : tls_);
   }
-  auto connection =
-      std::make_shared<HttpConnection>(static_cast<HttpHost&>(*this), std::move(stream),
-                                       std::move(remote), listener.unix_socket ? nullptr : tls_);
-  connections_.insert(connection.get());
-  connection->open();
+  auto fewer = [](const auto& a, const auto& b) { return a->count() < b->count(); };
+  (*std::min_element(threads_.begin(), threads_.end(), fewer))->add(kept, std::move(remote), tls_);
+}
+
+void HttpServer::turn_away(int fd, std::string remote) {
+  if (tls_) return;
+  HttpRequest unread;
+  unread.remote = std::move(remote);
+  HttpResponse busy = handler_.refuse(unread, 503, "too many connections");
+  Framing framing;
+  framing.close = true;
+  framing.content_length = static_cast<int64_t>(busy.body.size());
+  std::string bytes = format_head(busy, framing, here_.date());
+  bytes.append(busy.body.view());
+  (void)::send(fd, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  const TimePoint now = loop_.now();
+  const HttpTransfer transfer{now, busy.status, 0, busy.body.size(), now, true};
+  if (busy.counter) busy.counter->count(transfer);
+  if (busy.report) busy.report->sent(transfer);
 }
 
 void HttpServer::tick() {
-  std::vector<std::shared_ptr<HttpConnection>> all;  // closing one changes the set
-  all.reserve(connections_.size());
-  for (HttpConnection* connection : connections_) all.push_back(connection->shared_from_this());
-  for (const auto& connection : all) connection->check_time();
-  ticker_ = loop_.schedule(loop_.after(kTick), [this] { tick(); });
-}
-
-std::string_view HttpServer::date() {
-  WallTime now = clock_->wall_now();
-  if (now.ms / 1000 != date_second_) {
-    date_second_ = now.ms / 1000;
-    date_ = http_date(now);
-  }
-  return date_;
+  HttpTick tick{.hurried = limits_.hurried && limits_.hurried()};
+  if (clock_ != &loop_) tick.clock_ahead_ms = clock_->wall_now().ms - loop_.wall_now().ms;
+  here_.tick(tick);
+  for (const auto& thread : threads_) thread->tick(tick);
+  ticker_ = loop_.schedule(loop_.after(kTick), [this] { this->tick(); });
 }
 
 Task<void> HttpServer::stop(TimePoint deadline) {
-  draining_ = true;
   listeners_.clear();
-  while (!connections_.empty()) {
-    std::vector<std::shared_ptr<HttpConnection>> all;
-    for (HttpConnection* connection : connections_) all.push_back(connection->shared_from_this());
-    bool late = loop_.now() >= deadline;
-    for (const auto& connection : all) {
-      if (late || connection->idle()) connection->close();
-    }
-    all.clear();
-    if (!connections_.empty()) co_await loop_.sleep(std::chrono::milliseconds(20));
-  }
-  co_await scope_.join();
+  Scope stopping;
+  for (const auto& thread : threads_) stopping.spawn(thread->stop(deadline));
+  co_await here_.stop(deadline);
+  co_await stopping.join();
+  threads_.clear();
 }
 
 }  // namespace covey

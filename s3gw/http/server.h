@@ -3,21 +3,26 @@
 
 #include <memory>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
 #include "base/async/net.h"
 #include "base/async/scope.h"
-#include "s3gw/http/connection.h"
+#include "s3gw/http/connections.h"
 
 namespace covey {
 
-class HttpServer : private HttpHost {
+class HttpLoopThread;
+
+class HttpServer {
  public:
   // Everything outlives it. Loop thread only, the destructor too.
   HttpServer(UvLoop& loop, HttpHandler& handler, HttpLimits limits = {});
   // REQUIRES: stop() has completed, or nothing was ever listened on.
-  ~HttpServer() override;
+  ~HttpServer();
+
+  // So many further loops serve the TCP connections, and each new one goes to the loop with the
+  // fewest. The handler still runs on this loop only. REQUIRES: nothing is listened on yet.
+  void spread(size_t loops, const HttpRelay::Prepare& prepare);
 
   // Numeric address; port 0 takes a free one (see port()). Errors: kInvalid (bad address),
   // kAlreadyExists (in use).
@@ -33,7 +38,7 @@ class HttpServer : private HttpHost {
   // What answers are dated by; else the loop's. It outlives this object.
   void set_clock(const Clock& clock) { clock_ = &clock; }
 
-  size_t connections() const { return connections_.size(); }
+  size_t connections() const;
 
   // No new connections or requests; what is under way may finish until the deadline, then it is cut
   // off.
@@ -41,15 +46,8 @@ class HttpServer : private HttpHost {
 
  private:
   struct Listener;
-  UvLoop& loop() override { return loop_; }
-  HttpHandler& handler() override { return handler_; }
-  const HttpLimits& limits() const override { return limits_; }
-  bool draining() const override { return draining_; }
-  std::string_view date() override;
-  void start(Task<void> task) override { scope_.spawn(std::move(task)); }
-  void closed(HttpConnection& connection) override { connections_.erase(&connection); }
-
   void accept(Listener& listener);
+  void turn_away(int fd, std::string remote);
   void tick();
 
   UvLoop& loop_;
@@ -58,13 +56,10 @@ class HttpServer : private HttpHost {
   HttpLimits limits_;
   std::shared_ptr<TlsContext> tls_;
   std::vector<std::unique_ptr<Listener>> listeners_;
-  std::unordered_set<HttpConnection*> connections_;
-  Scope scope_;
+  HttpConnections here_;
+  std::vector<std::unique_ptr<HttpLoopThread>> threads_;
   TimerId ticker_ = 0;
-  int64_t date_second_ = -1;
-  std::string date_;
   uint16_t port_ = 0;
-  bool draining_ = false;
 };
 
 }  // namespace covey

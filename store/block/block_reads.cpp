@@ -37,6 +37,7 @@ BlockReads::BlockReads(Runtime runtime, Scope& scope, Peers& peers, const Topolo
       repairs_(repairs) {}
 
 uint32_t BlockReads::read_step(PartitionId home, BlockId id) const {
+  if (segments_.options().reads_whole_blocks) return kBlockBytesMax;
   const bool ours = coverage_.is_possible() ? segments_.index().has({home, id})
                                             : replicas_of(topology_, home).self_in;
   return ours ? kLocalReadBytes : static_cast<uint32_t>(kBlockBytesMax);

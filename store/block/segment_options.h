@@ -27,6 +27,9 @@ struct SegmentOptions {
   uint64_t segment_bytes = kSegmentBytes;  // a multiple of kDirectAlign
   // A write of at least this size begins and ends at multiples of kDirectAlign.
   size_t align_from_bytes = kDirectBytesMin;
+  // A client's read takes a whole block at once. Other threads then read and decrypt it, where the
+  // loop would do so with smaller pieces.
+  bool reads_whole_blocks = false;
   // While less of a fast disk is free, bodies go from there to the slow ones.
   uint64_t evict_below_percent = 20;
   // When a file was last written, for segments from before there was a slow folder. 0: not known.

@@ -107,6 +107,7 @@ class SegmentStore {
   // compaction then frees the space.
   Task<Result<bool>> evict_one() { return eviction_.evict_one(); }
 
+  const SegmentOptions& options() const { return options_; }
   const std::vector<std::string>& dirs() const { return options_.dirs; }
   bool has_slow_dirs() const { return tiers_.has_slow(); }
   Tier tier_of(size_t dir) const { return options_.tier_of(dir); }

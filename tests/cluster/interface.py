@@ -52,6 +52,7 @@ VALUES = {
     "kms_cache": ['"1s"', '"5m"', '"24h"'],
     "upload_expiry": ['"1h"', '"7d"'],
     "memory_cap": ['"64MiB"', "67108864", '"256MiB"'],
+    "gateway_loops": ["0", "4", "64"],
     "disk_warning": ["10", "90", "100"],
     "reclaim_delay": ['"1s"', '"10m"'],
     "lifecycle_day": ['"1s"', '"24h"'],

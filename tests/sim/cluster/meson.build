@@ -4,7 +4,7 @@ cluster_sim_sources = files('at_rest.cpp', 'available_load.cpp', 'bodies.cpp', '
   'old_buckets.cpp', 'old_line.cpp', 'operator.cpp', 'placement.cpp', 'recovery.cpp', 'seeded_sodium.cpp', 'sim_node.cpp', 'sizes.cpp', 'two_dead.cpp', 'versions_load.cpp',
   'way_back.cpp', 'world.cpp')
 cluster_sim_sources += files('../register/chain_judge.cpp', '../register/chain_table.cpp')
-cluster_sim_deps = [storage_dep, cluster_dep, swim_dep, sim_runtime_dep, crypto_dep, sodium_dep, fmt_dep]
+cluster_sim_deps = [storage_dep, config_dep, cluster_dep, swim_dep, sim_runtime_dep, crypto_dep, sodium_dep, fmt_dep]
 cluster_world_lib = static_library('cluster_world', run_command(together, 'cluster_world', cluster_sim_sources, check: true).stdout().split(),
   include_directories: root_inc, dependencies: cluster_sim_deps)
 cluster_sim = executable('cluster_sim', 'main.cpp', include_directories: root_inc, link_with: cluster_world_lib,

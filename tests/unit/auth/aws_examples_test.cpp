@@ -39,6 +39,12 @@ Result<Authenticated> check(const HttpRequest& request, std::string_view now = k
 }
 std::string refusal(const HttpRequest& request, std::string_view now = kDate) {
   auto result = check(request, now);
+  // A digest that another loop has computed ahead changes no answer.
+  HttpRequest prepared = request;
+  prepare_signature(prepared);
+  const auto again = check(prepared, now);
+  EXPECT((again ? again->seed_signature : again.error().detail) ==
+         (result ? result->seed_signature : result.error().detail));
   return result ? "accepted" : result.error().detail;
 }
 
@@ -62,6 +68,13 @@ TEST_CASE("the documented header examples") {
   EXPECT(refusal(request("GET", "/?prefix=J&max-keys=2", {{"x-amz-content-sha256", kEmpty}}, plain,
                          "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7")) ==
          "accepted");
+}
+
+TEST_CASE("the digest that is computed ahead is that of AWS's canonical request") {
+  HttpRequest prepared = get_object();
+  prepare_signature(prepared);
+  EXPECT(prepared.signed_digest ==
+         "7344ae5b7ee6c3e7e6b0fe0640412a37625d1fbfff95c48bbb2dc43964946972");
 }
 
 TEST_CASE("who was authenticated") {

@@ -231,6 +231,8 @@ class Server {
   Task<Status> bind_unix(std::string path) { co_return server_->listen_unix(path); }
   Task<void> open(HttpLimits limits) {
     server_ = std::make_unique<HttpServer>(loop_, handler, limits);
+    // meson.build runs every test once more with this variable.
+    if (std::getenv("HTTP_LOOPS")) server_->spread(2, {});
     Status listening = server_->listen(Address{"127.0.0.1", 0});
     CHECK(listening.has_value());
     port_ = server_->port();
