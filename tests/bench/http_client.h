@@ -29,7 +29,7 @@ class Client {
 
   const std::string& host() const { return host_; }
 
-  // Bodies above 64 KiB are read and thrown away; body_bytes of the reply counts them.
+  // Objects above 64 KiB are thrown away; body_bytes of the reply counts them.
   Response send(const std::string& head, std::string_view body, uint64_t* body_bytes = nullptr) {
     Response reply;
     for (int tries = 0; tries < 2 && reply.status == 0; ++tries) {
@@ -112,8 +112,15 @@ class Client {
       uint64_t left =
           std::strtoull(std::string(field(reply.head, "content-length")).c_str(), nullptr, 10);
       total = left;
-      bool keep = left <= 4 << 20;
+      const bool keep = left <= 64 << 10 || field(reply.head, "content-type").ends_with("xml");
       while (left > 0) {
+        if (buffer_.empty() && !keep) {
+          // Without a copy, so that the load leaves most of its core to the server.
+          const ssize_t dropped = recv(fd_, nullptr, left, MSG_TRUNC);
+          if (dropped <= 0) return false;
+          left -= static_cast<uint64_t>(dropped);
+          continue;
+        }
         if (buffer_.empty() && !more()) return false;
         size_t take = buffer_.size() < left ? buffer_.size() : static_cast<size_t>(left);
         if (keep) reply.body.append(buffer_, 0, take);

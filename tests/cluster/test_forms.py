@@ -138,6 +138,8 @@ def test_coded_objects_outlive_every_change_under_load(coded):
     size = 100 * MIB if CODED_MIB > 2000 else 17 * MIB
     for n in range(CODED_MIB * MIB // size):
         coded.put(f"object{n}", size)
+        if n % 40 == 39:  # so that the disk need not hold three copies of everything
+            coded.wait_factor(1.5, 1.6)
     step("written")
     coded.wait_factor(1.5, 1.52)
     step("coded")
