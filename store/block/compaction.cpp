@@ -25,7 +25,8 @@ Compaction::Compaction(Disk& disk, Kv& kv, SegmentFiles& files, BlockIndex& inde
 uint64_t Compaction::most_garbage() const {
   uint64_t worst = 0, worst_dead = 0;
   for (const auto& [id, segment] : files_.all()) {
-    const bool tight = segment.evicted || tiers_.active(tiers_.of_dir(segment.dir)).tight();
+    const bool tight =
+        segment.evicted || segment.thinned || tiers_.active(tiers_.of_dir(segment.dir)).tight();
     const uint64_t share = tight ? kGarbageShareTight : kGarbageShare;
     if (segment.deleted && segment.dead < segment.used) continue;  // nothing left to move
     // One without any record that is no garbage but damaged stays for inspection.

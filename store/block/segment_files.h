@@ -26,6 +26,7 @@ struct Segment {
   uint64_t found_bytes = 0;            // of the file, when it was opened
   bool closed = true;
   bool deleted = false;  // by somebody else, while this process had it
+  bool thinned = false;  // as SegmentStore::set_thinned()
   TimePoint written;     // the last time something was
   // For eviction.h.
   bool was_read = false;  // for a client, since `used_ms`

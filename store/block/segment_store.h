@@ -102,6 +102,10 @@ class SegmentStore {
   // Moves the live blocks out of the segment with the most garbage, and removes that segment. More
   // than half of it has to be garbage, or less while the disk is full. True if it did something.
   Task<Result<bool>> compact_one() { return compaction_.compact_one(); }
+  // Coding has freed a part of the segment. Compaction then takes it for a small gain, too.
+  void set_thinned(uint64_t segment) {
+    if (files_.contains(segment)) files_.at(segment).thinned = true;
+  }
 
   // Moves the bodies of one segment to the slow folders, if a fast one is too full. True if it did;
   // compaction then frees the space.

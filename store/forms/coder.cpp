@@ -123,6 +123,8 @@ Task<Result<uint64_t>> Coder::cut_one(PartitionId home, uint32_t epoch, Coding c
   batch.use_reserve();
   Coverage::remember(batch, home, coding.version, row);
   CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(others), std::move(batch)));
+  for (const BlockIndex::Listed& one : here)
+    if (!is_xor(one.id)) thinned_.insert(one.segment);
   // Else its segments would stay a little more than half full, which is too much for compaction.
   for (const BlockIndex::Listed& one : kept) {
     const BlockKey key{home, one.id};
@@ -134,6 +136,11 @@ Task<Result<uint64_t>> Coder::cut_one(PartitionId home, uint32_t epoch, Coding c
     CO_TRY_STATUS(co_await pace_.rest());
   }
   co_return freed;
+}
+
+void Coder::compact_thinned() {
+  for (const uint64_t segment : std::exchange(thinned_, {}))
+    blocks_.segments().set_thinned(segment);
 }
 
 Task<Status> Coder::undo(PartitionId home, Coding coding) {

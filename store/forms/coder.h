@@ -8,6 +8,8 @@
 // Loop thread only. One call at a time, apart from has_column().
 #pragma once
 
+#include <set>
+
 #include "store/block/block_service.h"
 #include "store/forms/form_messages.h"
 #include "store/forms/form_pace.h"
@@ -35,6 +37,10 @@ class Coder {
   Task<Status> undo(PartitionId home, Coding coding);
   Task<Status> move_to_slow(PartitionId home, VersionId version);
 
+  // Has compaction take the segments from which cut() has freed blocks, also those that are mostly
+  // in use. Call it once in a pass: after each cut, a segment would be rewritten again and again.
+  void compact_thinned();
+
   // This replica's yes.
   bool has_column(PartitionId home, uint32_t epoch, const Coding& coding) const;
 
@@ -51,6 +57,7 @@ class Coder {
   const Topology& topology_;
   BlockService& blocks_;
   FormPace& pace_;
+  std::set<uint64_t> thinned_;
 };
 
 }  // namespace covey

@@ -130,6 +130,7 @@ Task<Status> FormService::count_and_work() {
     if (left.to_free_bytes + left.to_undo_bytes + left.to_move_bytes == 0) continue;
     CO_TRY_STATUS(note(co_await visit(home, true)));
   }
+  coder_.compact_thinned();
   co_return Status();
 }
 

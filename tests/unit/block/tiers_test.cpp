@@ -52,6 +52,21 @@ TEST_CASE("a block that is moved twice at once is counted once, and survives a p
          BlockNode::payload(block(1, 0), kTierBodyBytes));
 }
 
+TEST_CASE("a segment that coding has thinned is compacted for a small gain") {
+  TieredNode t;
+  for (uint8_t version = 1; version <= 4; ++version)
+    REQUIRE(t.node.put_now(block(version, 0), 200 * kKiB));
+  REQUIRE(t.node.put_now(block(5, 0), kTierBodyBytes));  // closes their segment
+  SegmentStore& store = *t.node.store;
+  const BlockKey freed = BlockNode::at(block(1, 0));
+  const uint64_t segment = store.index().find(freed).value()->segment;
+  REQUIRE(t.loop.run(store.forget({freed})));
+  EXPECT(!t.loop.run(store.compact_one()).value());
+  store.set_thinned(segment);
+  EXPECT(t.loop.run(store.compact_one()).value());
+  EXPECT(store.index().dead_bytes() == 0);
+}
+
 TEST_CASE(
     "a crowded fast disk gives up first what nobody read for longest, and keeps small bodies") {
   TieredNode t;
