@@ -162,7 +162,7 @@ def test_coded_objects_outlive_every_change_under_load(coded):
         wait_until("its heir is taken in",
                    lambda: (shown := cluster.status(3)).get("layout", {}).get("changing") or shown.get("healthy"), PATIENCE_S, pause=0.05)
         cluster.kill_all()
-        cluster.up()
+        cluster.start_together([1, 2, 3], wait=False)
         coded.wait_members(1, 2, 3)
         # The load's objects take room on every node, so node 3 is compared with another one.
         wait_until("node 3 holds only its column", lambda: used(3) < used(1) + 0.2 * coded.bytes, PATIENCE_S, pause=0.5)
