@@ -102,6 +102,7 @@ class OldStore:
 class Minio(OldStore):
     """With a key for SSE-S3. `tls`: it speaks HTTPS, as SSE-C demands, and `ca` is the file of its certificate."""
     kind = "minio"
+    executable = "minio"
 
     def __init__(self, tls=False):
         super().__init__()
@@ -114,7 +115,7 @@ class Minio(OldStore):
                            cwd=self.dir, check=True, capture_output=True)
 
     def command(self):
-        return [program("minio"), "server", "--quiet", "--certs-dir", self.dir, "--address", f"127.0.0.1:{self.port}", "data"]
+        return [program(self.executable), "server", "--quiet", "--certs-dir", self.dir, "--address", f"127.0.0.1:{self.port}", "data"]
 
     def mc(self, *args):
         """What mc prints. This MinIO has the alias `old`."""
@@ -139,6 +140,11 @@ class Minio(OldStore):
     def service_account(self, user, *options):
         made = json.loads(self.mc("admin", "user", "svcacct", "add", "old", user, *options, "--json"))
         return {"access_key": made["accessKey"], "secret_key": made["secretKey"]}
+
+
+class Minio2023(Minio):
+    """The release of 2023-08-23. Its export of users lacks the expiry of service accounts."""
+    executable = "minio-2023-08"
 
 
 class SeaweedFs(OldStore):
