@@ -3,14 +3,18 @@ metrics, members of --json. This lists it for a release that test_releases.py co
 
     COVEY=PATH python3 tests/cluster/interface.py >tests/cluster/releases/NAME.txt
 """
+import contextlib
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
 import tempfile
 import threading
 
+from hook import Hook
+from local import served, wait_until
 from process import BINARY, OwnNode, certificate, covey
 
 SECTION = re.compile(r"(?P<name>\w+):$")
@@ -26,17 +30,19 @@ VALUES = {
     "zone": ['"attic"'],
     "capacity": ['"100MB"', "100000000", '"200GB"', '"1TB"', '"1.5TiB"', '"900TB"'],
     "meta_dir": ['"meta"', '"/var/lib/covey/meta"'],
-    "data_dirs": ['["data"]', '["/mnt/a", "/mnt/b"]'],
+    "data_dirs": ['["data"]', '["/mnt/a", "/mnt/b"]', '["data", { path = "/mnt/usb", tier = "slow" }]'],
     "journal": ['"data"', '"meta"'],
     "secret_file": ['"secret"'],
     "secret_file_key": ['"credential:covey"', '"fd:3"'],
     "seeds": ["[]", '["192.0.2.7:3901", "[2001:db8::7]:3901", "pi2.local:3901"]'],
     "auto_layout": ["true", "false"],
+    "broadcast": ["true", "false"],
     "advertise": ['"192.0.2.7"', '"2001:db8::7"'],
     "s3_listen": ['"0.0.0.0:3900"', '"[::]:3900"'],
     "gossip_listen": ['"0.0.0.0:3901"', '"[::]:3901"'],
     "rpc_listen": ['"0.0.0.0:3902"', '"[::]:3902"'],
     "admin_listen": ['"127.0.0.1:3903"', '"[::1]:3903"'],
+    "console_listen": ['"0.0.0.0:3903"', '"[::]:3903"', '"off"'],
     "region": ['"us-east-1"', '"garage"'],
     "s3_domain": ['"s3.example.net"'],
     "new_buckets": ['"open"', '"closed"'],
@@ -51,6 +57,7 @@ VALUES = {
     "kms_ca": ['"ca.crt"'],
     "kms_cache": ['"1s"', '"5m"', '"24h"'],
     "upload_expiry": ['"1h"', '"7d"'],
+    "event_backlog": ['"1MiB"', '"1GiB"'],
     "memory_cap": ['"64MiB"', "67108864", '"256MiB"'],
     "gateway_loops": ["0", "4", "64"],
     "disk_warning": ["10", "90", "100"],
@@ -175,26 +182,128 @@ def told(node, client, key):
             yield command, json.loads(done.stdout)
         except ValueError:
             print(f"no JSON from covey {command}: {done.stderr.strip()}", file=sys.stderr)
-    if line := traced(node, client):
+    if line := first_line(node, ["trace"], lambda: client.head_object(Bucket="photos", Key="small")):
         yield "trace", json.loads(line)
 
 
-def traced(node, client):
-    """A line of `covey trace --json`; "" where there is no such command."""
+def first_line(node, words, request):
+    """Of a command that follows what happens, while `request` is made again and again; "" where there is no such command."""
     seen = threading.Event()
 
     def ask():
         while not seen.wait(0.1):
-            client.head_object(Bucket="photos", Key="small")
+            served(request)
 
     asks = threading.Thread(target=ask)
     asks.start()
-    with subprocess.Popen([BINARY, "--config", node.config, "trace", "--json"], stdout=subprocess.PIPE, text=True) as trace:
-        line = trace.stdout.readline()
-        trace.kill()
+    with subprocess.Popen([BINARY, "--config", node.config, *words, "--json"], stdout=subprocess.PIPE, text=True) as follows:
+        line = follows.stdout.readline()
+        follows.kill()
     seen.set()
     asks.join()
     return line
+
+
+def said(node, command, *words):
+    """The command, and what it prints with --json."""
+    done = node.covey(*command.split(), *words, "--json")
+    assert done.stdout, f"covey {command}: {done.stderr}"
+    return command, json.loads(done.stdout)
+
+
+def said_once(node, command, holds):
+    """Likewise, as soon as `holds` is true of it: which members there are depends on how far the work is."""
+    return wait_until(f"covey {command} shows the work", lambda: holds((answer := said(node, command))[1]) and answer)
+
+
+def wait_for_metric(node, name):
+    wait_until(f"/metrics has {name}", lambda: f"\n{name}{{" in node.get("/metrics")[2])
+
+
+def told_of_classes(node):
+    yield said(node, "class set", "GLACIER_IR", "--coded", "--slow")
+    yield said(node, "class default", "photos", "STANDARD_IA")
+    for command in ("class pause", "class resume", "class list"):
+        yield said(node, command)
+
+
+def told_of_events(node, client):
+    with contextlib.closing(Hook()) as hook:
+        hook.refuses = {"refused"}
+        yield said(node, "event target add", "jobs", "--queue", "--owner", "alice", "--reader", "alice")
+        yield said(node, "event target add", "hook", "--webhook", hook.url)
+        yield said(node, "event target allow", "hook", "--owner", "alice")
+        yield said(node, "event target test", "hook")
+        client.create_bucket(Bucket="told")
+        client.put_bucket_notification_configuration(Bucket="told", NotificationConfiguration={"QueueConfigurations": [
+            {"QueueArn": "arn:covey:sqs::hook:webhook", "Events": ["s3:ObjectCreated:*"]}]})
+        client.put_object(Bucket="told", Key="refused", Body=b"x")
+        yield said_once(node, "event list", lambda targets: any(one["aside"] for one in targets))
+        wait_for_metric(node, "covey_events_waiting")
+        yield said(node, "event target list")
+        yield said(node, "event retry", "hook")
+        yield said(node, "event forget", "hook", "--yes")
+        yield said(node, "event target remove", "hook", "--yes")
+    yield "watch", json.loads(first_line(node, ["watch", "told"], lambda: client.put_object(Bucket="told", Key="watched", Body=b"x")))
+
+
+def way_to(other, access_key, secret_key):
+    """The words with which a link or an import reaches the node `other`."""
+    secret = pathlib.Path(other.dir, "secret-of-key")
+    secret.touch(0o600)
+    secret.write_text(secret_key)
+    return f"http://127.0.0.1:{other.port('s3')}", "--key", access_key, "--secret-file", secret
+
+
+def told_of_links(node, other):
+    command, key = said(other, "link accept", "edge", "--bucket", "photos", "--yes")
+    yield command, key
+    yield said(node, "link add", "core", *way_to(other, key["access_key"], key["secret_key"]), "--bucket", "photos", "--yes")
+    yield said(node, "link set", "core", "--bandwidth", "20Mbit", "--owner", "alice")
+    yield said_once(node, "link status", lambda links: [(one["waiting"], one["walking"]) for one in links[0]["buckets"]] == [(0, 0)])
+    wait_for_metric(node, "covey_link_waiting")
+    for command in ("link check", "link pause", "link resume", "link retry", "link resync"):
+        yield said(node, command, "core")
+    yield said(node, "link forget", "core", "--yes")
+    yield said(node, "link remove", "core", "--yes")
+
+
+def told_of_imports(node, other, key):
+    def has_bodies(now):
+        return now["counted"] and now["far_versions"] == 0
+
+    client = other.client(key)
+    client.create_bucket(Bucket="moved")
+    client.put_object(Bucket="moved", Key="large", Body=bytes(100_000))
+    begin = (*way_to(other, *key), "--bucket", "moved", "--owner", "alice", "--fast")
+    yield "import s3 --dry-run", said(node, "import s3", *begin, "--dry-run")[1]
+    for last_steps in (["import back", "import cancel"], ["import finish"]):
+        yield said(node, "import s3", *begin, "--yes")
+        yield said_once(node, "import status", lambda now: now["phase"] == "following" and has_bodies(now))
+        yield said(node, "import pause")
+        yield said(node, "import set", "--bandwidth", "20Mbit")
+        yield said(node, "import resume")
+        yield said(node, "import switch", "--yes")
+        yield said_once(node, "import status", lambda now: now["phase"] == "open" and has_bodies(now))
+        yield "status", {"import": said(node, "status")[1]["import"]}
+        yield said(node, "import check")
+        for command in last_steps:
+            yield said(node, command, "--yes")
+        yield said_once(node, "import status", lambda now: now["phase"] == "none")
+    files = pathlib.Path(other.dir, "files")
+    files.mkdir()
+    (files / "notes.txt").write_text("notes")
+    yield said(node, "import folder", files, "--bucket", "scans", "--owner", "alice")
+
+
+def told_since_level_8(node, client, folder):
+    """A second node is the other side of the link, and the old store of the import."""
+    yield from told_of_classes(node)
+    yield from told_of_events(node, client)
+    with OwnNode(os.path.join(folder, "other"), name="other") as other:
+        key = other.start().new_key("olga")
+        yield from told_of_links(node, other)
+        yield from told_of_imports(node, other, key)
 
 
 def interface(folder):
@@ -207,6 +316,10 @@ def interface(folder):
         client = node.client(key, scheme="https", verify=str(cert))
         for command, value in told(node, client, key[0]):
             lines |= {f"json {command} {member}" for member in members(value)}
+        if "command covey import" in lines:
+            for command, value in told_since_level_8(node, client, folder):
+                lines |= {f"json {command} {member}" for member in members(value)}
+                lines |= set(metrics(node.get("/metrics")[2]))  # those of a link or an import end with it
         lines |= set(metrics(node.get("/metrics")[2]))
     return sorted(lines)
 

@@ -9,6 +9,17 @@ from local import TREE
 
 with open(os.path.join(TREE, "tests", "cluster", "releases", "commits.toml"), "rb") as file:
     RELEASES = tomllib.load(file)["release"]
+# Whose data the tests open. `tests/run old-data` sets the variable.
+TRIED = RELEASES if os.environ.get("COVEY_ALL_RELEASES") else RELEASES[:1]
+
+
+def name_of(release):
+    return release["commit"][:7]
+
+
+def named(name):
+    [release] = [one for one in RELEASES if name_of(one) == name]
+    return release
 
 
 def built(commit):

@@ -2,14 +2,13 @@
 import contextlib
 import datetime
 import json
-import os
 
 import pytest
 from botocore.exceptions import ClientError
 
 from hook import Hook
 from local import LocalCluster, running, status_of, wait_until
-from release import RELEASES, built
+from release import TRIED, built, name_of
 from whole_state import changes, state_of
 
 pytestmark = pytest.mark.long  # the program of the old release has to be built
@@ -17,7 +16,6 @@ pytestmark = pytest.mark.long  # the program of the old release has to be built
 CUSTOMER_KEY = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "a customer's key has 32 bytes..."}
 PART = bytes(range(256)) * (5 << 12)  # 5 MiB, the smallest that may be followed by another
 LEVEL_RISES_WITHIN_S = 1500  # a bound: 10 minutes after the last node was upgraded
-TRIED = RELEASES if os.environ.get("COVEY_ALL_RELEASES") else RELEASES[:1]
 
 
 class Writer:
@@ -123,7 +121,7 @@ def forget_unbuilt_settings(state):
             assert state[f"bucket {bucket['Name']}"].pop(operation).startswith("404")
 
 
-@pytest.fixture(scope="module", params=TRIED, ids=lambda release: release["commit"][:7])
+@pytest.fixture(scope="module", params=TRIED, ids=name_of)
 def release(request):
     return request.param
 
@@ -196,12 +194,12 @@ def test_a_lost_node_gets_the_old_data(upgraded):
     upgraded.wait_healthy()
 
 
-def test_the_level_rises(upgraded, release):
-    """By itself, when all nodes have run the new release for 10 minutes. The data is as it was."""
+def test_the_level_is_the_newest_in_the_end(upgraded, release):
+    """A lower one rises by itself, when all nodes have run the new release for 10 minutes. The data is as it was."""
     before = state_of(upgraded, 1, CUSTOMER_KEY)
     newest = int(upgraded.covey(1, "version").stdout.rpartition("level")[2])
-    assert newest > release["level"]
-    wait_until("the cluster's level rises", lambda: upgraded.status(1)["layout"]["level"] == newest, LEVEL_RISES_WITHIN_S, pause=2)
+    assert newest >= release["level"]
+    wait_until("the cluster has that level", lambda: upgraded.status(1)["layout"]["level"] == newest, LEVEL_RISES_WITHIN_S, pause=2)
     upgraded.wait_healthy()
     for k in upgraded.nodes:
         assert not changes(before, state_of(upgraded, k, CUSTOMER_KEY)), f"through node {k}"

@@ -1,16 +1,23 @@
-"""Nodes of the last release are replaced by this tree's under load, one after the other; one goes back in between."""
+"""Nodes of an earlier release are replaced by this tree's under load, one after the other; one goes back in between."""
 import pytest
 
 from load import Load
 from local import LocalCluster, running
-from release import RELEASES, built
+from release import RELEASES, built, name_of, named
 
 pytestmark = pytest.mark.long  # the program of the old release has to be built
 
+WITHOUT_LINKS = named("e842b0b")  # and without imports: its level is lower than this tree's
+
+
+@pytest.fixture(scope="module", params=[RELEASES[0], WITHOUT_LINKS], ids=name_of)
+def release(request):
+    return request.param
+
 
 @pytest.fixture(scope="module")
-def old():
-    return built(RELEASES[0]["commit"])
+def old(release):
+    return built(release["commit"])
 
 
 @pytest.fixture
@@ -18,11 +25,24 @@ def mixed(request, old):
     yield from running(request, LocalCluster("upgrade"), covey=old)
 
 
-def test_an_upgrade_under_load(mixed, old, tmp_path):
+def check_links_and_imports_refused(mixed, tmp_path):
+    early = mixed.covey(1, "link", "accept", "edge", "--bucket", "upgraded", "--yes")
+    assert early.returncode == 1
+    assert "does not know links: upgrade them" in early.stderr
+    secret = tmp_path / "secret"
+    secret.write_text(mixed.env["AWS_SECRET_ACCESS_KEY"])
+    secret.chmod(0o600)
+    early = mixed.covey(1, "import", "s3", mixed.endpoint(3), "--key", mixed.env["AWS_ACCESS_KEY_ID"], "--secret-file", str(secret), "--yes")
+    assert early.returncode == 1
+    assert "does not know imports: upgrade them" in early.stderr
+
+
+def test_an_upgrade_under_load(mixed, release, old, tmp_path):
     client = mixed.client(1)
     client.create_bucket(Bucket="upgraded")
     client.put_object(Bucket="upgraded", Key="before", Body=b"x" * 3_000_000)
     level = mixed.status(1)["layout"]["level"]
+    assert level == release["level"]
     with Load(mixed, "upgraded") as load:
         def restart(k, covey=None):
             mixed.kill(k)
@@ -34,15 +54,8 @@ def test_an_upgrade_under_load(mixed, old, tmp_path):
         restart(1)
         restart(2)
         assert mixed.status(1)["layout"]["level"] == level
-        early = mixed.covey(1, "link", "accept", "edge", "--bucket", "upgraded", "--yes")
-        assert early.returncode == 1
-        assert "does not know links: upgrade them" in early.stderr
-        secret = tmp_path / "secret"
-        secret.write_text(mixed.env["AWS_SECRET_ACCESS_KEY"])
-        secret.chmod(0o600)
-        early = mixed.covey(1, "import", "s3", mixed.endpoint(3), "--key", mixed.env["AWS_ACCESS_KEY_ID"], "--secret-file", str(secret), "--yes")
-        assert early.returncode == 1
-        assert "does not know imports: upgrade them" in early.stderr
+        if release is WITHOUT_LINKS:
+            check_links_and_imports_refused(mixed, tmp_path)
         restart(2, covey=old)
         for k in (2, 3):
             restart(k)

@@ -2,15 +2,14 @@
 import pytest
 from browsing import Bucket, User
 from local import LocalCluster, running
-from release import RELEASES, built
+from release import built, named
 
 pytestmark = pytest.mark.long
 
 
 @pytest.fixture(scope="module")
 def cluster(request):
-    [commit] = [one["commit"] for one in RELEASES if one["commit"].startswith("e842b0b")]
-    yield from running(request, LocalCluster("console"), built(commit))
+    yield from running(request, LocalCluster("console"), built(named("e842b0b")["commit"]))
 
 
 def test_an_upgrade_hands_out_nothing_and_old_boxes_are_shown(cluster, new_tab):
