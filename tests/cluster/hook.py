@@ -1,4 +1,6 @@
 """A receiver of events on loopback. It can be away, and can refuse the events of some keys."""
+import base64
+import hmac
 import http.server
 import json
 import threading
@@ -42,6 +44,13 @@ class Hook:
 
     def wait_for(self, keys, name="ObjectCreated:Put"):
         wait_until(f"the receiver has {name} of {len(keys)} keys", lambda: set(keys) <= self.keys(name))
+
+
+def is_signed(request, signing_key):
+    _, headers, body = request
+    key = base64.b64decode(signing_key.removeprefix("whsec_"))
+    digest = hmac.digest(key, f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body, "sha256")
+    return headers["webhook-signature"] == "v1," + base64.b64encode(digest).decode()
 
 
 def events_in(body):

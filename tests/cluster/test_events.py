@@ -1,7 +1,6 @@
 """What an operator sees of events: targets, what waits for them, and `covey watch`."""
 import base64
 import contextlib
-import hmac
 import itertools
 import json
 import os
@@ -14,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import boto3
 import pytest
-from hook import Hook
+from hook import Hook, is_signed
 from local import TREE, wait_until
 from process import set_lines
 
@@ -74,13 +73,6 @@ def target(cluster, bucket):
     cluster.heal()
     cluster.covey(1, "event", "target", "remove", made.name, "--yes")
     made.hook.close()
-
-
-def is_signed(request, signing_key):
-    _, headers, body = request
-    key = base64.b64decode(signing_key.removeprefix("whsec_"))
-    digest = hmac.digest(key, f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body, "sha256")
-    return headers["webhook-signature"] == "v1," + base64.b64encode(digest).decode()
 
 
 def test_a_target_is_added_tested_listed_and_removed(cluster, bucket, target):
