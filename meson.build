@@ -53,6 +53,7 @@ spdlog_dep = dependency('spdlog')
 uv_dep = dependency('libuv')
 lmdb_dep = dependency('lmdb')
 sodium_dep = dependency('libsodium')
+argon2_dep = dependency('libargon2')  # libsodium's Argon2 has one lane, and MinIO uses four
 crypto_dep = dependency('libcrypto', static: false)
 ssl_dep = dependency('openssl', static: false)
 isal_dep = dependency('libisal')

@@ -34,10 +34,11 @@ home_lib = static_library('home', run_command(together, 'home',
 home_dep = declare_dependency(link_with: home_lib, include_directories: root_inc, dependencies: home_deps)
 
 # What an import reads of users and of the settings of buckets. It needs the gateway too.
-import_settings_deps = [storage_dep, ops_dep, home_dep, json_dep, zlib_dep]
+import_settings_deps = [storage_dep, ops_dep, home_dep, json_dep, zlib_dep, argon2_dep, crypto_dep]
 import_settings_lib = static_library('import_settings', run_command(together, 'import_settings',
-  'import/bucket_settings.cpp', 'import/bucket_settings_lifecycle.cpp', 'import/bucket_settings_policy.cpp', 'import/minio_export.cpp',
-  'import/minio_plan.cpp', 'import/minio_policy.cpp', 'import/minio_users.cpp', 'import/minio_zip.cpp', check: true).stdout().split(),
+  'import/bucket_settings.cpp', 'import/bucket_settings_lifecycle.cpp', 'import/bucket_settings_policy.cpp', 'import/minio_cipher.cpp',
+  'import/minio_expiries.cpp', 'import/minio_export.cpp', 'import/minio_plan.cpp',
+  'import/minio_policy.cpp', 'import/minio_users.cpp', 'import/minio_zip.cpp', check: true).stdout().split(),
   include_directories: root_inc, dependencies: import_settings_deps, override_options: seldom_run)
 import_settings_dep = declare_dependency(link_with: import_settings_lib, include_directories: root_inc, dependencies: import_settings_deps)
 

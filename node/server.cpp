@@ -55,7 +55,7 @@ Task<Result<std::string>> bring_minio_users(Runtime runtime, Accounts& accounts,
                                             rows::ImportRow import) {
   S3Client client(runtime, remote_of(import.old()));
   MinioUsers users(runtime, client, accounts, std::move(import));
-  co_return co_await users.bring();
+  co_return co_await users.bring(MinioExpiries::Extent::kQuick);
 }
 
 ServedImports served_imports(Runtime runtime, Storage& storage, const std::string& region) {

@@ -2,6 +2,7 @@
 
 #include "node/import/minio_json.h"
 #include "node/import/minio_zip.h"
+#include "s3gw/auth/sigv4.h"
 #include "s3gw/ops/text.h"
 
 namespace covey {
@@ -35,21 +36,37 @@ std::vector<std::string> mapped_policies(const nlohmann::json& mapping) {
   return names;
 }
 
+// What the export does not say is never taken as the wider right.
 MinioExport::ServiceAccount exported_account(const nlohmann::json& json) {
   MinioExport::ServiceAccount account{foreign_text(json, "secretKey"),
                                       foreign_text(json, "parent")};
-  const std::string status = foreign_text(json, "status");
-  account.enabled = status == "on" || status == "enabled" || status.empty();
-  const nlohmann::json &claims = foreign_field(json, "claims"),
-                       &policy = foreign_field(json, "sessionPolicy");
+  const nlohmann::json &status = foreign_field(json, "status"),
+                       &claims = foreign_field(json, "claims"),
+                       &policy = foreign_field(json, "sessionPolicy"),
+                       &expiry = foreign_field(json, "expiration");
+  // Accounts that were made before MinIO could disable them have an empty status.
+  account.enabled = status == "on" || status == "enabled" || status == "";
+  account.ends = minio_expiry(expiry), account.lacks_expiry = expiry.is_null();
+  account.groups = foreign_texts(foreign_field(json, "groups"));
+
+  const std::string kind = foreign_text(claims, "sa-policy");
+  const bool has_version = !foreign_text(policy, "Version").empty();
   // MinIO writes a policy without a version and without statements for "no limit".
-  const bool blank = policy.is_object() && foreign_text(policy, "Version").empty() &&
-                     foreign_field(policy, "Statement").is_null();
-  const bool absent = policy.is_null() && foreign_field(claims, "sessionPolicy").is_null();
-  if (foreign_text(claims, "sa-policy") != "inherited-policy" && !blank && !absent)
-    account.policy = policy.dump();
-  const std::string ends = foreign_text(json, "expiration");
-  if (!ends.empty() && !ends.starts_with("0001-")) account.ends = parse_date(ends);
+  const bool blank =
+      policy.is_object() && !has_version && foreign_field(policy, "Statement").is_null();
+  const bool none = json.contains("sessionPolicy") && policy.is_null() && kind.empty() &&
+                    foreign_field(claims, "sessionPolicy").is_null();
+  if (kind != "inherited-policy" && !blank && !none) account.policy = policy.dump();
+
+  if (!status.is_string() || (account.policy && !policy.is_object())) {
+    account.refusal = "Service accounts whose status or policy the export lacks do not come";
+  } else if (!foreign_field(claims, "roleArn").is_null()) {
+    account.refusal = "Service accounts that have the rights of a role do not come";
+  } else if (account.policy && !has_version && account.lacks_expiry) {
+    account.refusal =
+        "Service accounts whose policy has no Version do not come, because MinIO before 2024-02 "
+        "allows them nothing";
+  }
   return account;
 }
 
@@ -77,6 +94,12 @@ void attach_mapped(const nlohmann::json& mappings, Holders& holders, MinioExport
 
 }  // namespace
 
+// MinIO writes UTC, and for "never" the year 1 or the start of 1970.
+std::optional<WallTime> minio_expiry(const nlohmann::json& date) {
+  const std::string text = date.is_string() ? date.get<std::string>() : std::string();
+  return text.starts_with("0001-01-01T") ? WallTime{} : sigv4::parse_iso8601(text);
+}
+
 Result<MinioExport> read_minio_export(std::string_view archive) {
   const auto files = read_zip(archive, kMinioExportBytesMax);
   if (!files) return unreadable_export(files.error().message);
@@ -88,7 +111,7 @@ Result<MinioExport> read_minio_export(std::string_view archive) {
     all.users[name] = {foreign_text(user, "secretKey"), foreign_text(user, "status") == "enabled"};
   TRY(part, export_part(*files, "groups.json"));
   for (const auto& [name, group] : part.items())
-    all.groups[name] = {foreign_text(group, "status") != "disabled",
+    all.groups[name] = {foreign_text(group, "status") == "enabled",
                         foreign_texts(foreign_field(group, "members"))};
   TRY(part, export_part(*files, "svcaccts.json"));
   for (const auto& [name, account] : part.items())

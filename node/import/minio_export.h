@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,6 +31,9 @@ struct MinioExport {
     bool enabled = false;
     std::optional<std::string> policy;          // nullopt: it has all rights of its parent
     std::optional<WallTime> ends = WallTime{};  // 0: never; nullopt: the date cannot be read
+    bool lacks_expiry = false;                  // MinIO has to be asked for `ends`
+    std::vector<std::string> groups;            // it has their policies, whatever its parent has
+    std::string refusal;  // why it cannot come, as the start of a sentence; else empty
   };
   // All by their names. The name of a user or a service account is its access key.
   std::map<std::string, std::string> policies;  // documents
@@ -42,5 +46,8 @@ struct MinioExport {
 // Errors: kInvalid. A part that is missing is an error too: it must not look as if MinIO had lost
 // its users.
 Result<MinioExport> read_minio_export(std::string_view archive);
+
+// The field "expiration" as ServiceAccount::ends.
+std::optional<WallTime> minio_expiry(const nlohmann::json& date);
 
 }  // namespace covey

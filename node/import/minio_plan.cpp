@@ -300,7 +300,7 @@ class MinioPlanner {
     ++plan_.survey.groups;
     if (group.enabled) return;
     want({kHomePolicies, id + "/disabled-in-minio"}, std::string(kDenyAllOfS3));
-    list("As in MinIO, the members of a disabled group may do nothing at all", name);
+    list("As in MinIO since 2024-03, the members of a disabled group may do nothing at all", name);
   }
 
   // ---- users and their keys
@@ -338,32 +338,47 @@ class MinioPlanner {
     want_key({name, user.secret, id, name}, {});
   }
 
+  // The key here would lack the Deny statements of such a group.
+  bool has_other_groups(const MinioExport::ServiceAccount& account) const {
+    return std::ranges::any_of(account.groups, [&](const std::string& name) {
+      const auto group = minio_.groups.find(name);
+      return group == minio_.groups.end() ||
+             std::ranges::count(group->second.members, account.parent) == 0;
+    });
+  }
+
   void plan_account(const std::string& name, const MinioExport::ServiceAccount& account) {
     const bool of_root = account.parent == import_.old().access_key();
     const auto parent = minio_.users.find(account.parent);
     if (!of_root && parent == minio_.users.end())
       return list("Service accounts of users from LDAP or OpenID do not come", name);
     if (!of_root && !parent->second.enabled) return;
-    if (!account.ends)
-      return list("Service accounts whose expiry cannot be read do not come", name);
-    if (!account.enabled || (account.ends->ms != 0 && account.ends->ms <= now_.ms))
+    if (!account.refusal.empty()) return list(account.refusal, name);
+    if (!account.enabled || (account.ends && account.ends->ms != 0 && account.ends->ms <= now_.ms))
       return list("Disabled and expired service accounts do not come", name);
+    if (!account.ends && !account.lacks_expiry)
+      return list("Service accounts whose expiry cannot be read do not come", name);
+    if (!of_root && has_other_groups(account))
+      return list("Service accounts in groups that their user is not in do not come", name);
     if (!is_free_key("service account", name, account.secret)) return;
     if (!of_root && !user_ids_.contains(account.parent))
       return clash(
           fmt::format("The service account {} does not come, because its user {} does not.",
                       foreign_name(name), foreign_name(account.parent)));
+    ++plan_.survey.service_accounts;
     KeyTerms terms;
-    terms.ends = *account.ends;
     if (account.policy) {
       const CarriedPolicy carried = carry_minio_policy(*account.policy, {});
       remark("The policy of the service account", name, carried.remarks);
       terms.policy = carried.document.empty() ? std::string(kDenyAllOfS3) : carried.document;
     }
+    if (account.lacks_expiry)
+      return list("These service accounts come at the switch, when MinIO has told their expiry",
+                  name);
+    terms.ends = *account.ends;
     const Holder holder =
         of_root ? root_of_accounts() : Holder{user_ids_[account.parent], account.parent};
     want_key({name, account.secret, holder.id, holder.name}, std::move(terms));
-    ++plan_.survey.service_accounts;
   }
 
   const MinioExport& minio_;

@@ -127,15 +127,21 @@ class ImportedUserWriter {
 
 }  // namespace
 
+Task<Result<MinioExport>> MinioUsers::read_users_there(MinioExpiries::Extent extent) {
+  CO_TRY(MinioExport minio, co_await fetch_minio_export(runtime_, client_));
+  CO_TRY_STATUS(co_await expiries_.fill(minio, extent));
+  co_return minio;
+}
+
 Task<Result<MinioUsersSurvey>> MinioUsers::survey() {
-  CO_TRY(const MinioExport minio, co_await fetch_minio_export(runtime_, client_));
+  CO_TRY(const MinioExport minio, co_await read_users_there(MinioExpiries::Extent::kQuick));
   CO_TRY(const UsersHere here, co_await read_users_here(runtime_, accounts_, import_.id()));
   CO_TRY(MinioPlan plan, plan_minio_users(minio, import_, here, runtime_.clock.wall_now()));
   co_return std::move(plan.survey);
 }
 
-Task<Result<std::string>> MinioUsers::bring() {
-  CO_TRY(const MinioExport minio, co_await fetch_minio_export(runtime_, client_));
+Task<Result<std::string>> MinioUsers::bring(MinioExpiries::Extent extent) {
+  CO_TRY(const MinioExport minio, co_await read_users_there(extent));
   CO_TRY(const UsersHere here, co_await read_users_here(runtime_, accounts_, import_.id()));
   CO_TRY(const MinioPlan plan, plan_minio_users(minio, import_, here, runtime_.clock.wall_now()));
   ImportedUserWriter writer(runtime_, accounts_, import_.id());

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "node/import/minio_expiries.h"
 #include "node/link/s3_client.h"
 #include "proto/import.pb.h"
 
@@ -26,7 +27,11 @@ class MinioUsers {
   // `client` and `accounts` outlive it. Of `import` it reads `id` and the key in `old`. The id may
   // be empty for survey().
   MinioUsers(Runtime runtime, S3Client& client, Accounts& accounts, rows::ImportRow import)
-      : runtime_(runtime), client_(client), accounts_(accounts), import_(std::move(import)) {}
+      : runtime_(runtime),
+        client_(client),
+        accounts_(accounts),
+        import_(std::move(import)),
+        expiries_(runtime, client, import_.old()) {}
 
   // What bring() would do. It writes nothing. Errors: kDenied (the key is not the root's),
   // kInvalid (the store is no MinIO, or its answer cannot be read), kConflict (the root's key is
@@ -36,13 +41,17 @@ class MinioUsers {
   // Writes what differs, and removes what this import brought earlier and MinIO has lost since.
   // It changes nothing that was here before. Returns the id of the user who has the root's key
   // here. After an error it can be called again. Errors: as survey().
-  Task<Result<std::string>> bring();
+  // A service account comes only when its expiry is known: see MinioExpiries.
+  Task<Result<std::string>> bring(MinioExpiries::Extent extent);
 
  private:
+  Task<Result<MinioExport>> read_users_there(MinioExpiries::Extent extent);
+
   Runtime runtime_;
   S3Client& client_;
   Accounts& accounts_;
   rows::ImportRow import_;
+  MinioExpiries expiries_;
 };
 
 // Removes all that this import has brought, for an import that is cancelled. After an error it can

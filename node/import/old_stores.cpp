@@ -28,13 +28,13 @@ S3Remote old_remote(const rows::ImportRow& import, Duration stall) {
 class S3OldStore final : public OldStore {
  public:
   S3OldStore(Runtime runtime, Accounts& accounts, rows::ImportRow import)
-      : runtime_(runtime),
-        accounts_(accounts),
+      : accounts_(accounts),
         import_(std::move(import)),
         client_(runtime, old_remote(import_, kListingStall)),
         reader_(runtime, old_remote(import_, kReadingStall)),
         listener_(runtime, old_remote(import_, kFollowingStall)),
-        reads_(reader_, import_.minio()) {}
+        reads_(reader_, import_.minio()),
+        users_(runtime, client_, accounts, import_) {}
 
   // A key may read buckets that it does not own, or may not list them. So those that the import
   // names are looked for one by one.
@@ -68,8 +68,7 @@ class S3OldStore final : public OldStore {
   }
 
   Task<Status> bring_users() override {
-    MinioUsers users(runtime_, client_, accounts_, import_);
-    CO_TRY_STATUS(co_await users.bring());
+    CO_TRY_STATUS(co_await users_.bring(MinioExpiries::Extent::kAll));
     co_return Status();
   }
 
@@ -130,11 +129,11 @@ class S3OldStore final : public OldStore {
     co_return fail(ErrorCode::kUnavailable, "the old store's list of buckets does not end");
   }
 
-  Runtime runtime_;
   Accounts& accounts_;
   const rows::ImportRow import_;
   S3Client client_, reader_, listener_;
   OldReads reads_;
+  MinioUsers users_;
 };
 
 }  // namespace

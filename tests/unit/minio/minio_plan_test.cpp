@@ -120,6 +120,13 @@ TEST_CASE_FIXTURE(Planning, "service accounts of strangers, and expired ones, ar
     EXPECT(notes.find(name) != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(Planning, "a service account has no key until its expiry is known") {
+  minio.service_accounts["short"].lacks_expiry = true;
+  const MinioPlan made = plan();
+  EXPECT((made.survey.service_accounts == 2 && !made.wanted.contains({kHomeKeys, "short"})));
+  EXPECT(made.wanted.contains({kHomeKeys, "of-root"}));
+}
+
 struct OneKey final : Users {
   std::optional<AccessKey> find(std::string_view) const override { return key; }
   std::optional<std::string> display_name(std::string_view) const override {
