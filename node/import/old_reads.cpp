@@ -5,12 +5,15 @@
 #include <algorithm>
 
 #include "base/async/together.h"
+#include "base/core/ids.h"
 #include "base/core/limits.h"
 #include "node/import/old_errors.h"
 #include "node/import/old_headers.h"
 #include "node/import/old_listing.h"
 #include "s3gw/ops/text.h"
 #include "s3gw/xml/xml.h"
+#include "store/objects/bodies/digest.h"
+#include "store/objects/encryption/encryption.h"
 
 namespace covey {
 namespace {
@@ -24,6 +27,21 @@ tl::unexpected<Error> changed_there() {
 
 bool looks_like_md5(std::string_view etag) {
   return etag.size() == 32 && etag.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+// Whether the ETag says that this is not the body. A body of one part has the MD5 of its MD5.
+bool contradicts_etag(const OldName& name, const OldObject& object) {
+  const std::string md5 = digest(DigestKind::kMd5, *object.body);
+  if (hides_etag(from_message(object.row.encryption())) ||
+      !looks_like_md5(name.etag.substr(0, name.etag.find('-'))))
+    return false;
+  if (object.row.parts() == 1)
+    return !name.etag.starts_with(hex_encode(digest(DigestKind::kMd5, md5)));
+  return looks_like_md5(name.etag) && name.etag != hex_encode(md5);
+}
+
+std::optional<uint64_t> sent_length(const S3Reply& reply) {
+  return parse_number(reply.header("content-length"));
 }
 
 S3Call call_for_version(const OldName& name) {
@@ -67,14 +85,37 @@ Task<Result<std::string>> read_small_body(BodyReader& body) {
 
 }  // namespace
 
-Task<Result<S3Reply>> OldReads::send(Reading reading, bool if_match) {
+Task<Result<S3Reply>> OldReads::send_accepting(const Reading& reading, bool if_match,
+                                               const char* encoding) {
   S3Call call = call_for_version(reading.name);
   if (reading.head) call.method = "HEAD";
   call.query.insert(call.query.end(), reading.query.begin(), reading.query.end());
-  call.headers = std::move(reading.headers);
+  call.headers = reading.headers;
+  call.headers.emplace_back("accept-encoding", encoding);
   if (if_match && !reading.name.etag.empty() && !has_control(reading.name.etag))
     call.headers.emplace_back("if-match", fmt::format("\"{}\"", reading.name.etag));
   return client_.open(std::move(call));
+}
+
+// R2 and Google unpack a gzip object unless gzip is accepted. If it is accepted, R2 and many
+// proxies pack other objects and errors on the way. The length tells which answer has the stored
+// bytes.
+Task<Result<S3Reply>> OldReads::send(Reading reading, bool if_match) {
+  Result<S3Reply> first = co_await send_accepting(reading, if_match, "gzip");
+  bool may_be_packed = false;
+  if (first) {
+    may_be_packed = reading.bytes && sent_length(*first) != reading.bytes &&
+                    (!sent_length(*first) || !first->header("content-encoding").empty());
+  } else {
+    const S3Refusal refusal = refusal_of(first.error());
+    may_be_packed = !reading.head && refusal.status != 0 && refusal.code.empty();
+  }
+  if (!may_be_packed) co_return first;
+  Result<S3Reply> second = co_await send_accepting(reading, if_match, "identity");
+  if (!first || !second || sent_length(*second) == reading.bytes) co_return second;
+  // Neither has the length, as behind a proxy that sends chunks. A changed body has a weak ETag.
+  if (first->header("etag").starts_with("W/")) co_return second;
+  co_return first;
 }
 
 Task<tl::unexpected<Error>> OldReads::explain(Reading reading, Error error) {
@@ -163,6 +204,7 @@ Task<Result<OldObject>> OldReads::describe(OldName name, bool with_body) {
   Reading reading;
   reading.name = name;
   reading.head = !with_body;
+  reading.bytes = name.size;
   reading.headers.emplace_back("x-amz-checksum-mode", "ENABLED");
   if (minio_) reading.headers.emplace_back("x-amz-tagging-directive", "ACCESS");  // in the answer
   CO_TRY(const S3Reply reply, co_await read(std::move(reading)));
@@ -170,6 +212,9 @@ Task<Result<OldObject>> OldReads::describe(OldName name, bool with_body) {
   CO_TRY(object.row, row_of_old_headers(reply, name.etag, minio_));
   if (with_body) {
     CO_TRY(object.body, co_await read_small_body(*reply.stream));
+    // It comes as a far body then, which is read again and named if it still does not fit.
+    if (name.size > 0 && object.body->size() == name.size && contradicts_etag(name, object))
+      object.body.reset();
   }
   CO_TRY_STATUS(co_await add_tags(name, reply, object.row));
   co_return object;
@@ -179,11 +224,12 @@ Task<Result<std::unique_ptr<BodyReader>>> OldReads::open(OldName name, uint64_t 
                                                          uint64_t length) {
   Reading reading;
   reading.name = std::move(name);
+  reading.bytes = length;
   reading.headers.emplace_back("range", fmt::format("bytes={}-{}", first, first + length - 1));
   CO_TRY(S3Reply reply, co_await read(std::move(reading)));
   const std::optional<SentRange> range = sent_range(reply);
   const bool fits = range ? range->first == first && range->bytes == length
-                          : first == 0 && parse_number(reply.header("content-length")) == length;
+                          : first == 0 && sent_length(reply) == length;
   if (!fits)
     co_return fail(ErrorCode::kInvalid,
                    "the old store sends other bytes than were asked for. It may unpack the object "

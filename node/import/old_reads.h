@@ -26,9 +26,11 @@ class OldReads {
     OldName name;
     bool head = false;
     S3Fields query, headers;
+    std::optional<uint64_t> bytes;  // the Content-Length of the stored bytes, if it is known
   };
 
-  // The head of the answer. Errors: those of S3Client.
+  Task<Result<S3Reply>> send_accepting(const Reading& reading, bool if_match, const char* encoding);
+  // The head of the answer with the stored bytes. Errors: those of S3Client.
   Task<Result<S3Reply>> send(Reading reading, bool if_match);
   // Likewise, with the errors of OldStore.
   Task<Result<S3Reply>> read(Reading reading);

@@ -134,7 +134,7 @@ class PlainCarrier final : public Carrier {
       CO_TRY(const bool fetched, co_await deps_.store.far().save_null(ends.bucket, thing.key));
       if (fetched) co_return fail(ErrorCode::kStale, "it changed while it was sent");
     }
-    const Result<S3Reply> there = co_await client_.call(ends.call("HEAD", thing.key));
+    const Result<S3Reply> there = co_await client_.call(ends.head(thing.key, wish.object));
     if (!there && !leaves_open(there.error())) co_return tl::unexpected(there.error());
 
     if (wish.kind == PlainWish::Kind::kAbsent) {

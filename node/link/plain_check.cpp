@@ -40,7 +40,7 @@ Task<Result<Finding>> look_closer(const PlainEnds& ends, const Destination& to, 
     found.what = "missing there";
     co_return found;
   }
-  const Result<S3Reply> there = co_await ends.client.call(ends.call("HEAD", key));
+  const Result<S3Reply> there = co_await ends.client.call(ends.head(key, wish.object));
   if (!there && refusal_of(there.error()).status != 404) co_return tl::unexpected(there.error());
   if (!there) {
     found.what = "missing there";

@@ -130,6 +130,15 @@ S3Call PlainEnds::call(std::string method, std::string key) const {
   return made;
 }
 
+// R2 describes a gzip object as unpacked unless gzip is accepted. If it is accepted, R2 describes
+// other objects as packed.
+S3Call PlainEnds::head(std::string key, const ObjectInfo& object) const {
+  S3Call made = call("HEAD", std::move(key));
+  if (object.headers.contains("content-encoding"))
+    made.headers.emplace_back("accept-encoding", "gzip");
+  return made;
+}
+
 TimePoint PlainEnds::soon() const { return deps.runtime.clock.after(kPlainStep); }
 
 Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to, Changed thing) {

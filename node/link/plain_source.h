@@ -27,6 +27,8 @@ struct PlainEnds {
 
   // A request about a key there, or with an empty key about the bucket.
   S3Call call(std::string method, std::string key) const;
+  // The HEAD whose answer is_same_object() compares with `object`.
+  S3Call head(std::string key, const ObjectInfo& object) const;
   // Of one step here.
   TimePoint soon() const;
 };

@@ -100,6 +100,7 @@ Result<std::string> RequestSigner::head(const S3Call& call, std::string_view hos
     if (!is_header_name(name) || std::ranges::any_of(value, is_control))
       return fail(ErrorCode::kInvalid, "a header has a character that HTTP does not allow");
     out += fmt::format("{}: {}\r\n", name, value);
+    if (name == "accept-encoding") continue;  // proxies rewrite it, Cloudflare's among them
     lines += fmt::format("{}:{}\n", name, value_as_signed(value));
     names += (names.empty() ? "" : ";") + name;
   }

@@ -94,8 +94,8 @@ Task<Result<std::optional<OldObject>>> KeyWriter::read_version(Batch& batch, Key
   std::optional<OldObject> nothing;
   Result<OldObject> object = OldObject();
   if (!version.deletion) {
-    OldName name{bucket.name, work.there.key, bucket.has_versions() ? version.id : "",
-                 version.etag};
+    OldName name{bucket.name, work.there.key, bucket.has_versions() ? version.id : "", version.etag,
+                 version.size};
     if (name.version.empty() && bucket.has_versions()) name.version = "null";
     const bool with_body = step.kind == KeyStep::Kind::kAdd && version.size <= kInlineBytesMax;
     batch.bytes += kDescriptionBytes + (with_body ? version.size : 0);

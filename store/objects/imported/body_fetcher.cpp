@@ -20,6 +20,18 @@ tl::unexpected<Error> never_the_same() {
               "the body does not fit its ETag, and the old store gives other bytes each time");
 }
 
+tl::unexpected<Error> left_far() {
+  return fail(ErrorCode::kPreconditionFailed, "the body does not fit its ETag");
+}
+
+// Whether the version has an MD5 or a checksum of its whole body, and the body fits neither.
+bool contradicts(const rows::HeadRow& far, const BodyDigests& read) {
+  const bool has_md5 = is_md5(far.etag()) && !far.far_encrypted();
+  const bool has_checksum = !read.checksum.algorithm.empty();
+  if (hex_encode(read.md5) == far.etag()) return false;
+  return has_checksum ? read.checksum.value != far.checksum().value() : has_md5;
+}
+
 // The parts with their ETags. Only a part that is one piece has a known one.
 std::vector<rows::ManifestPart> parts_of_pieces(const std::vector<uint64_t>& sizes,
                                                 const std::vector<Piece>& pieces,
@@ -93,15 +105,17 @@ Task<Result<Fetched>> BodyFetcher::fetch_whole(Order& order) {
   const VersionId data = runtime_.rng.id<VersionId>();
   const Encryption encryption = from_message(order.far.encryption());
   CO_TRY(std::unique_ptr<BodyReader> reader, co_await stream(order, all));
-  ReaderSource source(std::move(reader), all.bytes, "", runtime_.cpu);
+  const rows::ChecksumValue& checksum = order.far.checksum();
+  ReaderSource source(std::move(reader), all.bytes,
+                      checksum.composite() ? "" : checksum.algorithm(), runtime_.cpu);
   CO_TRY(StoredBody stored, co_await bodies_.store(order.at, order.key, data, 0,
                                                    sealed_by(encryption, {}), source, deadline()));
   const std::string md5 = hex_encode(stored.digests.md5);
-  const bool doubt =
-      is_md5(order.far.etag()) && md5 != order.far.etag() && !order.far.far_encrypted();
+  const bool doubt = contradicts(order.far, stored.digests);
   if (doubt) {
     CO_TRY(const std::string again, co_await read_again(order, all));
     if (again != md5) co_return never_the_same();
+    if (!order.keep_unproven) co_return left_far();
   }
   rows::HeadRow body;
   body.set_version(std::string(data.view()));
@@ -149,6 +163,7 @@ Task<Result<Fetched>> BodyFetcher::fetch_pieces(Order& order, std::vector<uint64
   }
   const bool unproven = doubt && name_parts();
   if (unproven && changed) co_return never_the_same();
+  if (unproven && !order.keep_unproven) co_return left_far();
   CO_TRY_STATUS(co_await transfers_.finish(order.at, std::move(ending), deadline()));
   co_return unproven ? Fetched::kUnproven : Fetched::kGood;
 }

@@ -20,7 +20,7 @@ namespace covey {
 using StreamFilter = std::function<std::unique_ptr<BodyReader>(std::unique_ptr<BodyReader>)>;
 
 enum class Fetched : uint8_t {
-  kGood,      // the body fits its ETag, or the ETag is no MD5 of it
+  kGood,      // the body fits its ETag or its checksum, or there is nothing to compare it with
   kUnproven,  // it does not fit, but the old store has given the same bytes twice
 };
 
@@ -41,9 +41,11 @@ class BodyFetcher {
     rows::HeadRow far;
     std::shared_ptr<OldStore> old;
     StreamFilter filter;
+    bool keep_unproven = true;  // false: such a body stays far
   };
   // Errors: kNoSuchVersion (the version is not far any more), kBadDigest (the old store gives other
-  // bytes each time), and those of OldStore and ObjectStore.
+  // bytes each time), kPreconditionFailed (the body is unproven, and was not kept), and those of
+  // OldStore and ObjectStore.
   Task<Result<Fetched>> fetch(Order order);
 
  private:

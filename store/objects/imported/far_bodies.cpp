@@ -1,5 +1,6 @@
 #include "store/objects/imported/far_bodies.h"
 
+#include "base/core/log.h"
 #include "store/objects/bodies/object_data.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/imported/imported_versions.h"
@@ -16,7 +17,7 @@ constexpr size_t kFlightsMax = 64;
 // A reader starts the fetch of a large body only while fewer than this are under way.
 constexpr size_t kLargeFlightsMax = 4;
 constexpr size_t kFarQuestionsMax = 512;
-constexpr size_t kPartSizesKeptMax = 64;
+constexpr size_t kPartSizesKeptMax = 64, kUnprovenKeptMax = 4096;
 
 tl::unexpected<Error> old_store_silent() {
   return fail(ErrorCode::kUnavailable,
@@ -104,6 +105,8 @@ Task<void> FarBodies::fly(BodyFetcher::Order order, std::shared_ptr<Flight> flig
   const std::shared_ptr<OldStore> old = order.old;
   flight->result = co_await fetcher_.fetch(std::move(order));
   co_await runtime_.loop.yield();
+  if (unproven_.size() >= kUnprovenKeptMax) unproven_.clear();
+  if (flight->result.is(ErrorCode::kPreconditionFailed)) unproven_.insert(name);
   flights_.erase(name);
   flight->done.set();
 }
@@ -138,6 +141,9 @@ Task<Result<bool>> FarBodies::save_null(OpenBucket at, std::string key) {
   if (!found || !head.row.far()) co_return false;
   CO_TRY(BodyFetcher::Order order, order_of(head));
   const Result<Fetched> fetched = co_await await_flight(join(std::move(order)));
+  if (fetched && *fetched == Fetched::kUnproven)
+    log_warn("the import keeps a body of {}/{:?} that does not fit its ETag", head.at->name,
+             head.key);
   if (fetched.is(ErrorCode::kStale)) co_return false;  // there is nothing left to save
   if (fetched || fetched.is(ErrorCode::kNoSuchVersion)) co_return true;
   co_return fail(ErrorCode::kIo, "an older version of the key has to come from there first");
@@ -206,8 +212,10 @@ Task<Result<std::unique_ptr<BodyReader>>> FarBodies::open(HeadAt head, uint64_t 
   CO_TRY(BodyFetcher::Order order, order_of(head));
   const bool small = head.row.size() <= awaited_bytes;
   std::shared_ptr<Flight> flight;
+  order.keep_unproven = false;
   if (flights_.contains(head.row.version()) ||
-      flights_.size() < (small ? kFlightsMax : kLargeFlightsMax))
+      (flights_.size() < (small ? kFlightsMax : kLargeFlightsMax) &&
+       !unproven_.contains(head.row.version())))
     flight = join(std::move(order));
   if (flight && small && !flight->paced) {
     const Result<Fetched> fetched = co_await await_flight(flight);

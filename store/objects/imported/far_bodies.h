@@ -1,6 +1,7 @@
 // FarBodies: serves the readers of bodies that are still in the old store. A small body is fetched
 // first, and then read here. A large one is passed on, and fetched in the background. On one node
-// each body is fetched once, for all who wait.
+// each body is fetched once, for all who wait. A body that does not fit its ETag is passed on too,
+// and stays far until the import fetches and names it.
 //
 // Errors, beside those of ObjectStore: kUnavailable within 5 s (the old store does not answer, or
 // the object was replaced), kCorrupt (the old store has lost or changed the body).
@@ -12,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -67,6 +69,7 @@ class FarBodies {
   BodyFetcher& fetcher_;
   std::map<std::string, std::shared_ptr<Flight>> flights_;   // by HeadRow::version
   std::map<std::string, std::vector<uint64_t>> part_sizes_;  // likewise
+  std::set<std::string> unproven_;  // likewise; readers do not fetch them again
   size_t questions_ = 0;
 };
 

@@ -43,7 +43,7 @@ std::string details_hash(const rows::HeadRow& version) {
 }
 
 OldName old_name(const BucketState& bucket, std::string key, const rows::HeadRow& version) {
-  OldName name{bucket.name, std::move(key), version.old_id(), version.etag()};
+  OldName name{bucket.name, std::move(key), version.old_id(), version.etag(), version.size()};
   if (name.version.empty() && version.order() > 0) name.version = "null";
   return name;
 }
@@ -124,12 +124,13 @@ Task<Status> ImportedVersions::put(OpenBucket at, std::string key, rows::HeadRow
   row.set_version(std::string(data.view()));
   std::vector<Attachment> attachments;
   if (!row.deletion()) {
-    const bool encrypted_there = row.encryption().kind() != 0;
+    // Under SSE-S3 the ETag is an MD5 at AWS, which encrypts every object so.
+    const bool no_md5 = hides_etag(from_message(row.encryption()));
     CO_TRY(const Encryption encryption, encryption_.choose(*at, encryption_here(*at, row), ""));
     row.clear_encryption();
     if (encryption.kind != Encryption::Kind::kNone)
       *row.mutable_encryption() = to_message(encryption);
-    row.set_far(!body), row.set_far_encrypted(!body && encrypted_there);
+    row.set_far(!body), row.set_far_encrypted(!body && no_md5);
     if (body) {
       ReaderSource source(memory_body_reader(Blob::own(std::move(*body))), row.size(), "",
                           runtime_.cpu);

@@ -53,14 +53,15 @@ struct OldName {
   std::string bucket, key;
   // "null" or an id. Empty in a bucket that never had versions.
   std::string version;
-  std::string etag;  // the version has to have it
+  std::string etag;   // the version has to have it
+  uint64_t size = 0;  // as it was listed. Only describe() needs it
 };
 
 struct OldObject {
   // Only `headers`, `user_metadata`, `tags`, `checksum`, `lock`, `storage_class`, the `kind` of
   // `encryption`, and `parts`: the number at the end of the ETag.
   rows::HeadRow row;
-  std::optional<std::string> body;
+  std::optional<std::string> body;  // nullopt: not asked for, or it does not fit its ETag
 };
 
 struct OldBucket {

@@ -101,6 +101,19 @@ TEST_CASE_FIXTURE(FarFixture, "a body that does not fit its ETag is read twice, 
   EXPECT((fetch("parts").value() == Fetched::kUnproven && old->opens == 6));
 }
 
+TEST_CASE_FIXTURE(FarFixture, "a reader leaves a body that does not fit its ETag to the import") {
+  std::vector<uint64_t> parts;
+  SUBCASE("whole") {}
+  SUBCASE("in parts") { parts = {2'000'000, 1'000'000}; }
+  std::string& damaged = old->write("k", "v", body, 1, parts).body;
+  damaged[7] ^= 1;
+  pass();
+  EXPECT((get("k").value() == damaged && far_versions() == 1));
+  const size_t opens = old->opens;
+  EXPECT((get("k").value() == damaged && old->opens == opens + 1));
+  EXPECT((fetch("k").value() == Fetched::kUnproven && far_versions() == 0));
+}
+
 TEST_CASE_FIXTURE(FarFixture, "a part that was damaged on its way is replaced") {
   old->write("k", "v", body, 1, {2'000'000, 1'000'000}).body[7] ^= 1;
   pass();
