@@ -112,6 +112,10 @@ Task<Result<Json>> ImportApi::adjust(std::string verb, Json wish) {
   CO_TRY(const ImportRef import, co_await find());
   if (verb != "set") wish = Json::object();
   CO_TRY(rows::LinkRow old, changed_old_store(import->old(), wish));
+  if (import->users() && !old.session_token().empty())
+    co_return fail(ErrorCode::kInvalid,
+                   "this import brings MinIO's users, so it needs the key of the root "
+                   "(MINIO_ROOT_USER), without a session token");
   if (verb != "set") old.set_paused(verb == "pause");
   const bool fast = flag_of(wish, "fast", import->fast());
   if (!same_way(old, import->old())) {

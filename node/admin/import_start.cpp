@@ -17,6 +17,11 @@ Result<rows::ImportRow> import_of(const Json& wish) {
   TRY(*import.mutable_old(), changed_old_store({}, wish));
   import.set_minio(flag_of(wish, "minio"));
   import.set_users(import.minio() && flag_of(wish, "users", true));
+  // It would come as the key of the root, and never expire.
+  if (import.users() && !import.old().session_token().empty())
+    return fail(ErrorCode::kInvalid,
+                "MinIO's users come only with the key of its root (MINIO_ROOT_USER), which has no "
+                "session token. Give that key, or add --no-users --owner USER");
   import.set_no_way_back(!flag_of(wish, "way_back", true));
   import.set_fast(flag_of(wish, "fast"));
   for (const Json& one : part_of(wish, "buckets")) {
@@ -69,6 +74,10 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
                    "--no-users");
   if (!named.empty()) co_return co_await sources_.names.find(std::move(named), soon());
   const std::optional<AccessKey> key = sources_.users.find(import.old().access_key());
+  if (!key && !import.old().session_token().empty())
+    co_return fail(ErrorCode::kInvalid,
+                   "a temporary key does not become a user here. Give the buckets to a user with "
+                   "--owner USER (covey key create makes one)");
   if (!key) co_return std::string();
   if (key->secret_key == import.old().secret_key()) {
     if (import.users() && !key->terms) {

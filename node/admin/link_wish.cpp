@@ -19,6 +19,7 @@ constexpr size_t kLinkWordBytesMax = 256;  // an address, a key, a region, the o
 constexpr size_t kLinkPrefixesMax = 64;
 constexpr size_t kLinkPrefixBytesMax = 1024;  // as a key
 constexpr size_t kLinkCaBytesMax = 16 << 10;
+constexpr size_t kSessionTokenBytesMax = 16 << 10;
 constexpr uint64_t kLinkBytesPerSecondMin = 8000;
 constexpr const char* kLinkRegionDefault = "us-east-1";
 
@@ -38,8 +39,8 @@ tl::unexpected<Error> bad_link(std::string why) {
 }
 
 // It goes into a header or a path as it is.
-bool is_link_word(std::string_view text) {
-  return !text.empty() && text.size() <= kLinkWordBytesMax &&
+bool is_link_word(std::string_view text, size_t bytes_max = kLinkWordBytesMax) {
+  return !text.empty() && text.size() <= bytes_max &&
          std::ranges::all_of(text, [](unsigned char c) { return c > ' ' && c <= '~'; });
 }
 
@@ -159,6 +160,12 @@ Result<rows::LinkRow> changed_link(rows::LinkRow link, const Json& wish) {
 }
 
 Result<rows::LinkRow> changed_old_store(rows::LinkRow old, const Json& wish) {
+  if (text_of(wish, "key", old.access_key()) != old.access_key()) old.clear_session_token();
+  old.set_session_token(text_of(part_of(wish, "secrets"), "session_token", old.session_token()));
+  if (!old.session_token().empty() && !is_link_word(old.session_token(), kSessionTokenBytesMax))
+    return bad_link(
+        fmt::format("a session token is one word of at most {} KiB: give only the token",
+                    kSessionTokenBytesMax >> 10));
   TRY_STATUS(change_way(old, wish, kImportWords));
   TRY_STATUS(change_pace(old, wish, kImportWords));
   return old;
@@ -172,8 +179,8 @@ Result<rows::LinkRow> import_pace(const Json& wish) {
 
 bool same_way(const rows::LinkRow& a, const rows::LinkRow& b) {
   return a.address() == b.address() && a.access_key() == b.access_key() &&
-         a.secret_key() == b.secret_key() && a.region() == b.region() && a.ca() == b.ca() &&
-         a.virtual_hosts() == b.virtual_hosts();
+         a.secret_key() == b.secret_key() && a.session_token() == b.session_token() &&
+         a.region() == b.region() && a.ca() == b.ca() && a.virtual_hosts() == b.virtual_hosts();
 }
 
 Result<std::vector<BucketPair>> bucket_pairs(const Json& wish) {

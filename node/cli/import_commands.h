@@ -12,7 +12,8 @@ namespace covey {
 
 struct ImportOptions : WayOptions {
   std::vector<std::string> buckets;
-  std::string owner, run;
+  std::string owner, run, session_token_file;
+  bool session_token_stdin = false;
   bool no_users = false, no_way_back = false, virtual_hosts = false;
   bool fast = false, gentle = false, dry_run = false, wait = false;
   // folder

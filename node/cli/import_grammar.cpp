@@ -73,6 +73,14 @@ class ImportGrammar {
   OptionRow secret_file() const {
     return {"--secret-file", &import_.secret_file, "read the secret from this file"};
   }
+  OptionRow token_file() const {
+    return {"--session-token-file", &import_.session_token_file,
+            "read the token of a temporary key from this file (default: $AWS_SESSION_TOKEN)"};
+  }
+  OptionRow token_stdin() const {
+    return {"--session-token-stdin", &import_.session_token_stdin,
+            "read that token from standard input, after the secret"};
+  }
   OptionRow bandwidth() const {
     return {"--bandwidth", &import_.bandwidth,
             "the most to copy in a second: 20Mbit, 2MB (default: unlimited)"};
@@ -94,6 +102,8 @@ class ImportGrammar {
         {"address", &import_.address, "the S3 address of the old store: http://HOST:PORT", true},
         {"--key", &import_.key, key_help, true},
         secret_file(),
+        token_file(),
+        token_stdin(),
         {"--bucket", &import_.buckets, "bring only this bucket (repeatable; default: all)"},
         own,
         {"--owner", &import_.owner,
@@ -156,6 +166,8 @@ class ImportGrammar {
              {"--gentle", &import_.gentle, "the opposite of --fast"},
              {"--key", &import_.key, "another key there; the command asks for its secret"},
              secret_file(),
+             token_file(),
+             token_stdin(),
              {"--address", &import_.address,
               "another address of the same store, if this cluster takes over the first one"},
              ca()}};

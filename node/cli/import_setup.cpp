@@ -1,11 +1,37 @@
 // import: minio, s3, set, pause and resume.
 #include <fmt/format.h>
 
+#include <cstdlib>
+
 #include "node/cli/import_commands.h"
 #include "node/cli/import_text.h"
+#include "node/cli/secret_input.h"
 
 namespace covey {
 namespace {
+
+// Empty if the environment has none, or has the credentials of another key.
+std::string token_in_environment(const std::string& key) {
+  const char *token = std::getenv("AWS_SESSION_TOKEN"), *owner = std::getenv("AWS_ACCESS_KEY_ID");
+  return token && (!owner || !*owner || key == owner) ? token : "";
+}
+
+// As put_way(), with the session token. A key that is given without a token has none.
+Status put_old_store(Json& wish, const ImportOptions& import) {
+  if (import.session_token_stdin && !import.session_token_file.empty())
+    return fail(ErrorCode::kInvalid,
+                "give --session-token-file or --session-token-stdin, not both");
+  TRY_STATUS(put_way(wish, import));
+  Json& secrets = wish["secrets"];
+  if (!import.session_token_file.empty()) {
+    TRY(secrets["session_token"], secret_file("--session-token-file", import.session_token_file));
+  } else if (import.session_token_stdin) {
+    TRY(secrets["session_token"], secret_from_stdin("session token"));
+  } else if (!import.key.empty()) {
+    secrets["session_token"] = token_in_environment(import.key);
+  }
+  return {};
+}
 
 int start_import(const CliOptions& options, const ImportOptions& import, bool minio) {
   Json wish{{"minio", minio},
@@ -15,7 +41,7 @@ int start_import(const CliOptions& options, const ImportOptions& import, bool mi
             {"way_back", !import.no_way_back},
             {"fast", import.fast},
             {"virtual_hosts", import.virtual_hosts}};
-  if (const Status put = put_way(wish, import); !put) return usage_error(put.error().message);
+  if (const Status put = put_old_store(wish, import); !put) return usage_error(put.error().message);
   int code = kExitOk;
   Json survey = request(options, "POST", "/v1/import/survey", wish, code);
   if (code != kExitOk) return code;
@@ -70,7 +96,7 @@ int run_import_resume(const CliOptions& options, const ImportOptions& import) {
 int run_import_set(const CliOptions& options, const ImportOptions& import) {
   Json wish = Json::object();
   Status put = put_switch(wish, "fast", import.fast, import.gentle, "--fast and --gentle");
-  if (put) put = put_way(wish, import);
+  if (put) put = put_old_store(wish, import);
   if (!put) return usage_error(put.error().message);
   if (wish.size() == 1 && part_of(wish, "secrets").empty())
     return usage_error("say what to change; covey import set --help lists it");

@@ -8,9 +8,15 @@ namespace covey {
 namespace {
 
 // These refuse the key or the way of asking, and so every request.
-constexpr std::string_view kRefusalsOfAll[] = {
-    "AuthorizationHeaderMalformed", "ExpiredToken",   "InvalidAccessKeyId",   "InvalidToken",
-    "RequestTimeTooSkewed",         "RequestTimeout", "SignatureDoesNotMatch"};
+constexpr std::string_view kRefusalsOfAll[] = {"AuthorizationHeaderMalformed",
+                                               "ExpiredToken",
+                                               "InvalidAccessKeyId",
+                                               "InvalidToken",
+                                               "InvalidTokenId",
+                                               "RequestTimeTooSkewed",
+                                               "RequestTimeout",
+                                               "SignatureDoesNotMatch",
+                                               "TokenRefreshRequired"};
 
 ErrorCode old_code(const Error& error) {
   if (error.code == ErrorCode::kCancelled) return error.code;

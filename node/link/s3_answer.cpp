@@ -19,13 +19,18 @@ struct KnownCode {
   std::string_view name;
   ErrorCode code;
   std::string_view advice;
+  bool of_token = false;  // stores answer so when a temporary key has expired
 };
+constexpr std::string_view kTokenAdvice = "A temporary key needs its own session token";
 constexpr KnownCode kKnownCodes[] = {
     {"AccessDenied", ErrorCode::kDenied, "Check the rights of the key there"},
     {"AuthorizationHeaderMalformed", ErrorCode::kInvalid, "Check --region and the access key"},
     {"BadDigest", ErrorCode::kBadDigest, ""},
+    {"ExpiredToken", ErrorCode::kDenied, "", true},
     {"InternalError", ErrorCode::kUnavailable, ""},
-    {"InvalidAccessKeyId", ErrorCode::kDenied, "Check the access key"},
+    {"InvalidAccessKeyId", ErrorCode::kDenied, "Check the access key", true},
+    {"InvalidToken", ErrorCode::kDenied, kTokenAdvice, true},
+    {"InvalidTokenId", ErrorCode::kDenied, kTokenAdvice, true},
     {"NoSuchBucket", ErrorCode::kNoSuchBucket, "Make the bucket there, or check its name"},
     {"NoSuchKey", ErrorCode::kNoSuchKey, ""},
     {"NoSuchUpload", ErrorCode::kNoSuchUpload, ""},
@@ -35,6 +40,7 @@ constexpr KnownCode kKnownCodes[] = {
     {"RequestTimeout", ErrorCode::kUnavailable, ""},
     {"SignatureDoesNotMatch", ErrorCode::kDenied, "Check the secret key"},
     {"SlowDown", ErrorCode::kOverloaded, ""},
+    {"TokenRefreshRequired", ErrorCode::kDenied, "", true},
     {"XAmzContentSHA256Mismatch", ErrorCode::kBadDigest, ""},
 };
 
@@ -148,14 +154,17 @@ std::string_view S3Reply::header(std::string_view name) const {
   return {};
 }
 
-Error error_of_answer(const S3Reply& reply) {
+Error error_of_answer(const S3Reply& reply, std::string_view token_advice) {
   const XmlNode document = parse_xml(reply.body).value_or(XmlNode());
   const std::string name = harmless_words(document.value("Code"), kAnswerCodeMax);
   const std::string words = harmless_words(document.value("Message"), kAnswerWordsMax);
   ErrorCode code = code_of_status(reply.status);
   std::string advice;
-  for (const KnownCode& known : kKnownCodes)
-    if (known.name == name) code = known.code, advice = known.advice;
+  for (const KnownCode& known : kKnownCodes) {
+    if (known.name != name) continue;
+    code = known.code;
+    advice = known.of_token && !token_advice.empty() ? token_advice : known.advice;
+  }
 
   const bool redirect = reply.status / 100 == 3 && reply.status != 304;
   if (redirect) advice = "Redirects are not followed: give the address that serves the bucket";

@@ -37,7 +37,7 @@ class AnswerParser {
   bool begun_ = false, in_name_ = false, keeps_open_ = false, complete_ = false;
 };
 
-// The error for an answer that is no success. refusal_of() reads it.
-Error error_of_answer(const S3Reply& reply);
+// The error for an answer that is no success. refusal_of() reads it. `token_advice`: S3Remote's.
+Error error_of_answer(const S3Reply& reply, std::string_view token_advice = {});
 
 }  // namespace covey

@@ -179,6 +179,7 @@ class S3Client::Inner {
     }
   }
 
+  const S3Remote& remote() const { return remote_; }
   void interrupt() { connections_.interrupt(); }
 
  private:
@@ -188,8 +189,14 @@ class S3Client::Inner {
 };
 
 S3Remote remote_of(const rows::LinkRow& link) {
-  return {link.address(), link.access_key(), link.secret_key(),
-          link.region(),  link.ca(),         link.virtual_hosts()};
+  S3Remote remote{link.address(), link.access_key(), link.secret_key(),
+                  link.region(),  link.ca(),         link.virtual_hosts()};
+  remote.session_token = link.session_token();
+  if (!remote.session_token.empty())
+    remote.token_advice =
+        "The key is temporary. If it has expired, give a new one with its session token; a running "
+        "import takes it with `covey import set --key KEY`";
+  return remote;
 }
 
 S3Client::S3Client(Runtime runtime, S3Remote remote)
@@ -211,7 +218,7 @@ Task<Result<S3Reply>> S3Client::open(S3Call request) {
   // The status counts even if the words are lost.
   Result<std::string> words = co_await read_answer_body(*exchange, kErrorBodyBytesMax);
   if (words) reply.body = *std::move(words);
-  co_return tl::unexpected(error_of_answer(reply));
+  co_return tl::unexpected(error_of_answer(reply, inner_->remote().token_advice));
 }
 
 Task<Result<S3Reply>> S3Client::call(S3Call request) {

@@ -28,6 +28,7 @@ struct S3Remote {
   Duration stall = std::chrono::seconds(60);
   std::string session_token;  // of a temporary key
   bool pinned = false;        // `ca` is the server's own certificate, for whatever host
+  std::string token_advice;   // what to do if the store refuses `session_token`
 };
 S3Remote remote_of(const rows::LinkRow& link);
 
@@ -38,7 +39,7 @@ struct S3Call {
   std::string bucket;  // empty: the store itself
   std::string key;     // empty: the bucket itself
   S3Fields query;      // not encoded; "?tagging" is {"tagging", ""}
-  S3Fields headers;    // names in lower case, each once; all are signed. No host, date or length
+  S3Fields headers;    // names in lower case, each once. No host, date or length
   // The body is either this, whose SHA-256 is signed,
   Blob body;
   // or exactly `stream_bytes` bytes of this.
