@@ -25,6 +25,7 @@ class BlockLayer {
 
   // Whether a block would find its place on this node's disks now. Errors: kNoSpace, kOverloaded.
   Task<Status> make_room() { return segments_.make_room(); }
+  SegmentWatch& watch() { return segments_.watch(); }
   BlockService& service() { return service_; }
   BlockRepair& repair() { return repair_; }
   Scrub& scrub() { return scrub_; }

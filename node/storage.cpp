@@ -111,6 +111,10 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   resync_->holds_blocks = [this](PartitionId partition) {
     return blocks_->repair().estimate(partition) > 0;
   };
+  resync_->has_all_blocks = [this](PartitionId partition) {
+    return blocks_->repair().checks().is_complete(partition);
+  };
+  blocks_->watch().on_change = [this] { resync_->files_changed(); };
   auto behind = [this](PartitionId partition) { return resync_->behind(partition); };
   rows_->usage().behind = behind;
   objects_->expirer().behind = behind;

@@ -44,7 +44,8 @@ Task<Status> ActiveSegment::ready(size_t payload_bytes, bool move) {
   if (!move && runtime_.clock.now() < full_until_)
     co_return fail(ErrorCode::kNoSpace, "the data directories are full: delete or add space");
   size_t needed = kDirectAlign + kRecordHeadBytesMax + payload_bytes + kRecordAlign;
-  bool fits = id_ && !files_.at(id_).deleted && files_.at(id_).end + needed <= segment_bytes_;
+  bool fits = id_ && files_.at(id_).file_bytes == Segment::kGrowing &&
+              files_.at(id_).end + needed <= segment_bytes_;
   Status ready;
   if (!fits) {
     co_await close();
@@ -124,6 +125,9 @@ Task<Status> ActiveSegment::make(size_t dir, bool of_ballast) {
     if (file) file->reset();
     Status removed = co_await runtime_.disk.remove(new_path);
     if (!removed) log_debug("{} stays: {}", new_path, to_string(removed.error()));
+    // To the callers of a put, kNotFound would mean that the block is gone.
+    if (done.is(ErrorCode::kNotFound))
+      co_return fail(ErrorCode::kUnavailable, "the folder " + folder + " is missing");
     co_return done;
   }
   id_ = id;

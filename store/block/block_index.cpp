@@ -25,8 +25,8 @@ Result<std::vector<BlockIndex::Listed>> list_places(Kv& kv, const SegmentFiles& 
     auto key = decode_block_row_key(rows->key());
     if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
     TRY(BlockPlace place, decode_block_place(rows->value()));
+    if (!files.holds(place)) continue;
     const Segment* segment = files.find(place.segment);
-    if (!segment) continue;
     listed.push_back({key->id, place.payload_bytes, segment->written, place.segment, segment->dir});
   }
   TRY_STATUS(rows->status());
@@ -39,7 +39,7 @@ Result<std::optional<BlockPlace>> BlockIndex::find(const BlockKey& key) const {
   TRY(std::optional<KvValue> value, kv_.get(index_key(key)));
   if (!value) return std::optional<BlockPlace>();
   TRY(BlockPlace place, decode_block_place(value->bytes));
-  return std::optional<BlockPlace>(place);
+  return files_.holds(place) ? std::optional(place) : std::nullopt;
 }
 
 Result<BlockPlace> decode_block_place(std::string_view bytes) {
@@ -65,13 +65,14 @@ void BlockIndex::remember(WriteBatch& batch, const BlockKey& key, const BlockPla
 
 void BlockIndex::forget(WriteBatch& batch, const BlockKey& key, const BlockPlace& place) {
   batch.erase(index_key(key));
-  if (files_.contains(place.segment)) count_dead(key.home, place);
+  if (files_.holds(place)) count_dead(key.home, place);
 }
 
 void BlockIndex::unforget(const Placed& blocks) {
   for (const auto& [key, place] : blocks) {
-    if (!files_.contains(place.segment)) continue;
-    files_.at(place.segment).dead -= place.record_bytes();
+    if (!files_.holds(place)) continue;
+    uint64_t& dead = files_.at(place.segment).dead;
+    dead -= std::min(dead, place.record_bytes());
     dead_bytes_ -= std::min(dead_bytes_, place.record_bytes());
     count_live(key.home, place);
   }
@@ -94,11 +95,6 @@ void BlockIndex::count_garbage(const BlockPlace& place) {
   dead_bytes_ += place.record_bytes();
 }
 
-void BlockIndex::count_found(const Segment& segment) {
-  live_bytes_ += segment.used - std::min(segment.used, segment.dead);
-  dead_bytes_ += segment.dead;
-}
-
 void BlockIndex::count_removed(const Segment& segment) {
   dead_bytes_ -= std::min(dead_bytes_, segment.dead);
 }
@@ -112,6 +108,7 @@ Status BlockIndex::count_all() {
     auto key = decode_block_row_key(rows->key());
     if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
     TRY(BlockPlace place, decode_block_place(rows->value()));
+    if (!files_.holds(place)) continue;
     live[place.segment] += place.record_bytes();
     home_bytes_[key->home] += place.record_bytes();
   }
@@ -120,7 +117,7 @@ Status BlockIndex::count_all() {
   for (auto& [id, segment] : files_.all()) {
     segment.dead = segment.used - std::min(segment.used, live[id]);
     live_bytes_ += segment.used - segment.dead;
-    dead_bytes_ += segment.dead;
+    if (!segment.missing) dead_bytes_ += segment.dead;
   }
   return Status();
 }
@@ -132,7 +129,7 @@ uint64_t BlockIndex::bytes_of(PartitionId home) const {
 
 bool BlockIndex::has(const BlockKey& key) const {
   auto place = find(key);
-  return place && place->has_value() && files_.contains((*place)->segment);
+  return place && place->has_value();
 }
 
 // A row that cannot be read says nothing of the version, only that this node cannot take it.

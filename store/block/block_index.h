@@ -1,7 +1,8 @@
 // BlockIndex: where this node's copies of blocks are, which versions it refuses, and how many bytes
 // are live or garbage.
 //
-// The places are rows in Kv, without the journal (segment_store.h says how they survive a crash).
+// The places are rows in Kv, without the journal (segment_store.h says how they survive a crash). A
+// row stays while its file is missing, and counts again when the file is back.
 //
 // Loop thread only.
 #pragma once
@@ -21,15 +22,6 @@
 
 namespace covey {
 
-// Of a block's record.
-struct BlockPlace {
-  uint64_t segment = 0;
-  uint32_t start = 0;
-  uint32_t head_bytes = 0;
-  uint32_t payload_bytes = 0;
-  uint64_t record_bytes() const { return head_bytes + payload_bytes; }
-  bool operator==(const BlockPlace&) const = default;
-};
 Result<BlockPlace> decode_block_place(std::string_view bytes);
 
 class BlockIndex {
@@ -70,10 +62,10 @@ class BlockIndex {
   // ---- Changes. A row that a batch gets here counts once the batch is written.
 
   static void remember(WriteBatch& batch, const BlockKey& key, const BlockPlace& place);
-  // Counts the record as garbage at once. If the batch is refused, unforget() has to follow:
-  // compaction removes a segment unread when all of it counts as garbage.
+  // Counts the record as garbage at once. If the batch is refused, unforget() has to follow.
   void forget(WriteBatch& batch, const BlockKey& key, const BlockPlace& place);
   using Placed = std::vector<std::pair<BlockKey, BlockPlace>>;
+  // Counts these records as live again.
   void unforget(const Placed& blocks);
   // Forgets every block of the version and refuses later ones; durable when it completes.
   Task<Status> drop(PartitionId home, VersionId version);
@@ -91,8 +83,7 @@ class BlockIndex {
   void count_dead(PartitionId home, const BlockPlace& place);
   // A record that was never live.
   void count_garbage(const BlockPlace& place);
-  // The segment was found at the start, or is to be removed.
-  void count_found(const Segment& segment);
+  // The segment is to be removed.
   void count_removed(const Segment& segment);
   // Counts everything anew from the index. Errors: kCorrupt, kIo.
   Status count_all();

@@ -6,6 +6,7 @@
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
 #include "base/core/human.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
@@ -14,7 +15,6 @@ namespace {
 constexpr Duration kIncomingWait = std::chrono::seconds(3);
 constexpr size_t kCompactionsPerRound = 8;
 constexpr Duration kRound = std::chrono::seconds(5);
-constexpr Duration kFilesEvery = std::chrono::minutes(1);
 constexpr Duration kAnyCopyAfter = std::chrono::milliseconds(2000);  // of an available bucket
 
 }  // namespace
@@ -34,7 +34,10 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
       writes_(runtime, scope, memory, peers, topology, segments, transfer_, debts_),
       reads_(runtime, scope, peers, topology, segments, coverage_, transfer_, restorer_, repairs_) {
   peers.serve(PeerService::kBlock, *this);
-  segments.on_damaged([this](const BlockKey& key) { repairs_.add(key); });
+  segments.damaged().on_damaged([this](const BlockKey& key) { repairs_.add(key); });
+  segments.compaction().needs = [this](const BlockKey& key) {
+    return replicas_of(topology_, key.home).self_in && !coverage_.is_covered(key);
+  };
 }
 
 Levels BlockService::levels() const {
@@ -81,7 +84,7 @@ Blocks::Usage BlockService::usage() const {
   usage.free_bytes = space_.free_bytes;
   usage.total_bytes = space_.total_bytes;
   usage.copies_owed = debts_.count();
-  usage.quarantined = segments_.quarantined();
+  usage.quarantined = segments_.damaged().quarantined();
   usage.to_repair = repairs_.size();
   usage.repaired = repairs_.repaired();
   return usage;
@@ -186,12 +189,7 @@ std::vector<Job> BlockService::jobs() {
   space.name = "disk-space";
   space.pass = [this](Scope&) { return measure_space(); };
   space.pause = every(kRound);
-  Job files;
-  files.name = "segment-files";
-  files.pass = [this](Scope&) { return outcome_of(segments_.set_deleted_aside()); };
-  files.pause = every(kFilesEvery);
-  files.first_after = kFilesEvery;
-  files.warns = true;
+  Job files = segments_.watch().job();
   std::vector<Job> all;
   all.push_back(repairs_.job());
   all.push_back(debts_.job());
@@ -209,11 +207,14 @@ std::vector<Job> BlockService::jobs() {
 }
 
 // It goes on while there is garbage, with rests: a coded terabyte leaves thousands of segments.
+// While blocks wait for their repair, it also searches the garbage for them.
 Task<Status> BlockService::compact() {
   for (bool more = true; more;) {
     const TimePoint began = runtime_.clock.now();
     for (size_t i = 0; i < kCompactionsPerRound && more && !scope_.stop_requested(); ++i) {
       CO_TRY(more, co_await segments_.compact_one());
+      if (more || repairs_.size() == 0) continue;
+      CO_TRY(more, co_await segments_.compaction().search_one());
     }
     const Duration rest = std::min(kRound, runtime_.clock.now() - began);
     if (more) more = co_await scope_.sleep(runtime_.clock, rest);

@@ -1,5 +1,7 @@
 #include "store/block/compaction.h"
 
+#include <algorithm>
+
 #include "base/core/log.h"
 
 namespace covey {
@@ -21,19 +23,22 @@ Compaction::Compaction(Disk& disk, Kv& kv, SegmentFiles& files, BlockIndex& inde
       reader_(reader),
       tiers_(tiers) {}
 
-// The closed segment with the most garbage that is worth its rewriting; 0: none.
+// The closed segment with the most garbage that is worth its rewriting; 0: none. One that has
+// failed comes last, so that it holds up no other.
 uint64_t Compaction::most_garbage() const {
-  uint64_t worst = 0, worst_dead = 0;
+  uint64_t worst = 0;
+  std::pair<bool, uint64_t> worst_rank;
   for (const auto& [id, segment] : files_.all()) {
     const bool tight =
         segment.evicted || segment.thinned || tiers_.active(tiers_.of_dir(segment.dir)).tight();
     const uint64_t share = tight ? kGarbageShareTight : kGarbageShare;
-    if (segment.deleted && segment.dead < segment.used) continue;  // nothing left to move
+    if (segment.missing) continue;
     // One without any record that is no garbage but damaged stays for inspection.
     bool empty = segment.used == 0 && segment.end == kSegmentHeaderBytes;
     bool worth =
         segment.closed && (segment.used == 0 ? empty : segment.dead * share >= segment.used);
-    if (worth && segment.dead >= worst_dead) worst = id, worst_dead = segment.dead;
+    const std::pair rank(!segment.failed, segment.dead);
+    if (worth && rank >= worst_rank) worst = id, worst_rank = rank;
   }
   return worst;
 }
@@ -44,6 +49,7 @@ Task<Result<bool>> Compaction::compact_one() {
   if (worst == 0) co_return false;
   running_ = true;
   Status done = co_await compact(worst);
+  if (files_.contains(worst)) files_.at(worst).failed = !done.is(ErrorCode::kNoSpace);
   running_ = false;
   CO_TRY_STATUS(std::move(done));
   co_return true;
@@ -52,59 +58,103 @@ Task<Result<bool>> Compaction::compact_one() {
 Task<Result<bool>> Compaction::evict(uint64_t segment) {
   if (running_ || tiers_.failed()) co_return false;
   running_ = true;
-  Status done = co_await move_live(segment, true);
+  Status done = co_await walk(segment, Purpose::kEvict);
   if (done) files_.at(segment).evicted = true;
   running_ = false;
   CO_TRY_STATUS(std::move(done));
   co_return true;
 }
 
-Task<Status> Compaction::compact(uint64_t worst) {
-  const size_t dir = files_.at(worst).dir;
-  Status done;
-  if (files_.at(worst).dead < files_.at(worst).used) done = co_await move_live(worst, false);
-  if (done && files_.at(worst).dead < files_.at(worst).used) {
-    // A damaged head hides its record from the walk.
-    std::function<bool(const BlockPlace&)> hidden = [worst](const BlockPlace& place) {
-      return place.segment == worst;
-    };
-    auto aside = co_await damaged_.set_lost_aside(std::move(hidden));
-    if (!aside) done = tl::unexpected<Error>(std::move(aside).error());
-  }
-  if (done) done = co_await remove_segment(worst);
-  if (done) co_await tiers_.active(tiers_.of_dir(dir)).freed(dir);
-  co_return done;
+Task<Result<bool>> Compaction::search_one() {
+  const auto next = std::find_if(files_.all().begin(), files_.all().end(), [](const auto& one) {
+    const Segment& segment = one.second;
+    return segment.dead > 0 && !segment.missing && !segment.searched;
+  });
+  if (running_ || next == files_.all().end()) co_return false;
+  next->second.searched = running_ = true;
+  const uint64_t segment = next->first;
+  Status done = co_await walk(segment, Purpose::kSearch);
+  running_ = false;
+  CO_TRY_STATUS(std::move(done));
+  co_return true;
 }
 
-// Walks the records and appends those that the index still finds here.
-Task<Status> Compaction::move_live(uint64_t segment, bool evicts) {
-  CO_TRY(const std::shared_ptr<File> file, co_await files_.file(segment));
-  const Tier to = evicts ? Tier::kSlow : tiers_.of_dir(files_.at(segment).dir);
-  const MovedBy by = evicts ? MovedBy::kOther : MovedBy::kCompaction;
-  uint64_t at = kSegmentHeaderBytes;
-  while (at + kRecordFixedBytes < file->size()) {
-    CO_TRY(Blob bytes, co_await file->read(at, kRecordHeadBytesMax));
-    auto head = decode_record_head(bytes.view(), segment);
-    if (!head) {
-      at += kRecordAlign;
-      continue;
-    }
-    uint64_t start = at;
-    at = head->end_of(start);
-    BlockKey key{head->home, head->id};
-    CO_TRY(std::optional<BlockPlace> place, index_.find(key));
-    if (!place || place->segment != segment || place->start != start) continue;
-    if (evicts && key.id.index == 0 && place->payload_bytes < kSlowBodyBytesMin) continue;
-    auto record = co_await reader_.read_record(key);
-    if (record.is(ErrorCode::kCorrupt)) continue;   // set aside; a peer's copy comes instead
-    if (record.is(ErrorCode::kNotFound)) continue;  // dropped meanwhile
-    CO_TRY(auto live, std::move(record));
-    // put() would find the block there already: write it as a new record.
-    Status moved = co_await tiers_.move(to, key, head->owner, std::move(live.second), by);
-    if (moved.is(ErrorCode::kStale)) continue;  // dropped meanwhile
-    CO_TRY_STATUS(std::move(moved));
+Task<Status> Compaction::compact(uint64_t segment) {
+  const size_t dir = files_.at(segment).dir;
+  const uint64_t changes = files_.changes();
+  CO_TRY_STATUS(co_await walk(segment, Purpose::kCompact));
+  // A damaged head hides its record from the walk.
+  if (files_.changes() == changes && files_.at(segment).dead < files_.at(segment).used) {
+    CO_TRY_STATUS(co_await damaged_.set_all_aside(segment));
   }
+  // The copies that the walk has relied on may be among them.
+  if (files_.changes() != changes)
+    co_return fail(ErrorCode::kUnavailable, "segment files went or came back meanwhile");
+  CO_TRY_STATUS(co_await remove_segment(segment));
+  co_await tiers_.active(tiers_.of_dir(dir)).freed(dir);
   co_return Status();
+}
+
+Task<Status> Compaction::walk(uint64_t segment, Purpose purpose) {
+  CO_TRY(const std::shared_ptr<File> file, co_await files_.file(segment));
+  for (RecordWalk records(segment, *file);;) {
+    CO_TRY(const std::optional<RecordWalk::Record> record, co_await records.next());
+    // What follows `end` in the active segment is still being written.
+    if (!record || (!files_.at(segment).closed && record->place.start >= files_.at(segment).end))
+      co_return Status();
+    CO_TRY_STATUS(co_await rescue(*file, *record));
+    if (purpose == Purpose::kSearch) continue;
+    CO_TRY_STATUS(co_await move(*record, purpose));
+  }
+}
+
+// Puts a record back into the index, if it is good and this node lacks its block.
+Task<Status> Compaction::rescue(File& file, RecordWalk::Record record) {
+  const BlockKey key{record.head.home, record.head.id};
+  const BlockPlace place = record.place;
+  auto is_lacking = [&]() -> Result<bool> {
+    TRY(const std::optional<BlockPlace> known, index_.find(key));
+    if (known) return false;
+    TRY(const bool given_back, index_.refused_for_good(key.id.version));
+    return !given_back && files_.holds(place) && needs && needs(key);
+  };
+  CO_TRY(bool lacking, is_lacking());
+  if (!lacking) co_return Status();
+  CO_TRY(const Blob payload,
+         co_await file.read_once(place.start + place.head_bytes, place.payload_bytes));
+  if (payload.size() != place.payload_bytes ||
+      !verify_chunks(record.head.chunk_crcs, 0, payload.view()))
+    co_return Status();
+  CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
+  CO_TRY(lacking, is_lacking());
+  if (!lacking) co_return Status();
+  WriteBatch batch;
+  BlockIndex::remember(batch, key, place);
+  CO_TRY_STATUS(kv_.write_unlogged(std::move(batch)));
+  index_.unforget({{key, place}});
+  log_debug("block {} {} was found again in {}", key.id.version.hex(), key.id.index,
+            SegmentFiles::name(place.segment));
+  co_return Status();
+}
+
+// Appends the record to the active segment, if the index still finds its block here.
+Task<Status> Compaction::move(RecordWalk::Record record, Purpose purpose) {
+  const BlockKey key{record.head.home, record.head.id};
+  const bool evicts = purpose == Purpose::kEvict;
+  CO_TRY(const std::optional<BlockPlace> place, index_.find(key));
+  if (place != record.place) co_return Status();
+  if (evicts && key.id.index == 0 && place->payload_bytes < kSlowBodyBytesMin) co_return Status();
+  auto read = co_await reader_.read_record(key);
+  if (read.is(ErrorCode::kCorrupt)) co_return Status();   // set aside; a peer's copy comes instead
+  if (read.is(ErrorCode::kNotFound)) co_return Status();  // dropped meanwhile
+  CO_TRY(auto live, std::move(read));
+  const Tier to = evicts ? Tier::kSlow : tiers_.of_dir(files_.at(place->segment).dir);
+  const MovedBy by = evicts ? MovedBy::kOther : MovedBy::kCompaction;
+  // put() would find the block there already: write it as a new record.
+  Status moved =
+      co_await tiers_.move(to, key, std::move(record.head.owner), std::move(live.second), by);
+  if (moved.is(ErrorCode::kStale)) co_return Status();  // dropped meanwhile
+  co_return moved;
 }
 
 Task<Status> Compaction::remove_segment(uint64_t segment) {

@@ -1,14 +1,20 @@
 // Compaction: a closed segment that is mostly garbage is rewritten and removed. The live records
 // are durable elsewhere, and the index says so, before the old file goes.
 //
+// That the index does not name a record is no proof that it is garbage. So every head in the file
+// is read first, and a good record goes only if its version was given back, if this node has the
+// block elsewhere, or if this node does not need the block (docs/adr/0022-missing-disks.md).
+//
 // Loop thread only.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "base/async/runtime.h"
 #include "store/block/block_index.h"
 #include "store/block/damaged_blocks.h"
+#include "store/block/record_walk.h"
 #include "store/block/segment_files.h"
 #include "store/block/segment_reader.h"
 #include "store/block/tiers.h"
@@ -25,11 +31,20 @@ class Compaction {
   Task<Result<bool>> compact_one();
   // Moves all but the small bodies of a closed segment to the slow tier. False: it is busy.
   Task<Result<bool>> evict(uint64_t segment);
+  // Reads the heads of one segment with garbage, and puts needed blocks back into the index.
+  // False: every segment was searched, or it is busy.
+  Task<Result<bool>> search_one();
+
+  // Whether this node should have a block that it lacks. Empty: it has no such duty.
+  std::function<bool(const BlockKey&)> needs;
 
  private:
+  enum class Purpose { kSearch, kCompact, kEvict };
   uint64_t most_garbage() const;
   Task<Status> compact(uint64_t segment);
-  Task<Status> move_live(uint64_t segment, bool evicts);
+  Task<Status> walk(uint64_t segment, Purpose purpose);
+  Task<Status> rescue(File& file, RecordWalk::Record record);
+  Task<Status> move(RecordWalk::Record record, Purpose purpose);
   Task<Status> remove_segment(uint64_t segment);
 
   Disk& disk_;

@@ -25,7 +25,8 @@ Status DamagedBlocks::set_aside(const BlockKey& key, const BlockPlace& place, co
     index_.unforget({{key, place}});
     return written;
   }
-  if (damaged_) damaged_(key);
+  if (files_.contains(place.segment)) files_.at(place.segment).searched = false;
+  report(key);
   if (kept_ < kKeptMax && !scope_.stop_requested() && files_.contains(place.segment)) {
     ++kept_;
     scope_.spawn(keep_for_inspection(key, place));
@@ -51,7 +52,18 @@ Task<void> DamagedBlocks::keep_for_inspection(BlockKey key, BlockPlace place) {
   (void)co_await (*kept)->write(0, std::move(pieces));
 }
 
-Task<Result<uint64_t>> DamagedBlocks::forget_lost(std::function<bool(const BlockPlace&)> is_lost) {
+void DamagedBlocks::report(const BlockKey& key) {
+  ++reports_[key.home];
+  if (damaged_) damaged_(key);
+}
+
+uint64_t DamagedBlocks::reports(PartitionId home) const {
+  const auto found = reports_.find(home);
+  return found == reports_.end() ? 0 : found->second;
+}
+
+Task<Result<uint64_t>> DamagedBlocks::report_all(std::function<bool(const BlockPlace&)> is_lost,
+                                                 bool forgets) {
   std::string begin = table_begin(TableId::kBlockIndex);
   std::string end = table_end(TableId::kBlockIndex);
   uint64_t lost = 0;
@@ -69,30 +81,42 @@ Task<Result<uint64_t>> DamagedBlocks::forget_lost(std::function<bool(const Block
     if (more) begin = std::string(rows->key());
     rows.reset();
     lost += found.size();
-    if (!found.empty()) {
+    if (forgets && !found.empty()) {
       WriteBatch batch;
       for (const auto& [key, place] : found) index_.forget(batch, key, place);
       Status written = co_await index_.write_found(std::move(batch));
       if (!written) index_.unforget(found);
       CO_TRY_STATUS(std::move(written));
     }
-    for (const auto& [key, place] : found)
-      if (damaged_) damaged_(key);
+    for (const auto& [key, place] : found) report(key);
     co_await runtime_.loop.yield();
   }
-  if (lost > 0)
-    log_error(
-        "{} blocks that this node kept are not in its data folders any more: they are fetched from "
-        "other nodes",
-        lost);
   co_return lost;
 }
 
-Task<Result<uint64_t>> DamagedBlocks::set_lost_aside(
-    std::function<bool(const BlockPlace&)> is_lost) {
-  CO_TRY(uint64_t lost, co_await forget_lost(std::move(is_lost)));
+Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
+  std::function<bool(const BlockPlace&)> is_in = [this, segment](const BlockPlace& place) {
+    return place.segment == segment && files_.holds(place);
+  };
+  CO_TRY(const uint64_t lost, co_await report_all(std::move(is_in), true));
   quarantined_ += lost;
-  co_return lost;
+  if (lost > 0)
+    log_error("{} records in {} have a bad head; their blocks will be fetched from other nodes",
+              lost, SegmentFiles::name(segment));
+  co_return Status();
+}
+
+Task<Result<uint64_t>> DamagedBlocks::report_missing() {
+  std::function<bool(const BlockPlace&)> is_missing = [this](const BlockPlace& place) {
+    return !files_.holds(place);
+  };
+  CO_TRY(const uint64_t missing, co_await report_all(std::move(is_missing), false));
+  if (missing > 0)
+    log_warn(
+        "the files of {} blocks are not in this node's data folders: the blocks that it needs are "
+        "fetched from other nodes, or used again when the files are back",
+        missing);
+  co_return missing;
 }
 
 }  // namespace covey

@@ -1,11 +1,12 @@
-// DamagedBlocks: copies that were found to be bad or gone. The index forgets them, so that they are
-// never served nor looked for again, and a peer's copy takes their place.
+// DamagedBlocks: copies that were found to be bad or missing, so that a peer's copy has to take
+// their place. The index forgets a bad copy. It keeps the place of one whose file is missing.
 //
 // Loop thread only.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <map>
 
 #include "base/async/runtime.h"
 #include "store/block/block_index.h"
@@ -18,18 +19,22 @@ class DamagedBlocks {
  public:
   DamagedBlocks(Runtime runtime, Scope& scope, Kv& kv, SegmentFiles& files, BlockIndex& index);
 
-  // Sets the function that is called for each copy that was set aside.
+  // Sets the function that is called for each copy that is bad or missing.
   void on_damaged(std::function<void(const BlockKey&)> callback) { damaged_ = std::move(callback); }
   // Errors: those of Kv::write_unlogged.
   Status set_aside(const BlockKey& key, const BlockPlace& place, const Error& error);
-  // Sets aside every block whose place is lost. Returns how many there were.
-  Task<Result<uint64_t>> set_lost_aside(std::function<bool(const BlockPlace&)> is_lost);
-  // The same at the start, when it is no damage that this process has seen.
-  Task<Result<uint64_t>> forget_lost(std::function<bool(const BlockPlace&)> is_lost);
+  // Sets aside all that the index still finds in the segment. Errors: kCorrupt, kIo, kNoSpace.
+  Task<Status> set_all_aside(uint64_t segment);
+  // Reports the blocks whose files are missing or too short. Returns how many there are.
+  Task<Result<uint64_t>> report_missing();
   uint64_t quarantined() const { return quarantined_; }  // since the start
+  // Rises with each report of a block of the partition.
+  uint64_t reports(PartitionId home) const;
 
  private:
   Task<void> keep_for_inspection(BlockKey key, BlockPlace place);
+  Task<Result<uint64_t>> report_all(std::function<bool(const BlockPlace&)> is_lost, bool forgets);
+  void report(const BlockKey& key);
 
   Runtime runtime_;
   Scope& scope_;
@@ -37,6 +42,7 @@ class DamagedBlocks {
   SegmentFiles& files_;
   BlockIndex& index_;
   std::function<void(const BlockKey&)> damaged_;
+  std::map<PartitionId, uint64_t> reports_;
   uint64_t quarantined_ = 0;
   size_t kept_ = 0;  // records kept for inspection
 };

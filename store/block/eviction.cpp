@@ -49,7 +49,7 @@ Task<Result<bool>> Eviction::evict_one() {
   const std::pair<const uint64_t, Segment>* coldest = nullptr;
   for (const auto& one : files_.all()) {
     const Segment& segment = one.second;
-    if (!crowded[segment.dir] || !segment.closed || segment.deleted || segment.evicted) continue;
+    if (!crowded[segment.dir] || !segment.closed || segment.missing || segment.evicted) continue;
     if (!coldest || segment.used_ms < coldest->second.used_ms) coldest = &one;
   }
   if (!coldest) co_return false;

@@ -7,7 +7,7 @@ block_seedable_lib = static_library('block_seedable', run_command(together, 'blo
 block_lib = static_library('block', run_command(together, 'block',
   'arrivals.cpp', 'ballast.cpp', 'block_debts.cpp', 'block_messages.cpp', 'block_reads.cpp', 'block_rows.cpp', 'block_service.cpp',
   'block_transfer.cpp', 'compaction.cpp', 'coverage.cpp', 'damaged_blocks.cpp', 'eviction.cpp', 'pair_restorer.cpp', 'pairs.cpp',
-  'repair_queue.cpp', 'segment_files.cpp', 'segment_format.cpp', 'segment_store.cpp', 'tiers.cpp',
+  'record_walk.cpp', 'repair_queue.cpp', 'segment_files.cpp', 'segment_format.cpp', 'segment_store.cpp', 'segment_watch.cpp', 'tiers.cpp',
   check: true).stdout().split(),
   include_directories: root_inc, dependencies: block_deps, override_options: on_requests)
 block_dep = declare_dependency(link_with: [block_lib, block_seedable_lib], include_directories: root_inc, dependencies: block_deps)

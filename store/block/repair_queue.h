@@ -31,6 +31,8 @@ class RepairQueue {
   void add(const BlockKey& key);
   // Those of a partition that are still to be repaired. Errors: kCorrupt, kIo.
   Result<std::vector<BlockKey>> waiting(PartitionId home) const;
+  // nullopt: it is not in the queue. Errors: kCorrupt, kIo.
+  Result<std::optional<WallTime>> wanted_since(const BlockKey& key) const;
   // These are of no use to anybody: no replica has them and no row names them.
   void give_up(const std::vector<BlockKey>& keys);
   // Told of blocks that this node should have and that no replica has a good copy of, and since
@@ -46,7 +48,6 @@ class RepairQueue {
   Task<void> repair_one(BlockKey key, Semaphore& slots);
   bool is_needed(const BlockKey& key);
   Task<Status> restore(BlockKey key);
-  Result<std::optional<WallTime>> wanted_since(const BlockKey& key) const;
 
   Runtime runtime_;
   Scope& scope_;

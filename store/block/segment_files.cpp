@@ -4,12 +4,44 @@
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "base/core/round.h"
+#include "store/block/record_walk.h"
 #include "store/meta/keyspace.h"
 
 namespace covey {
 namespace {
 
 constexpr size_t kOpenFilesMax = 128;
+
+// Where the last record from `from` on ends. The walk stops at one that reaches `end`.
+Task<Result<uint64_t>> end_of_records(uint64_t segment, File& file, uint64_t from, uint64_t end) {
+  uint64_t reached = kSegmentHeaderBytes;
+  for (RecordWalk walk(segment, file, from); reached < end;) {
+    CO_TRY(const std::optional<RecordWalk::Record> record, co_await walk.next());
+    if (!record) break;
+    reached = record->head.end_of(record->place.start);
+    if (round_up(reached, kDirectAlign) == end) reached = end;  // a large write is filled up
+  }
+  co_return reached;
+}
+
+// A copy that was made of a file while it was written has its full size, and zeros where the later
+// records belong. Cuts these zeros off, so that the size says which records are there.
+Task<Status> cut_unwritten(uint64_t segment, uint64_t end, File& file) {
+  constexpr uint64_t kLastRecordWithin = kRecordHeadBytesMax + kBlockBytesMax + 2 * kDirectAlign;
+  const uint64_t near_end = end - std::min(end - kSegmentHeaderBytes, kLastRecordWithin);
+  CO_TRY(uint64_t written,
+         co_await end_of_records(segment, file, round_up(near_end, kRecordAlign), end));
+  if (written < near_end) {
+    CO_TRY(written, co_await end_of_records(segment, file, kSegmentHeaderBytes, end));
+  }
+  if (written >= end) co_return Status();
+  // A record whose head is damaged stays.
+  CO_TRY(const Blob next, co_await file.read(written, 2 * kDirectAlign));
+  if (next.view().find_first_not_of('\0') != std::string_view::npos) co_return Status();
+  CO_TRY_STATUS(co_await file.truncate(written));
+  co_return co_await file.sync();
+}
 
 }  // namespace
 
@@ -20,6 +52,12 @@ std::string SegmentFiles::name(uint64_t segment) {
   std::string name;
   Writer(name).u64_be(segment);
   return hex_encode(name) + ".seg";
+}
+
+std::optional<uint64_t> SegmentFiles::id_of(const std::string& name) {
+  const auto raw =
+      name.size() == 20 && name.ends_with(".seg") ? hex_decode(name.substr(0, 16)) : std::nullopt;
+  return raw ? std::optional(Reader(*raw).u64_be()) : std::nullopt;
 }
 
 std::string SegmentFiles::path(uint64_t segment) const {
@@ -36,14 +74,52 @@ void SegmentFiles::remove(uint64_t segment) {
   open_files_.remove_if([&](const auto& open) { return open.first == segment; });
 }
 
+bool SegmentFiles::holds(const BlockPlace& place) const {
+  const Segment* segment = find(place.segment);
+  return segment && !segment->missing && place.start + place.record_bytes() <= segment->file_bytes;
+}
+
+void SegmentFiles::set_missing(uint64_t segment) {
+  if (!contains(segment) || at(segment).missing) return;
+  at(segment).missing = true;
+  at(segment).file_bytes = 0;
+  open_files_.remove_if([&](const auto& open) { return open.first == segment; });
+  ++changes_;
+}
+
+Task<Status> SegmentFiles::set_found(uint64_t segment, size_t dir, uint64_t segment_bytes) {
+  CHECK(at(segment).missing);  // so compaction does not remove it meanwhile
+  const uint64_t end = at(segment).end;
+  CO_TRY(std::unique_ptr<File> file,
+         co_await disk_.open(folder(dir) + "/" + name(segment), Disk::Open::kReadWrite));
+  if (file->size() > end || (file->size() == end && end == segment_bytes)) {
+    CO_TRY_STATUS(co_await cut_unwritten(segment, end, *file));
+  }
+  Segment& found = at(segment);
+  found.dir = dir;
+  found.file_bytes = file->size();
+  found.missing = found.searched = false;
+  ++changes_;
+  co_return Status();
+}
+
+bool SegmentFiles::is_open(uint64_t segment) const {
+  return std::any_of(open_files_.begin(), open_files_.end(),
+                     [&](const auto& open) { return open.first == segment; });
+}
+
 Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
   for (auto it = open_files_.begin(); it != open_files_.end(); ++it) {
     if (it->first != segment) continue;
     open_files_.splice(open_files_.begin(), open_files_, it);
     co_return open_files_.front().second;
   }
-  if (!segments_.contains(segment)) co_return fail(ErrorCode::kNotFound, "the segment is gone");
-  CO_TRY(std::unique_ptr<File> opened, co_await disk_.open(path(segment), Disk::Open::kReadWrite));
+  auto is_here = [&] { return contains(segment) && !at(segment).missing; };
+  if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
+  auto asked = co_await disk_.open(path(segment), Disk::Open::kReadWrite);
+  if (asked.is(ErrorCode::kNotFound)) set_missing(segment);
+  CO_TRY(std::unique_ptr<File> opened, std::move(asked));
+  if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
   open_files_.emplace_front(segment, std::shared_ptr<File>(std::move(opened)));
   if (open_files_.size() > kOpenFilesMax) open_files_.pop_back();
   co_return open_files_.front().second;
@@ -67,28 +143,6 @@ void SegmentFiles::remember(WriteBatch& batch, uint64_t segment) const {
   w.u64(s.used);
   w.u64(s.dead);
   batch.put(row_key(segment), std::move(value));
-}
-
-Task<Result<bool>> SegmentFiles::find_deleted(size_t dir, std::function<bool(uint64_t)> active) {
-  // Only those whose file has its name by now; compaction forgets a segment before its file goes.
-  std::vector<uint64_t> expected;
-  for (const auto& [id, segment] : segments_)
-    if (segment.dir == dir && (segment.closed || active(id))) expected.push_back(id);
-  auto names = co_await disk_.list(folder(dir));
-  if (!names)
-    co_return fail(names.code(), names.error().message + ": is the disk of " + dirs_[dir] +
-                                     " mounted? Mount it and start the node again");
-  bool any = false;
-  for (uint64_t id : expected) {
-    auto segment = segments_.find(id);
-    if (segment == segments_.end() || std::binary_search(names->begin(), names->end(), name(id)))
-      continue;
-    if (!segment->second.deleted) log_error("somebody deleted {}", path(id));
-    segment->second.deleted = true;
-    open_files_.remove_if([id](const auto& open) { return open.first == id; });
-    any |= segment->second.dead < segment->second.used;
-  }
-  co_return any;
 }
 
 }  // namespace covey

@@ -5,10 +5,10 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,15 +19,31 @@
 
 namespace covey {
 
+// Of a block's record.
+struct BlockPlace {
+  uint64_t segment = 0;
+  uint32_t start = 0;
+  uint32_t head_bytes = 0;
+  uint32_t payload_bytes = 0;
+  uint64_t record_bytes() const { return head_bytes + payload_bytes; }
+  bool operator==(const BlockPlace&) const = default;
+};
+
 struct Segment {
+  // Only a file that this process has created, and has never missed, may be appended to.
+  static constexpr uint64_t kGrowing = UINT64_MAX;
+
   size_t dir = 0;                      // number of its data directory
   uint64_t end = kSegmentHeaderBytes;  // of the records known to Kv
   uint64_t used = 0, dead = 0;         // bytes of records
-  uint64_t found_bytes = 0;            // of the file, when it was opened
+  uint64_t file_bytes = kGrowing;      // an older copy of the file is shorter than `end`
   bool closed = true;
-  bool deleted = false;  // by somebody else, while this process had it
-  bool thinned = false;  // as SegmentStore::set_thinned()
-  TimePoint written;     // the last time something was
+  bool missing = false;  // its file is in no data folder now. It may come back
+  // For compaction.h.
+  bool thinned = false;   // as SegmentStore::set_thinned()
+  bool searched = false;  // for needed records that the index does not name
+  bool failed = false;    // its last compaction did
+  TimePoint written;      // the last time something was
   // For eviction.h.
   bool was_read = false;  // for a client, since `used_ms`
   bool evicted = false;   // only small bodies are left
@@ -42,6 +58,8 @@ class SegmentFiles {
   // Where the segments of a data directory are.
   std::string folder(size_t dir) const { return dirs_[dir] + "/segments"; }
   static std::string name(uint64_t segment);
+  // nullopt: no segment has such a name.
+  static std::optional<uint64_t> id_of(const std::string& name);
   // REQUIRES: the segment is known.
   std::string path(uint64_t segment) const;
 
@@ -56,10 +74,21 @@ class SegmentFiles {
   // Forgets the segment. Its file stays.
   void remove(uint64_t segment);
 
-  // Errors: kNotFound (the segment is gone), kIo.
+  // Whether the file with this record is here, and long enough.
+  bool holds(const BlockPlace& place) const;
+  // The segment's file was not found. The index keeps the places of its blocks.
+  void set_missing(uint64_t segment);
+  // The segment's file was found in this data directory, at a start or after it was missing.
+  // Errors: kNotFound, kIo; the segment counts as missing then.
+  Task<Status> set_found(uint64_t segment, size_t dir, uint64_t segment_bytes);
+  // Rises whenever a file goes missing or is found.
+  uint64_t changes() const { return changes_; }
+
+  // Errors: kNotFound (the segment was removed, or is missing now), kIo.
   Task<Result<std::shared_ptr<File>>> file(uint64_t segment);
   // The segment's file is open already.
   void keep_open(uint64_t segment, std::shared_ptr<File> file);
+  bool is_open(uint64_t segment) const;
   void close_all() { open_files_.clear(); }
 
   // The row of a segment in Kv: the position up to which the index knows its records.
@@ -68,16 +97,12 @@ class SegmentFiles {
   // Of the row with its `used_ms`.
   static std::string use_key(uint64_t segment) { return row_key(segment) + 'u'; }
 
-  // Marks the segments of a directory whose files somebody has deleted. `active` are those that are
-  // written now. Returns whether any of them has live blocks. Errors: kNotFound, kIo (the folder
-  // cannot be listed; nothing is concluded).
-  Task<Result<bool>> find_deleted(size_t dir, std::function<bool(uint64_t)> active);
-
  private:
   Disk& disk_;
   std::vector<std::string> dirs_;
   std::map<uint64_t, Segment> segments_;
   std::list<std::pair<uint64_t, std::shared_ptr<File>>> open_files_;  // most recently used first
+  uint64_t changes_ = 0;
 };
 
 }  // namespace covey

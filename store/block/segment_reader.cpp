@@ -9,6 +9,7 @@ namespace covey {
 namespace {
 
 constexpr int kMovesMax = 8;  // of a block while it is read
+constexpr int kFailedReadsMax = 3;
 
 }  // namespace
 
@@ -26,31 +27,26 @@ Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t of
   }
 }
 
-// Success: it stood elsewhere meanwhile, and is looked for again; else why it is not to be had.
+// Success: the read is to be tried again. Otherwise the error that the caller gets.
 Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, int tries,
                                  Error error) {
   TRY(std::optional<BlockPlace> now, index_.find(key));
   if (!now) return fail(ErrorCode::kNotFound, "no such block here");
   if (*now != place && tries < kMovesMax) return {};
-  // It could not be read: it may well be good, and the others' copies may fail as this one did.
-  if (error.code == ErrorCode::kCorrupt) {
+  if (*now != place) return fail(ErrorCode::kUnavailable, "the block keeps moving");
+  // A read may fail once and the copy be good. A file that cannot be opened says nothing of it.
+  const bool read_failed = error.code == ErrorCode::kIo && files_.is_open(place.segment);
+  if (read_failed && tries + 1 < kFailedReadsMax) return {};
+  if (read_failed || error.code == ErrorCode::kCorrupt) {
     TRY_STATUS(damaged_.set_aside(key, place, error));
   }
   return tl::unexpected(std::move(error));
 }
 
-// A segment that is gone took its blocks with it, unless compaction did (unreadable() looks).
-Task<Result<std::shared_ptr<File>>> SegmentReader::file_of(BlockPlace place) {
-  auto opened = co_await files_.file(place.segment);
-  if (!opened && !opened.is(ErrorCode::kIo))
-    co_return fail(ErrorCode::kCorrupt, "its segment is gone");
-  co_return opened;
-}
-
 // Bytes [offset, offset + size) of the block at `place`.
 Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uint32_t size,
                                           CheckedBy by) {
-  CO_TRY(std::shared_ptr<File> file, co_await file_of(place));
+  CO_TRY(std::shared_ptr<File> file, co_await files_.file(place.segment));
   const uint64_t payload = place.start + place.head_bytes;
   if (by == CheckedBy::kCaller) {
     CO_TRY(Blob unchecked, co_await file->read(payload + offset, size));
@@ -97,7 +93,7 @@ Task<Result<RecordHead>> SegmentReader::head_of(BlockKey key) {
 }
 
 Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace place, BlockKey key) {
-  CO_TRY(std::shared_ptr<File> file, co_await file_of(place));
+  CO_TRY(std::shared_ptr<File> file, co_await files_.file(place.segment));
   size_t whole = static_cast<size_t>(place.record_bytes());
   CO_TRY(Blob bytes, co_await file->read_once(place.start, whole));
   auto head = decode_record_head(bytes.view().substr(0, place.head_bytes), place.segment);

@@ -30,7 +30,6 @@ class SegmentReader {
   Task<Result<std::pair<RecordHead, Blob>>> read_record(BlockKey key);
 
  private:
-  Task<Result<std::shared_ptr<File>>> file_of(BlockPlace place);
   Task<Result<Blob>> read_at(BlockPlace place, uint32_t offset, uint32_t size, CheckedBy by);
   Task<Result<std::pair<RecordHead, Blob>>> record_at(BlockPlace place, BlockKey key);
   Status unreadable(const BlockKey& key, const BlockPlace& place, int tries, Error error);

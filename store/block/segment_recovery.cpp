@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/jobs.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
@@ -31,6 +32,7 @@ SegmentRecovery::SegmentRecovery(Runtime runtime, Kv& kv, SegmentFiles& files, B
 
 Task<Status> SegmentRecovery::run() {
   CO_TRY_STATUS(co_await forget_old_index());
+  CO_TRY_STATUS(read_rows());
   for (size_t dir = 0; dir < files_.dirs().size(); ++dir) {
     std::string folder = files_.folder(dir);
     CO_TRY_STATUS(co_await runtime_.disk.make_dir(folder));
@@ -41,23 +43,19 @@ Task<Status> SegmentRecovery::run() {
         CO_TRY_STATUS(co_await runtime_.disk.remove(folder + "/" + name));
         continue;
       }
-      auto raw = name.size() == 20 && name.ends_with(".seg") ? hex_decode(name.substr(0, 16))
-                                                             : std::nullopt;
-      if (!raw) {
+      const std::optional<uint64_t> id = SegmentFiles::id_of(name);
+      if (!id) {
         log_warn("{}/{} is not a segment; it is left alone", folder, name);
-        continue;
+      } else if (files_.contains(*id) && !files_.at(*id).missing) {
+        log_warn("{}/{} is left alone: {} has the same name", folder, name, files_.path(*id));
+      } else {
+        CO_TRY_STATUS(co_await open_segment(*id, dir));
       }
-      CO_TRY_STATUS(co_await open_segment(Reader(*raw).u64_be(), dir));
     }
     CO_TRY_STATUS(co_await tiers_.active(tiers_.of_dir(dir)).open(dir));
   }
   // A data folder may be older than the metadata, or empty.
-  auto is_lost = [this](const BlockPlace& place) {
-    const Segment* segment = files_.find(place.segment);
-    return !segment || place.start + place.record_bytes() > segment->found_bytes;
-  };
-  CO_TRY(uint64_t lost, co_await damaged_.forget_lost(std::move(is_lost)));
-  (void)lost;
+  CO_TRY_STATUS(co_await outcome_of(damaged_.report_missing()));
   CO_TRY_STATUS(co_await save_found(0));
   co_return index_.count_all();
 }
@@ -99,22 +97,36 @@ Task<Status> SegmentRecovery::forget_old_index() {
   co_return Status();
 }
 
-Task<Status> SegmentRecovery::open_segment(uint64_t id, size_t dir) {
+// The segment counts as missing until its file is found.
+Segment& SegmentRecovery::add(uint64_t id) {
   Segment& segment = files_.add(id);
-  segment.dir = dir;
   segment.written = runtime_.clock.now();
-  CO_TRY(std::optional<KvValue> row, kv_.get(SegmentFiles::row_key(id)));
-  if (row) {
-    Reader r(row->bytes);
+  files_.set_missing(id);
+  return segment;
+}
+
+Status SegmentRecovery::read_rows() {
+  auto rows = kv_.scan(table_begin(TableId::kSegments), table_end(TableId::kSegments));
+  for (; rows->valid(); rows->next()) {
+    Reader key(rows->key().substr(1));
+    const uint64_t id = key.u64_be();
+    if (!key.done()) continue;  // SegmentFiles::use_key
+    Segment& segment = add(id);
+    Reader r(rows->value());
     segment.end = r.u64();
     segment.used = r.u64();
     segment.dead = r.u64();
-    if (!r.done()) co_return fail(ErrorCode::kCorrupt, "a segment's row does not decode");
+    if (!r.done()) return fail(ErrorCode::kCorrupt, "a segment's row does not decode");
   }
-  index_.count_found(segment);
+  return rows->status();
+}
+
+Task<Status> SegmentRecovery::open_segment(uint64_t id, size_t dir) {
+  const bool has_row = files_.contains(id);
+  if (!has_row) add(id);
+  CO_TRY_STATUS(co_await files_.set_found(id, dir, segment_bytes_));
+  if (has_row && files_.at(id).end >= files_.at(id).file_bytes) co_return Status();
   CO_TRY(std::shared_ptr<File> file, co_await files_.file(id));
-  segment.found_bytes = file->size();
-  if (row && segment.end >= file->size()) co_return Status();
   co_return co_await scan(id, *file);
 }
 
@@ -186,7 +198,14 @@ Task<Status> SegmentRecovery::scan(uint64_t id, File& file) {
         files_.path(id), holes);
   // Sealed: nothing more to learn from it. What was reserved beyond its records is given back.
   Segment& segment = files_.at(id);
-  Status cut = co_await file.truncate(segment.end);
+  // A file that has no valid record and is not this segment by its header stays as it is.
+  CO_TRY(const Blob header, co_await file.read(0, kSegmentHeaderBytes));
+  const bool is_foreign =
+      segment.used == 0 && decode_segment_header(header.view()).value_or(0) != id;
+  if (is_foreign)
+    log_warn("{} is not the segment that its name says; it is left alone", files_.path(id));
+  Status cut;
+  if (!is_foreign) cut = co_await file.truncate(segment.end);
   if (!cut) log_warn("{} keeps its unused space: {}", files_.path(id), to_string(cut.error()));
   if (!SEEDED_BUG("block-recovered-unsynced")) {
     CO_TRY_STATUS(co_await file.sync());

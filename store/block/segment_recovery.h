@@ -28,6 +28,8 @@ class SegmentRecovery {
 
  private:
   Task<Status> forget_old_index();
+  Segment& add(uint64_t segment);
+  Status read_rows();
   Task<Status> open_segment(uint64_t segment, size_t dir);
   Task<Status> scan(uint64_t segment, File& file);
   Task<Status> save_found(uint64_t unless_below);

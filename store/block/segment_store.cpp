@@ -13,13 +13,16 @@ SegmentStore::SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv)
       damaged_(runtime, scope_, kv, files_, index_),
       reader_(files_, index_, damaged_),
       tiers_(options_, runtime, scope_, kv, files_, index_),
+      watch_(options_, runtime.disk, files_, index_, damaged_, tiers_),
       compaction_(runtime.disk, kv, files_, index_, damaged_, reader_, tiers_),
       eviction_(options_, runtime, kv, files_, tiers_, compaction_) {}
 
 Task<Status> SegmentStore::open(std::function<void(BlockKey)> recovered) {
   SegmentRecovery recovery(runtime_, kv_, files_, index_, damaged_, tiers_, options_.segment_bytes,
                            std::move(recovered));
-  co_return co_await recovery.run();
+  CO_TRY_STATUS(co_await recovery.run());
+  watch_.begin();
+  co_return Status();
 }
 
 Task<void> SegmentStore::close() {
@@ -43,21 +46,6 @@ uint64_t SegmentStore::slow_bytes() const {
     if (tier_of(segment.dir) == Tier::kSlow)
       sum += segment.used - std::min(segment.used, segment.dead);
   return sum;
-}
-
-Task<Result<uint64_t>> SegmentStore::set_deleted_aside() {
-  bool any = false;
-  for (size_t dir = 0; dir < options_.dirs.size(); ++dir) {
-    std::function<bool(uint64_t)> active = [this](uint64_t id) { return tiers_.is_active(id); };
-    CO_TRY(bool found, co_await files_.find_deleted(dir, std::move(active)));
-    any |= found;
-  }
-  if (!any) co_return 0;
-  auto is_lost = [this](const BlockPlace& place) {
-    const Segment* segment = files_.find(place.segment);
-    return segment && segment->deleted;
-  };
-  co_return co_await damaged_.set_lost_aside(std::move(is_lost));
 }
 
 }  // namespace covey

@@ -8,7 +8,7 @@
 // kUnsavedSegments were written, which bounds what a start has to scan.
 //
 // Each part has a header: segment_files.h, block_index.h, segment_writer.h, segment_reader.h,
-// segment_recovery.h, compaction.h, tiers.h, eviction.h.
+// segment_recovery.h, segment_watch.h, compaction.h, tiers.h, eviction.h.
 //
 // Loop thread only.
 #pragma once
@@ -28,6 +28,7 @@
 #include "store/block/segment_files.h"
 #include "store/block/segment_options.h"
 #include "store/block/segment_reader.h"
+#include "store/block/segment_watch.h"
 #include "store/meta/kv.h"
 
 namespace covey {
@@ -88,16 +89,9 @@ class SegmentStore {
   // put().
   Task<Status> relocate(BlockKey key, Tier to);
 
-  // Sets the function that is called for each copy that was found bad and set aside.
-  void on_damaged(std::function<void(const BlockKey&)> callback) {
-    damaged_.on_damaged(std::move(callback));
-  }
-  uint64_t quarantined() const { return damaged_.quarantined(); }
-  // Looks for segment files that somebody has deleted: a process that has such a file open could
-  // still read it. Their blocks are set aside like bad ones, and nothing more is written to the
-  // files. Returns the number of blocks. Errors: kNotFound, kIo (a folder cannot be listed; nothing
-  // is concluded).
-  Task<Result<uint64_t>> set_deleted_aside();
+  DamagedBlocks& damaged() { return damaged_; }
+  SegmentWatch& watch() { return watch_; }
+  Compaction& compaction() { return compaction_; }
 
   // Moves the live blocks out of the segment with the most garbage, and removes that segment. More
   // than half of it has to be garbage, or less while the disk is full. True if it did something.
@@ -127,6 +121,7 @@ class SegmentStore {
   DamagedBlocks damaged_;
   SegmentReader reader_;
   Tiers tiers_;
+  SegmentWatch watch_;
   Compaction compaction_;
   Eviction eviction_;
 };

@@ -198,6 +198,8 @@ Status SegmentWriter::still_here(const BlockKey& key) {
 // The record is durable: from now on it is found.
 Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
   Segment& segment = files_.at(place.segment);
+  if (segment.file_bytes != Segment::kGrowing)
+    return fail(ErrorCode::kUnavailable, "the segment's file went missing during the write");
   segment.used += place.record_bytes();
   segment.written = clock_.now();
   Status named =
@@ -210,8 +212,7 @@ Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
   // Two may have brought the block at the same time: the record of the first is garbage now, as
   // is the old one of a block that was moved.
   auto before = index_.find(pending.key);
-  if (before && *before && files_.contains((*before)->segment))
-    index_.count_dead(pending.key.home, **before);
+  if (before && *before) index_.count_dead(pending.key.home, **before);
   index_.count_live(pending.key.home, place);
   BlockIndex::remember(pending.batch, pending.key, place);
   files_.remember(pending.batch, place.segment);

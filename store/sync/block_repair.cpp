@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/core/log.h"
-#include "store/sync/named_versions.h"
+#include "store/sync/waiting_repairs.h"
 
 namespace covey {
 namespace {
@@ -60,7 +60,8 @@ BlockRepair::BlockRepair(Runtime runtime, Kv& kv, const Topology& topology, Bloc
       blocks_(blocks),
       turns_(runtime.clock),
       pace_(kFetchesMax),
-      hand_over_(runtime, topology, blocks) {}
+      hand_over_(runtime, topology, blocks),
+      checks_(topology, blocks.segments()) {}
 
 uint64_t BlockRepair::estimate(PartitionId partition) const {
   return blocks_.segments().index().bytes_of(partition);
@@ -96,6 +97,7 @@ std::unique_ptr<BlockRepair::Place> BlockRepair::take_place(PartitionId partitio
     return std::move(kept.mapped());
   auto fresh = std::make_unique<Place>();
   fresh->epoch = epoch;
+  fresh->losses = checks_.losses(partition);
   return fresh;
 }
 
@@ -128,22 +130,36 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   if (near > 1) std::rotate(all.begin(), all.begin() + partition % near, all.begin() + near);
   CatchUp run{partition, replicas.epoch, deadline, std::move(all), near, {}};
   CO_TRY_STATUS(co_await hand_over_.verify_if_alone(partition, deadline));
-  CO_TRY(std::vector<BlockKey> waiting, blocks_.repairs().waiting(partition));
   ++progress_.partitions;
-  size_t silent = 0;
   run.place = take_place(partition, run.epoch);
-  Status done = co_await from_all(run, silent);
-  if (done && blocks_.coverage().is_possible()) done = co_await complete_cut(run);
-  if (done) done = co_await check_rows(run, silent);
+  Status done = co_await run_through(run);
+  --progress_.partitions;
+  checks_.note(partition, run.place->losses, run.place->lacking, done);
   run.place->valid_until = runtime_.clock.after(kPlaceKeptFor);
   if (done.is(ErrorCode::kTimeout)) places_[partition] = std::move(run.place);
-  --progress_.partitions;
   CO_TRY_STATUS(std::move(done));
-  if (run.unrestored && lacks({partition, *run.unrestored}))
+  co_return run.report;
+}
+
+Task<Status> BlockRepair::run_through(CatchUp& run) {
+  const PartitionId partition = run.partition;
+  CO_TRY(std::vector<BlockKey> waiting, blocks_.repairs().waiting(partition));
+  WaitingRepairs queue(runtime_, kv_, blocks_, partition);
+  size_t silent = 0;
+  CO_TRY_STATUS(co_await from_all(run, silent));
+  if (blocks_.coverage().is_possible()) {
+    CO_TRY_STATUS(co_await complete_cut(run));
+  }
+  CO_TRY_STATUS(co_await check_rows(run, silent));
+  CO_TRY(const bool has_needed, queue.has_needed(silent > 0));
+  run.place->lacking = run.place->lacking || has_needed;
+  if (run.unrestored && lacks({partition, *run.unrestored})) {
+    run.place->lacking = true;
     co_return fail(
         ErrorCode::kUnavailable,
         fmt::format("block {} {} is coded, and a replica with a share of it does not answer",
                     run.unrestored->version.hex(), run.unrestored->index));
+  }
   auto is_awaited = [&](const NodeId& node) {
     return topology_.layout()->replaced(node) || blocks_.restorer().may_come_back(partition, node);
   };
@@ -151,35 +167,10 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
       std::cmp_equal(silent, std::count_if(run.others.begin(), run.others.end(), is_awaited)))
     co_return fail(ErrorCode::kUnavailable, "no other replica of the partition answers");
   if (silent == 0) {
-    Status settled = co_await settle_repairs(partition, std::move(waiting));
+    Status settled = co_await queue.give_up_unneeded(std::move(waiting));
     if (!settled)
       log_debug("repairs of partition {} stay for now: {}", partition, to_string(settled.error()));
   }
-  co_return run.report;
-}
-
-// A bad copy of a write that was never finished may have been the only one; on a node alone every
-// copy is. Now that all other replicas, if there are any, have said what they have, nobody needs
-// what is still missing and no row names. What any row names, and be it a block reference only,
-// stays in the queue, and in sight, until it is given back.
-Task<Status> BlockRepair::settle_repairs(PartitionId partition, std::vector<BlockKey> waiting) {
-  std::erase_if(waiting, [&](const BlockKey& key) { return blocks_.segments().index().has(key); });
-  if (waiting.empty()) co_return Status();
-  std::vector<SuspectVersion> suspects;
-  for (const BlockKey& key : waiting) {  // in order
-    const VersionId& version = key.id.version;
-    // Whether it is of a part its record would say, and that is bad.
-    if (suspects.empty() || suspects.back().version != version) suspects.push_back({version, true});
-  }
-  CO_TRY(std::set<VersionId> named, co_await named_versions(runtime_.loop, kv_, blocks_.segments(),
-                                                            partition, std::move(suspects)));
-  std::erase_if(waiting, [&](const BlockKey& key) {
-    return named.contains(key.id.version) || blocks_.segments().index().has(key);
-  });
-  if (waiting.empty()) co_return Status();
-  log_info("partition {}: {} bad blocks are on no other node, and no row names them", partition,
-           waiting.size());
-  blocks_.repairs().give_up(waiting);
   co_return Status();
 }
 
@@ -263,7 +254,9 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node) {
 Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted) {
   co_await leave_out_lost(run, wanted);
   Batch batch;
-  batch.sources = alike(run, node);
+  // What `node` has can most likely be had from all that are about as near as the nearest.
+  batch.sources.assign(run.others.begin(), run.others.begin() + run.near);
+  if (!has_node(batch.sources, node)) batch.sources.assign(1, node);
   for (const Wanted& one : wanted) ++batch.open, batch.open_bytes += one.bytes;
   run.report.blocks_missing += batch.open, run.report.bytes_missing += batch.open_bytes;
   progress_.blocks_missing += batch.open, progress_.bytes_missing += batch.open_bytes;
@@ -294,13 +287,6 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
   // What did not come is missing still, but not waited for any more.
   progress_.blocks_missing -= batch.open, progress_.bytes_missing -= batch.open_bytes;
   co_return std::move(batch.failed);
-}
-
-// Where what `node` has can be had as well, most likely: those about as near as the nearest.
-std::vector<NodeId> BlockRepair::alike(const CatchUp& run, NodeId node) const {
-  std::vector<NodeId> near(run.others.begin(), run.others.begin() + run.near);
-  if (std::find(near.begin(), near.end(), node) == near.end()) near.assign(1, node);
-  return near;
 }
 
 // Who sends least at the moment. A source that alone fills this node's link fills its own as well,
@@ -404,11 +390,11 @@ Task<Status> BlockRepair::check_rows(CatchUp& run, size_t silent) {
     for (const NamedBlocks::Named& one : some.blocks) {
       want(run.partition, {one.id, one.bytes}, wanted);
       if (wanted.size() < kBlockIdsMax - 1) continue;
-      CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent));
+      CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
       wanted.clear();
     }
     if (!wanted.empty()) {
-      CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent));
+      CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
     }
     run.place->names.emplace(names);
     co_await runtime_.loop.yield();
@@ -417,7 +403,8 @@ Task<Status> BlockRepair::check_rows(CatchUp& run, size_t silent) {
 }
 
 // Blocks that rows name and that no list brought.
-Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent) {
+Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent,
+                                          bool of_objects) {
   for (const NodeId& node : run.others) {
     if (wanted.empty()) co_return Status();
     // It may have cut them down, and was silent a moment ago.
@@ -435,13 +422,20 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
       wanted[i].listed = is_there((*held)[i]);
       (wanted[i].listed ? there : left).push_back(wanted[i]);
     }
-    Status fetched = co_await fetch_all(run, node, std::move(there));
+    Status fetched = co_await fetch_all(run, node, there);
     if (!fetched && !silent_error(fetched)) co_return fetched;
     if (!fetched) {
       silent += blocks_.restorer().may_come_back(run.partition, node);
       continue;
     }
-    wanted = std::move(left);  // what is not here now was refused there: reclaimed
+    // What is not here now was given back there, or its copy there is bad.
+    for (const Wanted& one : there) {
+      const BlockKey key{run.partition, one.id};
+      if (!of_objects || run.place->lacking || !lacks(key)) continue;
+      const bool given_back = co_await blocks_.restorer().is_given_back(key, run.deadline);
+      run.place->lacking = !given_back;
+    }
+    wanted = std::move(left);
   }
   if (!wanted.empty() && silent == 0 && blocks_.coverage().is_possible()) {
     for (Wanted& one : wanted) one.listed = false;
@@ -450,12 +444,14 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
   }
   std::erase_if(wanted, [&](const Wanted& one) { return !lacks({run.partition, one.id}); });
   if (wanted.empty()) co_return Status();
+  run.place->lacking = run.place->lacking || of_objects;
   if (silent > 0)
     co_return fail(
         ErrorCode::kUnavailable,
         fmt::format("block {} {} is missing here, and not every replica that may have it answers",
                     wanted[0].id.version.hex(), wanted[0].id.index));
-  for (size_t i = 0; i < wanted.size() && i < kLostLogged; ++i)
+  const bool is_news = !checks_.was_lacking(run.partition);  // the resync asks again and again
+  for (size_t i = 0; is_news && i < wanted.size() && i < kLostLogged; ++i)
     log_error("block {} {} of partition {} is named by a row and no replica has it",
               wanted[i].id.version.hex(), wanted[i].id.index, run.partition);
   for (const Wanted& one : wanted)

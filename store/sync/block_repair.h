@@ -26,6 +26,7 @@
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
 #include "store/quorum/replicas.h"
+#include "store/sync/block_checks.h"
 #include "store/sync/hand_over.h"
 #include "store/sync/named_blocks.h"
 #include "store/sync/pace.h"
@@ -56,8 +57,12 @@ class BlockRepair {
   // it. Errors: kInvalid (it is a replica), kUnavailable (a replica does not answer; some may be
   // dropped), kStale (the layout changed meanwhile).
   Task<Status> purge(PartitionId partition, TimePoint deadline) {
+    checks_.forget(partition);
     return hand_over_.purge(partition, deadline);
   }
+
+  // What the calls of catch_up() have shown.
+  const BlockChecks& checks() const { return checks_; }
 
   // Bytes of the partition's blocks here.
   uint64_t estimate(PartitionId partition) const;
@@ -87,6 +92,8 @@ class BlockRepair {
     std::map<NodeId, Walk> cut, blocks;  // of the other replicas
     Walk own_cut;
     std::optional<NamedBlocks> names;
+    BlockChecks::Losses losses;  // when the first call began
+    bool lacking = false;        // a block of an object could not be had
   };
   struct CatchUp {  // what one call of catch_up works on
     PartitionId partition;
@@ -115,6 +122,7 @@ class BlockRepair {
   void want(PartitionId partition, Wanted exists, std::vector<Wanted>& wanted) const;
   Task<Status> adopt_cut(CatchUp& run, NodeId node, Duration within);
   std::unique_ptr<Place> take_place(PartitionId partition, uint32_t epoch);
+  Task<Status> run_through(CatchUp& run);
   Task<Status> from_all(CatchUp& run, size_t& silent);
   Task<Status> complete_cut(CatchUp& run);
   Task<void> leave_out_lost(const CatchUp& run, std::vector<Wanted>& wanted);
@@ -123,14 +131,13 @@ class BlockRepair {
   Task<Status> fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted);
   void no_longer_open(Batch& batch, const Wanted& one);
   Task<void> fetch_one(CatchUp& run, Batch& batch, NodeId node, Wanted wanted, Arrivals::Turn turn);
-  std::vector<NodeId> alike(const CatchUp& run, NodeId node) const;
   NodeId idlest(const std::vector<NodeId>& sources) const;
   Task<Result<FetchedBlock>> copy_from(NodeId node, BlockKey key, TimePoint deadline);
   Task<Status> keep(FetchedBlock copy);
   Task<void> wait_for_slot();
-  Task<Status> settle_repairs(PartitionId partition, std::vector<BlockKey> waiting);
   Task<Status> check_rows(CatchUp& run, size_t silent);
-  Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent);
+  Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent,
+                               bool of_objects);
 
   Runtime runtime_;
   Kv& kv_;
@@ -139,6 +146,7 @@ class BlockRepair {
   Turns<PartitionId> turns_;  // to catch up
   Pace pace_;
   HandOver hand_over_;
+  BlockChecks checks_;
   std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time
   size_t held_ = 0, on_wire_ = 0;     // blocks under way; of these, not yet here
   std::map<NodeId, size_t> sending_;  // by node; only those that do

@@ -24,6 +24,9 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
   std::erase_if(verified_, [&](const auto& one) { return one.second.epoch != at.epoch; });
   Verified so_far = verified_[partition];
   so_far.epoch = at.epoch;
+  if (!so_far.whole && !so_far.last) {  // a file that is open can be read after it has gone
+    CO_TRY_STATUS(co_await outcome_of(blocks_.segments().watch().look()));
+  }
   while (!so_far.whole) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
            blocks_.segments().index().list(partition, so_far.last, kHandedAtOnce));

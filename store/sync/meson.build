@@ -21,7 +21,7 @@ block_repair_seedable = [
 block_repair_seedable_lib = static_library('block_repair_seedable', run_command(together, 'block_repair_seedable', block_repair_seedable, check: true).stdout().split(),
   include_directories: root_inc, dependencies: block_repair_deps)
 block_repair_lib = static_library('block_repair', run_command(together, 'block_repair',
-  'block_repair.cpp', 'named_blocks.cpp', 'named_versions.cpp', 'losses.cpp', 'orphans.cpp', 'scrub.cpp', check: true).stdout().split(),
+  'block_checks.cpp', 'block_repair.cpp', 'named_blocks.cpp', 'named_versions.cpp', 'losses.cpp', 'orphans.cpp', 'scrub.cpp', 'waiting_repairs.cpp', check: true).stdout().split(),
   include_directories: root_inc, dependencies: block_repair_deps)
 block_repair_dep = declare_dependency(link_with: [block_repair_lib, block_repair_seedable_lib], include_directories: root_inc,
   dependencies: block_repair_deps)

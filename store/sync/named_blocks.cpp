@@ -60,6 +60,7 @@ Result<NamedBlocks::Some> NamedBlocks::next() {
   Some some;
   if (done()) return some;
   const TableId table = kNamingTables[table_];
+  some.of_objects = traits_of(table).names == RowNames::kOfHead;
   std::string prefix = register_store_prefix(table, partition_);
   auto rows = kv_.scan(after_.empty() ? prefix : after_ + '\0', prefix_end(prefix));
   for (size_t looked = 0;
@@ -71,7 +72,7 @@ Result<NamedBlocks::Some> NamedBlocks::next() {
     if (!entry || entry->tombstone) continue;
     NamedData data;
     add_named(table, entry->row, data);
-    if (traits_of(table).names == RowNames::kOfHead) take_without_manifest(data, some);
+    if (some.of_objects) take_without_manifest(data, some);
     TRY_STATUS(add(data, some));
   }
   TRY_STATUS(rows->status());

@@ -30,6 +30,7 @@ class NamedBlocks {
     // Something that may name any block cannot be read: a row does not decode, or a manifest is
     // not here.
     bool unclear = false;
+    bool of_objects = false;  // the rows are objects, not uploads or their parts
   };
   // What the next rows name, a bounded number of them, perhaps nothing; done() says when no row is
   // left. A block may come more than once. Errors: kCorrupt, kIo.

@@ -24,6 +24,8 @@ Status add_garbage(Kv& kv, PartitionId home, const NamedBlocks& names, NamedBloc
   return found->status();
 }
 
+}  // namespace
+
 // A block reference keeps the data of its source. Where neither it nor anything else here tells
 // which parts of a multipart source those are, every part may be.
 Status add_referenced(Kv& kv, SegmentStore& segments, PartitionId home,
@@ -57,8 +59,6 @@ Status add_referenced(Kv& kv, SegmentStore& segments, PartitionId home,
   }
   return {};
 }
-
-}  // namespace
 
 Task<Result<std::set<VersionId>>> named_versions(Loop& loop, Kv& kv, SegmentStore& segments,
                                                  PartitionId home,

@@ -24,5 +24,8 @@ struct SuspectVersion {
 Task<Result<std::set<VersionId>>> named_versions(Loop& loop, Kv& kv, SegmentStore& segments,
                                                  PartitionId home,
                                                  std::vector<SuspectVersion> suspects);
+// Adds to `names` those that the block references of copies keep. Errors: kCorrupt, kIo.
+Status add_referenced(Kv& kv, SegmentStore& segments, PartitionId home,
+                      const std::vector<SuspectVersion>& suspects, std::set<VersionId>& names);
 
 }  // namespace covey

@@ -16,6 +16,9 @@ constexpr Duration kStep = std::chrono::seconds(5);
 // were.
 constexpr Duration kBlocksStep = std::chrono::seconds(8);
 constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests first
+// Blocks that are lost for good are looked for until their objects are deleted. The pause is this
+// multiple of the time that a try takes.
+constexpr int kRefetchRests = 20;
 
 constexpr int64_t kObjectsPerPause = 100'000, kPausesMax = 12;
 
@@ -127,6 +130,7 @@ void Resync::follow_layout() {
       // A replica of the next layout begins to copy; those of both need not, but compare.
       State& state = states_[p];
       state.due = state.blocks_due = true;
+      state.not_before = state.refetch_at = TimePoint();
       continue;
     }
     states_.erase(p);
@@ -180,6 +184,8 @@ void Resync::follow_time() {
     if (age >= comparison_pause(settings_.every, state.objects) ||
         (state.reconnected && age >= settings_.after_reconnect))
       state.due = true;
+    if (now >= state.refetch_at && has_all_blocks && !has_all_blocks(partition))
+      state.due = state.blocks_due = true;
   }
 }
 
@@ -273,10 +279,11 @@ Task<void> Resync::worker() {
 }
 
 Task<void> Resync::work(PartitionId partition) {
-  TimePoint deadline = runtime_.clock.after(settings_.work);
+  const TimePoint began = runtime_.clock.now(), deadline = began + settings_.work;
   // Whatever makes it due from here on is looked at in the next turn.
   states_[partition].due = states_[partition].reconnected = false;
   const uint64_t disturbed = states_[partition].disturbed;
+  const uint32_t epoch = topology_.layout()->epoch;
   auto report = co_await rows_.catch_up(partition, deadline);
   bool caught_up = report && report->caught_up();
   bool pulled = report && report->rows_pulled > 0;
@@ -314,8 +321,14 @@ Task<void> Resync::work(PartitionId partition) {
   State& state = at->second;
   state.running = false;
   if (!caught_up) state.due = true;
-  if (!caught_up) state.not_before = runtime_.clock.after(settings_.retry);
+  // What a new layout has interrupted is tried again at once: the node is not healthy until then.
+  if (!caught_up && topology_.layout()->epoch == epoch)
+    state.not_before = runtime_.clock.after(settings_.retry);
   if (caught_up) state.compared = runtime_.clock.now();
+  if (caught_up && has_all_blocks && !has_all_blocks(partition)) {
+    const Duration rest = kRefetchRests * (state.compared - began);
+    state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);
+  }
   state.objects = objects_in(registers_.acceptor().usage(), partition);
 }
 

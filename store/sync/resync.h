@@ -49,6 +49,11 @@ class Resync {
   std::function<Task<Status>(PartitionId, TimePoint)> catch_up_blocks;
   std::function<Task<Status>(PartitionId, TimePoint)> purge_blocks;
   std::function<bool(PartitionId)> holds_blocks;
+  // Whether this node has the blocks of the partition. If not, they are fetched again and again.
+  std::function<bool(PartitionId)> has_all_blocks;
+
+  // Segment files went or came back, perhaps with blocks of partitions that this node has left.
+  void files_changed() { epoch_ = 0; }
 
   Job job();
 
@@ -77,8 +82,9 @@ class Resync {
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
-    TimePoint compared;   // with all replicas
-    int64_t objects = 0;  // at that time
+    TimePoint refetch_at;  // blocks that are lacking are looked for again
+    TimePoint compared;    // with all replicas
+    int64_t objects = 0;   // at that time
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();

@@ -168,7 +168,7 @@ Task<Status> Scrub::pass(Scope& scope) {
 
 // A deleted file reads well as long as it is open, so reading alone does not find it.
 Task<void> Scrub::check_files() {
-  auto deleted = co_await blocks_.segments().set_deleted_aside();
+  auto deleted = co_await blocks_.segments().watch().look();
   if (deleted) state_.checked_blocks += *deleted, state_.bad_blocks += *deleted;
 }
 

@@ -107,6 +107,7 @@ Task<Status> SimDisk::rename(std::string from, std::string to) {
   if (!up) co_return power_lost();
   InodeRef inode = find(from);
   if (!inode) co_return fail(ErrorCode::kNotFound, from + " does not exist");
+  if (!has_folder(folder_of(to))) co_return fail(ErrorCode::kNotFound, "no folder for " + to);
   change({from, to, inode});
   co_return Status();
 }

@@ -1,5 +1,7 @@
 #include "tests/sim/sim_files.h"
 
+#include <algorithm>
+
 #include "base/core/check.h"
 
 namespace covey {
@@ -24,6 +26,32 @@ void SimFiles::put_back(const Image& image) {
   entries_ = copy(image.entries);
   durable_entries_ = entries_;
   unsynced_.clear();
+}
+
+SimFiles::Folder SimFiles::copy_folder(const std::string& path) const {
+  Folder files;
+  for (const auto& [entry, inode] : entries_)
+    if (folder_of(entry) == path) files[entry.substr(path.size() + 1)] = inode;
+  return copy(files);
+}
+
+SimFiles::Folder SimFiles::take_folder(const std::string& path) {
+  sync_folder(path, unsynced_.size());
+  Folder files;
+  for (const std::string& name : names_in(path)) {
+    const std::string entry = path + "/" + name;
+    files[name] = find(entry);
+    entries_.erase(entry);
+    durable_entries_.erase(entry);
+  }
+  folders_.erase(path);
+  return files;
+}
+
+void SimFiles::put_folder(const std::string& path, const Folder& files) {
+  make_folder(path);
+  for (const auto& [name, inode] : files) change({"", path + "/" + name, inode});
+  sync_folder(path, unsynced_.size());
 }
 
 SimFiles::InodeRef SimFiles::find(const std::string& path) const {
@@ -109,9 +137,10 @@ uint64_t SimFiles::written_bytes(const std::string& path) const {
   return inode ? inode->written_bytes() : 0;
 }
 
-std::string SimFiles::content(const std::string& path) const {
+std::string SimFiles::content(const std::string& path, uint64_t offset, size_t size_bytes) const {
   InodeRef inode = find(path);
-  return inode ? inode->read(0, inode->size()) : "";
+  if (!inode || offset >= inode->size()) return "";
+  return inode->read(offset, std::min<uint64_t>(size_bytes, inode->size() - offset));
 }
 
 std::vector<std::string> SimFiles::paths() const {

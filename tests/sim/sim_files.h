@@ -17,12 +17,20 @@ class SimFiles {
   // Of one that does not exist: 0 and "".
   uint64_t file_size(const std::string& path) const;
   uint64_t written_bytes(const std::string& path) const;  // SimInode
-  std::string content(const std::string& path) const;
+  std::string content(const std::string& path, uint64_t offset = 0,
+                      size_t size_bytes = SIZE_MAX) const;
   std::vector<std::string> paths() const;
   uint64_t used_bytes() const;
   // Everything that can be read now, kept apart: a backup of the whole disk.
   struct Image;
   std::shared_ptr<const Image> image() const;
+  // The files of one folder, by their names in it.
+  using Folder = std::map<std::string, std::shared_ptr<SimInode>>;
+  Folder copy_folder(const std::string& path) const;
+  // The folder is gone, as when its disk is unmounted. Files that are open stay so.
+  Folder take_folder(const std::string& path);
+  // The folder is there and has these files, too. All of it is durable.
+  void put_folder(const std::string& path, const Folder& files);
 
   // Bit rot at rest. REQUIRES: the file exists and is longer.
   void flip_bit(const std::string& path, uint64_t offset, uint8_t bit);

@@ -148,7 +148,7 @@ TEST_CASE("blocks: a copy that rots is served from a peer, and repaired") {
     REQUIRE(got);
     EXPECT(got->view() == BlockNode::payload(block(1, i), 20000));
   }
-  EXPECT(c.nodes[0].node.store->quarantined() > 5);
+  EXPECT(c.nodes[0].node.store->damaged().quarantined() > 5);
   c.loop.run_for(seconds(60));
   for (uint32_t i = 0; i < 20; ++i) EXPECT(c.holds(0, block(1, i)));
 }

@@ -61,7 +61,7 @@ void run_seed(uint64_t number) {
   for (int life = 0; life < 6; ++life) {
     REQUIRE(node.start());
     check(node, model);
-    EXPECT(node.store->quarantined() == 0);
+    EXPECT(node.store->damaged().quarantined() == 0);
     if (life > 0 && rng.chance(0.8)) node.host.disk.crash_after(rng.below(60));
     Scope scope;
     for (int step = 0; step < 60; ++step) {

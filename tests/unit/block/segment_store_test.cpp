@@ -214,7 +214,7 @@ TEST_CASE("segments: flipped bits are noticed, the copy is set aside, a new one 
     }
   }
   EXPECT(bad > 5);
-  EXPECT(node.store->quarantined() == bad);
+  EXPECT(node.store->damaged().quarantined() == bad);
   for (uint32_t i = 0; i < 40; ++i) REQUIRE(node.put_now(block(1, i), 20000));  // from a peer
   for (uint32_t i = 0; i < 40; ++i) EXPECT(node.get_now(block(1, i), 0, 20000));
   node.stop();
@@ -223,14 +223,14 @@ TEST_CASE("segments: flipped bits are noticed, the copy is set aside, a new one 
   node.stop();
 }
 
-TEST_CASE("segments: blocks of files that were deleted under a running node are set aside") {
+TEST_CASE("segments: blocks of files that were deleted under a running node are reported") {
   SimLoop loop;
   SimRng seed(9);
   BlockNode node(loop, seed, "a");
   REQUIRE(node.start());
   std::vector<BlockKey> told;
-  node.store->on_damaged([&told](const BlockKey& key) { told.push_back(key); });
-  auto aside = [&] { return *loop.run(node.store->set_deleted_aside()); };
+  node.store->damaged().on_damaged([&told](const BlockKey& key) { told.push_back(key); });
+  auto aside = [&] { return *loop.run(node.store->watch().look()); };
   constexpr uint32_t kCount = 20;  // several segments
   for (uint32_t i = 0; i < kCount; ++i) REQUIRE(node.put_now(block(1, i), 200000));
   EXPECT(aside() == 0);
@@ -238,7 +238,6 @@ TEST_CASE("segments: blocks of files that were deleted under a running node are 
     if (path.ends_with(".seg")) REQUIRE(loop.run(node.host.disk.remove(path)));
   EXPECT(aside() == kCount);
   EXPECT(told.size() == kCount);
-  EXPECT(node.store->quarantined() == kCount);
   EXPECT(node.store->index().live_bytes() == 0);
   EXPECT(node.get_now(block(1, 0), 0, 1).is(ErrorCode::kNotFound));
   EXPECT(aside() == 0);
@@ -259,7 +258,7 @@ TEST_CASE("segments: a block whose record cannot be seen does not go with its se
   BlockNode node(loop, seed, "a");
   REQUIRE(node.start());
   std::vector<BlockKey> told;
-  node.store->on_damaged([&told](const BlockKey& key) { told.push_back(key); });
+  node.store->damaged().on_damaged([&told](const BlockKey& key) { told.push_back(key); });
   REQUIRE(node.put_now(block(1, 0), 30000));  // the first record of the first segment
   std::string path;
   for (const std::string& p : node.host.disk.paths())
@@ -271,7 +270,7 @@ TEST_CASE("segments: a block whose record cannot be seen does not go with its se
   }
   EXPECT_FALSE(node.host.disk.exists(path));
   CHECK(told.size() == 1);
-  EXPECT(node.store->quarantined() == 1);
+  EXPECT(node.store->damaged().quarantined() == 1);
   EXPECT(node.get_now(block(1, 0), 0, 1).is(ErrorCode::kNotFound));  // and is fetched from a peer
   node.stop();
   EXPECT(node.fatals == 0);

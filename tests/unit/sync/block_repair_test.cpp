@@ -105,8 +105,10 @@ struct RepairCluster : BlockCluster {
   // Its copy at `at` was found bad.
   void spoil(size_t at, uint8_t version, uint32_t index = 0) {
     BlockKey key{kHome, block(version, index)};
-    REQUIRE(loop.run(nodes[at].node.store->forget({key})));
-    nodes[at].service->repairs().add(key);
+    const BlockPlace place = nodes[at].node.store->index().find(key).value().value();
+    nodes[at].node.host.disk.flip_bit("/data/segments/" + SegmentFiles::name(place.segment),
+                                      place.start + place.head_bytes, 0);
+    REQUIRE(loop.run(nodes[at].node.store->read_record(key)).is(ErrorCode::kCorrupt));
   }
   // Of the version's first block the only copy there was, at the first node, was found bad.
   void leave_bad(uint8_t version) {
@@ -362,10 +364,10 @@ TEST_CASE("block repair: who is to be alone finds its bad copies before the othe
   // Two copies stay: the scrub may take its time.
   c.adopt(c.state(3, {0, 1}, {0, 2}));
   REQUIRE(c.catch_up(0));
-  EXPECT(c.nodes[0].node.store->quarantined() == 0);
+  EXPECT(c.nodes[0].node.store->damaged().quarantined() == 0);
 
   c.adopt(c.state(4, {0, 1}, {0}));
-  disk.faults.fail_reads = 1;
+  disk.faults.fail_reads = 3;
   EXPECT(c.catch_up(0).is(ErrorCode::kIo));  // nobody knows whether it is good
   disk.faults.latency_min = disk.faults.latency_max = std::chrono::milliseconds(10);
   const Duration little = std::chrono::milliseconds(500);
@@ -374,7 +376,7 @@ TEST_CASE("block repair: who is to be alone finds its bad copies before the othe
   for (int calls = 0; !done && calls < 50; ++calls)  // each goes on where the last one was
     done = c.loop.run(c.repair->catch_up(kHome, c.loop.after(little))).has_value();
   EXPECT(done);
-  EXPECT(c.nodes[0].node.store->quarantined() >= 5);
+  EXPECT(c.nodes[0].node.store->damaged().quarantined() >= 5);
   EXPECT(c.held(0) == kBlocks);
   c.adopt(c.state(5, {0}));
   REQUIRE(c.purge(1));
@@ -458,6 +460,35 @@ TEST_CASE("block repair: a bad copy that nobody has and no row names is not soug
     EXPECT(c.waiting(0).empty());
     EXPECT(c.nodes[0].service->usage().to_repair == 0);
   }
+}
+
+TEST_CASE("block repair: a partition is complete after a catch-up, and until a block is lost") {
+  RepairCluster c(13);
+  c.fill();
+  c.name(0, 1, kBlocks);
+  BlockMember& a = c.nodes[0];
+  BlockRepair repair(a.node.host.runtime(), *a.node.kv, a.topology, *a.service);
+  const BlockChecks& checks = repair.checks();
+  auto is_complete_after_catch_up = [&] {
+    REQUIRE(c.loop.run(repair.catch_up(kHome, c.loop.after(seconds(60)))));
+    return checks.is_complete(kHome);
+  };
+  EXPECT(checks.gaps().unchecked.contains(kHome));
+  EXPECT(is_complete_after_catch_up());
+  c.spoil(0, 1);
+  EXPECT(checks.gaps().lacking.contains(kHome));
+  EXPECT(is_complete_after_catch_up());
+  // A lost block that nothing needs is no gap. One that only a copy needs is, for a day.
+  c.leave_bad(2);
+  EXPECT(is_complete_after_catch_up());
+  c.claim(0, 3, {3});
+  c.leave_bad(3);
+  EXPECT_FALSE(is_complete_after_catch_up());
+  a.node.host.clock.jump_wall(std::chrono::hours(25));
+  EXPECT(is_complete_after_catch_up());
+  c.name(0, 4, 1);
+  c.leave_bad(4);
+  EXPECT_FALSE(is_complete_after_catch_up());
 }
 
 TEST_CASE(

@@ -76,7 +76,7 @@ TEST_CASE(
   uint64_t bad = node.scrub.progress().bad_blocks;
   EXPECT(bad >= 10);
   EXPECT(node.scrub.progress().checked_blocks >= kScrubbedBlocks - bad);
-  EXPECT(c.nodes[0].node.store->quarantined() == bad);
+  EXPECT(c.nodes[0].node.store->damaged().quarantined() == bad);
   c.loop.run_for(seconds(60));
   EXPECT(c.good_at(0) == kScrubbedBlocks);
   EXPECT(c.nodes[0].service->usage().to_repair == 0);
@@ -116,7 +116,7 @@ TEST_CASE("scrub: a read that fails repairs without waiting for a pass") {
     REQUIRE(got);
     EXPECT(got->view() == BlockNode::payload(block(1, i), kScrubbedBytes));
   }
-  bad = static_cast<uint32_t>(c.nodes[1].node.store->quarantined());
+  bad = static_cast<uint32_t>(c.nodes[1].node.store->damaged().quarantined());
   EXPECT(bad > 10);
   // One source is away: the other does.
   c.nodes[1].topology.dead.insert(c.nodes[0].id);

@@ -1,0 +1,78 @@
+#include "store/block/segment_watch.h"
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+
+#include "base/core/log.h"
+
+namespace covey {
+namespace {
+
+// A look lists every file, so a node with many looks less often.
+constexpr Duration kWatchPause = std::chrono::seconds(5);
+constexpr size_t kSegmentsPerWatchPause = 2000, kWatchPausesMax = 12;
+
+}  // namespace
+
+Job SegmentWatch::job() {
+  Job job;
+  job.name = "segment-files";
+  job.pass = [this](Scope&) { return outcome_of(look()); };
+  job.pause = [this] {
+    const size_t pauses =
+        std::min(1 + files_.all().size() / kSegmentsPerWatchPause, kWatchPausesMax);
+    return kWatchPause * static_cast<int64_t>(pauses);
+  };
+  job.first_after = kWatchPause;
+  job.warns = true;
+  return job;
+}
+
+bool SegmentWatch::lacks_fast_dirs() const {
+  for (size_t dir = 0; dir < options_.dirs.size(); ++dir)
+    if (options_.tier_of(dir) == Tier::kFast && !missing_dirs_.contains(options_.dirs[dir]))
+      return false;
+  return true;
+}
+
+Task<Result<uint64_t>> SegmentWatch::look() {
+  if (std::exchange(looking_, true)) co_return 0;  // the scrub looks, too
+  for (size_t dir = 0; dir < options_.dirs.size(); ++dir) co_await look_into(dir);
+  Result<uint64_t> missing = co_await follow_changes();
+  looking_ = false;
+  co_return missing;
+}
+
+Task<void> SegmentWatch::look_into(size_t dir) {
+  // Only those whose file has its name by now. Compaction forgets a segment before its file goes.
+  std::vector<uint64_t> expected;
+  for (const auto& [id, segment] : files_.all())
+    if (segment.dir == dir && (segment.closed || tiers_.is_active(id))) expected.push_back(id);
+  const auto names = co_await disk_.list(files_.folder(dir));
+  missing_dirs_.erase(options_.dirs[dir]);
+  if (!names) missing_dirs_[options_.dirs[dir]] = names.error().message;
+  std::vector<uint64_t> listed;  // in order, as the names are
+  for (size_t i = 0; names && i < names->size(); ++i)
+    if (const auto id = SegmentFiles::id_of((*names)[i])) listed.push_back(*id);
+  for (const uint64_t id : expected)
+    if (!std::binary_search(listed.begin(), listed.end(), id)) files_.set_missing(id);
+  for (const uint64_t id : listed) {
+    if (!files_.contains(id) || !files_.at(id).missing) continue;
+    const Status found = co_await files_.set_found(id, dir, options_.segment_bytes);
+    if (!found) missing_dirs_[options_.dirs[dir]] = found.error().message;
+  }
+}
+
+Task<Result<uint64_t>> SegmentWatch::follow_changes() {
+  const uint64_t changes = files_.changes();
+  if (changes == counted_) co_return 0;
+  CO_TRY_STATUS(index_.count_all());
+  CO_TRY(const uint64_t missing, co_await damaged_.report_missing());
+  if (missing == 0) log_info("segment files went or came back; no block is missing now");
+  counted_ = changes;
+  if (on_change) on_change();
+  co_return missing;
+}
+
+}  // namespace covey

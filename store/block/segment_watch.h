@@ -1,0 +1,64 @@
+// SegmentWatch: notices segment files that go missing under a running node, and those that come
+// back. Reads would not: a file that is open can be read after it was deleted or unmounted.
+//
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/async/jobs.h"
+#include "store/block/block_index.h"
+#include "store/block/damaged_blocks.h"
+#include "store/block/segment_files.h"
+#include "store/block/tiers.h"
+
+namespace covey {
+
+class SegmentWatch {
+ public:
+  // Everything outlives it.
+  SegmentWatch(const SegmentOptions& options, Disk& disk, SegmentFiles& files, BlockIndex& index,
+               DamagedBlocks& damaged, const Tiers& tiers)
+      : options_(options),
+        disk_(disk),
+        files_(files),
+        index_(index),
+        damaged_(damaged),
+        tiers_(tiers) {}
+
+  // The start has found and counted the files.
+  void begin() { counted_ = files_.changes(); }
+  // Lists the data folders. If files went or came, it reports all blocks that are missing now, and
+  // returns their number. A file that this node has no row of waits for the next start.
+  // Errors: kCorrupt, kIo (of the index).
+  Task<Result<uint64_t>> look();
+  Job job();
+  // Called after a look at which files went or came.
+  std::function<void()> on_change;
+
+  // As SegmentFiles::changes().
+  uint64_t changes() const { return files_.changes(); }
+  // The data directories that the last look could not list, each with its error.
+  const std::map<std::string, std::string>& missing_dirs() const { return missing_dirs_; }
+  // New blocks go to a fast directory, and none is there.
+  bool lacks_fast_dirs() const;
+
+ private:
+  Task<void> look_into(size_t dir);
+  Task<Result<uint64_t>> follow_changes();
+
+  const SegmentOptions& options_;
+  Disk& disk_;
+  SegmentFiles& files_;
+  BlockIndex& index_;
+  DamagedBlocks& damaged_;
+  const Tiers& tiers_;
+  std::map<std::string, std::string> missing_dirs_;
+  uint64_t counted_ = 0;  // changes() when the index was last counted
+  bool looking_ = false;
+};
+
+}  // namespace covey

@@ -1,0 +1,60 @@
+// BlockChecks: whether this replica has the blocks of a partition, as far as the data has shown it.
+//
+// A partition is complete when a catch-up (block_repair.h) has found every block here that its
+// objects need, and this node has lost none of its blocks since that catch-up began. A complete
+// replica may still lack a later write that it has not acknowledged. So a quorum of complete
+// replicas has every acknowledged block, or both other blocks of its pair.
+//
+// Nothing of this is stored: after a start no partition is complete.
+//
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "gossip/ring/outage.h"
+#include "gossip/ring/topology.h"
+#include "store/block/segment_store.h"
+
+namespace covey {
+
+class BlockChecks {
+ public:
+  // Everything outlives it.
+  BlockChecks(const Topology& topology, SegmentStore& segments)
+      : topology_(topology), segments_(segments) {}
+
+  // Counters that rise when a block of the partition is bad or missing, and when any file is.
+  struct Losses {
+    uint64_t blocks = 0, files = 0;
+  };
+  Losses losses(PartitionId partition) const;
+  // A catch-up has ended with `done`. `began`: losses() at its start. `lacking`: it has met a block
+  // that it could not get.
+  void note(PartitionId partition, Losses began, bool lacking, const Status& done);
+  // This node gives the partition up.
+  void forget(PartitionId partition) { checks_.erase(partition); }
+
+  bool is_complete(PartitionId partition) const { return state(partition) == State::kComplete; }
+  // Whether the last catch-up with a result has met a block that it could not get.
+  bool was_lacking(PartitionId partition) const;
+  // Of the partitions that this node keeps by the current layout.
+  BlockGaps gaps() const;
+
+ private:
+  enum class State : uint8_t { kUnchecked, kLacking, kComplete };
+  struct Check {
+    State state = State::kUnchecked;
+    Losses losses;
+    std::string error;  // of the last catch-up
+  };
+  State state(PartitionId partition) const;
+
+  const Topology& topology_;
+  SegmentStore& segments_;
+  std::map<PartitionId, Check> checks_;
+};
+
+}  // namespace covey
