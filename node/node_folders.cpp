@@ -8,6 +8,7 @@
 #include "node/folder_keys.h"
 #include "node/metadata_place.h"
 #include "node/service/folders.h"
+#include "node/witness/mount_points.h"
 
 namespace covey {
 
@@ -17,6 +18,7 @@ NodeFolders::~NodeFolders() {
 
 Task<Result<SecretRing>> NodeFolders::open() {
   CO_TRY_STATUS(disks_mounted(config_));
+  CO_TRY_STATUS(check_mount_points(config_));
   CO_TRY_STATUS(co_await disk_.make_dir(config_.meta_dir));
   for (const std::string& dir : config_.data_dirs) {
     CO_TRY_STATUS(co_await disk_.make_dir(dir));
@@ -27,6 +29,7 @@ Task<Result<SecretRing>> NodeFolders::open() {
     log_warn("{} is sealed now. What it held can still be found on the disk: covey secret rotate",
              config_.secret_file);
   CO_TRY_STATUS(unlock_folders(config_, secrets));
+  CO_TRY_STATUS(check_mount_points(config_));  // an encrypted meta_dir could not be read before
   CO_TRY_STATUS(lock());
   CO_TRY_STATUS(check_level(config_));
   CO_TRY_STATUS(finish_rebirth(config_));

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,6 +10,8 @@
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "base/os/mounts.h"
+#include "node/witness/mount_points.h"
 #include "store/meta/node_rows.h"
 
 namespace covey {
@@ -65,14 +66,6 @@ Status write_owner(const std::string& dir, const NodeId& node) {
   return {};
 }
 
-// Whether it stands on another disk than the root: that one can be missing.
-bool on_own_disk(const std::string& dir) {
-  struct stat here {
-  }, root{};
-  if (::stat(dir.c_str(), &here) != 0 || ::stat("/", &root) != 0) return false;
-  return here.st_dev != root.st_dev;
-}
-
 std::string row_of(const std::string& dir) { return node_row_key("data-dir/") + dir; }
 
 }  // namespace
@@ -81,7 +74,8 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
   for (const std::string& dir : config.data_dirs) {
     CO_TRY(std::optional<NodeId> owner, read_owner(dir));
     CO_TRY(auto known, kv.get(row_of(dir)));
-    const bool mount = on_own_disk(dir);
+    const std::string point = mount_point_of(dir);
+    const bool mount = point != "/";
     if (owner && *owner != self && !fresh)
       co_return fail(
           ErrorCode::kDenied,
@@ -89,14 +83,13 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
                       "swapped? Put them back. If this node is to keep that folder, remove {}, "
                       "then start again",
                       dir, short_name(*owner), config.meta_dir, short_name(self), owner_file(dir)));
-    if (!owner && known && known->bytes == "mount" && !mount)
-      co_return fail(ErrorCode::kDenied,
-                     fmt::format("{} is empty, and its disk is not mounted: mount it, then "
-                                 "start again; if that disk is lost, mount a new one",
-                                 dir));
+    // An earlier release noted only that the folder had a disk of its own, not where it was
+    // mounted. So an empty folder passes only if it is a mount point itself.
+    if (known && known->bytes == "mount" && !knows_mount_point(config, dir) &&
+        !is_data_dir_in_use(dir) && point != standing(dir))
+      co_return not_mounted(dir, "");
     if (!owner && known)
-      log_error("{} has lost what this node kept there; it is fetched again from the other nodes",
-                dir);
+      log_error("{} is empty: what this node kept there is fetched from the other nodes", dir);
     if (owner && *owner != self)
       log_info("{} was node {}'s: its blocks are used where they are still needed", dir,
                short_name(*owner));
@@ -110,6 +103,9 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
     batch.use_reserve();
     CO_TRY_STATUS(co_await kv.write(std::move(batch)));
   }
+  // A node has to start on a full disk, too.
+  if (Status kept = keep_mount_points(config); !kept)
+    log_warn("the mount points of the data folders are not noted: {}", kept.error().message);
   co_return Status();
 }
 

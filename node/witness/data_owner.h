@@ -1,6 +1,5 @@
 // DataOwner: each data folder says which node it belongs to, in a file `owner`. So disks that were
-// swapped between nodes are noticed before anything is written, and a folder whose disk is not
-// mounted is not taken for an empty one.
+// swapped between nodes are noticed before anything is written.
 #pragma once
 
 #include <optional>

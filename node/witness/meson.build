@@ -10,10 +10,10 @@ witness_core_dep = declare_dependency(link_with: [witness_lib, witness_seedable_
   dependencies: [base_dep, ring_dep, proto_dep, meta_dep])
 
 # What it means for the folders of a real node.
-rebirth_lib = static_library('rebirth', run_command(together, 'rebirth', 'data_owner.cpp', 'rebirth.cpp', check: true).stdout().split(),
-  include_directories: root_inc, dependencies: [base_dep, meta_dep, config_dep], override_options: seldom_run)
+rebirth_lib = static_library('rebirth', run_command(together, 'rebirth', 'data_owner.cpp', 'mount_points.cpp', 'rebirth.cpp', check: true).stdout().split(),
+  include_directories: root_inc, dependencies: [base_dep, base_os_dep, meta_dep, config_dep, identity_dep], override_options: seldom_run)
 witness_dep = declare_dependency(link_with: rebirth_lib, include_directories: root_inc,
-  dependencies: [witness_core_dep, base_dep, meta_dep, config_dep])
+  dependencies: [witness_core_dep, base_dep, base_os_dep, meta_dep, config_dep, identity_dep])
 
 # For simulations only: the source that has a seeded bug (base/core/seeded_bug.h), compiled with it.
 witness_seeded_lib = static_library('witness_seeded', run_command(together, 'witness_seeded', witness_seedable, check: true).stdout().split(),
