@@ -56,9 +56,15 @@ void DiskWatch::use(Kv& kv, std::function<Task<Status>()> room_for_block) {
   room_for_block_ = std::move(room_for_block);
 }
 
+// A disk that is missing keeps its last figures. An empty mount point would give those of another
+// disk, and a change of the capacity moves data.
 Task<Status> DiskWatch::measure() {
   for (size_t i = 0; i < disks_.size(); ++i) {
-    CO_TRY(disks_[i].space, co_await disk_.space(disks_[i].folders.front()));
+    const bool is_in_use = disks_[i].data && kv_ != nullptr;
+    const std::string path = disks_[i].folders.front() + (is_in_use ? "/segments" : "");
+    Result<DiskSpace> space = co_await disk_.space(path);
+    if (!space && is_in_use) continue;  // store/block/segment_watch.h reports it
+    CO_TRY(disks_[i].space, std::move(space));
   }
   if (kv_) rows_ = full_disk(*kv_);
   if (!room_for_block_) co_return Status();

@@ -53,11 +53,10 @@ const Member* find(const LayoutState& state, const NodeId& node) {
 
 // What would be left of each partition without the node.
 struct Without {
-  uint32_t held = 0;         // partitions it holds
-  uint32_t unavailable = 0;  // without a quorum then
-  uint32_t no_spare = 0;     // one more failure away from that
-  uint32_t unverified = 0;   // with a copy elsewhere that was not compared since its node started
-  uint64_t oldest_s = 0;     // the longest time since another copy was compared
+  uint32_t held = 0;        // partitions it holds
+  uint32_t no_spare = 0;    // that one more failure would leave without a quorum
+  uint32_t unverified = 0;  // with a copy elsewhere that was not compared since its node started
+  uint64_t oldest_s = 0;    // the longest time since another copy was compared
 };
 
 }  // namespace
@@ -254,7 +253,6 @@ Without without(const LayoutState& state, const NodeId& node,
       if (replica != node && up.contains(replica)) left.push_back(replica);
     if (!has_node(sets.all(), node)) continue;
     ++out.held;
-    if (!sets.quorum(left)) ++out.unavailable;
     bool spare = !left.empty();
     for (size_t i = 0; i < left.size() && spare; ++i) {
       std::vector<NodeId> fewer = left;
@@ -289,36 +287,27 @@ Task<Result<Json>> LayoutAdmin::check(std::string name) {
     if (cluster_.alive(one.member.id)) scope.spawn(ask(one.member.id, answers));
   co_await scope.join();
   std::map<NodeId, PartitionHealth> up;
-  uint64_t owed = 0, behind = 0;
+  uint64_t owed = 0;
   for (Asked& one : answers) {
     if (!one.health) continue;
-    if (!member || one.node != member->id) behind += one.health->behind;
     owed += one.health->copies_owed;
     up[one.node] = std::move(*one.health);
   }
+  Departure departure = co_await departure_of_(node.id);
+  std::vector<std::string>& reasons = departure.reasons;
+  if (member && state.joint()) reasons.push_back(change_line());
   Json json;
   json["node"] = node.name;
-  if (!member) {
-    json["safe"] = true;
-    json["reasons"] = {node.name + " is no member and holds no data that counts"};
-    co_return json;
-  }
-  Without left = without(state, member->id, up);
-  std::vector<std::string> reasons;
-  if (left.unavailable > 0)
-    reasons.push_back(
-        fmt::format("{} of its {} partitions would have no quorum: no reads or writes",
-                    left.unavailable, left.held));
-  if (owed > 0)
-    reasons.push_back(fmt::format("other nodes still have to get {} copies of blocks", owed));
-  if (behind > 0)
-    reasons.push_back(fmt::format(
-        "the other nodes still compare {} partitions, because one of them was away", behind));
-  if (state.joint()) reasons.push_back(change_line());
   json["safe"] = reasons.empty();
+  if (!member && reasons.empty())
+    reasons.push_back(node.name + " is no member and holds no data that counts");
   json["reasons"] = reasons;
+  if (!member) co_return json;
+  Without left = without(state, member->id, up);
   json["partitions"] = left.held;
-  json["without_quorum"] = left.unavailable;
+  json["without_quorum"] = departure.outage.no_quorum.size();
+  json["without_blocks"] = departure.outage.no_blocks.size();
+  json["without_uploads"] = departure.outage.no_uploads.size();
   json["one_copy_short"] = left.held;
   json["no_further_failure"] = left.no_spare;
   json["unverified"] = left.unverified;

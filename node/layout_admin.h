@@ -10,6 +10,7 @@
 
 #include "base/async/runtime.h"
 #include "node/admin/problems.h"
+#include "node/admin/verdict.h"
 #include "node/cluster/cluster.h"
 #include "proto/peers.h"
 
@@ -26,8 +27,13 @@ class LayoutAdmin {
  public:
   // Everything outlives it. `health`: of this node.
   LayoutAdmin(Runtime runtime, Cluster& cluster, Peers& peers,
-              std::function<PartitionHealth()> health)
-      : runtime_(runtime), cluster_(cluster), peers_(peers), health_(std::move(health)) {}
+              std::function<PartitionHealth()> health,
+              std::function<Task<Departure>(NodeId)> departure_of)
+      : runtime_(runtime),
+        cluster_(cluster),
+        peers_(peers),
+        health_(std::move(health)),
+        departure_of_(std::move(departure_of)) {}
 
   // "plan", "apply" or "revert", with {"remove": [names], "add": [names]}; "check" with
   // {"node": name}; "recovery" (what would be left) or "recover" with {"lost": [names]}. Errors: as
@@ -58,6 +64,7 @@ class LayoutAdmin {
   Cluster& cluster_;
   Peers& peers_;
   std::function<PartitionHealth()> health_;
+  std::function<Task<Departure>(NodeId)> departure_of_;
 };
 
 }  // namespace covey

@@ -46,8 +46,9 @@ std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const NodeId& s
   return all;
 }
 
-OwnNumbers::Behind behind(const Storage& storage, const Topology& topology) {
+OwnNumbers::Behind behind(Storage& storage, const Topology& topology) {
   OwnNumbers::Behind behind;
+  behind.gaps = storage.blocks().repair().checks().gaps();
   Resync::Progress progress = storage.resync_progress();
   behind.partitions = progress.behind;
   behind.rows = progress.rows_left;

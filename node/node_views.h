@@ -21,7 +21,7 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
 std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const NodeId& self);
 
 // What this node may lack. Before the storage has started nothing is known to be up to date.
-OwnNumbers::Behind behind(const Storage& storage, const Topology& topology);
+OwnNumbers::Behind behind(Storage& storage, const Topology& topology);
 PartitionHealth partition_health(Storage& storage, const Topology& topology, TimePoint now);
 
 }  // namespace covey

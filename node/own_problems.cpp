@@ -139,6 +139,26 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
   return problems;
 }
 
+std::vector<Problem> folder_problems(const std::string& node,
+                                     const std::map<std::string, std::string>& dirs) {
+  std::vector<Problem> problems;
+  for (const auto& [dir, error] : dirs) {
+    Problem problem;
+    problem.kind = kDiskMissing, problem.severity = Severity::kBroken;
+    problem.node = node, problem.disk = dir;
+    problem.what = fmt::format("node {}: the data folder {} cannot be read: {}", node, dir, error);
+    problem.over = fmt::format("node {}: the data folder {} is back", node, dir);
+    problem.means = "the blocks in it count as missing until it is back; none of them is deleted";
+    problem.next = {
+        fmt::format("see whether its disk is there, and mount it. On {}: dmesg | tail", node),
+        fmt::format("if it is lost, mount a new one or take it out of data_dirs. Then, on {}: "
+                    "systemctl restart covey",
+                    node)};
+    problems.push_back(std::move(problem));
+  }
+  return problems;
+}
+
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available) {
   if (available.hints == 0) return {};
   Problem problem;

@@ -2,6 +2,7 @@
 // (admin/problems.h). Pure. `node` is this node's name.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,9 @@ std::vector<Problem> member_problems(const std::string& node, const Cluster& clu
 std::vector<Problem> release_problems(const Cluster& cluster);
 std::vector<Problem> candidate_problems(Cluster& cluster);
 std::vector<Problem> clock_problems(const std::string& node, const ClusterClock::State& clock);
+// `dirs`: the data folders that cannot be read, each with its error.
+std::vector<Problem> folder_problems(const std::string& node,
+                                     const std::map<std::string, std::string>& dirs);
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available);
 
 }  // namespace covey

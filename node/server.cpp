@@ -266,9 +266,10 @@ Task<Status> Server::open_storage() {
 }
 
 Status Server::start_admin() {
-  layout_admin_ = std::make_unique<LayoutAdmin>(runtime_, *cluster_, *witness_, [this] {
-    return partition_health(*storage_, *cluster_, loop_.now());
-  });
+  layout_admin_ = std::make_unique<LayoutAdmin>(
+      runtime_, *cluster_, *witness_,
+      [this] { return partition_health(*storage_, *cluster_, loop_.now()); },
+      [this](NodeId box) { return admin_->departure_of(box); });
   auto nodes = [this] { return node_views(gossip_.members(), *cluster_, own_meta_, loop_.now()); };
   Examiner::Sources sources{[this] { return config_; }, nodes,
                             [this] { return neighbours(gossip_.members(), cluster_->self()); },
@@ -290,7 +291,10 @@ Status Server::start_admin() {
       .own = {.blocks = storage_->blocks().service(),
               .space = [this] { return disks_->space(storage_->blocks().service().usage()); },
               .forms = [this] { return storage_->forms().figures(); },
-              .no_room = [this] { return disks_->no_room(); },
+              .no_room =
+                  [this] {
+                    return disks_->no_room() || storage_->blocks().watch().lacks_fast_dirs();
+                  },
               .behind = [this] { return behind(*storage_, *cluster_); },
               .leaving = [this] { return cluster_->mover().leaving(); },
               .problems = [this] { return problems(); }},
@@ -457,6 +461,9 @@ Job Server::health_job() {
 Task<Status> Server::look() {
   secret_inquiry_->ask();
   co_await read_only_->look();
+  const auto members = cluster_->roster().members();
+  auto is_up = [this](const MemberStatus& one) { return cluster_->alive(one.member.id); };
+  failing_jobs_.look(jobs_.list(), std::all_of(members.begin(), members.end(), is_up), loop_.now());
   Status measured = co_await disks_->measure();
   Status looked = co_await admin_->look();
   co_return measured ? std::move(looked) : std::move(measured);
@@ -468,6 +475,8 @@ std::vector<Problem> Server::problems() const {
     std::move(some.begin(), some.end(), std::back_inserter(all));
   };
   const std::string& node = config_.name;
+  add(folder_problems(node, storage_->blocks().watch().missing_dirs()));
+  add(failing_jobs_.problems(node));
   add(ending_.problems());
   add(vote_problems(node, witness_->start_check().waits()));
   add(own_meta_.problems());

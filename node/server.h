@@ -6,6 +6,7 @@
 
 #include "base/async/runtime.h"
 #include "node/admin/admin.h"
+#include "node/admin/failing_jobs.h"
 #include "node/cluster/cluster.h"
 #include "node/cluster/ready_gate.h"
 #include "node/cluster_secrets.h"
@@ -92,6 +93,7 @@ class Server {
 
   // In the order of their making; destroyed the other way round.
   Jobs jobs_;
+  FailingJobs failing_jobs_;
   Jobs::Running* others_job_ = nullptr;  // woken when gossip or the layout shows something new
   Jobs::Running* health_job_ = nullptr;  // woken when gossip does
   std::unique_ptr<DiskWatch> disks_;

@@ -101,6 +101,7 @@ class Admin final : public HttpHandler {
   }
   std::string info_for_mc() const { return health_.info_for_mc(); }
   HealthWatch::Verdict last_health() const { return health_.last(); }
+  Task<Departure> departure_of(NodeId box) { return health_.departure_of(box); }
   Task<Status> look();
 
   // Only what may be open to others: /metrics and /health.

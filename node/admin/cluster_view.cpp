@@ -65,6 +65,11 @@ Task<std::vector<NodeView>> ClusterView::collect() {
     bool stays = !layout->next || layout->next->find(member.id);
     add_member(nodes, member, stays ? "member" : "leaves").member = true;
   }
+  for (NodeView& node : nodes) {
+    if (node.tells_gaps || node.to_repair == 0) continue;
+    for (PartitionId p = 0; p < layout->current.partitions(); ++p)
+      if (has_node(layout->current.replicas(p), node.id)) node.gaps.unchecked.insert(p);
+  }
   co_return nodes;
 }
 

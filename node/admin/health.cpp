@@ -9,53 +9,27 @@
 
 #include "base/core/human.h"
 #include "node/admin/form_figures.h"
+#include "node/admin/headline.h"
 #include "node/admin/room.h"
+#include "node/admin/verdict.h"
 
 namespace covey {
 namespace {
 
 constexpr size_t kLossesShown = 10;
-constexpr std::string_view kHealthy = "healthy: ";
 
 const NodeView* find(const std::vector<NodeView>& nodes, const NodeId& id) {
   auto it = std::find_if(nodes.begin(), nodes.end(), [&](const auto& n) { return n.id == id; });
   return it == nodes.end() ? nullptr : &*it;
 }
 
-struct Reach {
-  std::vector<PartitionId> without_quorum;  // partitions that cannot be served now
-  uint32_t on_the_edge = 0;                 // partitions that one more failure would stop
-};
-Reach reach_of(const LayoutState& layout, const std::set<NodeId>& up) {
-  Reach reach;
-  for (PartitionId p = 0; p < layout.current.partitions(); ++p) {
-    ReplicaSets sets = replica_sets(layout, p);
-    std::vector<NodeId> live;
-    for (const NodeId& id : sets.all())
-      if (up.contains(id)) live.push_back(id);
-    if (!sets.quorum(live)) {
-      reach.without_quorum.push_back(p);
-      continue;
-    }
-    for (size_t i = 0; i < live.size(); ++i) {
-      std::vector<NodeId> fewer = live;
-      fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-      if (sets.quorum(fewer)) continue;
-      ++reach.on_the_edge;
-      break;
-    }
-  }
-  return reach;
-}
-
-std::string good_news(const LayoutState& layout, size_t members, const Reach& reach) {
-  if (members == 1) return "healthy: one node, one copy of everything; it may not fail";
-  if (reach.on_the_edge > 0)
-    return fmt::format("healthy: all {} nodes are up, but none may fail", members);
-  return fmt::format("healthy: any one of {} nodes may fail", members);
-}
-
 }  // namespace
+
+const Problem* NodeView::own_problem(std::string_view kind) const {
+  auto is_it = [&](const Problem& one) { return one.kind == kind && one.node == name; };
+  const auto found = std::find_if(problems.begin(), problems.end(), is_it);
+  return found == problems.end() ? nullptr : &*found;
+}
 
 LostObjects lost_objects(const std::vector<NodeView>& nodes) {
   std::map<std::pair<std::string, std::string>, int64_t> since;
@@ -86,9 +60,6 @@ namespace {
 // Data that no node has: nobody but people can do something about it.
 void tell_losses(const LostObjects& lost, Health& health) {
   if (lost.count == 0) return;
-  if (health.summary.starts_with(kHealthy))
-    health.summary = fmt::format("data lost: {} cannot be read in full; the rest is served",
-                                 human_count(lost.count, "object"));
   std::map<std::string, Problem> buckets;
   std::map<std::string, uint64_t> counts;
   for (const LostObjects::One& one : lost.named) {
@@ -128,14 +99,13 @@ bool has_outdated_secret(const std::vector<NodeView>& nodes, const std::string& 
 // A node that says so of itself is listened to by nobody: what it sees of the others means nothing.
 std::optional<Health> cut_off(const std::vector<NodeView>& nodes) {
   for (const NodeView& node : nodes)
-    for (const Problem& problem : node.problems)
-      if (problem.kind == kOutdatedSecret && problem.node == node.name)
-        return Health{false, "CUT OFF: " + problem.what, {problem}};
+    if (const Problem* problem = node.own_problem(kOutdatedSecret))
+      return Health{.summary = "CUT OFF: " + problem->what, .problems = {*problem}};
   return std::nullopt;
 }
 
 void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
-               const std::set<NodeId>& up, const Reach& reach, WallTime now, Health& health) {
+               const std::set<NodeId>& up, const Outage& outage, WallTime now, Health& health) {
   for (const Member& member : layout.current.members) {
     if (up.contains(member.id) || has_outdated_secret(nodes, member.name)) continue;
     const NodeView* node = find(nodes, member.id);
@@ -146,8 +116,9 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
     problem.what = called + " does not answer";
     problem.over = called + " is back";
     problem.next = {fmt::format("on {}: systemctl restart covey", member.name)};
-    if (reach.without_quorum.empty()) {  // otherwise nobody can take it out
-      problem.means = "the other copies serve everything";
+    if (!outage.any()) problem.means = "the other copies serve everything";
+    // Without a quorum nobody can take it out, and where blocks are lacking it may have the last.
+    if (outage.no_quorum.empty() && outage.no_blocks.empty()) {
       problem.next.push_back(
           fmt::format("if {} is lost for ever: covey node remove {}", member.name, member.name));
     }
@@ -157,24 +128,44 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
   }
 }
 
+// Members that compare their rows with the others, or have not checked their blocks yet.
 void tell_behind(const std::vector<NodeView>& nodes, Health& health) {
   for (const NodeView& node : nodes) {
-    if (node.partitions_behind == 0 || !node.member) continue;
-    const std::string& because = node.behind_because;
+    const bool unchecked = !node.gaps.unchecked.empty() && node.gaps.lacking.empty();
+    if (!node.member || (node.partitions_behind == 0 && !unchecked)) continue;
     Problem problem;
     problem.kind = "catching-up", problem.severity = Severity::kBroken, problem.node = node.name;
-    problem.what = fmt::format(
-        "node {} was away and still compares {} with the others{}", node.name,
-        human_count(node.partitions_behind, "partition"),
-        node.rows_behind > 0 ? ", lacking " + human_count(node.rows_behind, "row") : "");
+    problem.what =
+        node.partitions_behind == 0
+            ? fmt::format("node {} still checks and fetches the blocks of {}", node.name,
+                          human_count(node.gaps.unchecked.size(), "partition"))
+            : fmt::format(
+                  "node {} was away and still compares {} with the others{}", node.name,
+                  human_count(node.partitions_behind, "partition"),
+                  node.rows_behind > 0 ? ", lacking " + human_count(node.rows_behind, "row") : "");
     problem.over = "node " + node.name + " has caught up";
-    problem.means = because.empty() ? "everything is served; wait before you stop another node"
-                                    : "it tries again after: " + because;
+    const std::string because = node.why_behind();
+    problem.means =
+        because.empty() ? "wait before you stop another node" : "it tries again after: " + because;
     health.problems.push_back(std::move(problem));
-    if (!health.summary.starts_with(kHealthy)) continue;
-    health.summary = fmt::format(
-        "recovering: everything is served, node {} {}; wait before you stop another one", node.name,
-        because.empty() ? "catches up" : "has not caught up: " + because);
+  }
+}
+
+void tell_lacking(const std::vector<NodeView>& nodes, Health& health) {
+  for (const NodeView& node : nodes) {
+    if (!node.member || node.gaps.lacking.empty()) continue;
+    Problem problem;
+    problem.kind = "blocks-missing", problem.severity = Severity::kBroken, problem.node = node.name;
+    problem.what = fmt::format("node {} lacks blocks in {}", node.name,
+                               human_count(node.gaps.lacking.size(), "partition"));
+    problem.over = "node " + node.name + " has all its blocks again";
+    problem.means = "it fetches what other nodes have; do not stop another node meanwhile";
+    if (!node.gaps.error.empty()) problem.means += ". Its last try failed: " + node.gaps.error;
+    problem.next = {"see how far it is: covey repair status",
+                    fmt::format("if one of its disks is missing, mount it. Then, on {}: systemctl "
+                                "restart covey",
+                                node.name)};
+    health.problems.push_back(std::move(problem));
   }
 }
 
@@ -186,8 +177,9 @@ void tell_copies(const std::vector<NodeView>& nodes, Health& health) {
     if (node.quarantined == 0) continue;
     Problem problem;
     problem.kind = "bad-records", problem.node = node.name;
-    problem.what = fmt::format("node {}: {} on its disks failed the checksum since it started",
-                               node.name, human_count(node.quarantined, "record"));
+    problem.what =
+        fmt::format("node {}: {} on its disks failed the checksum or the read since it started",
+                    node.name, human_count(node.quarantined, "record"));
     problem.means = "they are fetched again from other nodes; the disk may be dying";
     problem.next = {fmt::format("on {}: dmesg | grep -i error; smartctl -a /dev/DISK", node.name),
                     "covey repair status"};
@@ -209,21 +201,14 @@ void tell_copies(const std::vector<NodeView>& nodes, Health& health) {
 }
 
 // A body is refused when no quorum of a partition's replicas has room for it.
-void tell_refused_bodies(const LayoutState& layout, const std::vector<NodeView>& nodes,
-                         std::set<NodeId> up, const Reach& reach,
+void tell_refused_bodies(const LayoutState& layout, const Outage& outage,
                          const std::vector<BucketRef>* buckets, Health& health) {
-  for (const NodeView& node : nodes)
-    if (node.no_room) up.erase(node.id);
-  const std::vector<PartitionId> with_room = reach_of(layout, up).without_quorum;
-  std::vector<PartitionId> refused;
-  std::set_difference(with_room.begin(), with_room.end(), reach.without_quorum.begin(),
-                      reach.without_quorum.end(), std::back_inserter(refused));
-  if (refused.empty()) return;
+  if (outage.no_uploads.empty()) return;
   Problem problem;
   problem.kind = "uploads-refused", problem.severity = Severity::kBroken;
   problem.what = "uploads of more than 4 KiB are refused for " +
-                 unserved_of(layout.current, refused, buckets).keys();
-  problem.means = "the disks of too many nodes are full; reads and deletes work";
+                 unserved_of(layout.current, outage.no_uploads, buckets).keys();
+  problem.means = "too few nodes answer and take new data; reads and deletes work";
   problem.next = {"delete objects, add disks to data_dirs, or add a node: covey invite"};
   problem.refuses_writes = true;
   health.problems.push_back(std::move(problem));
@@ -249,12 +234,6 @@ void tell_lone_box(const Layout& layout, const std::vector<NodeView>& nodes, Hea
   health.problems.push_back(std::move(problem));
 }
 
-std::string what_is_unserved(const Unserved& unserved) {
-  if (!unserved.no_requests) return unserved.keys() + " can be neither read nor written";
-  return fmt::format("no bucket{} can be read, written or listed",
-                     unserved.some_available ? " except the available ones" : "");
-}
-
 // `lost`: the members that do not answer, if they should be lost for good.
 void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::string& lost,
                     Health& health) {
@@ -262,7 +241,7 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
   if (!unserved.any()) return;
   Problem problem;
   problem.kind = "no-quorum", problem.severity = Severity::kBroken;
-  problem.what = what_is_unserved(unserved);
+  problem.what = unserved.what();
   problem.over = "every key can be read and written again";
   problem.means = unserved.no_requests ? "too few nodes know the buckets' names and settings"
                   : unserved.touches_buckets()
@@ -275,6 +254,7 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
       fmt::format(
           "only if they can never be started again: covey recover {} (shows what would be lost)",
           lost)};
+  if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));
 }
@@ -293,35 +273,7 @@ Health not_ready() {
   return health;
 }
 
-// The sentence follows from what is worst, whoever noticed it.
-void conclude(Health& health) {
-  health.healthy = true;
-  size_t broken = 0, warnings = 0;
-  const Problem* worst = nullptr;
-  std::set<std::string> counted;  // several nodes may tell the same problem
-  for (const Problem& problem : health.problems) {
-    if (!counted.insert(problem.id()).second) continue;
-    warnings += problem.severity == Severity::kWarning;
-    if (problem.severity != Severity::kBroken) continue;
-    ++broken;
-    const bool worse = !worst || (problem.refuses_writes && !worst->refuses_writes);
-    if (worse) worst = &problem;
-  }
-  health.healthy = broken == 0;
-  if (!health.summary.starts_with(kHealthy)) return;
-  if (worst) {
-    health.summary = "not healthy: " + worst->what;
-    if (broken > 1) health.summary += fmt::format(", and {} more", broken - 1);
-  } else if (warnings > 0) {
-    health.summary += "; " + human_count(warnings, "warning");
-  }
-}
-
 }  // namespace
-
-bool has_all_quorums(const LayoutState& layout, const std::set<NodeId>& up) {
-  return reach_of(layout, up).without_quorum.empty();
-}
 
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
                     const std::vector<BucketRef>* buckets) {
@@ -338,30 +290,20 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   const size_t down = silent.size();
   std::string lost;
   for (const std::string& name : silent) lost += (lost.empty() ? "" : " ") + name;
-  const Reach reach = reach_of(*layout, up);
-  health.unserved = unserved_of(layout->current, reach.without_quorum, buckets);
-  if (health.unserved.touches_buckets()) {
-    health.summary = fmt::format("UNAVAILABLE: {} ({} of {} nodes are down or cut off)",
-                                 what_is_unserved(health.unserved), down, members);
-  } else if (down > 0) {
-    health.summary = fmt::format(
-        "degraded: {} of {} nodes down or cut off; everything is served, {}", down, members,
-        reach.on_the_edge > 0 || health.unserved.any() ? "but no further node may fail"
-                                                       : "and one more may fail");
-  } else {
-    health.summary = good_news(*layout, members, reach);
-  }
+  const HealthFacts facts{*layout, nodes, buckets, outage_of(*layout, serving_nodes(nodes)), down};
+  health.unserved = unserved_of(layout->current, facts.outage.no_quorum, buckets);
   tell_no_quorum(nodes, down, lost, health);
-  tell_refused_bodies(*layout, nodes, up, reach, buckets, health);
+  tell_refused_bodies(*layout, facts.outage, buckets, health);
   tell_losses(lost_objects(nodes), health);
-  tell_down(*layout, nodes, up, reach, now, health);
+  tell_down(*layout, nodes, up, facts.outage, now, health);
   if (auto at_risk = coded_at_risk(nodes)) health.problems.push_back(std::move(*at_risk));
+  tell_lacking(nodes, health);
   tell_behind(nodes, health);
   tell_copies(nodes, health);
   if (!layout->joint()) tell_lone_box(layout->current, nodes, health);
   for (const NodeView& node : nodes)
     health.problems.insert(health.problems.end(), node.problems.begin(), node.problems.end());
-  conclude(health);
+  conclude(facts, health);
   if (health.healthy && members < 3) {
     Problem problem;
     problem.kind = "few-nodes", problem.severity = Severity::kNote;

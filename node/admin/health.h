@@ -3,12 +3,12 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "base/async/clock.h"
 #include "gossip/ring/layout.h"
+#include "gossip/ring/outage.h"
 #include "node/admin/problems.h"
 #include "node/admin/unserved.h"
 #include "node/cluster/cluster_clock.h"
@@ -44,8 +44,10 @@ struct NodeView {
   uint64_t copies_owed = 0, quarantined = 0, to_repair = 0;
   uint64_t partitions_behind = 0, rows_behind = 0;  // of its metadata, since it was away
   std::string behind_because;  // why it did not catch up when it last tried; empty: it did not fail
-  uint64_t leaving = 0;        // partitions it no longer keeps and has not handed over yet
-  bool member = false;         // holds data by the current layout
+  BlockGaps gaps;
+  bool tells_gaps = true;  // a node of an earlier release only counts its repairs
+  uint64_t leaving = 0;    // partitions it no longer keeps and has not handed over yet
+  bool member = false;     // holds data by the current layout
   // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits"
   std::string role = "waits";
   LostObjects lost;      // as it knows them
@@ -55,10 +57,15 @@ struct NodeView {
   std::optional<ClockSample> clock;
   std::string seed;  // of the node that looks: the gossip address that finds it; empty: another one
   bool reachable() const { return state == "alive" || state == "suspect"; }
+  std::string why_behind() const { return behind_because.empty() ? gaps.error : behind_because; }
+  // The problem of this kind that it reports of itself. nullptr: none.
+  const Problem* own_problem(std::string_view kind) const;
 };
 
 struct Health {
   bool healthy = false;           // nothing is broken
+  bool serves_all = false;        // no request is refused, and no object may be unreadable
+  bool fully_replicated = false;  // healthy, and every object has all its copies in this cluster
   std::string summary;            // "healthy: any one of 3 nodes may fail"
   std::vector<Problem> problems;  // as merged()
   Unserved unserved;              // for want of a quorum
@@ -69,9 +76,6 @@ LostObjects lost_objects(const std::vector<NodeView>& nodes);
 
 // What to do on boxes that run and are not heard: they are told where this node is.
 std::string seeds_advice(const std::vector<NodeView>& nodes);
-
-// Whether every partition has a quorum among these nodes.
-bool has_all_quorums(const LayoutState& layout, const std::set<NodeId>& up);
 
 // `layout` may be null while the node has not adopted one, `buckets` while nobody knows them.
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,

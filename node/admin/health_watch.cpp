@@ -36,13 +36,21 @@ Health HealthWatch::judge(const std::vector<NodeView>& nodes) {
   return health;
 }
 
+Departure HealthWatch::judge_departure_of(const NodeId& box,
+                                          const std::vector<NodeView>& nodes) const {
+  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
+  return judge_departure(*topology_.layout(), nodes, box, sizes ? &sizes->buckets : nullptr);
+}
+
+Task<Departure> HealthWatch::departure_of(NodeId box) {
+  const std::vector<NodeView> nodes = co_await view_.collect();
+  co_return judge_departure_of(box, nodes);
+}
+
 bool HealthWatch::can_spare_this_node() const {
   const auto layout = topology_.layout();
-  if (!layout || !looked_) return false;
-  std::set<NodeId> others;
-  for (const NodeView& node : nodes_)
-    if (node.reachable() && !node.silent && node.id != topology_.self()) others.insert(node.id);
-  return has_all_quorums(*layout, others);
+  return layout && looked_ && outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
+         !judge_departure_of(topology_.self(), nodes_).breaks_something();
 }
 
 std::string HealthWatch::info_for_mc() const {

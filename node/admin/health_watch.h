@@ -10,6 +10,7 @@
 
 #include "node/admin/cluster_view.h"
 #include "node/admin/metric_text.h"
+#include "node/admin/verdict.h"
 #include "s3gw/http/http.h"
 #include "store/objects/quotas/size_book.h"
 
@@ -37,6 +38,8 @@ class HealthWatch {
   std::optional<uint64_t> room_bytes() const { return room_bytes_; }
   // The problems have their times, and are merged.
   Health judge(const std::vector<NodeView>& nodes);
+  // Asks all nodes now. REQUIRES: there is a layout.
+  Task<Departure> departure_of(NodeId box);
   // Fills in since when the problems are there.
   void date(std::vector<Problem>& problems) { problems_.date(problems, clock_.wall_now()); }
   std::string retired() const { return retired_(); }
@@ -51,6 +54,7 @@ class HealthWatch {
   std::string info_for_mc() const;
 
  private:
+  Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
   bool can_spare_this_node() const;
 
   const Clock& clock_;

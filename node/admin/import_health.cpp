@@ -76,14 +76,39 @@ Problem failing_import(const ImportFigures& figures) {
   std::string error = state.error();  // the old store wrote it, and it goes to terminals
   std::replace_if(error.begin(), error.end(), is_control, ' ');
   Problem problem = import_problem(
-      "import-failing",
+      kImportFailing,
       fmt::format("the import from {} does not go on: {}", figures.import->old().address(), error),
       "the import goes on");
   problem.since.ms = state.failing_since_ms();
   problem.means = "it goes on by itself when the cause is gone";
-  if (state.phase() == ImportState::OPEN && (!state.counted() || state.far().versions() > 0))
+  if (state.phase() == ImportState::OPEN && (!state.counted() || state.far().versions() > 0)) {
+    problem.severity = Severity::kBroken;
     problem.means = "objects whose bodies have not come may answer 503; " + problem.means;
+  }
   problem.next.push_back("if the old store has another key now: covey import set --key KEY");
+  return problem;
+}
+
+// The old store is needed until the import is finished, also when every known body is here: only
+// the check shows that nothing was overlooked.
+Problem unfinished_import(const ImportFigures& figures) {
+  const ImportState& state = figures.state;
+  const std::string& address = figures.import->old().address();
+  Problem problem = import_problem(
+      kImportUnfinished, "the import from " + address + " is not finished", "the import has ended");
+  problem.severity = Severity::kNote;
+  problem.means = "keep the old store until covey import finish has succeeded";
+  // A node that has just started has not read the state yet.
+  const bool is_open = state.phase() == ImportState::OPEN ||
+                       (state.id().empty() && figures.import->wish() == rows::ImportRow::SWITCH);
+  const bool all_here = state.counted() && state.far().versions() + state.failed() == 0;
+  if (!is_open || all_here) return problem;
+  problem.severity = Severity::kWarning;
+  problem.what = state.counted() && state.far().bytes() > 0
+                     ? human_size(state.far().bytes()) + " of objects are only in the old store"
+                     : "some objects may be only in the old store";
+  problem.what += " at " + address;
+  problem.means = "they are lost with it; " + problem.means;
   return problem;
 }
 
@@ -138,6 +163,7 @@ std::vector<Problem> import_problems(const ImportFigures& figures) {
   std::vector<Problem> problems;
   if (!figures.import) return problems;
   const ImportState& state = figures.state;
+  if (state.phase() < ImportState::ENDING) problems.push_back(unfinished_import(figures));
   if (import_failing_ms(figures) > kImportFailingAfterMs)
     problems.push_back(failing_import(figures));
   if (state.failed() + state.failed_bodies() > 0 && bodies_will_come(state)) {

@@ -21,7 +21,7 @@ struct ImportFigures {
 std::optional<uint64_t> import_seconds_left(const ImportFigures& figures);
 // Without the secret key. docs/import.md has the fields.
 Json import_json(const ImportFigures& figures);
-// They have no node and no count, so that those of all nodes merge into one.
+// They have no node, so that those of all nodes merge into one.
 std::vector<Problem> import_problems(const ImportFigures& figures);
 // Every node tells the same, for the whole cluster.
 void tell_import(MetricText& out, const ImportFigures& figures);

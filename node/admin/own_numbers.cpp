@@ -22,6 +22,14 @@ LostObjects lost_from(const Json& json) {
   return lost;
 }
 
+std::set<PartitionId> partitions_from(const Json& list) {
+  std::set<PartitionId> partitions;
+  if (!list.is_array()) return partitions;
+  for (const Json& one : list)
+    if (one.is_number_unsigned()) partitions.insert(one.get<PartitionId>());
+  return partitions;
+}
+
 }  // namespace
 
 Json to_json(const LostObjects& lost) {
@@ -51,6 +59,9 @@ std::string OwnNumbers::text() {
   json["partitions_behind"] = behind.partitions;
   json["rows_behind"] = behind.rows;
   json["behind_because"] = behind.why;
+  json["gaps"] = {{"unchecked", behind.gaps.unchecked},
+                  {"lacking", behind.gaps.lacking},
+                  {"error", behind.gaps.error}};
   json["leaving"] = sources_.leaving();
   json["no_room"] = sources_.no_room();
   std::vector<Problem> problems = sources_.problems();
@@ -88,6 +99,10 @@ void take_numbers(const Json& said, NodeView& node) {
   if (said.contains("slow_free_bytes"))
     node.slow = {number_of(said, "slow_used_bytes"), number_of(said, "slow_free_bytes")};
   node.forms = form_figures_from(part_of(said, "forms"));
+  const Json gaps = part_of(said, "gaps");
+  node.gaps = {partitions_from(part_of(gaps, "unchecked")),
+               partitions_from(part_of(gaps, "lacking")), text_of(gaps, "error")};
+  node.tells_gaps = said.contains("gaps");
   node.lost = lost_from(said);
   node.no_room = flag_of(said, "no_room");
   node.problems = problems_from(part_of(said, "problems"));
@@ -112,6 +127,9 @@ void OwnNumbers::tell(MetricText& out) const {
   const Behind behind = sources_.behind();
   out.add("covey_partitions_behind", "Partitions that this node still compares with the others.",
           behind.partitions);
+  out.add("covey_partitions_incomplete",
+          "Partitions in which this node lacks blocks, or has not checked them since its start.",
+          behind.gaps.unchecked.size() + behind.gaps.lacking.size());
   out.add("covey_rows_behind", "Rows that this node still lacks.", behind.rows);
 }
 

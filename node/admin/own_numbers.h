@@ -19,13 +19,14 @@ class OwnNumbers {
   struct Behind {
     uint64_t partitions = 0, rows = 0;
     std::string why;  // the last attempt failed; empty: none did
+    BlockGaps gaps;
   };
   struct Sources {
     const Blocks& blocks;
     std::function<BoxSpace()> space;  // what this node's disks hold and have left
     std::function<FormFigures()> forms;
     std::function<bool()> no_room;                   // its data disks take no more blocks
-    std::function<Behind()> behind;                  // of its metadata, since it was away
+    std::function<Behind()> behind;                  // of its rows and blocks
     std::function<size_t()> leaving;                 // partitions to be handed over and purged
     std::function<std::vector<Problem>()> problems;  // what this node knows of itself
   };

@@ -22,6 +22,10 @@ inline constexpr size_t kProblemsTold = 64;  // the most that one node reports t
 // This kind causes other problems: a node with an outdated secret is ignored by the other nodes,
 // and so sees all of them as down.
 inline constexpr const char* kOutdatedSecret = "outdated-secret";
+// Kinds that the headline looks for.
+inline constexpr const char* kDiskMissing = "disk-missing";
+inline constexpr const char* kImportFailing = "import-failing";
+inline constexpr const char* kImportUnfinished = "import-unfinished";
 
 enum class Severity : uint8_t {
   kNote,     // goes away by itself, or is only information

@@ -31,6 +31,7 @@ Json node_json(const NodeView& node, const NodeId& self) {
     json["slow_free_bytes"] = node.slow->free_bytes;
   json["copies_owed"] = node.copies_owed;
   json["partitions_behind"] = node.partitions_behind;
+  json["partitions_incomplete"] = node.gaps.unchecked.size() + node.gaps.lacking.size();
   json["rows_behind"] = node.rows_behind;
   json["behind_because"] = node.behind_because;
   json["quarantined"] = node.quarantined;
@@ -62,11 +63,14 @@ Task<HttpResponse> StatusApi::show() {
   NodeId self = topology_.self();
   Health health = health_.judge(nodes);
   if (std::string why = health_.retired(); !why.empty())
-    health.healthy = false, health.summary = "OUT OF SERVICE: " + why;
+    health.healthy = health.serves_all = health.fully_replicated = false,
+    health.summary = "OUT OF SERVICE: " + why;
   Json rotation = sources_.rotation();
   Json json;
   if (flag_of(rotation, "rotating")) json["secret_rotation"] = std::move(rotation);
   json["healthy"] = health.healthy;
+  json["serves_all"] = health.serves_all;
+  json["fully_replicated"] = health.fully_replicated;
   json["summary"] = health.summary;
   json["now_ms"] = clock_.wall_now().ms;
   json["problems"] = to_json(health.problems);

@@ -66,6 +66,12 @@ std::string Unserved::keys() const {
   return text;
 }
 
+std::string Unserved::what() const {
+  if (!no_requests) return keys() + " can be neither read nor written";
+  return fmt::format("no bucket{} can be read, written or listed",
+                     some_available ? " except the available ones" : "");
+}
+
 Json to_json(const Unserved& unserved) {
   Json json;
   json["all"] = unserved.no_requests;

@@ -28,6 +28,8 @@ struct Unserved {
   bool touches_buckets() const { return any() && (no_requests || !known || !buckets.empty()); }
   // "25 % of the keys of bucket photos, 13 % of logs, and some of 3 more buckets".
   std::string keys() const;
+  // A sentence: "no bucket can be read, written or listed".
+  std::string what() const;
 };
 
 // `lost`: those partitions. `buckets`: all there are; null: nobody could tell.

@@ -71,6 +71,9 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     tab.shows("% of the files have come.")
     expect(tab.control("Finish the import")).to_be_disabled()
     tab.check_looks("import")
+    home = new_tab().sign_in(User(cluster, policy(allow("covey:GetStatus"))).key)
+    expect(home.main.locator("h1")).to_contain_text("of objects are only in the old store")
+    home.shows("Do not switch the old store off")
 
     watcher = new_tab(locale="de-DE").sign_in(User(cluster, policy(allow("covey:GetImport"))).key)
     watcher.click("Import")
@@ -82,12 +85,15 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     tab.page.get_by_label("Mbit/s at most").fill("")
     tab.click("Save", "Resume")
     tab.shows("all files have come.")
+    expect(home.main.locator("h1")).to_contain_text("healthy:")
+    home.shows("Do not switch the old store off")  # only the check can say that nothing was left there
     photos.put("<i>late</i>")
     tab.click("Compare both stores")
     expect(tab.section("Check")).to_contain_text("photos/<i>late</i>")
     tab.check_looks("import-check")
     tab.click("Finish the import", "End the way back and finish")
     tab.shows("Move in from another store")
+    home.shows("Your data is safe")
 
     old.kill(1)
     here = cluster.client_of(*owner.key, 1, timeout=120)

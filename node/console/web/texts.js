@@ -108,6 +108,9 @@ export default {
   "Asking the boxes …": "Die Boxen werden gefragt …",
   "It still hands over its data. This page says when it is safe.": "Sie übergibt noch ihre Daten. Diese Seite zeigt, wann es sicher ist.",
   "Without it, files could be neither read nor written.": "Ohne sie ließen sich Dateien weder lesen noch schreiben.",
+  "Without it, some files might be unreadable. This page says when it is safe.":
+    "Ohne sie wären manche Dateien vielleicht nicht lesbar. Diese Seite zeigt, wann es sicher ist.",
+  "Without it, uploads would be refused.": "Ohne sie würden Uploads abgelehnt.",
   "The boxes still copy or compare data. This page says when it is safe.":
     "Die Boxen kopieren oder vergleichen noch Daten. Diese Seite zeigt, wann es sicher ist.",
   "Yes. {name} may be unplugged.": "Ja. {name} darf ausgeschaltet werden.",
@@ -360,6 +363,8 @@ export default {
     "Es gibt nur eine Kopie Ihrer Dateien. Von drei Boxen darf jede beliebige ausfallen.",
   "Your files are all there. Some copies are still being written.": "Ihre Dateien sind alle da. Einige Kopien werden noch geschrieben.",
   "Your data is safe: every file is kept on {n} boxes.": "Ihre Daten sind sicher: Jede Datei liegt auf {n} Boxen.",
+  "Do not switch the old store off: the import is not finished.": "Schalten Sie den alten Speicher nicht ab: Der Import ist nicht abgeschlossen.",
+  "Go to the import": "Zum Import",
   "Raise the quota": "Kontingent erhöhen",
   "This box will not come back": "Diese Box kommt nicht zurück",
   "Note": "Hinweis",

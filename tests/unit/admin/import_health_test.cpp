@@ -24,7 +24,8 @@ struct OneImport {
   }
   std::string kinds() const {
     std::string all;
-    for (const Problem& problem : import_problems(figures())) all += problem.kind + " ";
+    for (const Problem& problem : import_problems(figures()))
+      if (problem.kind != kImportUnfinished) all += problem.kind + " ";
     return all;
   }
 };
@@ -43,6 +44,22 @@ TEST_CASE("the state of an import has no secret") {
   EXPECT(dump(import_json(OneImport().figures())).find("very-secret") == std::string::npos);
 }
 
+TEST_CASE("the old store is needed until the import is finished") {
+  OneImport import;
+  auto told = [&import] { return import_problems(import.figures()).front(); };
+  EXPECT(told().severity == Severity::kWarning);
+  EXPECT(told().what == "1000 B of objects are only in the old store at http://old:9000");
+  import.state.clear_far();
+  EXPECT((told().kind == kImportUnfinished && told().severity == Severity::kNote));
+  import.state.set_counted(false);
+  EXPECT(told().what.starts_with("some objects may be only in the old store"));
+  // A node that has just started knows only that the switch was asked for.
+  import.state.Clear(), import.row.set_wish(rows::ImportRow::SWITCH);
+  EXPECT(told().severity == Severity::kWarning);
+  import.state.set_id("1"), import.state.set_phase(rows::ImportState::ENDED);
+  EXPECT(import_problems(import.figures()).empty());
+}
+
 TEST_CASE("an import that fails is a problem after a minute") {
   OneImport import;
   import.state.set_error("refused\x1b[2J"),
@@ -50,11 +67,12 @@ TEST_CASE("an import that fails is a problem after a minute") {
   EXPECT(import.kinds() == "");
   import.state.set_failing_since_ms(kImportNow.ms - 61'000);
   REQUIRE(import.kinds() == "import-failing ");
-  const Problem problem = import_problems(import.figures()).front();
+  const Problem problem = import_problems(import.figures()).back();
   EXPECT(problem.what == "the import from http://old:9000 does not go on: refused [2J");
   EXPECT(problem.means.find("503") != std::string::npos);
+  EXPECT(problem.severity == Severity::kBroken);
   import.state.clear_far();
-  EXPECT(import_problems(import.figures()).front().means.find("503") == std::string::npos);
+  EXPECT(import_problems(import.figures()).back().means.find("503") == std::string::npos);
 }
 
 TEST_CASE("failed keys and too little room are problems until the buckets close") {

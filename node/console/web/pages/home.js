@@ -18,11 +18,12 @@ function meaning() {
   const members = status.nodes.filter((box) => box.member), away = members.filter((box) => !box.answers).map((box) => box.name);
   if (status.lost_objects > 0) return t("{n} file is damaged on every box.|{n} files are damaged on every box.", { n: status.lost_objects });
   if (status.summary.startsWith("UNAVAILABLE")) return t("Too few boxes answer to read or write everything. Nothing is deleted. Start {boxes}.", { boxes: names(away) });
-  if (status.summary.startsWith("degraded")) return t("The other boxes serve your files. Bring {boxes} back before anything else fails.", { boxes: names(away) });
-  if (status.summary.startsWith("recovering")) return t("Your files are all there. A box fetches what it has missed.");
+  if (status.problems.some(({ kind }) => kind === "import-unfinished")) return t("Do not switch the old store off: the import is not finished.");
+  if (status.serves_all && away.length > 0) return t("The other boxes serve your files. Bring {boxes} back before anything else fails.", { boxes: names(away) });
+  if (status.serves_all && status.summary.startsWith("recovering")) return t("Your files are all there. A box fetches what it has missed.");
   if (!status.healthy) return t("Something is broken. The list below says what to do.");
   if (status.layout.copies === 1) return t("There is only one copy of your files. With three boxes any one of them may die.");
-  if (status.copies_to_repair > 0 || status.problems.some(({ kind }) => kind === "rows-wait")) return t("Your files are all there. Some copies are still being written.");
+  if (!status.fully_replicated) return t("Your files are all there. Some copies are still being written.");
   return t("Your data is safe: every file is kept on {n} boxes.", { n: status.layout.copies });
 }
 
@@ -42,6 +43,7 @@ function step(text, problem) {
 function problemLink({ kind, user, bucket, node }) {
   if (kind === "quota-nearly-used") return [user ? to("users", { user }) : to("settings", { bucket }), t("Raise the quota")];
   if (kind === "node-down" && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("This box will not come back")];
+  if (kind === "import-unfinished") return ["#import", t("Go to the import")];
   if (kind === "no-member") return [to("boxes", { box: node }), t("May I unplug it?")];
   return ["few-nodes", "uploads-refused", "lone-box"].includes(kind) && ["#boxes", t("Add a box")];
 }

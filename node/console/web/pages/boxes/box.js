@@ -7,9 +7,11 @@ import { h } from "../../core/view.js";
 import { jobRow, jobTitle, usage } from "../../ui/cluster.js";
 import { button, details, english, failure, outcome, sentence } from "../../ui/parts.js";
 
-// Another box lacks copies that this one may be alone to have.
-const isNeeded = (box) => session.status.nodes.some((other) => other.member && other.id !== box.id && other.to_repair > 0) ||
-  session.status.problems.some((problem) => problem.kind === "rows-wait" && problem.node === box.name);
+function loss(check) {
+  if (check.without_quorum > 0) return t("Without it, files could be neither read nor written.");
+  if (check.without_blocks > 0) return t("Without it, some files might be unreadable. This page says when it is safe.");
+  return check.without_uploads > 0 ? t("Without it, uploads would be refused.") : t("The boxes still copy or compare data. This page says when it is safe.");
+}
 
 function verdict(box, asked) {
   const { value: check, error } = asked;
@@ -20,9 +22,7 @@ function verdict(box, asked) {
   if (!check || isOld(asked) || (check.partitions === undefined && box.member)) return say("soft", t("Asking the boxes …"));
   if (box.role === "out" && box.partitions_to_hand_over > 0)
     return [no, h("p", t("It still hands over its data. This page says when it is safe.")), h("p.soft.small", t("{n} part is left.|{n} parts are left.", { n: box.partitions_to_hand_over }))];
-  if (!check.safe || (box.member && isNeeded(box)))
-    return [no, h("p", check.without_quorum > 0 ? t("Without it, files could be neither read nor written.") : t("The boxes still copy or compare data. This page says when it is safe.")),
-      check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
+  if (!check.safe) return [no, h("p", loss(check)), check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
   return [say("well", t("Yes. {name} may be unplugged.", box)),
     h("p", !check.partitions ? t("It holds no data that counts.") : t("The other boxes serve everything meanwhile, and it catches up by itself."), " ",
       check.no_further_failure > 0 && t("Until it is back, no other box may fail.")),

@@ -1,0 +1,150 @@
+#include "node/admin/verdict.h"
+
+#include "node/admin/failing_jobs.h"
+#include "tests/unit/test.h"
+
+using namespace covey;
+
+namespace {
+
+// Three members that have all of 8 partitions, and are well.
+struct ThreeBoxes {
+  ThreeBoxes() {
+    layout.current.version = 1;
+    layout.current.copies = 3;
+    layout.current.assignment.assign(8, {0, 1, 2});
+    for (uint8_t n = 1; n <= 3; ++n) {
+      NodeView& node = nodes.emplace_back();
+      node.id.bytes[0] = n;
+      node.name = "n" + std::to_string(n);
+      node.state = "alive";
+      node.member = true;
+      layout.current.members.push_back({node.id, node.name, "z", 1});
+    }
+  }
+  Health health() const { return judge_health(&layout, nodes, WallTime{1'000'000}, &buckets); }
+  Departure without(size_t box) const {
+    return judge_departure(layout, nodes, nodes[box].id, &buckets);
+  }
+  Problem& tell(size_t box, const char* kind, Severity severity, const char* what) {
+    nodes[box].problems.push_back(
+        {.kind = kind, .severity = severity, .node = nodes[box].name, .what = what});
+    return nodes[box].problems.back();
+  }
+
+  LayoutState layout;
+  std::vector<NodeView> nodes;
+  std::vector<BucketRef> buckets;
+};
+
+}  // namespace
+
+TEST_CASE("any of three boxes may go while all have their blocks") {
+  const ThreeBoxes boxes;
+  for (size_t box = 0; box < 3; ++box) EXPECT(boxes.without(box).reasons.empty());
+  EXPECT((boxes.health().serves_all && boxes.health().fully_replicated));
+}
+
+TEST_CASE("no other box may go while one lacks blocks") {
+  ThreeBoxes boxes;
+  boxes.nodes[1].gaps.lacking = {2, 5};
+  const Health health = boxes.health();
+  EXPECT((!health.healthy && health.serves_all && !health.fully_replicated));
+  EXPECT(health.summary ==
+         "recovering: everything is served, node n2 lacks blocks and fetches them; wait before you "
+         "stop another one");
+  REQUIRE(boxes.without(0).reasons.size() == 1);
+  EXPECT(boxes.without(0).reasons[0] ==
+         "objects in 2 of its partitions could become unreadable: node n2 lacks blocks");
+  EXPECT(boxes.without(1).reasons.empty());
+
+  boxes.nodes[0].state = "dead";
+  EXPECT_FALSE(boxes.health().serves_all);
+  EXPECT(boxes.health().summary ==
+         "degraded: 1 of 3 nodes down or cut off; some objects may be unreadable, since node n2 "
+         "lacks blocks");
+  // The box that is down may have the last copy.
+  EXPECT(dump(to_json(boxes.health().problems)).find("node remove") == std::string::npos);
+}
+
+TEST_CASE("a box that has not checked its blocks is not relied on") {
+  ThreeBoxes boxes;
+  boxes.nodes[2].gaps.unchecked = {7};
+  EXPECT_FALSE(boxes.health().healthy);
+  EXPECT(boxes.without(0).outage.no_blocks == std::vector<PartitionId>{7});
+  boxes.nodes[1].gaps.unchecked = {7};
+  EXPECT(boxes.health().summary.find("everything is served") == std::string::npos);
+}
+
+TEST_CASE("with a full box and another one away, the headline says that uploads are refused") {
+  ThreeBoxes boxes;
+  SUBCASE("for blocks") { boxes.nodes[2].no_room = true; }
+  SUBCASE("for rows") {
+    boxes.tell(2, "disk-full", Severity::kBroken, "node n3: full").refuses_writes = true;
+  }
+  EXPECT(boxes.without(0).outage.no_uploads.size() == 8);
+  EXPECT(boxes.without(2).reasons.empty());
+  boxes.nodes[0].state = "dead";
+  EXPECT(boxes.health().summary ==
+         "degraded: 1 of 3 nodes down or cut off; uploads of more than 4 KiB are refused for all "
+         "keys");
+}
+
+TEST_CASE("a box that answers and does not vote is no part of a quorum") {
+  ThreeBoxes boxes;
+  boxes.tell(1, "does-not-vote", Severity::kBroken, "node n2 does not vote");
+  EXPECT(boxes.without(0).outage.no_quorum.size() == 8);
+  boxes.nodes[0].state = "dead";
+  EXPECT(boxes.health().summary.starts_with("UNAVAILABLE"));
+}
+
+TEST_CASE("a box with the only copy of a write has to stay") {
+  ThreeBoxes boxes;
+  boxes.tell(0, "rows-wait", Severity::kNote, "rows wait");
+  EXPECT(boxes.without(0).has_only_copy);
+  EXPECT(boxes.health().summary == "healthy: all 3 nodes are up, but 1 of them may not fail");
+  EXPECT_FALSE(boxes.health().fully_replicated);
+}
+
+TEST_CASE("objects that are only in the old store of an import make the headline") {
+  ThreeBoxes boxes;
+  Problem& import =
+      boxes.tell(0, kImportUnfinished, Severity::kWarning, "83 MiB are only in the old store");
+  EXPECT(boxes.health().summary ==
+         "importing: 83 MiB are only in the old store; keep that store running");
+  EXPECT((boxes.health().healthy && !boxes.health().fully_replicated));
+  import.severity = Severity::kNote;
+  EXPECT(boxes.health().summary.starts_with("healthy: "));
+  EXPECT_FALSE(boxes.health().fully_replicated);
+  boxes.tell(0, kImportFailing, Severity::kBroken, "the import does not go on");
+  boxes.nodes[2].state = "dead";
+  EXPECT(boxes.health().summary.ends_with("; the import does not go on"));
+}
+
+TEST_CASE("a job is a problem when it has failed for a minute without a success") {
+  std::vector<Jobs::View> jobs(1);
+  Jobs::View& job = jobs[0];
+  job.name = "compaction";
+  job.error = "cannot read\x1b[2J";
+  FailingJobs failing;
+  TimePoint now;
+  const auto fail_for = [&](int seconds, bool all_up = true) {
+    for (int i = 0; i < seconds; i += 5) {
+      ++job.passes;
+      ++job.failures;
+      now = now + std::chrono::seconds(5);
+      failing.look(jobs, all_up, now);
+    }
+    return failing.problems("n1");
+  };
+  EXPECT(fail_for(55).empty());
+  ++job.passes;  // a success between two looks
+  EXPECT(fail_for(55).empty());
+  const std::vector<Problem> problems = fail_for(15);
+  REQUIRE(problems.size() == 1);
+  EXPECT(problems[0].what == "node n1: the job compaction keeps failing: cannot read [2J");
+  EXPECT(fail_for(120, false).empty());
+  EXPECT(fail_for(5).empty());
+  failing.look(jobs, true, now + std::chrono::minutes(10));  // one failure, long ago
+  EXPECT(failing.problems("n1").empty());
+}
