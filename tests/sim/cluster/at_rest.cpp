@@ -74,6 +74,9 @@ std::string AtRest::not_converged() {
     if (!node->serving()) return fmt::format("n{} is down", node->number);
     const auto resync = node->now()->storage().resync_progress();
     if (resync.behind > 0) return fmt::format("n{} is behind: {}", node->number, resync.why);
+    const BlockGaps gaps = node->now()->storage().blocks().repair().checks().gaps();
+    if (!gaps.unchecked.empty() || !gaps.lacking.empty())
+      return fmt::format("n{} does not vouch for its blocks: {}", node->number, gaps.error);
   }
   return misplaced(world_);
 }

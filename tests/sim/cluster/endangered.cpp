@@ -4,13 +4,16 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <vector>
 
+#include "gossip/ring/outage.h"
 #include "proto/rows.pb.h"
 #include "store/meta/keyspace.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
+#include "tests/sim/cluster/disks.h"
 
 namespace covey::sim {
 namespace {
@@ -28,7 +31,8 @@ class Look {
       if (node->serving()) up_.push_back(node.get());
     for (Change change : world.knobs.changes)
       may_lose_ |= change == Change::kRemoveDead || change == Change::kReplace;
-    for (Fault fault : {Fault::kBitFlip, Fault::kMisdirect, Fault::kCutFile, Fault::kRot})
+    for (Fault fault : {Fault::kBitFlip, Fault::kMisdirect, Fault::kCutFile, Fault::kRot,
+                        Fault::kDiskAway, Fault::kOlderDisk})
       may_lose_ |= world.knobs.has(fault);
   }
 
@@ -52,6 +56,8 @@ class Look {
     }
     return wrong_;
   }
+  // Of the objects that look() has seen.
+  const std::set<BlockKey>& blocks() const { return blocks_; }
 
  private:
   void complain(const std::string& what) {
@@ -143,6 +149,7 @@ class Look {
     uint64_t size = extent.block_bytes(), end = extent.offset() + extent.size();
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i) {
       BlockKey key{extent.home(), {VersionId{*version}, static_cast<uint32_t>(i)}};
+      blocks_.insert(key);
       size_t have = count([&key](Incarnation& at) { return has_block(at, key); });
       if (have < majority(extent.home()) && !survives_a_loss(key))
         complain(fmt::format("block {} of an object that stands is on {} nodes, at home in {}", i,
@@ -156,18 +163,82 @@ class Look {
   bool may_lose_ = false;  // one machine
   PartitionId partition_ = 0;
   std::string wrong_;
+  std::set<BlockKey> blocks_;
 };
 
-}  // namespace
-
-std::string endangered(World& world) {
+std::shared_ptr<const LayoutState> newest_layout(World& world) {
   std::shared_ptr<const LayoutState> newest;
   for (auto& node : world.nodes) {
     if (!node->serving()) continue;
     auto state = node->now()->cluster().layout();
     if (!newest || state->epoch > newest->epoch) newest = std::move(state);
   }
+  return newest;
+}
+
+// The index is believed only where the node cannot know better: about damage that no read has met,
+// and in the seconds after a folder left.
+bool can_read(World& world, SimNode& node, const BlockKey& key) {
+  const auto place = node.now()->storage().blocks().service().segments().index().find(key);
+  if (!place || !*place) return false;
+  const Knobs& knobs = world.knobs;
+  if (knobs.has(Fault::kBitFlip) || knobs.has(Fault::kMisdirect) || knobs.has(Fault::kCutFile) ||
+      !world.disks->has_noticed(node))
+    return true;
+  return std::any_of(node.config.data_dirs.begin(), node.config.data_dirs.end(), [&](auto& dir) {
+    const std::string path = dir + "/segments/" + SegmentFiles::name((*place)->segment);
+    const std::string bytes = node.host.disk.content(path, (*place)->start, (*place)->head_bytes);
+    const auto head = decode_record_head(bytes, (*place)->segment);
+    return head && head->id == key.id;
+  });
+}
+
+// `gone` may be null.
+std::string misjudged_without(World& world, const LayoutState& state, const ServingNodes& serving,
+                              const std::set<BlockKey>& blocks, const NodeId* gone) {
+  const Outage outage = gone ? outage_without(state, serving, *gone) : outage_of(state, serving);
+  for (const BlockKey& key : blocks) {
+    std::vector<NodeId> left = replica_sets(state, key.home).all();
+    if (gone && std::erase(left, *gone) == 0) continue;
+    if (std::count(outage.no_quorum.begin(), outage.no_quorum.end(), key.home) > 0 ||
+        std::count(outage.no_blocks.begin(), outage.no_blocks.end(), key.home) > 0)
+      continue;
+    auto is_left = [&](const BlockId& id) {
+      return std::any_of(left.begin(), left.end(), [&](const NodeId& node) {
+        return serving.contains(node) &&
+               can_read(world, *world.nodes[machine_of(node)], {key.home, id});
+      });
+    };
+    ++world.counts.verdicts;
+    const std::array<BlockId, 2> others = others_of(key.id);
+    if (is_left(key.id) || (is_left(others[0]) && is_left(others[1]))) continue;
+    return fmt::format("the verdict says that partition {} can be read{}, but block {} {} cannot",
+                       key.home, gone ? fmt::format(" without n{}", machine_of(*gone)) : "",
+                       key.id.version.hex(), key.id.index);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string endangered(World& world) {
+  const auto newest = newest_layout(world);
   return newest ? Look(world, *newest).look() : std::string();
+}
+
+std::string misjudged(World& world) {
+  const auto newest = newest_layout(world);
+  if (!newest) return {};
+  ServingNodes serving;
+  for (auto& node : world.nodes)
+    if (node->serving() && node->now()->cluster().layout()->epoch == newest->epoch)
+      serving[node->id].gaps = node->now()->storage().blocks().repair().checks().gaps();
+  Look look(world, *newest);
+  (void)look.look();
+  std::string wrong = misjudged_without(world, *newest, serving, look.blocks(), nullptr);
+  for (auto at = serving.begin(); at != serving.end() && wrong.empty(); ++at)
+    wrong = misjudged_without(world, *newest, serving, look.blocks(), &at->first);
+  return wrong;
 }
 
 }  // namespace covey::sim

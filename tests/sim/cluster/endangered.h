@@ -15,4 +15,10 @@ namespace covey::sim {
 // the first thing that is not so; empty: all is.
 std::string endangered(World& world);
 
+// The verdict of `covey status` and `covey node check` (gossip/ring/outage.h) is true: where it
+// says that a partition's objects can be read, as things are or without any one node, the files of
+// the other replicas have each block of these objects, or the rest of its pair. Returns the first
+// block of which this is not so.
+std::string misjudged(World& world);
+
 }  // namespace covey::sim

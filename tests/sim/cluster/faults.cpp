@@ -1,5 +1,7 @@
 #include "tests/sim/cluster/faults.h"
 
+#include "tests/sim/cluster/disks.h"
+
 namespace covey::sim {
 namespace {
 
@@ -31,6 +33,7 @@ Task<void> Faults::run(Scope& scope) {
 
 // Some of what is broken: what the machines' owners and the network's do.
 void Faults::mend() {
+  world_.disks->bring_back_some();
   for (auto& node : world_.nodes) {
     if (rng_.chance(0.3)) node->host.disk.faults = SimDiskFaults{};
     if (!node->off() || !node->in_service || rng_.chance(0.4)) continue;
@@ -71,6 +74,8 @@ void Faults::strike(Fault fault) {
     case Fault::kBitFlip:
     case Fault::kMisdirect:
     case Fault::kCutFile:
+    case Fault::kDiskAway:
+    case Fault::kOlderDisk:
       if (!world_.only_victim()) damage(fault, *world_.nodes[world_.knobs.victim]);
       return;
     default: return strike_disk(fault, node);
@@ -108,6 +113,8 @@ void Faults::strike_disk(Fault fault, SimNode& node) {
 void Faults::damage(Fault fault, SimNode& victim) {
   if (fault == Fault::kBitFlip) return flip_bits(victim);
   if (fault == Fault::kCutFile) return cut_file(victim);
+  if (fault == Fault::kDiskAway) return world_.disks->take_away(victim);
+  if (fault == Fault::kOlderDisk) return world_.disks->use_older(victim);
   victim.host.disk.faults.misdirect_writes = 1;
   victim.host.disk.faults.misdirect_below = "/data/";
 }

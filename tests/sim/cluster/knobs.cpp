@@ -14,7 +14,7 @@ constexpr const char* kNames[] = {
     "power",      "power-hard",  "power-later",   "power-all", "kill",      "restart",
     "cut",        "cut-one-way", "clog",          "slow-disk", "bad-write", "bad-sync",
     "bad-read",   "full-disk",   "bit-flip",      "misdirect", "cut-file",  "rot",
-    "clock-jump", "clock-drift", "other-release", "upgrade"};
+    "clock-jump", "clock-drift", "other-release", "upgrade",   "disk-away", "older-disk"};
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
 constexpr const char* kChanges[] = {"join",    "drain", "return",   "remove-dead",
@@ -33,7 +33,8 @@ SimNetworkFaults draw_network(SimRng& rng) {
 
 // Damages copies of blocks.
 bool is_silent(Fault fault) {
-  return fault == Fault::kBitFlip || fault == Fault::kMisdirect || fault == Fault::kCutFile;
+  return fault == Fault::kBitFlip || fault == Fault::kMisdirect || fault == Fault::kCutFile ||
+         fault == Fault::kDiskAway || fault == Fault::kOlderDisk;
 }
 
 // Silent damage needs another good copy.
@@ -166,6 +167,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.nodes = knobs.machines = draw_nodes(rng);
   knobs.two_dead = SimRng(seed).split("two dead").chance(0.08) || only == "two-dead";
   if (knobs.two_dead) knobs.nodes = knobs.machines = 5;
+  knobs.disks_leave = SimRng(seed).split("disks leave").chance(0.15) || only == "disks-leave";
   knobs.zones = rng.chance(0.7) ? knobs.nodes : 1;
   knobs.partitions = rng.chance(0.5) ? 4 : 16;
   knobs.clients = 2 + rng.below(4);
@@ -283,6 +285,7 @@ std::string Knobs::describe() const {
       std::chrono::duration_cast<microseconds>(network.delay_max).count());
   for (Fault fault : faults) text += fmt::format(" {}", fault_name(fault));
   if (faults.empty()) text += " none";
+  if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";
   if (lose_majority) text += ", in the end most nodes are lost";
   if (!changes.empty()) text += fmt::format("; {} machines, changes:", machines);

@@ -40,6 +40,8 @@ enum class Fault : uint8_t {
   kClockDrift,  // the monotonic clock runs up to 5 % fast or slow
   kOtherRelease,  // a node restarts as a release of another protocol: only gossip understands it
   kUpgrade,       // a node restarts as a release of the next level, or as the older one again
+  kDiskAway,      // a data folder leaves and may return (disks.h); on the machine of kBitFlip
+  kOlderDisk,     // an older copy of a data folder takes its place for a while; on that machine
   kCount,
 };
 const char* fault_name(Fault fault);
@@ -156,6 +158,7 @@ struct Knobs {
   size_t victim = 0;  // the machine whose disk goes bad silently or is lost: other copies stay good
   bool lose_majority = false;  // at the end, for good
   bool two_dead = false;       // before that, of five nodes; for good or for a while
+  bool disks_leave = false;    // at rest, the data folders of all machines leave and return
   // ---- how the layout changes
   std::vector<Change> changes;  // one after the other
   Duration change_pause_max{};

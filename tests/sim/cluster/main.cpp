@@ -155,6 +155,8 @@ int run(const Args& args) {
   std::printf("at the end %llu MiB were coded, and %llu MiB in slow folders\n",
               static_cast<Unsigned>(c.coded_bytes >> 20),
               static_cast<Unsigned>(c.slow_bytes >> 20));
+  std::printf("%llu data folders left; %llu times a verdict was checked against a block\n",
+              static_cast<Unsigned>(c.disks_left), static_cast<Unsigned>(c.verdicts));
   std::printf(
       "damage: %llu bits flipped, %llu files cut, %llu writes misdirected, %llu metadata rows "
       "spoilt; %llu copies were found bad, %llu fetched for them; at the end %llu copies read, "

@@ -1,4 +1,4 @@
-cluster_sim_sources = files('at_rest.cpp', 'available_load.cpp', 'bodies.cpp', 'client.cpp', 'client_copies.cpp', 'endangered.cpp', 'event_log.cpp',
+cluster_sim_sources = files('at_rest.cpp', 'available_load.cpp', 'bodies.cpp', 'client.cpp', 'client_copies.cpp', 'disks.cpp', 'endangered.cpp', 'event_log.cpp',
   'events_load.cpp', 'faults.cpp', 'forms_load.cpp', 'history.cpp', 'import_clients.cpp', 'import_load.cpp', 'import_log.cpp', 'import_strays.cpp', 'knobs.cpp',
   'link_clients.cpp', 'link_log.cpp', 'link_wire.cpp', 'links_load.cpp',
   'old_buckets.cpp', 'old_line.cpp', 'operator.cpp', 'placement.cpp', 'recovery.cpp', 'seeded_sodium.cpp', 'sim_node.cpp', 'sizes.cpp', 'two_dead.cpp', 'versions_load.cpp',

@@ -6,6 +6,7 @@
 #include "tests/sim/cluster/at_rest.h"
 #include "tests/sim/cluster/available_load.h"
 #include "tests/sim/cluster/client.h"
+#include "tests/sim/cluster/disks.h"
 #include "tests/sim/cluster/endangered.h"
 #include "tests/sim/cluster/events_load.h"
 #include "tests/sim/cluster/faults.h"
@@ -46,7 +47,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
       rng(the_seed),
       trace(loop, print),
       net(loop, rng.split("net")),
-      wires(net) {
+      wires(net),
+      disks(std::make_unique<Disks>(*this, SimRng(the_seed).split("disks"))) {
   seed_sodium(seed);
   trace.line("seed {}: {}", seed, knobs.describe());
   net.on_arrival(
@@ -293,6 +295,7 @@ bool World::heal() {
     node->fold_pace = std::min(node->fold_pace, kFoldPaceHealed);
     if (node->off() && node->in_service) node->start();
   }
+  disks->mend();
   // A write that had failed before may be heard of only now, and its node stops: it is started once
   // more.
   TimePoint echoes_until = loop.after(kEchoes);
@@ -345,6 +348,7 @@ Task<void> World::look_at_everything() {
 
 void World::look_for_endangered() {
   std::string wrong = good_ ? endangered(*this) : std::string();
+  if (good_ && wrong.empty()) wrong = misjudged(*this);
   if (!wrong.empty()) complain(wrong);
 }
 
@@ -418,6 +422,7 @@ void World::last_checks(FormsLoad& forms) {
     loop.run(look_at_everything());
     if (good_ && (knobs.two_dead || knobs.lose_majority)) forms.undo_all();
   }
+  if (good_ && knobs.disks_leave) disks->leave_and_return();
   if (good_) check_sizes();
   if (good_ && knobs.two_dead && !TwoDead(*this).run()) return;
   if (good_ && knobs.two_dead && links_) links_->check();

@@ -32,6 +32,8 @@ struct Counts {
   // their place, and all that were read at the end and found good.
   uint64_t flips = 0, files_cut = 0, misdirected = 0, rows_spoilt = 0;
   uint64_t bad_copies = 0, fetched_copies = 0, good_copies = 0;
+  // Folders that left; blocks that a verdict called readable, and that were looked for.
+  uint64_t disks_left = 0, verdicts = 0;
   uint64_t coded_bytes = 0, slow_bytes = 0;  // at the end
   std::map<std::string, uint64_t> most;      // that a node held of something (Level)
   void add(const Counts& other) {
@@ -44,12 +46,14 @@ struct Counts {
     flips += other.flips, files_cut += other.files_cut, misdirected += other.misdirected;
     rows_spoilt += other.rows_spoilt, bad_copies += other.bad_copies;
     fetched_copies += other.fetched_copies, good_copies += other.good_copies;
+    disks_left += other.disks_left, verdicts += other.verdicts;
     coded_bytes += other.coded_bytes, slow_bytes += other.slow_bytes;
     for (const auto& [name, used] : other.most) most[name] = std::max(most[name], used);
   }
 };
 
 class AvailableLoad;
+class Disks;
 class EventsLoad;
 class FormsLoad;
 class ImportLoad;
@@ -88,7 +92,6 @@ class World {
   // is written to it goes to no other disk. Then its disk must not go bad: no store could have that
   // back.
   bool only_victim() const { return only_victim_; }
-
   // A client saw this object at `key`; its metadata names write `id`.
   void saw_object(const std::string& key, const ObjectInfo& info, int id);
 
@@ -103,6 +106,7 @@ class World {
   SimNetwork net;
   SimWires wires;
   std::vector<std::unique_ptr<SimNode>> nodes;
+  std::unique_ptr<Disks> disks;
   History history;
   Counts counts;
   std::vector<std::string> keys;
