@@ -12,13 +12,71 @@ namespace {
 // A store may give pages without objects while it passes delete markers.
 constexpr size_t kEmptyPagesMax = 1000;
 
+// While a document is parsed, this noncharacter (U+FDD0) and a letter stand for a control
+// character. Twice it stands for itself.
+constexpr std::string_view kMask = "\xef\xb7\x90";
+
+bool is_forbidden_in_xml(unsigned code) {
+  return code < ' ' && code != '\t' && code != '\n' && code != '\r';
+}
+
+// The character at the start of `text`, which may be a numeric reference, and its length there.
+std::pair<unsigned, size_t> first_character(std::string_view text) {
+  if (text.starts_with("&#")) {
+    const bool hex = text.starts_with("&#x");
+    const char* end = text.data() + text.size();
+    unsigned code = 0;
+    const auto [stop, error] = std::from_chars(text.data() + 2 + hex, end, code, hex ? 16 : 10);
+    if (error == std::errc() && stop != end && *stop == ';')
+      return {code, static_cast<size_t>(stop + 1 - text.data())};
+  }
+  return {static_cast<uint8_t>(text[0]), 1};
+}
+
+std::string mask_controls(std::string_view text) {
+  std::string masked;
+  while (!text.empty()) {
+    const auto [code, bytes] = first_character(text);
+    if (text.starts_with(kMask)) masked += kMask;
+    if (is_forbidden_in_xml(code)) {
+      masked.append(kMask) += static_cast<char>('`' + code);
+    } else {
+      masked += text.substr(0, bytes);
+    }
+    text.remove_prefix(bytes);
+  }
+  return masked;
+}
+
+void unmask_controls(XmlNode& node) {
+  std::string& text = node.text;
+  for (size_t at = 0; (at = text.find(kMask, at)) != std::string::npos; ++at) {
+    text.erase(at, kMask.size());
+    if (at < text.size() && text[at] != kMask[0]) text[at] = static_cast<char>(text[at] - '`');
+  }
+  for (XmlNode& child : node.children) unmask_controls(child);
+}
+
 }  // namespace
+
+Result<XmlNode> parse_store_xml(std::string_view text) {
+  Result<XmlNode> document = parse_xml(text);
+  if (document) return document;
+  document = parse_xml(mask_controls(text));
+  if (document) unmask_controls(*document);
+  return document;
+}
+
+std::string next_token(const XmlNode& list) {
+  const XmlNode* token = list.child("NextContinuationToken");
+  return token ? token->text : std::string();
+}
 
 Task<Result<XmlNode>> ask_document(S3Client& client, S3Call call, const char* root) {
   CO_TRY(S3Reply reply, co_await client.call(std::move(call)));
   // A store that needs long for its answer sends white space first.
   reply.body = std::string(trim_space(reply.body));
-  Result<XmlNode> document = parse_xml(reply.body);
+  Result<XmlNode> document = parse_store_xml(reply.body);
   if (document && document->name == root) co_return document;
   if (document && document->name == "Error") co_return tl::unexpected(error_of_answer(reply));
   co_return fail(ErrorCode::kUnavailable,
@@ -66,7 +124,7 @@ Task<Result<ListingThere>> list_there(S3Client& client, std::string bucket, std:
           {std::move(key), listed_number(entry, "Size"), std::string(entry.value("ETag"))});
     }
     if (!listing.more || !listing.objects.empty()) co_return listing;
-    token = list.value("NextContinuationToken");
+    token = next_token(list);
     if (token.empty()) break;
   }
   co_return fail(ErrorCode::kUnavailable, "the listing of the other side does not go on");

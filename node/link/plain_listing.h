@@ -10,6 +10,12 @@
 
 namespace covey {
 
+// As parse_xml(), but text may have the control characters that XML forbids. Ceph repeats keys with
+// them in markers and prefixes, which it does not encode.
+Result<XmlNode> parse_store_xml(std::string_view text);
+// The NextContinuationToken, with its blanks: Ceph's is a key.
+std::string next_token(const XmlNode& list);
+
 // The answer's document, whose root must have this name. Errors: those of S3Client::call(), also
 // for an error that comes under status 200; kUnavailable (another document).
 Task<Result<XmlNode>> ask_document(S3Client& client, S3Call call, const char* root);

@@ -10,7 +10,6 @@ namespace covey {
 namespace {
 
 constexpr size_t kPartPagesMax = 100;
-constexpr size_t kUploadsLookedAtMax = 100;
 
 }  // namespace
 
@@ -64,7 +63,7 @@ Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::stri
   S3Call call;
   call.bucket = bucket;
   call.query.emplace_back("uploads", "");
-  call.query.emplace_back("encoding-type", "url");
+  // No encoding is asked for. Ceph would encode without saying so, and others say so and do not.
   call.query.emplace_back("max-uploads", std::to_string(kUploadsLookedAtMax));
   if (!prefix.empty()) call.query.emplace_back("prefix", prefix);
   const Result<XmlNode> list =
@@ -75,8 +74,6 @@ Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::stri
   for (const XmlNode& upload : list->children) {
     if (upload.name != "Upload" || uploads.size() == kUploadsLookedAtMax) continue;
     UploadThere found{bucket, listed_key(*list, upload), std::string(upload.value("UploadId"))};
-    // Some stores say that they have encoded the key, and have not.
-    if (upload.child("Key") && upload.child("Key")->text == prefix) found.key = prefix;
     if (!found.key.empty() && !found.id.empty()) uploads.push_back(std::move(found));
   }
   co_return uploads;

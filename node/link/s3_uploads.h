@@ -26,7 +26,8 @@ Task<Status> complete_there(S3Client& client, UploadThere upload, PartsThere par
 // If it fails, the upload stays for a later try.
 Task<void> abort_there(S3Client& client, UploadThere upload);
 
-// The first hundred open uploads. None if the store declines to list them.
+inline constexpr size_t kUploadsLookedAtMax = 100;
+// The first so many open uploads. None if the store declines to list them.
 Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::string bucket,
                                                      std::string prefix);
 // Those with a number above `after`.
