@@ -45,8 +45,8 @@ import_settings_dep = declare_dependency(link_with: import_settings_lib, include
 # The old store of an import, and the survey of it.
 old_store_deps = [import_settings_dep, node_link_dep]
 old_store_lib = static_library('old_store', run_command(together, 'old_store',
-  'import/listed_page.cpp', 'import/old_changes.cpp', 'import/old_errors.cpp', 'import/old_headers.cpp', 'import/old_listing.cpp',
-  'import/old_reads.cpp', 'import/old_stores.cpp', 'import/survey.cpp', check: true).stdout().split(),
+  'import/listed_page.cpp', 'import/old_changes.cpp', 'import/old_counts.cpp', 'import/old_errors.cpp', 'import/old_headers.cpp',
+  'import/old_listing.cpp', 'import/old_reads.cpp', 'import/old_stores.cpp', 'import/survey.cpp', check: true).stdout().split(),
   include_directories: root_inc, dependencies: old_store_deps, override_options: seldom_run)
 old_store_dep = declare_dependency(link_with: old_store_lib, include_directories: root_inc, dependencies: old_store_deps)
 

@@ -104,7 +104,8 @@ Task<Result<Json>> ImportApi::check(std::string from) {
     json["differences"].push_back({{"bucket", one.bucket},
                                    {"key", one.key},
                                    {"version_id", one.version_id},
-                                   {"what", one.what}});
+                                   {"what", one.what},
+                                   {"at_risk", one.risk != ImportCheck::Risk::kNone}});
   co_return json;
 }
 

@@ -36,6 +36,8 @@ std::string risk_of_finish(const Json& state, bool force) {
                   text_of(state, "address"));
   if (const uint64_t failed = number_of(state, "failed"); failed > 0)
     risk += fmt::format("\n! {} did not come: covey import status", human_count(failed, "key"));
+  if (flag_of(state, "minio")) risk += fmt::format("\n! {}", kMinioHidesObjects);
+  if (force) risk += "\n! The stores are not compared. What only the old store has stays behind.";
   if (!force || has_all_bodies(state)) return risk;
   const std::string count = flag_of(state, "counted")
                                 ? std::to_string(number_of(state, "far_versions"))

@@ -49,7 +49,10 @@ class ImportGrammar {
          "end the import and its way back; the old store is no longer needed",
          run(run_import_finish),
          "covey import finish",
-         {json(), force("also if bodies have not come: their versions are removed here"), yes()}},
+         {json(),
+          force("without a comparison, and also if bodies have not come: their versions are "
+                "removed here"),
+          yes()}},
         {"cancel",
          "before the switch or after `back`: remove what was imported; the old store keeps all",
          run(run_import_cancel),

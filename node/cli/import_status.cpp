@@ -1,4 +1,6 @@
 // import: status and check.
+#include <algorithm>
+
 #include "node/cli/comparison.h"
 #include "node/cli/import_commands.h"
 #include "node/cli/import_follower.h"
@@ -72,6 +74,12 @@ int run_import_check(const CliOptions& options, const ImportOptions& import) {
              human_count(check.also, "body", "bodies"));
   if (check.differing > 0 && (before_switch || waits))
     fmt::print("What applications have written just now may still be on its way: check again.\n");
+  const auto is_at_risk = [](const Json& one) { return flag_of(one, "at_risk"); };
+  if (!before_switch && std::ranges::any_of(check.differences, is_at_risk))
+    fmt::print(
+        "The old store may have data that is not here. Copy such objects here with an S3 client, "
+        "or delete them there.\n");
+  if (flag_of(state, "minio")) fmt::print(stderr, "! {}\n", kMinioHidesObjects);
   if (check.differing == 0 && text_of(state, "phase") == "open" && has_all_bodies(state))
     fmt::print("Next: covey import finish\n");
   return check.exit_code();

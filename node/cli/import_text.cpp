@@ -82,6 +82,8 @@ std::string phase_text(const Json& import) {
   if (phase == "following" && wish == "prepare")
     return pending ? "catching up for the switch" : "waiting for the switch";
   if (phase == "following") return "ready for the switch; " + bodies_text(import);
+  if (phase == "open" && wish == "finish" && pending)
+    return "finishing: both stores are compared once more";
   if (phase == "open") return "the buckets are open; " + bodies_text(import);
   if (phase == "closing") return "the buckets are closed; the last writes go to the old store";
   return "the buckets are closed: the import has gone back to the old store";

@@ -7,6 +7,11 @@
 
 namespace covey {
 
+// What no comparison with a MinIO can rule out.
+inline constexpr const char* kMinioHidesObjects =
+    "MinIO does not list a/b while there is a key a, and its count may miss it, too: see "
+    "\"Hidden objects\" in docs/import.md";
+
 // Of POST /v1/import/survey: several lines.
 std::string survey_text(const Json& survey);
 

@@ -71,12 +71,31 @@ Result<OldEntry> read_entry(const XmlNode& list, const XmlNode& entry) {
   return listed;
 }
 
-std::string next_key_marker(const XmlNode& list) {
-  const XmlNode* marker = list.child("NextKeyMarker");
-  if (!marker) return {};
-  XmlNode entry;
-  entry.children.emplace_back(*marker).name = "Key";
-  return listed_key(list, entry);
+// MinIO's marker is a key and a tag.
+std::string key_in_marker(const std::string& marker) {
+  return marker.substr(0, marker.ends_with(']') ? marker.rfind("[minio_cache:") : marker.npos);
+}
+
+// Stores differ in whether they encode NextKeyMarker as they encode keys, and no answer says which
+// it is. So the right reading is the one that names a key of the page. A wrong one would skip keys.
+void read_key_marker(const XmlNode& list, std::string_view sent, ListedPage& page) {
+  XmlNode as_entry;
+  if (const XmlNode* marker = list.child("NextKeyMarker"))
+    as_entry.children.emplace_back(*marker).name = "Key";
+  const std::string decoded = listed_key(list, as_entry);
+  std::string readings[] = {decoded, as_entry.children.empty() ? "" : as_entry.children[0].text};
+  std::ranges::sort(readings);
+  for (const std::string& reading : readings)
+    if (std::ranges::count(page.entries, key_in_marker(reading), &OldEntry::key) > 0)
+      page.next = reading;
+  if (page.next.empty() && key_in_marker(decoded) != decoded) page.next = decoded;
+  // The marker lies behind the entries. The last key, or else the lower reading, skips nothing.
+  if (page.next.empty())
+    for (const OldEntry& entry : page.entries)
+      if (entry.key > sent) page.next = std::max(page.next, entry.key);
+  for (const std::string& reading : readings)
+    if (page.next.empty() && reading > sent) page.next = reading;
+  page.last = key_in_marker(page.next);
 }
 
 std::string why_key_is_refused(const std::string& key, const std::vector<OldEntry>& entries) {
@@ -130,18 +149,20 @@ std::optional<WallTime> parse_exact_date(std::string_view text) {
   return date;
 }
 
-Result<ListedPage> read_listed_page(std::string_view answer, bool versions) {
+Result<ListedPage> read_listed_page(std::string_view answer, bool versions,
+                                    std::string_view marker) {
   const std::string text = with_digests(with_digests(answer, "UserMetadata"), "UserTags");
   if (text.size() > kXmlBodyBytesMax)
     return fail(ErrorCode::kTooLarge, "a page of the old store's listing is too large");
-  const Result<XmlNode> list = parse_xml(trim_space(text));
+  const Result<XmlNode> list = parse_store_xml(trim_space(text));
   // Some stores have their own name for the root, but an error or a web page never has this.
-  if (!list || !list->child("IsTruncated") || (versions && list->child("Contents")))
+  if (!list || !list->child("IsTruncated"))
     return fail(ErrorCode::kUnavailable,
                 "the old store's answer is no S3 listing: check the address and the port");
+  if (versions && list->child("Contents"))
+    return fail(ErrorCode::kNotImplemented, "the old store does not list versions");
   ListedPage page;
   page.more = list->value("IsTruncated") == "true";
-  page.next = versions ? next_key_marker(*list) : std::string(list->value("NextContinuationToken"));
   page.next_version = list->value("NextVersionIdMarker");
   for (const XmlNode& entry : list->children) {
     if (entry.name != "Contents" && entry.name != "Version" && entry.name != "DeleteMarker")
@@ -149,6 +170,8 @@ Result<ListedPage> read_listed_page(std::string_view answer, bool versions) {
     TRY(OldEntry listed, read_entry(*list, entry));
     page.entries.push_back(std::move(listed));
   }
+  if (versions) read_key_marker(*list, marker, page);
+  if (!versions) page.next = next_token(*list);
   return page;
 }
 

@@ -23,12 +23,15 @@ struct OldEntry {
 struct ListedPage {
   std::vector<OldEntry> entries;  // in the order of the answer
   bool more = false;
-  std::string next;  // NextKeyMarker, decoded; or NextContinuationToken
+  std::string next;  // the key marker or the continuation token of the next page
+  std::string last;  // of a page of versions: the key at which it ends, perhaps within its versions
   std::string next_version;
 };
 
-// Errors: kTooLarge (fewer entries may do); kUnavailable (it is no listing).
-Result<ListedPage> read_listed_page(std::string_view answer, bool versions);
+// `marker`: the key marker that was sent. Errors: kTooLarge (fewer entries may do); kUnavailable
+// (it is no listing); kNotImplemented (the store lists objects instead of versions).
+Result<ListedPage> read_listed_page(std::string_view answer, bool versions,
+                                    std::string_view marker);
 
 // The key with its versions, the current one first, or with the reason why it cannot come.
 // `interleaved`: the store is known to list versions and delete markers in their true order.

@@ -21,8 +21,10 @@ constexpr const char* kChangingEvents[] = {"s3:ObjectCreated:*", "s3:ObjectRemov
 
 class MinioChanges final : public OldChanges {
  public:
-  MinioChanges(std::unique_ptr<BodyReader> events, std::set<std::string> buckets)
-      : events_(std::move(events)), buckets_(std::move(buckets)) {}
+  MinioChanges(std::unique_ptr<BodyReader> events, std::set<std::string> buckets, bool reliable)
+      : events_(std::move(events)), buckets_(std::move(buckets)), reliable_(reliable) {}
+
+  bool is_reliable() const override { return reliable_; }
 
   Task<Result<std::vector<Change>>> next() override {
     std::vector<Change> changes;
@@ -76,6 +78,7 @@ class MinioChanges final : public OldChanges {
 
   const std::unique_ptr<BodyReader> events_;
   const std::set<std::string> buckets_;
+  const bool reliable_;
   std::string rest_;  // the beginning of a line
   size_t backlog_bytes_ = 0;
 };
@@ -85,6 +88,18 @@ Task<Result<S3Reply>> ask_for_events(S3Client& client, size_t names) {
   call.query.emplace_back("ping", "1");
   for (size_t i = 0; i < names; ++i) call.query.emplace_back("events", kChangingEvents[i]);
   return client.open(std::move(call));
+}
+
+// A MinIO of several servers collects the events of the others. It drops them without a word when
+// the line to one of them is slow or broken. False also if the store does not tell its servers.
+Task<bool> is_one_server(S3Client& client) {
+  S3Call call;
+  call.bucket = "minio";
+  call.key = "admin/v3/info";
+  const Result<S3Reply> reply = co_await client.call(std::move(call));
+  const nlohmann::json info = parse_foreign(reply ? reply->body : "");
+  const nlohmann::json& servers = foreign_field(info, "servers");
+  co_return servers.is_array() && servers.size() == 1;
 }
 
 }  // namespace
@@ -104,7 +119,8 @@ Task<Result<std::unique_ptr<OldChanges>>> listen_to_minio(S3Client& client,
   // Another store answers with its buckets.
   if (reply->header("content-type").find("xml") != std::string_view::npos)
     co_return fail(ErrorCode::kNotImplemented, "the old store does not tell its changes");
-  co_return std::make_unique<MinioChanges>(std::move(reply->stream), std::move(buckets));
+  const bool reliable = co_await is_one_server(client);
+  co_return std::make_unique<MinioChanges>(std::move(reply->stream), std::move(buckets), reliable);
 }
 
 }  // namespace covey

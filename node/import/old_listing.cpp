@@ -13,7 +13,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kListingBytesMax = 16 * kMiB;
-// For one page or one key. The key with the most versions needs 200 of them.
+// For one page or one key. The key with the most versions needs about 250 of them.
 constexpr size_t kListingRequestsMax = 1000;
 constexpr size_t kOldCursorBytesMax = 4 * kKiB;
 constexpr size_t kFirstVersionsAsked = 16;
@@ -54,9 +54,11 @@ Task<Result<ListedPage>> OldListing::ask(Question question) {
     const Result<S3Reply> reply = co_await client_.call(std::move(call));
     const bool may_ask_less = question.most >= 8;
     if (reply.is(ErrorCode::kTooLarge) && may_ask_less) continue;
+    if (!reply && is_unknown_there(reply.error()))
+      co_return fail(ErrorCode::kNotImplemented, old_failure(reply.error()).value().message);
     if (!reply) co_return old_failure(reply.error());
     seaweed_ = lower(reply->header("server")).starts_with("seaweedfs");
-    Result<ListedPage> page = read_listed_page(reply->body, versions_);
+    Result<ListedPage> page = read_listed_page(reply->body, versions_, question.marker);
     if (page.is(ErrorCode::kTooLarge) && may_ask_less) continue;
     if (page && minio_ && !versions_) page->next = marker_in_token(page->next);
     co_return page;
@@ -64,17 +66,35 @@ Task<Result<ListedPage>> OldListing::ask(Question question) {
   co_return listing_is_stuck();
 }
 
-// Outside of a listing that it keeps, MinIO counts keys before the marker towards the page. After
-// "logs/1" it can stop in "logs-old/", and say that the bucket has ended. It falls back to that
-// when it has lost the kept listing, so an answer that may be of this kind is asked for again.
-Task<Result<ListedPage>> OldListing::ask_minio(std::string marker) {
-  Question question;
-  question.marker = marker;
+Task<Result<ListedPage>> OldListing::ask_after(Question question) {
   CO_TRY(ListedPage page, co_await ask(question));
-  const size_t tag = marker.rfind(kKeptListing);
-  if (tag == std::string::npos || page.next.find(kKeptListing) != std::string::npos) co_return page;
-  question.marker = marker.substr(0, tag).append(kNewListing);
-  co_return co_await ask(question);
+  // Outside of a listing that it keeps, MinIO counts keys before the marker towards the page. After
+  // "logs/1" it can stop in "logs-old/", and say that the bucket has ended. It falls back to that
+  // when it has lost the kept listing, so an answer that may be of this kind is asked for again.
+  const size_t tag = question.marker.rfind(kKeptListing);
+  if (tag != std::string::npos && page.next.find(kKeptListing) == std::string::npos) {
+    question.marker = question.marker.substr(0, tag).append(kNewListing);
+    co_return co_await ask(question);
+  }
+  // Ceph lists the versions of the marker's key again, and they can fill many pages.
+  while (versions_ && page.more && page.next == question.marker && !page.next_version.empty() &&
+         page.next_version != question.version_marker) {
+    question.version_marker = page.next_version;
+    CO_TRY(page, co_await ask(question));
+  }
+  co_return page;
+}
+
+Task<Result<bool>> OldListing::has_version(std::string key) {
+  S3Call head;
+  head.method = "HEAD";
+  head.bucket = bucket_;
+  head.key = std::move(key);
+  const Result<S3Reply> reply = co_await client_.call(std::move(head));
+  if (!reply && refusal_of(reply.error()).status != 404) co_return old_failure(reply.error());
+  // SeaweedFS answers for a folder too, which has no version.
+  const std::string_view version = reply ? reply->header("x-amz-version-id") : "";
+  co_return reply && (minio_ || (!version.empty() && version != "null"));
 }
 
 Task<Result<ListedPage>> OldListing::first_page_of(std::string key) {
@@ -91,15 +111,8 @@ Task<Result<ListedPage>> OldListing::first_page_of(std::string key) {
   question.most = kListKeysMax;
   CO_TRY(page, co_await ask(question));
   if (!is_unclear() || !seaweed_ || key.ends_with('/')) co_return page;
-  S3Call head;
-  head.method = "HEAD";
-  head.bucket = bucket_;
-  head.key = key;
-  const Result<S3Reply> reply = co_await client_.call(std::move(head));
-  if (!reply && refusal_of(reply.error()).status != 404) co_return old_failure(reply.error());
-  // It answers for a folder too, which has no version.
-  const std::string_view version = reply ? reply->header("x-amz-version-id") : "";
-  if (version.empty() || version == "null") co_return page;
+  CO_TRY(const bool exists, co_await has_version(key));
+  if (!exists) co_return page;
   co_return fail(
       ErrorCode::kInvalid,
       fmt::format(
@@ -173,10 +186,9 @@ Task<Result<std::string>> OldListing::add_page(Keys& keys, std::string prefix, s
   Question question;
   question.prefix = prefix;
   question.marker = marker;
-  Task<Result<ListedPage>> asked = minio_ ? ask_minio(marker) : ask(question);
-  CO_TRY(ListedPage page, co_await std::move(asked));
-  const bool names_key = versions_ && !minio_ && !page.next.empty();
-  const std::string last = names_key || page.entries.empty() ? page.next : page.entries.back().key;
+  question.most = page_entries_;
+  CO_TRY(ListedPage page, co_await ask_after(question));
+  const std::string last = versions_ || page.entries.empty() ? page.last : page.entries.back().key;
   Keys listed;
   for (OldEntry& entry : page.entries)
     if (entry.key != marker) listed[entry.key].push_back(std::move(entry));
@@ -184,7 +196,7 @@ Task<Result<std::string>> OldListing::add_page(Keys& keys, std::string prefix, s
   for (auto& [key, entries] : listed) keys[key] = std::move(entries);
   if (!page.more) co_return std::string();
 
-  if (page.next.empty() && (versions_ || minio_)) page.next = last;
+  if (page.next.empty() && minio_) page.next = last;
   if (page.next.empty() || page.next == marker || page.next.size() > kOldCursorBytesMax)
     co_return listing_is_stuck();
   // The next page begins after the key, not within it: a marker of a version can vanish.
@@ -197,7 +209,8 @@ Task<Result<std::string>> OldListing::add_page(Keys& keys, std::string prefix, s
   co_return std::move(page.next);
 }
 
-Task<Result<OldPage>> OldListing::page(std::string cursor) {
+Task<Result<OldPage>> OldListing::page(std::string cursor, size_t page_entries) {
+  page_entries_ = page_entries;
   Keys keys;
   OldPage made;
   CO_TRY(made.next, co_await add_page(keys, "", std::move(cursor)));
@@ -208,6 +221,19 @@ Task<Result<OldPage>> OldListing::page(std::string cursor) {
 
 Task<Result<OldKey>> OldListing::look_up(std::string key) {
   CO_TRY(std::vector<OldEntry> entries, co_await entries_of(key));
+  // MinIO lists no version of "a/b" while there is a key "a". That must not look like a deletion.
+  if (minio_ && versions_ && entries.empty() && key.find('/') != std::string::npos) {
+    CO_TRY(const bool exists, co_await has_version(key));
+    // The key may have been written between the two requests.
+    if (exists) {
+      CO_TRY(entries, co_await entries_of(key));
+    }
+    OldKey hidden{
+        key,
+        {},
+        "MinIO has it, but does not list its versions. See \"Hidden objects\" in docs/import.md"};
+    if (exists && entries.empty()) co_return hidden;
+  }
   co_return old_key_of(std::move(key), std::move(entries), minio_);
 }
 

@@ -18,7 +18,7 @@ class OldListing {
       : client_(client), minio_(minio), bucket_(std::move(bucket)), versions_(versions) {}
 
   // A page of a MinIO can be as old as the second page of the same listing.
-  Task<Result<OldPage>> page(std::string cursor);
+  Task<Result<OldPage>> page(std::string cursor, size_t page_entries);
   Task<Result<OldKey>> look_up(std::string key);
 
  private:
@@ -27,11 +27,14 @@ class OldListing {
     std::string prefix;
     std::string marker;  // a key, MinIO's marker, or a continuation token
     std::string version_marker;
-    size_t most = 1000;
+    size_t most = kOldPageEntries;
   };
 
   Task<Result<ListedPage>> ask(Question question);
-  Task<Result<ListedPage>> ask_minio(std::string marker);
+  // The page that follows the question's marker, and all versions of that key.
+  Task<Result<ListedPage>> ask_after(Question question);
+  // Whether a HEAD finds a version of the key.
+  Task<Result<bool>> has_version(std::string key);
   // The versions of the key; of a key with too many, one more than the limit.
   Task<Result<std::vector<OldEntry>>> entries_of(std::string key);
   Task<Result<ListedPage>> first_page_of(std::string key);
@@ -46,6 +49,7 @@ class OldListing {
   const std::string bucket_;
   const bool versions_;
   bool seaweed_ = false;  // known after the first answer
+  size_t page_entries_ = kOldPageEntries;
   size_t requests_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include "node/import/bucket_settings.h"
 #include "node/import/minio_users.h"
 #include "node/import/old_changes.h"
+#include "node/import/old_counts.h"
 #include "node/import/old_errors.h"
 #include "node/import/old_listing.h"
 #include "node/import/old_reads.h"
@@ -72,9 +73,14 @@ class S3OldStore final : public OldStore {
     co_return Status();
   }
 
-  Task<Result<OldPage>> list(std::string bucket, bool versions, std::string cursor) override {
+  Task<Result<OldPage>> list(std::string bucket, bool versions, std::string cursor,
+                             size_t entries) override {
     OldListing listing(client_, import_.minio(), std::move(bucket), versions);
-    co_return co_await listing.page(std::move(cursor));
+    co_return co_await listing.page(std::move(cursor), entries);
+  }
+
+  Task<Result<OldCount>> count(std::string bucket) override {
+    return count_old_bucket(client_, import_.minio(), std::move(bucket));
   }
 
   Task<Result<OldKey>> look_up(std::string bucket, bool versions, std::string key) override {

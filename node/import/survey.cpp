@@ -10,8 +10,8 @@
 #include "base/core/limits.h"
 #include "node/import/bucket_settings.h"
 #include "node/import/listed_page.h"
-#include "node/import/minio_json.h"
 #include "node/import/minio_users.h"
+#include "node/import/old_counts.h"
 #include "node/import/old_errors.h"
 #include "node/import/old_stores.h"
 #include "node/link/plain_listing.h"
@@ -35,11 +35,6 @@ tl::unexpected<Error> survey_failure(const Error& error) {
                 fmt::format("the old store does not answer within {}: check its address",
                             human_span(ms_of(kSurveyEnds))));
   return fail(ErrorCode::kInvalid, old_failure(error).value().message);
-}
-
-uint64_t usage_number(const nlohmann::json& usage, const char* name) {
-  const auto found = usage.find(name);
-  return found != usage.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
 }
 
 class Surveyor {
@@ -102,16 +97,19 @@ class Surveyor {
   Task<void> try_following() {
     const Result<std::unique_ptr<OldChanges>> changes = co_await store_->follow();
     tells_changes_ = !changes.is(ErrorCode::kNotImplemented);
+    may_drop_changes_ = changes && !(*changes)->is_reliable();
   }
 
-  // What MinIO's scanner has counted, for buckets that are too large to list now.
+  // What MinIO's scanner has counted: for buckets that are too large to list now, and as a check.
   Task<void> read_usage() {
-    if (!import_.minio()) co_return;
-    S3Call call;
-    call.bucket = "minio";
-    call.key = "admin/v3/datausageinfo";
-    const Result<S3Reply> reply = co_await client_.call(std::move(call));
-    if (reply) usage_ = foreign_field(parse_foreign(reply->body), "bucketsUsageInfo");
+    if (!is_minio_) {
+      S3Call call;
+      const Result<S3Reply> reply = co_await client_.call(std::move(call));
+      is_minio_ = reply && is_from_minio(*reply);
+    }
+    if (!is_minio_) co_return;
+    Result<nlohmann::json> usage = co_await minio_usage(client_);
+    if (usage) usage_ = std::move(*usage);
   }
 
   // Each bucket gets its first page before any gets its second.
@@ -165,7 +163,9 @@ class Surveyor {
 
   Task<Status> count_page(size_t index, std::string cursor) {
     Survey::Bucket& bucket = made_.buckets[index];
-    CO_TRY(OldPage page, co_await store_->list(bucket.name, bucket.versioning, std::move(cursor)));
+    CO_TRY(OldPage page, co_await store_->list(bucket.name, bucket.versioning, std::move(cursor),
+                                               kOldPageEntries));
+    listed_keys_[index] += page.keys.size();
     for (const OldKey& key : page.keys) {
       if (!key.refused.empty()) note(index, fmt::format("A key cannot come: {}.", key.refused));
       for (const OldVersion& version : key.versions) count_version(index, version);
@@ -194,11 +194,17 @@ class Surveyor {
 
   void add_up() {
     made_.exact = true;
-    for (Survey::Bucket& bucket : made_.buckets) {
-      if (const auto usage = usage_.find(bucket.name); !bucket.exact && usage != usage_.end()) {
-        bucket.versions = std::max({bucket.versions, usage_number(*usage, "objectsCount"),
-                                    usage_number(*usage, "versionsCount")});
-        bucket.bytes = std::max(bucket.bytes, usage_number(*usage, "size"));
+    for (size_t index = 0; index < made_.buckets.size(); ++index) {
+      Survey::Bucket& bucket = made_.buckets[index];
+      const uint64_t keys = usage_number(usage_, bucket.name, "objectsCount");
+      if (!bucket.exact) {
+        bucket.versions =
+            std::max({bucket.versions, keys, usage_number(usage_, bucket.name, "versionsCount")});
+        bucket.bytes = std::max(bucket.bytes, usage_number(usage_, bucket.name, "size"));
+      } else if (keys > listed_keys_[index]) {
+        note(index, fmt::format("MinIO counts {} keys, but lists only {}. Its listing hides some, "
+                                "or its count is out of date.",
+                                keys, listed_keys_[index]));
       }
       made_.versions += bucket.versions;
       made_.bytes += bucket.bytes;
@@ -227,6 +233,16 @@ class Surveyor {
       notes.emplace_back(
           "The old store does not tell its changes. Writes pause at the switch until it is listed "
           "once more. A listing does not show changes of tags or locks alone.");
+    if (may_drop_changes_)
+      notes.emplace_back(
+          "This MinIO has several servers, or does not say how many. It may drop events of "
+          "changes, "
+          "so writes pause at the switch until it is listed once more.");
+    if (is_minio_)
+      notes.emplace_back(
+          "MinIO does not list an object such as report/page1 while there is a key report, even a "
+          "deleted one with versions. Such objects do not come. \"Hidden objects\" in "
+          "docs/import.md says how to find them.");
     if (made_.open_uploads > 0)
       notes.push_back(
           fmt::format("Multipart uploads that are open at the switch do not come. It has {} now.",
@@ -260,10 +276,11 @@ class Surveyor {
   size_t next_bucket_ = 0;
   std::map<size_t, std::string> cursors_;  // of the buckets that have more pages
   std::map<std::string, std::set<std::string>> bucket_notes_;  // the buckets of each note
+  std::map<size_t, uint64_t> listed_keys_;                     // by bucket
   std::set<std::string> upload_ids_;
   nlohmann::json usage_;
   uint64_t listed_ = 0, far_ = 0;  // versions; those whose bodies do not come with the names
-  bool tells_changes_ = false;
+  bool is_minio_ = import_.minio(), tells_changes_ = false, may_drop_changes_ = false;
 };
 
 }  // namespace

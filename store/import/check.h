@@ -3,11 +3,15 @@
 // Before the switch both sides have to list the same. Afterwards every imported version that stands
 // has to be there, and every version there has to be here, unless a client has removed it. Of a key
 // that clients have changed since, the way back brings only the current object.
+//
+// The listing that the import has copied may have left keys out, so the check does not rest on it.
+// It lists with another page size, then with another call, and then asks for the store's own count.
 #pragma once
 
 #include <string>
 
 #include "store/import/imports.h"
+#include "store/link/links.h"
 #include "store/objects/store.h"
 
 namespace covey {
@@ -18,6 +22,8 @@ struct CheckedImport {
   Store& store;
   OldStore& old;
   ImportStatus status;
+  Links* links = nullptr;  // which have the way back; null: nothing was sent back
+  bool samples = true;     // bytes, metadata, tags and locks of some versions are compared
 };
 // As Imports::check.
 Task<Result<ImportCheck>> check_import(const CheckedImport& import, std::string cursor);

@@ -115,7 +115,7 @@ Task<Status> BucketClaims::follow_old_store() {
   for (const OldBucket& one : theirs) lost.erase(one.name);
   for (const std::string& name : lost) {
     // A store that is starting may list too few buckets.
-    const Result<OldPage> page = co_await term_.old->list(name, false, "");
+    const Result<OldPage> page = co_await term_.old->list(name, false, "", kOldPageEntries);
     if (page) continue;
     if (!page.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected(page.error());
     CO_TRY_STATUS(co_await remove(name));

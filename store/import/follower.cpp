@@ -28,6 +28,7 @@ Task<void> OldFollower::run() {
   while (is_needed()) {
     auto changes = co_await term_.old->follow();
     connected_ = changes.has_value();
+    reliable_ = connected_ && (*changes)->is_reliable();
     ++epoch_, heard_ = changed_ = term_.now();
     tried_.set();
     if (changes.is(ErrorCode::kNotImplemented)) break;

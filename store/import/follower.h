@@ -26,6 +26,8 @@ class OldFollower {
 
   // 0: changes are not heard at the moment.
   uint64_t epoch() const { return connected_ ? epoch_ : 0; }
+  // False: the old store may leave changes out within an epoch, too.
+  bool is_reliable() const { return reliable_; }
   // Whether the old store has ever told of changes in this term.
   bool has_heard() const { return has_heard_; }
   // Whether the old store was heard to change nothing for so long, and all of it after `since`.
@@ -43,7 +45,7 @@ class OldFollower {
 
   const ImportTerm& term_;
   Event tried_;
-  bool connected_ = false, has_heard_ = false;
+  bool connected_ = false, has_heard_ = false, reliable_ = false;
   uint64_t epoch_ = 0;
   TimePoint heard_, changed_;
 };

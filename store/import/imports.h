@@ -21,15 +21,23 @@ struct ImportStatus {
 
 // One step of a comparison of both stores.
 struct ImportCheck {
+  // What would be lost with the old store.
+  enum class Risk : uint8_t {
+    kNone,     // only the old store lacks something
+    kMissing,  // a version that is not here. A client may have removed it without a trace
+    kLoss,     // any other data
+  };
   struct Difference {
     std::string bucket, key;
     std::string version_id;  // empty: the key as a whole
     std::string what;        // for people: "missing here", "the ETag differs"
+    Risk risk = Risk::kLoss;
   };
   std::vector<Difference> differences;
-  uint64_t versions = 0;  // that were compared in this step
-  uint64_t bodies = 0;    // of which bytes, metadata, tags and locks were compared as well
-  std::string next;       // the cursor of the next step; empty: this was the last
+  uint64_t versions = 0;      // that were compared in this step
+  uint64_t old_versions = 0;  // of those: the old store has them, or had them at the switch
+  uint64_t bodies = 0;        // of which bytes, metadata, tags and locks were compared as well
+  std::string next;           // the cursor of the next step; empty: this was the last
 };
 
 class Imports {
@@ -57,7 +65,8 @@ class Imports {
   //   PREPARE  FOLLOWING        users, settings and names have caught up
   //   SWITCH   after PREPARE    the buckets are open. Refused if the old store fails or goes on
   //                             changing for a minute, or, without `force`, if keys have failed
-  //   FINISH   OPEN             Refused while bodies are missing, unless `force`
+  //   FINISH   OPEN             Refused while bodies are missing, or while a check does not show
+  //                             that all data of the old store is here, unless `force`
   //   BACK     OPEN             the buckets are closed, and the old store has the last writes. If
   //                             it does not get them within a minute, the buckets open again and
   //                             the wish is refused, unless `force`

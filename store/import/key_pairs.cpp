@@ -59,7 +59,8 @@ Task<Result<std::string>> add_keys_here(const BucketPair& bucket, std::string af
 
 Task<Result<PairedPage>> pair_page(const BucketPair& bucket, std::string cursor) {
   const PairCursor at = PairCursor::parse(cursor);
-  CO_TRY(OldPage page, co_await bucket.old.list(bucket.here->name, bucket.versions_there, at.old));
+  CO_TRY(OldPage page, co_await bucket.old.list(bucket.here->name, bucket.versions_there, at.old,
+                                                bucket.page_entries));
   std::optional<std::string> last;
   if (!page.next.empty()) last = at.after;
   for (const OldKey& one : page.keys)

@@ -19,6 +19,7 @@ struct BucketPair {
   OldStore& old;
   OpenBucket here;
   bool versions_there = false;
+  size_t page_entries = kOldPageEntries;
 };
 
 struct PairedPage {

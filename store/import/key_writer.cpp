@@ -21,7 +21,7 @@ Task<Status> KeyWriter::write(OpenBucket bucket, std::vector<KeyWork>& work) {
   Batch batch{bucket, {}, {}, 0};
   size_t steps = 0, bytes = 0;
   for (KeyWork& one : work) {
-    if (one.there.key.size() > kObjectKeyBytesMax) {
+    if (!one.steps.empty() && one.there.key.size() > kObjectKeyBytesMax) {
       one.failed = Error(ErrorCode::kInvalid, "a key has at most 1,024 bytes: rename it there");
       continue;
     }

@@ -25,7 +25,7 @@ BucketPair NameCopier::pair_of(OpenBucket bucket) const {
 void NameCopier::begin_pass(bool thorough) {
   passing_ = true, thorough_ = thorough, ++pass_, pass_began_ = mark();
   bucket_.clear(), cursor_.clear(), seen_.Clear(), unlisted_.clear();
-  began_ = term_.now(), seen_before_ = 0, listing_ = Duration(0), failed_beyond_ = 0;
+  began_ = term_.now(), seen_before_ = 0, listing_ = Duration(0), failed_beyond_ = uncounted_ = 0;
 }
 
 void NameCopier::resume_pass() {
@@ -40,7 +40,7 @@ void NameCopier::resume_pass() {
 bool NameCopier::is_in_step() const { return passed_.epoch != 0 && passed_ == mark(); }
 
 bool NameCopier::is_complete() const {
-  return is_in_step() && unlisted_.empty() && failed_beyond_ == 0;
+  return is_in_step() && follower_.is_reliable() && unlisted_.empty() && failed_beyond_ == 0;
 }
 
 Task<Status> NameCopier::pass_page() {
@@ -48,7 +48,10 @@ Task<Status> NameCopier::pass_page() {
   rows::ImportState& state = term_.ledger.state;
   const auto next = claims_.all().lower_bound(bucket_);
   if (next == claims_.all().end()) {
-    std::erase_if(failed_, [this](const auto& one) { return one.second.pass != pass_; });
+    std::erase_if(failed_, [this](const auto& one) { return !claims_.find(one.first.first); });
+    // A failed key that the pass has not met may be gone, or the listing may hide it.
+    for (const auto& [key, failure] : failed_)
+      if (failure.pass != pass_) follower_.add(key);
     passing_ = false, passed_ = pass_began_;
     *state.mutable_names() = seen_;
     state.set_pass_ms(ms_of(listing_)), state.clear_names_bucket(), state.clear_names_cursor();
@@ -136,7 +139,11 @@ Task<Status> NameCopier::take_changes() {
 
 Task<Status> NameCopier::confirm(const BucketPair& bucket, KeyPair& pair) {
   Result<KeyPair> sure = co_await look_up_pair(bucket, pair.there.key);
-  if (sure) pair = std::move(*sure);
+  if (sure) {
+    const size_t counted = std::max(pair.there.versions.size(), sure->here.size());
+    pair = std::move(*sure);
+    uncounted_ += std::max(pair.there.versions.size(), counted) - counted;
+  }
   if (!sure.is(ErrorCode::kInvalid) && !sure) co_return tl::unexpected(sure.error());
   if (!sure) pair.there.refused = sure.error().message;
   co_return Status();
@@ -199,7 +206,7 @@ void NameCopier::report() {
   for (const auto& [key, failure] : failed_)
     if (failure.shown)
       ++failed, name_failure(*state.mutable_some_failed(), key.first, key.second, failure.error);
-  state.set_failed(failed), state.set_following(is_in_step());
+  state.set_failed(failed), state.set_following(is_in_step() && follower_.is_reliable());
 }
 
 }  // namespace covey

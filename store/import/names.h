@@ -34,12 +34,15 @@ class NameCopier {
   Task<Status> take_changes();
   // The keys that have failed count as changed.
   void retry_failed();
-  // Whether every change since a complete pass was heard of.
+  // Whether the old store was followed without a break since a complete pass began.
   bool is_in_step() const;
-  // Likewise, and nothing has failed that only another pass would try again.
+  // Whether another pass would find nothing new: it is in step, the old store tells every change,
+  // and nothing has failed that only another pass would try again.
   bool is_complete() const;
   // Puts the failures into the ledger.
   void report();
+  // At most so many versions have come beyond those that the last pass has counted.
+  uint64_t uncounted() const { return uncounted_; }
   const rows::ImportCount& far_added() const { return writer_.far_added(); }
 
  private:
@@ -72,6 +75,7 @@ class NameCopier {
   std::string bucket_, cursor_;  // where the pass goes on
   rows::ImportCount seen_;
   TimePoint began_;
+  uint64_t uncounted_ = 0;
   uint64_t seen_before_ = 0;  // in an earlier term
   Duration listing_{0};
   std::map<ChangedKey, Failure> failed_;

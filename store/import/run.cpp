@@ -254,6 +254,9 @@ Task<Status> ImportRun::switch_over(ImportRef wish) {
   CO_TRY_STATUS(co_await way_back_.prepare());
   ledger_.state.set_opened_ms(deps_.runtime.clock.wall_now().ms);
   ledger_.state.set_following(false);
+  // FinalCheck needs the number of all versions that have come.
+  rows::ImportCount& names = *ledger_.state.mutable_names();
+  if (ledger_.state.failed() == 0) names.set_versions(names.versions() + names_.uncounted());
   co_return co_await enter(State::OPENING);
 }
 
@@ -303,14 +306,32 @@ Task<Status> ImportRun::go_back(ImportRef wish) {
   co_return co_await enter(State::CLOSED);
 }
 
+// One step of the final check at a time, so that a newer wish can take the place of this one.
 Task<Status> ImportRun::finish(ImportRef wish) {
-  CO_TRY(const rows::ImportCount far, co_await bodies_.count());
-  if (far.versions() == 0 || wish->force()) co_return co_await enter(State::ENDING);
-  bodies_.count_again();
-  co_return co_await answer(
-      *wish, fmt::format("{} bodies are still in the old store. `covey import status --wait` waits "
-                         "for them. With --force their versions are removed here",
-                         far.versions()));
+  if (wish->force()) co_return co_await enter(State::ENDING);
+  if (checked_for_ != wish->attempt()) {
+    CO_TRY(const rows::ImportCount far, co_await bodies_.count());
+    if (far.versions() > 0) {
+      bodies_.count_again();
+      co_return co_await answer(
+          *wish, fmt::format("{} bodies are still in the old store. `covey import status --wait` "
+                             "waits for them. With --force their versions are removed here",
+                             far.versions()));
+    }
+    checked_for_ = wish->attempt(), final_check_ = {};
+  }
+  CheckedImport import{deps_.runtime, deps_.store, *term_.old, {wish, ledger_.state}, &deps_.links};
+  const Status compared = co_await final_check_.step(std::move(import));
+  if (!compared)
+    co_return fail(compared.code(),
+                   fmt::format("the comparison with the old store fails: {}. Finish again when it "
+                               "works. With --force nothing is compared",
+                               compared.error().message));
+  attempt_began_ = term_.now();  // only a time without progress counts
+  if (!final_check_.is_done()) co_return Status();
+  std::string refusal = final_check_.refusal();
+  if (refusal.empty()) co_return co_await enter(State::ENDING);
+  co_return co_await answer(*wish, std::move(refusal));
 }
 
 // The way back has ended before: it would delete the keys there, and the only copies with them.

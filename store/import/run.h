@@ -9,6 +9,7 @@
 #include <string>
 
 #include "store/import/bodies.h"
+#include "store/import/final_check.h"
 #include "store/import/names.h"
 #include "store/import/way_back.h"
 
@@ -70,12 +71,14 @@ class ImportRun {
   NameCopier names_;
   BodyJob bodies_;
   WayBack way_back_;
+  FinalCheck final_check_;
 
   bool claimed_ = false;
   TimePoint next_pass_;
-  uint64_t listed_for_ = 0;  // the wish for which the last pass has begun
-  uint64_t attempt_ = 0;     // the wish that is being carried out,
-  TimePoint attempt_began_;  // and since when
+  uint64_t listed_for_ = 0;   // the wish for which the last pass has begun
+  uint64_t checked_for_ = 0;  // the wish for which the final check has begun
+  uint64_t attempt_ = 0;      // the wish that is being carried out,
+  TimePoint attempt_began_;   // and since when
 };
 
 // Whether both rows lead to the same store in the same way.

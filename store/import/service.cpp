@@ -205,7 +205,7 @@ Task<Result<ImportCheck>> ImportService::check(std::string cursor, TimePoint dea
   CO_TRY(ImportStatus now, co_await status(deadline));
   const std::shared_ptr<OldStore> old = shared_old_store();
   if (!old) co_return fail(ErrorCode::kUnavailable, "this node stops");
-  const CheckedImport import{deps_.runtime, deps_.store, *old, std::move(now)};
+  const CheckedImport import{deps_.runtime, deps_.store, *old, std::move(now), &deps_.links};
   Result<ImportCheck> result = co_await check_import(import, std::move(cursor));
   co_await deps_.runtime.loop.yield();
   co_return result;

@@ -3,6 +3,7 @@ import contextlib
 import dataclasses
 import http.client
 import http.server
+import re
 import threading
 import urllib.parse
 
@@ -17,6 +18,18 @@ class Answer:
 def refusal(status, code):
     body = f"<Error><Code>{code}</Code></Error>".encode()
     return Answer(status, {"content-length": len(body)}, body)
+
+
+def hiding(key, *calls):
+    """A Proxy.answer that leaves `key` out of the listings with one of these query parameters: "versions", "list-type"."""
+    def answer(request):
+        got = request.forward()
+        if set(calls) & set(request.query):
+            got.body = re.sub(rb"<(Contents|Version)>((?!</\1>).)*<Key>%s</Key>.*?</\1>" % key.encode(), b"", got.body)
+            got.headers["content-length"] = len(got.body)
+        return got
+
+    return answer
 
 
 class Request(http.server.BaseHTTPRequestHandler):
@@ -44,6 +57,9 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.bucket, _, self.key = urllib.parse.unquote(path[1:]).partition("/")
         self.query = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
         self.body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        if "events" in self.query and self.server.seems_quiet:
+            self.tell_no_events()
+            return
         answer = refusal(501, "NotImplemented") if "events" in self.query else self.server.answer(self)
         chunked = "content-length" not in answer.headers and self.command != "HEAD" and answer.status != 204
         self.send_response_only(answer.status)
@@ -57,18 +73,27 @@ class Request(http.server.BaseHTTPRequestHandler):
 
     do_HEAD = do_PUT = do_POST = do_DELETE = do_GET
 
+    def tell_no_events(self):
+        self.send_response_only(200)
+        self.send_header("connection", "close")
+        self.end_headers()
+        while not self.server.ended.wait(0.5):
+            self.wfile.write(b"\n")
+
 
 class Proxy(http.server.ThreadingHTTPServer):
     """Stands for `store` in Importer.begin(). `answer` makes an Answer of a Request, and may be replaced at any time."""
     request_queue_size = 128
+    seems_quiet = False  # the stream of events is not refused: it stays alive, and has no events
 
     def __init__(self, store):
         super().__init__(("127.0.0.1", 0), Request)
-        self.store, self.answer = store, Request.forward
+        self.store, self.answer, self.ended = store, Request.forward, threading.Event()
         self.kind, self.key, self.ca, self.url = store.kind, store.key, None, f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *_):
+        self.ended.set()
         self.shutdown()
         self.server_close()
 

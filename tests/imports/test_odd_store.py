@@ -1,5 +1,6 @@
 """`covey import s3` from a made-up store with the oddities of those that cannot run here."""
 import http.server
+import json
 import threading
 import urllib.parse
 from typing import NamedTuple
@@ -128,6 +129,8 @@ def test_what_can_come_comes_in_order_and_the_rest_is_named(single, odd):
 
     single.switch("--force")
     single.wait_for_bodies()
+    differences = json.loads(single.try_import("check", "--json").stdout)["differences"]
+    assert sorted(one["key"][:6] for one in differences) == sorted(failed)
     s3 = single.s3_of(odd.key)
     came = sorted((one for one in STORED if one.key in (b"a", b"hidden", b"other etag", b"z")), key=lambda one: one.key)
     assert [(version.key, version.id, version.etag) for version in listed(s3, BUCKET)] == [(one.key.decode(), one.id, one.etag) for one in came]

@@ -25,6 +25,7 @@
 namespace covey {
 
 inline constexpr size_t kOldVersionsMax = 200'000;  // of one key
+inline constexpr size_t kOldPageEntries = 1000;     // the most that S3 lists at once
 
 // A version or a delete marker, as a listing shows it.
 struct OldVersion {
@@ -44,8 +45,14 @@ struct OldKey {
   std::string refused;               // why the key cannot come (kOldVersionsMax); else empty
 };
 struct OldPage {
-  std::vector<OldKey> keys;  // about a thousand versions; by key, as far as the store lists so
+  std::vector<OldKey> keys;  // by key, as far as the store lists so
   std::string next;          // the cursor of the next page, up to 4 KiB; empty: this is the last
+};
+// What a store has counted in a bucket, apart from its listings. It may be out of date. A figure
+// that the store does not tell is 0.
+struct OldCount {
+  uint64_t keys = 0;
+  uint64_t objects = 0;  // versions that are no delete markers
 };
 
 // Names one version there.
@@ -83,6 +90,8 @@ class OldChanges {
   // Completes within about a second, without changes if there were none: so an answer shows that
   // the line is alive. After an error some changes may be missing.
   virtual Task<Result<std::vector<Change>>> next() = 0;
+  // False: changes can also be missing without an error.
+  virtual bool is_reliable() const = 0;
 };
 
 class OldStore {
@@ -96,9 +105,12 @@ class OldStore {
   // differs. REQUIRES: ImportRow::users.
   virtual Task<Status> bring_users() = 0;
 
-  // `versions`: the bucket has the setting "versioning" or "object-lock". `cursor`: OldPage::next,
-  // which holds in any later process; empty for the first page.
-  virtual Task<Result<OldPage>> list(std::string bucket, bool versions, std::string cursor) = 0;
+  // `versions`: all versions are listed, not only the current objects. `cursor`: OldPage::next,
+  // which holds in any later process; empty for the first page. A page has about `entries`
+  // versions. Errors: kNotImplemented (the store lacks this kind of listing).
+  virtual Task<Result<OldPage>> list(std::string bucket, bool versions, std::string cursor,
+                                     size_t entries) = 0;
+  virtual Task<Result<OldCount>> count(std::string bucket) = 0;
   // One key, exactly as list() would show it now. Without versions if there is no such key.
   virtual Task<Result<OldKey>> look_up(std::string bucket, bool versions, std::string key) = 0;
   // REQUIRES: the version is no delete marker; `with_body`: it has at most kInlineBytesMax.
@@ -110,8 +122,8 @@ class OldStore {
   // The sizes of the `parts` parts in which it was uploaded. Empty: the store does not tell.
   virtual Task<Result<std::vector<uint64_t>>> part_sizes(OldName name, uint32_t parts) = 0;
 
-  // Every change that is acknowledged after this has completed is told. Errors: kNotImplemented
-  // (the store cannot do that).
+  // The changes that are acknowledged after this has completed. Errors: kNotImplemented (the store
+  // cannot tell them).
   virtual Task<Result<std::unique_ptr<OldChanges>>> follow() = 0;
 
   // Every call and reader under way ends soon with kCancelled, and so does every later one.

@@ -7,6 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using ImportEnd = ImportKnobs::End;
+using Evidence = OldLine::Evidence;
 
 constexpr Duration kImportDeadline = 10s;
 constexpr Duration kImportThinkMax = 1s;
@@ -153,7 +154,7 @@ Task<void> ImportLoad::adjust(bool paused) {
 }
 
 // False: it was refused. Errors: kCancelled (it is time to stop).
-Task<Result<bool>> ImportLoad::wish(Wish wish) {
+Task<Result<bool>> ImportLoad::wish(Wish wish, bool force) {
   waits_for_ = rows::ImportRow::Wish_Name(wish);
   const bool ends = wish == rows::ImportRow::FINISH || wish == rows::ImportRow::CANCEL;
   uint64_t attempt = 0;
@@ -168,10 +169,11 @@ Task<Result<bool>> ImportLoad::wish(Wish wish) {
     if (wish == rows::ImportRow::BACK && phase == rows::ImportState::CLOSED) co_return true;
     if (attempt > 0 && now->import->wish() != wish) attempt = 0;
     if (attempt > 0 && now->state.answered() >= attempt) {
-      if (!ends || !now->state.refusal().empty()) co_return now->state.refusal().empty();
+      refusal_ = now->state.refusal();
+      if (!ends || !refusal_.empty()) co_return refusal_.empty();
     }
     if (attempt > 0) continue;
-    const auto sent = co_await at->storage().imports().wish(wish, false, import_deadline(*at));
+    const auto sent = co_await at->storage().imports().wish(wish, force, import_deadline(*at));
     world_.trace.line("import: {} at n{}: {}", waits_for_, at->number(),
                       sent ? "ok" : to_string(sent.error()));
     if (sent && !at->dead()) attempt = *sent;
@@ -184,8 +186,6 @@ Task<bool> ImportLoad::insist(Wish wanted) {
   for (bool go_on = true; go_on; go_on = co_await think()) {
     const Result<bool> done = co_await wish(wanted);
     if (!done || *done) co_return done.has_value();
-    // Bodies that are missing would else take their time.
-    if (wanted == rows::ImportRow::FINISH) (void)co_await scope_.sleep(world_.loop, 3s);
   }
   co_return false;
 }
@@ -224,6 +224,26 @@ Task<void> ImportLoad::work_here() {
   if (knobs_.only_readers) co_await compare();
 }
 
+// It is refused while the old store hides an object, and succeeds once that is deleted there.
+Task<bool> ImportLoad::finish() {
+  // What the way back has removed there excuses a count that is too high.
+  if (knobs_.way_back && line_.evidence() == Evidence::kCount) line_.delete_hidden();
+  bool force = false;
+  for (bool go_on = true; go_on; go_on = co_await think()) {
+    const Result<bool> done = co_await wish(rows::ImportRow::FINISH, force);
+    if (done && *done && line_.evidence() != Evidence::kNone)
+      world_.complain("import: it has finished, though the old store hides an object");
+    if (!done || *done) co_return done.has_value();
+    const bool differs = refusal_.starts_with("the old store may have data");
+    // A link that has lost its changes never sends some deletions.
+    force = differs && knobs_.way_back && world_.knobs.small_backlog;
+    if (differs) line_.delete_hidden();
+    // Bodies that are missing would else take their time.
+    (void)co_await scope_.sleep(world_.loop, 3s);
+  }
+  co_return false;
+}
+
 Task<void> ImportLoad::operate() {
   bool go_on = co_await begin();
   if (go_on && (knobs_.end != ImportEnd::kCancel || rng_.chance(0.6)))
@@ -243,7 +263,8 @@ Task<void> ImportLoad::operate() {
   }
   co_await here_.join();
   const bool finishes = knobs_.end == ImportEnd::kFinish;
-  if (go_on) go_on = co_await insist(finishes ? rows::ImportRow::FINISH : rows::ImportRow::CANCEL);
+  if (go_on && finishes) go_on = co_await finish();
+  if (go_on && !finishes) go_on = co_await insist(rows::ImportRow::CANCEL);
   freeze();
   strays_.heal();
   if (!go_on) co_return;
@@ -257,6 +278,8 @@ Task<void> ImportLoad::operate() {
 
 // REQUIRES: no client has written here.
 Task<void> ImportLoad::compare() {
+  const bool hides = line_.evidence() != Evidence::kNone;
+  bool found = false;
   std::string cursor;
   do {
     At at = world_.pick(rng_);
@@ -266,12 +289,18 @@ Task<void> ImportLoad::compare() {
                       step ? "ok" : to_string(step.error()));
     if (!step || at->dead()) co_return;
     world_.counts.compared += step->versions;
-    for (const ImportCheck::Difference& one : step->differences)
-      if (one.what.find(kOldRefusal) == std::string::npos)
+    for (const ImportCheck::Difference& one : step->differences) {
+      const bool of_hidden =
+          hides && (one.key == kHiddenKey || one.what.starts_with("the old store counts"));
+      found = found || of_hidden;
+      if (!of_hidden && one.what.find(kOldRefusal) == std::string::npos)
         world_.complain(fmt::format("import: the check says of {}/{} {:.50}: {}", one.bucket,
                                     one.key, one.version_id, one.what));
+    }
     cursor = step->next;
   } while (!cursor.empty() && world_.good());
+  if (hides && !found && world_.good())
+    world_.complain("import: the check misses the object that the old store hides");
 }
 
 // `at_rest`: the import has ended, and every body is read.

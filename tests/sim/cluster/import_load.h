@@ -49,10 +49,11 @@ class ImportLoad {
   Task<Result<ImportStatus>> status();
   Task<bool> reach(Phase phase);
   Task<void> adjust(bool paused);
-  Task<Result<bool>> wish(Wish wish);
+  Task<Result<bool>> wish(Wish wish, bool force = false);
   Task<bool> insist(Wish wish);
   Task<bool> switch_over();
   Task<void> work_here();
+  Task<bool> finish();
 
   Task<void> compare();
   Task<Status> look_at_bucket(At at, std::string name, bool at_rest);
@@ -70,6 +71,7 @@ class ImportLoad {
   ImportClients clients_;
   std::set<BucketId> with_versions_;
   std::string waits_for_ = "the start", last_seen_;  // for a complaint
+  std::string refusal_;                              // of the last wish
   bool lingered_ = false, checked_ = false, ended_ = false;
   Scope here_;  // the clients
   Scope scope_;

@@ -15,6 +15,8 @@ constexpr size_t kOldPiecesMax = 4;  // in which a body comes, about
 
 tl::unexpected<Error> no_old_bucket() { return fail(ErrorCode::kNoSuchBucket, "no such bucket"); }
 
+KeptVersion hidden_version() { return {.etag = "hidden"}; }
+
 // Without `versions`, as a listing of objects shows it.
 OldKey listed_key(const std::string& key, const KeptVersions& kept, bool versions, bool details) {
   OldKey listed{key, {}, {}};
@@ -51,6 +53,8 @@ class OldLine::Changes final : public OldChanges {
     CO_TRY_STATUS(Status(broken_));
     co_return std::exchange(untold, {});
   }
+
+  bool is_reliable() const override { return !line_.drops_changes_; }
 
   std::vector<Change> untold;
 
@@ -111,10 +115,15 @@ class OldLine::Client final : public OldStore {
 
   Task<Status> bring_users() override { return travel(); }
 
-  Task<Result<OldPage>> list(std::string name, bool versions, std::string cursor) override {
+  Task<Result<OldPage>> list(std::string name, bool versions, std::string cursor,
+                             size_t entries) override {
     CO_TRY(const KeptBucket* bucket, co_await reach(name));
+    const size_t page_keys = entries == kOldPageEntries ? line_.knobs_.page_keys : 1 + entries % 4;
+    std::map<std::string, KeptVersions> keys = bucket->keys;
+    if (versions && line_.shows_hidden(name, Evidence::kOtherListing))
+      keys[kHiddenKey].push_back(hidden_version());
     std::map<std::string, OldKey> left;  // by the cursor that follows it
-    for (const auto& [key, kept] : bucket->keys) {
+    for (const auto& [key, kept] : keys) {
       const std::string place = line_.knobs_.unsorted ? std::string(key.rbegin(), key.rend()) : key;
       OldKey listed = listed_key(key, kept, versions, line_.knobs_.details);
       if (place > cursor && !listed.versions.empty()) left[place] = std::move(listed);
@@ -122,11 +131,21 @@ class OldLine::Client final : public OldStore {
     OldPage page;
     for (auto& [place, listed] : left) {
       page.keys.push_back(std::move(listed));
-      if (page.keys.size() == line_.knobs_.page_keys) page.next = place;
+      if (page.keys.size() == page_keys) page.next = place;
       if (!page.next.empty()) break;
     }
     CO_TRY_STATUS(co_await travel());
     co_return page;
+  }
+
+  Task<Result<OldCount>> count(std::string name) override {
+    CO_TRY(const KeptBucket* bucket, co_await reach(name));
+    OldCount count;
+    count.keys = bucket->keys.size() + line_.shows_hidden(name, Evidence::kCount);
+    for (const auto& [key, kept] : bucket->keys)
+      for (const KeptVersion& one : kept) count.objects += !one.marker;
+    CO_TRY_STATUS(co_await travel());
+    co_return count;
   }
 
   Task<Result<OldKey>> look_up(std::string name, bool versions, std::string key) override {
@@ -148,7 +167,7 @@ class OldLine::Client final : public OldStore {
     if (version.multipart) object.row.set_parts(static_cast<uint32_t>(version.body.size()));
     CHECK(!with_body || version.size() <= kInlineBytesMax);
     if (with_body) object.body = version.bytes(0, version.size());
-    co_await line_.on_describe(from_, std::move(name));
+    if (name.key != kHiddenKey) co_await line_.on_describe(from_, std::move(name));
     co_return object;
   }
 
@@ -208,8 +227,11 @@ OldLine::OldLine(World& world, OldBuckets& old, SimRng rng)
       rng_(rng),
       delay_max_(rng_.chance(0.7) ? kOldCalmDelay : 200ms),
       piece_delay_max_(rng_.chance(0.4) ? kOldCalmDelay : 800ms),
-      trouble_(0.015 * static_cast<double>(rng_.below(4))) {
+      trouble_(0.015 * static_cast<double>(rng_.below(4))),
+      drops_changes_(rng_.chance(0.3)) {
+  if (rng_.chance(0.3)) evidence_ = rng_.chance(0.5) ? Evidence::kOtherListing : Evidence::kCount;
   old_.on_change = [this](const OldChanges::Change& change) {
+    if (drops_changes_ && rng_.chance(0.5)) return;
     for (Changes* follower : followers_) follower->untold.push_back(change);
   };
 }
@@ -243,6 +265,7 @@ Result<KeptVersion> OldLine::find(const OldName& name) {
     refused_key_ = name.key, refused_until_ = world_.loop.after(up_to(kOldAwayMax));
   if (!calm_ && world_.loop.now() < refused_until_ && name.key == refused_key_)
     return fail(ErrorCode::kInvalid, kOldRefusal);
+  if (name.key == kHiddenKey && evidence_ != Evidence::kNone) return hidden_version();
   if (const auto key = bucket->second.keys.find(name.key); key != bucket->second.keys.end()) {
     for (const KeptVersion& one : key->second) {
       if (!name.version.empty() && one.id != name.version) continue;

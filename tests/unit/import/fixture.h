@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "store/import/check.h"
+#include "store/import/final_check.h"
 #include "store/import/names.h"
 #include "store/import/state_table.h"
 #include "store/objects/bodies/digest.h"
@@ -30,6 +30,8 @@ class OneBucketStore final : public OldStore {
   OldSettings bucket_settings{{"versioning", "Enabled"}};
   size_t page_keys = 1000;
   bool backwards = false;  // it lists the keys in falling order
+  std::string unlisted;    // a key that only the listing of current objects shows
+  OldCount counted;
   Duration silent_for{0};
   size_t opens = 0, opens_allowed = SIZE_MAX, describes = 0;
 
@@ -50,9 +52,10 @@ class OneBucketStore final : public OldStore {
   }
   Task<Result<OldSettings>> settings(std::string) override { co_return bucket_settings; }
   Task<Status> bring_users() override { co_return Status(); }
-  Task<Result<OldPage>> list(std::string, bool, std::string cursor) override {
+  Task<Result<OldPage>> list(std::string, bool versions, std::string cursor, size_t) override {
     std::vector<OldKey> all;
-    for (const auto& [key, versions] : keys) all.push_back(listed(key));
+    for (const auto& [key, kept] : keys)
+      if (!versions || key != unlisted) all.push_back(listed(key));
     if (backwards) std::reverse(all.begin(), all.end());
     OldPage page;
     size_t at = cursor.empty() ? 0 : std::stoul(cursor);
@@ -61,8 +64,9 @@ class OneBucketStore final : public OldStore {
     co_return page;
   }
   Task<Result<OldKey>> look_up(std::string, bool, std::string key) override {
-    co_return listed(key);
+    co_return key == unlisted ? OldKey() : listed(key);
   }
+  Task<Result<OldCount>> count(std::string) override { co_return counted; }
   Task<Result<OldObject>> describe(OldName name, bool with_body) override {
     ++describes;
     CO_TRY(const Version* version, find(name));
@@ -103,7 +107,8 @@ class OneBucketStore final : public OldStore {
     const std::string id = name.version == "null" ? "" : name.version;
     if (const auto known = keys.find(name.key); known != keys.end())
       for (const Version& version : known->second) {
-        if (version.listed.id != id || version.listed.etag != name.etag) continue;
+        if ((version.listed.id != id && !name.version.empty()) || version.listed.etag != name.etag)
+          continue;
         if (version.secret) return fail(ErrorCode::kInvalid, "it is under SSE-C");
         return &version;
       }
@@ -187,6 +192,14 @@ struct ImportFixture : ObjectsFixture {
       cursor = step.next;
     } while (!cursor.empty());
     return all;
+  }
+  // What `finish` would say after the switch.
+  std::string refusal_to_finish() {
+    CheckedImport checked{host.runtime(), *store, *old, {import, runner->ledger.state}};
+    checked.status.state.set_phase(rows::ImportState::OPEN);
+    FinalCheck check;
+    while (!check.is_done()) REQUIRE(loop.run(check.step(checked)));
+    return check.refusal();
   }
 
   ImportStateTable states;
