@@ -125,9 +125,6 @@ Task<Status> ActiveSegment::make(size_t dir, bool of_ballast) {
     if (file) file->reset();
     Status removed = co_await runtime_.disk.remove(new_path);
     if (!removed) log_debug("{} stays: {}", new_path, to_string(removed.error()));
-    // To the callers of a put, kNotFound would mean that the block is gone.
-    if (done.is(ErrorCode::kNotFound))
-      co_return fail(ErrorCode::kUnavailable, "the folder " + folder + " is missing");
     co_return done;
   }
   id_ = id;

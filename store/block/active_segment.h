@@ -25,7 +25,7 @@ class ActiveSegment {
   // Looks at the ballast and the free space of a data directory. Errors: kIo.
   Task<Status> open(size_t dir);
   // Makes sure that the active segment has room for a record, and that whoever writes it may use
-  // that room. `move`: compaction does. Errors: kNoSpace, kUnavailable (no folder), kIo.
+  // that room. `move`: compaction does. Errors: kNoSpace, kNotFound (no folder), kIo.
   Task<Status> ready(size_t payload_bytes, bool move);
   // Nothing more is appended to the active segment; what was reserved for it beyond its end is
   // given back.

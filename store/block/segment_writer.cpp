@@ -68,6 +68,9 @@ Task<Status> SegmentWriter::append(Pending& pending) {
     scope_.spawn(write_groups());
   }
   co_await pending.done.wait();
+  // The node goes on without a folder. To the callers, kNotFound would mean that the block is gone.
+  if (pending.status.is(ErrorCode::kNotFound))
+    co_return fail(ErrorCode::kIo, "a data folder is missing: " + pending.status.error().message);
   co_return std::move(pending.status);
 }
 
@@ -199,7 +202,7 @@ Status SegmentWriter::still_here(const BlockKey& key) {
 Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
   Segment& segment = files_.at(place.segment);
   if (segment.file_bytes != Segment::kGrowing)
-    return fail(ErrorCode::kUnavailable, "the segment's file went missing during the write");
+    return fail(ErrorCode::kIo, "the segment's file went missing during the write");
   segment.used += place.record_bytes();
   segment.written = clock_.now();
   Status named =

@@ -240,8 +240,7 @@ Task<Status> FormService::work_on(PartitionId home, Work work) {
   }
   if (work.to_move_bytes > 0 && !slow_is_full_) {
     const Status moved = co_await coder_.move_to_slow(home, work.coding.version);
-    slow_is_full_ = moved.is(ErrorCode::kNoSpace) || moved.is(ErrorCode::kUnavailable);  // or away
-    if (slow_is_full_ && failed_) failed_ = moved;
+    slow_is_full_ = moved.is(ErrorCode::kNoSpace) || moved.is(ErrorCode::kIo);  // or missing
     if (moved) take_off(left.to_move_bytes, work.to_move_bytes);
     CO_TRY_STATUS(note(moved));
   }

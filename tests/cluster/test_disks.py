@@ -138,6 +138,7 @@ def test_no_box_may_go_while_another_lacks_its_share_of_coded_objects(three):
     assert not told["safe"] and told["without_blocks"] > 0 and told["without_quorum"] == 0
     assert "could become unreadable: node node2 lacks blocks" in told["reasons"][0]
     assert three.status(1)["summary"].startswith("not healthy: node node2: the data folder")
+    wait_until("it says why", lambda: "a data folder is missing" in three.problems(1)["blocks-missing"]["means"])
     assert shelf.check(2)["safe"] and shelf.reads_all(2)
     three.kill(3)
     shown = wait_until("node 3 is missed", lambda: (now := three.status(1))["summary"].startswith("degraded") and now)

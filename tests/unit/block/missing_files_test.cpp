@@ -90,7 +90,7 @@ TEST_CASE("a disk that leaves and returns under a running node loses nothing") {
   EXPECT(at.loop.run(watch.look()).value_or(0) == 12);
   EXPECT(watch.missing_dirs().contains("/data"));
   EXPECT(watch.lacks_fast_dirs());
-  EXPECT(at.node.put_now(block(2, 0), 5000).is(ErrorCode::kUnavailable));
+  EXPECT(at.node.put_now(block(2, 0), 5000).is(ErrorCode::kIo));
   at.disk().put_folder(kSegmentsFolder, away);
   at.compact();  // before the node has noticed
   EXPECT(at.loop.run(watch.look()).value_or(1) == 0);
