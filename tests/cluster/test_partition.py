@@ -102,6 +102,7 @@ def test_three_against_two(scene):
     """One zone of two nodes is cut off: it holds one copy of everything, the other side two."""
     since = scene.clients.now()
     scene.nemesis.part([1, 4], [2, 3, 5])
+    parted = scene.clients.now()
     time.sleep(3)
     # In parallel: each takes a while.
     slowest = [refusals_of(scene.cluster, k, scene.bucket) for k in (1, 4)]
@@ -113,7 +114,7 @@ def test_three_against_two(scene):
     told = scene.cluster.check_told()
     assert told[1] and told[4], told
     for k in (1, 4):
-        wrote = [op for op in scene.clients.ops if op.node == k and op.sent > since + 0.5 and op.kind != "GET" and op.outcome == "ok"]
+        wrote = [op for op in scene.clients.ops if op.node == k and op.sent > parted + 0.5 and op.kind != "GET" and op.outcome == "ok"]
         assert not wrote, f"node {k} acknowledged {wrote[0]}, but no majority can have it"
     scene.serves([2, 3, 5], since)
     print(f"the other side: longest wait for a 503 {max(slowest):.2f} s; of the clients "
