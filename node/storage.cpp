@@ -114,6 +114,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   resync_->has_all_blocks = [this](PartitionId partition) {
     return blocks_->repair().checks().is_complete(partition);
   };
+  blocks_->repair().knows_lost_objects = [this] { return objects_->losses().count() > 0; };
   blocks_->watch().on_change = [this] { resync_->files_changed(); };
   auto behind = [this](PartitionId partition) { return resync_->behind(partition); };
   rows_->usage().behind = behind;

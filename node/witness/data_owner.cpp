@@ -89,7 +89,8 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
         !is_data_dir_in_use(dir) && point != standing(dir))
       co_return not_mounted(dir, "");
     if (!owner && known)
-      log_error("{} is empty: what this node kept there is fetched from the other nodes", dir);
+      log_error("{} has lost what this node kept there; it is fetched again from the other nodes",
+                dir);
     if (owner && *owner != self)
       log_info("{} was node {}'s: its blocks are used where they are still needed", dir,
                short_name(*owner));

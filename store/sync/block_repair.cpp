@@ -151,7 +151,8 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
     CO_TRY_STATUS(co_await complete_cut(run));
   }
   CO_TRY_STATUS(co_await check_rows(run, silent));
-  CO_TRY(const bool has_needed, queue.has_needed(silent > 0));
+  CO_TRY(const bool has_needed,
+         queue.has_needed(silent > 0, knows_lost_objects && knows_lost_objects()));
   run.place->lacking = run.place->lacking || has_needed;
   if (run.unrestored && lacks({partition, *run.unrestored})) {
     run.place->lacking = true;

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -61,6 +62,8 @@ class BlockRepair {
     return hand_over_.purge(partition, deadline);
   }
 
+  // Whether this node knows of objects that cannot be read in full (losses.h). May be empty.
+  std::function<bool()> knows_lost_objects;
   // What the calls of catch_up() have shown.
   const BlockChecks& checks() const { return checks_; }
 

@@ -10,24 +10,25 @@
 namespace covey {
 namespace {
 
-// A block reference may outlive its copy for good (docs/adr/0009-needed-data.md). After this time a
-// block that no replica has is left to losses.h, which reports it only if an object needs it.
-constexpr Duration kLostSourceCountsFor = std::chrono::hours(24);
+// A block reference outlives its copy, in rare cases for good (docs/adr/0009-needed-data.md). So it
+// counts for a lost block only until losses.h has had the time to name the objects that need it.
+constexpr Duration kLossNamedWithin = std::chrono::minutes(1);
 
 }  // namespace
 
 // No row here names the blocks that only a copy of their object needs, so the queue has to tell. A
 // silent replica may have any block in the queue, and its head may be yet to come.
-Result<bool> WaitingRepairs::has_needed(bool one_is_silent) const {
+Result<bool> WaitingRepairs::has_needed(bool one_is_silent, bool objects_are_lost) const {
   TRY(const std::vector<BlockKey> waiting, blocks_.repairs().waiting(partition_));
-  const int64_t recent_ms = runtime_.clock.wall_now().ms - ms_of(kLostSourceCountsFor);
+  const int64_t recent_ms = runtime_.clock.wall_now().ms - ms_of(kLossNamedWithin);
   std::vector<SuspectVersion> suspects;
   for (const BlockKey& key : waiting) {
     if (blocks_.coverage().is_covered(key) || blocks_.segments().index().refused(key.id.version))
       continue;
     if (one_is_silent) return true;
     TRY(const std::optional<WallTime> since, blocks_.repairs().wanted_since(key));
-    if (since && since->ms > recent_ms) suspects.push_back({key.id.version, true});
+    if (objects_are_lost || (since && since->ms > recent_ms))
+      suspects.push_back({key.id.version, true});
   }
   if (suspects.empty()) return false;
   std::set<VersionId> referenced;

@@ -19,7 +19,7 @@ class WaitingRepairs {
       : runtime_(runtime), kv_(kv), blocks_(blocks), partition_(partition) {}
 
   // Whether an object may need one that no head here names. Errors: kCorrupt, kIo.
-  Result<bool> has_needed(bool one_is_silent) const;
+  Result<bool> has_needed(bool one_is_silent, bool objects_are_lost) const;
   // Takes those out of the queue that no row names. REQUIRES: they were in the queue when a
   // catch-up began that every other replica has answered. Errors: kCorrupt, kIo.
   Task<Status> give_up_unneeded(std::vector<BlockKey> waiting);

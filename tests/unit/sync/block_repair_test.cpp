@@ -478,13 +478,18 @@ TEST_CASE("block repair: a partition is complete after a catch-up, and until a b
   c.spoil(0, 1);
   EXPECT(checks.gaps().lacking.contains(kHome));
   EXPECT(is_complete_after_catch_up());
-  // A lost block that nothing needs is no gap. One that only a copy needs is, for a day.
+  // A lost block that nothing needs is no gap. One that only a copy needs is, until its copy is
+  // deleted.
   c.leave_bad(2);
   EXPECT(is_complete_after_catch_up());
   c.claim(0, 3, {3});
   c.leave_bad(3);
   EXPECT_FALSE(is_complete_after_catch_up());
-  a.node.host.clock.jump_wall(std::chrono::hours(25));
+  c.loop.run_for(seconds(61));
+  bool copy_stands = true;
+  repair.knows_lost_objects = [&copy_stands] { return copy_stands; };
+  EXPECT_FALSE(is_complete_after_catch_up());
+  copy_stands = false;
   EXPECT(is_complete_after_catch_up());
   c.name(0, 4, 1);
   c.leave_bad(4);
