@@ -32,8 +32,8 @@ endif
 # change rows that a small disk had no room to forget at once (263), a change row kept for a head whose marks a power cut took (2787),
 # a change that waited for a dead member's share of coded objects (822, 3724), a check that called a refused version different (7512),
 # a copy that got its turn while its writer gave it up (2873: a use after free), tags that a version lost in its grave (4308), lost copies
-# that kept their turn (4439), a copy that asked a dead replica for a whole step (6177).
-foreach seed : ['263', '822', '2787', '2873', '3724', '4308', '4439', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
+# that kept their turn (4439), a copy that asked a dead replica for a whole step (6177), a verdict that overlooked a block which only a copy needs (238).
+foreach seed : ['238', '263', '822', '2787', '2873', '3724', '4308', '4439', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
   '176083', '193376', '312110', '312325', '500482']
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach
