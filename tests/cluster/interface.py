@@ -142,7 +142,8 @@ def members(value, path=""):
     if isinstance(value, dict):
         yield f"{path or '.'} object"
         for name, one in value.items():
-            yield from members(one, f"{path}.{name}")
+            # This estimate is null until bodies have a pace, and so differs from run to run.
+            yield from members(0 if name == "seconds_left" and one is None else one, f"{path}.{name}")
     elif isinstance(value, list):
         yield f"{path or '.'} list"
         for one in value:

@@ -92,6 +92,10 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     expect(tab.section("Check")).to_contain_text("photos/<i>late</i>")
     tab.check_looks("import-check")
     tab.click("Finish the import", "End the way back and finish")
+    expect(tab.section("Finish")).to_contain_text("the old store may have data that is not here. photos/<i>late</i>")
+    late, = photos.call("list_object_versions", Prefix="<i>")["Versions"]
+    photos.call("delete_object", Key=late["Key"], VersionId=late["VersionId"])
+    tab.click("Finish the import", "End the way back and finish")
     tab.shows("Move in from another store")
     home.shows("Your data is safe")
 

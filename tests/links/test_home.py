@@ -332,6 +332,6 @@ def test_two_clusters_are_not_each_others_home(home, branch):
     tells(branch, "two clusters cannot be each other's home")
     assert not is_known(home, own)
     arrives(branch, new_key(home))
-    home.link("remove", link.name)
+    home.link("remove", link.name, "--yes")  # it may still look at the empty bucket
     arrives(home, own)
     assert is_known(home, key)

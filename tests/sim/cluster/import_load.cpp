@@ -235,8 +235,10 @@ Task<bool> ImportLoad::finish() {
       world_.complain("import: it has finished, though the old store hides an object");
     if (!done || *done) co_return done.has_value();
     const bool differs = refusal_.starts_with("the old store may have data");
-    // A link that has lost its changes never sends some deletions.
-    force = differs && knobs_.way_back && world_.knobs.small_backlog;
+    // Two kinds of deletes look like losses (docs/import.md): those that a link without its changes
+    // never sends, and those whose graves have gone.
+    force = differs && knobs_.way_back &&
+            (world_.knobs.small_backlog || world_.knobs.links.short_graves);
     if (differs) line_.delete_hidden();
     // Bodies that are missing would else take their time.
     (void)co_await scope_.sleep(world_.loop, 3s);
