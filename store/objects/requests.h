@@ -52,8 +52,9 @@ struct ObjectInfo {
   std::string acl;     // as the gateway encoded it; empty: private
   ObjectLock lock;
   Encryption encryption;
-  uint64_t order = 0;    // among the versions of the key
-  bool replica = false;  // it came from another cluster
+  uint64_t order = 0;                   // among the versions of the key
+  bool replica = false;                 // it came from another cluster
+  std::vector<uint64_t> matched_rules;  // HeadRow::matched_rules
 };
 
 // If-Match and the other conditional headers, compared with the state that the register protocol
@@ -199,6 +200,7 @@ struct ListedVersion {
   std::string version_id;  // ObjectInfo::version_id; "null" where the bucket never had versions
   bool latest = false;
   bool deletion = false;  // a delete marker
+  bool kept = false;      // the cluster that sent it has removed it
   // For rewrapping: the encryption key (store/crypt) of the body, and the id of that key's version.
   // An empty id means that there are several, or that the manifest has them.
   std::string sealed_by, sealed_by_version;

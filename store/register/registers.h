@@ -140,7 +140,7 @@ class RegisterTable {
     return apply(current, mutation);
   }
   // The change row of a write in a bucket with subscribers: one more companion, of kChanges. Its
-  // key begins with the bucket's id, as `key` does. All blind writes of a key have the same one.
+  // key begins with the bucket's id, as `key` does.
   // nullopt: subscribers hear nothing of this write.
   virtual std::optional<Write::Companion> change_of(std::string_view key, const Mutation& mutation,
                                                     const Write& write, const Rank& rank,
