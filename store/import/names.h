@@ -30,6 +30,8 @@ class NameCopier {
   Task<Status> pass_page();
   Task<Status> end_pass();
 
+  // Overwrites the places of writes whose outcome is unknown, so that these never appear.
+  Task<Status> clear_doubts();
   // Looks at some of the keys that are known to have changed.
   Task<Status> take_changes();
   // The keys that have failed count as changed.
@@ -58,7 +60,6 @@ class NameCopier {
   };
   Mark mark() const { return {follower_.epoch(), claims_.news()}; }
   BucketPair pair_of(OpenBucket bucket) const;
-  Task<Status> clear_doubts();
   // `sure`: the pairs come from look_up_pair().
   Task<Status> make_equal(const BucketPair& bucket, std::vector<KeyPair> pairs, bool sure);
   Task<Status> confirm(const BucketPair& bucket, KeyPair& pair);

@@ -348,6 +348,7 @@ Task<Status> ImportRun::discard_far() {
 Task<Status> ImportRun::end() {
   if (ledger_.state.phase() == State::ENDING) {
     CO_TRY_STATUS(co_await way_back_.end());
+    CO_TRY_STATUS(co_await names_.clear_doubts());
     if (!ledger_.state.cancelled()) {
       CO_TRY_STATUS(co_await discard_far());
     }
