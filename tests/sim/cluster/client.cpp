@@ -102,6 +102,8 @@ KeyOp Client::begin(const At& at, KeyOp::Kind kind) {
   op.note = "c" + std::to_string(number_) + " n" + std::to_string(at->number());
   op.improvements = world_.net.improvements();
   op.cut_off = world_.cut_off(*at);
+  op.first_key = world_.knobs.encrypt &&
+                 at->storage().accounts().encryption().table().newest(kServerKey).empty();
   return op;
 }
 
@@ -117,7 +119,10 @@ void Client::check_promptness(const At& at, const KeyOp& op) {
   if (!op.cut_off) since = world_.net.worsened().ns;
   if (since < op.called_ns) return;  // by another layout: nobody knows when
   ++world_.counts.cut_off;
-  if (op.returned_ns - since > kCutOffAnswer.count())
+  // Making the key waits for every node, and may succeed after the cut (docs/unavailable.md).
+  const Duration allowed =
+      op.first_key && !op.cut_off ? kCutOffAnswer + kStepTimeout : kCutOffAnswer;
+  if (op.returned_ns - since > allowed.count())
     world_.complain("a node that is cut off took too long to say so: " + op.describe());
 }
 

@@ -33,6 +33,7 @@ struct KeyOp {
   int64_t returned_ns = INT64_MAX;
   uint64_t improvements = 0;  // SimNetwork::improvements() then
   bool cut_off = false;       // begun where no quorum could be reached
+  bool first_key = false;     // the node had no encryption key yet
   std::string note;
 
   std::string describe() const;
