@@ -42,6 +42,8 @@ class WayBack::Plain final : public Carrier {
     CO_TRY(const std::optional<rows::HeadRow> head,
            co_await deps_.store.linked().current(bucket, thing.key, deadline));
     if (!wanted(*bucket, to, thing, head)) co_return false;
+    CO_TRY(const bool fetched, co_await deps_.store.far().save_null(bucket, thing.key));
+    if (fetched) co_return fail(ErrorCode::kStale, "it changed while it was sent");
     KeptVersion version{.marker = !head || head->deletion()};
     if (!version.marker) {
       const auto number = head->user_metadata().find("w");
