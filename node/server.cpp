@@ -60,9 +60,7 @@ Task<Result<std::string>> bring_minio_users(Runtime runtime, Accounts& accounts,
 
 ServedImports served_imports(Runtime runtime, Storage& storage, const std::string& region) {
   Accounts& accounts = storage.accounts();
-  return {storage.imports(),
-          accounts.session_keys(),
-          runtime.rng,
+  return {storage.imports(), accounts.session_keys(),
           [runtime, &accounts, region](rows::ImportRow import) {
             return survey(runtime, accounts, region, std::move(import));
           },

@@ -18,7 +18,6 @@ namespace covey {
 struct ServedImports {
   Imports& imports;
   SessionKeys& session_keys;  // for folders
-  Rng& rng;
   std::function<Task<Result<Survey>>(rows::ImportRow)> survey;
   // Brings MinIO's users, and returns the id that its root has here.
   std::function<Task<Result<std::string>>(rows::ImportRow)> bring_users;

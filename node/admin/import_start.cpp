@@ -120,7 +120,9 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   CO_TRY(rows::ImportRow import, import_of(wish));
   CO_TRY_STATUS(co_await sources_.users.confirm(soon()));
   Imports& imports = sources_.node.imports;
-  CO_TRY_STATUS(co_await imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
+  CO_TRY(const std::string id,
+         co_await imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
+  import.set_id(id);  // the users are marked with it
   CO_TRY(std::string owner, co_await known_owner(import, text_of(wish, "owner")));
   Json json;
   if (!starts) {
@@ -134,17 +136,15 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   json["started"] = starts;
   if (!starts) co_return json;
 
-  import.set_id(sources_.node.rng.id<OperationId>().hex());  // the users are marked with it
   if (import.users()) {
     CO_TRY(owner, co_await sources_.node.bring_users(import));
   } else if (owner.empty()) {
     CO_TRY(owner, co_await make_owner(import));
   }
   import.set_owner(owner);
-  const std::string id = import.id();
   Status started =
       co_await imports.start(std::move(import), sources_.clock.after(kOldStoreAnswersWithin));
-  // The next attempt has another id, and would take these users for the cluster's own.
+  // Without an import nothing would keep these users in step with the old store.
   const ImportRef now = imports.current();
   const bool left_behind = !started && (!now || now->id() != id);
   if (left_behind) (void)co_await sources_.node.remove_users(id);

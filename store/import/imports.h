@@ -47,12 +47,13 @@ class Imports {
   // What this node knows now. Null: there is no import.
   virtual ImportRef current() const = 0;
 
-  // Whether start() would take it. It asks the old store for its buckets. Errors: kNotImplemented
-  // (the cluster's level), kAlreadyExists (another import, a link of its name, a bucket that exists
-  // here), kInvalid (the old store does not answer, refuses, or lacks a bucket that is named).
-  virtual Task<Status> may_start(rows::ImportRow import, TimePoint deadline) = 0;
-  // Sets `name`, `created_ms`, `wish`, `attempt`, and `id` if that is empty. REQUIRES: `owner`
-  // exists. Errors: as may_start().
+  // The id that start() would give it. It asks the old store for its buckets. Errors:
+  // kNotImplemented (the cluster's level), kAlreadyExists (another import, a link of its name, a
+  // bucket that exists here), kInvalid (the old store does not answer, refuses, or lacks a bucket
+  // that is named).
+  virtual Task<Result<std::string>> may_start(rows::ImportRow import, TimePoint deadline) = 0;
+  // Sets `name`, `id`, `created_ms`, `wish` and `attempt`. It continues an import whose start got
+  // no clear answer. REQUIRES: `owner` exists. Errors: as may_start().
   virtual Task<Status> start(rows::ImportRow import, TimePoint deadline) = 0;
   // Replaces ImportRow::old and ImportRow::fast: to pause, to resume, for another pace or key.
   virtual Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) = 0;

@@ -128,7 +128,7 @@ Task<Result<std::vector<OldBucket>>> ImportService::ask_buckets(const rows::Impo
   co_return fail(ErrorCode::kInvalid, theirs.error().message);
 }
 
-Task<Status> ImportService::may_start(rows::ImportRow import, TimePoint deadline) {
+Task<Result<std::string>> ImportService::may_start(rows::ImportRow import, TimePoint deadline) {
   if (deps_.topology.layout()->level < kImportLevel)
     co_return fail(ErrorCode::kNotImplemented,
                    "Some nodes run a release that does not know imports: upgrade them.");
@@ -139,6 +139,7 @@ Task<Status> ImportService::may_start(rows::ImportRow import, TimePoint deadline
   if (!import.no_way_back() && deps_.links.table().find(kImportName))
     co_return fail(ErrorCode::kAlreadyExists,
                    "the way back needs the name of the link `import`: remove that link first");
+  CO_TRY(std::string id, co_await next_import_id(deps_.registers, deps_.topology, deadline));
   CO_TRY(const std::vector<BucketRef> ours, co_await deps_.store.buckets().all(deadline));
   CO_TRY(const std::vector<OldBucket> theirs, co_await ask_buckets(import, deadline));
   std::set<std::string> wanted;
@@ -149,18 +150,17 @@ Task<Status> ImportService::may_start(rows::ImportRow import, TimePoint deadline
       co_return fail(ErrorCode::kInvalid,
                      fmt::format("the old store has no bucket {} that this key may see", name));
   for (const BucketRef& bucket : ours)
-    if (wanted.contains(bucket->name))
+    if (wanted.contains(bucket->name) && bucket->import.id != id)
       co_return fail(ErrorCode::kAlreadyExists,
                      fmt::format("the bucket {} exists here, and an import fills new buckets only. "
                                  "Delete it, or name the other buckets with --bucket",
                                  bucket->name));
-  co_return Status();
+  co_return id;
 }
 
 Task<Status> ImportService::start(rows::ImportRow import, TimePoint deadline) {
-  CO_TRY_STATUS(co_await may_start(import, deadline));
-  import.set_name(kImportName);
-  if (import.id().empty()) import.set_id(deps_.runtime.rng.id<OperationId>().hex());
+  CO_TRY(std::string id, co_await may_start(import, deadline));
+  import.set_name(kImportName), import.set_id(std::move(id));
   import.set_created_ms(deps_.runtime.clock.wall_now().ms);
   import.clear_wish(), import.clear_attempt(), import.clear_force();
   co_return co_await deps_.table.put(std::move(import), deadline);
@@ -171,10 +171,9 @@ Task<Result<ImportStatus>> ImportService::status(TimePoint deadline) {
   ImportStatus now{current(), {}};
   if (!now.import)
     co_return fail(ErrorCode::kNotFound, "there is no import: `covey import minio` starts one");
-  CO_TRY(const ReadResult read,
-         co_await deps_.registers.read(import_state_key(deps_.topology, now.import->id()), false,
-                                       Fence{}, step(deps_.runtime.clock, deadline)));
-  CO_TRY(now.state, parse_import_state(read.row.value_or("")));
+  CO_TRY(now.state, co_await read_import_state(deps_.registers,
+                                               import_state_key(deps_.topology, now.import->id()),
+                                               step(deps_.runtime.clock, deadline)));
   co_return now;
 }
 
@@ -236,6 +235,10 @@ Task<Result<BucketRef>> ImportService::wait_until_open(BucketRef bucket) {
   const ImportRef now = current();
   const bool unreadable = !now && deps_.control.get("imports", kImportName);
   if (unreadable || (now && now->id() == bucket->import.id)) co_return closed_for_import(*bucket);
+  // The row of an import that has not ended may be on a node that is away.
+  CO_TRY(const std::string unended,
+         co_await next_import_id(deps_.registers, deps_.topology, clock.after(kStepTimeout)));
+  if (unended == bucket->import.id) co_return closed_for_import(*bucket);
   Buckets::SettingsChange release = [id = bucket->import.id](auto& settings) {
     if (settings.contains(kImportSetting) && parse_bucket_import(settings[kImportSetting]).id == id)
       forget_import(settings);

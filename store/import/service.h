@@ -44,7 +44,7 @@ class ImportService final : public Imports {
   void request_stop();
 
   ImportRef current() const override { return deps_.table.current(); }
-  Task<Status> may_start(rows::ImportRow import, TimePoint deadline) override;
+  Task<Result<std::string>> may_start(rows::ImportRow import, TimePoint deadline) override;
   Task<Status> start(rows::ImportRow import, TimePoint deadline) override;
   Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) override;
   Task<Result<uint64_t>> wish(rows::ImportRow::Wish wish, bool force, TimePoint deadline) override;

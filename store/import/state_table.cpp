@@ -1,5 +1,9 @@
 #include "store/import/state_table.h"
 
+#include <fmt/core.h>
+
+#include "base/core/seeded_bug.h"
+#include "store/objects/bodies/digest.h"
 #include "store/objects/tables/keys.h"
 
 namespace covey {
@@ -14,6 +18,25 @@ Result<rows::ImportState> parse_import_state(std::string_view row) {
 RegisterKey import_state_key(const Topology& topology, std::string id) {
   return {TableId::kImports, buckets_partition(topology.layout()->current.partitions()),
           std::move(id)};
+}
+
+Task<Result<rows::ImportState>> read_import_state(Registers& registers, RegisterKey key,
+                                                  TimePoint deadline) {
+  CO_TRY(const ReadResult read, co_await registers.read(std::move(key), false, Fence{}, deadline));
+  co_return parse_import_state(read.row.value_or(""));
+}
+
+Task<Result<std::string>> next_import_id(Registers& registers, const Topology& topology,
+                                         TimePoint deadline) {
+  for (uint64_t number = 1;; ++number) {  // one read for each import that the cluster has had
+    if (SEEDED_BUG("import-own-id"))
+      co_return hex_encode(digest(DigestKind::kMd5, topology.self().view()));
+    const std::string name = fmt::format("import {} {}", topology.layout()->cluster.hex(), number);
+    std::string id = hex_encode(digest(DigestKind::kMd5, name));
+    CO_TRY(const rows::ImportState state,
+           co_await read_import_state(registers, import_state_key(topology, id), deadline));
+    if (state.phase() != rows::ImportState::ENDED) co_return id;
+  }
 }
 
 Result<RegisterTable::Write> ImportStateTable::apply(const std::optional<std::string>& current,

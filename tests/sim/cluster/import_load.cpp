@@ -118,7 +118,9 @@ Task<bool> ImportLoad::begin() {
     if (!go_on) co_return false;
     At at = world_.pick(rng_);
     if (!at) continue;
+    strays_.aim_at_start(*at);
     const Status done = co_await at->storage().imports().start(row, import_deadline(*at));
+    strays_.spare_start();
     last_seen_ = done ? "ok" : to_string(done.error());
     world_.trace.line("import: start at n{}: {}", at->number(), last_seen_);
     if (done && !at->dead()) co_return true;

@@ -7,6 +7,7 @@ namespace covey::sim {
 namespace {
 
 constexpr std::chrono::milliseconds kStrayLateMax = std::chrono::seconds(60);
+constexpr std::chrono::milliseconds kStarterAhead = std::chrono::minutes(2);
 constexpr std::chrono::milliseconds kStrayLooksEvery{20};
 
 }  // namespace
@@ -37,6 +38,18 @@ Task<void> ImportStrays::aim(Incarnation& runner, OldName name) {
     co_await world_.loop.sleep(kStrayLooksEvery);
 }
 
+void ImportStrays::aim_at_start(Incarnation& starter) {
+  // Other faults draw the start out, and other checks would then meet the wrong clock.
+  const bool may_jump = world_.knobs.faults.empty() || world_.knobs.has(Fault::kClockJump);
+  if (left_ == 0 || !may_jump || !rng_.chance(0.3)) return;
+  starter_ = world_.nodes[starter.number()].get();
+  starter_->host.clock.jump_wall(kStarterAhead);
+}
+
+void ImportStrays::spare_start() {
+  if (starter_) std::exchange(starter_, nullptr)->host.clock.jump_wall(-kStarterAhead);
+}
+
 bool ImportStrays::is_cut_off(const NodeId& node) const {
   return std::none_of(world_.nodes.begin(), world_.nodes.end(), [&](const auto& other) {
     return other->id != node && world_.net.linked(node, other->id);
@@ -62,6 +75,12 @@ void ImportStrays::heal() {
 // lost, or arrives when another node has long taken the import over.
 std::optional<std::vector<Duration>> ImportStrays::decide(const NodeId& from,
                                                           const std::string& head) {
+  if (starter_ && from == starter_->id && head.find("imports") != std::string::npos) {
+    world_.trace.line("import: n{} is cut off, and its start is lost", machine_of(from));
+    end(), spare_start();
+    cut_off(from);
+    return std::vector<Duration>();
+  }
   if (!aim_ || head.find(aim_->name.etag) == std::string::npos) return std::nullopt;
   if (aim_->spared > 0) return --aim_->spared, std::nullopt;
   const Aim aim = *std::exchange(aim_, std::nullopt);

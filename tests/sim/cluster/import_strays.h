@@ -19,6 +19,11 @@ class ImportStrays {
 
   // The node is about to write the version, and may be struck.
   Task<void> aim(Incarnation& runner, OldName name);
+  // The node is about to start the import. It may be cut off with the only copy of the row, which
+  // its clock puts above the row of the next start.
+  void aim_at_start(Incarnation& starter);
+  // The start is over, and the node's clock is right again.
+  void spare_start();
   // No more are struck, for the old store changes no more.
   void end() { left_ = 0, aim_.reset(); }
   // The nodes that were cut off are reached again.
@@ -42,6 +47,7 @@ class ImportStrays {
   SimRng rng_;
   size_t left_;
   std::optional<Aim> aim_;
+  SimNode* starter_ = nullptr;  // its clock is ahead
   bool has_cut_ = false;
   TimePoint arrived_;
 };
