@@ -28,7 +28,7 @@ Task<HttpResponse> ImportApi::answer(std::string method, std::string verb, Json 
   else if (method == "GET" && verb == "uploads")
     done = co_await open_uploads();
   else if (method == "GET" && verb == "check")
-    done = co_await check(text_of(wish, "from"));
+    done = co_await check(text_of(wish, "from"), flag_of(wish, "all"));
   else if (method == "POST" && (verb == "survey" || verb == "start"))
     done = co_await begin(std::move(wish), verb == "start");
   else if (method == "POST" && (verb == "pause" || verb == "resume" || verb == "set"))
@@ -87,17 +87,19 @@ Task<Result<Json>> ImportApi::open_uploads() {
 }
 
 // The cursor may have any bytes, and JSON takes only text.
-Task<Result<Json>> ImportApi::check(std::string from) {
+Task<Result<Json>> ImportApi::check(std::string from, bool all) {
   std::optional<std::string> cursor = hex_decode(from);
   if (!cursor) co_return fail(ErrorCode::kInvalid, "\"from\" takes the \"next\" of the last step");
   if (from.empty()) {
     CO_TRY_STATUS(co_await find());
   }
+  const auto depth = all ? ImportCheck::Depth::kAll : ImportCheck::Depth::kSample;
   CO_TRY(const ImportCheck step,
-         co_await sources_.node.imports.check(std::move(*cursor),
+         co_await sources_.node.imports.check(std::move(*cursor), depth,
                                               sources_.clock.after(kImportCheckStepWithin)));
   Json json;
   json["compared"] = step.versions, json["bodies"] = step.bodies;
+  json["details"] = step.details, json["unsampled"] = step.unsampled;
   json["next"] = hex_encode(step.next);
   json["differences"] = Json::array();
   for (const ImportCheck::Difference& one : step.differences)

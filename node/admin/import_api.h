@@ -54,7 +54,7 @@ class ImportApi {
   Task<Result<Json>> status(bool brief);
   Task<Json> way_back();
   Task<Result<Json>> open_uploads();
-  Task<Result<Json>> check(std::string from);
+  Task<Result<Json>> check(std::string from, bool all);
   Task<Result<Json>> adjust(std::string verb, Json wish);
   Task<Result<Json>> pass_on(std::string verb, bool force);
   // Asks the other nodes first. Errors: kNotFound, kUnavailable.

@@ -37,7 +37,10 @@ Json Comparison::step(const Json& wish, int& code) {
 }
 
 void Comparison::take(const Json& wish, const Json& page) {
-  compared += number_of(page, "compared"), also += number_of(page, also_summed_);
+  compared += number_of(page, "compared");
+  for (const auto& [name, value] : page.items())
+    if (value.is_number_unsigned())
+      sums[name] = number_of(sums, name.c_str()) + value.get<uint64_t>();
   for (Json one : part_of(page, "differences")) {
     const std::string bucket = text_of(one, "bucket", text_of(wish, "bucket"));
     const std::string version = text_of(one, "version_id");

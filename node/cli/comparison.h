@@ -12,9 +12,9 @@ namespace covey {
 
 class Comparison {
  public:
-  // `target`: of the admin API. `also_summed`: a further number of each step.
-  Comparison(const CliOptions& options, std::string target, const char* also_summed)
-      : options_(options), target_(std::move(target)), also_summed_(also_summed) {}
+  // `target`: of the admin API.
+  Comparison(const CliOptions& options, std::string target)
+      : options_(options), target_(std::move(target)) {}
 
   // All steps for `wish`. Returns the exit code of the step that failed, or kExitOk.
   int compare(Json wish);
@@ -22,7 +22,8 @@ class Comparison {
   std::string conclude() const;
   int exit_code() const { return differing == 0 ? kExitOk : kExitFailed; }
 
-  uint64_t compared = 0, differing = 0, also = 0;
+  uint64_t compared = 0, differing = 0;
+  Json sums = Json::object();  // of each number that the steps have answered
   Json differences = Json::array();
 
  private:
@@ -31,7 +32,6 @@ class Comparison {
 
   const CliOptions& options_;
   const std::string target_;
-  const char* const also_summed_;
   UvLoop clock_{"covey"};
   ProgressLine progress_{clock_};
 };

@@ -15,7 +15,7 @@ struct ImportOptions : WayOptions {
   std::string owner, run, session_token_file;
   bool session_token_stdin = false;
   bool no_users = false, no_way_back = false, virtual_hosts = false;
-  bool fast = false, gentle = false, dry_run = false, wait = false;
+  bool fast = false, gentle = false, dry_run = false, wait = false, all = false;
   // folder
   std::string path, bucket, prefix;
 };

@@ -37,7 +37,9 @@ std::string risk_of_finish(const Json& state, bool force) {
   if (const uint64_t failed = number_of(state, "failed"); failed > 0)
     risk += fmt::format("\n! {} did not come: covey import status", human_count(failed, "key"));
   if (flag_of(state, "minio")) risk += fmt::format("\n! {}", kMinioHidesObjects);
-  if (force) risk += "\n! The stores are not compared. What only the old store has stays behind.";
+  risk += force ? "\n! The stores are not compared. What only the old store has stays behind."
+                : "\n! Only names, sizes and ETags are compared now. `covey import check --all` "
+                  "also compares metadata, tags, retention and legal holds.";
   if (!force || has_all_bodies(state)) return risk;
   const std::string count = flag_of(state, "counted")
                                 ? std::to_string(number_of(state, "far_versions"))
@@ -58,7 +60,9 @@ int run_import_finish(const CliOptions& options, const ImportOptions& import) {
                          "covey import status --wait waits for the bodies. --force removes the "
                          "versions whose bodies have not come.");
   return end_import(options, {"finish"}, open ? risk_of_finish(state, options.force) : "",
-                    fmt::format("The import is finished. This cluster no longer needs {}.",
+                    fmt::format("The import is finished{}. This cluster no longer uses {}.",
+                                options.force ? " without a comparison"
+                                              : " after a comparison of names, sizes and ETags",
                                 text_of(state, "address")));
 }
 

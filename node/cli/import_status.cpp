@@ -61,17 +61,22 @@ int run_import_check(const CliOptions& options, const ImportOptions& import) {
   if (code != kExitOk) return code;
   const bool before_switch = number_of(state, "opened_ms") == 0;
   const bool waits = number_of(part_of(state, "way_back"), "waiting") > 0;
-  Comparison check(options, "/v1/import/check", "bodies");
-  if (code = check.compare(Json::object()); code != kExitOk) return code;
+  Comparison check(options, "/v1/import/check");
+  if (code = check.compare({{"all", import.all}}); code != kExitOk) return code;
+  if (import.all && !check.sums.contains("unsampled"))
+    return import_failed({ErrorCode::kNotImplemented,
+                          "this node runs an older release, which has only compared a sample"},
+                         "Restart the node with this release, and check again.");
   if (options.json) {
     print_json({{"compared", check.compared},
-                {"bodies", check.also},
+                {"details", part_of(check.sums, "details")},
+                {"bodies", number_of(check.sums, "bodies")},
+                {"unsampled", part_of(check.sums, "unsampled")},
                 {"differing", check.differing},
                 {"differences", check.differences}});
     return check.exit_code();
   }
-  fmt::print("{}; the sample had {}\n", check.conclude(),
-             human_count(check.also, "body", "bodies"));
+  fmt::print("{} in what was compared:\n{}", check.conclude(), check_extent_text(check.sums));
   if (check.differing > 0 && (before_switch || waits))
     fmt::print("What applications have written just now may still be on its way: check again.\n");
   const auto is_at_risk = [](const Json& one) { return flag_of(one, "at_risk"); };

@@ -159,6 +159,28 @@ std::string survey_text(const Json& survey) {
   return text;
 }
 
+std::string check_extent_text(const Json& sums) {
+  // A node of an older release takes a sample, and tells only its bodies.
+  const bool sampled = number_of(sums, "unsampled", 1) > 0;
+  const uint64_t bodies = number_of(sums, "bodies"), details = number_of(sums, "details", bodies);
+  const auto extent = [&](uint64_t versions) {
+    return (sampled ? "a sample of " : "") + human_count(versions, "version");
+  };
+  std::string text = fmt::format(
+      "  names, sizes and ETags                     every version\n"
+      "  metadata, tags, retention and legal holds  {}\n"
+      "  up to 256 KiB of the body                  {}\n",
+      extent(details), extent(bodies));
+  if (sampled) return text + "`covey import check --all` compares every version in this way.\n";
+  if (details < number_of(sums, "compared"))
+    text +=
+        "The other versions are delete markers, were written or changed here, or are not alike in "
+        "both listings.\n";
+  if (bodies < details)
+    text += "Bodies that have not come yet, or whose metadata differs, were not read.\n";
+  return text;
+}
+
 bool has_all_bodies(const Json& import) {
   return flag_of(import, "counted") && number_of(import, "far_versions") == 0;
 }

@@ -15,6 +15,9 @@ inline constexpr const char* kMinioHidesObjects =
 // Of POST /v1/import/survey: several lines.
 std::string survey_text(const Json& survey);
 
+// What a check has compared: several lines. `sums`: of the answers to GET /v1/import/check.
+std::string check_extent_text(const Json& sums);
+
 // All below take the answer to GET /v1/import.
 
 bool has_all_bodies(const Json& import);

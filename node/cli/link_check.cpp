@@ -10,19 +10,20 @@ namespace {
 
 void print_link_check(const CliOptions& options, const std::string& link, const Comparison& check,
                       bool unfinished) {
+  const uint64_t only_there = number_of(check.sums, "only_there");
   if (options.json) {
     print_json({{"name", link},
                 {"compared", check.compared},
                 {"differing", check.differing},
-                {"only_there", check.also},
+                {"only_there", only_there},
                 {"changes_wait", unfinished},
                 {"differences", check.differences}});
     return;
   }
   fmt::print("{}: {}\n", link, check.conclude());
-  if (check.also > 0)
+  if (only_there > 0)
     fmt::print("{} more only there, which is no fault: removed versions stay on that side\n",
-               check.also);
+               only_there);
   if (check.differing > 0 && !unfinished)
     fmt::print("To send what the other side lacks: covey link resync {}\n", link);
 }
@@ -45,7 +46,7 @@ int run_link_check(const CliOptions& options, const LinkOptions& link) {
   if (unfinished)
     fmt::print(stderr, "! changes still wait, and will show as differences: {}\n",
                link_text(state));
-  Comparison check(options, "/v1/links/check", "only_there");
+  Comparison check(options, "/v1/links/check");
   for (const std::string& bucket : buckets)
     if (code = check.compare({{"name", link.name}, {"bucket", bucket}}); code != kExitOk)
       return code;

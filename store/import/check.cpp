@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 
 #include "store/import/key_pairs.h"
 #include "store/import/term.h"
@@ -14,12 +15,15 @@ namespace {
 
 constexpr size_t kCheckKeysAtOnce = 16, kSamplesPerPage = 16;
 constexpr uint64_t kSampleBytes = 256 * kKiB;
+// A step of Depth::kAll begins no more comparisons after this, since a page can take hours.
+constexpr Duration kDetailsOfStepWithin = std::chrono::seconds(10);
 // What differs may be on its way, in either direction.
 constexpr int kCheckLooksMax = 4;
 constexpr Duration kLookAgainAfter = std::chrono::seconds(1);
 // Primes below kOldPageEntries, so that the pages of the three listings end at different keys.
 constexpr size_t kCheckPageEntries = 887, kCrossCheckPageEntries = 769;
 
+using Depth = ImportCheck::Depth;
 using Risk = ImportCheck::Risk;
 using Differences = std::vector<ImportCheck::Difference>;
 
@@ -34,6 +38,9 @@ struct CheckCursor {
   uint64_t sent_back = 0;  // keys whose current version there was written by the way back
   // Current objects of the old store that are not here, by kListing and by kOtherListing.
   uint64_t missing = 0, missing_in_other = 0;
+  // Depth::kAll has compared the details on this page up to this version. Empty: of none.
+  std::string details_key;
+  uint64_t details_order = 0;
 
   std::string text() const {
     std::string bytes;
@@ -41,6 +48,7 @@ struct CheckCursor {
     w.bytes(bucket), w.u8(stage), w.u8(versions ? 1 : 0), w.bytes(page);
     for (const uint64_t number : {found.keys, found.objects, sent_back, missing, missing_in_other})
       w.varint(number);
+    w.bytes(details_key), w.varint(details_order);
     return bytes;
   }
   static Result<CheckCursor> parse(std::string_view text) {
@@ -51,6 +59,7 @@ struct CheckCursor {
     for (uint64_t* number :
          {&at.found.keys, &at.found.objects, &at.sent_back, &at.missing, &at.missing_in_other})
       *number = r.varint();
+    at.details_key = r.bytes(), at.details_order = r.varint();
     if (!r.done() || at.stage > kOtherListing)
       return fail(ErrorCode::kInvalid, "this is no cursor of a check");
     return at;
@@ -81,6 +90,25 @@ bool lists_the_same(const KeyPair& pair, bool with_details) {
                       return a.id == imported_id(b) &&
                              (!with_details || a.imported.starts_with(listing_hash(b)));
                     });
+}
+
+// The versions with a body that both sides list alike, by key and order.
+std::vector<const ListedVersion*> common_objects(const std::vector<KeyPair>& pairs,
+                                                 bool with_details) {
+  std::vector<const ListedVersion*> common;
+  for (const KeyPair& pair : pairs) {
+    std::map<VersionId, const OldVersion*> theirs;
+    for (const OldVersion& there : pair.there.versions) theirs[imported_id(there)] = &there;
+    for (const ListedVersion& here : pair.here) {
+      const auto there = theirs.find(here.id);
+      if (here.deletion || there == theirs.end()) continue;
+      if (!with_details || here.imported.starts_with(listing_hash(*there->second)))
+        common.push_back(&here);
+    }
+  }
+  std::ranges::sort(common, {},
+                    [](const ListedVersion* one) { return std::tie(one->object.key, one->order); });
+  return common;
 }
 
 bool is_same_object(const OldVersion& a, const OldVersion& b) {
@@ -148,10 +176,17 @@ class PageCheck {
             ImportCheck& result)
       : import_(import), bucket_(bucket), at_(at), result_(result) {}
 
-  // A page of the listing that shows all that the bucket has.
-  Task<Status> compare(std::vector<KeyPair> pairs) {
+  // A page of the listing that shows all that the bucket has. False: the next step has to go on
+  // with the same page.
+  Task<Result<bool>> compare(std::vector<KeyPair> pairs) {
+    std::vector<const ListedVersion*> common = common_objects(pairs, !has_opened(import_));
+    if (import_.depth == Depth::kAll) {
+      CO_TRY(const bool whole, co_await compare_rest(common));
+      if (!whole) co_return false;
+    } else {
+      CO_TRY_STATUS(co_await compare_sample(std::move(common)));
+    }
     std::vector<Suspect> suspects;
-    std::vector<const ListedVersion*> samples;
     for (const KeyPair& pair : pairs) {
       const auto imported = static_cast<size_t>(
           std::ranges::count_if(pair.here, [](const auto& one) { return !one.imported.empty(); }));
@@ -164,22 +199,14 @@ class PageCheck {
         Suspect& suspect = suspects.emplace_back();
         suspect.key = pair.there.key, suspect.counted = is_known_there(pair);
         suspect.lacks_current = lacks_current(pair);
-      } else if (import_.samples) {
-        for (const ListedVersion& version : pair.here)
-          if (!version.deletion) samples.push_back(&version);
       }
     }
-    const size_t count = std::min(samples.size(), kSamplesPerPage);
-    for (size_t i = 0; i < count; ++i)
-      std::swap(samples[i], samples[i + import_.runtime.rng.below(samples.size() - i)]);
-    auto sample = [&](size_t i) { return compare_sample(*samples[i]); };
-    CO_TRY_STATUS(co_await for_each_at_once(import_.runtime.loop, count, kCheckKeysAtOnce, sample));
     CO_TRY_STATUS(co_await judge_all(suspects));
     for (Suspect& suspect : suspects) {
       at_.missing += suspect.lacks_current && has_risk(suspect.found);
       for (ImportCheck::Difference& one : suspect.found) add(std::move(one));
     }
-    co_return Status();
+    co_return true;
   }
 
   // A page of the other call: current objects of a bucket with versions, and the other way round.
@@ -325,9 +352,40 @@ class PageCheck {
     co_return *ours == theirs ? "" : differs;
   }
 
-  Task<Status> compare_sample(const ListedVersion& version) {
+  Task<Status> compare_sample(std::vector<const ListedVersion*> versions) {
+    const size_t count =
+        import_.depth == Depth::kSample ? std::min(versions.size(), kSamplesPerPage) : 0;
+    for (size_t i = 0; i < count; ++i)
+      std::swap(versions[i], versions[i + import_.runtime.rng.below(versions.size() - i)]);
+    result_.unsampled += versions.size() - count;
+    auto one = [&](size_t i) { return compare_details(*versions[i]); };
+    co_return co_await for_each_at_once(import_.runtime.loop, count, kCheckKeysAtOnce, one);
+  }
+
+  // The details of the versions behind the cursor. False: the step's time has ended before.
+  Task<Result<bool>> compare_rest(std::span<const ListedVersion* const> versions) {
+    const auto is_done = [this](const ListedVersion* one) {
+      return std::tie(one->object.key, one->order) <= std::tie(at_.details_key, at_.details_order);
+    };
+    versions = {std::ranges::partition_point(versions, is_done), versions.end()};
+    const TimePoint end = import_.runtime.clock.after(kDetailsOfStepWithin);
+    while (!versions.empty()) {
+      if (import_.runtime.clock.now() >= end) co_return false;
+      const size_t count = std::min(versions.size(), kCheckKeysAtOnce);
+      auto one = [&](size_t i) { return compare_details(*versions[i]); };
+      CO_TRY_STATUS(co_await for_each_at_once(import_.runtime.loop, count, count, one));
+      at_.details_key = versions[count - 1]->object.key;
+      at_.details_order = versions[count - 1]->order;
+      versions = versions.subspan(count);
+    }
+    at_.details_key.clear(), at_.details_order = 0;
+    co_return true;
+  }
+
+  Task<Status> compare_details(const ListedVersion& version) {
     const std::string& key = version.object.key;
     std::string what;
+    bool described = false;
     for (int look = 0; look < kCheckLooksMax; ++look) {
       if (look > 0) co_await import_.runtime.clock.sleep(kLookAgainAfter);
       CO_TRY(const VersionOrGrave now,
@@ -341,11 +399,13 @@ class PageCheck {
       if (!there) continue;
       // Clients may have changed its tags or locks here. The way back brings only some of that.
       const bool changed_here = !now.version->imported().ends_with(details_hash(*now.version));
+      described = !changed_here;
       if (!changed_here && !now.version->imported().ends_with(details_hash(there->row))) continue;
       CO_TRY(what, co_await compare_bytes(version, name, "the bytes differ"));
       if (!version.far) ++result_.bodies;
       break;
     }
+    result_.details += described;
     if (!what.empty()) add({{}, key, version.version_id, std::move(what)});
     co_return Status();
   }
@@ -417,7 +477,8 @@ Task<Result<bool>> check_page(const CheckedImport& import, BucketRef here, Check
   PageCheck check(import, bucket, at, result);
   if (at.stage == CheckCursor::kListing) {
     CO_TRY(PairedPage page, co_await pair_page(bucket, at.page));
-    CO_TRY_STATUS(co_await check.compare(std::move(page.pairs)));
+    CO_TRY(const bool whole, co_await check.compare(std::move(page.pairs)));
+    if (!whole) co_return true;
     at.page = std::move(page.next);
     if (at.page.empty()) at.stage = CheckCursor::kOtherListing;
     co_return true;

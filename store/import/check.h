@@ -23,7 +23,7 @@ struct CheckedImport {
   OldStore& old;
   ImportStatus status;
   Links* links = nullptr;  // which have the way back; null: nothing was sent back
-  bool samples = true;     // bytes, metadata, tags and locks of some versions are compared
+  ImportCheck::Depth depth = ImportCheck::Depth::kSample;
 };
 // As Imports::check.
 Task<Result<ImportCheck>> check_import(const CheckedImport& import, std::string cursor);

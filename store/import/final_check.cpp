@@ -8,7 +8,7 @@ namespace covey {
 // trace. But then the old store does not change either. So versions that are missing here were
 // deleted by clients if it has no more versions than the import has brought.
 Task<Status> FinalCheck::step(CheckedImport import) {
-  import.samples = false;
+  import.depth = ImportCheck::Depth::kListings;
   CO_TRY(ImportCheck page, co_await check_import(import, cursor_));
   const rows::ImportState& state = import.status.state;
   old_versions_ += page.old_versions;

@@ -1,5 +1,6 @@
 // FinalCheck: the check that `finish` makes before the old store is forgotten. It asks only whether
-// all data of the old store is here, and reads no bodies.
+// every version of the old store is here, by the listings: it compares no metadata, tags, locks or
+// bytes.
 #pragma once
 
 #include <cstdint>

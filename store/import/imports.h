@@ -21,6 +21,8 @@ struct ImportStatus {
 
 // One step of a comparison of both stores.
 struct ImportCheck {
+  // Of which versions the details are compared: metadata, tags, locks and a range of the bytes.
+  enum class Depth : uint8_t { kListings, kSample, kAll };
   // What would be lost with the old store.
   enum class Risk : uint8_t {
     kNone,     // only the old store lacks something
@@ -36,7 +38,9 @@ struct ImportCheck {
   std::vector<Difference> differences;
   uint64_t versions = 0;      // that were compared in this step
   uint64_t old_versions = 0;  // of those: the old store has them, or had them at the switch
-  uint64_t bodies = 0;        // of which bytes, metadata, tags and locks were compared as well
+  uint64_t details = 0;       // versions whose metadata, tags and locks were compared
+  uint64_t bodies = 0;        // versions of which a range of the bytes was compared
+  uint64_t unsampled = 0;     // versions whose details only Depth::kAll compares
   std::string next;           // the cursor of the next step; empty: this was the last
 };
 
@@ -78,8 +82,9 @@ class Imports {
   virtual Task<Result<uint64_t>> wish(rows::ImportRow::Wish wish, bool force,
                                       TimePoint deadline) = 0;
   virtual Task<Result<ImportStatus>> status(TimePoint deadline) = 0;
-  // `cursor`: ImportCheck::next; empty at first. A step takes a few seconds.
-  virtual Task<Result<ImportCheck>> check(std::string cursor, TimePoint deadline) = 0;
+  // `cursor`: ImportCheck::next; empty at first. A step takes some seconds.
+  virtual Task<Result<ImportCheck>> check(std::string cursor, ImportCheck::Depth depth,
+                                          TimePoint deadline) = 0;
 
   // For a client's request to a bucket that is `closed`: its newest state, once that is open.
   // During a switch it waits for that. Errors: kUnavailable (it stays closed), kNoSuchBucket.

@@ -200,11 +200,12 @@ Task<Result<uint64_t>> ImportService::wish(rows::ImportRow::Wish wish, bool forc
   co_return attempt;
 }
 
-Task<Result<ImportCheck>> ImportService::check(std::string cursor, TimePoint deadline) {
+Task<Result<ImportCheck>> ImportService::check(std::string cursor, ImportCheck::Depth depth,
+                                               TimePoint deadline) {
   CO_TRY(ImportStatus now, co_await status(deadline));
   const std::shared_ptr<OldStore> old = shared_old_store();
   if (!old) co_return fail(ErrorCode::kUnavailable, "this node stops");
-  const CheckedImport import{deps_.runtime, deps_.store, *old, std::move(now), &deps_.links};
+  const CheckedImport import{deps_.runtime, deps_.store, *old, std::move(now), &deps_.links, depth};
   Result<ImportCheck> result = co_await check_import(import, std::move(cursor));
   co_await deps_.runtime.loop.yield();
   co_return result;

@@ -49,7 +49,8 @@ class ImportService final : public Imports {
   Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) override;
   Task<Result<uint64_t>> wish(rows::ImportRow::Wish wish, bool force, TimePoint deadline) override;
   Task<Result<ImportStatus>> status(TimePoint deadline) override;
-  Task<Result<ImportCheck>> check(std::string cursor, TimePoint deadline) override;
+  Task<Result<ImportCheck>> check(std::string cursor, ImportCheck::Depth depth,
+                                  TimePoint deadline) override;
   Task<Result<BucketRef>> wait_until_open(BucketRef bucket) override;
 
  private:

@@ -66,6 +66,32 @@ def test_finish_tells_what_clients_have_deleted_from_what_never_came(single, min
     assert keys_here(single, minio, bucket) == ["kept"]
 
 
+def test_check_says_what_was_a_sample_and_all_finds_each_difference(single, minio):
+    bucket, keys = minio.bucket(lock=True), [f"k{n:02}" for n in range(50)]
+    put(minio.s3, bucket, *keys)
+    minio.s3.delete_object(Bucket=bucket, Key="k49")
+    single.begin(minio, "--fast", "--no-way-back")
+    single.switch()
+    single.wait_for_bodies()
+    said = single.imports("check")
+    assert re.search(r"legal holds +a sample of 16 versions\n.*body +a sample of 16 versions\n`covey import check --all`", said), said
+    sample = json.loads(single.imports("check", "--json"))
+    assert [sample[name] for name in ("compared", "details", "bodies", "unsampled")] == [51, 16, 16, 34]
+    said = single.imports("check", "--all")
+    assert re.search(r"legal holds +50 versions\n", said) and "sample" not in said and "delete markers" in said, said
+
+    # Tags that a client has changed here are no difference, and do not count as compared.
+    single.s3_of(minio.key).put_object_tagging(Bucket=bucket, Key="k00", Tagging={"TagSet": [{"Key": "set", "Value": "here"}]})
+    minio.s3.put_object_tagging(Bucket=bucket, Key="k11", Tagging={"TagSet": [{"Key": "set", "Value": "there"}]})
+    minio.s3.put_object_legal_hold(Bucket=bucket, Key="k22", LegalHold={"Status": "ON"})
+    minio.s3.put_object_retention(Bucket=bucket, Key="k33", Retention={"Mode": "GOVERNANCE", "RetainUntilDate": "2090-01-01T00:00:00Z"})
+    done = single.try_import("check", "--all", "--json")
+    found = json.loads(done.stdout)
+    assert (done.returncode, found["details"], found["unsampled"]) == (1, 49, 0)
+    assert sorted(one["key"] for one in found["differences"]) == ["k11", "k22", "k33"]
+    assert "after a comparison of names, sizes and ETags" in single.imports("finish", "--yes")
+
+
 @pytest.mark.long
 def test_without_the_old_store_only_force_finishes(single, minio):
     bucket = minio.bucket()
@@ -75,7 +101,7 @@ def test_without_the_old_store_only_force_finishes(single, minio):
     single.wait_for_bodies()
     minio.kill()
     assert "With --force nothing is compared" in single.refusal_of("finish", "--yes")
-    single.imports("finish", "--yes", "--force")
+    assert "finished without a comparison" in single.imports("finish", "--yes", "--force")
     assert keys_here(single, minio, bucket) == ["k"]
 
 

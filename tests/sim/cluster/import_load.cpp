@@ -284,11 +284,12 @@ Task<void> ImportLoad::operate() {
 Task<void> ImportLoad::compare() {
   const bool hides = line_.evidence() != Evidence::kNone;
   bool found = false;
+  const auto depth = world_.seed % 2 == 0 ? ImportCheck::Depth::kAll : ImportCheck::Depth::kSample;
   std::string cursor;
   do {
     At at = world_.pick(rng_);
     if (!at) co_return;
-    auto step = co_await at->storage().imports().check(cursor, at->clock().after(1min));
+    auto step = co_await at->storage().imports().check(cursor, depth, at->clock().after(1min));
     world_.trace.line("import: check at n{}: {}", at->number(),
                       step ? "ok" : to_string(step.error()));
     if (!step || at->dead()) co_return;

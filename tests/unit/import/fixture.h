@@ -181,16 +181,21 @@ struct ImportFixture : ObjectsFixture {
     return static_cast<size_t>(
         std::count_if(all.begin(), all.end(), [](const auto& one) { return one.far; }));
   }
-  std::vector<std::string> differences(rows::ImportState::Phase phase) {
-    CheckedImport checked{host.runtime(), *store, *old, {import, {}}};
+  std::vector<ImportCheck> check_steps(rows::ImportState::Phase phase, ImportCheck::Depth depth) {
+    CheckedImport checked{host.runtime(), *store, *old, {import, {}}, nullptr, depth};
     checked.status.state.set_phase(phase);
-    std::vector<std::string> all;
-    std::string cursor;
+    std::vector<ImportCheck> steps;
     do {
-      const ImportCheck step = loop.run(check_import(checked, cursor)).value();
+      const std::string cursor = steps.empty() ? "" : steps.back().next;
+      steps.push_back(loop.run(check_import(checked, cursor)).value());
+    } while (!steps.back().next.empty());
+    return steps;
+  }
+  std::vector<std::string> differences(rows::ImportState::Phase phase,
+                                       ImportCheck::Depth depth = ImportCheck::Depth::kSample) {
+    std::vector<std::string> all;
+    for (const ImportCheck& step : check_steps(phase, depth))
       for (const auto& one : step.differences) all.push_back(one.key + ": " + one.what);
-      cursor = step.next;
-    } while (!cursor.empty());
     return all;
   }
   // What `finish` would say after the switch.
