@@ -4,6 +4,7 @@
 
 #include "base/core/ids.h"
 #include "base/os/encrypted_folder.h"
+#include "base/os/saved_text.h"
 #include "node/identity/private_file.h"
 #include "store/crypt/cluster_sealer.h"
 
@@ -45,7 +46,7 @@ Status check_plain(const Config& config) {
 
 Result<ClusterSealer::Opened> read_key(const Config& config, const SecretRing& secrets) {
   TRY(std::string text, read_private(key_file(config)));
-  while (!text.empty() && text.back() == '\n') text.pop_back();
+  text = std::string(trim_blanks(decode_saved_text(text)));
   auto opened = sealer_of(secrets).open(hex_decode(text).value_or(""), kName);
   if (opened && opened->plain.size() == kFolderKeyBytes) return std::move(*opened);
   return fail(

@@ -3,15 +3,17 @@
 #include <fmt/format.h>
 #include <httplib.h>
 
-#include <fstream>
 #include <memory>
 
+#include "base/os/saved_text.h"
+#include "s3gw/http/tls.h"
 #include "s3gw/iam/oidc.h"
 
 namespace covey {
 namespace {
 
 constexpr size_t kThreads = 2;
+constexpr size_t kSecretFileBytesMax = 64 << 10;
 constexpr time_t kStepWithinS = 3;  // connecting, and each wait for more
 
 std::string_view words_for(httplib::Error error) {
@@ -27,19 +29,28 @@ std::string_view words_for(httplib::Error error) {
 }
 
 Result<std::string> first_line(const std::string& path) {
-  std::ifstream in(path);
-  std::string line;
-  if (!std::getline(in, line) || line.empty())
-    return fail(ErrorCode::kInvalid, path + " cannot be read, or is empty");
-  if (line.back() == '\r') line.pop_back();
-  return line;
+  const std::string text = read_saved_text(path, kSecretFileBytesMax).value_or("");
+  const std::string_view rest = trim_blanks(text);
+  if (rest.empty()) return fail(ErrorCode::kInvalid, path + " cannot be read, or is empty");
+  return std::string(trim_blanks(rest.substr(0, rest.find('\n'))));
+}
+
+bool use_certificate(SSL_CTX* context, const WebQuestion& question) {
+  const auto pair = TlsContext::load(question.certificate, question.key);
+  if (!pair) return false;
+  SSL_CTX* loaded = (*pair)->get();
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(loaded, &chain);
+  return SSL_CTX_use_cert_and_key(context, SSL_CTX_get0_certificate(loaded),
+                                  SSL_CTX_get0_privatekey(loaded), chain, 1) == 1;
 }
 
 // What there is to connect with. Certificates are read anew each time: they are renewed.
 Result<std::shared_ptr<httplib::Client>> client_for(const WebQuestion& question, size_t path_at) {
-  auto client = std::make_shared<httplib::Client>(question.url.substr(0, path_at),
-                                                  question.certificate, question.key);
-  if (!client->is_valid())
+  auto client = std::make_shared<httplib::Client>(question.url.substr(0, path_at));
+  SSL_CTX* tls = client->is_valid() ? client->ssl_context() : nullptr;
+  const bool identifies = tls && !question.certificate.empty() && !question.key.empty();
+  if (!client->is_valid() || (identifies && !use_certificate(tls, question)))
     return fail(ErrorCode::kInvalid,
                 question.certificate + " and " + question.key + " cannot be read, or do not match");
   client->set_connection_timeout(kStepWithinS);

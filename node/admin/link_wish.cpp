@@ -98,7 +98,9 @@ Status change_way(rows::LinkRow& link, const Json& wish, const WayWords& words) 
                            secret.size() <= kLinkWordBytesMax &&
                            std::ranges::none_of(secret, is_control);
   if (!is_link_word(secret) && !is_password)
-    return bad_link("the secret key is missing, or is more than one word: give only the secret");
+    return bad_link(secret.empty() ? "the secret key is missing"
+                                   : "the secret key is too long, or has a space or a character "
+                                     "that such a key cannot have: give only the secret");
   if (!fits_scope(link.region())) return bad_link("--region takes a name such as eu-central-1");
 
   link.set_ca(text_of(wish, "ca", link.ca()));

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <fstream>
 #include <iterator>
 
+#include "base/os/saved_text.h"
 #include "node/cli/cloud_config.h"
 #include "node/cli/commands.h"
 #include "node/config/config.h"
@@ -12,6 +12,7 @@
 namespace covey {
 namespace {
 
+constexpr size_t kCardFileBytesMax = 1 << 20;
 constexpr const char* kOwnSources = "/etc/apt/sources.list.d/covey.sources";
 
 int refused(const std::string& message) {
@@ -20,9 +21,9 @@ int refused(const std::string& message) {
 }
 
 bool read_text(const std::string& path, std::string& out) {
-  std::ifstream in(path);
-  out.assign(std::istreambuf_iterator<char>(in), {});
-  return in.good() || in.eof();
+  const Result<std::string> text = read_saved_text(path, kCardFileBytesMax);
+  out = text.value_or("");
+  return text.has_value();
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 
 #include <cstdlib>
 
+#include "base/os/saved_text.h"
+#include "node/cli/client.h"
 #include "node/cli/import_commands.h"
 #include "node/cli/import_text.h"
 #include "node/cli/secret_input.h"
@@ -21,7 +23,7 @@ Status put_old_store(Json& wish, const ImportOptions& import) {
   if (import.session_token_stdin && !import.session_token_file.empty())
     return fail(ErrorCode::kInvalid,
                 "give --session-token-file or --session-token-stdin, not both");
-  TRY_STATUS(put_way(wish, import));
+  TRY_STATUS(put_way(wish, import, Blanks::kKept));
   Json& secrets = wish["secrets"];
   if (!import.session_token_file.empty()) {
     TRY(secrets["session_token"], secret_file("--session-token-file", import.session_token_file));
@@ -33,6 +35,22 @@ Status put_old_store(Json& wish, const ImportOptions& import) {
   return {};
 }
 
+// Blanks around the secret are mostly a slip, but they may be a part of a password. So the old
+// store decides: the node tries a secret there before it takes `wish`.
+void drop_refused_blanks(const CliOptions& options, const std::string& target, Json& wish) {
+  const std::string given = text_of(part_of(wish, "secrets"), "secret_key");
+  const auto config = load_config(find_config(options.config));
+  if (trim_blanks(given) == given || !config) return;
+  const auto ask = [&] {
+    return ask_admin(*config, "POST", target, wish, options.answer_within_s).value_or(AdminReply());
+  };
+  if (ask().status == 200) return;
+  wish["secrets"]["secret_key"] = trim_blanks(given);
+  // The first try may have failed for another reason, which the operator has to see.
+  if (text_of(ask().json, "message").find("SignatureDoesNotMatch") != std::string::npos)
+    wish["secrets"]["secret_key"] = given;
+}
+
 int start_import(const CliOptions& options, const ImportOptions& import, bool minio) {
   Json wish{{"minio", minio},
             {"users", minio && !import.no_users},
@@ -42,6 +60,7 @@ int start_import(const CliOptions& options, const ImportOptions& import, bool mi
             {"fast", import.fast},
             {"virtual_hosts", import.virtual_hosts}};
   if (const Status put = put_old_store(wish, import); !put) return usage_error(put.error().message);
+  drop_refused_blanks(options, "/v1/import/survey", wish);
   int code = kExitOk;
   Json survey = request(options, "POST", "/v1/import/survey", wish, code);
   if (code != kExitOk) return code;
@@ -100,6 +119,7 @@ int run_import_set(const CliOptions& options, const ImportOptions& import) {
   if (!put) return usage_error(put.error().message);
   if (wish.size() == 1 && part_of(wish, "secrets").empty())
     return usage_error("say what to change; covey import set --help lists it");
+  drop_refused_blanks(options, "/v1/import/set", wish);
   return adjust_import(options, "set", wish);
 }
 

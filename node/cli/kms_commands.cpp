@@ -2,9 +2,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <iostream>
-
 #include "node/cli/commands.h"
+#include "node/cli/secret_input.h"
 #include "node/config/config.h"
 
 namespace covey {
@@ -62,16 +61,9 @@ int run_kms_create(const CliOptions& options) {
 }
 
 int run_kms_import(const CliOptions& options) {
-  std::string key;
-  if (::isatty(0)) fmt::print(stderr, "key, 32 bytes in base64: ");
-  std::getline(std::cin, key);
-  while (!key.empty() && (key.back() == '\r' || key.back() == ' ')) key.pop_back();
-  if (key.empty()) {
-    fmt::print(stderr,
-               "covey: the key is missing on standard input: openssl rand -base64 32 makes one\n");
-    return kExitUsage;
-  }
-  return change_key(options, "create", Json{{"secret", key}}, "imported");
+  const Result<std::string> key = secret_from_stdin("key");
+  if (!key) return usage_error(key.error().message + ": openssl rand -base64 32 makes one");
+  return change_key(options, "create", Json{{"secret", *key}}, "imported");
 }
 
 int run_kms_list(const CliOptions& options) {

@@ -6,6 +6,7 @@
 #include <iostream>
 #include <iterator>
 
+#include "base/os/saved_text.h"
 #include "node/cli/commands.h"
 #include "store/objects/users/user_policies.h"
 
@@ -27,11 +28,11 @@ std::optional<std::string> read_document(const CliOptions& options) {
   if (options.file.empty() && !ready_made_policy(options.policy).empty()) return std::string();
   if (options.file.empty()) {
     if (::isatty(0)) fmt::print(stderr, "type the policy, then Ctrl-D:\n");
-    return std::string(std::istreambuf_iterator<char>(std::cin), {});
+    return decode_saved_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
   }
   std::ifstream file(options.file, std::ios::binary);
   std::string document(std::istreambuf_iterator<char>(file), {});
-  if (file.good() || file.eof()) return document;
+  if (file.good() || file.eof()) return decode_saved_text(document);
   fmt::print(stderr, "covey: cannot read {}\n", options.file);
   return std::nullopt;
 }

@@ -1,11 +1,9 @@
 // The commands of key, bucket and user, except those in size_commands.cpp.
 #include <fmt/format.h>
 #include <termios.h>
-#include <unistd.h>
-
-#include <iostream>
 
 #include "node/cli/commands.h"
+#include "node/cli/secret_input.h"
 
 namespace covey {
 
@@ -51,14 +49,10 @@ int run_key_create(const CliOptions& options) {
 }
 
 int run_key_import(const CliOptions& options) {
-  std::string secret;
-  if (!options.secret_on_stdin && ::isatty(0)) fmt::print(stderr, "secret key: ");
-  std::getline(std::cin, secret);
-  while (!secret.empty() && (secret.back() == '\r' || secret.back() == ' ')) secret.pop_back();
-  if (secret.empty()) {
-    fmt::print(stderr, "covey: the secret key is missing on standard input\n");
-    return kExitUsage;
-  }
+  const Result<std::string> given = secret_from_stdin("secret key", Blanks::kKept);
+  if (!given) return usage_error(given.error().message);
+  const std::string secret = given->substr(0, given->find_last_not_of(" \r") + 1);
+  warn_of_blanks("secret key", secret);
   int code = kExitOk;
   Json body;
   body["name"] = options.name;

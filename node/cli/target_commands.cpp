@@ -48,7 +48,9 @@ Result<Json> target_wish(const EventOptions& event) {
     TRY(secrets["signing_key"], secret_file("--signing-key-file", event.signing_key_file));
   }
   if (event.password_on_stdin) {
-    TRY(secrets["password"], secret_from_stdin("password"));
+    TRY(const std::string password, secret_from_stdin("password", Blanks::kKept));
+    warn_of_blanks("password", password);
+    secrets["password"] = password;
   }
   wish["secrets"] = std::move(secrets);
   return wish;

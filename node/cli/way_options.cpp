@@ -31,7 +31,7 @@ Status put_pace(Json& wish, const WayOptions& way) {
   return {};
 }
 
-Status put_way(Json& wish, const WayOptions& way) {
+Status put_way(Json& wish, const WayOptions& way, Blanks blanks) {
   TRY_STATUS(put_pace(wish, way));
   if (!way.key.empty()) wish["key"] = way.key;
   if (!way.region.empty()) wish["region"] = way.region;
@@ -43,9 +43,9 @@ Status put_way(Json& wish, const WayOptions& way) {
   Json secrets = Json::object();
   if (!way.address.empty()) secrets["address"] = way.address;
   if (!way.secret_file.empty()) {
-    TRY(secrets["secret_key"], secret_file("--secret-file", way.secret_file));
+    TRY(secrets["secret_key"], secret_file("--secret-file", way.secret_file, blanks));
   } else if (!way.key.empty()) {
-    TRY(secrets["secret_key"], secret_from_stdin("secret key"));
+    TRY(secrets["secret_key"], secret_from_stdin("secret key", blanks));
   }
   wish["secrets"] = std::move(secrets);
   return {};

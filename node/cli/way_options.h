@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/admin/json.h"
+#include "node/cli/secret_input.h"
 
 namespace covey {
 
@@ -14,7 +15,7 @@ struct WayOptions {
 // Both add to a request what is given, so that the node keeps the rest. Errors: kInvalid.
 Status put_pace(Json& wish, const WayOptions& way);
 // The pace too. With a key and no file it reads the secret from standard input.
-Status put_way(Json& wish, const WayOptions& way);
+Status put_way(Json& wish, const WayOptions& way, Blanks blanks = Blanks::kDropped);
 // For an option and its opposite.
 Status put_switch(Json& wish, const char* field, bool on, bool off, std::string_view options);
 

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/core/check.h"
+#include "base/os/saved_text.h"
 #include "node/identity/identity.h"
 #include "node/identity/private_file.h"
 #include "node/identity/sealed_identity.h"
@@ -106,12 +107,6 @@ Status replace_private(const std::string& path, const std::string& text) {
 
 namespace {
 
-std::string_view trimmed(std::string_view text) {
-  size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
 template <size_t N>
 std::string_view as_text(const std::array<uint8_t, N>& bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), N};
@@ -132,7 +127,7 @@ Result<NodeIdentity> identity_from_seed(const std::array<uint8_t, 32>& seed) {
 std::string ClusterSecret::hex() const { return hex_encode(as_text(bytes)); }
 
 std::optional<ClusterSecret> ClusterSecret::parse(std::string_view text) {
-  auto raw = hex_decode(trimmed(text));
+  auto raw = hex_decode(trim_blanks(text));
   if (!raw || raw->size() != 32) return std::nullopt;
   ClusterSecret secret;
   std::memcpy(secret.bytes.data(), raw->data(), 32);
@@ -169,7 +164,7 @@ Result<NodeIdentity> load_or_create_identity(const std::string& path) {
     return fresh;
   }
   if (!text) return tl::unexpected<Error>(text.error());
-  auto seed = ClusterSecret::parse(*text);
+  auto seed = ClusterSecret::parse(decode_saved_text(*text));
   if (!seed)
     return fail(ErrorCode::kInvalid,
                 path +

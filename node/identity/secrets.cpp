@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/check.h"
+#include "base/os/saved_text.h"
 #include "node/identity/private_file.h"
 #include "node/identity/sealed_secrets.h"
 
@@ -47,6 +48,11 @@ std::string format(const SecretRing& ring) {
   if (ring.settled()) return text;
   text += (ring.phase == SecretRing::Phase::kStaged ? "next " : "previous ") + ring.other.hex();
   return text + (ring.forced ? "\nforced\n" : "\n");
+}
+
+// People put this file back from their backups.
+std::string secrets_text(std::string_view bytes) {
+  return std::string(trim_blanks(decode_saved_text(bytes)));
 }
 
 std::string no_secret(const std::string& file) {
@@ -102,7 +108,7 @@ Result<SecretRing> load_secrets(const SecretPlace& place) {
   auto read = read_private(place.file);
   if (read.is(ErrorCode::kNotFound)) return fail(ErrorCode::kNotFound, no_secret(place.file));
   TRY(std::string text, std::move(read));
-  TRY(text, open_secrets(place, std::move(text)));
+  TRY(text, open_secrets(place, secrets_text(text)));
   auto ring = parse(text);
   if (!ring)
     return fail(ErrorCode::kInvalid,
@@ -125,7 +131,7 @@ Status replace_secrets(const SecretPlace& place, const SecretRing& ring) {
 Result<bool> seal_if_plain(const SecretPlace& place) {
   if (place.key_from.empty()) return false;
   TRY(std::string text, read_private(place.file));
-  if (is_sealed(text)) return false;
+  if (is_sealed(secrets_text(text))) return false;
   TRY(SecretRing ring, load_secrets(place));
   TRY_STATUS(replace_secrets(place, ring));
   return true;

@@ -2,20 +2,63 @@
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509.h>
 
 #include <ctime>
 
 #include "base/core/check.h"
+#include "base/os/saved_text.h"
 
 namespace covey {
 namespace {
+
+constexpr size_t kPemFileBytesMax = 1 << 20;
 
 std::string openssl_error() {
   char text[256];
   ERR_error_string_n(ERR_get_error(), text, sizeof text);
   ERR_clear_error();
   return text;
+}
+
+using Pem = std::unique_ptr<BIO, int (*)(BIO*)>;
+
+// OpenSSL's own functions for files take no UTF-16, and no blank before the first line.
+Result<Pem> open_pem(const std::string& path) {
+  TRY(const std::string file, read_saved_text(path, kPemFileBytesMax));
+  const std::string_view text = trim_blanks(file);
+  Pem pem(BIO_new(BIO_s_mem()), BIO_free);
+  CHECK(pem != nullptr);
+  BIO_write(pem.get(), text.data(), static_cast<int>(text.size()));
+  BIO_set_mem_eof_return(pem.get(), 0);
+  return pem;
+}
+
+Status use_chain(SSL_CTX* context, const std::string& path) {
+  using Certificate = std::unique_ptr<X509, void (*)(X509*)>;
+  TRY(const Pem pem, open_pem(path));
+  ERR_clear_error();
+  Certificate next(PEM_read_bio_X509_AUX(pem.get(), nullptr, nullptr, nullptr), X509_free);
+  bool good = next && SSL_CTX_use_certificate(context, next.get()) == 1;
+  while (good) {
+    next.reset(PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr));
+    if (!next && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE) break;  // the end
+    good = next && SSL_CTX_add1_chain_cert(context, next.get()) == 1;
+  }
+  if (!good) return fail(ErrorCode::kInvalid, openssl_error());
+  ERR_clear_error();
+  return {};
+}
+
+Status use_key(SSL_CTX* context, const std::string& path) {
+  TRY(const Pem pem, open_pem(path));
+  const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(
+      PEM_read_bio_PrivateKey(pem.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  if (key && SSL_CTX_use_PrivateKey(context, key.get()) == 1 &&
+      SSL_CTX_check_private_key(context) == 1)
+    return {};
+  return fail(ErrorCode::kInvalid, openssl_error());
 }
 
 // HTTP/1.1 is all that is spoken here.
@@ -44,15 +87,13 @@ Result<std::shared_ptr<TlsContext>> TlsContext::load(const std::string& certific
                                 SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
-  if (SSL_CTX_use_certificate_chain_file(context, certificate_file.c_str()) != 1) {
+  if (const Status used = use_chain(context, certificate_file); !used)
     return fail(ErrorCode::kInvalid,
-                "the certificate " + certificate_file + " cannot be used: " + openssl_error());
-  }
-  if (SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
-      SSL_CTX_check_private_key(context) != 1) {
-    return fail(ErrorCode::kInvalid,
-                "the key " + key_file + " cannot be used with its certificate: " + openssl_error());
-  }
+                "the certificate " + certificate_file + " cannot be used: " + used.error().message);
+  if (const Status used = use_key(context, key_file); !used)
+    return fail(
+        ErrorCode::kInvalid,
+        "the key " + key_file + " cannot be used with its certificate: " + used.error().message);
   return made;
 }
 

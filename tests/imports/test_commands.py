@@ -6,12 +6,15 @@ import pty
 import select
 import signal
 import subprocess
+import types
 
 import pytest
 from importer import Importer
 
 from local import SETTLES_WITHIN_S, wait_until
-from process import BINARY
+from process import BINARY, OwnNode
+from release import built, named
+from saved import FORMS
 
 
 class Typist:
@@ -75,8 +78,45 @@ def test_a_move_at_a_terminal(single, minio):
     assert single.metrics(1)["import_bytes"] == 100_000
     with at_terminal(single, "finish") as typist:
         typist.answer("Go on? [y/N]", "y")
-        typist.read_until("The import is finished")
+        assert "Only names, sizes and ETags are compared now" in typist.seen
+        typist.read_until("The import is finished after a comparison of names, sizes and ETags")
     assert single.metrics(1)["import_running"] == 0
+
+
+def survey_with(cluster, old, secret, program=BINARY, stdin=False):
+    path = os.path.join(old.dir, "secret")
+    with open(path, "wb") as f:
+        f.write(secret)
+    return subprocess.run([program, "--config", os.path.join(cluster.dir, "node1", "covey.toml"), "import", "s3", old.url, "--key",
+                           old.key["access_key"], "--dry-run", *([] if stdin else ["--secret-file", path])],
+                          input=secret, capture_output=True, timeout=SETTLES_WITHIN_S)
+
+
+def test_the_secret_may_be_saved_in_any_way(single, minio):
+    minio.bucket()
+    for name, form in FORMS.items():
+        for stdin in (False, True):
+            done = survey_with(single, minio, form(minio.key["secret_key"]), stdin=stdin)
+            assert (done.returncode, done.stderr) == (0, b""), name
+    assert b"SignatureDoesNotMatch" in survey_with(single, minio, FORMS["spaces"]("another secret")).stderr
+    single.begin(minio, kind="s3")
+    done = single.try_import("set", "--key", minio.key["access_key"], stdin=f" {minio.key['secret_key']} \n")
+    assert done.returncode == 0, done.stderr
+    assert "nothing differs" in single.imports("status", "--wait") + single.imports("check")
+
+
+@pytest.mark.parametrize("release", [None, pytest.param("0a131fa", marks=pytest.mark.long)])
+def test_a_password_may_begin_with_a_blank(single, tmp_path, release):
+    program = built(named(release)["commit"]) if release else BINARY
+    with OwnNode(tmp_path / "old") as node:
+        node.start().covey("key", "import", "--access-key", "OLD", "--name", "old", "--secret-key-stdin", stdin=" pass wörd")
+        node.client(("OLD", " pass wörd")).create_bucket(Bucket="files")
+        old = types.SimpleNamespace(dir=tmp_path, url=f"http://127.0.0.1:{node.port('s3')}", key={"access_key": "OLD"})
+        for secret, stdin in ((" pass wörd \r\n", False), (" pass wörd\r\n", True)):
+            done = survey_with(single, old, secret.encode(), program, stdin)
+            assert done.returncode == 0, done.stderr
+        single.s3.create_bucket(Bucket="files")
+        assert b"exists here" in survey_with(single, old, " pass wörd".encode(), program).stderr
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ def temporary_key(minio, user):
 
 
 def set_key(cluster, key):
-    return cluster.try_import("set", "--key", key["access_key"], "--session-token-stdin", stdin=f"{key['secret_key']}\n{key['token']}\n")
+    return cluster.try_import("set", "--key", key["access_key"], "--session-token-stdin", stdin=f"\ufeff{key['secret_key']}\r\n {key['token']} \r\n")
 
 
 @pytest.fixture
