@@ -2,13 +2,14 @@
 #include <fmt/format.h>
 #include <sodium.h>
 
-#include <fstream>
 #include <list>
+#include <sstream>
 
 #include "base/core/limits.h"
 #include "base/core/utf8.h"
 #include "base/os/os_disk.h"
 #include "base/os/os_rng.h"
+#include "base/os/saved_text.h"
 #include "base/os/signals.h"
 #include "base/os/uv_pool.h"
 #include "node/admin/link_health.h"
@@ -28,7 +29,8 @@ constexpr int kChangingFileTries = 2;
 
 // The node's own certificate, without those that have signed it.
 Result<std::string> own_certificate(const Config& config) {
-  std::ifstream file(config.tls_certificate);
+  TRY(const std::string text, read_saved_text(config.tls_certificate, kMiB));
+  std::istringstream file{std::string(trim_blanks(text))};
   std::string pem;
   for (std::string line; std::getline(file, line);) {
     if (!pem.empty() || line.starts_with("-----BEGIN CERTIFICATE")) pem += line + "\n";
@@ -156,9 +158,7 @@ class FolderImport {
       Status sent;
       if (entry->skipped.empty()) sent = co_await send(*entry, progress);
       done_bytes_ += entry->size, progress.done_bytes = 0;
-      // These concern one file. Any other error would meet all the rest, too.
-      if (sent.is(ErrorCode::kCorrupt) || sent.is(ErrorCode::kStale) ||
-          sent.is(ErrorCode::kInvalid))
+      if (!sent && concerns_one_file(sent.error()))
         entry->skipped = sent.error().message, entry->lost = true;
       else if (!sent && !stopped_)
         stopped_ = Error(sent.code(), entry->path + ": " + sent.error().message);

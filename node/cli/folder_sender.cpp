@@ -56,6 +56,11 @@ Result<FileDigests> digests_of(int fd, uint64_t first, uint64_t bytes) {
 
 }  // namespace
 
+bool concerns_one_file(const Error& error) {
+  return error.code == ErrorCode::kCorrupt || error.code == ErrorCode::kStale ||
+         error.code == ErrorCode::kInvalid;
+}
+
 std::string mtime_text(const timespec& time) {
   const bool borrows = time.tv_sec < 0 && time.tv_nsec > 0;
   std::string text = fmt::format("{}{}.{:09}", time.tv_sec < 0 ? "-" : "",
@@ -200,6 +205,20 @@ Task<Status> FolderSender::find_upload(Upload& upload, std::string label) {
   co_return Status();
 }
 
+Task<Status> FolderSender::begin_upload(const Source& source, Upload& upload, std::string label) {
+  CO_TRY(const std::shared_ptr<S3Client> client, co_await deps_.client());
+  CO_TRY(upload.there.id, co_await begin_there(*client, source.call("POST")));
+  S3Call call = upload_call("PUT", upload.there);
+  call.query.emplace_back("partNumber", std::to_string(kLabelPart));
+  call.headers.emplace_back("content-md5", base64_encode(digest(DigestKind::kMd5, label)));
+  call.body = Blob::copy(label);
+  const Result<S3Reply> labelled = co_await client->call(std::move(call));
+  if (labelled) co_return Status();
+  // Without its label, a later run would take it for the upload of another program.
+  co_await abort_there(*client, upload.there);
+  co_return tl::unexpected(labelled.error());
+}
+
 Task<Status> FolderSender::send_parts(const Source& source, Upload& upload, Progress& progress) {
   while (!upload.failed && upload.taken < upload.count) {
     const uint64_t first = upload.taken * upload.part_bytes;
@@ -228,13 +247,7 @@ Task<Status> FolderSender::send_in_parts(const Source& source, Progress& progres
   label.resize(kFolderLabelBytes);
   CO_TRY_STATUS(co_await find_upload(upload, label));
   if (upload.there.id.empty()) {
-    CO_TRY(const std::shared_ptr<S3Client> client, co_await deps_.client());
-    CO_TRY(upload.there.id, co_await begin_there(*client, source.call("POST")));
-    S3Call call = upload_call("PUT", upload.there);
-    call.query.emplace_back("partNumber", std::to_string(kLabelPart));
-    call.headers.emplace_back("content-md5", base64_encode(digest(DigestKind::kMd5, label)));
-    call.body = Blob::copy(label);
-    CO_TRY_STATUS(co_await client->call(std::move(call)));
+    CO_TRY_STATUS(co_await begin_upload(source, upload, std::move(label)));
   }
   std::vector<Task<Status>> senders;
   for (size_t i = 0; i < kFolderPartsAtOnce; ++i)
@@ -242,9 +255,9 @@ Task<Status> FolderSender::send_in_parts(const Source& source, Progress& progres
   Status sent = co_await together(std::move(senders));
   if (sent) sent = source.check_unchanged();
   CO_TRY(const std::shared_ptr<S3Client> client, co_await deps_.client());
-  if (sent.is(ErrorCode::kStale)) co_await abort_there(*client, upload.there);
-  CO_TRY_STATUS(std::move(sent));
-  co_return co_await complete_there(*client, upload.there, upload.parts, upload.count);
+  if (sent) sent = co_await complete_there(*client, upload.there, upload.parts, upload.count);
+  if (!sent && concerns_one_file(sent.error())) co_await abort_there(*client, upload.there);
+  co_return sent;
 }
 
 }  // namespace covey

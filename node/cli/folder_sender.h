@@ -31,6 +31,7 @@ class FolderSender {
   explicit FolderSender(Deps deps);
 
   // Errors: kCorrupt (the file cannot be read), kStale (it changed meanwhile), those of S3Client.
+  // An upload stays open after an error only if a later call can go on with it.
   Task<Status> send(FolderEntry entry, std::string key, Progress& progress);
   // Of bodies that the cluster has confirmed.
   uint64_t sent_bytes() const { return sent_bytes_; }
@@ -44,6 +45,7 @@ class FolderSender {
                                    uint64_t bytes);
   Task<Status> send_in_parts(const Source& source, Progress& progress);
   Task<Status> find_upload(Upload& upload, std::string label);
+  Task<Status> begin_upload(const Source& source, Upload& upload, std::string label);
   Task<Status> send_parts(const Source& source, Upload& upload, Progress& progress);
 
   Deps deps_;
@@ -51,6 +53,9 @@ class FolderSender {
   Semaphore bodies_;
   uint64_t sent_bytes_ = 0;
 };
+
+// Whether the file has to be left out. Any other error would meet the other files, too.
+bool concerns_one_file(const Error& error);
 
 // Seconds since 1970 with up to nine decimals, as rclone writes x-amz-meta-mtime.
 std::string mtime_text(const timespec& time);

@@ -13,11 +13,13 @@ namespace {
 constexpr size_t kEmptyPagesMax = 1000;
 
 // While a document is parsed, this noncharacter (U+FDD0) and a letter stand for a control
-// character. Twice it stands for itself.
+// character, and with a digit for one of kLastCharacters. Twice it stands for itself.
 constexpr std::string_view kMask = "\xef\xb7\x90";
+constexpr std::string_view kLastCharacters[] = {"\xef\xbf\xbe", "\xef\xbf\xbf"};  // U+FFFE, U+FFFF
 
 bool is_forbidden_in_xml(unsigned code) {
-  return code < ' ' && code != '\t' && code != '\n' && code != '\r';
+  return (code < ' ' && code != '\t' && code != '\n' && code != '\r') || code == 0xfffe ||
+         code == 0xffff;
 }
 
 // The character at the start of `text`, which may be a numeric reference, and its length there.
@@ -30,6 +32,9 @@ std::pair<unsigned, size_t> first_character(std::string_view text) {
     if (error == std::errc() && stop != end && *stop == ';')
       return {code, static_cast<size_t>(stop + 1 - text.data())};
   }
+  for (const unsigned last : {0U, 1U})
+    if (text.starts_with(kLastCharacters[last]))
+      return {0xfffe + last, kLastCharacters[last].size()};
   return {static_cast<uint8_t>(text[0]), 1};
 }
 
@@ -39,7 +44,7 @@ std::string mask_controls(std::string_view text) {
     const auto [code, bytes] = first_character(text);
     if (text.starts_with(kMask)) masked += kMask;
     if (is_forbidden_in_xml(code)) {
-      masked.append(kMask) += static_cast<char>('`' + code);
+      masked.append(kMask) += static_cast<char>(code < ' ' ? '`' + code : '0' + code - 0xfffe);
     } else {
       masked += text.substr(0, bytes);
     }
@@ -52,7 +57,11 @@ void unmask_controls(XmlNode& node) {
   std::string& text = node.text;
   for (size_t at = 0; (at = text.find(kMask, at)) != std::string::npos; ++at) {
     text.erase(at, kMask.size());
-    if (at < text.size() && text[at] != kMask[0]) text[at] = static_cast<char>(text[at] - '`');
+    if (at == text.size() || text[at] == kMask[0]) continue;
+    if (text[at] == '0' || text[at] == '1')
+      text.replace(at, 1, kLastCharacters[text[at] - '0']);
+    else
+      text[at] = static_cast<char>(text[at] - '`');
   }
   for (XmlNode& child : node.children) unmask_controls(child);
 }

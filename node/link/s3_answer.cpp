@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "node/link/plain_listing.h"
 #include "s3gw/http/header_text.h"
 #include "s3gw/xml/xml.h"
 
@@ -155,7 +156,7 @@ std::string_view S3Reply::header(std::string_view name) const {
 }
 
 Error error_of_answer(const S3Reply& reply, std::string_view token_advice) {
-  const XmlNode document = parse_xml(reply.body).value_or(XmlNode());
+  const XmlNode document = parse_store_xml(reply.body).value_or(XmlNode());
   const std::string name = harmless_words(document.value("Code"), kAnswerCodeMax);
   const std::string words = harmless_words(document.value("Message"), kAnswerWordsMax);
   ErrorCode code = code_of_status(reply.status);

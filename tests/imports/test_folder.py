@@ -5,8 +5,9 @@ import random
 import subprocess
 
 import pytest
+import requests
 
-from local import wait_until
+from local import SETTLES_WITHIN_S, wait_until
 from process import BINARY, OwnNode, certificate
 
 MIB = 1 << 20
@@ -65,6 +66,34 @@ def test_files_come_with_type_and_date_and_only_once(single, folder):
     done = copy(single, folder)
     assert (done["made"], done["sent"], done["were_there"]) == (False, 1, len(files) - 1)
     assert contents(single.s3) == {**files, "many/7": b"8"}
+
+
+def open_uploads(s3):
+    """As text, since boto3 cannot parse a control character."""
+    url = s3.generate_presigned_url(ClientMethod="list_multipart_uploads", Params={"Bucket": "files"})
+    answer = requests.get(url, timeout=SETTLES_WITHIN_S)
+    assert answer.ok, answer.text
+    return answer.text.count("<UploadId>")
+
+
+def test_awkward_names_come_whole_and_in_parts(single, folder):
+    large = os.urandom(17 * MIB)
+    files = {f"small/a{chr(code)}b": bytes([code % 256]) for code in [*range(1, 47), 0x5c, 0x7f, 0x85, 0x2028, 0x202e, 0xfdd0, 0xfffe, 0xffff]}
+    files |= {" \x01\x1b\r\n\t&#x1;+%41 ": large, "in\x7f\ufffe/\ufdd0a\ufdd00\uffff": large, "...": b"dots", "-": b"dash"}
+    write(folder, files)
+    assert copy(single, folder, "--owner", owner(single))["sent"] == len(files)
+    assert contents(single.s3) == files
+    assert open_uploads(single.s3) == 0
+    assert copy(single, folder)["were_there"] == len(files)
+
+
+def test_a_refusal_of_an_awkward_name_keeps_its_reason_and_no_upload(single, folder):
+    write(folder, {"bell\a\u202e": bytes(17 * MIB)})
+    single.s3.create_bucket(Bucket="files")
+    assert single.covey(1, "bucket", "quota", "files", "--bytes", "10").returncode == 0
+    said = single.refusal_of("folder", str(folder), "--bucket", "files")
+    assert "covey: bell??: " in said and "quota" in said and "address" not in said
+    assert open_uploads(single.s3) == 0
 
 
 def test_it_names_what_it_skips(single, folder):
