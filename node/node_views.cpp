@@ -10,6 +10,11 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
                                  const OwnMeta& own_meta, TimePoint now) {
   std::vector<NodeView> views;
   const auto own = own_meta.places();
+  const auto members = cluster.roster().members();
+  // Members that were heard since the start know this node's address, unless that has changed.
+  const bool is_known = !own_meta.has_moved() && std::ranges::all_of(members, [](const auto& one) {
+    return static_cast<bool>(one.gossip);
+  });
   for (const MemberView& member : *gossip) {
     NodeView view;
     view.id = member.id;
@@ -22,10 +27,10 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
     view.state = self ? "alive" : state_name(member.state);
     view.since_seen = self ? Duration::zero() : now - member.last_seen;
     view.capacity_bytes = member.meta.capacity_bytes, view.free_bytes = member.meta.free_bytes;
-    if (self && own) view.seed = own->front().str();
+    if (self && !is_known) view.seed = own ? own->front().str() : "ADDRESS-OF-THIS-BOX:3901";
     views.push_back(std::move(view));
   }
-  for (const MemberStatus& one : cluster.roster().members()) {
+  for (const MemberStatus& one : members) {
     if (one.gossip) continue;  // else nobody has heard of it since this node started
     NodeView view;
     view.id = one.member.id, view.name = one.member.name, view.zone = one.member.zone;

@@ -14,6 +14,7 @@ Status OwnMeta::load(Kv& kv) {
   TRY(kept_, load_kept_address(kv));
   address_ = OwnAddress(config_.advertise, kept_);
   (void)address_.look(all_hosts());
+  first_places_ = places().value_or(std::vector<Address>());
   return {};
 }
 
@@ -55,6 +56,10 @@ Result<std::vector<Address>> OwnMeta::places() const {
   Config told = config_;
   told.advertise = address_.advertised();
   return own_addresses(told);
+}
+
+bool OwnMeta::has_moved() const {
+  return places().value_or(std::vector<Address>()) != first_places_;
 }
 
 std::vector<Problem> OwnMeta::problems() const {

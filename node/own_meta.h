@@ -28,12 +28,15 @@ class OwnMeta {
   Task<Status> save();
   // Gossip addresses of this node, the best first. Errors: as own_addresses().
   Result<std::vector<Address>> places() const;
+  // Whether places() has changed since load().
+  bool has_moved() const;
   std::vector<Problem> problems() const;
 
  private:
   const Config& config_;
   Kv* kv_ = nullptr;
   OwnAddress address_;
+  std::vector<Address> first_places_;
   std::string kept_;  // as it is stored
   uint64_t capacity_bytes_ = 0, free_bytes_ = 0;
 };

@@ -48,11 +48,11 @@ LostObjects lost_objects(const std::vector<NodeView>& nodes) {
 
 std::string seeds_advice(const std::vector<NodeView>& nodes) {
   auto self = std::find_if(nodes.begin(), nodes.end(), [](const auto& n) { return n.seed != ""; });
+  if (self == nodes.end()) return {};
   return fmt::format(
-      "if they run, they look for this node at its old address. On each of them: set seeds = "
-      "[\"{}\"] in "
+      "if they run and this box has a new address, on each of them: set seeds = [\"{}\"] in "
       "covey.toml, then systemctl reload covey",
-      self == nodes.end() ? "ADDRESS-OF-THIS-BOX:3901" : self->seed);
+      self->seed);
 }
 
 namespace {
@@ -254,6 +254,7 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
       fmt::format(
           "only if they can never be started again: covey recover {} (shows what would be lost)",
           lost)};
+  std::erase(problem.next, "");
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));

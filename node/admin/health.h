@@ -55,7 +55,8 @@ struct NodeView {
   bool no_room = false;  // its data disks take no more blocks
   std::vector<Problem> problems;  // as it tells them
   std::optional<ClockSample> clock;
-  std::string seed;  // of the node that looks: the gossip address that finds it; empty: another one
+  // Of the node that looks, if the others may not know it: the gossip address that finds it.
+  std::string seed;
   bool reachable() const { return state == "alive" || state == "suspect"; }
   std::string why_behind() const { return behind_because.empty() ? gaps.error : behind_because; }
   // The problem of this kind that it reports of itself. nullptr: none.
@@ -75,6 +76,7 @@ struct Health {
 LostObjects lost_objects(const std::vector<NodeView>& nodes);
 
 // What to do on boxes that run and are not heard: they are told where this node is.
+// Empty if they know that.
 std::string seeds_advice(const std::vector<NodeView>& nodes);
 
 // `layout` may be null while the node has not adopted one, `buckets` while nobody knows them.

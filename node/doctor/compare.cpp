@@ -22,7 +22,7 @@ void answers(const std::vector<BoxReport>& reports, const std::string& when_alon
   }
   if (2 * silent >= reports.size() && silent > 0)
     notes.bad(fmt::format("only {} of {} answer", reports.size() - silent, reports.size()),
-              when_alone);
+              when_alone.empty() ? "start the others, and check their network" : when_alone);
   if (silent == 0) notes.fine(reports.size() == 1 ? "it answers" : "all answer");
 }
 
