@@ -13,7 +13,7 @@ Task<HttpResponse> Console::handle(HttpRequest& request) {
     if (path == "/favicon.ico" && named_access_key(request).empty())
       co_return own_file(request, "mark.svg");
     if (path.starts_with(kFiles)) co_return own_file(request, path.substr(kFiles.size()));
-    if (path == "/-/preview") co_return preview_page(query);
+    if (path == "/-/preview") co_return preview_page(request, query);
   }
   HttpResponse response;
   if (path.starts_with(kApi))

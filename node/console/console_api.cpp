@@ -45,7 +45,7 @@ constexpr ConsoleRoute kConsoleRoutes[] = {
     {"resume-link", "covey:ManageLinks", "POST", "/v1/links/resume", "name"},
     {"retry-link", "covey:ManageLinks", "POST", "/v1/links/retry", "name"},
     {"import", "covey:GetImport", "GET", "/v1/import"},
-    {"check-import", "covey:GetImport", "GET", "/v1/import/check", "from"},
+    {"check-import", "covey:GetImport", "GET", "/v1/import/check", "from all"},
     {"import-uploads", "covey:ManageImport", "GET", "/v1/import/uploads"},
     {"survey-import", "covey:ManageImport", "POST", "/v1/import/survey", kNewImportFields},
     {"start-import", "covey:ManageImport", "POST", "/v1/import/start", kNewImportFields},

@@ -4,6 +4,7 @@
 #include <isa-l/igzip_lib.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "node/admin/reply.h"
 #include "node/console/embedded.h"
@@ -17,7 +18,6 @@ namespace {
 constexpr std::string_view kOwnPolicy =
     "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "object-src 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
-constexpr std::string_view kPreviewPolicy = "sandbox; default-src 'self'; frame-ancestors 'self'";
 constexpr std::string_view kSvg = "image/svg+xml";
 constexpr std::string_view kShownTypes[] = {
     "image/png",       "image/jpeg", "image/gif", "image/webp", "image/avif",
@@ -57,6 +57,16 @@ std::string html_text(std::string_view text) {
     out += special ? fmt::format("&#{};", int{c}) : std::string(1, c);
   }
   return out;
+}
+
+// In a sandbox WebKit matches nothing with 'self', so the host is named, too. A policy cannot name
+// an IPv6 address. Both schemes, since a proxy may speak TLS for the node.
+std::string preview_policy(std::string_view host) {
+  const bool is_name = !host.empty() && std::ranges::all_of(host, [](unsigned char c) {
+    return std::isalnum(c) || c == '.' || c == '-' || c == ':';
+  });
+  return fmt::format("sandbox; default-src 'self'{}; frame-ancestors 'self'",
+                     is_name ? fmt::format(" http://{0} https://{0}", host) : "");
 }
 
 // Removes the header and returns its value. `name` is in lower case.
@@ -103,7 +113,7 @@ HttpResponse own_file(const HttpRequest& request, std::string_view name) {
   return response;
 }
 
-HttpResponse preview_page(std::string_view query) {
+HttpResponse preview_page(const HttpRequest& request, std::string_view query) {
   const auto params = parse_query(query);
   auto param = [&params](std::string_view name) {
     const std::string* value = params ? find_param(*params, name) : nullptr;
@@ -117,7 +127,7 @@ HttpResponse preview_page(std::string_view query) {
           ? fmt::format(R"(<img src="{}" alt="{}">)", source, name)
           : fmt::format(R"(<{0} src="{1}" controls preload="metadata"></{0}>)", kind, source);
   HttpResponse response;
-  set_policy(response, kPreviewPolicy);
+  set_policy(response, preview_policy(request.header("host").value_or("")));
   response.set("Content-Type", "text/html; charset=utf-8");
   response.set("Cache-Control", "no-store");
   response.body = Blob::own(fmt::format(

@@ -11,7 +11,7 @@ namespace covey {
 // One of the console's own files, or 404.
 HttpResponse own_file(const HttpRequest& request, std::string_view name);
 // The page inside the preview's frame. `query`: kind=img|video|audio&src=PATH&name=TEXT.
-HttpResponse preview_page(std::string_view query);
+HttpResponse preview_page(const HttpRequest& request, std::string_view query);
 // For every other answer. An object's stored type moves to x-covey-content-type.
 void make_inert(HttpResponse& response);
 

@@ -5,7 +5,6 @@ import io
 import os
 import subprocess
 import time
-import wave
 import zipfile
 import zoneinfo
 from concurrent.futures import ThreadPoolExecutor
@@ -14,20 +13,13 @@ import PIL.Image
 import pyarrow
 import pyarrow.parquet
 import pytest
+import requests
 from browsing import HOST, Bucket, expect
 from local import wait_until
+from media import film, silence
 
 NAMES = ["<script>alert(1)<", "<img src=x onerror=alert(1)>", "a b+c%20&d=e#f?.txt", "Grüße 🐦 (1)*'.txt", "back\\slash", "{name}|$&",
          "constructor", "bell\a"]
-RECORD_A_FILM = """async () => {
-  const canvas = Object.assign(document.createElement("canvas"), { width: 64, height: 48 }), pen = canvas.getContext("2d");
-  const recorder = new MediaRecorder(canvas.captureStream(), { mimeType: "video/webm" }), parts = [];
-  recorder.ondataavailable = ({ data }) => data.size > 0 && parts.push(data);
-  recorder.start(50);
-  for (let i = 0; parts.length < 6; ++i) { pen.fillRect(i % 64, 0, 1, 48); await new Promise((go) => setTimeout(go, 30)); }
-  await new Promise((done) => { recorder.onstop = done; recorder.stop(); });
-  return [...new Uint8Array(await new Blob(parts).arrayBuffer())];
-}"""
 
 
 def picture(kind):
@@ -45,7 +37,7 @@ def test_names_and_metadata_are_only_text(tab, bucket):
         bucket.put("<b>/../" + name, f"<i>{len(name)}</i>".encode(), Metadata={"note": "<script>alert(2)</script>"})
     tab.open("files", bucket=bucket.name)
     tab.click("<b>", "..")
-    expect(names_in(tab)).to_have_text(sorted(NAMES))
+    expect(names_in(tab)).to_have_text([name.replace("\a", "<U+0007>") for name in sorted(NAMES)])
     for i, name in enumerate(sorted(NAMES)):
         names_in(tab).nth(i).click()
         expect(tab.main.locator("pre")).to_have_text(f"<i>{len(name)}</i>")
@@ -59,6 +51,36 @@ def test_names_and_metadata_are_only_text(tab, bucket):
     tab.click("Delete it")
     tab.shows(f"{len(NAMES)} files are deleted")
     assert list(bucket.contents()) == ["stays"]
+
+
+def test_a_name_cannot_turn_its_ending_round(tab, bucket):
+    folder, name, shown = "in\u2067side/", "evil\u202etxt.exe", "evil<U+202E>txt.exe"
+    honest = "שלום 👩\u200d💻.txt"
+    for one in (name, honest):
+        bucket.put(folder + one, "a\u200fb".encode())
+    tab.open("files", bucket=bucket.name, folder=folder)
+    expect(names_in(tab)).to_have_text([shown, honest])
+    expect(tab.page).to_have_title(f"{bucket.name}/in<U+2067>side/ · Covey")
+    expect(tab.page.get_by_label(f"Choose {shown}")).to_be_visible()
+    tab.click(shown)
+    expect(tab.main.locator("pre")).to_have_js_property("textContent", "a\u200fb")
+    tab.click("Delete")
+    tab.shows(f"Delete {shown}?")
+    assert "\u202e" not in tab.page.content()
+    tab.click("Delete it")
+    tab.shows("1 file is deleted")
+    assert list(bucket.contents()) == [folder + honest]
+
+
+def test_the_frame_of_a_preview_may_load_from_its_own_host_alone(cluster):
+    def sources(host):
+        answer = requests.get(cluster.env["COVEY_CONSOLE"] + "/-/preview?kind=img&src=/b/k", headers={"Host": host}, timeout=120)
+        sandbox, allowed, ancestors = answer.headers["Content-Security-Policy"].split("; ")
+        assert (sandbox, ancestors) == ("sandbox", "frame-ancestors 'self'")
+        return allowed.split()[1:]
+
+    assert sources("box.test:3903") == ["'self'", "http://box.test:3903", "https://box.test:3903"]
+    assert sources("[::1]:3903") == sources("*") == sources("box;script-src") == ["'self'"]
 
 
 def test_an_uploaded_page_cannot_read_the_key(new_tab, cluster, carol, bucket):
@@ -89,11 +111,7 @@ def test_an_uploaded_page_cannot_read_the_key(new_tab, cluster, carol, bucket):
 
 @pytest.mark.long
 def test_pictures_films_sound_and_pdf_are_shown(tab, bucket):
-    sound = io.BytesIO()
-    with wave.open(sound, "wb") as writer:
-        writer.setparams((1, 2, 8000, 0, "NONE", ""))
-        writer.writeframes(bytes(32000))
-    for name, body in {"morning.JPG": picture("JPEG"), "film.webm": bytes(tab.page.evaluate(RECORD_A_FILM)), "quiet.wav": sound.getvalue(),
+    for name, body in {"morning.JPG": picture("JPEG"), "film.webm": film(tab.page), "quiet.wav": silence(),
                        "paper.pdf": picture("PDF"), "huge.png": picture("PNG") + bytes(21 << 20)}.items():
         bucket.put(name, body)
     tab.open("files", bucket=bucket.name)

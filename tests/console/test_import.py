@@ -61,6 +61,9 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     assert not any(owner.key[1] in body for body in sent)
 
     tab.shows("still to come.")
+    early = new_tab().sign_in(owner.key)
+    early.open("files", bucket="photos", file="<b>0</b>")
+    expect(early.page.get_by_role("alert")).to_have_text(["The bucket photos is closed for an import. Use the old store until `covey import switch`."] * 3)
     tab.click("Pause")
     tab.shows("Paused.")
     assert json.loads(cluster.covey(1, "import", "status", "--json").stdout)["paused"]
@@ -87,6 +90,12 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     tab.shows("all files have come.")
     expect(home.main.locator("h1")).to_contain_text("healthy:")
     home.shows("Do not switch the old store off")  # only the check can say that nothing was left there
+    tab.click("Compare both stores")
+    tab.shows("40 compared, partly by a sample, and no difference was found.")
+    tab.shows("legal holds: 16 of 40.")
+    tab.click("Compare every version, not a sample")
+    tab.shows("40 compared, and no difference was found.")
+    tab.shows("legal holds: 40 of 40.")
     photos.put("<i>late</i>")
     tab.click("Compare both stores")
     expect(tab.section("Check")).to_contain_text("photos/<i>late</i>")
@@ -116,5 +125,25 @@ def test_an_administrator_goes_back_and_cancels(cluster, old, tab):
     tab.click("Go back to the old store", "Close the buckets")
     tab.shows("Point the applications to the old store.")
     assert notes.contents() == {"first": b"x", "second": b"new"}
+    tab.click("Cancel the import", "Remove what was imported")
+    tab.shows("Move in from another store")
+
+
+def test_a_temporary_key_comes_with_its_token(old, carol, tab):
+    owner = User(old)
+    Bucket(owner, "borrowed").put("file")
+    given = owner.aws("sts").get_session_token()["Credentials"]
+    key, sent = (given["AccessKeyId"], given["SecretAccessKey"]), []
+    tab.page.on("request", lambda request: sent.append(request.post_data or ""))
+    survey(tab, old, key)
+    expect(tab.page.get_by_role("alert")).to_contain_text("InvalidAccessKeyId")
+    tab.page.get_by_text("More choices").click()
+    tab.page.get_by_label("Session token").fill(f" {given['SessionToken']} ")
+    tab.page.get_by_label("Owner of the buckets here").fill(carol.name)
+    survey(tab, old, key)
+    tab.shows("The buckets will belong to carol.")
+    tab.click("Start the import")
+    tab.shows("Applications can switch to Covey now.")
+    assert not any(given["SessionToken"] in body for body in sent)
     tab.click("Cancel the import", "Remove what was imported")
     tab.shows("Move in from another store")

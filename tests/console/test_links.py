@@ -33,7 +33,17 @@ def test_an_administrator_follows_a_link_and_steers_it(cluster, core, carol, tab
     section = tab.section("core")
     expect(section.locator(".lead")).to_have_text("Up to date.")
 
-    tab.click("Pause")
+    rules = bucket.call("get_bucket_replication")["ReplicationConfiguration"]
+    tab.open("settings", bucket=Bucket(carol).name)
+    expect(tab.section("Replication")).to_contain_text("This bucket is not sent elsewhere")
+    tab.open("settings", bucket=bucket.name)
+    for status in ("Disabled", "Enabled"):
+        tab.section("Replication").get_by_label("site1").first.set_checked(status == "Enabled")
+        tab.click("Save")
+        expect(tab.control("Discard")).to_be_hidden()
+        rules["Rules"][0]["Status"] = status
+        assert bucket.call("get_bucket_replication")["ReplicationConfiguration"] == rules
+    tab.click("How far the links are", "Pause")
     expect(section).to_contain_text("Paused.")
     assert link(cluster, "status")[0]["paused"]
     wait_until("the line is closed", lambda: all(cluster.metrics(k)['link_resting{link="core"}'] for k in cluster.nodes))

@@ -164,3 +164,34 @@ def test_a_bucket_is_shown_as_what_it_is(tab, carol):
         save(tab)
         assert carol.api("bucket", bucket=bucket.name).json()["public"] is public
     expect(tab.main).not_to_contain_text("all files of the bucket are public")
+
+
+def test_a_bucket_with_a_public_folder_is_not_shown_as_private(cluster, tab, bucket):
+    arn, label = f"arn:aws:s3:::{bucket.name}", tab.page.get_by_label
+    everybody = {"Effect": "Allow", "Principal": {"AWS": ["*"]}}
+    kept = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject", "Resource": f"{arn}/*"}
+    bucket.call("put_bucket_policy", Policy=policy(  # as `mc anonymous set download` writes it for a prefix
+        {**everybody, "Action": ["s3:ListBucket"], "Resource": [arn], "Condition": {"StringEquals": {"s3:prefix": ["web"]}}},
+        {**everybody, "Action": ["s3:GetObject"], "Resource": [f"{arn}/web*"]}, kept))
+    bucket.put("web/file", ACL="private")
+    url = f"{cluster.endpoint(1)}/{bucket.name}/web/file"
+    assert requests.get(url).status_code == 200
+    tab.click("Buckets")
+    expect(tab.row(bucket.name)).to_contain_text("public")
+    tab.open("settings", bucket=bucket.name)
+    expect(label("Partly public")).to_be_checked()
+    tab.shows(f"{bucket.name}: s3:ListBucket (under a condition)")
+    tab.shows(f"{bucket.name}/web*: s3:GetObject")
+    tab.check_looks("settings-partly-public")
+    label("Only users who were let in").check()
+    save(tab)
+    assert requests.get(url).status_code == 403
+    assert json.loads(bucket.call("get_bucket_policy")["Policy"])["Statement"] == [kept]
+
+    bucket.call("put_bucket_acl", ACL="public-read")
+    tab.click(bucket.name, "Settings")
+    expect(label("Partly public")).to_be_checked()
+    tab.shows("The bucket's ACL allows something to everybody")
+    label("Block all public access").check()
+    save(tab)
+    expect(label("Only users who were let in")).to_be_checked()

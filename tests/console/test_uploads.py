@@ -50,6 +50,15 @@ def bytes_in_parts(bucket):
     return sum(part["Size"] for part in bucket.call("list_parts", Key=upload["Key"], UploadId=upload["UploadId"]).get("Parts", []))
 
 
+def test_a_name_that_xml_cannot_hold_goes_in_parts(tab, bucket):
+    body = os.urandom(9 * MIB)
+    tab.open("files", bucket=bucket.name)
+    choose(tab, {"name": "bell\a.bin", "mimeType": "application/octet-stream", "buffer": body})
+    tab.shows("1 file is stored")
+    assert bucket.get("bell\a.bin") == body
+    assert "Uploads" not in bucket.call("list_multipart_uploads")
+
+
 @pytest.mark.long
 def test_files_and_folders_can_be_dragged_in(tab, bucket, tmp_path):
     files = {"loose ü.txt": b"loose", "trip/empty": b"", **{f"trip/raw/{i}": b"%d" % i for i in range(110)}}  # a browser reads 100 names at a time

@@ -7,7 +7,7 @@ import { RequestError } from "./core/requests.js";
 import { health, isWrongKey, may, session, signOut } from "./core/session.js";
 import { local } from "./core/storage.js";
 import { action } from "./core/tasks.js";
-import { drawNow, h, mount, redraw } from "./core/view.js";
+import { drawNow, h, mount, redraw, visible } from "./core/view.js";
 import home from "./pages/home.js";
 import signInPage from "./pages/sign-in.js";
 import { clusterMark, otherConsoles } from "./ui/cluster.js";
@@ -102,7 +102,7 @@ function footer() {
 function view() {
   if (!shown) return null;
   const alarm = session.me && (!health().healthy || session.watch.error);
-  document.title = `${alarm ? "⚠ " : ""}${shown.page.title()} · Covey`;
+  document.title = `${alarm ? "⚠ " : ""}${visible(shown.page.title())} · Covey`;
   return [session.me && header(), session.me && strip(),
     h("main", { key: shown.page, tabindex: -1, onsubmit: () => (leaving.question = null) }, outcome(leaving), shown.page.view()),
     h("div.said", { role: "status" }, said.text && h("p", said.text)), footer()];

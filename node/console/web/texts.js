@@ -295,6 +295,7 @@ export default {
   "Back to the first": "Zum Anfang",
   "Preview of {name}": "Vorschau von {name}",
   "Show it ({size})": "Zeigen ({size})",
+  "This browser cannot show a PDF here. Download it to read it.": "Dieser Browser kann hier kein PDF zeigen. Laden Sie es zum Lesen herunter.",
   "There is no preview of this file.": "Für diese Datei gibt es keine Vorschau.",
   "These are the first {size}.": "Das sind die ersten {size}.",
   "{n} row|{n} rows": "{n} Zeile|{n} Zeilen",
@@ -313,6 +314,7 @@ export default {
   "Drop to store in {folder}": "Loslassen speichert in {folder}",
   "Reading the folder …": "Der Ordner wird gelesen …",
   "{part} of {all} stored": "{part} von {all} gespeichert",
+  "{figures}; it goes on by itself.": "{figures}; es geht von selbst weiter.",
   "The connection broke. {figures}; it goes on by itself.": "Die Verbindung ist abgerissen. {figures}; es geht von selbst weiter.",
   "Go on": "Fortsetzen",
   "Pause": "Anhalten",
@@ -429,8 +431,12 @@ export default {
   "For websites and downloads.": "Für Websites und Downloads.",
   "With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.":
     "Damit sind alle Dateien des Buckets öffentlich, auch alle späteren. Wer eine Box erreicht, kann sie lesen.",
-  "Another statement or the bucket's ACL allows something to everybody.":
-    "Eine andere Anweisung oder die ACL des Buckets erlaubt allen etwas.",
+  "Partly public": "Teilweise öffentlich",
+  "The policy allows this to everybody, without a key:": "Die Richtlinie erlaubt dies allen, ohne Schlüssel:",
+  "all but {these}": "alles außer {these}",
+  "under a condition": "unter einer Bedingung",
+  "The bucket's ACL allows something to everybody. To end that, block all public access below.":
+    "Die ACL des Buckets erlaubt allen etwas. Um das zu beenden, blockieren Sie unten jeden öffentlichen Zugriff.",
   "Other websites (CORS)": "Andere Websites (CORS)",
   "Website": "Website",
   "No script of another website may use this bucket.": "Kein Skript einer anderen Website darf diesen Bucket nutzen.",
@@ -455,7 +461,10 @@ export default {
     "Jedes Formular zeigt das JSON, das Programme verwenden. Sie können beides ändern.",
   "Show the JSON": "JSON zeigen",
   "Replication": "Replikation",
-  "This release of Covey does not have it.": "Diese Version von Covey hat sie nicht.",
+  "Send to {bucket}": "An {bucket} senden",
+  "This bucket is not sent elsewhere. This command says how to add a link:":
+    "Dieser Bucket wird nirgendwohin gesendet. Dieser Befehl erklärt, wie Sie einen Link anlegen:",
+  "How far the links are": "Stand der Links",
   "Events": "Ereignisse",
   "A file is stored": "Eine Datei wird gespeichert",
   "A file is deleted": "Eine Datei wird gelöscht",
@@ -614,10 +623,15 @@ export default {
   "Import": "Import",
   "{compared} compared so far, and {differing} differ.": "Bisher {compared} verglichen, Unterschiede: {differing}.",
   "Differences: {differing} of {compared}.": "Unterschiede: {differing} von {compared}.",
-  "{compared} compared, and nothing differs.": "{compared} verglichen, und nichts unterscheidet sich.",
+  "{compared} compared, and no difference was found.": "{compared} verglichen und keinen Unterschied gefunden.",
+  "{compared} compared, partly by a sample, and no difference was found.":
+    "{compared} verglichen, zum Teil mit einer Stichprobe, und keinen Unterschied gefunden.",
   "Check": "Prüfung",
-  "Compares names, versions, sizes and a sample of the contents on both sides.":
-    "Vergleicht auf beiden Seiten Namen, Versionen, Größen und eine Stichprobe der Inhalte.",
+  "Compares the names, sizes and ETags of all versions. Metadata, tags, locks and contents are compared for a sample.":
+    "Vergleicht Namen, Größen und ETags aller Versionen. Metadaten, Tags, Sperren und Inhalte werden für eine Stichprobe verglichen.",
+  "Names, sizes and ETags were compared for every version. Metadata, tags, retention and legal holds: {details} of {compared}. Up to 256 KiB of the content: {bodies} of {compared}.":
+    "Namen, Größen und ETags wurden für jede Version verglichen. Metadaten, Tags, Sperren und Aufbewahrungen: {details} von {compared}. Bis zu 256 KiB des Inhalts: {bodies} von {compared}.",
+  "Compare every version, not a sample": "Jede Version vergleichen, keine Stichprobe",
   "This command lists more:": "Dieser Befehl nennt weitere:",
   "Compare both stores": "Beide Speicher vergleichen",
   "Mbit/s at most": "Mbit/s höchstens",
@@ -681,6 +695,9 @@ export default {
   "The old store": "Der alte Speicher",
   "Kind": "Art",
   "Another S3 store": "Ein anderer S3-Speicher",
+  "Only for a temporary key. No users come then.": "Nur für einen befristeten Schlüssel. Dann kommen keine Benutzer mit.",
+  "A user of Covey. A temporary key cannot become one.":
+    "Ein Benutzer von Covey. Aus einem befristeten Schlüssel kann keiner werden.",
   "Root user": "Root-Benutzer",
   "More choices": "Weitere Einstellungen",
   "Only these buckets": "Nur diese Buckets",
@@ -740,6 +757,8 @@ export default {
   "Go back to the old store": "Zum alten Speicher zurückkehren",
   "After this the old store is neither read nor written, and there is no way back.":
     "Danach wird der alte Speicher weder gelesen noch beschrieben, und es gibt keinen Rückweg mehr.",
+  "Before that, only names, sizes and ETags are compared once more.":
+    "Vorher werden nur Namen, Größen und ETags noch einmal verglichen.",
   "End the way back and finish": "Rückweg beenden und abschließen",
   "Finish": "Abschluss",
   "Finish the import": "Import abschließen",

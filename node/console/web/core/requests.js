@@ -18,12 +18,19 @@ export class RequestError extends Error {
 
 export const textOf = (element, name) => [...(element?.children ?? [])].find((one) => one.localName === name)?.textContent;
 
+const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+// As textOf(), in the source of a document. For answers that repeat a key, since browsers parse no XML
+// with control characters.
+export const textIn = (source, name) => source.match(`<${name}>([^<]*)<`)?.[1]
+  .replace(/&(?:#x(\w+)|(\w+));/g, (whole, hex, entity) => (hex ? String.fromCodePoint(parseInt(hex, 16)) : ENTITIES[entity] ?? whole));
+
 function errorOf(request) {
-  const { status, responseType } = request, id = request.getResponseHeader("x-amz-request-id");
-  const json = responseType === "json" ? request.response : null;
-  const xml = responseType === "" && request.responseText ? request.responseXML?.querySelector("Error") : null;
-  const code = json?.error ?? textOf(xml, "Code") ?? (status === 403 ? "AccessDenied" : "");
-  return new RequestError(status, code, json?.message ?? textOf(xml, "Message") ?? request.statusText, id);
+  const { status, responseType, response } = request, id = request.getResponseHeader("x-amz-request-id");
+  const json = responseType === "json" ? response : null;
+  const xml = !response || json ? "" : responseType === "arraybuffer" ? new TextDecoder().decode(response) : response;
+  const code = json?.error ?? textIn(xml, "Code") ?? (status === 403 ? "AccessDenied" : "");
+  return new RequestError(status, code, json?.message ?? textIn(xml, "Message") ?? request.statusText, id);
 }
 
 // XMLHttpRequest, because fetch() cannot tell a slow upload from one that hangs.

@@ -4,14 +4,23 @@
 const SVG = "http://www.w3.org/2000/svg";
 const PROPERTIES = ["value", "checked"];  // a user changes these without the attribute
 
+// Controls, among them those of the writing direction, and characters without a width.
+const INVISIBLE = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060\u2066-\u2069\ufeff]/g;
+const TEXT_ATTRIBUTES = ["title", "aria-label"];
+
+// U+202E would make a name that ends in "txt.exe" read "exe.txt".
+export const visible = (text) => text.replace(INVISIBLE, (c) => `<U+${c.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}>`);
+
 // h("a.button.quiet", {href}, "text", [more]). An element with another `key` is made anew.
 export function h(selector, ...rest) {
   const [tag, ...classes] = selector.split(".");
   const attributes = rest[0]?.constructor === Object && !rest[0].tag ? { ...rest.shift() } : {};
   if (attributes.class) classes.push(attributes.class);
   attributes.class = classes.join(" ") || null;
+  for (const name of TEXT_ATTRIBUTES) attributes[name] &&= visible(attributes[name]);
+  const text = (one) => (tag === "pre" ? String(one) : visible(String(one)));  // <pre> has the content of a file
   // A child that is left out keeps its place, so that its neighbours keep theirs.
-  const children = rest.flat(Infinity).map((one) => (one?.tag ? one : one === false ? "" : String(one ?? "")));
+  const children = rest.flat(Infinity).map((one) => (one?.tag ? one : one === false ? "" : text(one ?? "")));
   return { tag, attributes, children };
 }
 

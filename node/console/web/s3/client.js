@@ -13,7 +13,13 @@ export function pathOf({ bucket, key }) {
 
 // `target`: {bucket, key, version}.
 export async function s3(method, target, { query, ...rest } = {}) {
-  return signed(method, pathOf(target), { query: { versionId: target.version, ...query }, ...rest });
+  const options = { query: { versionId: target.version, ...query }, ...rest };
+  return signed(method, pathOf(target), options).catch(async (error) => {
+    if (method !== "HEAD" || error.status !== 503 || !target.key) throw error;
+    // The answer to a HEAD has no body, and so no reason.
+    const told = await signed("GET", pathOf(target), { ...options, headers: { range: "bytes=0-0" } }).catch((other) => other);
+    throw told.status === 503 ? told : error;
+  });
 }
 
 export const link = (target, seconds, query) => presign(pathOf(target), { versionId: target.version, ...query }, seconds);

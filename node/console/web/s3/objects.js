@@ -1,7 +1,7 @@
 // What can be done with stored files.
 import { encode } from "../core/crypto.js";
 import { t } from "../core/language.js";
-import { api, textOf } from "../core/requests.js";
+import { api, textIn, textOf } from "../core/requests.js";
 import { link, pathOf, readDocument, s3, sendDocument, toXml } from "./client.js";
 
 const COPY_BYTES_MAX = 5 * 1024 ** 3, DELETE_KEYS_MAX = 200;
@@ -69,7 +69,7 @@ export async function remove(bucket, files, forGood) {
 }
 
 export const beginParts = async (file, headers) =>
-  textOf((await s3("POST", file, { query: { uploads: "" }, headers })).responseXML.documentElement, "UploadId");
+  textIn((await s3("POST", file, { query: { uploads: "" }, headers })).responseText, "UploadId");
 export const endParts = (file, uploadId, parts, headers) =>
   s3("POST", file, { query: { uploadId }, headers, body: toXml("CompleteMultipartUpload", { Part: parts }) });
 // If this fails, the cluster drops the parts after `upload_expiry`.

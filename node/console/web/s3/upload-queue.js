@@ -40,7 +40,7 @@ async function sendPatiently(upload, signal) {
     } catch (error) {
       if (error.status === 412 && !signal.aborted) return "exists";
       if (signal.aborted || !error.temporary || Date.now() - lastStored > RETRY_FOR_MS) throw error;
-      upload.state = "retrying";
+      Object.assign(upload, { state: "retrying", error });
       redraw();
       await sleep(Math.min(500 * 2 ** failures++, RETRY_PAUSE_MS_MAX));
     }

@@ -1,7 +1,7 @@
 // One file on its way to the cluster. `stored` counts only what the boxes have acknowledged.
 import { sha256 } from "../core/crypto.js";
 import { t } from "../core/language.js";
-import { RequestError, accessKey, textOf } from "../core/requests.js";
+import { RequestError, accessKey, textIn } from "../core/requests.js";
 import { local } from "../core/storage.js";
 import { s3 } from "./client.js";
 import { beginParts, dropParts, endParts } from "./objects.js";
@@ -90,10 +90,10 @@ export class Upload {
       const answer = await s3("GET", this, { query: { uploadId, "part-number-marker": marker }, signal })
         .catch((error) => ([403, 404].includes(error.status) ? null : Promise.reject(error)));
       if (!answer) return null;
-      const page = answer.responseXML.documentElement;
-      for (const part of page.querySelectorAll("Part"))
-        this.#earlier.set(Number(textOf(part, "PartNumber")), { etag: textOf(part, "ETag"), checksum: textOf(part, "ChecksumCRC32") });
-      marker = textOf(page, "IsTruncated") === "true" && textOf(page, "NextPartNumberMarker");
+      const page = answer.responseText;
+      for (const part of page.split("<Part>").slice(1))
+        this.#earlier.set(Number(textIn(part, "PartNumber")), { etag: textIn(part, "ETag"), checksum: textIn(part, "ChecksumCRC32") });
+      marker = textIn(page, "IsTruncated") === "true" && textIn(page, "NextPartNumberMarker");
     }
     return uploadId;
   }

@@ -75,12 +75,15 @@ function copy(event) {
 export const command = (text, where) => h("p.command", where && h("span.where", where), h("code", text), quiet(t("Copy"), copy));
 export const shellWord = (text) => (/^\w[\w.@-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
+// What a 503 says if the box knows no closer reason.
+const NO_REASON = /^(Service is unable to handle request|Please reduce your request rate)/;
+
 export function errorText(error) {
   if (error.status === undefined) return error.message;
   if (error.status === 0) return t("This box does not answer. Check your network, or open the console of another box.");
   if (error.denied && /^(Access Denied\.?|Forbidden)$/.test(error.message)) return t("Your key may not do this. Ask who runs this cluster.");
   if (error.message.startsWith("The XML you provided")) return t("A name or a value in this JSON is wrong or missing. Upper and lower case count.");
-  if (error.status === 503 && error.id) return t("Too few boxes answer, or they are too busy. Your files are where they were. Try again soon.");
+  if (error.status === 503 && error.id && (!error.code || NO_REASON.test(error.message))) return t("Too few boxes answer, or they are too busy. Your files are where they were. Try again soon.");
   return sentence(error.message || `HTTP ${error.status}`);
 }
 

@@ -2,7 +2,7 @@
 import { queryText } from "../../core/crypto.js";
 import { size, t } from "../../core/language.js";
 import { load } from "../../core/tasks.js";
-import { h } from "../../core/view.js";
+import { h, visible } from "../../core/view.js";
 import { link } from "../../s3/client.js";
 import { HOUR_S, nameOf, readRange } from "../../s3/objects.js";
 import { readSchema } from "../../s3/parquet.js";
@@ -20,13 +20,15 @@ const typeOf = (key, stored) => TYPES.get(key.split(".").pop().toLowerCase()) ??
 export const iconOf = (key) => ({ image: "picture", video: "film", audio: "film" })[typeOf(key)?.split("/")[0]] ?? "file";
 
 function framed(file, type) {
-  const kind = { image: "img", video: "video", audio: "audio" }[type.split("/")[0]], name = nameOf(file.key);
+  const kind = { image: "img", video: "video", audio: "audio" }[type.split("/")[0]], name = visible(nameOf(file.key));
   const src = link(file, 6 * HOUR_S, { "response-content-type": type, "response-content-disposition": "inline" });
   // Browsers start no PDF viewer under the sandbox attribute. There the box's headers hold alone:
   // the fixed type, nosniff and "Content-Security-Policy: sandbox".
   const frame = kind ? { sandbox: "", allow: "fullscreen *", src: "/-/preview?" + queryText({ kind, src, name }) } : { src: src + "#toolbar=0&view=FitH" };
   let wanted = file.size <= UNASKED_BYTES_MAX;
-  if (!kind && navigator.pdfViewerEnabled === false) return () => null;
+  // WebKit starts none under that header either, and leaves the frame blank.
+  if (!kind && (navigator.pdfViewerEnabled === false || navigator.vendor.startsWith("Apple")))
+    return () => h("p.soft.small", t("This browser cannot show a PDF here. Download it to read it."));
   return () => wanted ? h("iframe", { key: file, class: kind ?? "pdf", title: t("Preview of {name}", { name }), ...frame })
     : button(t("Show it ({size})", { size: size(file.size) }), () => (wanted = true));
 }

@@ -69,7 +69,10 @@ function row(upload) {
   const { state, stored, file } = upload, stopped = state === "paused" || state === "failed";
   const figures = t("{part} of {all} stored", { part: size(stored), all: size(file.size) });
   let text = h("span.small.soft", figures, state === "paused" && ", " + t("paused"));
-  if (state === "retrying") text = h("span.small.warning", t("The connection broke. {figures}; it goes on by itself.", { figures }));
+  if (state === "retrying") {
+    text = h("span.small.warning", upload.error.id ? [errorText(upload.error), " ", t("{figures}; it goes on by itself.", { figures })]
+      : t("The connection broke. {figures}; it goes on by itself.", { figures }));
+  }
   if (state === "failed") text = h("span.small.broken", errorText(upload.error));
   return h("li.upload", { key: upload }, h("span", nameOf(upload.key)),
     h("progress", { class: state !== "sending" && "still", max: file.size || 1, value: stored, "aria-label": nameOf(upload.key) }), text,

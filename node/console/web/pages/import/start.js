@@ -21,20 +21,22 @@ function usersText({ users, owner, new_owner: isNew }) {
 }
 
 export function importStart(started) {
-  const form = { kind: "minio", address: "", key: "", secret: "", buckets: "", region: "", owner: "", users: true, wayBack: true, ...paceForm() };
+  const form = { kind: "minio", address: "", key: "", secret: "", token: "", buckets: "", region: "", owner: "", users: true, wayBack: true, ...paceForm() };
   const act = action();
   let survey = null;
 
-  const bringsUsers = () => form.kind === "minio" && form.users;
+  // A temporary key may not read the users.
+  const isTemporary = () => form.token.trim() !== "";
+  const bringsUsers = () => form.kind === "minio" && form.users && !isTemporary();
   const ask = (name) => api(name, {
     minio: form.kind === "minio", users: bringsUsers(), key: form.key.trim(), buckets: form.buckets.split(/[\s,]+/).filter(Boolean),
     region: form.region.trim(), owner: bringsUsers() ? "" : form.owner.trim(), way_back: form.wayBack, ...paceWish(form),
-  }, { ...SLOW, secrets: { address: form.address.trim(), secret_key: form.secret } });
+  }, { ...SLOW, secrets: { address: form.address.trim(), secret_key: form.secret, session_token: form.token.trim() } });
 
   const start = () => act.run(async () => {
     await ask("start-import");
     await started();
-    [survey, form.secret] = [null, ""];
+    [survey, form.secret, form.token] = [null, "", ""];
   });
 
   const formView = () => [
@@ -48,8 +50,10 @@ export function importStart(started) {
         details(t("More choices"),
           field(t("Only these buckets"), input(form, "buckets"), t("With spaces between them. Empty: all.")),
           field(t("Region"), input(form, "region", { placeholder: "us-east-1" })),
-          form.kind === "minio" && choice(t("Bring the users with their keys"), null, form.users, (on) => (form.users = on)),
-          !bringsUsers() && field(t("Owner of the buckets here"), input(form, "owner"), t("Empty: a new user with the same key and secret.")),
+          field(t("Session token"), input(form, "token", { type: "password", autocomplete: "off" }), t("Only for a temporary key. No users come then.")),
+          form.kind === "minio" && !isTemporary() && choice(t("Bring the users with their keys"), null, form.users, (on) => (form.users = on)),
+          !bringsUsers() && field(t("Owner of the buckets here"), input(form, "owner", { required: isTemporary() }),
+            isTemporary() ? t("A user of Covey. A temporary key cannot become one.") : t("Empty: a new user with the same key and secret.")),
           choice(t("Keep a way back"), t("After the switch, what is written here also goes to the old store."), form.wayBack, (on) => (form.wayBack = on)),
           paceFields(form)),
         outcome(act), submit(t("See what would come"), act, "first"), plainHttpNote())),

@@ -60,7 +60,8 @@ export function importSteps(reload) {
   function endSection(state, checked) {
     const told = [outcome(ending), refusal(state, "finish", "cancel")];
     if (state.phase === "open") {
-      const finish = () => ending.ask(t("After this the old store is neither read nor written, and there is no way back."), t("End the way back and finish"), () => api("finish-import"));
+      const finish = () => ending.ask(t("After this the old store is neither read nor written, and there is no way back.") + " " + t("Before that, only names, sizes and ETags are compared once more."),
+        t("End the way back and finish"), () => api("finish-import"));
       return section(t("Finish"), told,
         h("p.line", button(t("Finish the import"), finish, { class: checked && hasAllFiles(state) && "first", disabled: !hasAllFiles(state) }),
           !hasAllFiles(state) && h("span.soft", t("Possible when all files have come."))),

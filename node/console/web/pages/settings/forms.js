@@ -3,10 +3,11 @@
 // `action` is what reading it needs.
 import { t } from "../../core/language.js";
 import { RequestError, api } from "../../core/requests.js";
+import { may } from "../../core/session.js";
 import { h } from "../../core/view.js";
 import { fromXml, readDocument, s3, sendDocument, toXml } from "../../s3/client.js";
 import { beginParts, dropParts } from "../../s3/objects.js";
-import { button, choice, field, icon, input, remover, warning } from "../../ui/parts.js";
+import { button, choice, command, field, icon, input, remover, warning } from "../../ui/parts.js";
 import { quotaFields } from "../../ui/quota.js";
 import { events } from "./events.js";
 
@@ -110,7 +111,11 @@ const block = {
 };
 
 const statementsOf = (document) => [document.Statement ?? []].flat();
-const allowsEverybody = (one) => one.Effect === "Allow" && [one.Principal?.AWS ?? one.Principal].flat().includes("*");
+const allowsEverybody = (one) => one.Effect === "Allow" && (Boolean(one.NotPrincipal) || [one.Principal?.AWS ?? one.Principal].flat().includes("*"));
+const listed = (values, excepted) => (values ? [values].flat().join(", ") : t("all but {these}", { these: [excepted].flat().join(", ") }));
+
+const publicRow = (one) => h("li.small.wraps", h("code", listed(one.Resource, one.NotResource).replaceAll("arn:aws:s3:::", "")), ": ",
+  listed(one.Action, one.NotAction), one.Condition && ` (${t("under a condition")})`);
 
 const policy = {
   title: () => t("Who may read"), action: "s3:GetBucketPolicy",
@@ -127,13 +132,18 @@ const policy = {
       Object.assign(draft, { Version: draft.Version ?? "2012-10-17", Statement });
       if (Statement.length === 0) for (const name in draft) delete draft[name];
     };
-    const byAcl = stored.isPublic && !statementsOf(stored.document).some(allowsEverybody);
+    const byAcl = stored.isPublic && !statementsOf(stored.document).some(allowsEverybody), parts = others.filter(allowsEverybody);
+    const isPartly = !isOpen && (byAcl || parts.length > 0), radio = { type: "radio", name: "read" };
+    const blocked = stored.RestrictPublicBuckets && t("Public access is blocked below.");
     return [
-      choice(t("Only users who were let in"), t("The page of each user lets that user in."), !isOpen, use(others), { type: "radio", name: "read" }),
-      choice(t("Everybody, without a key"), stored.BlockPublicPolicy || stored.RestrictPublicBuckets ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
-        { type: "radio", name: "read", disabled: stored.BlockPublicPolicy }),
-      isOpen && !stored.RestrictPublicBuckets && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
-      (byAcl || others.some(allowsEverybody)) && warning(t("Another statement or the bucket's ACL allows something to everybody.")),
+      choice(t("Only users who were let in"), t("The page of each user lets that user in."), !isOpen && !isPartly,
+        use(others.filter((one) => !allowsEverybody(one))), { ...radio, disabled: byAcl && isPartly }),
+      (byAcl || parts.length > 0) && choice(t("Partly public"), blocked, isPartly, use(others), radio),
+      choice(t("Everybody, without a key"), stored.BlockPublicPolicy || blocked ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
+        { ...radio, disabled: stored.BlockPublicPolicy }),
+      isOpen && !blocked && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
+      parts.length > 0 && [warning(t("The policy allows this to everybody, without a key:")), h("ul", parts.map(publicRow))],
+      byAcl && warning(t("The bucket's ACL allows something to everybody. To end that, block all public access below.")),
     ];
   },
 };
@@ -184,4 +194,16 @@ const encryption = {
   },
 };
 
-export const SETTINGS = [versions, lock, lifecycle, policy, block, quota, cors, encryption, { ...events, ...ofStrongBuckets(events) }];
+const replication = {
+  ...xmlSetting("replication", "ReplicationConfiguration", { "ReplicationConfiguration/Rule": "Rules", "And/Tag": "Tags" }),
+  title: () => t("Replication"), action: "s3:GetReplicationConfiguration",
+  form(draft) {
+    const row = (rule) => h("li", { key: rule }, choice(t("Send to {bucket}", { bucket: rule.Destination.Bucket }), rule.ID, rule.Status === "Enabled",
+      (on) => (rule.Status = on ? "Enabled" : "Disabled")));
+    if (!(draft.Rules?.length > 0))
+      return [h("p.soft", t("This bucket is not sent elsewhere. This command says how to add a link:")), command("covey link add --help")];
+    return [h("ul.stack", draft.Rules.map(row)), may("GetLinks") && h("p", h("a", { href: "#links" }, t("How far the links are")))];
+  },
+};
+
+export const SETTINGS = [versions, lock, lifecycle, policy, block, quota, cors, encryption, { ...events, ...ofStrongBuckets(events) }, replication];

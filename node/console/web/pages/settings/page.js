@@ -71,7 +71,6 @@ export default function settingsPage({ bucket = "" }, signal) {
       h("p", t("Each form shows the JSON that programs use. You can change either.")),
       h("div.only-phone", choice(t("Show the JSON"), null, withJson, (on) => (withJson = on)))),
     h("div.ledger.settings", { class: withJson && "with-json" }, editors.map((one) => one.view()),
-      section(t("Replication"), h("p.soft", t("This release of Covey does not have it."))),
       deletion())];
 
   return { title: () => `${t("Settings")}: ${bucket}`, view };
