@@ -51,6 +51,9 @@ inline constexpr std::string_view kUnderClientKey =
 struct Greeting {
   std::string said;        // for people: "Covey, the bucket has versions", "an S3 store"
   rows::LinkAnswer hello;  // empty from a plain S3 store
+  // Of a plain S3 store, for LinkRow. nullopt: they could not be tried, or were not.
+  std::optional<std::vector<std::string>> refused_headers;
+  std::string warning;  // for people: what has failed in that try
 };
 
 // One step of a comparison of both sides.
@@ -80,10 +83,14 @@ class Carrier {
   virtual Task<std::vector<Carried>> carry(BucketRef bucket, Destination to,
                                            std::vector<Changed> things) = 0;
   // Whether the other side answers, has the bucket, and takes the link's key. It changes nothing.
-  // `path`: LinkCall::path. The message of an error says what to do next.
+  // `path`: LinkCall::path. Without one, a plain store is also tried for what it refuses. The
+  // message of an error says what to do next.
   virtual Task<Result<Greeting>> greet(std::string bucket, std::vector<std::string> path) = 0;
   // Compares about a thousand things. `from`: CheckPage::next, or empty. REQUIRES: !to.empty().
   virtual Task<Result<CheckPage>> check(BucketRef bucket, Destination to, std::string from) = 0;
+  // For people: what it leaves out of the objects, as far as it knows that the other side refuses
+  // it.
+  virtual std::vector<std::string> left_out() const { return {}; }
   // Every call under way is to end soon. Nothing is sent afterwards.
   virtual void interrupt() = 0;
 };

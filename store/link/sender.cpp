@@ -81,6 +81,7 @@ void Sender::follow_link() {
   if (now != link_)
     for (auto& [name, bucket] : buckets_) bucket.breaker.probe_now();
   if (carrier_ && (now != link_ || idle)) std::exchange(carrier_, nullptr)->interrupt();
+  if (now != link_) left_out_.clear();
   link_ = std::move(now);
   open_ = link_ && !link_->paused() && !stopping_;
   if (open_ && link_->from_minute() != link_->until_minute()) {
@@ -131,6 +132,8 @@ Task<void> Sender::send(FeedName feed, std::shared_ptr<Lane> lane, Load load) {
     const uint64_t failures = of_bucket(name).breaker.failures();
     const std::vector<Carried> results = co_await carry(feed, carrier, load);
     count(load, results);
+    if (auto left_out = carrier->left_out(); carrier == carrier_ && !left_out.empty())
+      left_out_ = std::move(left_out);
     const bool works = lane->carried(std::move(load), results);
     const auto worst = std::max_element(
         results.begin(), results.end(),
@@ -193,6 +196,7 @@ void Sender::count(const Load& load, const std::vector<Carried>& results) {
   OfBucket& counts = of_bucket(load.bucket);
   for (size_t i = 0; i < results.size(); ++i) {
     if (results[i].sent) ++counts.sent, counts.sent_bytes += load.things[i].bytes;
+    if (results[i].outcome.kind == SendOutcome::Kind::kRefused) ++counts.refused;
     if (load.from == Load::From::kWalk && results[i].outcome.kind != SendOutcome::Kind::kAway)
       ++counts.walked;
   }
@@ -207,7 +211,8 @@ void Sender::report(rows::LinkReport& report) const {
   if (known == buckets_.end()) return;
   const OfBucket& bucket = known->second;
   report.set_sent(bucket.sent), report.set_sent_bytes(bucket.sent_bytes);
-  report.set_walked(bucket.walked), report.set_failures(bucket.breaker.failures());
+  report.set_walked(bucket.walked), report.set_failures(bucket.breaker.failures() + bucket.refused);
+  report.mutable_left_out()->Assign(left_out_.begin(), left_out_.end());
   const bool has_work = report.waiting() + report.walking() + report.failed() > 0;
   if (!bucket.breaker.is_open() || !has_work || !report.error().empty()) return;
   report.set_error(bucket.breaker.error());

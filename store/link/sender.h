@@ -48,7 +48,7 @@ class Sender {
   struct OfBucket {
     Breaker breaker;
     TimePoint probed_until;  // a probe is under way
-    uint64_t sent = 0, sent_bytes = 0, walked = 0;
+    uint64_t sent = 0, sent_bytes = 0, walked = 0, refused = 0;
   };
   using BusyKey = std::pair<BucketId, std::string>;
 
@@ -68,7 +68,8 @@ class Sender {
   const std::string name_;
   Throttle throttle_;
   LinkRef link_;
-  std::shared_ptr<Carrier> carrier_;  // null: nothing was sent for a while
+  std::shared_ptr<Carrier> carrier_;   // null: nothing was sent for a while
+  std::vector<std::string> left_out_;  // by this carrier or an earlier one to the same store
   std::map<FeedName, std::shared_ptr<Lane>> lanes_;
   std::set<FeedName> ready_;
   FeedName last_;

@@ -30,6 +30,7 @@ void add_report(rows::LinkReport& sum, const rows::LinkReport& more) {
   sum.mutable_some_failed()->MergeFrom(more.some_failed());
   sum.set_sent(sum.sent() + more.sent()), sum.set_sent_bytes(sum.sent_bytes() + more.sent_bytes());
   sum.set_failures(sum.failures() + more.failures());
+  if (sum.left_out().empty()) *sum.mutable_left_out() = more.left_out();
   if (more.error().empty()) return;
   if (sum.error().empty()) sum.set_error(more.error()), sum.set_error_node(more.error_node());
   sum.set_failing_since_ms(earliest_ms(sum.failing_since_ms(), more.failing_since_ms()));
