@@ -151,7 +151,7 @@ Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to,
     // In a bucket without versions, a client's DELETE counts as a delete marker.
     rows::HeadRow marker;
     marker.set_deletion(true);
-    const bool by_client = !ends.bucket->has_versions() && !thing.expired && !walks;
+    const bool by_client = !ends.bucket->has_versions() && thing.deleted;
     if (to.of_removal(thing.key) || (by_client && to.of_version(thing.key, marker)))
       wish.kind = PlainWish::Kind::kAbsent;
     co_return wish;

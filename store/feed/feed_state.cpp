@@ -6,7 +6,7 @@
 namespace covey {
 
 // Another holder may have moved cursors, and set events aside or told them. What the outboxes have
-// beyond that still holds.
+// handed out beyond that still holds.
 Task<Status> FeedState::load() {
   const std::optional<Ballot> ballot = registers_.feeds().held(name_.partition);
   if (!ballot) co_return Status();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <unordered_set>
+#include <utility>
 
 #include "base/core/seeded_bug.h"
 
@@ -49,7 +50,8 @@ size_t Outbox::room(const OutboxTime& at) {
   const bool idle = !last_taken_ || at.now - *last_taken_ > kOutboxIdleAfter;
   const size_t kept = idle ? kIdleEventsMax : kOutboxPage;
   // The feed still has what is dropped here.
-  for (; fresh > kept && idle; --fresh) {
+  const size_t most = std::exchange(outdated_, false) ? 0 : idle ? kept : SIZE_MAX;
+  for (; fresh > most; --fresh) {
     const Item& last = items_.back();
     if (last.tries > 0 || last.sending || last.position == Rank{}) break;
     read_ = below(last.position);
@@ -127,6 +129,7 @@ void Outbox::skip_to(const Rank& cursor) {
 }
 
 void Outbox::load(std::vector<std::pair<std::string, rows::WaitingRow>> stored) {
+  outdated_ = true;
   std::set<std::pair<std::string, std::string>> there, known;
   for (const auto& [key, row] : stored) there.emplace(key, sequencer_of(row.event()));
   for (const Row& one : to_remove_) known.emplace(one.change_key, sequencer_of(one.row.event()));

@@ -35,7 +35,8 @@ class Outbox {
 
   // The next page begins after this rank.
   const Rank& read() const { return read_; }
-  // How many positions that page may have; 0: the outbox has enough.
+  // How many positions that page may have; 0: the outbox has enough. It may first drop events
+  // that were never handed out, which are then read again.
   size_t room(const OutboxTime& at);
   void add_page(std::vector<PlacedEvent> events, const Rank& reach, TimePoint now);
   // An event that is no change: it has no position, and is set aside at once. False: no room.
@@ -124,6 +125,8 @@ class Outbox {
   Rank read_;
   uint64_t next_id_;
   bool patient_;
+  // Another holder may have told later changes in the place of the events that are here.
+  bool outdated_ = false;
   Items items_;  // those with a position in the order of these
   std::unordered_map<uint64_t, Items::iterator> by_id_;
   std::unordered_map<std::string_view, Items::iterator> newest_;  // by Item::change_key

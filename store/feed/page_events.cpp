@@ -38,14 +38,19 @@ Task<Result<Standing>> look_up_thing(Registers& registers, PartitionId partition
   co_return standing;
 }
 
-// A key without versions has one row for all its writes and deletions.
-void tell_key(rows::ChangeRow& change, const Standing& standing, const Rank& rank) {
+// Of a key without versions. A write keeps its name if another write has replaced it, for a rule
+// may want that name alone. `own_row`: changes of other names have other rows.
+void tell_key(rows::ChangeRow& change, bool own_row, const Standing& standing, const Rank& rank) {
   const bool removal =
       change.name() == rows::ChangeRow::DELETE || change.name() == rows::ChangeRow::EXPIRE;
   if (standing.version ? !removal && id_of(*standing.version) == change.version() : removal) return;
   change.clear_origin();
   describe_version(standing.version.value_or(rows::HeadRow()), change);
-  change.set_name(standing.version ? name_of_making(*standing.version) : rows::ChangeRow::DELETE);
+  if (!standing.version) {
+    change.set_name(rows::ChangeRow::DELETE);
+  } else if (removal || !own_row || standing.version->deletion()) {
+    change.set_name(name_of_making(*standing.version));
+  }
   if (standing.version) change.set_time_ms(standing.version->modified_ms());
   // The state is that of the head's rank. Beneath later versions it must not look like the newest.
   if (!standing.has_versions) change.set_sequencer(sortable(std::max(rank, standing.head)));
@@ -56,11 +61,11 @@ bool agree(rows::ChangeRow& change, const Thing& thing, const Standing& standing
            const Rank& rank) {
   if (thing.aspect == Aspect::kRemoval) return !standing.version;
   if (thing.aspect == Aspect::kObject && thing.order == 0) {
-    tell_key(change, standing, rank);
+    tell_key(change, thing.version.bytes[0] == change.name(), standing, rank);
     return true;
   }
   if (!standing.version || id_of(*standing.version) != change.version()) return false;
-  if (thing.aspect == Aspect::kTags)
+  if (whatever_name(thing).aspect == Aspect::kTags)
     change.set_name(standing.version->tags().empty() ? rows::ChangeRow::TAGS_DELETE
                                                      : rows::ChangeRow::TAGS_PUT);
   change.set_storage_class(standing.version->storage_class());
@@ -84,7 +89,7 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
       continue;
     }
     if (thing->aspect == Aspect::kLink) continue;
-    // A later change of the thing is told at its own position. The same change is told at its first
+    // A later change in this row is told at its own position. The same change is told at its first
     // position, too, which keeps the order of the key's events.
     const Rank sent = from_sortable(change.sequencer());
     if (one.rank != one.position && sent != one.position) continue;
@@ -99,7 +104,8 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
     }
     placed.position = one.position;
     placed.event.set_key(thing->head.substr(kShardPrefixBytes));
-    placed.change_key = std::move(one.key);
+    // In the outbox a later event of the thing replaces one that was refused, whatever its name.
+    placed.change_key = change_key(whatever_name(*thing));
     events.push_back(std::move(placed));
   }
   co_return events;

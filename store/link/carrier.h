@@ -28,8 +28,8 @@ struct Changed {
   std::string key;
   std::optional<uint64_t> order;  // of the version; nullopt: any version of the key
   Why why = Why::kMade;
-  // Of a key without versions: a lifecycle rule has deleted it. Such a key leaves no trace.
-  bool expired = false;
+  // Of a key without versions: a client has deleted it. Such a key leaves no trace.
+  bool deleted = false;
 };
 
 struct Carried {

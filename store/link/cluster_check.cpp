@@ -2,9 +2,13 @@
 
 #include "base/async/together.h"
 #include "store/objects/buckets/step.h"
+#include "store/objects/versions/version_name.h"
 
 namespace covey {
 namespace {
+
+constexpr std::string_view kDeletedThere =
+    "deleted there, but not here: remove this delete marker there";
 
 // Where a check goes on.
 struct CheckMark {
@@ -52,8 +56,10 @@ Task<Status> compare_there(CheckStep& step, NamedVersions names) {
   for (size_t i = 0; i < names.size(); ++i) {
     const auto* rule = found[i] ? step.to.of_version(names[i].first, *found[i]) : nullptr;
     if (!rule || !is_in_time(*rule, *found[i])) continue;
-    rows::LinkItem& item = *call.add_items() =
-        item_of({names[i].first, *found[i]}, rows::LinkItem::OFFER);
+    if (found[i]->removed_ms() != 0 && rule->removals()) continue;  // kept here, and not sent
+    // The other side may have a twin of "null", with other metadata.
+    const auto kind = is_null(*found[i]) ? rows::LinkItem::WHOLE : rows::LinkItem::OFFER;
+    rows::LinkItem& item = *call.add_items() = item_of({names[i].first, *found[i]}, kind);
     item.mutable_version()->set_etag(found[i]->etag());
     item.mutable_version()->set_modified_ms(found[i]->modified_ms());
     asked.push_back(i);
@@ -91,6 +97,14 @@ Task<Status> check_here(CheckStep& step, CheckMark mark) {
   co_return co_await together(std::move(groups));
 }
 
+// Whether clients here can read the key, and the link is to send what they read.
+Task<Result<bool>> is_readable_here(CheckStep& step, std::string key) {
+  CO_TRY(std::optional<rows::HeadRow> head,
+         co_await step.deps.store.linked().current(step.bucket, key, step.soon()));
+  const auto* rule = head && !head->deletion() ? step.to.of_version(key, *head) : nullptr;
+  co_return rule&& is_in_time(*rule, *head);
+}
+
 Task<Status> check_there(CheckStep& step, CheckMark mark) {
   rows::LinkCall call;
   call.set_verb(rows::LinkCall::LIST);
@@ -99,18 +113,31 @@ Task<Status> check_there(CheckStep& step, CheckMark mark) {
   if (static_cast<size_t>(answer.listed_size()) > kLinkListedMax)
     co_return fail(ErrorCode::kInvalid, "the other side's list is too long");
   NamedVersions names;
+  std::vector<const rows::LinkAnswer::Listed*> covered;
   for (const rows::LinkAnswer::Listed& one : answer.listed()) {
-    if (step.to.covers(one.key())) names.emplace_back(one.key(), one.version_id());
+    if (step.to.covers(one.key()))
+      names.emplace_back(one.key(), one.version_id()), covered.push_back(&one);
     if (answer.more()) step.page.next = CheckMark{true, one.key(), one.version_id()}.text();
   }
   CO_TRY(std::vector<std::optional<rows::HeadRow>> found, co_await find_all(step, names));
+  std::vector<size_t> markers;
+  std::vector<Task<Result<bool>>> looks;
   for (size_t i = 0; i < names.size(); ++i) {
     if (found[i]) continue;
-    if (answer.keep_ms() > 0 || !step.to.of_removal(names[i].first)) {
-      ++step.page.only_there;
+    const auto& [key, id] = names[i];
+    if (answer.keep_ms() == 0 && !covered[i]->kept() && step.to.of_removal(key)) {
+      step.page.differences.push_back({key, id, "only there"});
+    } else if (covered[i]->hides()) {
+      markers.push_back(i), looks.push_back(is_readable_here(step, key));
     } else {
-      step.page.differences.push_back({names[i].first, names[i].second, "only there"});
+      ++step.page.only_there;
     }
+  }
+  CO_TRY(std::vector<bool> readable, co_await together(std::move(looks)));
+  for (size_t n = 0; n < markers.size(); ++n) {
+    const auto& [key, id] = names[markers[n]];
+    if (readable[n]) step.page.differences.push_back({key, id, std::string(kDeletedThere)});
+    if (!readable[n]) ++step.page.only_there;
   }
   co_return Status();
 }

@@ -44,6 +44,12 @@ Status check_item(const rows::LinkItem& item, const LinkRights& may) {
                                       (deletes ? "s3:ReplicateDelete" : "s3:ReplicateObject"));
 }
 
+bool has_same_metadata(const rows::HeadRow& a, const rows::HeadRow& b) {
+  const auto sorted = [](const auto& fields) { return HeaderMap(fields.begin(), fields.end()); };
+  return sorted(a.headers()) == sorted(b.headers()) &&
+         sorted(a.user_metadata()) == sorted(b.user_metadata());
+}
+
 const char* aspect_name(Aspect aspect) {
   switch (aspect) {
     case Aspect::kTags: return "its tags differ";
@@ -131,6 +137,7 @@ Task<Status> Receiver::list(Asked& asked) {
   for (const ListedVersion& version : page.versions) {
     rows::LinkAnswer::Listed& listed = *asked.answer.add_listed();
     listed.set_key(version.object.key), listed.set_version_id(version.version_id);
+    listed.set_hides(version.deletion && version.latest), listed.set_kept(version.kept);
   }
   asked.answer.set_more(page.truncated), asked.answer.set_keep_ms(ms_of(asked.at->keep_removed));
   co_return Status();
@@ -159,6 +166,9 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
     theirs = tl::unexpected<Error>(std::move(allowed).error());
   } else if (asked.call.verb() != rows::LinkCall::PIECE) {
     theirs = admit_version(*asked.at, item.version());
+    if (theirs)
+      theirs = co_await store_.linked().named_as_twin(asked.at, item.key(), std::move(*theirs),
+                                                      asked.deadline);
   }
   Result<rows::LinkVerdict> verdict = rows::LinkVerdict();
   if (!theirs) {
@@ -166,7 +176,7 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
   } else if (asked.call.verb() == rows::LinkCall::TELL) {
     verdict = co_await take(asked, item, std::move(*theirs));
   } else if (asked.call.verb() == rows::LinkCall::COMPARE) {
-    verdict = co_await compare(asked, item.key(), std::move(*theirs));
+    verdict = co_await compare(asked, item, std::move(*theirs));
   } else if (item.kind() == rows::LinkItem::REMOVED || item.version().deletion()) {
     verdict = fail(ErrorCode::kInvalid, "this has no body");
   } else {
@@ -195,18 +205,22 @@ Task<Result<rows::LinkVerdict>> Receiver::take(Asked& asked, rows::LinkItem& ite
   co_return verdict_of(rows::LinkVerdict::SAME);
 }
 
-Task<Result<rows::LinkVerdict>> Receiver::compare(Asked& asked, std::string key,
+Task<Result<rows::LinkVerdict>> Receiver::compare(Asked& asked, const rows::LinkItem& item,
                                                   rows::HeadRow theirs) {
   CO_TRY(VersionOrGrave here,
-         co_await store_.linked().find(asked.at, std::move(key), theirs.order(), asked.deadline));
+         co_await store_.linked().find(asked.at, item.key(), theirs.order(), asked.deadline));
   if (!here.version || id_of(*here.version) != id_of(theirs)) {
     const bool removed = here.grave && id_of(*here.grave) == id_of(theirs);
     co_return verdict_of(rows::LinkVerdict::WANTED, removed ? "removed there" : "missing there");
   }
   const rows::HeadRow& mine = *here.version;
-  if (mine.etag() != theirs.etag() || mine.size() != theirs.size() ||
-      mine.modified_ms() != theirs.modified_ms() || mine.deletion() != theirs.deletion())
+  // Twins keep their own dates and metadata.
+  const bool same_date = is_null(mine) || mine.modified_ms() == theirs.modified_ms();
+  if (mine.etag() != theirs.etag() || mine.size() != theirs.size() || !same_date ||
+      mine.deletion() != theirs.deletion())
     co_return verdict_of(rows::LinkVerdict::DIFFERS, "its size, ETag or date differs");
+  if (item.kind() == rows::LinkItem::WHOLE && !has_same_metadata(mine, theirs))
+    co_return verdict_of(rows::LinkVerdict::DIFFERS, "its metadata differs");
   for (Aspect aspect : kMergedAspects) {
     rows::HeadRow own = mine;
     if (merge_aspect(own, theirs, aspect) || merge_aspect(theirs, mine, aspect))

@@ -38,7 +38,8 @@ class Receiver {
   Task<Status> judge_items(Asked& asked, BodySource& piece);
   Task<Status> judge(Asked& asked, int index, BodySource& piece);
   Task<Result<rows::LinkVerdict>> take(Asked& asked, rows::LinkItem& item, rows::HeadRow theirs);
-  Task<Result<rows::LinkVerdict>> compare(Asked& asked, std::string key, rows::HeadRow theirs);
+  Task<Result<rows::LinkVerdict>> compare(Asked& asked, const rows::LinkItem& item,
+                                          rows::HeadRow theirs);
   Task<Status> transfer(Asked& asked, std::string key, rows::HeadRow theirs, BodySource& piece);
 
   Store& store_;

@@ -5,16 +5,6 @@
 #include "store/objects/versions/version_name.h"
 
 namespace covey {
-namespace {
-
-bool has_tags(const rows::HeadRow& version, const rows::LinkRules::Rule& rule) {
-  return std::all_of(rule.tags().begin(), rule.tags().end(), [&version](const auto& wanted) {
-    const auto tag = version.tags().find(wanted.key());
-    return tag != version.tags().end() && tag->second == wanted.value();
-  });
-}
-
-}  // namespace
 
 rows::LinkRules link_rules(const BucketState& bucket) {
   rows::LinkRules rules;
@@ -33,7 +23,7 @@ Destination::Destination(const rows::LinkRules& all, std::string_view link) {
 const rows::LinkRules::Rule* Destination::of_version(std::string_view key,
                                                      const rows::HeadRow& version) const {
   for (const rows::LinkRules::Rule& rule : rules_) {
-    if (!key.starts_with(rule.prefix()) || !has_tags(version, rule)) continue;
+    if (!key.starts_with(rule.prefix()) || !matches_tags(rule, version)) continue;
     const bool marker_goes = version.by_lifecycle() ? rule.removals() : rule.markers();
     const bool goes =
         (!version.deletion() || marker_goes) && (!is_replica(version) || rule.replicas());
@@ -55,13 +45,6 @@ const rows::LinkRules::Rule* Destination::of_removal(std::string_view key) const
 bool Destination::covers(std::string_view key) const {
   return std::any_of(rules_.begin(), rules_.end(),
                      [key](const auto& rule) { return key.starts_with(rule.prefix()); });
-}
-
-bool is_in_time(const rows::LinkRules::Rule& rule, const rows::HeadRow& version) {
-  if (rule.existing()) return true;
-  // The date of an imported version is by another store's clock.
-  return version.imported().empty() &&
-         std::max(version.modified_ms(), version.arrived_ms()) >= rule.since_ms();
 }
 
 }  // namespace covey

@@ -7,6 +7,7 @@
 
 #include "proto/link.pb.h"
 #include "store/objects/buckets/bucket_state.h"
+#include "store/objects/versions/rule_matches.h"
 
 namespace covey {
 
@@ -35,8 +36,5 @@ class Destination {
  private:
   std::vector<rows::LinkRules::Rule> rules_;  // the highest priority first
 };
-
-// Whether the rule wants a version that was there before it, or that came later.
-bool is_in_time(const rows::LinkRules::Rule& rule, const rows::HeadRow& version);
 
 }  // namespace covey

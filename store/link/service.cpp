@@ -41,6 +41,7 @@ std::vector<std::string> links_of(const BucketState& bucket, const ObjectInfo& o
   rows::HeadRow row;
   row.set_modified_ms(object.modified.ms);
   for (const auto& [name, value] : object.tags) (*row.mutable_tags())[name] = value;
+  row.mutable_matched_rules()->Add(object.matched_rules.begin(), object.matched_rules.end());
   const rows::LinkRules rules = link_rules(bucket);
   std::set<std::string> named;
   for (const rows::LinkRules::Rule& rule : rules.rules()) named.insert(rule.link());

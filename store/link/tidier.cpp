@@ -19,7 +19,9 @@ constexpr Duration kTidyBreath = std::chrono::milliseconds(2);
 constexpr int kLooksWithinKeep = 8;
 constexpr Duration kTidyPauseMax = std::chrono::hours(24);
 
-Duration look_again_in(Duration kept) { return std::min(kept / kLooksWithinKeep, kTidyPauseMax); }
+Duration look_again_in(Duration kept) {
+  return kept == Duration(0) ? kTidyPauseMax : std::min(kept / kLooksWithinKeep, kTidyPauseMax);
+}
 
 }  // namespace
 
@@ -46,7 +48,7 @@ Task<Status> Tidier::pass(Scope& scope) {
 Result<std::vector<Tidier::Dated>> Tidier::find_dated(std::string& next, const std::string& end,
                                                       Duration age) {
   std::vector<Dated> found;
-  const int64_t before_ms = deps_.runtime.clock.wall_now().ms - ms_of(age);
+  const int64_t now_ms = deps_.runtime.clock.wall_now().ms, before_ms = now_ms - ms_of(age);
   auto it = deps_.kv.scan(next, end);
   for (size_t n = 0; it->valid() && n < kTidyRowsAtOnce && found.size() < kTidyWritesAtOnce;
        ++n, it->next()) {
@@ -57,6 +59,9 @@ Result<std::vector<Tidier::Dated>> Tidier::find_dated(std::string& next, const s
     if (entry.tombstone || !deps_.registers.feeds().first(partition)) continue;
     TRY(rows::HeadRow row, parse_head(entry.row));
     if (row.removed_ms() == 0 || row.removed_ms() > before_ms) continue;
+    if (row.default_retention().until_ms() > now_ms) continue;
+    // A bucket that is no longer a backup keeps what it has kept.
+    if (age == Duration(0) && !row.has_default_retention()) continue;
     std::string key = table == TableId::kHeads ? std::string(r.rest()) : head_key_of(r.rest());
     found.push_back({{TableId::kHeads, partition, std::move(key)}, std::move(row), entry.rank});
   }
@@ -105,7 +110,7 @@ Task<Status> Tidier::forget_grave(Dated grave) {
   co_return tl::unexpected<Error>(std::move(done).error());
 }
 
-// ---- backups
+// ---- backups, and buckets whose default retention holds removals back
 
 Task<Status> Tidier::look_after_backups(Scope& scope) {
   Clock& clock = deps_.runtime.clock;
@@ -114,7 +119,7 @@ Task<Status> Tidier::look_after_backups(Scope& scope) {
   const std::map<BucketId, TimePoint> before = std::exchange(backups_after_, {});
   Status worst;
   for (const BucketRef& bucket : all) {
-    if (bucket->keep_removed == Duration(0) || !bucket->linked) continue;
+    if ((bucket->keep_removed == Duration(0) && !bucket->lock.enabled) || !bucket->linked) continue;
     TimePoint& after = backups_after_[bucket->id];
     // The time to keep may have been shortened.
     if (const auto known = before.find(bucket->id); known != before.end())

@@ -32,7 +32,7 @@ inline Waiting waiting_of(std::string key, const rows::ChangeRow& change) {
   if (!details) one.bytes = change.size();
   if (change.name() == Row::SETTLED) one.thing.why = Changed::Why::kExists;
   if (change.order() == kEveryOrder) one.thing.order.reset();
-  one.thing.expired = change.name() == Row::EXPIRE;
+  one.thing.deleted = change.name() == Row::DELETE;
   return one;
 }
 

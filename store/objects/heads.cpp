@@ -208,7 +208,7 @@ Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
   *want.mutable_row() = row.SerializeAsString();
   *want.mutable_conditions() = std::move(conditions);
   std::string made = row.version();
-  if (at->lock.mode != Retention::kNone && row.id().empty()) {
+  if (at->lock.mode != Retention::kNone && (row.id().empty() || !row.deletion())) {
     CO_TRY(WallTime from, co_await retained_from(rows_, at, key, deadline));
     want.set_now_ms(from.ms);
   }

@@ -16,7 +16,7 @@ objects_lib = static_library('objects', run_command(together, '--at-most=8', 'ob
   'object_changes.cpp', 'object_reader.cpp', 'object_writer.cpp', 'quotas/admission.cpp', 'quotas/quota.cpp', 'quotas/quotas.cpp',
   'quotas/size_book.cpp', 'reclaim/reclaim_uploads.cpp', 'refusal.cpp', 'store.cpp', 'tables/change_rows.cpp', 'tables/keys.cpp', 'tables/named_data.cpp',
   'uploads/upload_rows.cpp', 'uploads/uploads.cpp', 'users/key_users.cpp', 'users/user_policies.cpp', 'versions/find_version.cpp',
-  'versions/lock.cpp', 'versions/locks.cpp', 'versions/version_name.cpp', 'versions/merge.cpp', 'tables/version_write.cpp',
+  'versions/lock.cpp', 'versions/locks.cpp', 'versions/version_name.cpp', 'versions/merge.cpp', 'versions/rule_matches.cpp', 'tables/version_write.cpp',
   'linked/foreign_version.cpp', 'linked/linked_versions.cpp', 'linked/transfers.cpp', 'tables/import_changes.cpp',
   'bodies/reader_source.cpp', 'imported/body_fetcher.cpp', 'imported/far_bodies.cpp', 'imported/imported_versions.cpp', check: true).stdout().split(),
   include_directories: root_inc,

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import boto3
 import pytest
 from hook import Hook, is_signed
-from local import TREE, wait_until
+from local import TREE, served, wait_until
 from process import set_lines
 
 numbers = itertools.count(1)
@@ -117,6 +117,28 @@ def test_only_who_was_allowed_may_send_to_a_queue_and_read_it(cluster):
     with pytest.raises(sqs.exceptions.ClientError):
         sqs.receive_message(QueueUrl=made["queue_url"])
     ask(cluster, "event", "target", "remove", "jobs", "--yes")
+
+
+@pytest.mark.parametrize("wanted", ["ObjectCreated:Put", "ObjectCreated:Copy", "ObjectRemoved:Delete", "ObjectTagging:Put"])
+def test_a_change_that_waits_is_not_lost_to_one_that_no_rule_wants(cluster, bucket, target, wanted):
+    s3, keys = cluster.client(1), [f"k{i}" for i in range(20)]
+    changes = {
+        "ObjectCreated:Copy": lambda **of: s3.copy_object(CopySource=of, MetadataDirective="REPLACE", **of),
+        "ObjectRemoved:Delete": s3.delete_object,
+        "ObjectTagging:Put": lambda **of: s3.put_object_tagging(Tagging={"TagSet": [{"Key": "a", "Value": "b"}]}, **of),
+        "ObjectTagging:Delete": s3.delete_object_tagging,
+        "ObjectCreated:Put": s3.put_object}
+    others = {"ObjectCreated:Put": ["ObjectCreated:Copy", "ObjectRemoved:Delete"], "ObjectTagging:Put": ["ObjectTagging:Delete"]}
+    put(cluster, bucket, keys)
+    target.hook.wait_for(keys)
+    s3.put_bucket_notification_configuration(Bucket=bucket, NotificationConfiguration={
+        "QueueConfigurations": [{"QueueArn": target.arn, "Events": [f"s3:{wanted}"]}]})
+    target.hook.requests.clear()
+    for key in keys:
+        for name in (wanted, *others.get(wanted, ["ObjectCreated:Put"])):
+            served(changes[name], Bucket=bucket, Key=key)
+    target.hook.wait_for(keys, wanted)
+    assert not any(target.hook.keys(name) for name in changes if name not in (wanted, "ObjectCreated:Put"))
 
 
 def test_a_replaced_target_keeps_its_key_and_its_events(cluster, bucket, target):

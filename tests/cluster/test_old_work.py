@@ -5,6 +5,7 @@ import os
 import sys
 import types
 
+import botocore.exceptions
 import pytest
 
 from hook import Hook, is_signed
@@ -255,3 +256,38 @@ def test_coded_objects_are_read_without_any_one_node_and_become_copies_again(upg
     ask(upgraded, "class", "set", "STANDARD_IA", "--copies")
     wait_until("the copies are back", lambda: forms.used_bytes() > while_coded + CODED_BYTES and forms.coded_bytes() == 0)
     forms.check(1)
+
+
+def test_the_old_release_tells_the_changes_and_keeps_the_default_retentions_of_this_one(old_program, other):
+    """It sends to this release, is sent to, and in the end runs on this release's folders."""
+    with contextlib.ExitStack() as stack:
+        hook, site = stack.enter_context(contextlib.closing(Hook())), Site("old-work-back", nodes=1)
+        stack.callback(site.down)
+        site.up()
+        sent, locked = site.bucket(versions=False), other.bucket()
+        key = site.accept(locked, "--lock")
+        site.s3.put_object_lock_configuration(Bucket=locked, ObjectLockConfiguration={
+            "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}})
+        replica = {"Bucket": locked, "Key": "k", "VersionId": other.s3.put_object(Bucket=locked, Key="k", Body=b"x")["VersionId"]}
+        site.s3.put_object(Bucket=sent, Key="null", Body=b"x")
+        links = {other: other.add(site.endpoint(1), key, locked), site: site.add(other.endpoint(1), other.accept(sent), sent)}
+        for source, link in links.items():
+            source.catch_up(link)
+            assert source.check(link).returncode == 0
+            source.link("remove", link, "--yes")
+
+        bucket, hook.away = site.bucket(versions=False), True
+        arn = ask(site, "event", "target", "add", "hook", "--webhook", hook.url, "--all-owners")["arn"]
+        site.s3.put_bucket_notification_configuration(Bucket=bucket, NotificationConfiguration={"QueueConfigurations": [
+            {"QueueArn": arn, "Events": ["s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectTagging:*"]}]})
+        site.s3.put_object(Bucket=bucket, Key="k", Body=b"x")
+        site.s3.delete_object_tagging(Bucket=bucket, Key="k")
+        site.s3.delete_object(Bucket=bucket, Key="k")
+        site.tool("down")
+        site.program, hook.away = old_program, False
+        site.up(old_program)
+        for name in ("ObjectCreated:Put", "ObjectTagging:Delete", "ObjectRemoved:Delete"):
+            hook.wait_for(["k"], name)
+        assert site.s3.get_object_retention(**replica)["Retention"]["Mode"] == "COMPLIANCE"
+        with pytest.raises(botocore.exceptions.ClientError, match="AccessDenied"):
+            site.s3.delete_object(**replica)

@@ -71,6 +71,7 @@ rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& reques
   row.clear_far(), row.clear_far_encrypted(), row.clear_old_id(), row.clear_imported();
   row.clear_tags_stamp(), row.clear_acl_stamp();
   row.clear_retentions(), row.clear_holds(), row.clear_compliance_until_ms();
+  row.clear_default_retention(), row.clear_matched_rules();
   row.clear_extents();
   row.clear_chunk_offset();
   row.clear_chunk_part();

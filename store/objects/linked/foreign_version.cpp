@@ -101,6 +101,8 @@ rows::HeadRow brief_version(const rows::HeadRow& version) {
   if (version.has_retentions()) *brief.mutable_retentions() = version.retentions();
   if (version.has_holds()) *brief.mutable_holds() = version.holds();
   brief.set_compliance_until_ms(version.compliance_until_ms());
+  if (version.has_default_retention()) drop_default_retention(brief);
+  if (is_null(version)) brief.set_etag(version.etag());  // for are_twins()
   return brief;
 }
 

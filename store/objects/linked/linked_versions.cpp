@@ -127,6 +127,22 @@ Task<Result<std::vector<rows::ManifestPart>>> LinkedVersions::parts(OpenBucket a
 
 // ---- writing
 
+Task<Result<rows::HeadRow>> LinkedVersions::named_as_twin(OpenBucket at, std::string key,
+                                                          rows::HeadRow theirs,
+                                                          TimePoint deadline) {
+  if (!is_null(theirs) || theirs.etag().empty()) co_return theirs;
+  CO_TRY(std::optional<rows::HeadRow> own,
+         co_await find_named(at, key, name_of(theirs).text(), deadline));
+  if (!own) {
+    CO_TRY(VersionOrGrave here, co_await find(at, key, theirs.order(), deadline));
+    own = std::move(here.grave);
+  }
+  if (!own || !are_twins(*own, theirs)) co_return theirs;
+  theirs.set_id(id_of(*own)), theirs.set_order(own->order());
+  theirs.set_null_version(own->null_version());
+  co_return theirs;
+}
+
 // One write for each aspect, because a write has one change row.
 Task<Result<bool>> LinkedVersions::offer(OpenBucket at, std::string key, rows::HeadRow theirs,
                                          TimePoint deadline) {
@@ -149,6 +165,8 @@ Task<Result<bool>> LinkedVersions::offer(OpenBucket at, std::string key, rows::H
   if (here.version->removed_ms() != 0) news.push_back(Aspect::kObject);
   for (Aspect aspect : kMergedAspects)
     if (merge_aspect(*here.version, theirs, aspect)) news.push_back(aspect);
+  if (news.empty() && at->replicates && knows_more(*here.version, theirs))
+    news.push_back(Aspect::kLink);
   for (Aspect aspect : news) {
     CO_TRY(at, co_await rows_.writable(at, deadline));
     rows::HeadMutation want = link_mutation(rows::HeadMutation::MERGE, theirs);

@@ -59,6 +59,11 @@ class LinkedVersions {
   Task<Result<std::vector<rows::ManifestPart>>> parts(OpenBucket at, std::string key,
                                                       rows::HeadRow version, TimePoint deadline);
 
+  // `theirs`, from admit_version(), under the name that its twin or the twin's grave has here
+  // (are_twins()). Without a twin it is unchanged.
+  Task<Result<rows::HeadRow>> named_as_twin(OpenBucket at, std::string key, rows::HeadRow theirs,
+                                            TimePoint deadline);
+
   // ---- writing. REQUIRES: the bucket has versions; `theirs` comes from admit_version()
 
   // Merges what can change. False: the version is missing here, and wanted. Errors: kDenied (it

@@ -110,7 +110,7 @@ ListedVersion listed_version(const BucketState& bucket, std::string key, const r
   version.version_id = version_id(bucket, row);
   if (version.version_id.empty()) version.version_id = "null";
   version.latest = latest;
-  version.deletion = row.deletion();
+  version.deletion = row.deletion(), version.kept = row.removed_ms() != 0;
   tell_keys(version, row);
   version.order = row.order(), version.id = VersionId::from_bytes(id_of(row)).value_or(VersionId{});
   version.imported = row.imported(), version.far = row.far();

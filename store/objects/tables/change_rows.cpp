@@ -31,6 +31,9 @@ std::optional<NamedChange> name_merge(Aspect aspect, const rows::HeadRow& versio
     case Aspect::kAcl: return {{aspect, Row::ACL}};
     case Aspect::kRetention: return {{aspect, Row::RETENTION}};
     case Aspect::kLegalHold: return {{aspect, Row::LEGAL_HOLD}};
+    // Links take it for a change of details, which brings no removed version back. In order 0 it
+    // shares its row with a removal that was outweighed, and that has to bring the version back.
+    case Aspect::kLink: return {{aspect, version.order() == 0 ? Row::SETTLED : Row::RETENTION}};
     default: return std::nullopt;
   }
 }
@@ -49,7 +52,7 @@ std::optional<NamedChange> name_change(const rows::HeadMutation& want,
       [[fallthrough]];
     case rows::HeadMutation::DELETE:
     case rows::HeadMutation::REMOVE:
-      // Every blind write of a key has the same change row, so order 0 has one for both.
+      // Order 0 is one thing, whichever version has it.
       return {{version.order() == 0 ? Aspect::kObject : Aspect::kRemoval,
                cause == Cause::kLifecycle ? Row::EXPIRE : Row::DELETE}};
     case rows::HeadMutation::TAGS:
@@ -81,6 +84,12 @@ std::optional<Thing> thing_of(std::string_view change_key) {
   thing.order = r.u64_be();
   thing.version = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
   thing.aspect = static_cast<Aspect>(r.u8());
+  return thing;
+}
+
+Thing whatever_name(Thing thing) {
+  if (thing.order == 0) thing.version = {};
+  if (thing.aspect == Aspect::kTagsRemoval) thing.aspect = Aspect::kTags;
   return thing;
 }
 
@@ -130,6 +139,10 @@ std::optional<RegisterTable::Write::Companion> HeadTable::change_of(std::string_
   describe_version(version, change);
   Thing thing{std::string(key), version.order(), {}, named->aspect};
   if (thing.order > 0) thing.version = VersionId::from_bytes(id_of(version)).value_or(VersionId{});
+  // Releases with one row for all names ignore `version` in order 0, so they read these rows, too.
+  if (thing.order == 0 && thing.aspect == Aspect::kObject)
+    thing.version.bytes[0] = static_cast<uint8_t>(named->name);
+  if (named->name == rows::ChangeRow::TAGS_DELETE) thing.aspect = Aspect::kTagsRemoval;
   return Write::Companion{TableId::kChanges, change_key(thing), change.SerializeAsString()};
 }
 

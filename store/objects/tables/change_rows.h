@@ -1,5 +1,6 @@
 // Change rows: what a write of a head leaves for the bucket's subscribers (docs/adr/0017-feed.md).
-// Each thing has one row, which its next change replaces. Pure.
+// Each thing has one row for each name of a change, which the next change of that name replaces: a
+// rule may want one name and not the other. Pure.
 #pragma once
 
 #include <cstdint>
@@ -21,12 +22,14 @@ inline constexpr uint64_t kEveryOrder = UINT64_MAX;
 struct Thing {
   std::string head;    // the register key of the head
   uint64_t order = 0;  // 0: what the key held before the bucket had versions, whichever version
-  VersionId version;   // zero for order 0, and for Aspect::kLink
+  VersionId version;   // zero for Aspect::kLink. Of order 0: its first byte may be a change's name
   Aspect aspect = Aspect::kObject;
 };
 std::string change_key(const Thing& thing);
 // nullopt: no change row has this key.
 std::optional<Thing> thing_of(std::string_view change_key);
+// The same thing without what tells the rows for its names apart.
+Thing whatever_name(Thing thing);
 
 // Sets what an event says of the version.
 void describe_version(const rows::HeadRow& version, rows::ChangeRow& change);

@@ -9,6 +9,7 @@
 #include "store/objects/tables/version_write.h"
 #include "store/objects/versions/merge.h"
 #include "store/objects/versions/order.h"
+#include "store/objects/versions/rule_matches.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {
@@ -72,23 +73,39 @@ Status arrive(VersionWrite& change, LinkedKey at, rows::HeadRow fresh, int64_t n
   }
   if (at.taken || (has_null_version(at.head) && is_null(fresh)))
     return fail(ErrorCode::kInvalid,
-                "both sides wrote this key before they had versions or were linked: remove one of "
-                "the two versions");
+                "both sides wrote this key before they had versions or were linked, and the ETags "
+                "differ: remove one of the two versions");
   fresh.set_arrived_ms(now_ms);
   change.insert(std::move(at.head), at.highest, std::move(fresh), now_ms);
   return {};
 }
 
-// Aspect::kObject says that the source has the version again, so a backup keeps it. A version
-// that comes back to the source arrives there anew. An offer of the removed copy is only late.
+// Of a version that is kept after its removal. A version that comes back to the source of a backup
+// arrives there anew, and an offer of the removed copy is only late. Elsewhere the grave decides.
+bool is_wanted_again(const LinkedKey& at, const rows::HeadRow& theirs, bool backup) {
+  if (at.version->removed_ms() == 0) return false;
+  if (!at.grave) return true;
+  return backup ? at.grave->arrived_ms() != theirs.arrived_ms() : outweighs(theirs, *at.grave);
+}
+
+// Aspect::kObject says that the source has the version again. Aspect::kLink says that it lacks a
+// change from here: it may have got its copy from a third cluster after that change was offered.
+// Only a change row is written then, so that the links of this bucket offer the change again.
 Status merge_version(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
-                     Aspect aspect) {
+                     const rows::HeadMutation& want) {
   if (!at.version) return not_here();
-  const bool late = at.grave && at.grave->arrived_ms() == theirs.arrived_ms();
-  const bool wanted_again = aspect == Aspect::kObject && at.version->removed_ms() != 0 && !late;
+  const auto aspect = static_cast<Aspect>(want.aspect());
+  if (aspect == Aspect::kLink) {
+    if (!knows_more(*at.version, theirs)) return known_already();
+    change.replace(std::move(*at.head), *at.version);
+    return {};
+  }
+  const bool wanted_again = aspect == Aspect::kObject && is_wanted_again(at, theirs, want.keep());
+  auto old_tags = at.version->tags();
   if (wanted_again && at.grave) change.drop_grave(theirs.order());
   if (wanted_again) at.version->clear_removed_ms();
   if (!wanted_again && !merge_aspect(*at.version, theirs, aspect)) return known_already();
+  if (aspect == Aspect::kTags) note_retagging(*at.version, std::move(old_tags), want.tag_rules());
   change.replace(std::move(*at.head), *at.version);
   return {};
 }
@@ -117,7 +134,9 @@ Status bury(VersionWrite& change, LinkedKey at, const rows::HeadRow& theirs,
     return {};
   }
   const bool released = merge_locks(version, theirs);  // a hold may have ended before the removal
-  if (want.keep() && !version.deletion()) {
+  // The other cluster has never seen the default retention. The tidier removes what it holds back.
+  const bool retained = version.default_retention().until_ms() > want.passed_ms();
+  if ((want.keep() || retained) && !version.deletion()) {
     if (version.removed_ms() != 0 && !released) return known_already();
     if (version.removed_ms() == 0) version.set_removed_ms(want.now_ms());
     change.replace(std::move(*at.head), version);
@@ -147,8 +166,7 @@ Status change_key_for_link(VersionWrite& change, LinkedKey at, rows::HeadRow the
   switch (want.kind()) {
     case rows::HeadMutation::ARRIVE:
       return arrive(change, std::move(at), std::move(theirs), want.now_ms());
-    case rows::HeadMutation::MERGE:
-      return merge_version(change, std::move(at), theirs, static_cast<Aspect>(want.aspect()));
+    case rows::HeadMutation::MERGE: return merge_version(change, std::move(at), theirs, want);
     case rows::HeadMutation::BURY: return bury(change, std::move(at), theirs, want);
     default: return forget_grave(change, at, std::move(theirs));
   }

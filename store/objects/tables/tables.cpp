@@ -3,12 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/core/seeded_bug.h"
 #include "proto/sorted_bytes.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/version_write.h"
 #include "store/objects/tables/wire.h"
+#include "store/objects/versions/merge.h"
+#include "store/objects/versions/rule_matches.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {
@@ -187,20 +190,33 @@ std::string encode_mutation(char kind, const google::protobuf::MessageLite& mess
   return body;
 }
 
-// A new version gets the bucket's retention, unless it came with its own.
+// A new version gets the bucket's retention, unless it came with its own. As at AWS, that holds for
+// a version from another cluster, too.
 static void retain(const BucketLock& lock, rows::HeadMutation& want) {
   if (lock.mode == Retention::kNone) return;
   auto row = parse<rows::HeadRow>(want.row(), "head row");
   if (!row || row->lock().mode() != 0) return;
+  const bool arrives = want.kind() == rows::HeadMutation::ARRIVE;
+  if (arrives && (row->deletion() || SEEDED_BUG("link-unretained"))) return;
   const int64_t from = want.now_ms() != 0 ? want.now_ms() : row->modified_ms();
-  row->mutable_lock()->set_mode(static_cast<uint32_t>(lock.mode));
-  row->mutable_lock()->set_until_ms(from + ms_of(lock.period()));
+  const rows::LockMessage retention = to_message({lock.mode, {from + ms_of(lock.period())}, {}});
+  if (arrives) {
+    retain_by_default(*row, retention);
+  } else {
+    row->mutable_lock()->set_mode(retention.mode());
+    row->mutable_lock()->set_until_ms(retention.until_ms());
+  }
   want.set_row(row->SerializeAsString());
 }
 
 std::string encode_change(const BucketState& bucket, rows::HeadMutation want) {
+  const bool retags =
+      want.kind() == rows::HeadMutation::TAGS || want.kind() == rows::HeadMutation::MERGE;
+  if (retags && bucket.replicates && !SEEDED_BUG("link-last-tags"))
+    want.set_tag_rules(tag_rules_of(bucket.settings.at(kReplicationSetting)));
   if (bucket.has_versions()) {
-    if (want.kind() == rows::HeadMutation::PUT) retain(bucket.lock, want);
+    if (want.kind() == rows::HeadMutation::PUT || want.kind() == rows::HeadMutation::ARRIVE)
+      retain(bucket.lock, want);
     if (want.kind() == rows::HeadMutation::DELETE) want.set_kind(rows::HeadMutation::PUT);
     want.set_suspended(bucket.versioning == Versioning::kSuspended);
     return encode_mutation(kVersioned, want);
@@ -272,6 +288,7 @@ ObjectInfo object_info(const BucketState& bucket, std::string key, const rows::H
   if (row.has_encryption()) info.encryption = from_message(row.encryption());
   info.order = row.order();
   info.replica = is_replica(row);
+  info.matched_rules.assign(row.matched_rules().begin(), row.matched_rules().end());
   return info;
 }
 
@@ -301,7 +318,8 @@ bool HeadTable::blind(const Mutation& mutation) const {
 }
 
 void change_row(rows::HeadRow& row, const rows::HeadMutation& want) {
-  if (want.kind() == rows::HeadMutation::TAGS) *row.mutable_tags() = want.tags();
+  if (want.kind() == rows::HeadMutation::TAGS)
+    note_retagging(row, std::exchange(*row.mutable_tags(), want.tags()), want.tag_rules());
   if (want.kind() == rows::HeadMutation::ACL) row.set_acl(want.acl());
   if (want.kind() == rows::HeadMutation::STORAGE_CLASS) row.set_storage_class(want.storage_class());
   if (want.kind() == rows::HeadMutation::REWRAP) take_extents(row, want.rewrapped());

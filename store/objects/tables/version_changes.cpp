@@ -121,6 +121,10 @@ Status change_details(rows::HeadRow& row, const rows::HeadMutation& want) {
   if (!hold) {
     TRY_STATUS(may_retain(row, want.lock(), pass_of(want)));
   }
+  // As any lock that its removal has not seen, this one brings the version back to its source.
+  const ObjectLock said = from_message(want.lock());
+  if (!want.keep() && (said.mode != Retention::kNone || said.legal_hold.value_or(false)))
+    row.clear_removed_ms();
   // An older release would change `lock` and leave the statements, so they wait for their level.
   if (want.stamped() || row.has_holds() || row.has_retentions()) {
     say_lock(row, hold ? Aspect::kLegalHold : Aspect::kRetention, want.lock(), mark);

@@ -17,11 +17,15 @@ Task<Result<WallTime>> time_passed(BucketRows& rows, const OpenBucket& at, std::
   co_return *std::min_element(clocks.begin(), clocks.end());
 }
 
+static WallTime median_of(std::vector<WallTime> clocks) {
+  std::sort(clocks.begin(), clocks.end());
+  return clocks[clocks.size() / 2];
+}
+
 Task<Result<WallTime>> retained_from(BucketRows& rows, const OpenBucket& at, std::string key,
                                      TimePoint deadline) {
   CO_TRY(std::vector<WallTime> clocks, co_await rows.clocks(at, std::move(key), deadline));
-  std::sort(clocks.begin(), clocks.end());
-  co_return clocks[clocks.size() / 2];
+  co_return median_of(std::move(clocks));
 }
 
 // It may have got one a moment ago, through another node.
@@ -40,8 +44,10 @@ Task<Result<rows::HeadRow>> Locks::change(OpenBucket& at, std::string key, rows:
   const bool buries = want.kind() == rows::HeadMutation::BURY ||
                       (want.kind() == rows::HeadMutation::REMOVE && at->linked);
   if (buries) {
-    CO_TRY(WallTime now, co_await retained_from(rows_, at, key, deadline));
-    want.set_now_ms(std::max<int64_t>(now.ms, 1));  // 0 would say that there is no date
+    CO_TRY(std::vector<WallTime> clocks, co_await rows_.clocks(at, key, deadline));
+    want.set_now_ms(
+        std::max<int64_t>(median_of(clocks).ms, 1));  // 0 would say that there is no date
+    want.set_passed_ms(std::min_element(clocks.begin(), clocks.end())->ms);
   }
   rows::HeadMutation first = want;
   std::string made;

@@ -84,6 +84,7 @@ std::vector<rows::LockMessage> binding_retentions(const rows::HeadRow& version) 
     all.push_back(lock_of(one, Aspect::kRetention));
   if (version.compliance_until_ms() != 0)
     all.push_back(lock_of({0, version.compliance_until_ms(), kCompliance}, Aspect::kRetention));
+  if (version.default_retention().mode() != 0) all.push_back(version.default_retention());
   return all;
 }
 
@@ -144,7 +145,24 @@ void say_lock(rows::HeadRow& version, Aspect aspect, const rows::LockMessage& sa
   const uint64_t stamp = next_stamp(highest, mark);
   sayings.all = {saying_of(stamp, said, aspect)};
   sayings.see(stamp);
+  if (aspect == Aspect::kRetention && version.has_default_retention())
+    version.mutable_default_retention()->Clear();
   store_sayings(version, aspect, sayings);
+}
+
+// The list of statements is stored even if it is empty. Else `lock` would count as the first one.
+void retain_by_default(rows::HeadRow& version, const rows::LockMessage& retention) {
+  const LockSayings sayings = sayings_of(version, Aspect::kRetention);
+  *version.mutable_default_retention() = retention;
+  store_sayings(version, Aspect::kRetention, sayings);
+}
+
+void drop_default_retention(rows::HeadRow& version) {
+  const LockSayings sayings = sayings_of(version, Aspect::kRetention);
+  version.clear_default_retention();
+  store_sayings(version, Aspect::kRetention, sayings);
+  if (sayings == LockSayings()) version.clear_retentions();
+  if (version.lock().ByteSizeLong() == 0) version.clear_lock();
 }
 
 // Values under equal stamps differ only after a grave was forgotten, or where a bucket takes no
@@ -174,6 +192,16 @@ bool merge_locks(rows::HeadRow& mine, const rows::HeadRow& theirs) {
   return merge_sayings(mine, theirs, Aspect::kLegalHold) || retention;
 }
 
+bool knows_more(const rows::HeadRow& mine, rows::HeadRow theirs) {
+  return mine.tags_stamp() > theirs.tags_stamp() || mine.acl_stamp() > theirs.acl_stamp() ||
+         merge_locks(theirs, mine);
+}
+
+bool are_twins(const rows::HeadRow& a, const rows::HeadRow& b) {
+  return is_null(a) && is_null(b) && !a.etag().empty() && a.etag() == b.etag() &&
+         a.size() == b.size();
+}
+
 // Without a stamp, tags and ACL are those of the PUT, which every copy of the version has seen.
 void inherit(rows::HeadRow& next, const rows::HeadRow& last) {
   merge_locks(next, last);
@@ -185,6 +213,7 @@ rows::HeadRow grave_of(const rows::HeadRow& version, int64_t now_ms) {
   rows::HeadRow grave;
   grave.set_version(id_of(version)), grave.set_order(version.order());
   grave.set_null_version(version.null_version());
+  if (is_null(version)) grave.set_etag(version.etag()), grave.set_size(version.size());  // twins
   grave.set_removed_ms(now_ms), grave.set_arrived_ms(version.arrived_ms());
   inherit(grave, version);
   return grave;

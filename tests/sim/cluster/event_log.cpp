@@ -82,6 +82,29 @@ std::string EventLog::last_state(const std::string& key, const std::optional<Obj
   return tagged && !tags_told && since_ns == 0 ? "the tags of " + key + " are not told" : "";
 }
 
+std::string EventLog::all_completes(const std::string& key, const History& history,
+                                    int64_t since_ns) const {
+  std::set<int> told;
+  for (const Heard& one : all_) {
+    if (one.event.change().name() != rows::ChangeRow::COMPLETE)
+      return "it hears what it does not want";
+    if (one.taken) told.insert(write_told(one.event.change()));
+  }
+  const std::vector<KeyOp> changes = changes_of(history, key);
+  for (const KeyOp& made : changes) {
+    if (made.answer != KeyOp::Answer::kOk || made.called_ns <= since_ns ||
+        !made.note.ends_with("multipart"))
+      continue;
+    const bool heard = std::any_of(changes.begin(), changes.end(), [&](const KeyOp& op) {
+      const bool ended = op.answer != KeyOp::Answer::kUnknown && op.returned_ns < made.called_ns;
+      return !ended && (op.write == 0 || told.contains(op.write));
+    });
+    if (!heard)
+      return fmt::format("write {} of {} is not told, nor any later one", made.write, key);
+  }
+  return {};
+}
+
 std::string EventLog::only_what_was(History& history) const {
   std::vector<Sequenced> told;
   std::set<int> shown;

@@ -34,6 +34,9 @@ class EventLog {
   // was before any write. `standing`: nullopt for a missing key.
   std::string last_state(const std::string& key, const std::optional<ObjectInfo>& standing,
                          const History& history, int64_t since_ns) const;
+  // For a subscriber that wants completed uploads alone: each is told, or a later write of its key
+  // is. After a failure only what stands is told, so a later deletion excuses it.
+  std::string all_completes(const std::string& key, const History& history, int64_t since_ns) const;
   // Events of writes whose outcome was unknown become reads of `history`, which has to explain
   // them.
   std::string only_what_was(History& history) const;

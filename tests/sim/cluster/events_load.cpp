@@ -15,7 +15,8 @@ using namespace std::chrono_literals;
 constexpr Duration kEventsDeadline = 10s;
 constexpr Duration kToldWithin = 4min;
 constexpr size_t kSubscribedSite = 1;
-constexpr const char *kPush = "push", *kQueue = "queue", *kFlip = "flip", *kWatcher = "watcher";
+constexpr const char *kPush = "push", *kQueue = "queue", *kCompletes = "completes", *kFlip = "flip",
+                     *kWatcher = "watcher";
 
 class SimSink final : public EventSink {
  public:
@@ -55,7 +56,7 @@ EventsLoad::EventsLoad(World& world, VersionsLoad* versions, LinksLoad* links, S
 
 Task<Status> EventsLoad::set_up() {
   At at = world_.pick(rng_);
-  for (const char* name : {kPush, kQueue, kFlip}) {
+  for (const char* name : {kPush, kQueue, kCompletes, kFlip}) {
     rows::TargetRow target;
     target.set_name(name), target.set_all_owners(true);
     if (target.name() == kQueue) target.set_kind(rows::TargetRow::QUEUE);
@@ -95,11 +96,13 @@ Task<bool> EventsLoad::think(Duration most) {
 
 Task<Status> EventsLoad::subscribe(At at, Subscribed& to, bool steady, bool flip) {
   rows::EventRules rules;
-  for (const std::string target : {kPush, kQueue, kFlip}) {
+  for (const std::string target : {kPush, kQueue, kCompletes, kFlip}) {
     if (target == kFlip ? !flip : !steady) continue;
+    if (target == kCompletes && to.bucket->name != world_.bucket->name) continue;
     rows::EventRules::Rule& rule = *rules.add_rules();
     rule.set_id(target), rule.set_target(target), rule.set_names(UINT32_MAX);
     if (target == kFlip) rule.set_prefix("d");
+    if (target == kCompletes) rule.set_names(bit_of(rows::ChangeRow::COMPLETE));
   }
   std::optional<std::string> setting;
   if (!rules.rules().empty()) setting = rules.SerializeAsString();
@@ -221,9 +224,9 @@ Task<std::string> EventsLoad::untold() {
   if (!at) co_return "no node serves";
   Events& events = at->storage().events();
   // A clock that is years ahead gives up what was refused a moment ago.
-  for (const char* name : {kPush, kQueue, kFlip})
+  for (const char* name : {kPush, kQueue, kCompletes, kFlip})
     (void)co_await events.retry(name, at->clock().after(kEventsDeadline));
-  std::set<std::string> judged{kPush, kQueue};
+  std::set<std::string> judged{kPush, kQueue, kCompletes};
   // The recording for watchers ends by the clock, and gives way to a full backlog in silence.
   const bool may_end = world_.knobs.has(Fault::kClockJump) || world_.knobs.small_backlog;
   if (!watched_.empty() && !may_end) judged.insert(kWatcher);
@@ -242,15 +245,20 @@ Task<std::string> EventsLoad::untold() {
     if (got) standing = got->info;
     for (const std::string& name : judged) {
       const int64_t since_ns = name == kWatcher ? 0 : plain.since_ns;
-      std::string wrong = plain.logs[name].last_state(key, standing, world_.history, since_ns);
+      const EventLog& log = plain.logs[name];
+      std::string wrong = name == kCompletes
+                              ? log.all_completes(key, world_.history, since_ns)
+                              : log.last_state(key, standing, world_.history, since_ns);
       if (!wrong.empty()) co_return name + ": " + wrong;
     }
   }
-  judged.erase(kWatcher);
+  judged.erase(kWatcher), judged.erase(kCompletes);
   for (auto& [bucket, kept] : buckets_) {
     if (&kept == &plain) continue;
     auto listed = co_await list_versions(at, kept.bucket);
     if (!listed) co_return to_string(listed.error());
+    if (is_site(bucket) && world_.knobs.links.seeded)
+      listed->erase(kNullVersion);  // before the rules
     const VersionDeeds deeds =
         is_site(bucket) ? links_->log().acknowledged_at(kSubscribedSite) : versions_->deeds();
     for (const std::string& name : judged) {
@@ -266,19 +274,24 @@ bool EventsLoad::is_site(const std::string& bucket) const {
   return links_ && bucket == links_->sites()[kSubscribedSite]->name;
 }
 
-std::string EventsLoad::never_was() {
+// No partition has had to change its holder, and no event was refused.
+bool EventsLoad::undisturbed() const {
   const Knobs& knobs = world_.knobs;
   // A journal that waits for slow folds refuses writes, and partitions change their holder.
   const bool stalls = knobs.journal_file_bytes < Knobs().journal_file_bytes;
-  const bool undisturbed = !stalls && knobs.faults.empty() && knobs.changes.empty() && !refuses_ &&
-                           knobs.network.loss == 0 && knobs.network.straggle == 0;
+  const bool cuts = knobs.import.strays;  // a node is cut off
+  return !stalls && !cuts && knobs.faults.empty() && knobs.changes.empty() && !refuses_ &&
+         knobs.network.loss == 0 && knobs.network.straggle == 0;
+}
+
+std::string EventsLoad::never_was() {
   for (auto& [bucket, one] : buckets_) {
     if (is_site(bucket)) continue;  // there a version may come back after its removal
     for (auto& [name, log] : one.logs) {
       std::string wrong = bucket == world_.bucket->name
                               ? log.only_what_was(world_.history)
                               : log.only_versions_that_were(listed_, versions_->deeds());
-      if (wrong.empty() && undisturbed && name != kQueue) wrong = log.arrived_in_order();
+      if (wrong.empty() && undisturbed() && name != kQueue) wrong = log.arrived_in_order();
       if (!wrong.empty()) return name + ": " + wrong;
       world_.counts.events += log.size();
     }

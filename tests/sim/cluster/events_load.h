@@ -1,10 +1,12 @@
 // EventsLoad: subscribers of the buckets that the other clients write.
 //
-//   push     a target that answers late, fails after it has taken an event, refuses some, or is
-//   away queue    readers that delete their messages late, or never flip     a target whose rule is
-//   switched on and off under load watcher  goes on from its position through any node
+// - push: a target that answers late, fails after it has taken an event, refuses some, or is away.
+// - queue: readers that delete their messages late, or never.
+// - completes: as push, and its rule wants completed uploads alone.
+// - flip: a target whose rule is switched on and off under load.
+// - watcher: goes on from its position through any node.
 //
-// In some seeds the first two subscribe amid the faults, and in some the backlog is too small.
+// In some seeds the first three subscribe amid the faults, and in some the backlog is too small.
 // event_log.h judges what each one heard. At rest no change row, position or waiting row is left.
 #pragma once
 
@@ -40,7 +42,7 @@ class EventsLoad {
   using At = std::shared_ptr<Incarnation>;
   struct Subscribed {
     BucketRef bucket;
-    int64_t since_ns = -1;                 // of push and queue; -1: not yet
+    int64_t since_ns = -1;                 // of all but flip; -1: not yet
     std::map<std::string, EventLog> logs;  // by subscriber
   };
   Task<Status> subscribe(At at, Subscribed& to, bool steady, bool flip);
@@ -54,6 +56,7 @@ class EventsLoad {
   Task<std::string> untold();
   Task<Result<std::set<std::string>>> list_versions(At at, BucketRef bucket);
   bool is_site(const std::string& bucket) const;
+  bool undisturbed() const;
   std::string never_was();
   std::string left_behind();
 

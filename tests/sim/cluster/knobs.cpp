@@ -116,6 +116,10 @@ void draw_links(SimRng rng, const std::string& only, Knobs& knobs) {
   links.lock |= links.onward_only;
   // No subscriber hears of a write from before its subscription.
   links.old_doubts = !links.late && !knobs.events && knobs.nodes >= 3 && rng.chance(0.3);
+  links.retains = links.one_writer && links.removals && links.lock && rng.chance(0.7);
+  links.by_tag =
+      links.one_writer && links.sites == 2 && !links.lock && !links.late && rng.chance(0.8);
+  links.seeded = !links.null_versions && !links.by_tag && rng.chance(0.3);
 }
 
 void draw_import(SimRng rng, const std::string& only, Knobs& knobs) {
@@ -241,6 +245,9 @@ std::string LinkKnobs::describe() const {
                                               {old_doubts, "old doubts"},
                                               {short_graves, "short graves"},
                                               {first, "first"},
+                                              {retains, "default retention"},
+                                              {by_tag, "by tag"},
+                                              {seeded, "seeded"},
                                               {bytes_per_second > 0, "slow"}};
   for (const auto& [drawn, name] : all)
     if (drawn) text += fmt::format(", {}", name);

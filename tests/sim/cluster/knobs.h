@@ -76,6 +76,9 @@ struct LinkKnobs {
   bool old_doubts = false;     // the first walks miss writes that are in doubt on one node
   bool short_graves = false;   // graves go while the load is on
   bool first = false;          // some prefixes go before the others
+  bool retains = false;        // the last site has a default retention of some days
+  bool by_tag = false;         // only versions that have had a certain tag go
+  bool seeded = false;         // the first two sites got equal objects before they had versions
   uint64_t bytes_per_second = 0;
   LinkSettings settings;
   std::string describe() const;

@@ -10,6 +10,7 @@ using namespace std::chrono_literals;
 constexpr Duration kSiteDeadline = 10s;
 constexpr size_t kSiteOperations = 14;
 constexpr size_t kKeysInDoubt = 6;
+constexpr size_t kSeedTriesMax = 50;
 constexpr size_t kNewestPicked = 2;
 constexpr const char* kDeedNames[] = {"write", "marker", "remove", "tags",
                                       "acl",   "retain", "hold",   "release"};
@@ -46,6 +47,26 @@ Task<void> LinkClients::write(At at, std::string key) {
   LinkDeed deed;
   deed.key = std::move(key), deed.called_ns = world_.loop.now().ns;
   co_await put(std::move(at), std::move(deed));
+}
+
+Task<void> LinkClients::seed(At at) {
+  for (const char* key : kLinkedKeys) {
+    LinkDeed deed;
+    deed.key = key, deed.called_ns = world_.loop.now().ns;
+    const ObjectAttributes attributes = new_write(deed);
+    const Chunk chunk{deed.write, 0, 1 + body_bytes()};
+    bodies_[deed.write].push_back(chunk);
+    for (size_t tries = 0; deed.site < 2 && tries < kSeedTriesMax; ++tries) {
+      PutRequest request;
+      request.bucket = sites_[deed.site], request.key = key, request.attributes = attributes;
+      ChunkSource body(chunk);
+      auto done = co_await at->objects().put(std::move(request), body, site_deadline(at));
+      if (!done) continue;  // the next try hides this one
+      record(at, deed, version_in(done));
+      ++deed.site;
+    }
+    if (deed.site < 2) world_.complain("links: the sites cannot be seeded");
+  }
 }
 
 // A holder that has just written a key writes it again without asking anybody first. Cut off, it
@@ -85,6 +106,12 @@ Task<void> LinkClients::operate(At at, LinkDeed deed) {
       rival.spawn(lock_at_other_site(at, deed));
     deed.kind = LinkDeed::Kind::kRemove;
     deed.bypass = world_.knobs.links.lock && rng_.chance(0.6);
+    if (world_.knobs.links.retains && !picked->marker) {
+      GetRequest there;
+      there.bucket = sites_.back(), there.key = deed.key, there.version = deed.version;
+      auto found = co_await at->objects().head(std::move(there), site_deadline(at));
+      deed.was_at_last_site = found.has_value();
+    }
     co_await remove(at, std::move(deed));
     co_return co_await rival.join();
   }
@@ -100,7 +127,10 @@ void LinkClients::record(const At& at, LinkDeed deed, Result<std::string> answer
   world_.trace.line("links: site {} at n{}: {} {} {} [{} {} {} {} {} {}{}], asked at {:.4f}: {}",
                     deed.site, at->number(), kDeedNames[static_cast<size_t>(deed.kind)], deed.key,
                     deed.version, deed.write, deed.tag, deed.acl, retention_name(deed.lock.mode),
-                    deed.lock.until.ms, deed.lock.legal_hold.value_or(false) ? "hold" : "",
+                    deed.lock.until.ms,
+                    deed.lock.legal_hold.value_or(false) ? "hold"
+                    : deed.wanted                        ? kWantedTag
+                                                         : "",
                     deed.bypass ? " bypass" : "", static_cast<double>(deed.called_ns) / 1e9,
                     answer ? "ok" : to_string(answer.error()));
   if (answer || !had_no_effect(answer.code())) log_.add(std::move(deed));
@@ -117,6 +147,11 @@ ObjectLock LinkClients::new_retention() {
   return lock;
 }
 
+void LinkClients::add_wanted_tag(LinkDeed& deed, std::map<std::string, std::string>& tags) {
+  deed.wanted = world_.knobs.links.by_tag && rng_.chance(0.5);
+  if (deed.wanted) tags[kWantedTag] = "1";
+}
+
 ObjectAttributes LinkClients::new_write(LinkDeed& deed) {
   ObjectAttributes attributes;
   deed.write = ++last_number_;
@@ -124,6 +159,7 @@ ObjectAttributes LinkClients::new_write(LinkDeed& deed) {
   attributes.user_metadata["w"] = std::to_string(deed.write);
   if (rng_.chance(0.3)) attributes.headers["content-type"] = fmt::format("text/{}", deed.write);
   if (rng_.chance(0.3)) attributes.tags["t"] = deed.tag = fmt::format("t{}", deed.write);
+  add_wanted_tag(deed, attributes.tags);
   if (rng_.chance(0.2)) attributes.acl = deed.acl = fmt::format("a{}", deed.write);
   const bool locks = sites_[deed.site]->lock.enabled;
   if (locks && rng_.chance(0.15)) deed.lock = new_retention();
@@ -209,6 +245,7 @@ Task<void> LinkClients::change_detail(At at, LinkDeed deed) {
     deed.kind = LinkDeed::Kind::kTags;
     std::map<std::string, std::string> tags;
     tags["t"] = deed.tag = fmt::format("t{}", ++last_number_);
+    add_wanted_tag(deed, tags);
     done = co_await at->objects().set_tags(sites_[deed.site], deed.key, version, std::move(tags),
                                            site_deadline(at));
   } else {
@@ -289,7 +326,9 @@ Task<Result<SiteListing>> LinkClients::list(At at, size_t site) {
 Task<std::string> LinkClients::examine(At at, size_t site, SiteVersion version) {
   if (version.marker) co_return std::string();
   const ObjectInfo& info = version.info;
-  if (!info.lock.empty() && (info.lock.mode != Retention::kNone || *info.lock.legal_hold)) {
+  const bool may_have_ended = world_.knobs.links.retains && log_.may_lose_versions(site);
+  if (!may_have_ended && !info.lock.empty() &&
+      (info.lock.mode != Retention::kNone || *info.lock.legal_hold)) {
     DeleteRequest removal;
     removal.bucket = sites_[site], removal.key = info.key, removal.version = info.version_id;
     removal.bypass = info.lock.mode != Retention::kGovernance || log_.complies(info, site);

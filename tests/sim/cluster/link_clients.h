@@ -23,6 +23,8 @@ class LinkClients {
 
   // One client's work.
   Task<void> run();
+  // Writes the same object to each key of the first two sites.
+  Task<void> seed(At at);
   // Cuts the node off, with writes of the first site that are in doubt on it.
   Task<void> leave_doubts(At at);
   // The longest pause of a client.
@@ -41,6 +43,7 @@ class LinkClients {
   Task<Result<SiteVersion>> describe(At at, size_t site, ListedVersion listed);
   Task<Result<SiteVersion>> pick_version(At at, size_t site, std::string key);
   ObjectAttributes new_write(LinkDeed& deed);
+  void add_wanted_tag(LinkDeed& deed, std::map<std::string, std::string>& tags);
   ObjectLock new_retention();
   size_t body_bytes();
 

@@ -14,7 +14,8 @@ namespace {
 using DeedKind = LinkDeed::Kind;
 
 std::string tag_of(const ObjectInfo& info) {
-  return info.tags.empty() ? std::string() : info.tags.begin()->second;
+  const auto tag = info.tags.find("t");
+  return tag == info.tags.end() ? std::string() : tag->second;
 }
 
 std::string lock_text(const ObjectLock& lock) {
@@ -23,10 +24,11 @@ std::string lock_text(const ObjectLock& lock) {
 }
 
 // What never changes of a version.
-std::string fixed_text(const SiteVersion& version) {
+std::string fixed_text(const SiteVersion& version, bool seeded) {
   const ObjectInfo& info = version.info;
+  const int64_t date = seeded && info.version_id == kNullVersion ? 0 : info.modified.ms;
   return fmt::format("marker {}, date {}, ETag {}, {} bytes, {} parts, checksum {} {}, {}, {}",
-                     version.marker, info.modified.ms, info.etag, info.size, info.parts,
+                     version.marker, date, info.etag, info.size, info.parts,
                      info.checksum.algorithm, info.checksum.value, info.headers,
                      info.user_metadata);
 }
@@ -120,6 +122,11 @@ bool LinkLog::lock_reaches(const LinkDeed& lock, size_t site) const {
          (knobs_.removals || std::none_of(deeds_.begin(), deeds_.end(), stops));
 }
 
+bool LinkLog::Story::has_had_wanted_tag() const {
+  return (at[0] && at[0]->info.tags.contains(kWantedTag)) ||
+         any_deed(deeds, [](const LinkDeed& deed) { return deed.wanted && deed.acknowledged; });
+}
+
 bool LinkLog::mirrors(size_t a, size_t b) const {
   return std::all_of(deeds_.begin(), deeds_.end(), [&](const LinkDeed& deed) {
     if (deed.kind != Kind::kRemove) return reaches(deed.site, a) == reaches(deed.site, b);
@@ -131,7 +138,10 @@ bool LinkLog::mirrors(size_t a, size_t b) const {
 // ---- one version at one site
 
 std::string LinkLog::is_kept(const Story& story, size_t site) const {
-  if (story.at[site]) return {};
+  const bool leaked = knobs_.by_tag && site > 0 &&
+                      !any_deed(story.deeds, [](const LinkDeed& deed) { return deed.wanted; });
+  if (story.at[site]) return leaked ? "has never had the rule's tag" : "";
+  if (site > 0 && knobs_.by_tag && !story.has_had_wanted_tag()) return {};
   const auto tried_here = [&](Kind kind) {
     return any_deed(story.deeds,
                     [&](const LinkDeed& deed) { return deed.site == site && deed.kind == kind; });
@@ -161,6 +171,19 @@ std::string LinkLog::stays_removed(const Story& story, size_t site) const {
     if (!outweighed) return fmt::format("stands after its removal at site {}", removal->site);
   }
   return {};
+}
+
+std::string LinkLog::Story::has_default_retention(bool ended) const {
+  const bool has_own = any_deed(deeds, [](const LinkDeed& deed) {
+    return deed.lock.mode != Retention::kNone || deed.version == kNullVersion;
+  });
+  if (has_own) return {};
+  if (const SiteVersion* here = at.back()) {
+    const bool free = !here->marker && here->info.lock.mode == Retention::kNone;
+    return free ? "lacks the default retention" : "";
+  }
+  const bool was_here = any_deed(deeds, [](const LinkDeed& deed) { return deed.was_at_last_site; });
+  return was_here && !ended ? "has gone before its default retention ended" : "";
 }
 
 std::string LinkLog::locks_bind(const Story& story, size_t site) const {
@@ -213,7 +236,7 @@ std::string LinkLog::has_last_detail(const Story& story, size_t site, Kind kind)
 
 std::string LinkLog::has_arrived(const Story& story, size_t from, size_t to) const {
   const SiteVersion *source = story.at[from], *target = story.at[to];
-  if (!source) return {};
+  if (!source || (!target && knobs_.by_tag && !story.has_had_wanted_tag())) return {};
   const bool removed_beyond = any_deed(story.deeds, [&](const LinkDeed& deed) {
     if (deed.kind != Kind::kRemove || !reaches(deed.site, to)) return false;
     const bool forgotten = knobs_.short_graves && deed.called_ns <= linked_ns_;
@@ -223,7 +246,8 @@ std::string LinkLog::has_arrived(const Story& story, size_t from, size_t to) con
   const auto differ = [from](const std::string& there, const std::string& here) {
     return here == there ? "" : fmt::format("has {}, and at site {} {}", here, from, there);
   };
-  std::string wrong = differ(fixed_text(*source), fixed_text(*target));
+  std::string wrong =
+      differ(fixed_text(*source, knobs_.seeded), fixed_text(*target, knobs_.seeded));
   const auto shared = [&](std::initializer_list<Kind> kinds) {
     return !any_deed(story.deeds, [&](const LinkDeed& deed) {
       return std::count(kinds.begin(), kinds.end(), deed.kind) > 0 && reaches(deed.site, to) &&
@@ -234,8 +258,12 @@ std::string LinkLog::has_arrived(const Story& story, size_t from, size_t to) con
     wrong = differ("tag " + tag_of(source->info), "tag " + tag_of(target->info));
   if (wrong.empty() && shared({Kind::kAcl}))
     wrong = differ("ACL " + source->info.acl, "ACL " + target->info.acl);
+  // Beside the version's own retention a default one may bind.
+  ObjectLock shown = target->info.lock;
+  if (retains(to) && shown.until > source->info.lock.until)
+    shown.mode = source->info.lock.mode, shown.until = source->info.lock.until;
   if (wrong.empty() && shared({Kind::kRetain, Kind::kHold, Kind::kRelease}))
-    wrong = differ(lock_text(source->info.lock), lock_text(target->info.lock));
+    wrong = differ(lock_text(source->info.lock), lock_text(shown));
   return wrong;
 }
 
@@ -305,6 +333,7 @@ std::string LinkLog::verdict(const std::vector<SiteListing>& sites) const {
       std::vector<std::string> found{
           is_kept(story, site), stays_removed(story, site), locks_bind(story, site),
           has_last_detail(story, site, Kind::kTags), has_last_detail(story, site, Kind::kAcl)};
+      if (retains(site)) found.push_back(story.has_default_retention(ageing_));
       if (site > 0) found.push_back(has_arrived(story, site - 1, site));
       if (site + 1 < sites.size() && knobs_.both_ways)
         found.push_back(has_arrived(story, site + 1, site));

@@ -16,6 +16,8 @@ namespace covey::sim {
 
 inline constexpr const char* kLinkedKeys[] = {"a", "d/1", "d/2"};
 inline constexpr const char* kNullVersion = "null";
+// The rule of LinkKnobs::by_tag wants this tag, with the value "1".
+inline constexpr const char* kWantedTag = "wanted";
 
 // The number in the metadata of an object; 0: it has none.
 int linked_write(const ObjectInfo& info);
@@ -41,8 +43,10 @@ struct LinkDeed {
   // No two deeds have the same tag, ACL or end of a retention. A write may have all of them.
   std::string tag, acl;
   ObjectLock lock;
+  bool wanted = false;  // it gives the version kWantedTag
   bool bypass = false;
-  ObjectInfo saw;  // the version at that site, just before
+  bool was_at_last_site = false;  // kRemove, if that site has a default retention
+  ObjectInfo saw;                 // the version at that site, just before
   bool acknowledged = false;
   bool before_versions = false;  // its client was not told yet that the bucket has them
   int64_t called_ns = 0, returned_ns = INT64_MAX;  // it may take effect at any time in between
@@ -77,11 +81,20 @@ class LinkLog {
   struct Story {
     std::vector<const LinkDeed*> deeds;
     std::vector<const SiteVersion*> at;
+
+    // For certain, whichever tags it has in the end.
+    bool has_had_wanted_tag() const;
+    // Of the last site, which has a default retention. `ended`: its time may be over.
+    std::string has_default_retention(bool ended) const;
   };
   using Stories = std::map<std::pair<std::string, std::string>, Story>;  // by key and version
 
   bool reaches(size_t from, size_t to) const;
-  bool is_backup(size_t site) const { return knobs_.backup && site + 1 == knobs_.sites; }
+  bool retains(size_t site) const { return knobs_.retains && site + 1 == knobs_.sites; }
+  // A default retention holds removals back, too.
+  bool is_backup(size_t site) const {
+    return retains(site) || (knobs_.backup && site + 1 == knobs_.sites);
+  }
   bool removal_reaches(size_t from, size_t to) const;
   bool removal_is_certain(const LinkDeed& removal, size_t site) const;
   bool lock_reaches(const LinkDeed& lock, size_t site) const;

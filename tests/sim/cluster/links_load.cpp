@@ -29,6 +29,32 @@ constexpr Duration kWalkedWithin = 20s;
 std::string site_name(size_t site) { return "site-" + std::to_string(site); }
 std::string link_name(size_t to) { return "to-" + std::to_string(to); }
 
+std::map<std::string, std::string> settings_of(const LinkKnobs& knobs, size_t site, SimRng& rng) {
+  std::map<std::string, std::string> settings;
+  const bool last = site + 1 == knobs.sites;
+  settings["versioning"] = versioning_name(Versioning::kEnabled);
+  BucketLock lock{.enabled = knobs.lock};
+  if (knobs.retains && last) {
+    lock.mode = rng.chance(0.5) ? Retention::kCompliance : Retention::kGovernance;
+    lock.days = static_cast<uint32_t>(kBackupKeeps / 24h);
+  }
+  if (knobs.lock) settings["object-lock"] = to_string(lock);
+  if (knobs.backup && last) settings[kKeepRemovedSetting] = std::to_string(ms_of(kBackupKeeps));
+  return settings;
+}
+
+// A removal leaves a grave from the start. Else the object would come back from the other site.
+Task<Result<BucketRef>> set_after_seeding(LinkClients::At at, BucketRef site,
+                                          std::map<std::string, std::string> settings) {
+  settings[kLinkedSetting] = "1";
+  for (auto one = settings.rbegin(); one != settings.rend(); ++one) {  // versions before locks
+    std::optional<std::string> value = one->second;
+    CO_TRY(site, co_await at->objects().buckets().set(site->name, one->first, std::move(value),
+                                                      at->clock().after(kLinksDeadline)));
+  }
+  co_return site;
+}
+
 // Such a grave would go before its time.
 bool has_early_grave(World& world) {
   const int64_t before_ms = world.loop.wall_now().ms - ms_of(kYearsOff);
@@ -84,17 +110,19 @@ Task<Status> LinksLoad::set_up() {
     if (site == 0 && knobs_.null_versions) {
       steps_.push_back({Step::Kind::kVersions, site});
       if (knobs_.lock) steps_.push_back({Step::Kind::kLock, site});
-    } else {
-      bucket.settings["versioning"] = versioning_name(Versioning::kEnabled);
-      if (knobs_.lock) bucket.settings["object-lock"] = "Enabled";
+    } else if (site > 1 || !knobs_.seeded) {
+      bucket.settings = settings_of(knobs_, site, rng_);
     }
-    if (knobs_.backup && site + 1 == knobs_.sites)
-      bucket.settings[kKeepRemovedSetting] = std::to_string(ms_of(kBackupKeeps));
     CO_TRY(BucketRef made, co_await at->objects().buckets().create(
                                std::move(bucket), at->clock().after(kLinksDeadline)));
     sites_.push_back(std::move(made));
     CO_TRY_STATUS(co_await at->storage().links().table().put(link_to(site),
                                                              at->clock().after(kLinksDeadline)));
+  }
+  if (knobs_.seeded) co_await clients_.seed(at);
+  for (size_t site = 0; knobs_.seeded && site < 2; ++site) {
+    std::map<std::string, std::string> settings = settings_of(knobs_, site, rng_);
+    CO_TRY(sites_[site], co_await set_after_seeding(at, sites_[site], std::move(settings)));
   }
   const bool backwards = rng_.chance(0.5);
   for (size_t i = 0; i < knobs_.sites; ++i) {
@@ -141,6 +169,10 @@ Task<Status> LinksLoad::set_rules(At at, Step step) {
     rule.set_priority(rules.rules_size());
     rule.set_existing(true), rule.set_markers(true), rule.set_replicas(true);
     rule.set_removals(knobs_.removals && (to > step.site || !knobs_.onward_only));
+    if (knobs_.by_tag) {
+      rows::LinkRules::Tag& tag = *rule.add_tags();
+      tag.set_key(kWantedTag), tag.set_value("1");
+    }
     if (step.walk && (walk.empty() || rng_.chance(0.5))) walk = link_name(to);
   }
   CO_TRY(std::string value, co_await at->storage().links().prepare(
@@ -263,7 +295,9 @@ Task<std::string> LinksLoad::compare(At at, size_t from, size_t to) {
     auto page = co_await at->storage().links().check(*bucket, link_name(to), next,
                                                      at->clock().after(kLinksDeadline));
     if (!page) co_return "the sites cannot be compared: " + to_string(page.error());
-    if (!page->differences.empty() && log_.mirrors(from, to)) {
+    // What a default retention holds back is no difference.
+    const bool alike = log_.mirrors(from, to) || (knobs_.retains && !knobs_.short_graves);
+    if (!page->differences.empty() && alike) {
       const CheckPage::Difference& one = page->differences.front();
       co_return fmt::format("the check from site {} to site {} says of {} {}: {}", from, to,
                             one.key, one.version_id, one.what);
@@ -347,7 +381,8 @@ void LinksLoad::check_rest() {
 
 // A node looks for such things once a day, and after its start.
 void LinksLoad::check_aged() {
-  if (knobs_.short_graves && !knobs_.backup) return;
+  const bool keeps = knobs_.backup || knobs_.retains;
+  if (knobs_.short_graves && !keeps) return;
   // Of two clocks the later one dates a grave, and the earlier one says when it has had its time.
   for (auto& node : world_.nodes)
     if (std::abs(node->host.clock.wall_now().ms - world_.loop.wall_now().ms) > ms_of(kYearsOff))
@@ -357,14 +392,14 @@ void LinksLoad::check_aged() {
   AtRest(world_).restart_all();
   if (!world_.good()) return;
   log_.aged();
-  if (knobs_.backup) world_.loop.run_for(3 * knobs_.settings.tidy_pause);
+  if (keeps) world_.loop.run_for(3 * knobs_.settings.tidy_pause);
   // A look passes over the graves of a feed whose cursors its node has not read yet.
-  for (int left = kMoreLooksMax; !knobs_.backup && left > 0 && world_.good(); --left) {
+  for (int left = kMoreLooksMax; !keeps && left > 0 && world_.good(); --left) {
     world_.loop.run_for(3 * knobs_.settings.tidy_pause);
     if (AtRest(world_).row_left({TableId::kGraves}).empty()) break;
     AtRest(world_).restart_all();
   }
-  if (!knobs_.backup) wait_until_gone({TableId::kGraves});
+  if (!keeps) wait_until_gone({TableId::kGraves});
   if (world_.good()) wait_for_sites();
 }
 

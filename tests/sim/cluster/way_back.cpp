@@ -83,7 +83,7 @@ class WayBack::Plain final : public Carrier {
     rows::HeadRow marker;
     marker.set_deletion(true);
     return to.of_removal(thing.key) ||
-           (!bucket.has_versions() && !walks && to.of_version(thing.key, marker));
+           (!bucket.has_versions() && thing.deleted && to.of_version(thing.key, marker));
   }
 
   bool is_there(const ImportedKey& key, const KeptVersion& version) const {

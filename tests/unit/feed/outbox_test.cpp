@@ -159,6 +159,16 @@ TEST_CASE_FIXTURE(OutboxFixture, "an outbox from which nothing is taken keeps fe
   EXPECT(box.read() == at_seq(16));  // the rest is read again
 }
 
+TEST_CASE_FIXTURE(OutboxFixture, "after another holder, what was not handed out is read again") {
+  add({"a", "b", "c"});
+  const auto held = box.receive(1, 30s, time);
+  box.load({});
+  EXPECT(box.room(time) > 0);
+  EXPECT(box.read() == at_seq(1));
+  EXPECT(send(Outcome::kTaken).empty());
+  EXPECT(box.finish(held.at(0).id));
+}
+
 TEST_CASE_FIXTURE(OutboxFixture, "an outbox that is full of held messages takes no more") {
   for (size_t room = box.room(time); room > 0; room = box.room(time)) {
     std::vector<std::string> things;

@@ -301,6 +301,61 @@ TEST_CASE_FIXTURE(Sites, "two objects from before versions are a conflict, and b
   EXPECT(body("x") == "of b");
 }
 
+TEST_CASE_FIXTURE(Sites, "a default retention binds where a version arrives, and only there") {
+  std::string mode;
+  SUBCASE("compliance") { mode = "COMPLIANCE"; }
+  SUBCASE("governance") { mode = "GOVERNANCE"; }
+  REQUIRE(
+      loop.run(store->buckets().set("y", "object-lock", "Enabled " + mode + " 1 days", later())));
+  const std::string early = write("x", "1"), late = write("x", "2");
+  for (const char* from : {"x", "y"}) REQUIRE(send(from).outcome.kind == Kind::kTaken);
+  EXPECT(retention_name(info("y", early).lock.mode) == mode);
+  EXPECT(info("x", early).lock.empty());
+  lock("x", early, {Retention::kGovernance, in_an_hour(), {}});
+  REQUIRE(drop("x", early, true));
+  for (const char* from : {"x", "y"}) REQUIRE(send(from).outcome.kind == Kind::kTaken);
+  EXPECT((versions("x").size() == 1 && versions("y").size() == 2));
+  EXPECT((differences("x").empty() && differences("y").empty()));
+
+  host.clock.jump_wall(std::chrono::hours(25));
+  REQUIRE(drop("x", late));
+  agree();
+  EXPECT(versions("y").empty());
+}
+
+TEST_CASE_FIXTURE(Sites, "a lock brings back a version that a default retention has kept") {
+  REQUIRE(loop.run(store->buckets().set("y", "object-lock", "Enabled COMPLIANCE 1 days", later())));
+  const std::string id = write("x", "v");
+  send("x");
+  REQUIRE(drop("x", id));
+  send("x");
+  lock("y", id, {Retention::kNone, {}, true});
+  agree();
+  EXPECT(body("x") == "v");
+}
+
+TEST_CASE_FIXTURE(Sites, "an offer that lacks a change from here makes the links send that again") {
+  rows::LinkRules rules;
+  *rules.add_rules() = rule;
+  REQUIRE(
+      loop.run(store->buckets().set("y", kReplicationSetting, rules.SerializeAsString(), later())));
+  const std::string id = write("x", "v");
+  send("x");
+  auto rank = [this] {
+    return loop.run(registers.read(head_key(site("y")->space, "k"), false, {}, later()))
+        .value()
+        .rank;
+  };
+  lock("y", id, {Retention::kCompliance, in_an_hour(), {}});
+  const Rank locked = rank();
+  send("x");
+  EXPECT(locked < rank());
+  agree();
+  const Rank agreed = rank();
+  send("x");
+  EXPECT(rank() == agreed);
+}
+
 TEST_CASE_FIXTURE(Sites, "a backup only notes a removal") {
   REQUIRE(loop.run(store->buckets().set("y", kKeepRemovedSetting, "1000", later())));
   const std::string id = write("x", "v"), marker = drop("x", std::nullopt).value().version_id;
