@@ -59,6 +59,28 @@ TEST_CASE("a full-object checksum is that of the joined bytes") {
   EXPECT(combine_full_object("CRC32", {{"not base64", 1}}).is(ErrorCode::kInvalid));
 }
 
+TEST_CASE("a full-object checksum of 10,000 parts, of equal and of changing sizes") {
+  for (const char* name : {"CRC32", "CRC32C", "CRC64NVME"}) {
+    const DigestKind kind = find_checksum_algorithm(name)->digest;
+    Digest whole(kind);
+    std::vector<std::pair<std::string, uint64_t>> parts;
+    for (size_t i = 0; i < 10000; ++i) {
+      const size_t size = i == 7000 ? (5 << 20) + 1 : i < 5000 ? 100 : i * 31 % 500;
+      const std::string part(size, static_cast<char>(i));
+      whole.update(part);
+      parts.emplace_back(base64_encode(digest(kind, part)), size);
+    }
+    EXPECT(combine_full_object(name, parts).value() == base64_encode(whole.finish()));
+    // A part of 5 GiB is five parts of 1 GiB.
+    const std::string some = parts[1].first;
+    std::vector<std::pair<std::string, uint64_t>> fifths(5, {some, uint64_t{1} << 30});
+    const std::string large = combine_full_object(name, fifths).value();
+    fifths.insert(fifths.begin(), parts[2]);
+    EXPECT(combine_full_object(name, {parts[2], {large, uint64_t{5} << 30}}).value() ==
+           combine_full_object(name, fifths).value());
+  }
+}
+
 TEST_CASE("a composite checksum is one of the parts' checksums, and counts them") {
   std::string first = digest(DigestKind::kSha256, "a"), second = digest(DigestKind::kSha256, "b");
   EXPECT(composite_checksum("SHA256", {base64_encode(first), base64_encode(second)}).value() ==
