@@ -124,6 +124,7 @@ Task<Status> KvStore::open() {
 Result<std::optional<KvValue>> KvStore::get(std::string_view key) { return rows_.get(key); }
 
 std::unique_ptr<KvIterator> KvStore::scan(std::string begin, std::string end) {
+  if (!closing_) rows_.start_fold_for_scans();
   return rows_.scan(std::move(begin), std::move(end));
 }
 

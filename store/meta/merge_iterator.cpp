@@ -6,11 +6,13 @@ namespace covey {
 
 MergeIterator::MergeIterator(std::shared_ptr<const MemTable> active,
                              std::shared_ptr<const MemTable> folding,
-                             std::unique_ptr<FoldCursor> folded, std::string begin, std::string end)
+                             std::unique_ptr<FoldCursor> folded, std::string begin, std::string end,
+                             uint64_t& erased_passed)
     : active_(std::move(active)),
       folding_(std::move(folding)),
       folded_(std::move(folded)),
       end_(std::move(end)),
+      erased_passed_(erased_passed),
       layers_{{active_.get(), {}}, {folding_.get(), {}}} {
   seek(begin);
 }
@@ -50,6 +52,7 @@ void MergeIterator::settle() {
       const auto& [key, row] = *best->at;
       if (!row.value) {
         if (key >= end_) return;
+        ++erased_passed_;
         step_past(key);
         continue;
       }

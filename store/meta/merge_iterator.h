@@ -13,9 +13,10 @@ namespace covey {
 
 class MergeIterator final : public KvIterator {
  public:
-  // `folding` may be null.
+  // `folding` may be null. `erased_passed` counts the erased rows that it steps over.
   MergeIterator(std::shared_ptr<const MemTable> active, std::shared_ptr<const MemTable> folding,
-                std::unique_ptr<FoldCursor> folded, std::string begin, std::string end);
+                std::unique_ptr<FoldCursor> folded, std::string begin, std::string end,
+                uint64_t& erased_passed);
 
   bool valid() const override { return valid_; }
   std::string_view key() const override { return key_; }
@@ -38,6 +39,7 @@ class MergeIterator final : public KvIterator {
   std::shared_ptr<const MemTable> active_, folding_;
   std::unique_ptr<FoldCursor> folded_;
   std::string end_;
+  uint64_t& erased_passed_;
   Layer layers_[2];
   bool valid_ = false;
   std::string_view key_, value_;

@@ -46,6 +46,7 @@ struct KvOptions {
   uint64_t journal_file_bytes = 16 * kMiB;
   size_t journal_files_max = 6;
   size_t fold_bytes = 8 * kMiB;         // the active table is folded when it is this large
+  size_t fold_erased_passed = 500000;   // or when scans have stepped over so many erased rows
   size_t table_bytes_max = 24 * kMiB;   // both tables together; beyond it kOverloaded
   size_t waiting_bytes_max = 4 * kMiB;  // of batches that wait for the disk; beyond it kOverloaded
   size_t batch_bytes_max = 4 * kMiB;    // of one batch; beyond it kTooLarge

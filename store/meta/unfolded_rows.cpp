@@ -40,7 +40,7 @@ Result<std::optional<KvValue>> UnfoldedRows::get(std::string_view key) {
 
 std::unique_ptr<KvIterator> UnfoldedRows::scan(std::string begin, std::string end) {
   return std::make_unique<MergeIterator>(active_, folding_, target_.cursor(), std::move(begin),
-                                         std::move(end));
+                                         std::move(end), erased_passed_);
 }
 
 void UnfoldedRows::apply(WriteBatch batch, KvVersion version) {
@@ -64,6 +64,12 @@ void UnfoldedRows::start_fold_if_due() {
                              journal_.held_bytes() > options_.journal_file_bytes) ||
                             journal_.held_bytes() > options_.journal_file_bytes * 5 / 2;
   if (due) start_fold();
+}
+
+void UnfoldedRows::start_fold_for_scans() {
+  if (erased_passed_ < options_.fold_erased_passed) return;
+  erased_passed_ = 0;
+  if (!running_ && !folding_ && !durability_.failed() && target_.roomy()) start_fold();
 }
 
 void UnfoldedRows::start_fold() {
@@ -101,6 +107,7 @@ Task<Status> UnfoldedRows::fold_once() {
     co_return folded;
   }
   folding_.reset();
+  erased_passed_ = 0;
   files_.release_before(position_.generation);
   upkeep_.files_released();
   co_return Status();

@@ -44,6 +44,9 @@ class UnfoldedRows {
   Task<Status> fold_replayed(FoldPosition covered);
   void replayed(KvVersion last) { visible_ = last; }
   void start_fold_if_due();
+  // Erased rows stay in the tables until a fold, and a node without writes has no other reason to
+  // begin one. This begins one when scans have spent enough work on such rows.
+  void start_fold_for_scans();
   // REQUIRES: no fold is under way.
   void start_fold();
   // REQUIRES: no fold is under way. Errors: kNoSpace (tried again later), kIo.
@@ -72,6 +75,7 @@ class UnfoldedRows {
   std::shared_ptr<const MemTable> folding_;
   FoldPosition position_;  // what folding_ covers
   TimePoint retry_at_;
+  uint64_t erased_passed_ = 0;  // by scans, since the last fold
   bool running_ = false;
   bool no_space_ = false;
   Event ended_;

@@ -280,3 +280,26 @@ TEST_CASE("a lost journal file or header is found out") {
     EXPECT(t.start().is(ErrorCode::kCorrupt));
   }
 }
+
+TEST_CASE("scans over many erased rows start a fold, unless the disk is full") {
+  for (bool roomy : {true, false}) {
+    KvOptions options = small_options();
+    options.fold_erased_passed = 500;
+    SimKv t(1, options);
+    REQUIRE(t.start().has_value());
+    WriteBatch puts, erasures;
+    for (int i = 0; i < 50; ++i)
+      puts.put(std::to_string(i), "x"), erasures.erase(std::to_string(i));
+    REQUIRE(t.loop.run(t.kv->write(std::move(puts))).has_value());
+    REQUIRE(t.loop.run(t.kv->fold()).has_value());
+    REQUIRE(t.loop.run(t.kv->write(std::move(erasures))).has_value());
+    t.rows.roomy = roomy;
+    auto folded_after_scans = [&t](int scans) {
+      for (int i = 0; i < scans; ++i) EXPECT_FALSE(t.kv->scan("0", "a")->valid());
+      t.loop.run_for(std::chrono::seconds(1));
+      return !t.rows.rows.contains("0");
+    };
+    EXPECT_FALSE(folded_after_scans(9));
+    EXPECT(folded_after_scans(2) == roomy);
+  }
+}
