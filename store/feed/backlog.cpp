@@ -51,6 +51,16 @@ Job Backlog::job() {
   return job;
 }
 
+void Backlog::for_each_in(const std::function<bool(PartitionId)>& wanted,
+                          const std::function<void(const FeedName&, const Feed&)>& visit) const {
+  for (auto at = feeds_.begin(); at != feeds_.end();) {
+    const PartitionId partition = at->first.partition;
+    const auto end = feeds_.lower_bound({partition + 1, {}});
+    if (!wanted(partition)) at = end;
+    for (; at != end; ++at) visit(at->first, at->second);
+  }
+}
+
 uint64_t Backlog::bytes() const {
   uint64_t sum = 0;
   for (const auto& [name, feed] : feeds_) sum += feed.bytes;

@@ -29,6 +29,9 @@ class Backlog {
   };
   // The feeds of this replica that have subscribers or rows.
   const std::map<FeedName, Feed>& feeds() const { return feeds_; }
+  // Visits those in the partitions that are `wanted`.
+  void for_each_in(const std::function<bool(PartitionId)>& wanted,
+                   const std::function<void(const FeedName&, const Feed&)>& visit) const;
   uint64_t bytes() const;
   Job job();
 

@@ -40,6 +40,7 @@ Task<void> FeedWorker::run() {
   while (!ended_ && !stopping_) {
     woken_.reset();
     const Status done = co_await step();
+    idle_ = false;
     if (!done)
       log_debug("a feed of partition {} waits: {}", state_.name().partition,
                 to_string(done.error()));
@@ -68,16 +69,22 @@ void FeedWorker::bucket_deleted() {
 
 void FeedWorker::tick() {
   if (!state_.holds()) return wake();
-  announce();
-  if (saver_.due() && saver_.unsaved()) wake();
+  if (idle_) return;
+  const bool has_work = announce(), unsaved = saver_.unsaved();
+  if (unsaved && saver_.due()) wake();
+  idle_ = !has_work && !unsaved;
 }
 
-void FeedWorker::announce() {
+bool FeedWorker::announce() {
+  bool has_work = false;
   for (const auto& [name, one] : state_.subscriptions()) {
     const rows::Subscriber* stored = find_subscriber(state_.row(), name);
-    if (!one.outbox.empty() || !one.walk_at.empty() || (stored && stored->passed_over() > 0))
-      deps_.on_ready(name, state_.name());
+    if (one.outbox.empty() && one.walk_at.empty() && (!stored || stored->passed_over() == 0))
+      continue;
+    has_work = true;
+    deps_.on_ready(name, state_.name());
   }
+  return has_work;
 }
 
 Task<Status> FeedWorker::step() {
@@ -90,7 +97,8 @@ Task<Status> FeedWorker::step() {
     CO_TRY_STATUS(co_await fill(name));
   }
   const TimePoint now = deps_.runtime.clock.now();
-  if (confirm_wanted_ || !confirmed_ || now - *confirmed_ >= kConfirmIdleEvery) {
+  if (confirm_wanted_ || !confirmed_ ||
+      now - deps_.confirm_asked[state_.name().partition] >= kConfirmIdleEvery) {
     CO_TRY_STATUS(co_await confirm());
   }
   announce();
@@ -156,6 +164,8 @@ Task<Status> FeedWorker::fill(std::string name) {
 
 Task<Status> FeedWorker::confirm() {
   const TimePoint asked = deps_.runtime.clock.now();
+  deps_.confirm_asked[state_.name().partition] = asked;
+  confirm_wanted_ = true;  // the other feeds rely on this worker, so it tries until it knows
   CO_TRY_STATUS(co_await deps_.registers.feeds().confirm(state_.name(), state_.ballot(), soon()));
   // An answer that took long is as good as one can get on that line.
   confirmed_ = std::max(asked, deps_.runtime.clock.now() - kConfirmedFor / 2);
@@ -187,12 +197,14 @@ Outbox* FeedWorker::outbox_to_send(const rows::TargetRow& target) {
 }
 
 void FeedWorker::outbox_changed() {
+  idle_ = false;
   const bool behind = std::any_of(state_.subscriptions().begin(), state_.subscriptions().end(),
                                   [](const auto& one) { return one.second.behind; });
   if (behind) wake();
 }
 
 void FeedWorker::tell(const std::string& change_key, const rows::Event& event) {
+  idle_ = false;
   for (const rows::Subscriber& subscriber : state_.row().subscribers()) {
     Outbox* box = is_link(subscriber.name()) ? nullptr : outbox(subscriber.name());
     rows::Event addressed = event;

@@ -20,6 +20,8 @@ class FeedWorker {
     Runtime runtime;
     RegisterService& registers;
     const EventTargets& targets;
+    // When a worker last asked a quorum about a partition's ballot. Its feeds share the ballot.
+    std::map<PartitionId, TimePoint>& confirm_asked;
     // The outbox of this target may have something to hand out.
     std::function<void(const std::string& target, const FeedName& feed)> on_ready;
   };
@@ -69,7 +71,8 @@ class FeedWorker {
   Task<Result<bool>> hold();
   Task<Status> fill(std::string name);
   Task<Status> confirm();
-  void announce();
+  // False: there is nothing to hand out.
+  bool announce();
   TimePoint soon() const;
 
   const Deps& deps_;
@@ -77,6 +80,7 @@ class FeedWorker {
   FeedSaver saver_;
   Event woken_;
   bool ended_ = false, stopping_ = false, confirm_wanted_ = false;
+  bool idle_ = false;  // nothing to hand out or to save, until a step or an outbox changes that
   std::optional<TimePoint> lost_since_, taken_at_, confirmed_;
   Duration patience_{0};  // before this node takes the partition over
 };

@@ -15,7 +15,7 @@ Teller::Teller(Runtime runtime, RegisterService& registers, const EventTargets& 
       registers_(registers),
       targets_(targets),
       backlog_(backlog),
-      worker_deps_{runtime, registers, targets, {}},
+      worker_deps_{runtime, registers, targets, confirm_asked_, {}},
       pusher_deps_{runtime, targets, {}, {}, {}} {
   worker_deps_.on_ready = [this](const std::string& target, const FeedName& feed) {
     ready(target, feed);
@@ -51,10 +51,11 @@ Task<void> Teller::stop() {
 
 Task<Status> Teller::tick() {
   FeedHolder& holder = registers_.feeds();
-  for (const auto& [feed, state] : backlog_.feeds()) {
-    if (workers_.contains(feed) || (!state.subscribed && !state.left_behind)) continue;
-    if (holder.held(feed.partition) || holder.first(feed.partition)) wake(feed);
-  }
+  backlog_.for_each_in(
+      [&](PartitionId partition) { return holder.held(partition) || holder.first(partition); },
+      [this](const FeedName& feed, const Backlog::Feed& state) {
+        if ((state.subscribed || state.left_behind) && !workers_.contains(feed)) wake(feed);
+      });
   for (auto& [feed, worker] : workers_) worker->tick();
   co_return Status();
 }

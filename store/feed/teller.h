@@ -76,6 +76,7 @@ class Teller {
   RegisterService& registers_;
   const EventTargets& targets_;
   const Backlog& backlog_;
+  std::map<PartitionId, TimePoint> confirm_asked_;
   FeedWorker::Deps worker_deps_;
   Pusher::Deps pusher_deps_;
   Scope worker_scope_, pusher_scope_;

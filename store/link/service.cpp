@@ -201,10 +201,15 @@ std::vector<rows::LinkReport> LinkService::own_reports() {
   if (!running_) return {};
   const Teller& teller = deps_.feeds.teller();
   const auto& kept = deps_.feeds.backlog().feeds();
+  const FeedHolder& holder = deps_.registers.feeds();
   std::set<FeedName> feeds;
-  for (const auto& [feed, worker] : teller.workers()) feeds.insert(feed);
-  for (const auto& [feed, state] : kept)
-    if (state.subscribed && deps_.registers.feeds().first(feed.partition)) feeds.insert(feed);
+  for (const auto& [feed, worker] : teller.workers())
+    if (!holder.unlinked(feed)) feeds.insert(feed);
+  deps_.feeds.backlog().for_each_in([&](PartitionId partition) { return holder.first(partition); },
+                                    [&](const FeedName& feed, const Backlog::Feed& state) {
+                                      if (state.subscribed && !holder.unlinked(feed))
+                                        feeds.insert(feed);
+                                    });
   std::map<std::pair<std::string, std::string>, rows::LinkReport> by_name;
   for (const FeedName& feed : feeds) {
     const Result<Registers::LocalState> local = deps_.registers.local(feed.key());

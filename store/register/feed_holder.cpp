@@ -44,6 +44,11 @@ std::string_view FeedHolder::row(const FeedName& feed) const {
   return known ? std::string_view(known->row) : std::string_view();
 }
 
+bool FeedHolder::unlinked(const FeedName& feed) const {
+  const HeldFeeds::Feed* known = holdings_.feeds.find(feed);
+  return known && !known->linked && held(feed.partition);
+}
+
 Task<Result<ChangePage>> FeedHolder::page(FeedName feed, Ballot ballot, Rank after, size_t limit,
                                           TimePoint deadline) {
   if (after < Rank{ballot, 0} && !SEEDED_BUG("feed-lonely"))

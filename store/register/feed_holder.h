@@ -44,6 +44,8 @@ class FeedHolder {
   }
   // The feed's chosen row; empty: none. REQUIRES: the partition is held.
   std::string_view row(const FeedName& feed) const;
+  // This node holds the partition, and knows that no link subscribes to the feed.
+  bool unlinked(const FeedName& feed) const;
   // Every later write of the partition has a higher rank. REQUIRES: the partition is held.
   Rank last_rank(PartitionId partition) const { return holdings_.last_rank(partition); }
   // As HeldFeeds::on_change.

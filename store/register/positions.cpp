@@ -8,6 +8,7 @@ namespace {
 
 constexpr size_t kPositionKeyBytes = kStorePrefixBytes + BucketId::kSize + kSortableRankBytes;
 constexpr size_t kEntryBytesAbout = 32;  // of a change row's entry, beside the row
+constexpr size_t kEndsMax = 32768;
 
 std::string positions_prefix(const FeedName& feed) {
   return register_store_prefix(TableId::kPositions, feed.partition).append(feed.bucket.view());
@@ -29,6 +30,7 @@ void Positions::replaced(const RegisterKey& key, const EntryView* old, const Ent
   const FeedName feed = feed_of(key.partition, key.key);
   News& news = news_[feed];
   if (key.table != TableId::kChanges) return;
+  ends_.erase(feed);
   ++news.positions;
   news.replaced += old ? 1 : 0;
   news.bytes += position_bytes(key.key) + (old ? 0 : change_bytes(key.key, fresh));
@@ -46,7 +48,7 @@ Result<bool> Positions::passed(const RegisterKey& key, const Rank& rank) const {
 Result<Positions::Page> Positions::read(const FeedName& feed, const Rank& after, const Rank& last,
                                         size_t limit) const {
   Page page;
-  if (last <= after) return page;
+  if (last <= after || none_follows(feed, after)) return page;
   const std::string changes = register_store_prefix(TableId::kChanges, feed.partition);
   size_t bytes = 0;
   auto it = kv_.scan(position_store_key(feed, after) + '\0', position_store_key(feed, last) + '\0');
@@ -71,10 +73,19 @@ Result<Positions::Page> Positions::read(const FeedName& feed, const Rank& after,
 }
 
 size_t Positions::count(const FeedName& feed, const Rank& after, size_t most) const {
+  if (none_follows(feed, after)) return 0;
   size_t found = 0;
   auto it = kv_.scan(position_store_key(feed, after) + '\0', behind_prefix(positions_prefix(feed)));
   for (; found < most && it->valid(); it->next()) ++found;
-  return found;
+  if (found > 0 || it->valid() || !it->status()) return found;
+  if (ends_.size() == kEndsMax) ends_.clear();
+  ends_[feed] = after;
+  return 0;
+}
+
+bool Positions::none_follows(const FeedName& feed, const Rank& after) const {
+  const auto end = ends_.find(feed);
+  return end != ends_.end() && end->second <= after;
 }
 
 }  // namespace covey

@@ -58,8 +58,13 @@ class Positions {
   std::map<FeedName, News> take_news() { return std::exchange(news_, {}); }
 
  private:
+  bool none_follows(const FeedName& feed, const Rank& after) const;
+
   Kv& kv_;
   std::map<FeedName, News> news_;
+  // count() has found no position of the feed after this rank, and none was written since. Reports
+  // ask again and again, about every idle feed.
+  mutable std::map<FeedName, Rank> ends_;
 };
 
 }  // namespace covey
