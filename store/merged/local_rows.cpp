@@ -217,23 +217,24 @@ Result<bool> LocalRows::is_closed(const BucketId& bucket) {
   return row.has_value();
 }
 
-Result<bool> LocalRows::live_here(const BucketId& bucket) {
+Task<Result<bool>> LocalRows::live_here(BucketId bucket) {
   uint32_t partitions = topology_.layout()->current.partitions();
   for (PartitionId partition = 0; partition < partitions; ++partition) {
     RegisterKey begin{TableId::kAvailableHeads, partition, std::string(bucket.view())};
     std::string end = behind_prefix(begin.key);
     bool cut = true;
     while (cut) {
-      TRY(std::vector<MergedItem> items, rows_here(begin, end, kListKeysMax, cut));
+      CO_TRY(std::vector<MergedItem> items, rows_here(begin, end, kListKeysMax, cut));
       for (const MergedItem& item : items) {
-        TRY(MergedRow row, decode_merged(item.row));
+        CO_TRY(MergedRow row, decode_merged(item.row));
         for (const Sibling& one : row.siblings)
-          if (!one.tombstone) return true;
+          if (!one.tombstone) co_return true;
       }
       if (!items.empty()) begin.key = items.back().key + '\0';
+      if (cut) co_await runtime_.loop.yield();
     }
   }
-  return false;
+  co_return false;
 }
 
 // ---- answers
@@ -278,7 +279,7 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
     case MergedVerb::kClose: {
       batch.put(closed_key(q.bucket), std::string(1, static_cast<char>(kLocalRowFormat)));
       CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
-      CO_TRY(reply.live, live_here(q.bucket));
+      CO_TRY(reply.live, co_await live_here(q.bucket));
       co_return reply;
     }
     case MergedVerb::kReopen: batch.erase(closed_key(q.bucket)); break;

@@ -69,7 +69,7 @@ class LocalRows {
                       const MergedRow& now, WriteBatch& batch) const;
   Result<std::vector<MergedItem>> rows_here(const RegisterKey& begin, const std::string& end,
                                             size_t limit, bool& cut);
-  Result<bool> live_here(const BucketId& bucket);
+  Task<Result<bool>> live_here(BucketId bucket);
 
   Runtime runtime_;
   Kv& kv_;

@@ -69,17 +69,23 @@ Task<Result<MergedRows::Rows>> MergedRows::rows(RegisterKey begin, std::string e
     if (found.truncated && key > last) break;
     found.rows.emplace_back(key, std::move(row));
   }
-  if (found.truncated) found.next = last + '\0';
+  if (found.truncated) {
+    found.next = last + '\0';
+    co_await runtime_.loop.yield();  // a node that is the only replica has not waited for anything
+  }
   co_return found;
 }
 
 Task<Result<RangePage>> MergedRows::range(RangeQuery query, TimePoint deadline) {
+  constexpr size_t kRowsAskedMin = 64;
   RangePage page;
   std::string begin = query.begin, prefix;
-  while (true) {
+  // More rows than items are needed only among deleted keys and common prefixes.
+  for (size_t wanted = std::max(query.limit + 1, kRowsAskedMin);; wanted *= 2) {
+    wanted = std::min(wanted, kListKeysMax);
     RegisterKey from{query.table, query.partition, begin};
     std::string end = query.end;
-    CO_TRY(Rows found, co_await rows(std::move(from), std::move(end), kListKeysMax, deadline));
+    CO_TRY(Rows found, co_await rows(std::move(from), std::move(end), wanted, deadline));
     for (auto& [key, row] : found.rows) {
       if (!prefix.empty() && key.starts_with(prefix)) continue;
       const std::string* current = row.current();

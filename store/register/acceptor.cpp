@@ -181,6 +181,7 @@ void Acceptor::replaced(const RegisterKey& key, std::string_view store_key, cons
                         const Entry& fresh, WriteBatch& batch) {
   // The ranks of a key only rise.
   CHECK(!old || old->rank < fresh.rank || SEEDED_BUG("sync-merge-lower-rank"));
+  if (!SEEDED_BUG("register-dead-run-kept")) dead_runs_.written(store_key);
   if (is_of_feeds(key.table)) return positions_.replaced(key, old, fresh, batch);
   const RegisterTable* table = tables_.find(key.table);
   if (!table) return;
@@ -519,6 +520,7 @@ Result<size_t> Acceptor::collect(PartitionId id, const std::vector<CommitNotice>
     TRY(EntryView view, view_entry(stored->bytes));
     if (!view.tombstone || !view.committed || view.rank != one.rank) continue;
     state.floor = std::max(state.floor, one.rank);
+    dead_runs_.written(store_key);
     batch.erase(std::move(store_key));
     ++dropped;
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "store/meta/kv.h"
+#include "store/register/dead_runs.h"
 #include "store/register/messages.h"
 #include "store/register/missed_rows.h"
 #include "store/register/positions.h"
@@ -99,6 +100,7 @@ class Acceptor {
   UsageRows& usage() { return usage_; }
   Positions& positions() { return positions_; }
   MissedRows& missed() { return missed_; }
+  DeadRuns& dead_runs() { return dead_runs_; }
 
   Result<PartitionState> partition(PartitionId partition, KvVersion& after);
   // nullopt: no data of it was reclaimed.
@@ -122,6 +124,7 @@ class Acceptor {
   std::vector<uint64_t> changes_;  // by partition
   RankHistory history_;
   MissedRows missed_;
+  DeadRuns dead_runs_;
   UsageRows usage_;
   Positions positions_;
 };

@@ -6,7 +6,7 @@ register_seedable = [
 register_seedable_lib = static_library('register_seedable', run_command(together, 'register_seedable', register_seedable, check: true).stdout().split(),
   include_directories: root_inc, dependencies: register_deps + [xxhash_dep], override_options: on_requests)
 register_lib = static_library('register', run_command(together, 'register',
-  'attachments.cpp', 'calls.cpp', 'entry.cpp', 'feed_rows.cpp', 'fences.cpp', 'held_feeds.cpp', 'holdings.cpp', 'learnt.cpp', 'merge.cpp', 'messages.cpp',
+  'attachments.cpp', 'calls.cpp', 'dead_runs.cpp', 'entry.cpp', 'feed_rows.cpp', 'fences.cpp', 'held_feeds.cpp', 'holdings.cpp', 'learnt.cpp', 'merge.cpp', 'messages.cpp',
   'notices.cpp', 'proposals.cpp', 'rank_history.cpp', 'turns.cpp', 'usage.cpp', 'walk.cpp', check: true).stdout().split(),
   include_directories: root_inc, dependencies: register_deps + [xxhash_dep], override_options: on_requests)
 register_dep = declare_dependency(link_with: [register_lib, register_seedable_lib], include_directories: root_inc, dependencies: register_deps)

@@ -187,7 +187,8 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
   std::vector<NodeId> agree{order[0]}, differ, answered{order[0]};
   for (const auto& [node, theirs] : walks->answers()) {
     if (!said_yes(theirs)) continue;
-    (theirs.digest == mine->digest ? agree : differ).push_back(node);
+    // A walk that was cut among tombstones has not seen what follows them, whatever its digest is.
+    (theirs.digest == mine->digest && !theirs.cut ? agree : differ).push_back(node);
     answered.push_back(node);
   }
   if (at->sets.quorum(agree) || SEEDED_BUG("register-listing-unsettled"))

@@ -5,7 +5,6 @@
 
 #include "base/core/check.h"
 #include "base/core/seeded_bug.h"
-#include "store/register/walk.h"
 
 namespace covey {
 
@@ -98,16 +97,27 @@ Task<Reply> Replica::finish(Acceptor::Outcome outcome) {
 }
 
 Task<Reply> Replica::range(Request query) {
-  if (auto refused = acceptor_.fenced(query.key.partition, query.fence))
-    co_return co_await finish(std::move(*refused));
-  auto walk = walk_range(kv_, query);
-  if (!walk) co_return refusal(walk.error()).reply;
+  const uint32_t epoch = placement_.epoch();
+  RangeWalk walker(kv_, acceptor_.dead_runs(), walk_limits_, query);
+  while (true) {
+    if (auto refused = acceptor_.fenced(query.key.partition, query.fence))
+      co_return co_await finish(std::move(*refused));
+    const Result<bool> more = walker.step();
+    if (!more) co_return refusal(more.error()).reply;
+    if (!*more) break;
+    co_await loop_.yield();
+    // The partition may have left this node, and its rows may be gone.
+    if (placement_.epoch() != epoch)
+      co_return refusal(Error{ErrorCode::kUnavailable, "the layout has changed", {}}).reply;
+  }
+  rows_walked_ += walker.rows_read();
+  Walk& walk = walker.result();
   Reply reply;
-  reply.digest = walk->digest;
-  reply.visits = std::move(walk->visits);
-  reply.cut = walk->cut;
-  reply.last = std::move(walk->last);
-  Status durable = co_await kv_.durable(walk->after);
+  reply.digest = walk.digest;
+  reply.visits = std::move(walk.visits);
+  reply.cut = walk.cut;
+  reply.last = std::move(walk.last);
+  Status durable = co_await kv_.durable(walk.after);
   if (!durable) co_return refusal(durable.error()).reply;
   co_return std::move(reply);
 }

@@ -8,6 +8,7 @@
 #include "store/register/acceptor.h"
 #include "store/register/holdings.h"
 #include "store/register/placement.h"
+#include "store/register/walk.h"
 
 namespace covey {
 
@@ -18,8 +19,14 @@ inline constexpr Duration kReliefMax = std::chrono::milliseconds(300);
 class Replica {
  public:
   // Everything outlives it.
-  Replica(Clock& clock, Kv& kv, const TableSet& tables, Placement& placement, Holdings& holdings)
-      : clock_(clock), kv_(kv), placement_(placement), holdings_(holdings), acceptor_(kv, tables) {}
+  Replica(Runtime& runtime, Kv& kv, const TableSet& tables, Placement& placement,
+          Holdings& holdings)
+      : clock_(runtime.clock),
+        loop_(runtime.loop),
+        kv_(kv),
+        placement_(placement),
+        holdings_(holdings),
+        acceptor_(kv, tables) {}
 
   // What another node asks. A promise to it ends what this node holds. Completes when what the
   // reply reports is durable.
@@ -58,9 +65,13 @@ class Replica {
   void purged(PartitionId partition) {
     acceptor_.changed(partition);
     acceptor_.usage().forget(partition);
+    acceptor_.dead_runs().clear();
   }
 
   Acceptor& acceptor() { return acceptor_; }
+  void limit_walks(WalkLimits limits) { walk_limits_ = limits; }
+  // By the walks of listings, since this process started.
+  uint64_t rows_walked() const { return rows_walked_; }
 
  private:
   Task<Reply> range(Request query);
@@ -69,10 +80,13 @@ class Replica {
   Status placed(PartitionId partition, uint32_t under);
 
   Clock& clock_;
+  Loop& loop_;
   Kv& kv_;
   Placement& placement_;
   Holdings& holdings_;
   Acceptor acceptor_;
+  WalkLimits walk_limits_;
+  uint64_t rows_walked_ = 0;
 };
 
 }  // namespace covey

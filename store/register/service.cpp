@@ -68,7 +68,7 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       boot_(boot),
       placement_(topology),
       holdings_(tables_, topology.self(), boot),
-      replica_(clock_, kv, tables_, placement_, holdings_),
+      replica_(runtime, kv, tables_, placement_, holdings_),
       calls_(runtime, topology, peers, placement_, replica_, holdings_, scope_),
       notices_(clock_, placement_, peers, replica_, scope_),
       fences_(calls_, scope_),

@@ -211,40 +211,49 @@ Task<Status> Expirer::act(OpenBucket bucket, DueVersion due) {
 
 // ---- uploads
 
-Result<std::vector<UploadInfo>> Expirer::due_uploads(const Shard& at) const {
+Result<std::vector<UploadInfo>> Expirer::due_uploads(const Shard& at, std::string& next,
+                                                     const std::string& end) const {
+  constexpr size_t kUploadsAtOnce = 512;
   std::vector<UploadInfo> due;
-  const std::string table = register_store_prefix(at.bucket->space.uploads(), at.partition);
-  for (const std::string& prefix : lifecycle_prefixes(at.bucket->lifecycle, true)) {
-    const std::string begin = table + upload_prefix(shard_prefix(at.bucket->id, at.number), prefix);
-    auto rows = kv_.scan(begin, prefix_end(begin));
-    for (; rows->valid(); rows->next()) {
-      TRY(EntryView entry, view_entry(rows->value()));
-      rows::UploadRow upload;
-      if (entry.tombstone) continue;
-      if (!upload.ParseFromArray(entry.row.data(), static_cast<int>(entry.row.size())))
-        return fail(ErrorCode::kCorrupt, "an upload row does not decode");
-      if (!upload.transfer().empty()) continue;  // a link may need days for one
-      const WallTime begun{upload.started_ms()};
-      auto abort = abort_of(at.bucket->lifecycle, upload.key(), begun, day_);
-      if (upload.state() == rows::UploadRow::OPEN && abort && abort->at <= at.now)
-        due.push_back(upload_info(upload));
-    }
-    TRY_STATUS(rows->status());
+  auto rows = kv_.scan(next, end);
+  for (size_t n = 0; rows->valid() && n < kUploadsAtOnce; ++n, rows->next()) {
+    TRY(EntryView entry, view_entry(rows->value()));
+    rows::UploadRow upload;
+    if (entry.tombstone) continue;
+    if (!upload.ParseFromArray(entry.row.data(), static_cast<int>(entry.row.size())))
+      return fail(ErrorCode::kCorrupt, "an upload row does not decode");
+    if (!upload.transfer().empty()) continue;  // a link may need days for one
+    const WallTime begun{upload.started_ms()};
+    auto abort = abort_of(at.bucket->lifecycle, upload.key(), begun, day_);
+    if (upload.state() == rows::UploadRow::OPEN && abort && abort->at <= at.now)
+      due.push_back(upload_info(upload));
   }
+  TRY_STATUS(rows->status());
+  next = rows->valid() ? std::string(rows->key()) : std::string();
   return due;
 }
 
 Task<Result<uint64_t>> Expirer::abort_uploads(Scope& scope, Shard at) {
-  CO_TRY(std::vector<UploadInfo> due, due_uploads(at));
-  for (const UploadInfo& upload : due) {
-    if (scope.stop_requested()) break;
-    Status aborted = co_await store_.uploads().abort(at.bucket, upload.key, upload.id,
-                                                     runtime_.clock.after(kExpiryStep));
-    if (aborted && on_done)
-      on_done({LifecycleDeed::Kind::kAborted, at.bucket.state(), upload.key, {}, {}});
-    CO_TRY_STATUS(counted(aborted, progress_.aborted));
+  const std::string table = register_store_prefix(at.bucket->space.uploads(), at.partition);
+  uint64_t found = 0;
+  for (const std::string& prefix : lifecycle_prefixes(at.bucket->lifecycle, true)) {
+    std::string next = table + upload_prefix(shard_prefix(at.bucket->id, at.number), prefix);
+    const std::string end = prefix_end(next);
+    while (!next.empty() && !scope.stop_requested()) {
+      CO_TRY(std::vector<UploadInfo> due, due_uploads(at, next, end));
+      found += due.size();
+      for (const UploadInfo& upload : due) {
+        if (scope.stop_requested()) break;
+        Status aborted = co_await store_.uploads().abort(at.bucket, upload.key, upload.id,
+                                                         runtime_.clock.after(kExpiryStep));
+        if (aborted && on_done)
+          on_done({LifecycleDeed::Kind::kAborted, at.bucket.state(), upload.key, {}, {}});
+        CO_TRY_STATUS(counted(aborted, progress_.aborted));
+      }
+      if (!next.empty()) co_await runtime_.loop.yield();
+    }
   }
-  co_return due.size();
+  co_return found;
 }
 
 }  // namespace covey

@@ -70,7 +70,9 @@ class Expirer {
   Task<Result<uint64_t>> work(Scope& scope, Shard at);
   Task<Status> act(OpenBucket bucket, DueVersion due);
   Task<Result<uint64_t>> abort_uploads(Scope& scope, Shard at);
-  Result<std::vector<UploadInfo>> due_uploads(const Shard& at) const;
+  // Of some rows of [next, end). Moves `next` on; empty: no row is left.
+  Result<std::vector<UploadInfo>> due_uploads(const Shard& at, std::string& next,
+                                              const std::string& end) const;
   template <class T>
   Status counted(const Result<T>& done, uint64_t& count);
   std::string doing() const;

@@ -79,6 +79,18 @@ Task<Status> refill_rows(MergedRows& rows, std::vector<Shard>& shards, TimePoint
   }
 }
 
+// The other keys under a common prefix are not read.
+void skip_keys_under(std::vector<Shard>& shards, const BucketId& bucket,
+                     const std::string& prefix) {
+  for (uint32_t number = 0; number < shards.size(); ++number) {
+    Shard& shard = shards[number];
+    const std::string behind = prefix_end(shard_prefix(bucket, number) + prefix);
+    while (!shard.empty() && shard.rows[shard.at].first < behind) ++shard.at;
+    shard.begin.key = std::max(shard.begin.key, behind);
+    shard.more = shard.more && shard.begin.key < shard.end;
+  }
+}
+
 }  // namespace
 
 Task<Result<ListVersionsResult>> list_merged_versions(MergedRows& rows, const Clock& clock,
@@ -91,7 +103,6 @@ Task<Result<ListVersionsResult>> list_merged_versions(MergedRows& rows, const Cl
   std::string end = prefix_end(request.prefix);
   const std::string first = first_key(request.prefix, request.delimiter, request.key_marker,
                                       !request.version_marker.empty());
-  std::string folded;  // the last common prefix
   for (uint32_t shard = 0; shard < shards.size(); ++shard) {
     std::string prefix = shard_prefix(at->id, shard);
     PartitionId partition = shard_partition(at->id, shard, at->space.partitions);
@@ -106,7 +117,6 @@ Task<Result<ListVersionsResult>> list_merged_versions(MergedRows& rows, const Cl
     if (!least) co_return result;
     const std::string key(least->key());
     const MergedRow row = std::move(least->rows[least->at++].second);
-    if (!folded.empty() && key.starts_with(folded)) continue;
     std::vector<const Sibling*> versions = shown(row);
     if (versions.empty()) continue;
     size_t cut = request.delimiter.empty() ? std::string::npos
@@ -116,7 +126,8 @@ Task<Result<ListVersionsResult>> list_merged_versions(MergedRows& rows, const Cl
         result.truncated = true;
         co_return result;
       }
-      folded = key.substr(0, cut + request.delimiter.size());
+      const std::string folded = key.substr(0, cut + request.delimiter.size());
+      skip_keys_under(shards, at->id, folded);
       result.common_prefixes.push_back(folded);
       result.next_key = folded, result.next_version.clear();
       continue;

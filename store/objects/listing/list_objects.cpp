@@ -90,35 +90,51 @@ std::string first_key(std::string_view prefix, std::string_view delimiter,
   return within ? marker : marker + '\0';
 }
 
+// One round trip. A page may end among dead rows, so a stream may still be dry afterwards.
+static Task<Status> refill_once(BucketRows& rows, OpenBucket& at, std::vector<ShardStream>& streams,
+                                TimePoint deadline) {
+  std::vector<ShardStream*> low;  // those that would be dry soon come along
+  std::vector<Task<Result<RangePage>>> asked;
+  for (ShardStream& stream : streams) {
+    if (!stream.more || stream.at < stream.items.size() / 2) continue;
+    if (!stream.empty() && stream.at == 0) continue;
+    low.push_back(&stream);
+    asked.push_back(rows.range(at, stream.query, deadline));
+  }
+  CO_TRY(std::vector<RangePage> pages, co_await together(std::move(asked)));
+  for (size_t i = 0; i < low.size(); ++i) {
+    ShardStream& stream = *low[i];
+    // A listing that uses up a full page needs many items: common prefixes stand in every shard.
+    if (pages[i].items.size() == stream.query.limit)
+      stream.query.limit = std::min(2 * stream.query.limit, kListKeysMax + 1);
+    if (stream.empty()) {  // mostly: nothing is moved one by one
+      stream.items = std::move(pages[i].items);
+    } else {
+      stream.items.erase(stream.items.begin(),
+                         stream.items.begin() + static_cast<ptrdiff_t>(stream.at));
+      std::move(pages[i].items.begin(), pages[i].items.end(), std::back_inserter(stream.items));
+    }
+    stream.at = 0;
+    stream.more = pages[i].truncated;
+    stream.query.begin = std::move(pages[i].next);
+  }
+  co_return Status();
+}
+
 Task<Status> refill(BucketRows& rows, OpenBucket& at, std::vector<ShardStream>& streams,
                     TimePoint deadline) {
   auto dry = [](const ShardStream& stream) { return stream.dry(); };
   while (std::any_of(streams.begin(), streams.end(), dry)) {
-    std::vector<ShardStream*> low;  // those that would be dry soon come along
-    std::vector<Task<Result<RangePage>>> asked;
-    for (ShardStream& stream : streams) {
-      if (!stream.more || stream.at < stream.items.size() / 2) continue;
-      low.push_back(&stream);
-      asked.push_back(rows.range(at, stream.query, deadline));
-    }
-    CO_TRY(std::vector<RangePage> pages, co_await together(std::move(asked)));
-    for (size_t i = 0; i < low.size(); ++i) {
-      ShardStream& stream = *low[i];
-      if (stream.empty()) {  // mostly: nothing is moved one by one
-        stream.items = std::move(pages[i].items);
-      } else {
-        stream.items.erase(stream.items.begin(),
-                           stream.items.begin() + static_cast<ptrdiff_t>(stream.at));
-        std::move(pages[i].items.begin(), pages[i].items.end(), std::back_inserter(stream.items));
-      }
-      stream.at = 0;
-      stream.more = pages[i].truncated;
-      stream.query.begin = std::move(pages[i].next);
-      // Who comes back needs much: common prefixes that stand in every shard.
-      stream.query.limit = std::min(2 * stream.query.limit, kListKeysMax + 1);
-    }
+    CO_TRY_STATUS(co_await refill_once(rows, at, streams, deadline));
   }
   co_return Status();
+}
+
+// Whether a dry stream may still bring a key below `least`. The others need not be walked further.
+static bool may_precede(const std::vector<ShardStream>& streams, std::string_view least) {
+  return std::any_of(streams.begin(), streams.end(), [least](const ShardStream& stream) {
+    return stream.dry() && std::string_view(stream.query.begin).substr(kShardPrefixBytes) <= least;
+  });
 }
 
 std::vector<ShardStream> head_streams(const BucketState& bucket, const std::string& prefix,
@@ -163,8 +179,8 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
       result.truncated = true;
       break;
     }
-    if (dry) {
-      CO_TRY_STATUS(co_await refill(rows, at, streams, deadline));
+    if (dry && (!least || may_precede(streams, least->key()))) {
+      CO_TRY_STATUS(co_await refill_once(rows, at, streams, deadline));
       continue;
     }
     if (!least) break;

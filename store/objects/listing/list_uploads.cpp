@@ -24,6 +24,18 @@ void skip_shown(std::vector<UploadInfo>& uploads, const std::string& marker) {
   if (shown != uploads.end()) uploads.erase(uploads.begin(), shown + 1);
 }
 
+// The other uploads under a common prefix are not read.
+void skip_uploads_under(std::vector<ShardStream>& streams, const BucketId& bucket,
+                        const std::string& prefix) {
+  for (uint32_t shard = 0; shard < streams.size(); ++shard) {
+    ShardStream& stream = streams[shard];
+    const std::string behind = prefix_end(upload_prefix(shard_prefix(bucket, shard), prefix));
+    while (!stream.empty() && stream.items[stream.at].key < behind) ++stream.at;
+    stream.query.begin = std::max(stream.query.begin, behind);
+    stream.more = stream.more && stream.query.begin < stream.query.end;
+  }
+}
+
 }  // namespace
 
 static Task<Result<std::vector<UploadInfo>>> next_uploads(BucketRows& rows, OpenBucket& at,
@@ -72,12 +84,10 @@ Task<Result<ListUploadsResult>> list_uploads(BucketRows& rows, ListUploadsReques
     query.end = prefix_end(upload_prefix(prefix, request.prefix));
     query.limit = first_share(request.limit, streams.size());
   }
-  std::string folded;  // the last common prefix
   while (true) {
     CO_TRY(std::vector<UploadInfo> uploads, co_await next_uploads(rows, at, streams, deadline));
     if (uploads.empty()) co_return result;
     const std::string key = uploads[0].key;
-    if (!folded.empty() && key.starts_with(folded)) continue;
     if (key == request.key_marker) skip_shown(uploads, request.upload_marker);
     size_t cut = request.delimiter.empty() ? std::string::npos
                                            : key.find(request.delimiter, request.prefix.size());
@@ -92,7 +102,8 @@ Task<Result<ListUploadsResult>> list_uploads(BucketRows& rows, ListUploadsReques
         result.uploads.push_back(std::move(upload));
         continue;
       }
-      folded = key.substr(0, cut + request.delimiter.size());
+      const std::string folded = key.substr(0, cut + request.delimiter.size());
+      skip_uploads_under(streams, at->id, folded);
       result.common_prefixes.push_back(folded);
       result.next_key = folded, result.next_upload.clear();
     }

@@ -500,6 +500,10 @@ Result<RegisterTable::Write> UploadTable::apply(const std::optional<std::string>
     return fail(ErrorCode::kPreconditionFailed, "another request completes the upload");
   write.tombstone = want.remove();
   if (!want.remove()) write.row = want.row().SerializeAsString();
+  // The row of an ended upload stays for a repeated Complete. Listings pass it as a dead row.
+  const rows::UploadRow::State state = want.row().state();
+  write.hidden = mutation.body[0] == kVersioned &&
+                 (state == rows::UploadRow::COMPLETED || state == rows::UploadRow::ABORTED);
   return write;
 }
 

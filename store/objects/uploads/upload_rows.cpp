@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "proto/protocol.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/tables/tables.h"
@@ -131,8 +132,10 @@ Task<Status> UploadRows::set(OpenBucket& at, rows::UploadRow row,
   RegisterKey key =
       upload_key(at->space, row.key(), UploadId::from_bytes(row.id()).value_or(UploadId{}));
   *want.mutable_row() = std::move(row);
-  BucketRows::BodyOf body = [want = std::move(want)](const BucketState&) {
-    return encode_mutation(false, want);
+  // Releases without versions cannot read a hidden row.
+  const char kind = rows_.layout()->level >= kOrderLevel ? kVersioned : kConditional;
+  BucketRows::BodyOf body = [kind, want = std::move(want)](const BucketState&) {
+    return encode_mutation(kind, want);
   };
   CO_TRY(std::string reply, co_await rows_.mutate(at, std::move(key), std::move(body), deadline));
   co_return Status();

@@ -189,6 +189,8 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_store(SimRng(seed).split("store"), knobs);
   SimRng rows = SimRng(seed).split("unsettled");
   if (rows.chance(0.25)) knobs.unsettled_max = 1 + rows.below(4);
+  SimRng walks = SimRng(seed).split("walks");
+  if (walks.chance(0.5)) knobs.dead_run_rows = 1 + walks.below(2);
   SimRng memory = SimRng(seed).split("memory");
   if (memory.chance(0.25)) knobs.memory_cap_bytes = (8 + memory.below(24)) * kMiB;
   // From a fault every other operation to one in a while.

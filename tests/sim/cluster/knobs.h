@@ -138,6 +138,8 @@ struct Knobs {
   std::chrono::seconds upload_expiry = std::chrono::hours(24 * 7);
   Duration resync_every = std::chrono::seconds(20);
   size_t unsettled_max = kUnsettledMax;  // in some seeds so small that comparing takes more rounds
+  // In some seeds so small that walks pause at every few dead rows, and remember them.
+  size_t dead_run_rows = WalkLimits().run_rows;
   // Small files of the journal serve again soon, and slow folds still need what stood in them.
   uint64_t journal_file_bytes = 128 * kKiB;
   // In some seeds so small that blocks wait for each other.

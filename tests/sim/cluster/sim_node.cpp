@@ -49,6 +49,7 @@ Task<Status> Incarnation::open_metadata() {
   options.journal_file_bytes = node_.journal_file_bytes;
   // A fold covers several of the smaller files.
   options.fold_bytes = node_.journal_file_bytes <= kFoldBytes ? 4 * kFoldBytes : kFoldBytes;
+  options.fold_erased_passed = 256 * node_.dead_run_rows;
   options.batch_bytes_max = 64 * kKiB;
   options.folds_later = node_.number % 2 == 0;
   options.fatal = [this](const Error& error) { disk_failed(error); };
@@ -128,6 +129,7 @@ Task<Status> Incarnation::open_cluster() {
     CO_TRY_STATUS(co_await runtime_.disk.make_dir(dir));
   }
   CO_TRY_STATUS(co_await storage_->open([this](const Error& error) { disk_failed(error); }));
+  storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());
   control_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->accounts().tables());

@@ -138,6 +138,7 @@ class SimNode {
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
   size_t unsettled_max = kUnsettledMax;
+  size_t dead_run_rows = WalkLimits().run_rows;
   Duration forms_pause = StorageTuning().forms_pause;
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;
   LinkSettings links;

@@ -66,6 +66,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->journal_file_bytes = knobs.journal_file_bytes;
     nodes.back()->resync_every = knobs.resync_every;
     nodes.back()->unsettled_max = knobs.unsettled_max;
+    nodes.back()->dead_run_rows = knobs.dead_run_rows;
     nodes.back()->reclaim_pause = knobs.reclaim_pause;
     nodes.back()->links = knobs.links.settings;
     nodes.back()->imports = knobs.import.settings;

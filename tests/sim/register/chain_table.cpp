@@ -98,9 +98,12 @@ Task<Result<std::vector<ChainLink>>> list_chain(Registers& registers, RegisterKe
   query.begin = ChainTable::link_key(head.key, links[0].order - 1);
   query.end = ChainTable::link_key(head.key, 0);
   query.limit = kOrdersEnd;
-  CO_TRY(RangePage page, co_await registers.range(std::move(query), deadline));
-  for (const RangeItem& item : page.items) links.push_back(ChainLink::of(item.row));
-  co_return links;
+  while (true) {
+    CO_TRY(RangePage page, co_await registers.range(query, deadline));
+    for (const RangeItem& item : page.items) links.push_back(ChainLink::of(item.row));
+    if (!page.truncated) co_return links;
+    query.begin = std::move(page.next);
+  }
 }
 
 Task<Result<bool>> has_link(Registers& registers, RegisterKey head, ChainLink link,

@@ -71,7 +71,8 @@ Mutation Clients::mutation_of(const HistoryOp& op) const {
   switch (op.kind) {
     case Kind::kCreate: return NumberTable::create(op.value);
     case Kind::kCas: return NumberTable::compare_and_set(op.expected, op.value);
-    case Kind::kDelete: return NumberTable::remove();
+    case Kind::kDelete:
+      return hides && values_ % 2 == 0 ? NumberTable::hide() : NumberTable::remove();
     default: return NumberTable::put(op.value);
   }
 }

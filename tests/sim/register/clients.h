@@ -41,6 +41,8 @@ class Clients {
   int fresh_value() { return ++values_; }
   const std::string& last_error() const { return last_error_; }
 
+  bool hides = false;  // about half of the deletions leave a hidden row
+
  private:
   RegisterKey key_of(PartitionId p, int index) const;
   Fence fence_of(PartitionId p, SimRng* rng) const;

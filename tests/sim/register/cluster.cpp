@@ -18,9 +18,13 @@ RegisterCluster::RegisterCluster(Options options)
   if (options.rollback) nodes = 3;
   layout_ = first_layout(nodes);
   const std::vector<const RegisterTable*> tables{&table_, &chain_table_, &links_table_};
+  SimRng walks = SimRng(options.seed).split("walks");
+  const bool short_walks = walks.chance(0.25);
   for (const Member& member : layout_->current.members) {
     auto node = std::make_unique<RegisterNode>(loop_, rng_, net_, tables, member, layout_);
     node->host.disk.faults.sync_latency = microseconds(rng_.below(3000));
+    if (short_walks)
+      node->walk_limits = {.page_rows = 2 + walks.below(8), .run_rows = 1 + walks.below(2)};
     node->witnessed = options.rollback;
     nodes_.push_back(std::move(node));
   }
@@ -30,6 +34,7 @@ RegisterCluster::RegisterCluster(Options options)
   net_.faults.delay_max = milliseconds(1 + rng_.below(30));
   auto say = [this](const std::string& what) { complain(what); };
   clients_ = std::make_unique<Clients>(loop_, nodes_, history_, rng_.chance(0.5), say);
+  clients_->hides = short_walks;
   chains_ = std::make_unique<ChainClients>(loop_, nodes_, std::move(say));
 }
 

@@ -38,6 +38,7 @@ Task<void> RegisterNode::start() {
   auto service = co_await RegisterService::open(one->runtime, *one->kv, topology, peers, tables_);
   CHECK(service.has_value());
   one->service = std::move(*service);
+  one->service->replica().limit_walks(walk_limits);
   peers.serve(PeerService::kRegister, *one->service);
   one->sync = std::make_unique<RowSync>(one->runtime, *one->kv, *one->service, topology, peers);
   peers.serve(PeerService::kSync, one->sync->server());

@@ -61,6 +61,7 @@ class RegisterNode {
   Backup backup() const { return {host.disk.image(), rows_, boots_}; }
   void restore(const Backup& backup);
 
+  WalkLimits walk_limits;
   bool witnessed = false;                    // a witness stands before the network
   bool gone = false;                         // it forgot, so it never starts again
   std::shared_ptr<RegisterIncarnation> now;  // nullptr while down

@@ -20,9 +20,10 @@ Result<RegisterTable::Write> NumberTable::apply(const std::optional<std::string>
                                                 const Mutation& m) const {
   Write write;
   write.tombstone = m.body[0] == 'D';
+  write.hidden = m.body[0] == 'H';
   size_t comma = m.body.find(',');
   write.row = m.body.substr(comma + 1);
-  if (m.body[0] == 'C' && current) return fail(ErrorCode::kPreconditionFailed);
+  if (m.body[0] == 'C' && current.value_or("0") != "0") return fail(ErrorCode::kPreconditionFailed);
   if (m.body[0] == 'X' && current.value_or("0") != m.body.substr(1, comma - 1))
     return fail(ErrorCode::kPreconditionFailed);
   return write;

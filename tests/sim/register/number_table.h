@@ -10,8 +10,8 @@
 namespace covey {
 
 // Bodies: "P,value" put, "C,value" create, "X expected,value" compare and set (absent counts as 0),
-// "D," delete. A number that three divides has its text as an inline attachment, and an Accept of
-// it brings that along.
+// "D," delete, "H,0" hide (as a delete marker does). A number that three divides has its text as an
+// inline attachment, and an Accept of it brings that along.
 class NumberTable final : public RegisterTable {
  public:
   TableId id() const override { return TableId::kHeads; }
@@ -29,6 +29,7 @@ class NumberTable final : public RegisterTable {
   static Mutation create(int value);
   static Mutation compare_and_set(int expected, int value);
   static Mutation remove();
+  static Mutation hide() { return writing("H", 0); }
 
  private:
   static Mutation writing(std::string what, int value);

@@ -217,3 +217,22 @@ TEST_CASE("a write that its replica may do later is not done by another one as w
   EXPECT(c.put(MergedCluster::kGateway, "a", "one").is(ErrorCode::kUnavailable));
   EXPECT_FALSE(c.has(MergedCluster::kGateway, hint_key(MergedCluster::key("a"))));
 }
+
+TEST_CASE("a short page of a listing does not fetch a thousand rows") {
+  MergedCluster c;
+  for (int i = 0; i < 300; ++i) REQUIRE(c.put(0, std::to_string(1000 + i), "row").has_value());
+  size_t answered_bytes = 0;
+  c.net.script = [&](const NodeId&, const NodeId&, bool reply, const std::string& head) {
+    if (reply) answered_bytes += head.size();
+    return std::optional<std::vector<Duration>>();
+  };
+  auto bytes_for = [&](size_t limit) {
+    RangeQuery query;
+    query.table = TableId::kAvailableHeads, query.limit = limit;
+    answered_bytes = 0;
+    EXPECT(c.loop.run(c.nodes[0]->merged->range(query, c.soon())).value().items.size() == limit);
+    return answered_bytes;
+  };
+  EXPECT(3 * bytes_for(10) < bytes_for(300));
+  c.net.script = nullptr;
+}

@@ -3,12 +3,8 @@
 
 #include <ctime>
 
-#include "store/meta/memory_target.h"
-#include "store/meta/open_kv.h"
 #include "store/register/entry.h"
-#include "store/register/service.h"
-#include "tests/sim/sim_net.h"
-#include "tests/unit/objects/fixture.h"
+#include "tests/unit/objects/stored_fixture.h"
 
 using namespace covey;
 using namespace std::chrono_literals;
@@ -23,54 +19,10 @@ LifecycleRule rule_for(std::string prefix) {
   return rule;
 }
 
-struct ExpirerFixture {
-  SimLoop loop;
-  SimRng seed{7};
-  SimHost host{loop, seed, "node"};
-  Runtime runtime = host.runtime();
-  SimNetwork net{loop, seed.split("net")};
-  OneNode topology;
-  SimPeers peers{net, topology.self()};
-  GarbageClock garbage{loop, 1};
-  ObjectTables tables{garbage};
-  MemoryRows rows;
-  MemoryTarget target{loop, rows, [] { return false; }};
-  std::unique_ptr<Kv> kv;
-  std::unique_ptr<RegisterService> registers;
-  LocalBlocks blocks;
-  Scope scope;
-  MemoryBudget memory{loop, loop, 256 * kMiB};
-  std::unique_ptr<Store> store;
-  std::unique_ptr<Expirer> expirer;
-  BucketRef b;
+struct ExpirerFixture : StoredFixture {
+  std::unique_ptr<Expirer> expirer =
+      std::make_unique<Expirer>(runtime, *kv, *registers, *store, topology);
 
-  ExpirerFixture() {
-    KvOptions options;
-    options.dir = "/meta";
-    kv = loop.run(open_kv(std::move(options), runtime, target)).value();
-    registers =
-        loop.run(RegisterService::open(runtime, *kv, topology, peers, tables.all())).value();
-    peers.serve(PeerService::kRegister, *registers);
-    store = std::make_unique<Store>(runtime, scope, memory, *registers, blocks, topology);
-    expirer = std::make_unique<Expirer>(runtime, *kv, *registers, *store, topology);
-    b = loop.run(store->buckets().create({"b", "owner", "us-east-1"}, later())).value();
-  }
-  ~ExpirerFixture() {
-    scope.request_stop();
-    loop.run(registers->stop());
-    loop.run(scope.join());
-    loop.run(kv->close());
-  }
-  TimePoint later() { return loop.after(1min); }
-
-  void put(const std::string& key, std::map<std::string, std::string> tags = {}) {
-    PutRequest request;
-    request.bucket = b;
-    request.key = key;
-    request.attributes.tags = std::move(tags);
-    TextBody body("x");
-    REQUIRE(loop.run(store->put(std::move(request), body, later())).has_value());
-  }
   void set_rules(std::vector<LifecycleRule> rules) {
     Lifecycle lifecycle;
     lifecycle.rules = std::move(rules);
@@ -211,6 +163,16 @@ TEST_CASE_FIXTURE(ExpirerFixture, "uploads that nobody finished are aborted") {
   REQUIRE(uploads().size() == 1);
   EXPECT(uploads()[0].key == "other");
   EXPECT(expirer->progress().aborted == 1);
+}
+
+TEST_CASE_FIXTURE(ExpirerFixture, "more uploads than one step reads are all aborted") {
+  LifecycleRule rule = rule_for("");
+  rule.abort_uploads_days = 1;
+  set_rules({rule});
+  for (int i = 0; i < 600; ++i) start_upload("one key, so one shard");
+  loop.run(loop.sleep(72h));
+  pass();
+  EXPECT(expirer->progress().aborted == 600);
 }
 
 TEST_CASE_FIXTURE(ExpirerFixture, "a transition changes the storage class and nothing else") {

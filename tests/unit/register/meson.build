@@ -1,5 +1,5 @@
 register_test = executable('register_test', run_command(together, 'register_test',
-  'acceptor_test.cpp', 'companions_test.cpp', 'large_write_test.cpp', 'outcome_test.cpp', 'proposals_test.cpp', check: true).stdout().split(),
+  'acceptor_test.cpp', 'companions_test.cpp', 'dead_rows_test.cpp', 'large_write_test.cpp', 'outcome_test.cpp', 'proposals_test.cpp', check: true).stdout().split(),
   include_directories: root_inc, link_with: register_world_lib,
   dependencies: [register_dep, ring_dep, meta_dep, sim_runtime_dep, doctest_main_dep], override_options: seldom_run)
 test('register', register_test, suite: 'unit')
