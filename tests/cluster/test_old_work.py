@@ -276,10 +276,11 @@ def test_the_old_release_tells_the_changes_and_keeps_the_default_retentions_of_t
             assert source.check(link).returncode == 0
             source.link("remove", link, "--yes")
 
-        bucket, hook.away = site.bucket(versions=False), True
+        bucket = site.bucket(versions=False)
         arn = ask(site, "event", "target", "add", "hook", "--webhook", hook.url, "--all-owners")["arn"]
         site.s3.put_bucket_notification_configuration(Bucket=bucket, NotificationConfiguration={"QueueConfigurations": [
             {"QueueArn": arn, "Events": ["s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectTagging:*"]}]})
+        hook.away = True
         site.s3.put_object(Bucket=bucket, Key="k", Body=b"x")
         site.s3.delete_object_tagging(Bucket=bucket, Key="k")
         site.s3.delete_object(Bucket=bucket, Key="k")
