@@ -64,6 +64,11 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     early = new_tab().sign_in(owner.key)
     early.open("files", bucket="photos", file="<b>0</b>")
     expect(early.page.get_by_role("alert")).to_have_text(["The bucket photos is closed for an import. Use the old store until `covey import switch`."] * 3)
+    with early.page.expect_file_chooser() as chooser:
+        early.click("Upload")
+    chooser.value.set_files({"name": "early", "mimeType": "text/plain", "buffer": b"early"})
+    expect(early.main.locator("li.upload")).to_contain_text("is closed for an import")
+    early.click("Pause", "Drop", within=early.main.locator("li.upload"))
     tab.click("Pause")
     tab.shows("Paused.")
     assert json.loads(cluster.covey(1, "import", "status", "--json").stdout)["paused"]
