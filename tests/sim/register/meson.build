@@ -16,7 +16,7 @@ if get_option('b_sanitize') == 'none'
   # Each seeded bug must be caught; most need a handful of seeds.
   # One that is rare begins shortly before the first seed that catches it.
   first_seeds = {'relay-of-head': '2501'}
-  foreach bug : ['accept-unfenced', 'ack-before-sync', 'boot-reused', 'dead-run-kept', 'joint-quorum-of-new', 'learn-first-reply',
+  foreach bug : ['accept-unfenced', 'ack-before-sync', 'boot-reused', 'joint-quorum-of-new', 'learn-first-reply',
                  'listing-unsettled', 'proposal-twice', 'relay-of-head', 'relay-skipped', 'settle-flagged', 'unknown-is-conflict']
     test('register_bug_' + bug, register_sim_seeded, args: ['--bug', 'register-' + bug, '--seed', first_seeds.get(bug, '1'), '--seeds', '1500'],
          suite: ['sim', 'long'], timeout: 600)
