@@ -62,14 +62,16 @@ Task<Json> ImportApi::way_back() {
   if (on) reports = co_await sources_.links.reports(soon());
   uint64_t waiting = 0, waiting_bytes = 0, failed = 0;
   std::string error;
+  std::vector<std::string> left_out;
   for (const rows::LinkReport& report : reports.all) {
     if (report.link() != kImportName) continue;
+    if (left_out.empty()) left_out.assign(report.left_out().begin(), report.left_out().end());
     waiting += report.waiting(), waiting_bytes += report.waiting_bytes(), failed += report.failed();
     if (error.empty()) error = report.error();
   }
   Json json;
   json["on"] = on, json["waiting"] = waiting, json["waiting_bytes"] = waiting_bytes;
-  json["failed"] = failed, json["error"] = error;
+  json["failed"] = failed, json["error"] = error, json["left_out"] = left_out;
   co_return json;
 }
 

@@ -64,19 +64,25 @@ Task<Status> LinksApi::change_owners(rows::LinkRow& link, Json wish) {
   co_return change_users(*link.mutable_owners(), owners, revoke);
 }
 
-// By bucket: what the other side said.
-Task<Result<Json>> LinksApi::greet_all(LinkRef link, const std::vector<Plan>& plans,
+// By bucket: what the other side said. `link` gets what a plain store has refused.
+Task<Result<Json>> LinksApi::greet_all(rows::LinkRow& link, const std::vector<Plan>& plans,
                                        TimePoint until) {
   Json said = Json::object();
+  const LinkRef asked = std::make_shared<const rows::LinkRow>(link);
   for (const Plan& one : plans) {
     if (sources_.clock.now() >= until) co_return out_of_time();
     const auto greeting =
-        co_await sources_.links.greet(link, one.there, sources_.clock.after(kGreetedWithin));
+        co_await sources_.links.greet(asked, one.there, sources_.clock.after(kGreetedWithin));
     // With one code: what the other side lacks is not a wrong name in this cluster.
     if (!greeting)
       co_return fail(ErrorCode::kInvalid,
-                     link->address() + ", " + of_bucket(one.there, greeting.error()).message);
-    said[one.bucket->name] = greeting->said;
+                     link.address() + ", " + of_bucket(one.there, greeting.error()).message);
+    said[one.bucket->name]["said"] = greeting->said;
+    said[one.bucket->name]["warning"] = greeting->warning;
+    if (const auto& refused = greeting->refused_headers) {
+      link.set_tried_address(link.address());
+      link.mutable_refused_headers()->Assign(refused->begin(), refused->end());
+    }
   }
   co_return said;
 }
@@ -159,13 +165,13 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
     if (lacks_versions(row, *one.bucket)) unversioned.push_back(one.bucket->name);
   }
   CO_TRY_STATUS(change_users(*row.mutable_owners(), owners, false));
-  const LinkRef link = std::make_shared<const rows::LinkRow>(std::move(row));
 
   // Other rules alone need no line: prepare() greets a destination that is new.
   Json said = Json::object();
   if (adds || new_way) {
-    CO_TRY(said, co_await greet_all(link, plans, until));
+    CO_TRY(said, co_await greet_all(row, plans, until));
   }
+  const LinkRef link = std::make_shared<const rows::LinkRow>(std::move(row));
   Json json = link_json(*link);
   if (!unversioned.empty() && !flag_of(wish, "versions")) {
     json["needs_versions"] = std::move(unversioned);
@@ -192,10 +198,13 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
   json["existed"] = old != nullptr;
   json["versions_enabled"] = std::move(unversioned);
   json["buckets"] = Json::array();
-  for (const Plan& one : plans)
+  for (const Plan& one : plans) {
+    const Json greeted = part_of(said, one.bucket->name.c_str());
     json["buckets"].push_back({{"bucket", one.bucket->name},
                                {"there", one.there},
-                               {"said", text_of(said, one.bucket->name.c_str())}});
+                               {"said", text_of(greeted, "said")},
+                               {"warning", text_of(greeted, "warning")}});
+  }
   co_return json;
 }
 

@@ -6,6 +6,7 @@
 #include "node/admin/links_api.h"
 #include "node/admin/member_name.h"
 #include "node/admin/user_lists.h"
+#include "node/link/plain_refusals.h"
 
 namespace covey {
 
@@ -62,6 +63,7 @@ Json LinksApi::link_json(const rows::LinkRow& link) const {
   json["from_minute"] = link.from_minute(), json["until_minute"] = link.until_minute();
   json["first"] = std::vector<std::string>(link.first().begin(), link.first().end());
   json["users"] = link.users();
+  json["left_out"] = left_out_by(remembered_refusals(link).value_or(RefusedHeaders()));
   json["all_owners"] = link.all_owners();
   json["owners"] = users_json(link.owners(), sources_.names);
   json["created_ms"] = link.created_ms();
@@ -93,8 +95,12 @@ Task<Result<Json>> LinksApi::status(std::string only) {
     if (!only.empty() && link->name() != only) continue;
     Json json = link_json(*link);
     json["buckets"] = Json::array();
-    for (const auto& [bucket, linked] : by_link[link->name()])
+    for (const auto& [bucket, linked] : by_link[link->name()]) {
       json["buckets"].push_back(linked_json(bucket, linked, sources_.topology));
+      // Of a link that remembers nothing, only the nodes that send know it.
+      if (json["left_out"].empty())
+        for (const std::string& what : linked.report.left_out()) json["left_out"].push_back(what);
+    }
     json["buckets_known"] = static_cast<bool>(buckets);
     json["now_ms"] = sources_.clock.wall_now().ms;
     json["silent"] = Json::array();

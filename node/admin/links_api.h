@@ -85,7 +85,8 @@ class LinksApi {
   Task<Result<Json>> change(Json wish, bool adds);
   Task<Result<std::vector<Plan>>> plan(std::string link, Json wish, bool adds, bool all_buckets);
   Task<Status> change_owners(rows::LinkRow& link, Json wish);
-  Task<Result<Json>> greet_all(LinkRef link, const std::vector<Plan>& plans, TimePoint until);
+  Task<Result<Json>> greet_all(rows::LinkRow& link, const std::vector<Plan>& plans,
+                               TimePoint until);
   Task<Status> prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves, TimePoint until);
   Task<Status> store_all(LinkRef link, const std::vector<Plan>& plans);
 

@@ -20,6 +20,7 @@ constexpr size_t kFolderBodiesAtOnce = 8, kFolderPartsAtOnce = 4;
 constexpr uint64_t kFolderPartBytes = 16 * kMiB;  // a larger file goes in parts
 constexpr uint64_t kFolderPieceBytes = 1 * kMiB;
 constexpr size_t kFolderLabelBytes = 61;  // those of links have at least 64
+constexpr uint32_t kLabelPart = 9999;
 constexpr const char* kMtimeHeader = "x-amz-meta-mtime";
 
 tl::unexpected<Error> unreadable_file(int error) {

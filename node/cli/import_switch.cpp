@@ -149,6 +149,9 @@ int run_import_back(const CliOptions& options, const ImportOptions& import) {
     if (const Status ran = follower.interruption().run(import.run); !ran)
       return import_failed(ran.error(), "The buckets are closed here. " + hint);
   if (options.json) return print_json(*done), kExitOk;
+  const std::string left_out = names_in(part_of(part_of(state, "way_back"), "left_out"));
+  if (!left_out.empty())
+    fmt::print("! The old store does not take these, so objects went without them: {}\n", left_out);
   fmt::print(
       "The buckets are closed here{}.{}\n"
       "Next: covey import cancel removes what was imported\n",

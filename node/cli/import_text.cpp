@@ -100,6 +100,8 @@ std::string way_back_text(const Json& import) {
     text = fmt::format("the old store lacks {} ({})", human_count(waiting + failed, "change"),
                        human_size(number_of(back, "waiting_bytes")));
   if (failed > 0) text += fmt::format("; {} failed: covey link status import", failed);
+  if (const std::string left_out = names_in(part_of(back, "left_out")); !left_out.empty())
+    text += "; it does not take: " + left_out;
   if (const std::string error = text_of(back, "error"); !error.empty()) text += "; " + error;
   return terminal_text(std::move(text));
 }

@@ -112,7 +112,11 @@ int change_link(const CliOptions& options, const LinkOptions& link, const std::s
     const std::string said = terminal_text(text_of(bucket, "said"));
     fmt::print("  {} -> {}{}\n", text_of(bucket, "bucket"), terminal_text(text_of(bucket, "there")),
                said.empty() ? "" : " (" + said + ")");
+    if (const std::string warning = text_of(bucket, "warning"); !warning.empty())
+      fmt::print("  ! {}\n", terminal_text(warning));
   }
+  if (const std::string left_out = names_in(part_of(done, "left_out")); !left_out.empty())
+    fmt::print("! the other side does not take these, so objects go without them: {}\n", left_out);
   print_versions_enabled(done);
   if (existed) return code;
   if (text_of(done, "address").starts_with("http://"))

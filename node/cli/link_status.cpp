@@ -36,10 +36,14 @@ void print_link_settings(const Json& link) {
   print_link_line("also sends",
                   flag_of(link, "users") ? "users, policies and bucket settings" : "");
   print_link_line("owners", owners_of(link));
-  print_link_line("sent", fmt::format("{} and {} since the nodes started, with {}",
-                                      human_count(link_total(link, "sent"), "change"),
-                                      human_size(link_total(link, "sent_bytes")),
-                                      human_count(link_total(link, "failures"), "failure")));
+  print_link_line("left out", names_in(part_of(link, "left_out")));
+  // Objects that failed before the nodes started are listed below, and are not in this count.
+  const uint64_t failures = link_total(link, "failures");
+  print_link_line("sent",
+                  fmt::format("{} and {} since the nodes started{}",
+                              human_count(link_total(link, "sent"), "change"),
+                              human_size(link_total(link, "sent_bytes")),
+                              failures > 0 ? ", with " + human_count(failures, "failure") : ""));
 }
 
 void print_link_failures(const Json& link) {

@@ -1,5 +1,6 @@
 // The carrier to any S3 store: it makes the current object of each key equal there, with its
-// headers, metadata and tags. Ids, dates, ACLs and locks stay here.
+// headers, metadata and tags. Ids, dates and ACLs stay here. So do locks, but on the way back of
+// an import.
 #pragma once
 
 #include <memory>
@@ -10,7 +11,8 @@ namespace covey {
 
 std::unique_ptr<Carrier> plain_carrier(const rows::LinkRow& link, CarrierDeps deps);
 
-// Whose fault an error of a request about one key is.
-SendOutcome plain_outcome(const Error& error);
+// Whose fault an error of a request about one key is. `store_works`: the store has answered another
+// request since.
+SendOutcome plain_outcome(const Error& error, bool store_works = false);
 
 }  // namespace covey

@@ -20,14 +20,11 @@ constexpr uint64_t kHeldBodyBytesMax = 1 * kMiB;
 constexpr std::string_view kMetaPrefix = "x-amz-meta-";
 // The metadata that names what an object is a copy of. The ETag there does not: it differs after
 // an upload in other parts, and in a bucket that encrypts.
-constexpr std::string_view kSourceMeta = "covey-source";
-constexpr std::string_view kContentHeaders[] = {"cache-control",
-                                                "content-disposition",
-                                                "content-encoding",
-                                                "content-language",
-                                                "content-type",
-                                                "expires",
-                                                "x-amz-website-redirect-location"};
+constexpr std::string_view kStampHeader = "x-amz-meta-covey-source";
+constexpr std::string_view kSourceMeta = kStampHeader.substr(kMetaPrefix.size());
+constexpr std::string_view kContentHeaders[] = {
+    "cache-control", "content-disposition", "content-encoding", "content-language", "content-type",
+    "expires",       kRedirectHeader};
 
 // The headers and the metadata that a GET of the object shows.
 HeaderMap shown_fields(const ObjectInfo& object) {
@@ -45,22 +42,14 @@ std::string source_stamp(const ObjectInfo& object) {
   return sigv4::sha256_hex(text).substr(0, 32);
 }
 
-// Tells a version that is gone, and one that cannot be read, from a cluster that cannot answer now.
-tl::unexpected<Error> source_failure(const Error& error) {
-  switch (error.code) {
-    case ErrorCode::kNoSuchKey:
-    case ErrorCode::kNoSuchVersion:
-    case ErrorCode::kDeleteMarker: return fail(ErrorCode::kStale, "it changed while it was sent");
-    case ErrorCode::kCorrupt:
-    case ErrorCode::kDenied:
-    case ErrorCode::kInvalid:
-    case ErrorCode::kNotFound:
-      return fail(ErrorCode::kCorrupt, "it cannot be read here: " + error.message);
-    case ErrorCode::kCancelled:
-    case ErrorCode::kOverloaded:
-    case ErrorCode::kTimeout: return fail(ErrorCode::kOverloaded, "this cluster: " + error.message);
-    default: return fail(ErrorCode::kIo, "this cluster: " + error.message);
-  }
+// `of_version`: with the version's id behind it. Empty: the object's metadata leaves no room.
+std::string sent_stamp(const ObjectInfo& object, bool of_version) {
+  const std::string stamp = source_stamp(object) + (of_version ? "-" + object.version_id : "");
+  // Some stores count the prefix too.
+  size_t bytes = kStampHeader.size() + stamp.size();
+  for (const auto& [name, value] : shown_fields(object))
+    if (name.starts_with(kMetaPrefix)) bytes += name.size() + value.size();
+  return bytes <= kUserMetadataBytesMax ? stamp : std::string();
 }
 
 std::optional<std::string> version_to_read(const ObjectInfo& object) {
@@ -122,6 +111,24 @@ Task<bool> digest_piece(Pool& cpu, std::shared_ptr<RangeDigests> digests, Blob p
 
 }  // namespace
 
+// Tells a version that is gone, and one that cannot be read, from a cluster that cannot answer now.
+tl::unexpected<Error> source_failure(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::kNoSuchKey:
+    case ErrorCode::kNoSuchVersion:
+    case ErrorCode::kDeleteMarker: return fail(ErrorCode::kStale, "it changed while it was sent");
+    case ErrorCode::kCorrupt:
+    case ErrorCode::kDenied:
+    case ErrorCode::kInvalid:
+    case ErrorCode::kNotFound:
+      return fail(ErrorCode::kCorrupt, "it cannot be read here: " + error.message);
+    case ErrorCode::kCancelled:
+    case ErrorCode::kOverloaded:
+    case ErrorCode::kTimeout: return fail(ErrorCode::kOverloaded, "this cluster: " + error.message);
+    default: return fail(ErrorCode::kIo, "this cluster: " + error.message);
+  }
+}
+
 S3Call PlainEnds::call(std::string method, std::string key) const {
   S3Call made;
   made.method = std::move(method);
@@ -159,29 +166,39 @@ Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to,
   const rows::HeadRow& row = **head;
   const rows::LinkRules::Rule* rule = to.of_version(thing.key, row);
   if (!rule || (walks && !is_in_time(*rule, row))) co_return wish;
-  wish.kind = row.deletion() ? PlainWish::Kind::kAbsent : PlainWish::Kind::kObject;
-  wish.object = object_info(*ends.bucket, thing.key, row);
+  wish = wish_for(ends, thing.key, row);
   if (!rule->storage_class().empty()) wish.object.storage_class = rule->storage_class();
   co_return wish;
 }
 
-S3Fields plain_headers(const ObjectInfo& object) {
+PlainWish wish_for(const PlainEnds& ends, std::string key, const rows::HeadRow& version) {
+  PlainWish wish;
+  wish.kind = version.deletion() ? PlainWish::Kind::kAbsent : PlainWish::Kind::kObject;
+  wish.object = object_info(*ends.bucket, std::move(key), version);
+  wish.imported = !version.imported().empty();
+  wish.object.storage_class = "STANDARD";  // few stores have the classes that this one has
+  if (!ends.with_locks) wish.object.lock = {};
+  leave_out(ends.refused, wish.object);
+  return wish;
+}
+
+void leave_out(const RefusedHeaders& refused, ObjectInfo& object) {
+  if (refuses(refused, kTaggingHeader)) object.tags.clear();
+  if (refuses(refused, kRedirectHeader)) object.headers.erase(kRedirectHeader);
+}
+
+S3Fields plain_headers(const PlainEnds& ends, const ObjectInfo& object) {
   const HeaderMap fields = shown_fields(object);
   S3Fields headers(fields.begin(), fields.end());
-  const std::string stamp = source_stamp(object);
-  // Some stores count the prefix too.
-  size_t metadata_bytes = kMetaPrefix.size() + kSourceMeta.size() + stamp.size();
-  for (const auto& [name, value] : fields)
-    if (name.starts_with(kMetaPrefix)) metadata_bytes += name.size() + value.size();
-  if (metadata_bytes <= kUserMetadataBytesMax)
-    headers.emplace_back(fmt::format("{}{}", kMetaPrefix, kSourceMeta), stamp);
+  if (std::string stamp = sent_stamp(object, ends.with_locks); !stamp.empty())
+    headers.emplace_back(kStampHeader, std::move(stamp));
   if (object.storage_class != "STANDARD")
     headers.emplace_back("x-amz-storage-class", object.storage_class);
   std::string tags;
   for (const auto& [key, value] : object.tags)
     tags += fmt::format("{}{}={}", tags.empty() ? "" : "&", aws_uri_encode(key, false),
                         aws_uri_encode(value, false));
-  if (!tags.empty()) headers.emplace_back("x-amz-tagging", std::move(tags));
+  if (!tags.empty()) headers.emplace_back(kTaggingHeader, std::move(tags));
   return headers;
 }
 
@@ -194,36 +211,53 @@ std::string_view without_quotes(std::string_view etag) {
 bool is_same_object(const ObjectInfo& object, const S3Reply& there) {
   const std::string_view length = there.header("content-length");
   if ((length.empty() ? "0" : length) != std::to_string(object.size)) return false;
-  const std::string stamp_name = fmt::format("{}{}", kMetaPrefix, kSourceMeta);
-  if (there.header(stamp_name) == source_stamp(object)) return true;
+  if (there.header(kStampHeader).starts_with(source_stamp(object))) return true;
   // Another tool may have copied it.
   if (without_quotes(there.header("etag")) != object.etag) return false;
   HeaderMap fields;
   for (const auto& [name, value] : there.headers)
-    if ((name.starts_with(kMetaPrefix) && name != stamp_name) ||
+    if ((name.starts_with(kMetaPrefix) && name != kStampHeader) ||
         std::ranges::count(kContentHeaders, name) > 0)
       fields.emplace(name, value);
   if (!object.headers.contains("content-type")) fields.erase("content-type");  // a default
   return fields == shown_fields(object);
 }
 
-Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInfo object) {
+bool is_same_version(const ObjectInfo& object, const S3Reply& there) {
+  const std::string_view id = there.header("x-amz-version-id");
+  if (!id.empty() && id != "null" && id == object.version_id) return true;
+  const bool both_null = (id.empty() || id == "null") && object.version_id == "null";
+  return is_same_object(object, there) &&
+         (both_null || there.header(kStampHeader) == sent_stamp(object, true));
+}
+
+bool are_even(const std::vector<uint64_t>& sizes) {
+  return sizes.empty() ||
+         (sizes.back() <= sizes[0] && std::all_of(sizes.begin(), sizes.end() - 1,
+                                                  [&](uint64_t one) { return one == sizes[0]; }));
+}
+
+Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInfo object,
+                                                bool even) {
   std::vector<uint64_t> sizes;
-  // The gap before the label tells it from a real part.
-  constexpr uint64_t kPartsMax = kLabelPart - 2;
-  if (object.parts > 0 && object.parts <= kPartsMax && object.size > 0) {
+  if (object.parts > 0 && object.size > 0) {
     const std::optional<std::string> version = version_to_read(object);
     const Result<std::vector<PartInfo>> parts = co_await ends.deps.store.object_parts(
-        ends.bucket, object.key, version, 0, kPartsMax, ends.soon());
+        ends.bucket, object.key, version, 0, kPartNumberMax, ends.soon());
     if (!parts) co_return source_failure(parts.error());
     uint64_t total = 0;
     for (const PartInfo& part : *parts) total += sizes.emplace_back(part.size);
     if (total != object.size) co_return fail(ErrorCode::kStale, "it changed while it was sent");
-    if (std::ranges::max(sizes) <= kKeptPartBytesMax) co_return sizes;
+    // An imported object may have parts that are too small for other stores.
+    const bool too_small = std::any_of(sizes.begin(), sizes.end() - 1,
+                                       [](uint64_t one) { return one < kPartBytesMin; });
+    if (!too_small && std::ranges::max(sizes) <= kKeptPartBytesMax && (!even || are_even(sizes)))
+      co_return sizes;
     sizes.clear();
   }
   if (object.size <= kWholeBytesMax) co_return sizes;
-  const uint64_t each = std::max(kPartBytesMin, (object.size + kPartsMax - 1) / kPartsMax);
+  const uint64_t each =
+      std::max(kPartBytesMin, (object.size + kPartNumberMax - 1) / kPartNumberMax);
   for (uint64_t at = 0; at < object.size; at += each)
     sizes.push_back(std::min(each, object.size - at));
   co_return sizes;

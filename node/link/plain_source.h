@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "node/link/plain_refusals.h"
 #include "node/link/s3_client.h"
 #include "store/link/carrier.h"
 
@@ -12,9 +13,6 @@ namespace covey {
 
 // Larger objects go in parts.
 inline constexpr uint64_t kWholeBytesMax = 8 << 20;
-// The part that labels an upload (plain_uploads.h). SeaweedFS orders part numbers as text, where
-// 10,000 is not the last.
-inline constexpr uint32_t kLabelPart = 9999;
 
 // Both ends of a plain link, for one batch. Everything outlives the calls that get it.
 struct PlainEnds {
@@ -22,6 +20,10 @@ struct PlainEnds {
   S3Client& client;
   BucketRef bucket;
   std::string there;
+  RefusedHeaders refused;   // as far as they are known
+  bool with_locks = false;  // plain_locks.h
+  // A HEAD got an answer; a part of an upload was taken.
+  mutable bool answered = false, took_part = false;
   // The line has failed. Bodies that still wait for their turn would each wait for it in vain.
   mutable std::optional<Error> broken;
 
@@ -37,18 +39,32 @@ struct PlainEnds {
 struct PlainWish {
   enum class Kind : uint8_t { kNothing, kAbsent, kObject };
   Kind kind = Kind::kNothing;
-  ObjectInfo object;  // of kObject, with the storage class that it gets there
+  // Of kObject, as it is to be there: with the rule's storage class, and without what is refused.
+  ObjectInfo object;
+  bool imported = false;
 };
 Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to, Changed thing);
+// For a version or a delete marker that is to go.
+PlainWish wish_for(const PlainEnds& ends, std::string key, const rows::HeadRow& version);
+void leave_out(const RefusedHeaders& refused, ObjectInfo& object);
+// An error of this cluster as send_range() gives it.
+tl::unexpected<Error> source_failure(const Error& error);
 
-// The headers of the PUT or CreateMultipartUpload that makes the object there.
-S3Fields plain_headers(const ObjectInfo& object);
+// The headers of the PUT or CreateMultipartUpload that makes the object there, but for its locks.
+S3Fields plain_headers(const PlainEnds& ends, const ObjectInfo& object);
 // Whether the answer to a HEAD describes this object. Tags and the storage class do not count.
 bool is_same_object(const ObjectInfo& object, const S3Reply& there);
+// Likewise, and it was imported from that version or sent `with_locks` as that version. Two equal
+// versions may have different locks.
+bool is_same_version(const ObjectInfo& object, const S3Reply& there);
 std::string_view without_quotes(std::string_view etag);
 
-// The sizes of the parts in which the object goes. None: it goes in one PUT.
-Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInfo object);
+// The sizes of the parts in which the object goes. None: it goes in one PUT. The object's own parts
+// keep its ETag. `even`: only if are_even().
+Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInfo object,
+                                                bool even);
+// All have one size, but the last may be smaller. R2 takes no others.
+bool are_even(const std::vector<uint64_t>& sizes);
 
 // Sends `call` with these bytes of the object as its body, under the throttle. Errors: kStale (the
 // version is gone), kCorrupt (it cannot be read), kIo (not now), and those of S3Client.

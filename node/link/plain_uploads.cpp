@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "base/async/together.h"
 #include "base/core/limits.h"
 #include "node/link/s3_uploads.h"
@@ -15,27 +17,79 @@ constexpr size_t kPartsAtOnce = 4;
 constexpr size_t kUploadsRememberedMax = 1024, kBucketsSweptMax = 4096;
 constexpr Duration kSweepEvery = std::chrono::hours(24);
 
-// From 64 bytes to 4 KiB.
-size_t label_bytes(const BucketState& bucket) {
-  const std::string hash = digest(DigestKind::kSha256, bucket.id.view());
-  return 64 + (size_t(uint8_t(hash[0])) << 8 | uint8_t(hash[1])) % 4033;
+// The numbers of labels. SeaweedFS orders part numbers as text, so all have four digits.
+constexpr uint32_t kLabelNumberMin = 5000, kLabelNumbers = 4999;
+// Earlier releases put the label into the upload itself, under this number.
+constexpr uint32_t kInnerLabelNumber = kLabelNumberMin + kLabelNumbers;
+
+uint32_t short_hash(std::string_view text) {
+  const std::string hash = digest(DigestKind::kSha256, text);
+  return uint32_t(uint8_t(hash[0])) << 8 | uint8_t(hash[1]);
 }
 
-std::string label_of(const BucketState& bucket, const ObjectInfo& object,
-                     const std::vector<uint64_t>& sizes) {
+// From 64 bytes to 4 KiB.
+size_t label_bytes(const BucketState& bucket) { return 64 + short_hash(bucket.id.view()) % 4033; }
+
+uint32_t label_number(const std::string& upload_id) {
+  return kLabelNumberMin + short_hash(upload_id) % kLabelNumbers;
+}
+
+std::string contents_of(const BucketState& bucket, const ObjectInfo& object,
+                        const std::vector<uint64_t>& sizes) {
   std::string text =
       fmt::format("{} {} {}", bucket.id.hex(), object.version.hex(), object.storage_class);
   for (const uint64_t size : sizes) text += fmt::format(" {}", size);
-  std::string label = sigv4::sha256_hex(text);
+  return sigv4::sha256_hex(text);
+}
+
+std::string label_of(const BucketState& bucket, const std::string& contents,
+                     const std::string& upload_id) {
+  std::string label = sigv4::sha256_hex(contents + upload_id);
   label.resize(label_bytes(bucket), ' ');
   return label;
 }
 
-// The upload of another client that has so many parts also has the part before.
-bool has_own_label(const BucketState& bucket, const PartsThere& last_parts) {
-  const auto label = last_parts.find(kLabelPart);
-  return label != last_parts.end() && label->second.size == label_bytes(bucket) &&
-         !last_parts.contains(kLabelPart - 1);
+struct LabelThere {
+  std::string id;  // of the upload that holds it
+  uint32_t number = 0;
+  std::string etag;
+  std::string labelled_id;  // empty: that upload is not listed
+};
+
+// This bucket's labels among the uploads of `key` in `open`.
+Task<Result<std::vector<LabelThere>>> own_labels(const PlainEnds& ends,
+                                                 const std::vector<UploadThere>& open,
+                                                 std::string key) {
+  std::vector<LabelThere> labels;
+  for (const UploadThere& upload : open) {
+    if (upload.key != key) continue;
+    const Result<PartsThere> parts = co_await parts_there(ends.client, upload, kLabelNumberMin - 2);
+    if (!parts && !is_declined(parts.error())) co_return tl::unexpected(parts.error());
+    if (!parts || parts->empty()) continue;
+    const auto last = parts->rbegin();
+    // The upload of another client that has so many parts also has the part before.
+    if (last->first < kLabelNumberMin || last->second.size != label_bytes(*ends.bucket) ||
+        parts->contains(last->first - 1))
+      continue;
+    LabelThere label{upload.id, last->first, last->second.etag, {}};
+    for (const UploadThere& other : open)
+      if (other.key == key && other.id != upload.id && label_number(other.id) == label.number)
+        label.labelled_id = other.id;
+    labels.push_back(std::move(label));
+  }
+  co_return labels;
+}
+
+// Either id may be empty. The label stays as long as the upload may, so that it is found again.
+Task<void> abort_labelled(const PlainEnds& ends, std::string key, std::string id,
+                          std::string label_id) {
+  UploadThere upload{ends.there, std::move(key), std::move(id)};
+  if (!upload.id.empty()) {
+    const Result<S3Reply> aborted = co_await ends.client.call(upload_call("DELETE", upload));
+    if (!aborted && !is_declined(aborted.error())) co_return;
+  }
+  upload.id = std::move(label_id);
+  if (!upload.id.empty()) co_await abort_there(ends.client, std::move(upload));
 }
 
 // The parts of one upload that are still to send. Several senders take from it.
@@ -63,6 +117,7 @@ Task<Status> send_parts(const PlainEnds& ends, PartQueue& queue) {
       queue.failed = true;
       co_return tl::unexpected(reply.error());
     }
+    ends.took_part = true;
     queue.parts[number] = {bytes, std::string(without_quotes(reply->header("etag")))};
   }
   co_return Status();
@@ -71,29 +126,36 @@ Task<Status> send_parts(const PlainEnds& ends, PartQueue& queue) {
 }  // namespace
 
 struct PlainUploads::Upload : PartQueue {
-  std::string label;
+  std::string contents, label_id;
+  bool labelled = false;
 };
+
+void PlainUploads::remember(const PlainEnds& ends, const Upload& upload) {
+  const std::pair name(ends.bucket->id, upload.object.key);
+  if (!begun_.contains(name) && begun_.size() >= kUploadsRememberedMax)
+    begun_.erase(begun_.begin());
+  begun_[name] = {upload.upload.id, upload.label_id, upload.contents, upload.labelled};
+}
 
 // Leaves the id empty if no upload of this version is there.
 Task<Status> PlainUploads::find(const PlainEnds& ends, Upload& upload) {
   const std::string& key = upload.object.key;
-  const std::pair name(ends.bucket->id, key);
-  if (begun_.contains(name) && begun_[name].label == upload.label) {
-    upload.upload.id = begun_[name].id;
+  const auto known = begun_.find(std::pair(ends.bucket->id, key));
+  if (known != begun_.end() && known->second.contents == upload.contents) {
+    upload.upload.id = known->second.id;
+    upload.label_id = known->second.label_id, upload.labelled = known->second.labelled;
   } else {
     co_await abandon(ends, key);
     CO_TRY(const std::vector<UploadThere> open,
            co_await uploads_there(ends.client, ends.there, key));
-    const std::string etag = hex_encode(digest(DigestKind::kMd5, upload.label));
-    for (const UploadThere& other : open) {
-      if (other.key != key) continue;
-      Result<PartsThere> last = co_await parts_there(ends.client, other, kLabelPart - 2);
-      if (!last && !is_declined(last.error())) co_return tl::unexpected(last.error());
-      if (!last || !last->contains(kLabelPart)) continue;
-      if (upload.upload.id.empty() && (*last)[kLabelPart].etag == etag) {
-        upload.upload.id = other.id;
-      } else if (has_own_label(*ends.bucket, *last)) {
-        co_await abort_there(ends.client, other);
+    CO_TRY(const std::vector<LabelThere> labels, co_await own_labels(ends, open, key));
+    for (const LabelThere& label : labels) {
+      const std::string wanted = label_of(*ends.bucket, upload.contents, label.labelled_id);
+      if (!upload.labelled && label.etag == hex_encode(digest(DigestKind::kMd5, wanted))) {
+        upload.upload.id = label.labelled_id, upload.label_id = label.id, upload.labelled = true;
+        remember(ends, upload);
+      } else {
+        co_await abort_labelled(ends, key, label.labelled_id, label.id);
       }
     }
   }
@@ -104,40 +166,46 @@ Task<Status> PlainUploads::find(const PlainEnds& ends, Upload& upload) {
     upload.parts = *std::move(parts);
   } else {
     co_await abandon(ends, key);
-    upload.upload.id.clear();
+    upload.upload.id.clear(), upload.label_id.clear(), upload.labelled = false;
   }
   co_return Status();
 }
 
-Task<Status> PlainUploads::begin(const PlainEnds& ends, Upload& upload) {
-  S3Call call = ends.call("POST", upload.object.key);
-  call.headers = plain_headers(upload.object);
-  CO_TRY(upload.upload.id, co_await begin_there(ends.client, std::move(call)));
+Task<Status> PlainUploads::label(const PlainEnds& ends, Upload& upload) {
+  const std::string& key = upload.object.key;
+  if (upload.label_id.empty()) {
+    CO_TRY(upload.label_id, co_await begin_there(ends.client, ends.call("POST", key)));
+    remember(ends, upload);
+  }
+  const UploadThere holder{ends.there, key, upload.label_id};
+  S3Call call = upload_call("PUT", holder);
+  call.query.emplace_back("partNumber", std::to_string(label_number(upload.upload.id)));
+  call.body = Blob::own(label_of(*ends.bucket, upload.contents, upload.upload.id));
+  call.headers.emplace_back("content-md5",
+                            base64_encode(digest(DigestKind::kMd5, call.body.view())));
+  CO_TRY_STATUS(co_await ends.client.call(std::move(call)));
+  upload.labelled = true;
+  remember(ends, upload);
   co_return Status();
 }
 
 Task<Result<bool>> PlainUploads::send(const PlainEnds& ends, ObjectInfo object,
-                                      std::vector<uint64_t> sizes) {
+                                      std::vector<uint64_t> sizes, S3Call create) {
   const std::pair name(ends.bucket->id, object.key);
   Upload upload;
-  upload.label = label_of(*ends.bucket, object, sizes);
+  upload.contents = contents_of(*ends.bucket, object, sizes);
   upload.upload.bucket = ends.there, upload.upload.key = object.key;
   upload.object = std::move(object);
   upload.sizes = std::move(sizes);
   CO_TRY_STATUS(co_await find(ends, upload));
   const bool resumed = !upload.upload.id.empty();
   if (!resumed) {
-    CO_TRY_STATUS(co_await begin(ends, upload));
+    create.method = "POST";
+    CO_TRY(upload.upload.id, co_await begin_there(ends.client, std::move(create)));
+    remember(ends, upload);
   }
-  if (begun_.size() >= kUploadsRememberedMax) begun_.erase(begun_.begin());
-  begun_[name] = {upload.upload.id, upload.label};
-
-  if (!upload.parts.contains(kLabelPart)) {
-    S3Call call = upload_call("PUT", upload.upload);
-    call.query.emplace_back("partNumber", std::to_string(kLabelPart));
-    call.headers.emplace_back("content-md5", base64_encode(digest(DigestKind::kMd5, upload.label)));
-    call.body = Blob::copy(upload.label);
-    const Result<S3Reply> labelled = co_await ends.client.call(std::move(call));
+  if (!upload.labelled) {
+    const Status labelled = co_await label(ends, upload);
     if (!labelled && !is_declined(labelled.error())) co_return tl::unexpected(labelled.error());
   }
   std::vector<Task<Status>> senders;
@@ -152,14 +220,14 @@ Task<Result<bool>> PlainUploads::send(const PlainEnds& ends, ObjectInfo object,
     co_return tl::unexpected(completed.error());
   }
   begun_.erase(name);
+  co_await abort_labelled(ends, name.second, std::string(), upload.label_id);
   co_return resumed;
 }
 
 Task<void> PlainUploads::abandon(const PlainEnds& ends, std::string key) {
   auto known = begun_.extract(std::pair(ends.bucket->id, key));
   if (known.empty()) co_return;
-  UploadThere upload{ends.there, std::move(key), known.mapped().id};
-  co_await abort_there(ends.client, std::move(upload));
+  co_await abort_labelled(ends, std::move(key), known.mapped().id, known.mapped().label_id);
 }
 
 // An upload of a key that is still large is left to send(), which may be at work on another node.
@@ -171,17 +239,24 @@ Task<void> PlainUploads::sweep(const PlainEnds& ends, const Destination& to) {
   swept_[id] = now;
   const Result<std::vector<UploadThere>> open = co_await uploads_there(ends.client, ends.there, "");
   if (!open) co_return;
-  for (const UploadThere& upload : *open) {
+  std::set<std::string> keys;
+  for (const UploadThere& upload : *open) keys.insert(upload.key);
+  for (const std::string& key : keys) {
     Changed thing;
-    thing.key = upload.key;
+    thing.key = key;
     const Result<PlainWish> wish = co_await plain_wish(ends, to, std::move(thing));
     if (!wish) co_return;
-    if (wish->kind == PlainWish::Kind::kObject &&
-        (wish->object.parts > 0 || wish->object.size > kWholeBytesMax))
-      continue;
-    const Result<PartsThere> last = co_await parts_there(ends.client, upload, kLabelPart - 2);
-    if (!last && !is_declined(last.error())) co_return;
-    if (last && has_own_label(*ends.bucket, *last)) co_await abort_there(ends.client, upload);
+    const bool large = wish->kind == PlainWish::Kind::kObject &&
+                       (wish->object.parts > 0 || wish->object.size > kWholeBytesMax);
+    const Result<std::vector<LabelThere>> labels = co_await own_labels(ends, *open, key);
+    if (!labels) co_return;
+    for (const LabelThere& label : *labels) {
+      const bool alone = label.labelled_id.empty() && label.number != kInnerLabelNumber;
+      // The listing may end between a label and its upload.
+      const bool cut_off = open->size() == kUploadsLookedAtMax && key == open->back().key;
+      const bool is_needed = alone ? cut_off : large;
+      if (!is_needed) co_await abort_labelled(ends, key, label.labelled_id, label.id);
+    }
   }
 }
 

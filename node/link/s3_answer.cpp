@@ -30,6 +30,8 @@ constexpr KnownCode kKnownCodes[] = {
     {"ExpiredToken", ErrorCode::kDenied, "", true},
     {"InternalError", ErrorCode::kUnavailable, ""},
     {"InvalidAccessKeyId", ErrorCode::kDenied, "Check the access key", true},
+    {"InvalidStorageClass", ErrorCode::kInvalid,
+     "Let the bucket's rule name a class that the other side has, or none"},
     {"InvalidToken", ErrorCode::kDenied, kTokenAdvice, true},
     {"InvalidTokenId", ErrorCode::kDenied, kTokenAdvice, true},
     {"NoSuchBucket", ErrorCode::kNoSuchBucket, "Make the bucket there, or check its name"},

@@ -40,6 +40,8 @@ struct S3Call {
   std::string key;     // empty: the bucket itself
   S3Fields query;      // not encoded; "?tagging" is {"tagging", ""}
   S3Fields headers;    // names in lower case, each once. No host, date or length
+  // MinIO signs Unicode's other spaces, such as U+202F, like blanks. Covey and Ceph do not.
+  bool folds_wide_spaces = false;
   // The body is either this, whose SHA-256 is signed,
   Blob body;
   // or exactly `stream_bytes` bytes of this.

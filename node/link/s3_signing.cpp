@@ -32,15 +32,25 @@ uint64_t framed_body_bytes(uint64_t data) {
          (rest > 0 ? framed_chunk_bytes(rest) : 0) + framed_chunk_bytes(0);
 }
 
+// The length of the space beyond ASCII that `text` begins with; 0: there is none.
+size_t wide_space_bytes(std::string_view text) {
+  for (const std::string_view space :
+       {"\u0085", "\u00a0", "\u1680", "\u2028", "\u2029", "\u202f", "\u205f", "\u3000"})
+    if (text.starts_with(space)) return space.size();
+  const std::string_view first = text.substr(0, 3);
+  return first.size() == 3 && first >= "\u2000" && first <= "\u200a" ? 3 : 0;
+}
+
 // Without white space at its ends, and with one space for each run of it inside.
-std::string value_as_signed(std::string_view value) {
+std::string value_as_signed(std::string_view value, bool folds_wide_spaces) {
   std::string out;
-  bool gap = false;
-  for (const char c : value) {
-    const bool space = c == ' ' || c == '\t';
+  for (bool gap = false; !value.empty();) {
+    const size_t wide = folds_wide_spaces ? wide_space_bytes(value) : 0;
+    const bool space = wide > 0 || value[0] == ' ' || value[0] == '\t';
     if (!space && gap && !out.empty()) out += ' ';
-    if (!space) out += c;
+    if (!space) out += value[0];
     gap = space;
+    value.remove_prefix(std::max<size_t>(wide, 1));
   }
   return out;
 }
@@ -63,6 +73,10 @@ std::string path_of_call(const S3Call& call, bool bucket_in_path) {
 }
 
 }  // namespace
+
+bool has_wide_space(std::string_view value) {
+  return value_as_signed(value, true) != value_as_signed(value, false);
+}
 
 RequestSigner::RequestSigner(const S3Remote& remote, WallTime now)
     : access_key_(remote.access_key),
@@ -101,7 +115,7 @@ Result<std::string> RequestSigner::head(const S3Call& call, std::string_view hos
       return fail(ErrorCode::kInvalid, "a header has a character that HTTP does not allow");
     out += fmt::format("{}: {}\r\n", name, value);
     if (name == "accept-encoding") continue;  // proxies rewrite it, Cloudflare's among them
-    lines += fmt::format("{}:{}\n", name, value_as_signed(value));
+    lines += fmt::format("{}:{}\n", name, value_as_signed(value, call.folds_wide_spaces));
     names += (names.empty() ? "" : ";") + name;
   }
   const std::string canonical =

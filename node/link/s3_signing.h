@@ -12,6 +12,9 @@ namespace covey {
 // Of every signed chunk but the last.
 inline constexpr size_t kSignedChunkBytes = 64 << 10;
 
+// Whether S3Call::folds_wide_spaces changes the signature of a header with this value.
+bool has_wide_space(std::string_view value);
+
 class RequestSigner {
  public:
   RequestSigner(const S3Remote& remote, WallTime now);

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "cluster")]
+sys.path[:0] = [HERE, *(os.path.join(os.path.dirname(HERE), folder) for folder in ("cluster", "imports"))]
 pytest.register_assert_rewrite("sites")
 from line import Line  # noqa: E402
 from sites import Site  # noqa: E402

@@ -21,10 +21,10 @@ class OtherStore:
             region_name="us-east-1", config=botocore.config.Config(
                 s3={"addressing_style": "path"}, request_checksum_calculation="when_required")))
 
-    def bucket(self, versions=False):
+    def bucket(self, versions=False, lock=False):
         name = new_name(f"other-{secrets.token_hex(3)}")
-        self.s3.create_bucket(Bucket=name)
-        if versions:
+        self.s3.create_bucket(Bucket=name, **({"ObjectLockEnabledForBucket": True} if lock else {}))
+        if versions and not lock:
             self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
         return name
 

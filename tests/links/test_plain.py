@@ -148,7 +148,7 @@ def test_the_parts_of_a_replaced_object_are_dropped_and_those_of_others_stay(sto
     foreign = store.s3.create_multipart_upload(Bucket=plain.there, Key="large")["UploadId"]
     plain.add()
     plain.break_off("large")
-    assert len(plain.uploads("large")) == 2
+    assert len(plain.uploads("large")) == 3, "the link's upload has a second one as its label"
     plain.put("large", os.urandom(LARGE), ContentType="video/mp4")
     plain.restart()
     wait_until("it arrives", lambda: has(store.s3, plain.there, "large"))
@@ -161,7 +161,7 @@ def test_the_upload_of_a_deleted_object_is_aborted(edge, core, line_to):
     plain = Plain(edge, core, line_to(core, mbit=200))
     plain.add()
     plain.break_off("large")
-    assert len(plain.uploads("large")) == 1
+    assert len(plain.uploads("large")) == 2
     edge.s3.delete_object(Bucket=plain.here, Key="large")
     plain.restart()
     plain.put("next")

@@ -610,6 +610,7 @@ export default {
   "Too few boxes answer to say how far it is.": "Es antworten zu wenige Boxen, um den Stand zu nennen.",
   "Hours": "Sendezeit",
   "Bandwidth": "Bandbreite",
+  "Not taken by the other side": "Von der Gegenseite nicht angenommen",
   "Sent since the boxes started": "Gesendet seit dem Start der Boxen",
   "Bucket": "Bucket",
   "File that failed": "Fehlgeschlagene Datei",

@@ -101,4 +101,23 @@ TEST_CASE("only an answer that is about the object refuses it") {
   EXPECT(kind(503, "SlowDown") == Kind::kAway);
 }
 
+TEST_CASE("an error is the object's if the store answers other requests") {
+  using Kind = SendOutcome::Kind;
+  const auto kind = [](int status, const char* code) {
+    return plain_outcome(answered(status, code), true).kind;
+  };
+  EXPECT(kind(403, "SignatureDoesNotMatch") == Kind::kRefused);
+  EXPECT(kind(403, "") == Kind::kFault);
+  EXPECT(kind(507, "") == Kind::kFault);
+  EXPECT(kind(503, "SlowDown") == Kind::kAway);
+  EXPECT(plain_outcome(Error(ErrorCode::kCancelled, ""), true).kind == Kind::kAway);
+}
+
+TEST_CASE("wide spaces are those that Unicode calls white space") {
+  for (const char* wide : {"9.41\u202fAM", "\u00a0", "a\u2000", "a \u200a b", "\u3000a"})
+    EXPECT(has_wide_space(wide));
+  for (const char* other : {"", "a  b\t", "\u200b", "\u00e0", "\xa0", "\xe2\x80"})
+    EXPECT_FALSE(has_wide_space(other));
+}
+
 }  // namespace covey

@@ -58,6 +58,7 @@ export default function linksPage(params, signal) {
   const linkSection = (link) => h("section", { key: link.name }, h("h2", link.name), h("div.stack",
     h("p.lead", sentences([link.paused ? [t("Paused.")] : link.outside_hours && [t("Outside its hours.")], ...state(link, link.buckets)])),
     facts([t("Address"), link.address], [t("Hours"), hours(link)], [t("Bandwidth"), link.bytes_per_second > 0 && `${number(link.bytes_per_second / 125_000)} Mbit/s`],
+      [t("Not taken by the other side"), link.left_out?.length > 0 && english(link.left_out.join(", "))],
       [t("Sent since the boxes started"), size(total(link.buckets, "sent_bytes"))]),
     link.buckets.length > 0 && h("table", heads([t("Bucket")], [t("State")], [t("Waiting"), "right"]), h("tbody", link.buckets.map(bucketRow(link)))),
     failures(link), may("ManageLinks") && buttons(link)));
