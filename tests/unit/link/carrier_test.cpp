@@ -251,17 +251,17 @@ TEST_CASE_FIXTURE(Sites, "who bypasses governance has decided for both sides") {
   EXPECT(versions("y").empty());
 }
 
-TEST_CASE_FIXTURE(Sites,
-                  "a copy gets no default retention, and keeps no link state of its source") {
+TEST_CASE_FIXTURE(Sites, "a copy keeps no link state of its source") {
   REQUIRE(loop.run(store->buckets().set("y", "object-lock", "Enabled COMPLIANCE 1 days", later())));
   const std::string id = write("x", "v");
   agree();
-  EXPECT(info("y", id).lock.empty());
   CopyRequest request;
   request.source_bucket = request.bucket = site("y");
   request.source_key = request.key = "k";
   const ObjectInfo copy = loop.run(store->copy(std::move(request), later())).value();
   EXPECT((!copy.replica && copy.version_id != id));
+  EXPECT(
+      !loop.run(store->linked().current(site("y"), "k", later())).value()->has_default_retention());
   agree();
   EXPECT(versions("x").size() == 2);
 }
@@ -293,7 +293,7 @@ TEST_CASE_FIXTURE(Sites, "an object from before versions stays the version null"
 TEST_CASE_FIXTURE(Sites, "two objects from before versions are a conflict, and both stay") {
   REQUIRE(put("k", "of b"));
   b = loop.run(store->buckets().create({"c", "owner", "us-east-1"}, later())).value();
-  REQUIRE(put("k", "of c"));
+  REQUIRE(put("k", "of c", {}, "another"));
   for (const char* name : {"b", "c"})
     REQUIRE(loop.run(store->buckets().set(name, "versioning", "Enabled", later())));
   REQUIRE(send("b").outcome.kind == Kind::kTaken);
@@ -317,7 +317,7 @@ TEST_CASE_FIXTURE(Sites, "a default retention binds where a version arrives, and
   EXPECT((versions("x").size() == 1 && versions("y").size() == 2));
   EXPECT((differences("x").empty() && differences("y").empty()));
 
-  host.clock.jump_wall(std::chrono::hours(25));
+  registers.wall_clocks[0].ms = in_an_hour().ms + ms_of(std::chrono::hours(24));
   REQUIRE(drop("x", late));
   agree();
   EXPECT(versions("y").empty());
