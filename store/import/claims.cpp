@@ -1,7 +1,5 @@
 #include "store/import/claims.h"
 
-#include <set>
-
 #include "base/core/seeded_bug.h"
 
 namespace covey {
@@ -82,7 +80,11 @@ Task<Status> BucketClaims::change(std::string name, Change change) {
   };
   const Result<BucketRef> now =
       co_await term_.store.buckets().change_settings(name, std::move(guarded), term_.soon());
-  if (!now && !now.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected(now.error());
+  if (!now && !now.is(ErrorCode::kNoSuchBucket)) {
+    in_doubt_.insert(name);
+    co_return tl::unexpected(now.error());
+  }
+  in_doubt_.erase(name);
   if (!now || (*now)->import.id.empty()) {
     buckets_.erase(name);
     co_return Status();
@@ -133,7 +135,7 @@ Task<Status> BucketClaims::follow_bucket(OldBucket there) {
   SettingsMap wanted = known == buckets_.end() ? SettingsMap() : known->second->settings;
   take_settings(wanted, *settings);
   if (known == buckets_.end()) co_return co_await create(std::move(there), std::move(wanted));
-  if (wanted == known->second->settings) co_return Status();
+  if (wanted == known->second->settings && !in_doubt_.contains(there.name)) co_return Status();
   Change take = [&settings](SettingsMap& here) { take_settings(here, *settings); };
   co_return co_await change(there.name, std::move(take));
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,7 @@ class BucketClaims {
   const ImportTerm& term_;
   std::map<std::string, BucketRef> buckets_;
   std::map<std::string, std::string> refused_;
+  std::set<std::string> in_doubt_;  // their last change has failed, but may have been made
   uint64_t news_ = 0;
 };
 
