@@ -221,6 +221,7 @@ TEST_CASE("a write that its replica may do later is not done by another one as w
 TEST_CASE("a short page of a listing does not fetch a thousand rows") {
   MergedCluster c;
   for (int i = 0; i < 300; ++i) REQUIRE(c.put(0, std::to_string(1000 + i), "row").has_value());
+  c.loop.run_for(std::chrono::seconds(10));  // the last copies of those writes are answered
   size_t answered_bytes = 0;
   c.net.script = [&](const NodeId&, const NodeId&, bool reply, const std::string& head) {
     if (reply) answered_bytes += head.size();
@@ -231,6 +232,7 @@ TEST_CASE("a short page of a listing does not fetch a thousand rows") {
     query.table = TableId::kAvailableHeads, query.limit = limit;
     answered_bytes = 0;
     EXPECT(c.loop.run(c.nodes[0]->merged->range(query, c.soon())).value().items.size() == limit);
+    c.loop.run_for(std::chrono::milliseconds(100));  // the slowest replica answers, too
     return answered_bytes;
   };
   EXPECT(3 * bytes_for(10) < bytes_for(300));
