@@ -132,8 +132,10 @@ Task<Status> UploadRows::set(OpenBucket& at, rows::UploadRow row,
   RegisterKey key =
       upload_key(at->space, row.key(), UploadId::from_bytes(row.id()).value_or(UploadId{}));
   *want.mutable_row() = std::move(row);
-  // Releases without versions cannot read a hidden row.
-  const char kind = rows_.layout()->level >= kOrderLevel ? kVersioned : kConditional;
+  // Releases without versions cannot read a hidden row. Available buckets have none, and take
+  // this byte for kRemoveVersion.
+  const bool hides = rows_.layout()->level >= kOrderLevel && !at->space.available;
+  const char kind = hides ? kVersioned : kConditional;
   BucketRows::BodyOf body = [kind, want = std::move(want)](const BucketState&) {
     return encode_mutation(kind, want);
   };
