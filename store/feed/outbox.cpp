@@ -53,6 +53,8 @@ size_t Outbox::room(const OutboxTime& at) {
   const size_t most = std::exchange(outdated_, false) ? 0 : idle ? kept : SIZE_MAX;
   for (; fresh > most; --fresh) {
     const Item& last = items_.back();
+    // Its waiting row would go with it, and another holder's cursor may rest on that row.
+    if (last.may_be_stored) break;
     if (last.tries > 0 || last.sending || last.position == Rank{}) break;
     read_ = below(last.position);
     erase(std::prev(items_.end()));

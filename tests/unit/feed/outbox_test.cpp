@@ -169,6 +169,17 @@ TEST_CASE_FIXTURE(OutboxFixture, "after another holder, what was not handed out 
   EXPECT(box.finish(held.at(0).id));
 }
 
+TEST_CASE_FIXTURE(OutboxFixture, "an event that another holder has set aside keeps its row") {
+  add({"a"});
+  rows::WaitingRow row;
+  row.mutable_event()->mutable_change()->set_sequencer(sortable(at_seq(1)));
+  box.load({{"a", row}});
+  (void)box.room(time);
+  box.skip_to(at_seq(1));  // that holder's cursor arrives late
+  box.load({{"a", row}});
+  EXPECT(send(Outcome::kTaken) == Seqs{1});
+}
+
 TEST_CASE_FIXTURE(OutboxFixture, "an outbox that is full of held messages takes no more") {
   for (size_t room = box.room(time); room > 0; room = box.room(time)) {
     std::vector<std::string> things;
