@@ -255,7 +255,7 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
   out.batch.put(std::move(store_key), encode_entry(entry));
   // A cursor that moves frees space, too.
   if (entry.tombstone || key.table == TableId::kFeeds) out.batch.use_reserve();
-  changed(key.partition);
+  changes_.add(key.partition);
   return out;
 }
 
@@ -384,7 +384,7 @@ Acceptor::Outcome Acceptor::fence(PartitionId id, const Fence& fence) {
   }
   Outcome out;
   put_fence(id, fence, out.batch);
-  changed(id);
+  changes_.add(id);
   return out;
 }
 
@@ -403,7 +403,7 @@ WriteBatch Acceptor::committed(const std::vector<CommitNotice>& notices) {
     if (!view || view->committed || view->rank != notice.rank) continue;
     mark_committed((*stored)->bytes);
     batch.put(std::move(store_key), std::move((*stored)->bytes));
-    changed(notice.key.partition);
+    changes_.add(notice.key.partition);
   }
   return batch;
 }
@@ -461,7 +461,7 @@ Result<Merged> Acceptor::merge(const RegisterKey& key, const Entry& entry,
       if (refused) batch.erase(refused_store_key(version));
     }
   }
-  changed(key.partition);
+  changes_.add(key.partition);
   return merged;
 }
 
@@ -494,7 +494,7 @@ Result<Merged> Acceptor::join(const RegisterTable& table, const RegisterKey& key
       if (refused) batch.erase(refused_store_key(version));
     }
   }
-  changed(key.partition);
+  changes_.add(key.partition);
   return taken ? Merged::kTaken : Merged::kKnown;
 }
 
@@ -504,7 +504,7 @@ Status Acceptor::merge_fence(PartitionId id, const BucketId& bucket, uint64_t ge
   if (raised.reply.answer == Answer::kError)
     return fail(raised.reply.code, std::move(raised.reply.message));
   for (WriteBatch::Op& op : raised.batch.ops()) batch.put(std::move(op.key), std::move(*op.value));
-  changed(id);
+  changes_.add(id);
   return {};
 }
 
@@ -527,17 +527,8 @@ Result<size_t> Acceptor::collect(PartitionId id, const std::vector<CommitNotice>
   if (dropped == 0) return dropped;
   batch.put(partition_store_key(id), encode_partition_state(state));
   batch.use_reserve();
-  changed(id);
+  changes_.add(id);
   return dropped;
-}
-
-uint64_t Acceptor::changes(PartitionId partition) const {
-  return partition < changes_.size() ? changes_[partition] : 0;
-}
-
-void Acceptor::changed(PartitionId partition) {
-  if (partition >= changes_.size()) changes_.resize(partition + 1);
-  ++changes_[partition];
 }
 
 }  // namespace covey

@@ -11,6 +11,7 @@
 #include "store/register/dead_runs.h"
 #include "store/register/messages.h"
 #include "store/register/missed_rows.h"
+#include "store/register/partition_changes.h"
 #include "store/register/positions.h"
 #include "store/register/rank_history.h"
 #include "store/register/usage.h"
@@ -93,10 +94,7 @@ class Acceptor {
   Result<size_t> collect(PartitionId partition, const std::vector<CommitNotice>& tombstones,
                          WriteBatch& batch);
 
-  // Counts what was done to a partition's rows since this process started: equal counts mean
-  // unchanged rows.
-  uint64_t changes(PartitionId partition) const;
-  void changed(PartitionId partition);
+  PartitionChanges& changes() { return changes_; }
   UsageRows& usage() { return usage_; }
   Positions& positions() { return positions_; }
   MissedRows& missed() { return missed_; }
@@ -121,7 +119,7 @@ class Acceptor {
 
   Kv& kv_;
   const TableSet& tables_;
-  std::vector<uint64_t> changes_;  // by partition
+  PartitionChanges changes_;
   RankHistory history_;
   MissedRows missed_;
   DeadRuns dead_runs_;

@@ -60,10 +60,10 @@ class Replica {
   // partition is proven to have at least these ranks. Returns how many were dropped.
   Task<Result<size_t>> collect(PartitionId partition, uint32_t under,
                                std::vector<CommitNotice> tombstones);
-  uint64_t changes(PartitionId partition) const { return acceptor_.changes(partition); }
+  uint64_t changes(PartitionId partition) { return acceptor_.changes().of(partition); }
   // Rows were erased behind this replica's back (a purge).
   void purged(PartitionId partition) {
-    acceptor_.changed(partition);
+    acceptor_.changes().add(partition);
     acceptor_.usage().forget(partition);
     acceptor_.dead_runs().clear();
   }
