@@ -211,8 +211,7 @@ Task<Status> FolderSender::begin_upload(const Source& source, Upload& upload, st
   CO_TRY(upload.there.id, co_await begin_there(*client, source.call("POST")));
   S3Call call = upload_call("PUT", upload.there);
   call.query.emplace_back("partNumber", std::to_string(kLabelPart));
-  call.headers.emplace_back("content-md5", base64_encode(digest(DigestKind::kMd5, label)));
-  call.body = Blob::copy(label);
+  set_body_with_md5(call, std::move(label));
   const Result<S3Reply> labelled = co_await client->call(std::move(call));
   if (labelled) co_return Status();
   // Without its label, a later run would take it for the upload of another program.

@@ -12,7 +12,6 @@
 #include "node/link/s3_uploads.h"
 #include "s3gw/http/header_text.h"
 #include "store/import/import_table.h"
-#include "store/objects/bodies/digest.h"
 
 namespace covey {
 namespace {
@@ -71,9 +70,7 @@ Task<Result<bool>> make_tags_equal(const PlainEnds& ends, ObjectInfo object) {
       xml.close("Tag");
     }
     xml.close("TagSet");
-    call.body = Blob::own(xml.take());
-    call.headers.emplace_back("content-md5",
-                              base64_encode(digest(DigestKind::kMd5, call.body.view())));
+    set_body_with_md5(call, xml.take());
   }
   CO_TRY_STATUS(co_await ends.client.call(std::move(call)));
   co_return true;

@@ -5,7 +5,6 @@
 #include "node/link/plain_listing.h"
 #include "node/link/s3_uploads.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/bodies/digest.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {
@@ -80,8 +79,7 @@ S3Call lock_call(const PlainEnds& ends, const std::string& key, const LockedCopy
   S3Call call = ends.call("PUT", key);
   call.query.emplace_back(resource, "");
   if (!copy.id.empty()) call.query.emplace_back("versionId", copy.id);
-  call.headers.emplace_back("content-md5", base64_encode(digest(DigestKind::kMd5, document)));
-  call.body = Blob::own(std::move(document));
+  set_body_with_md5(call, std::move(document));
   return call;
 }
 

@@ -180,9 +180,7 @@ Task<Status> PlainUploads::label(const PlainEnds& ends, Upload& upload) {
   const UploadThere holder{ends.there, key, upload.label_id};
   S3Call call = upload_call("PUT", holder);
   call.query.emplace_back("partNumber", std::to_string(label_number(upload.upload.id)));
-  call.body = Blob::own(label_of(*ends.bucket, upload.contents, upload.upload.id));
-  call.headers.emplace_back("content-md5",
-                            base64_encode(digest(DigestKind::kMd5, call.body.view())));
+  set_body_with_md5(call, label_of(*ends.bucket, upload.contents, upload.upload.id));
   CO_TRY_STATUS(co_await ends.client.call(std::move(call)));
   upload.labelled = true;
   remember(ends, upload);

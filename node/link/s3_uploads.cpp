@@ -5,6 +5,7 @@
 #include "base/core/limits.h"
 #include "node/link/plain_listing.h"
 #include "node/link/plain_source.h"
+#include "store/objects/bodies/digest.h"
 
 namespace covey {
 namespace {
@@ -77,6 +78,11 @@ Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::stri
     if (!found.key.empty() && !found.id.empty()) uploads.push_back(std::move(found));
   }
   co_return uploads;
+}
+
+void set_body_with_md5(S3Call& call, std::string body) {
+  call.headers.emplace_back("content-md5", base64_encode(digest(DigestKind::kMd5, body)));
+  call.body = Blob::own(std::move(body));
 }
 
 Task<Status> complete_there(S3Client& client, UploadThere upload, PartsThere parts, size_t count) {

@@ -21,6 +21,8 @@ using PartsThere = std::map<uint32_t, PartThere>;
 // `call`: a POST for the key, with the object's headers. Returns the upload's id.
 Task<Result<std::string>> begin_there(S3Client& client, S3Call call);
 S3Call upload_call(std::string method, const UploadThere& upload);
+// Stores want the MD5 of some bodies, such as those of tags and locks.
+void set_body_with_md5(S3Call& call, std::string body);
 // With the parts 1 to `count`.
 Task<Status> complete_there(S3Client& client, UploadThere upload, PartsThere parts, size_t count);
 // If it fails, the upload stays for a later try.
