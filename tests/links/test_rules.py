@@ -124,6 +124,7 @@ def test_a_version_that_has_matched_a_rule_goes_whatever_its_tags_become(edge, c
         core.s3.create_bucket(Bucket=bucket)
     link = edge.add(line.url, core.key if plain else core.accept(bucket), bucket, "--only-new", "--prefix", "none", *["--plain"] * plain)
     edge.s3.put_object(Bucket=bucket, Key="older", Tagging=ALARM)
+    edge.catch_up(link)  # a change that still waits would be judged by the new rule
     edge.s3.put_bucket_replication(Bucket=bucket, ReplicationConfiguration={"Role": "", "Rules": [{
         "Status": "Enabled", "Priority": 1, "Filter": {"Tag": {"Key": "kind", "Value": "alarm"}},
         "DeleteMarkerReplication": {"Status": "Disabled"}, "Destination": {"Bucket": f"arn:covey:s3::{link}:{bucket}"}}]})
