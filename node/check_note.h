@@ -1,5 +1,5 @@
 // CheckNote: decides whether a start checks all of the metadata before it serves. A large file is
-// checked as it is read instead, unless there is reason to doubt it (docs/adr/0001-absence.md).
+// checked as it is read instead, unless there is reason to doubt it (adr/0001-absence.md).
 //
 // The note is the file `unchecked` in meta_dir. Blocks.
 #pragma once

@@ -19,7 +19,7 @@ constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 constexpr size_t kMembersMin = 3;  // of fewer, none can take the place of another
 constexpr std::string_view kAdvice =
     "run `covey meta rebuild --cluster --replace` here, which makes the metadata again from the "
-    "data directories, or see docs/operations.md, When metadata is lost";
+    "data directories, or see docs/operate/recovery.md, When metadata is lost";
 
 }  // namespace
 

@@ -87,8 +87,8 @@ Error KmsClient::refusal(const WebAnswer& answer, const std::string& service_key
   if (answer.status == 401 || answer.status == 403)
     return {
         ErrorCode::kDenied,
-        fmt::format("{}: let it allow {} to make and open data keys of {}, as docs/security.md "
-                    "shows",
+        fmt::format("{}: let it allow {} to make and open data keys of {}, as "
+                    "docs/guide/encryption.md shows",
                     said, vault ? config_.kms_token_file : config_.kms_certificate, service_key),
         {}};
   // Without words it is nobody who knows of keys.

@@ -42,7 +42,7 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
     co_return fail(
         ErrorCode::kDenied,
         fmt::format("{} is of node {} ({}), not of this one: were disks swapped? Put "
-                    "them back, or see docs/operations.md, When metadata is lost",
+                    "them back, or see docs/operate/recovery.md, When metadata is lost",
                     config_.data_dirs.front(), copy->name, short_name(copy->identity.id)));
   KvOptions options = kv_options(config_);
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.journal_dir));

@@ -18,7 +18,7 @@ struct KnownMember {
   bool operator==(const KnownMember&) const = default;
 };
 
-// This node is among them. docs/formats/metadata.md has the bytes. Pure.
+// This node is among them. docs/internals/formats/metadata.md has the bytes. Pure.
 std::string encode_members(const std::vector<KnownMember>& members);
 std::optional<std::vector<KnownMember>> decode_members(const std::string& text);
 

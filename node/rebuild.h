@@ -1,5 +1,5 @@
 // `covey meta rebuild`: makes the metadata of a stopped node again from its data directories.
-// docs/adr/0006-rebuild.md says why the result may, or may not, keep the node's id.
+// docs/internals/adr/0006-rebuild.md says why the result may, or may not, keep the node's id.
 #pragma once
 
 #include <string>

@@ -9,10 +9,10 @@ namespace covey {
 // with different numbers do not talk to each other; the calling node logs why.
 inline constexpr uint32_t kPeerProtocol = 1;
 
-// The cluster's level: which messages, fields and rows its nodes may use (docs/adr/0012-levels.md).
-// This is the highest level that this release knows; it also knows all lower levels. Messages,
-// fields and rows that an older release would not understand get the next number. They are sent and
-// stored only when the layout's level has reached that number.
+// The cluster's level: which messages, fields and rows its nodes may use
+// (docs/internals/adr/0012-levels.md). This is the highest level that this release knows; it also
+// knows all lower levels. Messages, fields and rows that an older release would not understand get
+// the next number. They are sent and stored only when the layout's level has reached that number.
 inline constexpr uint32_t kClusterLevel = 8;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
@@ -24,12 +24,12 @@ inline constexpr uint32_t kRewrapLevel = 3;
 inline constexpr uint32_t kExternalKeyLevel = 3;  // older releases would add own versions
 // A partition may have more replicas than the others. The partition of the buckets' rows does.
 inline constexpr uint32_t kBucketCopiesLevel = 4;
-// The order of a version names its bucket and is never given twice (docs/adr/0013-versions.md).
+// The order of a version names its bucket and is never given twice (adr/0013-versions.md).
 inline constexpr uint32_t kOrderLevel = 5;
-inline constexpr uint32_t kFeedLevel = 5;  // buckets may have subscribers (docs/adr/0017-feed.md)
-inline constexpr uint32_t kLinkLevel = 6;  // buckets may be linked (docs/adr/0018-links.md)
-// Versions may have far bodies and the ids of another store (docs/adr/0019-import.md).
+inline constexpr uint32_t kFeedLevel = 5;  // buckets may have subscribers (0017-notifications.md)
+inline constexpr uint32_t kLinkLevel = 6;  // buckets may be linked (adr/0018-replication.md)
+// Versions may have far bodies and the ids of another store (docs/internals/adr/0019-migration.md).
 inline constexpr uint32_t kImportLevel = 7;
-inline constexpr uint32_t kFormsLevel = 8;  // bodies may be coded (docs/adr/0020-forms.md)
+inline constexpr uint32_t kFormsLevel = 8;  // bodies may be coded (adr/0020-erasure-coding.md)
 
 }  // namespace covey

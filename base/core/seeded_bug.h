@@ -5,7 +5,7 @@
 //
 // In released programs it is the constant `false`. Only the test variants of the libraries
 // (`*_seeded_lib` in meson.build, built with COVEY_SEEDED_BUGS) contain the bugs. One bug is on at
-// a time, by its name, which starts with the layer. docs/testing.md lists all of them.
+// a time, by its name, which starts with the layer. docs/internals/testing.md lists all of them.
 #pragma once
 
 #ifdef COVEY_SEEDED_BUGS

@@ -1,4 +1,4 @@
-# Alerts of a Covey cluster. Most repeat what `covey status` lists (covey_problem; docs/problems.md), so the two agree: what is broken
+# Alerts of a Covey cluster. Most repeat what `covey status` lists (covey_problem; docs/reference/problems.md), so the two agree: what is broken
 # there is critical here. `run` is the command to begin with. covey.rules.test.yml has an example of each.
 #
 # Every node tells the problems of all nodes: `max by` makes one alert of them.

@@ -74,7 +74,7 @@ stage() { # folder binary root command that runs it...
     cat "$file"
   done >"$at/libraries.copyright"
   cp deploy/packaging/secret-key.conf "$at"
-  cp README.md docs/{operations,problems,clients,logs,glossary,conditions,unavailable,full-disk}.md "$at"
+  cp -r README.md docs "$at"
   version=$(version_now)
   cat >"$at/debian/changelog" <<EOF
 covey ($version) unstable; urgency=medium

@@ -1,6 +1,6 @@
 // The partition with the rows of all buckets has more replicas than the others, because every
 // request needs the row of its bucket. With five replicas any two nodes may die
-// (docs/adr/0016-bucket-copies.md).
+// (docs/internals/adr/0016-bucket-copies.md).
 #pragma once
 
 #include "gossip/ring/layout.h"

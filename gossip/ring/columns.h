@@ -1,6 +1,6 @@
 // Columns: which share of a coded body each of a partition's three replicas keeps
-// (docs/adr/0020-forms.md). A replica keeps its column while it stays, so that no change of the
-// layout makes it build another one. Pure.
+// (docs/internals/adr/0020-erasure-coding.md). A replica keeps its column while it stays, so that
+// no change of the layout makes it build another one. Pure.
 #pragma once
 
 #include <optional>

@@ -83,7 +83,7 @@ struct LayoutState {
   // Whether this cluster was recovered from the cluster of `old`, and `node` was not given up.
   bool recovers(const LayoutState& old, const NodeId& node) const;
   // Whether `next` has another node of this node's name, which takes its place
-  // (docs/adr/0007-replacement.md).
+  // (docs/internals/adr/0007-replacement.md).
   bool replaced(const NodeId& node) const;
   // The epoch since which `node` is a replica in either layout; nullopt if neither has it.
   std::optional<uint32_t> tenure(PartitionId partition, const NodeId& node) const;

@@ -1,6 +1,6 @@
 // Recovery: the layout that the survivors of a cluster go on with when too many nodes are lost for
-// good. It is made without a quorum, so it begins another cluster (docs/adr/0010-recovery.md).
-// Pure.
+// good. It is made without a quorum, so it begins another cluster
+// (docs/internals/adr/0010-recovery.md). Pure.
 #pragma once
 
 #include <vector>

@@ -148,7 +148,7 @@ void SwimMembers::suspect(TimePoint now, const NodeId& id) {
 }
 
 // An address has one holder at a time: the suspect does not listen there any more, and has not been
-// heard from elsewhere since it was suspected (docs/adr/0007-replacement.md).
+// heard from elsewhere since it was suspected (docs/internals/adr/0007-replacement.md).
 bool SwimMembers::has_heir(const NodeId& id) const {
   const Member& suspect = members_.at(id);
   if (suspect.last_seen > suspect.changed_at) return false;

@@ -1,4 +1,4 @@
-// What the audit log keeps of a request to the admin API. docs/logs.md lists the fields.
+// What the audit log keeps of a request to the admin API. docs/operate/logs.md lists the fields.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
-// ImportApi: /v1/import: the import from another store. docs/import.md describes the commands
-// behind it.
+// ImportApi: /v1/import: the import from another store. docs/guide/migration.md describes the
+// commands behind it.
 #pragma once
 
 #include <functional>

@@ -19,7 +19,7 @@ struct ImportFigures {
 
 // For the bodies that are still to come, at the recent pace. nullopt: nobody knows.
 std::optional<uint64_t> import_seconds_left(const ImportFigures& figures);
-// Without the secret key. docs/import.md has the fields.
+// Without the secret key. docs/guide/migration.md has the fields.
 Json import_json(const ImportFigures& figures);
 // They have no node, so that those of all nodes merge into one.
 std::vector<Problem> import_problems(const ImportFigures& figures);

@@ -1,5 +1,5 @@
 // LinksApi: /v1/links: the other stores that buckets are sent to, and the clusters that may send
-// here. docs/links.md describes the commands behind it.
+// here. docs/guide/replication.md describes the commands behind it.
 #pragma once
 
 #include <chrono>

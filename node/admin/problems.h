@@ -4,7 +4,7 @@
 //   - a problem that a single node can detect: Server::problems();
 //   - a problem that follows from the state of all nodes: judge_health() (health.cpp).
 //
-// Every node shows the problems of all nodes. docs/problems.md lists the kinds.
+// Every node shows the problems of all nodes. docs/reference/problems.md lists the kinds.
 #pragma once
 
 #include <map>

@@ -10,7 +10,7 @@ namespace covey {
 // What no comparison with a MinIO can rule out.
 inline constexpr const char* kMinioHidesObjects =
     "MinIO does not list a/b while there is a key a, and its count may miss it, too: see "
-    "\"Hidden objects\" in docs/import.md";
+    "\"Hidden objects\" in docs/guide/migration.md";
 
 // Of POST /v1/import/survey: several lines.
 std::string survey_text(const Json& survey);

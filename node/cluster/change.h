@@ -2,8 +2,8 @@
 // change concludes. Pure.
 //
 // For each partition whose nodes change, its next replicas pull the rows, then its holder settles
-// it, then its next replicas pull the blocks. Settling proves what docs/protocol.md asks for before
-// the new layout may begin alone.
+// it, then its next replicas pull the blocks. Settling proves what docs/internals/protocol.md asks
+// for before the new layout may begin alone.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // LevelRise: takes the cluster on to a new level once every member runs a release that knows it
-// (docs/adr/0012-levels.md). Loop thread only.
+// (docs/internals/adr/0012-levels.md). Loop thread only.
 #pragma once
 
 #include <optional>

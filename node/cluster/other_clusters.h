@@ -1,6 +1,6 @@
 // OtherClusters: nodes that gossip shows and that belong to another cluster. Two clusters never
 // merge. But another one may be this one, recovered while this node was away
-// (docs/adr/0010-recovery.md). Loop thread only.
+// (docs/internals/adr/0010-recovery.md). Loop thread only.
 #pragma once
 
 #include <set>

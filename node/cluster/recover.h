@@ -1,5 +1,5 @@
 // Recovery: going on without members that are lost for good, when they take the quorum of some
-// partitions with them (docs/adr/0010-recovery.md). Loop thread only.
+// partitions with them (docs/internals/adr/0010-recovery.md). Loop thread only.
 #pragma once
 
 #include <functional>

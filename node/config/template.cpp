@@ -35,7 +35,7 @@ std::string toml_list(const std::vector<std::string>& texts) {
 
 std::string config_template(const ChosenSettings& c) {
   std::string out =
-      "# Covey's settings. What starts with # shows a default. See docs/operations.md.\n\n";
+      "# Covey's settings. What starts with # shows a default. See docs/reference/settings.md.\n\n";
   out +=
       "# This box: a name unique in the cluster (default: the host's name), and where it stands.\n"
       "# Copies of an object are spread over zones: give every site, or every box, its own.\n";
@@ -56,7 +56,7 @@ std::string config_template(const ChosenSettings& c) {
   out += "# The secret that all nodes share. Whoever has it is a member.\n";
   out += line("secret_file", c.secret_file, "secret");
   out +=
-      "# Seals that file with a key that does not lie on this disk: docs/security.md.\n"
+      "# Seals that file with a key that does not lie on this disk: docs/operate/security.md.\n"
       "#secret_file_key = \"credential:covey\"\n";
   out +=
       "\n# Gossip addresses of other nodes, any of them; none for the first node of a cluster.\n";
@@ -96,7 +96,7 @@ std::string config_template(const ChosenSettings& c) {
       "# What opens the keys of `covey kms create --external`: the transit engine of Vault or "
       "OpenBao, or\n# KES (https://kes.example.net:7373, with a certificate in place of the "
       "token). "
-      "See docs/security.md.\n"
+      "See docs/guide/encryption.md.\n"
       "#kms_url = \"https://vault.example.net:8200/v1/transit\"\n#kms_token_file = \"kms-token\"\n"
       "#kms_certificate = \"kms.crt\"\n#kms_key = \"kms.key\"\n"
       "# The CA of its certificate, if the system does not trust that CA.\n#kms_ca = "
@@ -120,7 +120,7 @@ std::string config_template(const ChosenSettings& c) {
       "\n# S3 requests, one line each: \"off\", \"errors\", \"writes\" (and errors) or \"all\"; "
       "into\n"
       "# logs/access.log of the first of data_dirs, or \"stderr\" for the journal. See "
-      "docs/logs.md.\n"
+      "docs/operate/logs.md.\n"
       "#access_log = \"off\"\n#access_log_file = \"stderr\"\n#access_log_size = \"64MiB\"\n"
       "#access_log_old_files = 4\n"
       "# What administrators did: logs/audit.log.\n#audit_log = true\n"

@@ -169,7 +169,7 @@ Task<Result<HttpResponse>> ConsoleApi::answer_signed(Call& call, std::string nam
   for (const ConsoleRoute& route : kConsoleRoutes)
     if (route.name == name) co_return co_await administer(call, route);
   co_return fail(ErrorCode::kNotFound,
-                 "the console has no such request: docs/console.md lists them");
+                 "the console has no such request: docs/guide/console.md lists them");
 }
 
 // Questions go by what this node knows of keys and policies, so that a node which is cut off can

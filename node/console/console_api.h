@@ -1,5 +1,5 @@
 // ConsoleApi: /-/api/NAME. It checks the signature and the covey: action, then asks the admin API
-// that the command line uses. docs/console.md lists the requests.
+// that the command line uses. docs/guide/console.md lists the requests.
 #pragma once
 
 #include <string>

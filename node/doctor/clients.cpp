@@ -167,7 +167,7 @@ std::string advice(const std::string& trouble) {
   if (trouble.find(" 503") != std::string::npos || trouble.find(" 507") != std::string::npos)
     return "covey status says what the cluster lacks";
   return "what stands before the nodes (a proxy, a balancer) must pass on Host, Range, If-* and "
-         "x-amz-* as they are; docs/clients.md";
+         "x-amz-* as they are; docs/guide/clients.md";
 }
 
 // A key that was just made may not be known at every node yet.

@@ -70,7 +70,7 @@ void versions(const std::vector<BoxReport>& reports, Notes& notes) {
   std::string seen;
   for (const auto& [version, names] : who)
     seen += fmt::format("{}{} on {}", seen.empty() ? "" : "; ", version, names);
-  notes.warning(std::move(seen), "end the upgrade: one box after the other (docs/operations.md)");
+  notes.warning(std::move(seen), "end the upgrade: one box at a time (docs/operate/upgrade.md)");
 }
 
 struct BoxesCheck {

@@ -70,7 +70,7 @@ void file_system(const Mount& mount, const std::string& label, Notes& notes) {
   for (const Unfit& unfit : kUnfit) {
     if (mount.type != unfit.type) continue;
     std::string seen = fmt::format("{}: {} {}", label, mount.type, unfit.why);
-    std::string how = "move the folder to a disk of its own with ext4 or xfs (docs/operations.md)";
+    std::string how = "move the folder to an ext4 or xfs disk of its own (docs/operate/disks.md)";
     unfit.bad ? notes.bad(seen, how) : notes.warning(seen, how);
   }
   if (mount.own_options.find(",ro,") != std::string::npos)

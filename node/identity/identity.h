@@ -51,7 +51,7 @@ Result<NodeIdentity> load_or_create_identity(const std::string& path);
 struct SecretRing;  // secrets.h
 
 // A copy of the node's key in a data directory, sealed under the cluster secret, for a rebuild of
-// the metadata (docs/formats/snapshot.md). Written only if what is there says something else.
+// the metadata (formats/snapshot.md). Written only if what is there says something else.
 // Errors: kNoSpace, kIo.
 Status save_identity_copy(const std::string& path, const NodeIdentity& identity,
                           const SecretRing& secrets, const std::string& name);

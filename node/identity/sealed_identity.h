@@ -1,4 +1,4 @@
-// The bytes of the sealed copy of a node's key (docs/formats/snapshot.md). Pure.
+// The bytes of the sealed copy of a node's key (docs/internals/formats/snapshot.md). Pure.
 #pragma once
 
 #include <string>

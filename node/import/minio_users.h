@@ -1,5 +1,5 @@
 // MinioUsers: brings a MinIO's users, groups, policies and service accounts here, with their
-// secrets, and the key of its root. docs/import-minio.md says what becomes of each.
+// secrets, and the key of its root. docs/reference/minio.md says what becomes of each.
 #pragma once
 
 #include <cstdint>

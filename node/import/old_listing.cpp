@@ -228,10 +228,10 @@ Task<Result<OldKey>> OldListing::look_up(std::string key) {
     if (exists) {
       CO_TRY(entries, co_await entries_of(key));
     }
-    OldKey hidden{
-        key,
-        {},
-        "MinIO has it, but does not list its versions. See \"Hidden objects\" in docs/import.md"};
+    OldKey hidden{key,
+                  {},
+                  "MinIO has it, but does not list its versions. See \"Hidden objects\" in "
+                  "docs/guide/migration.md"};
     if (exists && entries.empty()) co_return hidden;
   }
   co_return old_key_of(std::move(key), std::move(entries), minio_);

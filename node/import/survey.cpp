@@ -242,7 +242,7 @@ class Surveyor {
       notes.emplace_back(
           "MinIO does not list an object such as report/page1 while there is a key report, even a "
           "deleted one with versions. Such objects do not come. \"Hidden objects\" in "
-          "docs/import.md says how to find them.");
+          "docs/guide/migration.md says how to find them.");
     if (made_.open_uploads > 0)
       notes.push_back(
           fmt::format("Multipart uploads that are open at the switch do not come. It has {} now.",

@@ -13,7 +13,7 @@
 namespace covey {
 namespace {
 
-// docs/logs.md tells them. Reads, which else write nothing, fill their archive in a day at most.
+// See docs/operate/logs.md. Reads, which else write nothing, fill their archive in a day at most.
 constexpr ArchiveLimits kOfChanges{32 << 20, 30 * 24 * kHourMs, 0};
 constexpr ArchiveLimits kOfReads{32 << 20, 30 * 24 * kHourMs, (32 << 20) / 24};
 

@@ -1,5 +1,5 @@
 // What a node says of itself when it starts, what another one remembers of it, and what follows.
-// Pure; docs/adr/0004-amnesia.md has the argument.
+// Pure; docs/internals/adr/0004-amnesia.md has the argument.
 //
 // A node's metadata counts durable batches ("sequence"); the count never goes back on a disk that
 // forgets nothing. Every message between nodes carries the sender's sequence and the number of its

@@ -161,7 +161,7 @@ std::string StartCheck::waits() const {
                       : why_ +
                             "; of two nodes none can take the place of the other by itself: put "
                             "the disk's newest "
-                            "state back, or see docs/operations.md";
+                            "state back, or see docs/operate/replace-node.md";
     return why_ +
            "; it takes a new id as soon as a majority of the other nodes is there and has spoken";
   }

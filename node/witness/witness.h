@@ -1,5 +1,5 @@
 // Witness: notices a node whose disk forgot what it had acknowledged, this one or another
-// (docs/adr/0004-amnesia.md). It stands between the node's services and the network:
+// (docs/internals/adr/0004-amnesia.md). It stands between the node's services and the network:
 //
 // - Every message carries this node's session and durable sequence. What others say is remembered
 //   (marks.h) before the answer reaches the service that relies on it.

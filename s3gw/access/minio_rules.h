@@ -1,5 +1,5 @@
 // How MinIO decides, for the keys that an import has brought from it. MinIO reads the policies of
-// AWS, but asks other questions: docs/import-minio.md lists the differences. Pure.
+// AWS, but asks other questions: docs/reference/minio.md lists the differences. Pure.
 #pragma once
 
 #include "s3gw/access/authorize.h"

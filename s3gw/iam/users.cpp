@@ -159,7 +159,7 @@ Task<Status> update_access_key(IamCall& call) {
                      "Access keys cannot be made inactive: delete the key instead.");
 }
 
-// What it was used for last stands in the access log alone (docs/logs.md).
+// What it was used for last stands in the access log alone (docs/operate/logs.md).
 Task<Status> get_access_key_last_used(IamCall& call) {
   CO_TRY(const std::string id, call.needed("AccessKeyId", 128));
   const auto key = call.deps.users.find(id);

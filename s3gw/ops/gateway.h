@@ -89,7 +89,7 @@ struct GatewaySettings {
   LinkApi* links = nullptr;    // likewise
   // As Imports::wait_until_open. Null: a bucket that is closed for an import is refused at once.
   std::function<Task<Result<BucketRef>>(BucketRef)> wait_until_open;
-  // The cluster's (docs/adr/0012-levels.md). Null: the highest that this release knows.
+  // The cluster's (docs/internals/adr/0012-levels.md). Null: the highest that this release knows.
   std::function<uint32_t()> level;
   // Is told of every request; outlives the answers under way. Null: nobody is.
   RequestWatcher* watcher = nullptr;

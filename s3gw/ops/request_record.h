@@ -1,6 +1,6 @@
 // What is told of an S3 request once its answer is out: one line of the access log and of
-// `covey trace`. Neither secrets nor signatures nor the query stand in it. docs/logs.md lists the
-// fields.
+// `covey trace`. Neither secrets nor signatures nor the query stand in it. docs/operate/logs.md
+// lists the fields.
 #pragma once
 
 #include <string>

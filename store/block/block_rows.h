@@ -1,5 +1,5 @@
 // The keys of rows about one block (the index, debts, repairs): u8 table | u16 home | version | u32
-// index. Integers are big-endian, so the rows of one home stand together (docs/formats/segment.md).
+// index. Integers are big-endian, so the rows of one home stand together (formats/segment.md).
 #pragma once
 
 #include <optional>

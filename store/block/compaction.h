@@ -3,7 +3,7 @@
 //
 // That the index does not name a record is no proof that it is garbage. So every head in the file
 // is read first, and a good record goes only if its version was given back, if this node has the
-// block elsewhere, or if this node does not need the block (docs/adr/0022-missing-disks.md).
+// block elsewhere, or if this node does not need the block (adr/0022-missing-disks.md).
 //
 // Loop thread only.
 #pragma once

@@ -1,6 +1,6 @@
 // Coverage: which blocks this node needs. Of most versions it needs all. Of a version that was cut
 // down it needs only its column; it is *covered* for a pair when it has that, or both data blocks.
-// Any two covered replicas restore the pair (docs/adr/0020-forms.md).
+// Any two covered replicas restore the pair (docs/internals/adr/0020-erasure-coding.md).
 //
 // Loop thread only.
 #pragma once

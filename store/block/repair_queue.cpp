@@ -145,10 +145,10 @@ Task<Status> RepairQueue::restore(BlockKey key) {
 // A replica can be left with a row of an object that others have given back: the parts of an upload
 // that stays 'completing', say. Who refused the
 // version for good did so on proof that no row will name it again (a displaced head, an ended
-// upload: store/objects/reclaim/reclaim.h; an orphan: docs/adr/0003-orphans.md). Replicas that
-// joined since know nothing of it, so one such answer is enough; but only where all others lack the
-// block, so that nobody could bring it anyway. Should a chosen row lift a refusal yet nothing is
-// lost: the comparison looks for what rows name, in the queue or not.
+// upload: store/objects/reclaim/reclaim.h; an orphan: docs/internals/adr/0003-orphans.md). Replicas
+// that joined since know nothing of it, so one such answer is enough; but only where all others
+// lack the block, so that nobody could bring it anyway. Should a chosen row lift a refusal yet
+// nothing is lost: the comparison looks for what rows name, in the queue or not.
 Task<void> RepairQueue::repair_one(BlockKey key, Semaphore& slots) {
   std::optional<Arrivals::Turn> turn =
       co_await transfer_.arrivals().take_turn(key, runtime_.clock.after(kFetchTimeout));

@@ -1,4 +1,4 @@
-// What a segment file looks like; docs/formats/segment.md is the same in prose.
+// What a segment file looks like; docs/internals/formats/segment.md is the same in prose.
 //
 //   file header, 64 bytes: magic "CVSEG\1\0\0", format u32, zero u32, segment id u64, zeros,
 //   CRC-32C u32 of the 60 bytes before records, each starting at a multiple of 64:

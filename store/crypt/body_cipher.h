@@ -3,7 +3,7 @@
 // chunk's number in it is the nonce: a chunk that was changed, or that stands at another place or
 // in another body, does not open. Source: Hoang, Reyhanitabar, Rogaway, Vizar, "Online
 // Authenticated-Encryption and its Nonce-Reuse Misuse-Resistance" (CRYPTO 2015). Their mark of the
-// last chunk is left out: the length of a body stands in its row (docs/adr/0014-encryption.md).
+// last chunk is left out: the length of a body stands in its row (adr/0014-encryption.md).
 #pragma once
 
 #include <array>

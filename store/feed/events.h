@@ -1,5 +1,5 @@
 // Events: what the gateway and the admin API ask of the feeds of all buckets. Any node answers for
-// the whole cluster. docs/events.md says what users may rely on.
+// the whole cluster. docs/guide/notifications.md says what users may rely on.
 //
 // Errors, beside those named: kUnavailable.
 #pragma once

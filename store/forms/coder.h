@@ -2,8 +2,8 @@
 //
 // A replica first *prepares*: it reads its column, or computes it, and writes a row. It *cuts* the
 // version down when both other replicas say that they have prepared, too. Nobody is told to drop
-// anything: each replica asks for itself. docs/adr/0020-forms.md has the rules, and what is lost
-// without each.
+// anything: each replica asks for itself. docs/internals/adr/0020-erasure-coding.md has the rules,
+// and what is lost without each.
 //
 // Loop thread only. One call at a time, apart from has_column().
 #pragma once

@@ -465,7 +465,7 @@ Task<Result<std::string>> doubt_of_counts(const CheckedImport& import, const Che
   co_return fmt::format(
       "the old store counts {} {} in this bucket, but lists only {}. Its listing hides some, or "
       "its "
-      "count is out of date: see \"Hidden objects\" in docs/import.md",
+      "count is out of date: see \"Hidden objects\" in docs/guide/migration.md",
       counted, by_keys ? "keys" : "versions", listed);
 }
 

@@ -1,5 +1,5 @@
 // Imports: what the gateway and the admin API ask of the import from another store. Any node
-// answers for the whole cluster. docs/import.md says what users may rely on.
+// answers for the whole cluster. docs/guide/migration.md says what users may rely on.
 //
 // Errors, beside those named: kUnavailable; kNotFound (there is no import). Each message says what
 // to do.

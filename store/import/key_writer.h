@@ -1,6 +1,6 @@
 // KeyWriter: carries out the plans for keys. A write that fails may still take effect, long after
 // the old store has lost that version. So the ledger has each write before it is sent, and whoever
-// finds one there overwrites its place first (docs/adr/0019-import.md).
+// finds one there overwrites its place first (docs/internals/adr/0019-migration.md).
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 namespace covey {
 namespace {
 
-// A gentle import works for a quarter of the time (docs/results-import.md).
+// A gentle import works for a quarter of the time (docs/reference/performance.md).
 constexpr int kRestsPerWork = 3;
 constexpr Duration kImportRestMax = std::chrono::seconds(2);
 constexpr Duration kStreamWorksFor = std::chrono::milliseconds(20);

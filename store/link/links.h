@@ -1,5 +1,5 @@
 // Links: what the gateway and the admin API ask of the links of all buckets. Any node answers for
-// the whole cluster. docs/links.md says what users may rely on.
+// the whole cluster. docs/guide/replication.md says what users may rely on.
 //
 // Errors, beside those named: kUnavailable.
 #pragma once

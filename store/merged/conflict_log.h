@@ -1,5 +1,5 @@
 // ConflictLog: what became of concurrent writes of one key of an available bucket, as this node saw
-// it: a bounded list in the metadata store, written with the row. Format: docs/formats/metadata.md.
+// it: a bounded list in the metadata store, written with the row. Format: formats/metadata.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Hints: rows of partitions that this node does not replicate, kept until their replicas have them.
-// Format: docs/formats/registers.md.
+// Format: docs/internals/formats/registers.md.
 #pragma once
 
 #include <string>

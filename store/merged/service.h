@@ -1,6 +1,6 @@
 // MergedRows: the rows of available buckets. It has the interface of registers, but another
 // promise: a node accepts a write even if it reaches only one replica, or none, and delivers the
-// row to the other replicas later (docs/adr/0005-available-buckets.md).
+// row to the other replicas later (docs/internals/adr/0005-available-buckets.md).
 //
 // A replica coordinates a write: the gateway's own node, or the nearest that answers. It reads the
 // rows of a majority (or of all that answer), joins them, makes the result durable here, and sends

@@ -49,7 +49,7 @@ class FoldTarget {
 
   // What the last fold stored; nullopt in a new target.
   virtual Result<std::optional<FoldPosition>> position() = 0;
-  // nullopt: absent, as far as can be checked (docs/adr/0001-absence.md). Errors: kCorrupt, kIo.
+  // nullopt: absent, as far as can be checked (adr/0001-absence.md). Errors: kCorrupt, kIo.
   virtual Result<std::optional<std::string>> get(std::string_view key) = 0;
   virtual std::unique_ptr<FoldCursor> cursor() = 0;
   // Durable once complete. Rows may arrive in several transactions; the position is in the last

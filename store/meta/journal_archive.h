@@ -1,6 +1,6 @@
 // JournalArchive: copies of closed journal files, for rebuilds. A file is copied before it is used
 // again; renaming it instead would make every generation write to freshly allocated space, and each
-// of its syncs two flushes (docs/adr/0006-rebuild.md).
+// of its syncs two flushes (docs/internals/adr/0006-rebuild.md).
 //
 // Loop thread only.
 #pragma once

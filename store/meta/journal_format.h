@@ -1,4 +1,4 @@
-// The journal's bytes on disk (docs/formats/journal.md). Pure functions.
+// The journal's bytes on disk (docs/internals/formats/journal.md). Pure functions.
 #pragma once
 
 #include <cstddef>

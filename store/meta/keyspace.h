@@ -1,5 +1,5 @@
 // The first byte of every key in the metadata store says which table it belongs to. Numbers are
-// fixed for ever; docs/formats/metadata.md describes each.
+// fixed for ever; docs/internals/formats/metadata.md describes each.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ enum class TableId : uint8_t {
   kAvailableUploads = 0x16,
   kAvailableParts = 0x17,
   kVersions = 0x18,  // past versions: bucket id, shard u16 BE, object key, order -> HeadRow
-  // The feed (docs/adr/0017-feed.md).
+  // The feed (docs/internals/adr/0017-notifications.md).
   kFeeds = 0x19,    // bucket id -> FeedRow
   kChanges = 0x1a,  // companions of heads: head key, order, version id, aspect -> ChangeRow
   kWaiting = 0x1b,  // bucket id, subscriber, 0x00, the rest of a change row's key -> WaitingRow
   kGraves = 0x1c,   // companions of heads: removed versions of linked buckets, keyed as kVersions
-  // The import (docs/adr/0019-import.md).
+  // The import (docs/internals/adr/0019-migration.md).
   kAliases = 0x1d,  // companions of heads: head key, hash of an old id -> VersionMessage
   kImports = 0x1e,  // id of an import -> ImportState
   // Beside registers.

@@ -2,8 +2,8 @@
 // a damaged one may hide rows from it, or end the process.
 //
 // A file that passes is read by LMDB as it was written. Checked are each row's checksum, the order
-// of the keys, that each page is used once, and the number of rows (docs/formats/metadata.md,
-// Checking).
+// of the keys, that each page is used once, and the number of rows
+// (docs/internals/formats/metadata.md, Checking).
 //
 // Blocks.
 #pragma once

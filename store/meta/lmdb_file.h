@@ -1,5 +1,5 @@
 // LmdbFile: the pages of one state of an LMDB file, read without LMDB. Each page is checked as far
-// as it can be by itself (docs/formats/metadata.md, Checking).
+// as it can be by itself (docs/internals/formats/metadata.md, Checking).
 //
 // Blocks. For files of 64-bit machines, as LMDB's own.
 #pragma once

@@ -1,5 +1,5 @@
 // LmdbPaths: checks the pages that lead to a key, before LMDB reads them. So a large file is used
-// at once, while LmdbCheck goes through all of it (docs/adr/0001-absence.md).
+// at once, while LmdbCheck goes through all of it (docs/internals/adr/0001-absence.md).
 //
 // It reads the state in which the file was opened, which a reader has to keep. Every page of a
 // later state is one of that state, or was written by this process.

@@ -232,7 +232,7 @@ RowSpace Lmdb::space() {
 namespace {
 
 // A look-up that found nothing is believed only if the rows on both sides are intact and enclose
-// the key (docs/adr/0001-absence.md). REQUIRES: `next` is the answer of MDB_SET_RANGE for `key`.
+// the key (adr/0001-absence.md). REQUIRES: `next` is the answer of MDB_SET_RANGE for `key`.
 Status check_absence(MDB_cursor* cursor, RowKind kind, std::string_view key, int rc, MDB_val next,
                      MDB_val next_data) {
   constexpr size_t kCheckedBytesMax = 1024;  // a larger value is on pages of its own: maybe a read

@@ -1,6 +1,6 @@
 // Lmdb: the FoldTarget on disk. LMDB runs fully synced; reads are on the loop thread in short
 // transactions, writes on one thread of their own. Databases, key encoding and row format:
-// docs/formats/metadata.md.
+// docs/internals/formats/metadata.md.
 #pragma once
 
 #include <lmdb.h>

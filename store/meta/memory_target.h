@@ -19,7 +19,7 @@ struct MemoryRows {
   std::map<std::string, std::string, std::less<>> rows;
   std::optional<FoldPosition> position;
   // Rows whose checksum does not match any more, until they are written again. As in LMDB they also
-  // make the absence of their neighbours doubtful (docs/adr/0001-absence.md).
+  // make the absence of their neighbours doubtful (docs/internals/adr/0001-absence.md).
   std::set<std::string, std::less<>> damaged;
   bool full = false;  // folds fail with kNoSpace
   bool roomy = true, room_for_repair = true;

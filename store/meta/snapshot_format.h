@@ -1,4 +1,4 @@
-// The bytes of a snapshot file (docs/formats/snapshot.md). Pure functions.
+// The bytes of a snapshot file (docs/internals/formats/snapshot.md). Pure functions.
 //
 //   header, then pieces, each a head and a payload of whole rows in key order, then an end piece
 //   that says how many there were: a file that was cut is found out.

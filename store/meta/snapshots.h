@@ -20,7 +20,7 @@
 
 namespace covey {
 
-// Where things stand below DATA_DIR/metadata (docs/formats/snapshot.md).
+// Where things stand below DATA_DIR/metadata (docs/internals/formats/snapshot.md).
 struct MetaFolders {
   explicit MetaFolders(const std::string& data_dir) : top(data_dir + "/metadata") {}
   std::string top;

@@ -1,4 +1,4 @@
-// Acceptor: a replica's side of docs/protocol.md. Pure over the metadata store: a request
+// Acceptor: a replica's side of docs/internals/protocol.md. Pure over the metadata store: a request
 // in, an answer and what must be written out. Nothing is answered before what the answer reports is
 // durable.
 #pragma once
@@ -81,7 +81,7 @@ class Acceptor {
   Result<bool> lacks(const CommitNotice& row);
 
   // Joins a row that is known to be committed, whatever is promised here, but never at or below the
-  // floor (docs/protocol.md, "Merging"). Adds to `batch`. With an equal rank only the attachments
+  // floor (protocol.md, "Merging"). Adds to `batch`. With an equal rank only the attachments
   // and the flag are taken over. Rows of tables that join are joined. REQUIRES: entry.committed.
   // Errors: kCorrupt.
   Result<Merged> merge(const RegisterKey& key, const Entry& entry,
@@ -90,7 +90,7 @@ class Acceptor {
   Status merge_fence(PartitionId partition, const BucketId& bucket, uint64_t generation,
                      WriteBatch& batch);
   // Drops tombstones that are still of these ranks and committed, and raises the floor to the
-  // highest dropped (docs/protocol.md; the proof is the caller's). Returns how many.
+  // highest dropped (docs/internals/protocol.md; the proof is the caller's). Returns how many.
   Result<size_t> collect(PartitionId partition, const std::vector<CommitNotice>& tombstones,
                          WriteBatch& batch);
 

@@ -1,4 +1,4 @@
-// Entry: a register's row as a replica keeps it, with its rank. Format: docs/formats/registers.md.
+// Entry: a register's row as a replica keeps it, with its rank. Format: formats/registers.md.
 #pragma once
 
 #include <string>

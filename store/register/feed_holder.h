@@ -1,4 +1,4 @@
-// FeedHolder: the door to the feeds of the partitions that this node holds (docs/protocol.md, "The
+// FeedHolder: the door to the feeds of the partitions that this node holds (protocol.md, "The
 // feed"). It reads their changes in the order of their positions. store/feed tells them.
 #pragma once
 

@@ -1,4 +1,4 @@
-// What replicas and holders know of a feed row (docs/adr/0017-feed.md): whether the bucket has
+// What replicas and holders know of a feed row (adr/0017-notifications.md): whether the bucket has
 // subscribers, and up to which rank their changes are told. store/feed knows the rest.
 #pragma once
 

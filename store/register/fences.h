@@ -1,4 +1,4 @@
-// Fences: every replica of a partition hears that a bucket has changed (docs/protocol.md,
+// Fences: every replica of a partition hears that a bucket has changed (docs/internals/protocol.md,
 // "Fences").
 #pragma once
 

@@ -1,5 +1,5 @@
-// Holder: the node that holds a partition writes its keys (docs/protocol.md). It takes the
-// partition over where it has to, learns what stands, decides, and has the row chosen.
+// Holder: the node that holds a partition writes its keys (docs/internals/protocol.md). It takes
+// the partition over where it has to, learns what stands, decides, and has the row chosen.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Ballots and ranks (docs/protocol.md): who may write a partition, and the order of a key's rows.
+// Ballots and ranks (protocol.md): who may write a partition, and the order of a key's rows.
 #pragma once
 
 #include <compare>

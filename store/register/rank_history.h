@@ -1,6 +1,6 @@
 // RankHistory: which rows this replica certainly never took. A holder that hears this from every
-// other replica knows that a write in doubt was not written (docs/protocol.md, "When the outcome is
-// not known").
+// other replica knows that a write in doubt was not written (docs/internals/protocol.md, "When the
+// outcome is not known").
 //
 // Loop thread only.
 #pragma once

@@ -1,6 +1,6 @@
 // Registers: linearizable rows, one per key, replicated over the key's partition by CASPaxos-style
-// ballots with the promise lifted to the partition. The protocol is docs/protocol.md;
-// docs/architecture.md shows where it is used.
+// ballots with the promise lifted to the partition. The protocol is docs/internals/protocol.md;
+// docs/internals/architecture.md shows where it is used.
 //
 // A gateway calls mutate/read/range on any node; requests for a key are routed to the first live
 // replica of its partition. If necessary that replica takes the partition over with a higher

@@ -1,6 +1,6 @@
 // named_versions: which versions any row of this replica names, of whatever kind and state: heads,
 // parts and uploads, displaced rows that wait to be given back, and the claims of copies. What is
-// not among them nobody can read through this replica (docs/adr/0009-needed-data.md).
+// not among them nobody can read through this replica (docs/internals/adr/0009-needed-data.md).
 #pragma once
 
 #include <set>

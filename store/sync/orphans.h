@@ -1,5 +1,5 @@
 // Orphans: what failed PUTs, crashed uploads and missed rows left behind: blocks, and attachments
-// of objects. docs/adr/0003-orphans.md argues why this loses nothing.
+// of objects. docs/internals/adr/0003-orphans.md argues why this loses nothing.
 //
 // A version whose data is old and that no row here names is judged by all replicas of its home
 // partition. Each first refuses it durably, unless a row of its own names it. The refusal comes

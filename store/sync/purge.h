@@ -1,5 +1,5 @@
 // Forgetting a partition that this node is no replica of any more. A replica that
-// leaves purges its rows before it may ever return (docs/protocol.md).
+// leaves purges its rows before it may ever return (docs/internals/protocol.md).
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // RowSync: replicas of a partition bring each other's metadata rows up to date (anti-entropy;
-// docs/protocol.md, "Merging" and "Changing the layout"). What it does is in its parts.
+// docs/internals/protocol.md, "Merging" and "Changing the layout"). What it does is in its parts.
 //
 // Loop thread only.
 #pragma once
@@ -50,11 +50,11 @@ class RowSync {
     return tombstones_.collect(partition, deadline);
   }
   // While joint: brings the partition into the state in which the new layout may begin
-  // (docs/protocol.md). A quorum of the old set has adopted joint. For every key, the highest row
-  // on that quorum is committed and held by a quorum of the new set, or was written again under
-  // joint. Any replica may run this; best is the partition's holder, after the new replicas have
-  // caught up. Once reported for an epoch, the result stays true. Errors: as catch_up; kUnavailable
-  // (a quorum is missing).
+  // (docs/internals/protocol.md). A quorum of the old set has adopted joint. For every key, the
+  // highest row on that quorum is committed and held by a quorum of the new set, or was written
+  // again under joint. Any replica may run this; best is the partition's holder, after the new
+  // replicas have caught up. Once reported for an epoch, the result stays true. Errors: as
+  // catch_up; kUnavailable (a quorum is missing).
   Task<Result<SettleReport>> settle(PartitionId partition, TimePoint deadline) {
     return settler_.settle(partition, deadline);
   }

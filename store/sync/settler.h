@@ -1,5 +1,5 @@
 // Settler: brings a partition into the state in which the next layout may begin, while the layout
-// is joint (docs/protocol.md, "Changing the layout").
+// is joint (docs/internals/protocol.md, "Changing the layout").
 //
 // Ranges on which a quorum of both sets agrees, and whose rows are all known to be committed, need
 // nothing more. Of the others every replica lists its rows; a key whose highest row is not

@@ -1,5 +1,5 @@
-// TombstoneCollector: drops tombstones on proof alone (docs/protocol.md): every replica of all live
-// layouts has the tombstone or something later, or has dropped it. No clock, no age.
+// TombstoneCollector: drops tombstones on proof alone (docs/internals/protocol.md): every replica
+// of all live layouts has the tombstone or something later, or has dropped it. No clock, no age.
 //
 // Loop thread only.
 #pragma once

@@ -10,7 +10,7 @@
 namespace covey {
 namespace {
 
-// A block reference outlives its copy, in rare cases for good (docs/adr/0009-needed-data.md). So it
+// A block reference outlives its copy, in rare cases for good (adr/0009-needed-data.md). So it
 // counts for a lost block only until losses.h has had the time to name the objects that need it.
 constexpr Duration kLossNamedWithin = std::chrono::minutes(1);
 

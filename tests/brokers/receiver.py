@@ -13,7 +13,7 @@ BASIC = "Basic " + base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
 
 
 def signed_by(key, headers, body):
-    """As docs/event-targets.md tells receivers to check."""
+    """As docs/reference/notification-targets.md tells receivers to check."""
     signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
     mac = hmac.digest(base64.b64decode(key.removeprefix("whsec_")), signed, "sha256")
     return hmac.compare_digest(headers["webhook-signature"], "v1," + base64.b64encode(mac).decode())

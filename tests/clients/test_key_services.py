@@ -1,4 +1,4 @@
-"""Vault and KES, which open external encryption keys: set up as docs/security.md says, with no right too many."""
+"""Vault and KES, which open external encryption keys: set up as docs/guide/encryption.md says, with no right too many."""
 import contextlib
 import os
 import subprocess

@@ -1,4 +1,4 @@
-"""What somebody reads who has the disks of a cluster: docs/security.md says it, and here every byte of them is looked at."""
+"""What somebody reads who has the disks of a cluster: docs/operate/security.md says it, and here every byte of them is looked at."""
 import os
 import shutil
 import subprocess

@@ -15,7 +15,7 @@ from test_hostile import signed_for
 
 pytestmark = pytest.mark.long
 ROUNDS = 3 * LONG
-DRAINS_FOR_S = 10  # docs/operations.md
+DRAINS_FOR_S = 10  # docs/operate/install.md
 
 
 def refuses(node):

@@ -18,7 +18,7 @@ from local import TREE, wait_until
 from process import OwnNode, set_lines
 
 # The manual's table, so that it cannot differ from the program.
-ACTIONS = {name: action for action, names in re.findall(r"^\| `(covey:\w+)` \|([^|]*)\|", pathlib.Path(TREE, "docs/console.md").read_text(), re.M)
+ACTIONS = {name: action for action, names in re.findall(r"^\| `(covey:\w+)` \|([^|]*)\|", pathlib.Path(TREE, "docs/guide/console.md").read_text(), re.M)
            for name in re.findall(r"`([a-z-]+)`", names)}
 
 

@@ -14,7 +14,7 @@ executable('crash_states_seeded', 'states_main.cpp', cpp_args: '-DCOVEY_SEEDED_B
 # Each file operation fails in turn.
 crash_faults = executable('crash_faults', 'faults_main.cpp', include_directories: root_inc, link_whole: crash_lib,
   dependencies: crash_deps)
-# Damage to a stopped store's files. What it lets through is counted (docs/adr/0001-absence.md); bytes that are served
+# Damage to a stopped store's files. What it lets through is counted (docs/internals/adr/0001-absence.md); bytes that are served
 # wrong fail it.
 crash_damage = executable('crash_damage', 'damage_main.cpp', include_directories: root_inc, link_whole: crash_lib,
   dependencies: crash_deps)

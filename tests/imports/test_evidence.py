@@ -117,8 +117,8 @@ def fill_hidden(minio):
 def test_the_survey_names_hidden_objects_and_the_manual_finds_them(single, minio):
     plain, versioned = fill_hidden(minio)
     for kind in ("minio", "s3"):
-        assert '"Hidden objects" in docs/import.md' in single.begin(minio, "--dry-run", kind=kind)
-    with open(os.path.join(TREE, "docs", "import.md")) as f:
+        assert '"Hidden objects" in docs/guide/migration.md' in single.begin(minio, "--dry-run", kind=kind)
+    with open(os.path.join(TREE, "docs", "guide", "migration.md")) as f:
         command = re.search(r"^    (find .*xl\.meta.*\n(?:      .*\n)*)", f.read(), re.MULTILINE)[1]
     found = subprocess.run(command, shell=True, cwd=os.path.join(minio.dir, "data"), text=True, capture_output=True, check=True)
     assert sorted(found.stdout.splitlines()) == sorted([f"{plain}/report/page1", f"{versioned}/x/y"])

@@ -1,4 +1,4 @@
-"""Users, policies and bucket settings go from a home cluster to the other side of a link (docs/link-users.md)."""
+"""Users, policies and bucket settings go from a home cluster to the other side of a link (docs/guide/replicate-users.md)."""
 import base64
 import http.client
 import http.server

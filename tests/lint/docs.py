@@ -81,7 +81,7 @@ def names(text, known):
 
 
 def symbols(path, text, known):
-    if path == "docs/where.md":
+    if path == "docs/internals/where.md":
         for row in re.finditer(r"^\|(?!---|.*\| look at \||.*\| start at \|).*$", text, re.MULTILINE):
             if not NAMED.search(row.group()):
                 yield row.start(), "this row does not say where: `FILE`: `NAME`"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/s3.md says of every operation of S3's API whether it is there, as the gateway's tables have it.
+"""docs/reference/s3.md says of every operation of S3's API whether it is there, as the gateway's tables have it.
 
   tests/lint/s3_operations.py           names what the page lacks or has wrong
 """
@@ -8,7 +8,7 @@ import re
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PAGE = "docs/s3.md"
+PAGE = "docs/reference/s3.md"
 BY_A_HEADER = {"CopyObject": True}  # a PutObject with x-amz-copy-source
 
 

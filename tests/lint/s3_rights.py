@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The tables in docs/rights.md say what the gateway's table of rights says, and that has every operation.
+"""The tables in docs/reference/permissions.md say what the gateway's table of rights says, and that has every operation.
 
   tests/lint/s3_rights.py            names what is wrong
   tests/lint/s3_rights.py --write    writes the tables
@@ -10,7 +10,7 @@ import sys
 
 from s3_operations import ROOT, routes, settings
 
-PAGE = "docs/rights.md"
+PAGE = "docs/reference/permissions.md"
 SOURCE = "s3gw/access/rights.cpp"
 BEGIN = "## Operations\n"
 # How the page tells what asks for a right; {} is the header or element.

@@ -33,7 +33,7 @@ def test_each_alert_has_an_example():
 
 
 def test_each_kind_of_problem_has_one_alert():
-    page = read(os.path.join(TREE, "docs", "problems.md"))
+    page = read(os.path.join(TREE, "docs", "reference", "problems.md"))
     rows = re.findall(r"^\| (`[a-z-]+`(?:, `[a-z-]+`)*) \| (\w+)(.*?)\|", page, re.MULTILINE)
     known = {kind: severity for names, severity, _ in rows for kind in re.findall(r"[a-z-]+", names)}
     assert len(known) > 20
@@ -41,7 +41,7 @@ def test_each_kind_of_problem_has_one_alert():
     others = kinds(text.pop("CoveyProblem"))  # has all that no other alert has
     named = [kind for alert in text.values() for kind in kinds(alert)]
     assert len(named) == len(set(named)), "two alerts tell the same"
-    assert set(named) <= set(known), "docs/problems.md does not know these"
+    assert set(named) <= set(known), "docs/reference/problems.md does not know these"
     notes = {"copies-owed", "blocks-to-repair", "rows-wait"}  # no problem unless they last
     assert others == set(named) - notes
     for alert in text.values():

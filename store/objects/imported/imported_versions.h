@@ -1,5 +1,5 @@
 // ImportedVersions: the versions of a bucket as an import reads and writes them
-// (docs/adr/0019-import.md). Errors, beside those named: those of ObjectStore.
+// (docs/internals/adr/0019-migration.md). Errors, beside those named: those of ObjectStore.
 #pragma once
 
 #include <cstdint>

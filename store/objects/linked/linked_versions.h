@@ -1,4 +1,4 @@
-// LinkedVersions: the versions of a bucket as links read and write them (docs/adr/0018-links.md).
+// LinkedVersions: the versions of a bucket as links read and write them (adr/0018-replication.md).
 // Errors, beside those named: those of ObjectStore.
 #pragma once
 

@@ -219,7 +219,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
                                                        rows::PartRow part) {
   bool joined = is_available(static_cast<TableId>(garbage.table()));
   // Sites that are cut off may complete what another one aborted: parts wait for the upload's end
-  // and are kept until then (docs/adr/0005-available-buckets.md).
+  // and are kept until then (docs/internals/adr/0005-available-buckets.md).
   RegisterKey key{static_cast<TableId>(garbage.table()), garbage.partition(), garbage.key()};
   Registers& rows = rows_of(key.table);
   CO_TRY(Registers::LocalState now, rows.local(key));
@@ -242,7 +242,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
          co_await rows.read(upload_key, false, Fence{}, runtime_.clock.after(kStep)));
   rows::UploadRow upload;
   // An upload that is no more cannot say whether its object uses the part, and rows here may be
-  // old: if none anywhere names the blocks they are orphans (docs/adr/0003-orphans.md).
+  // old: if none anywhere names the blocks they are orphans (docs/internals/adr/0003-orphans.md).
   if (!read.row) co_return joined ? Verdict::kWait : Verdict::kForget;
   if (!upload.ParseFromString(*read.row))
     co_return fail(ErrorCode::kCorrupt, "an upload row does not decode");

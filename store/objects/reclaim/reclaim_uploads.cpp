@@ -221,7 +221,7 @@ Task<Status> Reclaimer::sweep_parts() {
     CO_TRY(ReadResult read, co_await registers_.read(std::move(upload), false, Fence{},
                                                      runtime_.clock.after(kStep)));
     if (read.row) continue;
-    // Their blocks go as orphans, unless the object has them (docs/adr/0003-orphans.md).
+    // Their blocks go as orphans, unless the object has them (docs/internals/adr/0003-orphans.md).
     std::string prefix = register_store_prefix(TableId::kParts, first.partition) +
                          first.key.substr(0, UploadId::kSize);
     WriteBatch batch;

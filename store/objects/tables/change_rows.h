@@ -1,6 +1,6 @@
-// Change rows: what a write of a head leaves for the bucket's subscribers (docs/adr/0017-feed.md).
-// Each thing has one row for each name of a change, which the next change of that name replaces: a
-// rule may want one name and not the other. Pure.
+// Change rows: what a write of a head leaves for the bucket's subscribers
+// (docs/internals/adr/0017-notifications.md). Each thing has one row for each name of a change,
+// which the next change of that name replaces: a rule may want one name and not the other. Pure.
 #pragma once
 
 #include <cstdint>

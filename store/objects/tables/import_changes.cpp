@@ -1,5 +1,5 @@
 // What an import does to a key. It is the only writer of a closed bucket, so its writes say what
-// stands at an order, whatever stood there before (docs/adr/0019-import.md).
+// stands at an order, whatever stood there before (docs/internals/adr/0019-migration.md).
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/version_write.h"
 #include "store/objects/versions/version_name.h"

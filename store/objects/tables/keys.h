@@ -1,4 +1,4 @@
-// Register keys and attachment suffixes of objects; docs/formats/metadata.md lists them.
+// Register keys and attachment suffixes of objects; docs/internals/formats/metadata.md lists them.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // What a link does to a key: a version of another cluster arrives, is merged or is buried. Each
 // write only adds to what the key knows, so requests may come twice, late and in any order
-// (docs/adr/0018-links.md).
+// (docs/internals/adr/0018-replication.md).
 //
 // Refusals that say "nothing to do": kAlreadyExists (the key knows it all), kNoSuchVersion (the
 // version is not here, or was removed).

@@ -1,5 +1,5 @@
 // What a row needs of what is stored beside the rows: blocks, and attachments (small bodies, and
-// the manifests of long ones). docs/adr/0009-needed-data.md says what may go when no row needs it.
+// the manifests of long ones). adr/0009-needed-data.md says what may go when no row needs it.
 //
 // This is the only place that knows it. A table whose rows name data is added here.
 #pragma once

@@ -109,8 +109,8 @@ class HeadTable : public RegisterTable {
   const GarbageClock& garbage_;
 };
 
-// Past versions of objects: companions of the heads (docs/adr/0013-versions.md). Their rows are
-// former heads.
+// Past versions of objects: companions of the heads (docs/internals/adr/0013-versions.md). Their
+// rows are former heads.
 class VersionTable final : public RegisterTable {
  public:
   VersionTable(const GarbageClock& garbage, const HeadTable& heads)

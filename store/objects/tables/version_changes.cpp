@@ -1,5 +1,5 @@
 // What a change does to a key that has versions: to its head, and to its past versions, in one
-// write. docs/adr/0013-versions.md has the rules and what happens without each.
+// write. docs/internals/adr/0013-versions.md has the rules and what happens without each.
 #include "base/core/seeded_bug.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/version_write.h"

@@ -1,5 +1,5 @@
 // Object lock: what needs clocks. No single clock may free an object, nor say how long a new one is
-// kept (docs/adr/0013-versions.md).
+// kept (docs/internals/adr/0013-versions.md).
 #include "store/objects/versions/locks.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What two clusters make of one version that both have changed (docs/adr/0018-links.md). No clock
+// What two clusters make of one version that both have changed (adr/0018-replication.md). No clock
 // has a say, and the order of merges does not matter. Pure.
 #pragma once
 

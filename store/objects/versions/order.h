@@ -1,5 +1,5 @@
 // The order of a version: its place among the versions of its key. It is part of the version's id,
-// so it never changes (docs/adr/0013-versions.md). Pure.
+// so it never changes (docs/internals/adr/0013-versions.md). Pure.
 //
 //   64 bits = 1 bit: made by a Covey cluster | 43 bits: count | 20 bits: mark of its bucket
 //

@@ -1,6 +1,6 @@
 // Which rules of links a version matches by its tags and its date. A link reads a version when it
 // sends it, and the tags may have changed by then. So each change of the tags notes in the version
-// which rules it has matched (docs/adr/0018-links.md). Pure.
+// which rules it has matched (docs/internals/adr/0018-replication.md). Pure.
 #pragma once
 
 #include <string>

@@ -145,7 +145,7 @@ void AtRest::reclaim(size_t copies) {
 }
 
 // A block that no row names is an orphan. None is judged while a row of its partition lacks its
-// manifest, as that of an upload may until it expires (docs/adr/0009-needed-data.md).
+// manifest, as that of an upload may until it expires (docs/internals/adr/0009-needed-data.md).
 static bool waits_for_a_manifest(const std::vector<SimNode*>& up, const BlockKey& block) {
   bool unclear = false;
   for (SimNode* node : up) {

@@ -119,7 +119,7 @@ void Client::check_promptness(const At& at, const KeyOp& op) {
   if (!op.cut_off) since = world_.net.worsened().ns;
   if (since < op.called_ns) return;  // by another layout: nobody knows when
   ++world_.counts.cut_off;
-  // Making the key waits for every node, and may succeed after the cut (docs/unavailable.md).
+  // Making the key waits for every node, and may succeed after the cut (unavailable.md).
   const Duration allowed =
       op.first_key && !op.cut_off ? kCutOffAnswer + kStepTimeout : kCutOffAnswer;
   if (op.returned_ns - since > allowed.count())

@@ -237,8 +237,8 @@ Task<bool> ImportLoad::finish() {
       world_.complain("import: it has finished, though the old store hides an object");
     if (!done || *done) co_return done.has_value();
     const bool differs = refusal_.starts_with("the old store may have data");
-    // Two kinds of deletes look like losses (docs/import.md): those that a link without its changes
-    // never sends, and those whose graves have gone.
+    // Two kinds of deletes look like losses (docs/guide/migration.md): those that a link without
+    // its changes never sends, and those whose graves have gone.
     force = differs && knobs_.way_back &&
             (world_.knobs.small_backlog || world_.knobs.links.short_graves);
     if (differs) line_.delete_hidden();

@@ -103,7 +103,7 @@ bool LinkLog::may_be_removed(const Story& story, size_t site) const {
 }
 
 // A request from before the bucket had versions, and without an answer, may take effect late. It
-// then replaces the object without keeping it (docs/adr/0013-versions.md).
+// then replaces the object without keeping it (docs/internals/adr/0013-versions.md).
 bool LinkLog::may_be_overwritten(const LinkDeed& write) const {
   return std::any_of(deeds_.begin(), deeds_.end(), [&](const LinkDeed& deed) {
     return deed.before_versions && !deed.acknowledged && deed.key == write.key &&

@@ -1,5 +1,5 @@
 // MajorityLoss: at the end of some runs most members are lost at once and for good. What is left
-// can be read without a quorum, and goes on as another cluster (docs/adr/0010-recovery.md).
+// can be read without a quorum, and goes on as another cluster (adr/0010-recovery.md).
 #pragma once
 
 #include <vector>

@@ -1,6 +1,6 @@
 // TwoDead: at the end of some runs two of five nodes or more die while clients are at work. Names
 // and settings of buckets are known all the same, and every key whose own partition has a quorum is
-// served (docs/adr/0016-bucket-copies.md).
+// served (docs/internals/adr/0016-bucket-copies.md).
 #pragma once
 
 #include <vector>

@@ -59,7 +59,7 @@ class RegisterCluster {
                          Duration after);
   bool adopted(const LayoutState& layout) const;
   // While joint: every key is written again where a quorum of both sets does not hold it
-  // (docs/protocol.md, "Changing the layout").
+  // (docs/internals/protocol.md, "Changing the layout").
   Task<void> settle_all(SimRng& rng);
   Task<bool> settle(PartitionId p, int index, SimRng& rng);
 

@@ -1,4 +1,4 @@
-// Layout changes during a run: old -> joint -> new, as docs/protocol.md has them.
+// Layout changes during a run: old -> joint -> new, as docs/internals/protocol.md has them.
 #include <algorithm>
 
 #include "tests/sim/register/cluster.h"

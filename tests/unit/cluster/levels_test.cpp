@@ -1,4 +1,4 @@
-// Releases side by side (docs/adr/0012-levels.md).
+// Releases side by side (docs/internals/adr/0012-levels.md).
 #include "tests/unit/test.h"
 
 #include "gossip/ring/topology.h"

@@ -1,5 +1,5 @@
-// The rules of the feed (docs/protocol.md), message by message. Each scenario returns what a
-// subscriber hears, and has the seeded bug that leaves its rule out.
+// The rules of the feed (docs/internals/protocol.md), message by message. Each scenario returns
+// what a subscriber hears, and has the seeded bug that leaves its rule out.
 #include <algorithm>
 
 #include "base/core/seeded_bug.h"

@@ -1,4 +1,4 @@
-// The rules of docs/adr/0020-forms.md, each with the story that loses data without it.
+// The rules of adr/0020-erasure-coding.md, each with the story that loses data without it.
 #include "store/forms/coder.h"
 
 #include "store/meta/refused.h"

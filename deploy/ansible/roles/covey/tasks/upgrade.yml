@@ -27,7 +27,7 @@
         - name: Install the new release
           ansible.builtin.include_tasks: install.yml
 
-        # Ten minutes after the last box got it, an older release may not be able to take its place again (docs/adr/0012-levels.md).
+        # Ten minutes after the last box got it, an older release may not be able to take its place again (docs/internals/adr/0012-levels.md).
         - name: Wait until the cluster is healthy
           ansible.builtin.include_tasks: healthy.yml
           vars:

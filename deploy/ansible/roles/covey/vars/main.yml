@@ -18,7 +18,7 @@ covey_way_back: >-
 # covey_patience, or less where a step has to end earlier.
 covey_wait: "{{ covey_patience }}"
 
-# As the node chooses it (docs/console.md). Where `admin_listen` has 3903, that port stays closed.
+# As the node chooses it (docs/guide/console.md). Where `admin_listen` has 3903, that port stays closed.
 covey_console_port: >-
   {{ covey_settings.console_listen
      | default(':3904' if covey_settings.admin_listen | default('') is search(':3903$') else ':3903') | split(':') | last }}

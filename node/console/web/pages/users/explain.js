@@ -36,7 +36,7 @@ function reasonOf({ reason }, name) {
   return sentence(reason);
 }
 
-// The four questions of docs/policies.md, until one decides.
+// The four questions of docs/guide/policies.md, until one decides.
 function steps({ allowed, policy, reason }, name) {
   const questions = [t("Does a policy deny it?"), t("Does a policy of {name} allow it?", { name }), t("May {name} do it as the bucket's owner?", { name }), t("Does the bucket let {name} do it?", { name })];
   const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the sender owns"), true].findIndex(Boolean);
