@@ -45,7 +45,10 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint 
     for (const auto& [node, reply] : replies.answers()) {
       if (reply.answer == Answer::kStale) co_return bucket_changed();
       const bool lasts = reply.code == ErrorCode::kNoSpace || reply.code == ErrorCode::kTooLarge;
-      if (reply.answer == Answer::kError && lasts) error = Error{reply.code, reply.message, {}};
+      const bool busy =
+          reply.code == ErrorCode::kOverloaded && error.code == ErrorCode::kUnavailable;
+      if (reply.answer == Answer::kError && (lasts || busy))
+        error = Error{reply.code, reply.message, {}};
     }
     if (at->sets.quorum(replies.who(said_yes))) co_return Status();
     bool arrived = co_await more(replies, deadline);

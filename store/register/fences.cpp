@@ -7,6 +7,7 @@ namespace covey {
 namespace {
 
 constexpr Duration kTellWithin = std::chrono::seconds(4);
+constexpr Duration kBusyPause = std::chrono::milliseconds(20);
 constexpr Duration kPauseMin = std::chrono::seconds(1);
 constexpr Duration kPauseMax = std::chrono::seconds(30);
 // Who was away for longer compares all its rows, and fences with them, when it is back.
@@ -15,14 +16,22 @@ constexpr Duration kTellFor = std::chrono::hours(1);
 }  // namespace
 
 Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadline) {
-  CO_TRY(ReplicasRef at, calls_.replicas(partition));
   Request request;
   request.verb = Verb::kFence;
   request.key.partition = partition;
-  request.epoch = at->epoch;
   request.fence = fence;
+  ReplicasRef at;
   Replies replies;
-  Status raised = co_await calls_.on_quorum(at, request, deadline, replies);
+  Status raised;
+  while (true) {
+    CO_TRY(at, calls_.replicas(partition));
+    request.epoch = at->epoch;
+    replies = Replies();
+    raised = co_await calls_.on_quorum(at, request, deadline, replies);
+    // The bucket's row is written already, so a disk that is behind is waited for.
+    if (!raised.is(ErrorCode::kOverloaded) || !calls_.in_time(deadline - 2 * kBusyPause)) break;
+    co_await calls_.pause(kBusyPause);
+  }
   // The bucket has changed, whether or not a quorum was heard in time.
   if (owed_ < kFencesOwedMax && replies.who(said_yes).size() < replies.asked()) {
     ++owed_;

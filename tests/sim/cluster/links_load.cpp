@@ -25,7 +25,6 @@ constexpr Duration kYearsOff = 365 * 24h;
 constexpr int kMoreLooksMax = 2;
 constexpr size_t kSiteClients = 3;
 constexpr Duration kWalkedWithin = 20s;
-constexpr int kSetTriesMax = 5;
 
 std::string site_name(size_t site) { return "site-" + std::to_string(site); }
 std::string link_name(size_t to) { return "to-" + std::to_string(to); }
@@ -49,15 +48,9 @@ Task<Result<BucketRef>> set_after_seeding(LinkClients::At at, BucketRef site,
                                           std::map<std::string, std::string> settings) {
   settings[kLinkedSetting] = "1";
   for (auto one = settings.rbegin(); one != settings.rend(); ++one) {  // versions before locks
-    Result<BucketRef> set = fail(ErrorCode::kUnavailable);
-    // The seeding may have filled a small journal.
-    for (int tries = 0; set.is(ErrorCode::kUnavailable) && tries < kSetTriesMax; ++tries) {
-      if (tries > 0) co_await at->clock().sleep(1s);
-      std::optional<std::string> value = one->second;
-      set = co_await at->objects().buckets().set(site->name, one->first, std::move(value),
-                                                 at->clock().after(kLinksDeadline));
-    }
-    CO_TRY(site, std::move(set));
+    std::optional<std::string> value = one->second;
+    CO_TRY(site, co_await at->objects().buckets().set(site->name, one->first, std::move(value),
+                                                      at->clock().after(kLinksDeadline)));
   }
   co_return site;
 }

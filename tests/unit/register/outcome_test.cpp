@@ -229,6 +229,27 @@ TEST_CASE("a holder that missed a fence before its first write to the bucket tak
   EXPECT(three.read(Three::kA) == before);
 }
 
+TEST_CASE("fences wait for a journal that is behind") {
+  Three three;
+  three.dies(Three::kC);
+  size_t raised = 0;
+  const auto raise = [](Three& all, int bucket, size_t& good) -> Task<void> {
+    Fence fence;
+    fence.bucket.bytes[0] = 1;
+    fence.bucket.bytes[1] = static_cast<uint8_t>(bucket);
+    fence.bucket.bytes[2] = static_cast<uint8_t>(bucket >> 8);
+    fence.generation = 2;
+    auto& service = *all.node(Three::kA).now->service;
+    const Status done = co_await service.fence(0, fence, all.loop.after(std::chrono::seconds(60)));
+    good += done.has_value();
+  };
+  constexpr int kBuckets = 8000;  // more than the journal's files hold
+  Scope scope;
+  for (int i = 0; i < kBuckets; ++i) scope.spawn(raise(three, i, raised));
+  three.loop.run(scope.join());
+  EXPECT(raised == kBuckets);
+}
+
 TEST_CASE("a fence that no quorum confirmed in time still reaches every replica") {
   Three three;
   three.holds(Three::kA);
