@@ -320,22 +320,24 @@ Task<Result<PeerMessage>> ControlStore::serve(NodeId from, PeerMessage request) 
   }
 }
 
-Task<Result<rows::ControlMessage>> ControlStore::digest_of(NodeId peer, uint32_t epoch) {
+Task<Result<rows::ControlMessage>> ControlStore::digest_of(NodeId peer, uint32_t epoch,
+                                                           TimePoint deadline) {
   rows::ControlMessage ask;
   ask.set_epoch(epoch);
   ask.set_kind(rows::ControlMessage::DIGEST);
   PeerMessage message;
   message.head = ask.SerializeAsString();
-  CO_TRY(PeerMessage reply, co_await peers_.call(peer, PeerService::kControl, std::move(message),
-                                                 runtime_.clock.after(kDigestTimeout)));
+  CO_TRY(PeerMessage reply,
+         co_await peers_.call(peer, PeerService::kControl, std::move(message),
+                              std::min(deadline, runtime_.clock.after(kDigestTimeout))));
   rows::ControlMessage answer;
   if (!answer.ParseFromString(reply.head))
     co_return fail(ErrorCode::kInvalid, "a control message does not decode");
   co_return answer;
 }
 
-Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
-  CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, epoch));
+Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch, TimePoint deadline) {
+  CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, epoch, deadline));
   Status same_epoch;
   if (epoch != 0 && answer.epoch() != epoch)
     same_epoch = fail(ErrorCode::kUnavailable, "the other node has adopted a later layout");
@@ -349,8 +351,9 @@ Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
   for (int pages = 0; pages < kPagesMax; ++pages) {
     PeerMessage pull;
     pull.head = ask.SerializeAsString();
-    CO_TRY(PeerMessage page, co_await peers_.call(peer, PeerService::kControl, std::move(pull),
-                                                  runtime_.clock.after(kSyncTimeout)));
+    CO_TRY(PeerMessage page,
+           co_await peers_.call(peer, PeerService::kControl, std::move(pull),
+                                std::min(deadline, runtime_.clock.after(kSyncTimeout))));
     if (!answer.ParseFromString(page.head))
       co_return fail(ErrorCode::kInvalid, "a control message does not decode");
     std::vector<rows::ControlRow> rows(answer.rows().begin(), answer.rows().end());
@@ -362,7 +365,7 @@ Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch) {
 }
 
 Task<Status> ControlStore::hand_over(NodeId peer) {
-  CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, 0));
+  CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, 0, kNoDeadline));
   bool more = answer.digest() != digest();
   std::string after;
   for (int pages = 0; more && pages < kPagesMax; ++pages) {
@@ -383,14 +386,15 @@ Task<Status> ControlStore::hand_over(NodeId peer) {
 // A row that was acknowledged is on a majority of the members, of both sets while joint. A majority
 // that answers under this epoch shares a member with it: had the layout changed before the row was
 // written, that majority would have adopted the change.
-Task<Status> ControlStore::compare_with_majority() {
+Task<Status> ControlStore::compare_with_majority(TimePoint deadline) {
   if (!topology_.layout())
     co_return fail(ErrorCode::kUnavailable, "this node has not joined the cluster yet");
   const Replicas members = all_members(topology_);
   Gather<Status> compared;
   Scope asking;
   for (const NodeId& member : members.others)
-    if (topology_.alive(member)) compared.ask(asking, member, sync_with(member, members.epoch));
+    if (topology_.alive(member))
+      compared.ask(asking, member, sync_with(member, members.epoch, deadline));
   co_await asking.join();
   std::vector<NodeId> same = compared.who([](const Status& synced) { return synced.has_value(); });
   if (members.self_in) same.push_back(peers_.self());
@@ -415,8 +419,13 @@ Task<Status> ControlStore::confirm(TimePoint deadline) {
     std::shared_ptr<Event> over = rounds_.over = std::make_shared<Event>();
     if (runtime_.clock.now() < rounds_.not_before)
       co_await runtime_.clock.sleep(rounds_.not_before - runtime_.clock.now());
-    Status done = co_await compare_with_majority();
+    Status done = co_await compare_with_majority(deadline);
     rounds_.not_before = runtime_.clock.after(kConfirmPause);
+    if (!done && runtime_.clock.now() >= deadline) {
+      --rounds_.begun;  // others who wait for it may have more time
+      over->set();
+      co_return done;
+    }
     rounds_.ended = rounds_.begun;
     if (done) rounds_.good = rounds_.begun;
     rounds_.failure = std::move(done);

@@ -30,6 +30,8 @@ namespace covey {
 
 class ControlStore : public ControlTables, public PeerHandler {
  public:
+  static constexpr TimePoint kNoDeadline{INT64_MAX};  // each call to a peer has a limit of its own
+
   // Everything outlives it. Registers itself as the handler of PeerService::kControl.
   ControlStore(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology);
 
@@ -39,7 +41,7 @@ class ControlStore : public ControlTables, public PeerHandler {
   Job job();
   // One comparison with one node: pulls what it has and we lack, pushes nothing. `epoch` not 0:
   // kUnavailable if the other one works under another layout. What was pulled is durable.
-  Task<Status> sync_with(NodeId peer, uint32_t epoch = 0);
+  Task<Status> sync_with(NodeId peer, uint32_t epoch = 0, TimePoint deadline = kNoDeadline);
   // While the layout changes: this node has every row that was acknowledged before. Errors:
   // kUnavailable (no majority of the current members answers).
   Task<Status> catch_up(TimePoint deadline);
@@ -69,10 +71,10 @@ class ControlStore : public ControlTables, public PeerHandler {
   Task<Status> merge(std::vector<rows::ControlRow> rows);
   // Every row that was in memory before the call is durable when it completes.
   Task<Status> store();
-  Task<Result<rows::ControlMessage>> digest_of(NodeId peer, uint32_t epoch);
+  Task<Result<rows::ControlMessage>> digest_of(NodeId peer, uint32_t epoch, TimePoint deadline);
   // Pushes all rows to `peer`, unless it has the same.
   Task<Status> hand_over(NodeId peer);
-  Task<Status> compare_with_majority();
+  Task<Status> compare_with_majority(TimePoint deadline);
   Task<Status> compare_with_all();
   uint64_t digest() const;
   rows::ControlMessage page_after(std::string after) const;

@@ -149,6 +149,26 @@ TEST_CASE("without a majority of the members nothing is confirmed") {
   EXPECT(c.confirm(3));
 }
 
+TEST_CASE("a comparison ends at its caller's deadline, and who has more time gets another") {
+  Tables c;
+  REQUIRE(c.put(0, "k", "v"));
+  c.cut(0);
+  std::vector<std::string> seen;
+  const TimePoint deadline = c.loop.after(std::chrono::milliseconds(500));
+  Scope hasty;
+  hasty.spawn([](Tables& all, TimePoint until) -> Task<void> {
+    const Status sure = co_await all.stores[0]->confirm(until);
+    EXPECT(sure.is(ErrorCode::kUnavailable));
+  }(c, deadline));
+  c.work.spawn(c.confirm_and_look(0, "k", seen));
+  c.loop.run_for(std::chrono::milliseconds(400));
+  c.net.heal();
+  c.loop.run(hasty.join());
+  EXPECT(c.loop.now() == deadline);
+  c.loop.run(c.work.join());
+  EXPECT(seen == std::vector<std::string>{"v"});
+}
+
 TEST_CASE("a member that missed a write does not deny it") {
   Tables c;
   c.cut(2);
