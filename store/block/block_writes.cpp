@@ -42,6 +42,10 @@ void BlockWrites::send(std::vector<NodeId> nodes, const BlockMessage& message, c
 Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payload,
                                     TimePoint deadline, std::shared_ptr<Delivery> delivery) {
   MemoryShare& share = transfer_.sending_to(node);
+  const TimePoint now = runtime_.clock.now();
+  const auto taken = copies_taken_.find(node);
+  if (taken == copies_taken_.end() || now - taken->second.at >= kStalledAfter)
+    end_lost_turns(node, now);
   std::optional<MemoryLease> turn = share.try_acquire(payload.size());
   if (!turn) {
     MemoryShare::Waiter waiter(payload.size());
@@ -60,10 +64,15 @@ Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payl
   auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
   turns.erase(name);
   if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
-  // Copies that count as lost would keep large blocks from their turn until their deadline.
-  while (!turns.empty() && left - turns.begin()->first.first >= kStalledAfter)
-    turns.erase(turns.begin());
+  end_lost_turns(node, left);
   co_return Status();
+}
+
+// Copies that count as lost would keep large blocks from their turn until their deadline.
+void BlockWrites::end_lost_turns(const NodeId& node, TimePoint as_of) {
+  Turns& turns = turns_[node];
+  while (!turns.empty() && as_of - turns.begin()->first.first >= kStalledAfter)
+    turns.erase(turns.begin());
 }
 
 // Copies that wait for their turn at a node that is behind would keep memory from new bodies: the

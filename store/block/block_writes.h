@@ -68,6 +68,7 @@ class BlockWrites {
   Task<bool> quorum_answers(ReplicaSets sets, std::vector<NodeId> have, BlockKey key,
                             std::shared_ptr<Delivery> delivery);
   Task<void> await_rest(Gather<Status> copies, Replicas replicas, BlockKey key);
+  void end_lost_turns(const NodeId& node, TimePoint as_of);
   void leave_behind(Delivery& delivery, bool all);
   bool may_still_take(const NodeId& node, const Delivery& delivery) const;
   bool hopeless(const Delivery& delivery) const;

@@ -344,6 +344,22 @@ TEST_CASE("blocks: a copy that got lost is not waited for because others get thr
   c.net.script = nullptr;
 }
 
+TEST_CASE("blocks: copies that got lost do not keep later ones from being sent") {
+  BlockCluster c(14);
+  c.nodes[0].memory.set_cap(16 * kMiB);
+  for (size_t other : {1, 2}) c.net.cut_both(c.nodes[0].id, c.nodes[other].id);
+  Scope scope;
+  size_t good = 0;
+  TimePoint last;
+  for (uint32_t i = 0; i < 2; ++i)
+    scope.spawn(put_one(c, block(1, i), kMiB, good, last, seconds(50)));
+  c.loop.run(scope.join());
+  EXPECT(good == 0);
+  c.net.heal();
+  c.loop.run_for(seconds(10));
+  EXPECT(c.put(0, block(2, 0), kMiB).has_value());
+}
+
 TEST_CASE("blocks: a read over a slow link is asked of one node, and of another if it is late") {
   BlockCluster c(12, 4);
   for (uint32_t i = 0; i < 12; ++i) REQUIRE(c.put(0, block(1, i), 200000));
