@@ -115,7 +115,9 @@ Status BlockIndex::count_all() {
   TRY_STATUS(rows->status());
   live_bytes_ = dead_bytes_ = 0;
   for (auto& [id, segment] : files_.all()) {
-    segment.dead = segment.used - std::min(segment.used, live[id]);
+    // A scan does not count a record with a bad head. Compaction must not take it for moved.
+    segment.used = std::max(segment.used, live[id]);
+    segment.dead = segment.used - live[id];
     live_bytes_ += segment.used - segment.dead;
     if (!segment.missing) dead_bytes_ += segment.dead;
   }

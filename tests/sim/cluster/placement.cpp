@@ -112,8 +112,8 @@ class Placement {
       for (SimNode* node : replicas(extent.home())) {
         BlockKey key{extent.home(), {VersionId{*version}, static_cast<uint32_t>(i)}};
         if (!node->now()->storage().blocks().service().coverage().is_covered(key))
-          complain(*node,
-                   fmt::format("block {} of a version at home in {} is missing", i, extent.home()));
+          complain(*node, fmt::format("block {} {} of partition {} is missing",
+                                      key.id.version.hex(), i, extent.home()));
       }
   }
 

@@ -155,6 +155,24 @@ TEST_CASE("compaction keeps the needed blocks that the index does not name") {
   EXPECT(at.readable() == 12);
 }
 
+TEST_CASE("compaction reports a block that the index names and its segment's scan has not found") {
+  FilledNode at;
+  at.restart([] {});  // what follows has a segment of its own
+  REQUIRE(at.node.put_now(block(2, 0), 5000));
+  REQUIRE(at.node.put_now(block(3, 0), kStoredBytes));
+  const BlockPlace place = **at.node.store->index().find(BlockNode::at(block(2, 0)));
+  // As when a file that compaction had removed comes back.
+  WriteBatch batch;
+  batch.erase(SegmentFiles::row_key(place.segment));
+  REQUIRE(at.loop.run(at.node.kv->write(std::move(batch))));
+  const std::string path = std::string(kSegmentsFolder) + "/" + SegmentFiles::name(place.segment);
+  at.restart([&] { at.disk().flip_bit(path, place.start + 9, 3); });
+  REQUIRE(at.node.drop_now(block(3, 0)));
+  at.compact();
+  REQUIRE_FALSE(at.disk().copy_folder(kSegmentsFolder).contains(SegmentFiles::name(place.segment)));
+  EXPECT(at.node.store->damaged().reports(3) == 1);
+}
+
 TEST_CASE("compaction frees the blocks that were given back or are not needed") {
   FilledNode at;
   SUBCASE("given back") { REQUIRE(at.node.drop_now(block(1, 0))); }
