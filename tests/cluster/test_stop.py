@@ -15,7 +15,7 @@ from test_hostile import signed_for
 
 pytestmark = pytest.mark.long
 ROUNDS = 3 * LONG
-DRAINS_FOR_S = 10  # docs/operate/install.md
+DRAINS_FOR_S = 10  # docs/operate/configure.md
 
 
 def refuses(node):

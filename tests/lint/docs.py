@@ -91,9 +91,16 @@ def symbols(path, text, known):
             yield found.start(), f"{name} is not in {file} any more: name what answers the question now"
 
 
+def unlisted(known):
+    index = tree.read("docs/README.md")
+    for path in known.files:
+        if re.fullmatch(r"docs/\w+/[\w-]+\.md", path) and f"]({path.removeprefix('docs/')})" not in index:
+            yield f"{path}: the index docs/README.md does not link to it"
+
+
 def main():
     known = Tree()
-    problems = []
+    problems = list(unlisted(known))
 
     def add(path, text, found):
         problems.extend(f"{path}:{text.count(chr(10), 0, at) + 1}: {what}" for at, what in found)
