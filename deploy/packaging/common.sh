@@ -75,6 +75,7 @@ stage() { # folder binary root command that runs it...
   done >"$at/libraries.copyright"
   cp deploy/packaging/secret-key.conf "$at"
   cp -r README.md docs "$at"
+  rm -r "$at/docs/internals/spec" # programs, not pages
   version=$(version_now)
   cat >"$at/debian/changelog" <<EOF
 covey ($version) unstable; urgency=medium
