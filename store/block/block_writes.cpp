@@ -42,10 +42,6 @@ void BlockWrites::send(std::vector<NodeId> nodes, const BlockMessage& message, c
 Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payload,
                                     TimePoint deadline, std::shared_ptr<Delivery> delivery) {
   MemoryShare& share = transfer_.sending_to(node);
-  const TimePoint now = runtime_.clock.now();
-  const auto taken = copies_taken_.find(node);
-  if (taken == copies_taken_.end() || now - taken->second.at >= kStalledAfter)
-    end_lost_turns(node, now);
   std::optional<MemoryLease> turn = share.try_acquire(payload.size());
   if (!turn) {
     MemoryShare::Waiter waiter(payload.size());
@@ -126,6 +122,14 @@ Task<bool> BlockWrites::quorum_answers(ReplicaSets sets, std::vector<NodeId> hav
   for (const NodeId& node : waiting)
     if (may_still_take(node, *delivery)) have.push_back(node);
   std::vector<NodeId> there = co_await transfer_.who_answers(std::move(have), key);
+  // Only copies to a node that answers count as lost here: more copies to a silent one would keep
+  // memory from new bodies.
+  const TimePoint now = runtime_.clock.now();
+  for (const NodeId& node : there) {
+    auto taken = copies_taken_.find(node);
+    if (taken == copies_taken_.end() || now - taken->second.at >= kStalledAfter)
+      end_lost_turns(node, now);
+  }
   // Who has answered meanwhile is heard next; who takes other copies answers, too.
   for (const NodeId& node : waiting) {
     auto taken = copies_taken_.find(node);

@@ -354,9 +354,18 @@ TEST_CASE("blocks: copies that got lost do not keep later ones from being sent")
   for (uint32_t i = 0; i < 2; ++i)
     scope.spawn(put_one(c, block(1, i), kMiB, good, last, seconds(50)));
   c.loop.run(scope.join());
-  EXPECT(good == 0);
-  c.net.heal();
   c.loop.run_for(seconds(10));
+  size_t sent = 0;
+  c.net.script = [&sent](const NodeId&, const NodeId&, bool reply, const std::string& head) {
+    sent += asks(BlockMessageKind::kPut, reply, head);
+    return std::optional<std::vector<Duration>>();
+  };
+  scope.spawn(put_one(c, block(1, 2), kMiB, good, last, seconds(50)));
+  c.loop.run(scope.join());
+  EXPECT(good == 0);
+  EXPECT(sent == 0);  // to nodes that are still silent
+  c.net.script = nullptr;
+  c.net.heal();
   EXPECT(c.put(0, block(2, 0), kMiB).has_value());
 }
 
