@@ -3,7 +3,7 @@
 
 #include "base/async/memory_budget.h"
 #include "base/async/runtime.h"
-#include "node/config/config.h"
+#include "config/config.h"
 #include "store/block/block_service.h"
 #include "store/sync/block_repair.h"
 #include "store/sync/orphans.h"

@@ -1,9 +1,9 @@
 #include "node/cluster_secrets.h"
 
 #include "base/core/log.h"
-#include "node/cluster/layout_store.h"
-#include "node/folder_keys.h"
-#include "node/metadata_place.h"
+#include "box/folder_keys.h"
+#include "box/metadata_place.h"
+#include "cluster/layout/layout_store.h"
 
 namespace covey {
 namespace {

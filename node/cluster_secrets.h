@@ -5,13 +5,13 @@
 #include <string>
 #include <vector>
 
-#include "node/admin/json.h"
-#include "node/admin/problems.h"
-#include "node/config/config.h"
-#include "node/gossip_thread.h"
-#include "node/grpc/grpc_peers.h"
-#include "node/secret_rotation.h"
+#include "cluster/members/gossip_thread.h"
+#include "cluster/secrets/secret_rotation.h"
+#include "config/config.h"
 #include "node/storage.h"
+#include "peer/grpc/grpc_peers.h"
+#include "report/json.h"
+#include "report/problems.h"
 
 namespace covey {
 

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "node/config/console_address.h"
-#include "node/live_config.h"
+#include "config/console_address.h"
+#include "config/live_config.h"
 
 namespace covey {
 

@@ -1,11 +1,11 @@
-// ConsoleEndpoint: serves the console (node/console) on the address of `console_listen`.
+// ConsoleEndpoint: serves the console on the address of `console_listen`.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "node/console/console.h"
+#include "console/console.h"
 #include "node/s3_endpoint.h"
 
 namespace covey {

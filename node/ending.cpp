@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "base/core/log.h"
-#include "node/damaged_start.h"
-#include "node/witness/rebirth.h"
+#include "box/damaged_start.h"
+#include "box/rebirth.h"
 
 namespace covey {
 namespace {

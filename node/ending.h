@@ -8,10 +8,10 @@
 
 #include "base/async/clock.h"
 #include "base/async/net.h"
-#include "node/admin/json.h"
-#include "node/admin/problems.h"
-#include "node/cli/join_plan.h"
-#include "node/config/config.h"
+#include "box/join_plan.h"
+#include "config/config.h"
+#include "report/json.h"
+#include "report/problems.h"
 
 namespace covey {
 

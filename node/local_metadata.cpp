@@ -7,9 +7,9 @@
 
 #include "base/core/log.h"
 #include "base/core/node_names.h"
-#include "node/metadata_place.h"
+#include "box/data_owner.h"
+#include "box/metadata_place.h"
 #include "node/storage.h"
-#include "node/witness/data_owner.h"
 #include "store/meta/open_kv.h"
 
 namespace covey {

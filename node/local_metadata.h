@@ -10,11 +10,11 @@
 
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
-#include "node/admin/problems.h"
-#include "node/check_note.h"
-#include "node/config/config.h"
-#include "node/identity/secrets.h"
-#include "node/witness/witness.h"
+#include "box/check_note.h"
+#include "cluster/amnesia/witness.h"
+#include "config/config.h"
+#include "peer/identity/secrets.h"
+#include "report/problems.h"
 #include "store/meta/snapshots.h"
 
 namespace covey {

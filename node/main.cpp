@@ -1,6 +1,6 @@
-#include "node/cli/cli.h"
-#include "node/join_box.h"
-#include "node/rebuild.h"
+#include "box/join_box.h"
+#include "box/rebuild.h"
+#include "cli/cli.h"
 #include "node/serve.h"
 
 int main(int argc, char** argv) {

@@ -2,11 +2,11 @@
 // (admin/metrics.cpp).
 #pragma once
 
-#include "node/admin/metric_text.h"
-#include "node/disk_watch.h"
-#include "node/logs/bucket_logs.h"
-#include "node/logs/request_log.h"
+#include "box/disk_watch.h"
+#include "logs/bucket_logs.h"
+#include "logs/request_log.h"
 #include "node/storage.h"
+#include "report/metric_text.h"
 
 namespace covey {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace covey {
 

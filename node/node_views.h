@@ -3,13 +3,13 @@
 
 #include <vector>
 
+#include "admin/health.h"
+#include "admin/layout_admin.h"
+#include "admin/own_numbers.h"
+#include "cluster/layout/cluster.h"
+#include "cluster/members/own_meta.h"
+#include "doctor/reach.h"
 #include "gossip/swim/driver.h"
-#include "node/admin/health.h"
-#include "node/admin/own_numbers.h"
-#include "node/cluster/cluster.h"
-#include "node/doctor/reach.h"
-#include "node/layout_admin.h"
-#include "node/own_meta.h"
 #include "node/storage.h"
 
 namespace covey {

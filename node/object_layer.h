@@ -4,16 +4,16 @@
 
 #include "base/async/memory_budget.h"
 #include "base/async/runtime.h"
-#include "node/accounts.h"
+#include "config/config.h"
 #include "node/block_layer.h"
-#include "node/config/config.h"
 #include "node/row_layer.h"
-#include "store/objects/encryption/rewrapper.h"
 #include "store/objects/lifecycle/expirer.h"
 #include "store/objects/quotas/quotas.h"
 #include "store/objects/quotas/size_book.h"
 #include "store/objects/reclaim/reclaim.h"
+#include "store/objects/rewrapper.h"
 #include "store/objects/store.h"
+#include "store/objects/users/accounts.h"
 #include "store/sync/losses.h"
 
 namespace covey {

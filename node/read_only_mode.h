@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "node/admin/json.h"
-#include "node/admin/problems.h"
-#include "node/cluster/cluster.h"
+#include "cluster/layout/cluster.h"
+#include "report/json.h"
+#include "report/problems.h"
 #include "s3gw/http/http.h"
 #include "store/register/read_only.h"
 

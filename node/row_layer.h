@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "base/async/runtime.h"
-#include "store/feed/tables.h"
-#include "store/import/state_table.h"
+#include "features/events/core/tables.h"
+#include "features/import/core/state_table.h"
 #include "store/merged/service.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/read_only.h"

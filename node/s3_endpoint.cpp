@@ -4,16 +4,16 @@
 #include <openssl/x509.h>
 
 #include "base/core/human.h"
-#include "node/link/home_receiver.h"
-#include "node/link/home_sender.h"
-#include "node/live_config.h"
-#include "node/web_fetch.h"
+#include "config/live_config.h"
+#include "features/events/s3/service.h"
+#include "features/replication/core/links.h"
+#include "features/replication/home/home_receiver.h"
+#include "features/replication/home/home_sender.h"
+#include "features/replication/s3/service.h"
+#include "remote/web_fetch.h"
 #include "s3gw/auth/auth.h"
-#include "s3gw/events/service.h"
 #include "s3gw/iam/oidc.h"
 #include "s3gw/iam/service.h"
-#include "s3gw/links/service.h"
-#include "store/link/links.h"
 
 namespace covey {
 namespace {

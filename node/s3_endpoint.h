@@ -7,15 +7,15 @@
 #include <string_view>
 #include <vector>
 
-#include "node/admin/metric_text.h"
-#include "node/admin/problems.h"
-#include "node/cluster/cluster.h"
-#include "node/config/config.h"
-#include "node/logs/request_log.h"
+#include "cluster/layout/cluster.h"
+#include "config/config.h"
+#include "logs/request_log.h"
 #include "node/memory_guard.h"
 #include "node/read_only_mode.h"
 #include "node/s3_gate.h"
 #include "node/storage.h"
+#include "report/metric_text.h"
+#include "report/problems.h"
 #include "s3gw/http/server.h"
 #include "s3gw/ops/gateway.h"
 

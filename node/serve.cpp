@@ -14,14 +14,14 @@
 #include "base/os/scheduling.h"
 #include "base/os/signals.h"
 #include "base/os/uv_pool.h"
-#include "node/cli/cli.h"
-#include "node/damaged_start.h"
-#include "node/grpc/library.h"
-#include "node/identity/private_file.h"
-#include "node/join_box.h"
+#include "box/damaged_start.h"
+#include "box/folders.h"
+#include "box/join_box.h"
+#include "box/service.h"
+#include "cli/cli.h"
 #include "node/server.h"
-#include "node/service/folders.h"
-#include "node/service/service.h"
+#include "peer/grpc/library.h"
+#include "peer/identity/private_file.h"
 
 namespace covey {
 namespace {

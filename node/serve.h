@@ -1,6 +1,6 @@
 #pragma once
 
-#include "node/config/config.h"
+#include "config/config.h"
 
 namespace covey {
 

@@ -6,20 +6,20 @@
 #include <cstdlib>
 #include <iterator>
 
+#include "admin/own_problems.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 #include "base/os/interfaces.h"
-#include "node/admin/event_health.h"
-#include "node/admin/link_health.h"
-#include "node/import/minio_users.h"
-#include "node/import/old_stores.h"
-#include "node/join_box.h"
-#include "node/link/carriers.h"
-#include "node/metadata_place.h"
+#include "box/join_box.h"
+#include "box/metadata_place.h"
+#include "features/events/admin/event_health.h"
+#include "features/events/targets/sinks.h"
+#include "features/import/source/minio_users.h"
+#include "features/import/source/old_stores.h"
+#include "features/replication/admin/link_health.h"
+#include "features/replication/carriers/carriers.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
-#include "node/notify/sinks.h"
-#include "node/own_problems.h"
 #include "store/forms/service.h"
 
 namespace covey {

@@ -1,10 +1,10 @@
 #include "node/storage.h"
 
 #include "base/core/codec.h"
-#include "store/feed/service.h"
+#include "features/events/core/service.h"
+#include "features/import/core/service.h"
+#include "features/replication/core/service.h"
 #include "store/forms/service.h"
-#include "store/import/service.h"
-#include "store/link/service.h"
 #include "store/meta/node_rows.h"
 
 namespace covey {

@@ -1,8 +1,8 @@
-// StorageMover: the storage layers' part in a change of the layout (node/cluster/data_mover.h).
+// StorageMover: the storage layers' part in a change of the layout (cluster/layout/data_mover.h).
 #pragma once
 
 #include "base/async/runtime.h"
-#include "node/cluster/data_mover.h"
+#include "cluster/layout/data_mover.h"
 #include "store/forms/classes.h"
 #include "store/meta/kv.h"
 #include "store/sync/block_repair.h"

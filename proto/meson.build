@@ -1,4 +1,4 @@
-# Protobuf messages without gRPC: node/grpc carries raw bytes, so no gRPC code is generated.
+# Protobuf messages without gRPC: peer/grpc carries raw bytes, so no gRPC code is generated.
 protos = ['rows', 'peer', 'iam', 'feed', 'link', 'replication', 'home', 'import']
 proto_sources = []
 proto_headers = []

@@ -1,4 +1,4 @@
-// Peers: how one node calls another. node/grpc implements it over mutual TLS, tests/sim over a
+// Peers: how one node calls another. peer/grpc implements it over mutual TLS, tests/sim over a
 // simulated network. No gRPC type appears here.
 #pragma once
 
@@ -22,12 +22,12 @@ enum class PeerService : uint8_t {
   kAdmin = 5,       // status collection: node
   kSync = 6,        // comparing replicas: store/sync
   kOrphans = 7,     // blocks that no row names: store/sync
-  kWitness = 8,     // disks that forgot acknowledged writes: node/witness
+  kWitness = 8,     // disks that forgot acknowledged writes: cluster/amnesia
   kSecrets = 9,     // rotation of the cluster secret: node
   kAvailable = 10,  // rows of available buckets: store/merged
   kUsage = 11,      // what buckets hold: store/sync
-  kFeed = 12,       // queues, watchers and reports of feeds: store/feed
-  kLink = 13,       // reports of links: store/link
+  kFeed = 12,       // queues, watchers and reports of feeds: features/events/core
+  kLink = 13,       // reports of links: features/replication/core
   kForms = 14,      // who has its column of a coded version: store/forms
 };
 

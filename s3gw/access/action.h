@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "store/objects/buckets/acl.h"
+#include "store/objects/model/acl.h"
 
 namespace covey {
 

@@ -13,7 +13,7 @@
 
 #include "s3gw/access/action.h"
 #include "s3gw/auth/auth.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 #include "store/objects/users/user_policies.h"
 
 namespace covey {

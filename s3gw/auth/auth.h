@@ -19,7 +19,7 @@
 #include "base/async/loop.h"
 #include "base/core/result.h"
 #include "s3gw/http/http.h"
-#include "store/objects/bodies/body.h"
+#include "store/objects/model/body.h"
 #include "store/objects/users/users.h"
 
 namespace covey {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "s3gw/http/http.h"
-#include "store/objects/bodies/checksum.h"
+#include "store/objects/model/checksum.h"
 
 namespace covey {
 

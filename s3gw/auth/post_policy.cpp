@@ -12,7 +12,7 @@
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/errors/errors.h"
 #include "s3gw/http/header_text.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 #include "store/policy/json_fault.h"
 
 namespace covey {

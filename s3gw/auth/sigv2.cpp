@@ -10,7 +10,7 @@
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/errors/errors.h"
 #include "s3gw/http/header_text.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 
 namespace covey::sigv2 {
 namespace {

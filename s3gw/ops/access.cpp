@@ -6,7 +6,7 @@
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/refusal.h"
+#include "store/objects/model/refusal.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {

@@ -1,5 +1,5 @@
 // Access control lists as requests give and get them: canned, granted in headers or in XML. How
-// they are kept: store/objects/buckets/acl.h. Source: AWS, "Access control list (ACL) overview", S3
+// they are kept: store/objects/model/acl.h. Source: AWS, "Access control list (ACL) overview", S3
 // user guide.
 #pragma once
 

@@ -1,5 +1,5 @@
 // Server access logging: requests to a bucket leave lines in objects of another one. Here is what a
-// bucket is told (?logging) and what a line says; node/logs/bucket_logs.h makes the objects.
+// bucket is told (?logging) and what a line says; logs/bucket_logs.h makes the objects.
 // Sources: AWS, "Amazon S3 server access log format" and "Logging requests with server access
 // logging".
 #pragma once

@@ -6,7 +6,7 @@
 #include "s3gw/ops/lifecycle.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/refusal.h"
+#include "store/objects/model/refusal.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {

@@ -4,7 +4,7 @@
 
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/buckets/cors.h"
+#include "store/objects/model/cors.h"
 
 namespace covey {
 namespace {

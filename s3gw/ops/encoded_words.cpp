@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "s3gw/ops/text.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 
 namespace covey {
 

@@ -2,7 +2,7 @@
 
 #include "base/core/limits.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 
 namespace covey {
 

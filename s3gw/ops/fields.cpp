@@ -7,7 +7,7 @@
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/encryption.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/lifecycle/storage_class.h"
+#include "store/objects/model/storage_class.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {

@@ -32,8 +32,8 @@ class ServiceApi {
   virtual HttpResponse refuse(Call& call, const Error& error) = 0;
 };
 
-// The events of buckets (s3gw/events). As a ServiceApi it is SQS. For the other functions the
-// gateway has checked the sender's rights, and the arguments outlive the task.
+// The events of buckets (features/events/s3). As a ServiceApi it is SQS. For the other functions
+// the gateway has checked the sender's rights, and the arguments outlive the task.
 class EventApi : public ServiceApi {
  public:
   virtual Task<Result<HttpResponse>> get_rules(Call& call) = 0;
@@ -43,7 +43,7 @@ class EventApi : public ServiceApi {
   virtual Task<Result<HttpResponse>> listen(Call& call) = 0;
 };
 
-// The links of buckets to other stores (s3gw/links). The arguments outlive the tasks.
+// The links of buckets to other stores (features/replication/s3). The arguments outlive the tasks.
 class LinkApi {
  public:
   virtual ~LinkApi() = default;

@@ -11,7 +11,7 @@
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/lifecycle/storage_class.h"
+#include "store/objects/model/storage_class.h"
 
 namespace covey {
 namespace {

@@ -6,7 +6,7 @@
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
 #include "s3gw/xml/shape.h"
-#include "store/objects/refusal.h"
+#include "store/objects/model/refusal.h"
 
 namespace covey {
 

@@ -1,4 +1,4 @@
-// The operations about events. s3gw/events does their work; a gateway without it has no rules.
+// The operations about events. features/events does the work; without it there are no rules.
 #include "base/core/limits.h"
 #include "s3gw/ops/reply.h"
 

@@ -4,7 +4,7 @@
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/lifecycle.h"
 #include "s3gw/ops/reply.h"
-#include "store/objects/bodies/checksum.h"
+#include "store/objects/model/checksum.h"
 
 namespace covey {
 

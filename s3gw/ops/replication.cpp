@@ -1,4 +1,4 @@
-// The operations about links. s3gw/links does their work; a gateway without it has no rules.
+// The operations about links. features/replication does the work; without it there are no rules.
 #include "base/core/limits.h"
 #include "s3gw/ops/reply.h"
 

@@ -6,8 +6,8 @@
 #include "s3gw/ops/error_document.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
-#include "store/objects/bodies/checksum.h"
-#include "store/objects/refusal.h"
+#include "store/objects/model/checksum.h"
+#include "store/objects/model/refusal.h"
 
 namespace covey {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "s3gw/xml/xml.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 
 namespace covey {
 

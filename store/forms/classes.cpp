@@ -1,6 +1,6 @@
 #include "store/forms/classes.h"
 
-#include "store/objects/lifecycle/storage_class.h"
+#include "store/objects/model/storage_class.h"
 
 namespace covey {
 namespace {

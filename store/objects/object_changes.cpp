@@ -2,9 +2,9 @@
 
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/buckets/directory.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
+#include "store/objects/heads/locks.h"
 #include "store/objects/tables/tables.h"
-#include "store/objects/versions/locks.h"
 
 namespace covey {
 

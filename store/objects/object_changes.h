@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/async/runtime.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

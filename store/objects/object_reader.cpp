@@ -7,8 +7,8 @@
 #include "base/core/limits.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/bodies/object_data.h"
-#include "store/objects/heads.h"
-#include "store/objects/refusal.h"
+#include "store/objects/heads/heads.h"
+#include "store/objects/model/refusal.h"
 #include "store/objects/tables/tables.h"
 #include "store/objects/uploads/upload_rows.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

@@ -8,10 +8,10 @@
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/buckets/directory.h"
 #include "store/objects/encryption/object_encryption.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
+#include "store/objects/heads/locks.h"
 #include "store/objects/quotas/admission.h"
 #include "store/objects/tables/tables.h"
-#include "store/objects/versions/locks.h"
 
 namespace covey {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/async/runtime.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

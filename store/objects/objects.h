@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "store/objects/buckets/buckets.h"
-#include "store/objects/requests.h"
-#include "store/objects/uploads/uploads.h"
+#include "store/objects/model/requests.h"
+#include "store/objects/uploads.h"
 
 namespace covey {
 

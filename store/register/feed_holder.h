@@ -1,5 +1,5 @@
 // FeedHolder: the door to the feeds of the partitions that this node holds (protocol.md, "The
-// feed"). It reads their changes in the order of their positions. store/feed tells them.
+// feed"). It reads their changes in the order of their positions. features/events/core tells them.
 #pragma once
 
 #include <optional>

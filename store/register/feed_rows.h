@@ -1,5 +1,5 @@
 // What replicas and holders know of a feed row (adr/0017-notifications.md): whether the bucket has
-// subscribers, and up to which rank their changes are told. store/feed knows the rest.
+// subscribers, and up to which rank their changes are told. features/events/core knows the rest.
 #pragma once
 
 #include <string>

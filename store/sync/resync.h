@@ -30,7 +30,7 @@ struct ResyncSettings {
   Duration work = std::chrono::seconds(120);  // on one partition, before another gets its turn
   size_t at_once = 2;                         // partitions
   // After a layout, or a start. What a node gives up it lets go of earlier, and remembers
-  // (node/cluster/mover.h): this is for what nobody remembers, as after metadata was rebuilt.
+  // (cluster/layout/mover.h): this is for what nobody remembers, as after metadata was rebuilt.
   Duration purge_after = std::chrono::seconds(60);
 };
 

@@ -34,7 +34,7 @@ def presigned(url, user, bucket, key, **params):
 
 
 def test_each_request_needs_its_own_action(cluster):
-    source = pathlib.Path(TREE, "node/console/console_api.cpp").read_text()
+    source = pathlib.Path(TREE, "console/console_api.cpp").read_text()
     assert dict(re.findall(r'\{"([a-z-]+)", "(covey:\w+)"', source)) == ACTIONS
     for action in set(ACTIONS.values()):
         user = User(cluster, policy(allow(action)))
@@ -92,7 +92,7 @@ def test_bad_input_gets_an_error(url, carol, bucket):
         assert signed(url + "/-/api/explain", carol.key, body).status_code == 400
     assert carol.api("bucket-quota", bucket=bucket.name + "/owner", bytes=1).status_code == 400
     assert carol.api("secret", show=True).status_code == 404
-    source = pathlib.Path(TREE, "node/console/console_api.cpp").read_text()
+    source = pathlib.Path(TREE, "console/console_api.cpp").read_text()
     for name, fields in re.findall(r'\{"([a-z-]+)", "covey:\w+", "\w+", "\S+",\s+"([a-z_ ]+)"', source):
         for wrong in [[[1]]] if name == "trace" else [None, -1.5, [[1]], {"bytes": "x"}]:
             assert carol.api(name, **dict.fromkeys(fields.split(), wrong)).status_code < 500, (name, wrong)
@@ -112,7 +112,7 @@ def test_secrets_are_sealed_and_acts_are_audited(cluster, carol):
 
 def test_the_page_has_a_strict_policy_and_is_cached_by_its_digest(url):
     page = requests.get(url, headers={"Accept-Encoding": "identity"})
-    assert page.content == requests.get(url).content == pathlib.Path(TREE, "node/console/web/index.html").read_bytes()
+    assert page.content == requests.get(url).content == pathlib.Path(TREE, "console/web/index.html").read_bytes()
     assert page.headers["Content-Security-Policy"].startswith("default-src 'self';")
     assert "unsafe" not in page.headers["Content-Security-Policy"]
     assert hashlib.sha256(page.content).hexdigest()[:20] in page.headers["ETag"]

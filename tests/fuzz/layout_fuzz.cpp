@@ -1,8 +1,8 @@
 // Layout states, as peers and the disk hand them over, and the messages that carry them.
-// sources: gossip/ring/layout*.cpp gossip/ring/topology.cpp node/cluster/layout_messages.cpp
+// sources: gossip/ring/layout*.cpp gossip/ring/topology.cpp cluster/layout/layout_messages.cpp
 // packages: libxxhash
+#include "cluster/layout/layout_messages.h"
 #include "gossip/ring/layout.h"
-#include "node/cluster/layout_messages.h"
 #include "tests/fuzz/input.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -1,11 +1,11 @@
 // What an import reads of another store: any archive is read or refused, and any policy becomes one
 // that Covey takes and that gives no right outside of S3.
-// sources: node/import/minio_zip.cpp node/import/minio_policy.cpp
-// sources: node/import/bucket_settings_policy.cpp store/policy/*.cpp
+// sources: features/import/source/minio_zip.cpp features/import/source/minio_policy.cpp
+// sources: features/import/source/bucket_settings_policy.cpp store/policy/*.cpp
 // packages: libxxhash zlib
-#include "node/import/bucket_settings_policy.h"
-#include "node/import/minio_policy.h"
-#include "node/import/minio_zip.h"
+#include "features/import/source/bucket_settings_policy.h"
+#include "features/import/source/minio_policy.h"
+#include "features/import/source/minio_zip.h"
 #include "store/policy/policy.h"
 #include "tests/fuzz/input.h"
 

@@ -1,7 +1,7 @@
 // POST policies: the input is the policy document, or the fields of the form.
 // sources: s3gw/auth/post_policy.cpp s3gw/auth/sigv2.cpp s3gw/auth/sigv4.cpp s3gw/auth/encode.cpp
 // sources: s3gw/auth/query_headers.cpp s3gw/auth/checksum_headers.cpp s3gw/errors/errors.cpp
-// sources: s3gw/http/request.cpp store/objects/bodies/checksum.cpp store/objects/bodies/digest.cpp
+// sources: s3gw/http/request.cpp store/objects/model/checksum.cpp store/objects/model/digest.cpp
 // sources: s3gw/auth/signer.cpp store/iam/*.cpp store/crypt/cluster_sealer.cpp
 // sources: store/crypt/sealed_text.cpp store/policy/*.cpp proto/iam.proto
 // sources: base/async/event.cpp
@@ -9,7 +9,7 @@
 #include <sodium.h>
 
 #include "s3gw/auth/auth.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 #include "tests/fake/fixed_users.h"
 #include "tests/fuzz/input.h"
 

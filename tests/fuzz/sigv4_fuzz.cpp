@@ -6,7 +6,7 @@
 // sources: s3gw/auth/authenticate.cpp s3gw/auth/encode.cpp s3gw/auth/query_headers.cpp
 // sources: s3gw/auth/sigv2.cpp s3gw/auth/sigv4.cpp s3gw/errors/errors.cpp
 // sources: s3gw/auth/checksum_headers.cpp s3gw/http/request.cpp
-// sources: store/objects/bodies/checksum.cpp store/objects/bodies/digest.cpp
+// sources: store/objects/model/checksum.cpp store/objects/model/digest.cpp
 // sources: s3gw/auth/signer.cpp store/iam/*.cpp store/crypt/cluster_sealer.cpp
 // sources: store/crypt/sealed_text.cpp store/policy/*.cpp
 // sources: proto/iam.proto

@@ -4,7 +4,7 @@ import re
 
 from common import tree
 
-WEB = "node/console/web/"
+WEB = "console/web/"
 TABLE = WEB + "texts.js"
 STRING = r'"((?:[^"\\]|\\.)*)"'
 

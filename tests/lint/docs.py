@@ -6,10 +6,12 @@ import re
 
 from common import tree
 
-TOPS = ("base", "proto", "gossip", "store", "s3gw", "node", "tests", "docs", "deploy", "subprojects")
+TOPS = (*tree.OURS, "docs", "deploy", "subprojects")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 # A path from the root of the tree, also with {h,cpp} or a star.
 PATH = re.compile(r"(?<![\w./~-])(?:%s)/[\w./{},*-]*[\w}*/]" % "|".join(TOPS))
+# These folders have everyday names, as have the buckets and keys of examples, and the folder of a node's logs: logs/1, logs/audit.log.
+OBJECT_KEY = re.compile(r"(?:report|config|cluster|box|logs|admin|console)/[\w*-]+(?:/|\.log)?")
 FILE = re.compile(r"(?<![\w./*-])[\w-]+\.(?:h|cpp|md|py|proto|pml)(?![\w/(-])")
 # `store/objects/tables/tables.cpp`: `HeadTable::apply` says that the file holds the name.
 NAMED = re.compile(r"`([\w./-]+/[\w.-]+)`: `([\w:]+)`")
@@ -73,7 +75,7 @@ def names(text, known):
     text = PLACEHOLDER.sub(lambda m: "*" * len(m.group()), text)
     for found in PATH.finditer(text):
         for path in braces(found.group()):
-            if not known.has(path):
+            if not known.has(path) and not OBJECT_KEY.fullmatch(path):
                 yield found.start(), f"names {path}, which does not exist"
     for found in FILE.finditer(text):
         if found.group() not in known.names:

@@ -37,7 +37,7 @@ BASE = {
 # The operating system's loop, disk and sockets: tests/sim puts its own there.
 OS_USERS = ("node/", "s3gw/http/", "base/os/", "tests/")
 # gRPC is slow to compile and replaceable.
-GRPC_USERS = ("node/grpc/", "tests/")
+GRPC_USERS = ("peer/grpc/", "tests/")
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.MULTILINE)
 
@@ -52,7 +52,7 @@ def wrong(path, name):
     if re.match(r"(grpc|grpcpp|google/protobuf)/", name):
         is_about_rows = path.startswith("proto/") and name.startswith("google/protobuf/")  # see proto/README.md
         if not path.startswith(GRPC_USERS) and not is_about_rows:
-            return "gRPC and protobuf belong to node/grpc; everything else speaks to proto/peers.h"
+            return "gRPC and protobuf belong to peer/grpc; everything else speaks to proto/peers.h"
         return None
     top, target = folder(path), folder(name)
     if target not in LAYERS:

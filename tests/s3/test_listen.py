@@ -94,7 +94,7 @@ def test_going_on_from_a_position(s3, bucket, listen):
 
 
 def test_positions_that_cannot_be_served(wire, bucket, listen):
-    """A real position takes 15 minutes to get too old, so these are made from its bytes (store/feed/watch.cpp)."""
+    """A real position takes 15 minutes to get too old, so these are made from its bytes (features/events/core/watch.cpp)."""
     raw = base64.urlsafe_b64decode(listen(bucket, CREATED).first["Position"] + "==")
     head, varint = raw[:17], rb"[\x80-\xff]*[\x00-\x7f]"
     partitions = re.findall(b"(%s)(?:%s){2}.{8}(?:%s){2}" % (varint, varint, varint), raw[17:], re.DOTALL)

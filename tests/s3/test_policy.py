@@ -1,4 +1,4 @@
-"""Bucket policies: whom they let in and keep out, through every operation. The language itself: tests/unit/policy/cases.txt."""
+"""Bucket policies: whom they let in and keep out, through every operation. The language itself: tests/unit/store/policy/cases.txt."""
 
 import json
 

@@ -10,8 +10,8 @@
 #include "base/async/memory_budget.h"
 #include "base/async/runtime.h"
 #include "proto/rows.pb.h"
-#include "store/objects/bodies/body.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/body.h"
+#include "store/objects/model/bucket_state.h"
 #include "store/register/registers.h"
 
 namespace covey {

@@ -4,7 +4,7 @@
 
 #include "base/core/check.h"
 #include "base/core/limits.h"
-#include "store/objects/bodies/checksum.h"
+#include "store/objects/model/checksum.h"
 #include "store/objects/tables/keys.h"
 
 namespace covey {

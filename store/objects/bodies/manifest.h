@@ -13,7 +13,7 @@
 #include "proto/rows.pb.h"
 #include "store/block/blocks.h"
 #include "store/crypt/encryption_keys.h"
-#include "store/objects/bodies/body.h"
+#include "store/objects/model/body.h"
 #include "store/register/registers.h"
 
 namespace covey {

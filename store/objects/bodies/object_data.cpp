@@ -7,7 +7,7 @@
 #include "store/objects/buckets/directory.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
 #include "store/objects/imported/far_bodies.h"
 
 namespace covey {

@@ -11,7 +11,7 @@
 
 #include "base/async/memory_budget.h"
 #include "base/async/runtime.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/async/runtime.h"
-#include "store/objects/bodies/body.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/body.h"
+#include "store/objects/model/digest.h"
 
 namespace covey {
 

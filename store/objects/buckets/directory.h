@@ -12,7 +12,7 @@
 #include "base/async/runtime.h"
 #include "gossip/ring/topology.h"
 #include "store/objects/buckets/buckets.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/registers.h"
 #include "store/table/control.h"

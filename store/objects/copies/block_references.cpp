@@ -9,7 +9,7 @@
 #include "base/core/seeded_bug.h"
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/step.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {

@@ -1,10 +1,10 @@
 #include "store/objects/copies/copy_sources.h"
 
-#include "store/objects/bodies/checksum.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/bodies/object_data.h"
 #include "store/objects/bodies/reader_source.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
+#include "store/objects/model/checksum.h"
 
 namespace covey {
 

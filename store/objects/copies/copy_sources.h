@@ -8,7 +8,7 @@
 
 #include "base/async/clock.h"
 #include "base/async/loop.h"
-#include "store/objects/bodies/body.h"
+#include "store/objects/model/body.h"
 
 namespace covey {
 

@@ -7,19 +7,19 @@
 
 #include "base/core/limits.h"
 #include "store/objects/bodies/body_writer.h"
-#include "store/objects/bodies/checksum.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/bodies/object_data.h"
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/copies/block_references.h"
 #include "store/objects/copies/copy_sources.h"
 #include "store/objects/encryption/object_encryption.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
+#include "store/objects/heads/locks.h"
+#include "store/objects/model/checksum.h"
+#include "store/objects/model/refusal.h"
 #include "store/objects/quotas/admission.h"
-#include "store/objects/refusal.h"
 #include "store/objects/tables/tables.h"
 #include "store/objects/uploads/upload_rows.h"
-#include "store/objects/versions/locks.h"
 
 namespace covey {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "proto/protocol.h"
 #include "store/objects/buckets/step.h"
-#include "store/objects/encryption/encryption.h"
+#include "store/objects/model/encryption.h"
 
 namespace covey {
 

@@ -10,7 +10,7 @@
 #include "base/async/clock.h"
 #include "gossip/ring/topology.h"
 #include "store/crypt/encryption_keys.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 
 namespace covey {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/async/runtime.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
 #include "store/objects/imported/old_store.h"
 #include "store/objects/linked/transfers.h"
 

@@ -11,8 +11,8 @@
 #include "store/objects/bodies/reader_source.h"
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/encryption/object_encryption.h"
-#include "store/objects/lifecycle/storage_class.h"
 #include "store/objects/linked/foreign_version.h"
+#include "store/objects/model/storage_class.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 

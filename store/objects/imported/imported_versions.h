@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/async/runtime.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
 #include "store/objects/imported/old_store.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

@@ -1,6 +1,6 @@
-// OldStore: the store from which an import takes its buckets. node/import implements it over S3,
-// the simulation in memory. It tries once: retries, bandwidth and hours belong to store/import.
-// Calls may overlap. Messages of errors are for people, and have no secret.
+// OldStore: the store from which an import takes its buckets. features/import/source implements it
+// over S3, the simulation in memory. It tries once: retries, bandwidth and hours belong to
+// features/import/core. Calls may overlap. Messages of errors are for people, and have no secret.
 //
 // Errors of all calls:
 //   kStale         the version is not there any more, or its ETag is another one now
@@ -19,7 +19,7 @@
 
 #include "base/async/clock.h"
 #include "proto/rows.pb.h"
-#include "store/objects/bodies/body.h"
+#include "store/objects/model/body.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "store/meta/kv.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 
 namespace covey {
 

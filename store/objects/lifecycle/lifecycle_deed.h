@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 
 namespace covey {
 

@@ -4,8 +4,8 @@
 #include <cctype>
 
 #include "base/core/limits.h"
-#include "store/objects/bodies/checksum.h"
-#include "store/objects/lifecycle/storage_class.h"
+#include "store/objects/model/checksum.h"
+#include "store/objects/model/storage_class.h"
 #include "store/objects/versions/merge.h"
 #include "store/objects/versions/order.h"
 #include "store/objects/versions/version_name.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "proto/rows.pb.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 
 namespace covey {
 

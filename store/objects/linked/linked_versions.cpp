@@ -6,11 +6,11 @@
 #include "store/objects/bodies/object_data.h"
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/encryption/object_encryption.h"
+#include "store/objects/heads/locks.h"
 #include "store/objects/linked/foreign_version.h"
 #include "store/objects/quotas/admission.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
-#include "store/objects/versions/locks.h"
 #include "store/objects/versions/merge.h"
 
 namespace covey {

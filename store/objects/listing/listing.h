@@ -2,7 +2,7 @@
 // shard (shard_stream.h).
 #pragma once
 
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

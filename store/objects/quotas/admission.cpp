@@ -3,7 +3,7 @@
 
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/buckets/step.h"
-#include "store/objects/heads.h"
+#include "store/objects/heads/heads.h"
 
 namespace covey {
 

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "store/objects/quotas/quota.h"
+#include "store/objects/model/quota.h"
 #include "store/objects/quotas/size_book.h"
 #include "store/table/control.h"
 

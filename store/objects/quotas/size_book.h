@@ -13,7 +13,7 @@
 
 #include "base/async/event.h"
 #include "base/async/jobs.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 #include "store/register/registers.h"
 
 namespace covey {

@@ -8,8 +8,8 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/objects/bodies/manifest.h"
+#include "store/objects/tables/find_version.h"
 #include "store/objects/tables/keys.h"
-#include "store/objects/versions/find_version.h"
 
 namespace covey {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "base/core/codec.h"
 #include "proto/rows.pb.h"
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 
 namespace covey {
 

@@ -7,7 +7,7 @@
 
 #include "base/core/ids.h"
 #include "store/meta/table_traits.h"
-#include "store/objects/buckets/bucket_state.h"
+#include "store/objects/model/bucket_state.h"
 #include "store/register/registers.h"
 
 namespace covey {

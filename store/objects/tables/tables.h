@@ -11,7 +11,7 @@
 #include "base/async/clock.h"
 #include "proto/rows.pb.h"
 #include "store/merged/table.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 #include "store/register/registers.h"
 
 namespace covey {

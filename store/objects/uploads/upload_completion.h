@@ -8,8 +8,8 @@
 
 #include "base/async/runtime.h"
 #include "proto/rows.pb.h"
+#include "store/objects/model/requests.h"
 #include "store/objects/quotas/quotas.h"
-#include "store/objects/requests.h"
 #include "store/register/registers.h"
 
 namespace covey {

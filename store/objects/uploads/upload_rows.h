@@ -7,7 +7,7 @@
 
 #include "proto/rows.pb.h"
 #include "store/objects/bodies/body_writer.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 
 namespace covey {
 

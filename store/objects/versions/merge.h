@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "proto/rows.pb.h"
-#include "store/objects/versions/lock.h"
+#include "store/objects/model/lock.h"
 
 namespace covey {
 

@@ -6,7 +6,9 @@ import sys
 
 TREE = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 CODE = (".h", ".cpp")
-OURS = ("base", "proto", "gossip", "store", "s3gw", "node", "tests")
+# The folders with sources, from the lowest layer to the highest.
+OURS = ("base", "proto", "gossip", "store", "s3gw", "report", "peer", "config", "cluster", "box", "remote", "logs", "admin", "doctor",
+        "cli", "console", "features", "node", "tests")
 
 
 def files():

@@ -1,5 +1,5 @@
 #include "tests/sim/cluster/at_rest.h"
-#include "store/feed/tables.h"
+#include "features/events/core/tables.h"
 
 #include <fmt/format.h>
 

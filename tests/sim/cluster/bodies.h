@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "store/objects/bodies/body.h"
+#include "store/objects/model/body.h"
 
 namespace covey::sim {
 

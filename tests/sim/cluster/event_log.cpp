@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "store/feed/rules.h"
+#include "features/events/core/rules.h"
 
 namespace covey::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "proto/feed.pb.h"
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 #include "tests/sim/cluster/history.h"
 
 namespace covey::sim {

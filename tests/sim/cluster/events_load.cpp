@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/feed/tables.h"
+#include "features/events/core/tables.h"
 #include "tests/sim/cluster/at_rest.h"
 #include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/versions_load.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/import/imports.h"
+#include "features/import/core/imports.h"
 
 namespace covey::sim {
 namespace {

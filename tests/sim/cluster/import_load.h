@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "store/import/imports.h"
+#include "features/import/core/imports.h"
 #include "tests/sim/cluster/import_clients.h"
 #include "tests/sim/cluster/import_strays.h"
 #include "tests/sim/cluster/way_back.h"

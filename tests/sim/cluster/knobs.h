@@ -8,8 +8,8 @@
 
 #include "base/async/clock.h"
 #include "base/core/limits.h"
-#include "store/import/settings.h"
-#include "store/link/settings.h"
+#include "features/import/core/settings.h"
+#include "features/replication/core/settings.h"
 #include "store/sync/row_sync.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/sim_rng.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "store/objects/requests.h"
+#include "store/objects/model/requests.h"
 #include "tests/sim/cluster/event_log.h"
 #include "tests/sim/cluster/knobs.h"
 

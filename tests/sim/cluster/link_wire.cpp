@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/link/links.h"
+#include "features/replication/core/links.h"
 #include "tests/sim/cluster/link_log.h"
 
 namespace covey::sim {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "store/link/cluster_carrier.h"
+#include "features/replication/core/cluster_carrier.h"
 #include "tests/sim/cluster/world.h"
 
 namespace covey::sim {

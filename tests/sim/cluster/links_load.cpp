@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/link/links.h"
+#include "features/replication/core/links.h"
 #include "store/objects/tables/tables.h"
 #include "tests/sim/cluster/at_rest.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/objects/bodies/digest.h"
+#include "store/objects/model/digest.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey::sim {

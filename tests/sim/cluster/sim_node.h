@@ -7,10 +7,10 @@
 #include <memory>
 #include <string>
 
+#include "cluster/layout/cluster.h"
+#include "cluster/layout/ready_gate.h"
+#include "config/config.h"
 #include "gossip/swim/driver.h"
-#include "node/cluster/cluster.h"
-#include "node/cluster/ready_gate.h"
-#include "node/config/config.h"
 #include "node/storage.h"
 #include "proto/protocol.h"
 #include "store/meta/memory_target.h"

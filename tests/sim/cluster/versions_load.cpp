@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/objects/refusal.h"
+#include "store/objects/model/refusal.h"
 #include "store/objects/versions/order.h"
 
 namespace covey::sim {

@@ -1,12 +1,12 @@
 // The carrier of the plain link by which an import sends clients' writes back to the old store. As
-// node/link's does, it makes the current object of a key equal to the one here.
+// the real one does, it makes the current object of a key equal to the one here.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
 
-#include "store/link/carrier.h"
+#include "features/replication/core/carrier.h"
 #include "tests/sim/cluster/import_log.h"
 #include "tests/sim/cluster/old_line.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "node/witness/witness.h"
+#include "cluster/amnesia/witness.h"
 #include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
 #include "store/register/service.h"

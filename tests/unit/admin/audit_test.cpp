@@ -1,4 +1,4 @@
-#include "node/admin/audit.h"
+#include "admin/audit.h"
 #include "tests/unit/test.h"
 
 using namespace covey;

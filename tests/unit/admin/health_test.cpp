@@ -1,4 +1,4 @@
-#include "node/admin/health.h"
+#include "admin/health.h"
 
 #include "tests/unit/test.h"
 

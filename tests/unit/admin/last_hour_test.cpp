@@ -1,8 +1,8 @@
-#include "node/admin/last_hour.h"
+#include "admin/last_hour.h"
 
 #include "tests/unit/test.h"
 
-#include "node/logs/recent_errors.h"
+#include "logs/recent_errors.h"
 
 namespace covey {
 

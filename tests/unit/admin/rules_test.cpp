@@ -1,4 +1,4 @@
-#include "node/admin/rules.h"
+#include "admin/rules.h"
 
 #include "tests/unit/test.h"
 

@@ -1,8 +1,8 @@
 // What is told of sizes, quotas and room.
-#include "node/admin/sizes.h"
+#include "admin/sizes.h"
 
+#include "admin/room.h"
 #include "base/core/limits.h"
-#include "node/admin/room.h"
 #include "tests/unit/test.h"
 
 namespace covey {

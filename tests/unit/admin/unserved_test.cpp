@@ -1,7 +1,7 @@
-#include "node/admin/unserved.h"
+#include "admin/unserved.h"
 
+#include "admin/health.h"
 #include "gossip/ring/topology.h"
-#include "node/admin/health.h"
 #include "tests/unit/test.h"
 
 using namespace covey;

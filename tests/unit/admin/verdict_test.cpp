@@ -1,6 +1,6 @@
-#include "node/admin/verdict.h"
+#include "admin/verdict.h"
 
-#include "node/admin/failing_jobs.h"
+#include "admin/failing_jobs.h"
 #include "tests/unit/test.h"
 
 using namespace covey;

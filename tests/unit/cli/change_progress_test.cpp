@@ -1,4 +1,4 @@
-#include "node/cli/commands.h"
+#include "cli/commands.h"
 
 #include "tests/unit/test.h"
 

@@ -1,4 +1,4 @@
-#include "node/cli/cloud_config.h"
+#include "cli/cloud_config.h"
 
 #include "tests/unit/test.h"
 

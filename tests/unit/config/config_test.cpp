@@ -1,9 +1,9 @@
-#include "node/config/config.h"
+#include "config/config.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "node/config/waiting.h"
+#include "config/waiting.h"
 #include "tests/unit/test.h"
 
 using namespace covey;

@@ -1,4 +1,4 @@
-#include "node/config/console_address.h"
+#include "config/console_address.h"
 
 #include "tests/unit/test.h"
 

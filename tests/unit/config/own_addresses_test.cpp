@@ -1,4 +1,4 @@
-#include "node/config/own_addresses.h"
+#include "config/own_addresses.h"
 
 #include "base/os/interfaces.h"
 #include "tests/unit/test.h"

@@ -1,4 +1,4 @@
-#include "node/doctor/box.h"
+#include "doctor/box.h"
 
 #include <sys/timex.h>
 

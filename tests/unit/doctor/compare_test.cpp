@@ -1,4 +1,4 @@
-#include "node/doctor/compare.h"
+#include "doctor/compare.h"
 
 #include <doctest/doctest.h>
 

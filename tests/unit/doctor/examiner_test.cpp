@@ -1,4 +1,4 @@
-#include "node/doctor/examiner.h"
+#include "doctor/examiner.h"
 
 #include "tests/sim/sim_host.h"
 #include "tests/unit/test.h"

@@ -1,9 +1,9 @@
-#include "node/logs/line_log.h"
+#include "logs/line_log.h"
 
 #include <unistd.h>
 
 #include "base/os/uv_loop.h"
-#include "node/logs/request_log.h"
+#include "logs/request_log.h"
 #include "tests/unit/logs/folder.h"
 
 using namespace covey;

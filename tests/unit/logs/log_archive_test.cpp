@@ -1,4 +1,4 @@
-#include "node/logs/log_archive.h"
+#include "logs/log_archive.h"
 
 #include <sys/mount.h>
 

@@ -1,7 +1,7 @@
-#include "node/logs/object_log.h"
+#include "logs/object_log.h"
 
 #include "base/os/uv_loop.h"
-#include "node/admin/json.h"
+#include "report/json.h"
 #include "tests/unit/logs/folder.h"
 
 using namespace covey;

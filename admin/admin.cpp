@@ -1,0 +1,231 @@
+#include "admin/admin.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "admin/audit.h"
+#include "admin/quotas.h"
+#include "admin/reply.h"
+
+namespace covey {
+namespace {
+
+Task<Result<std::string>> read_body(HttpRequest& request) {
+  std::string body;
+  for (;;) {
+    CO_TRY(Blob piece, co_await request.body->next(kAdminBodyBytesMax));
+    if (piece.empty()) co_return body;
+    if (body.size() + piece.size() > kAdminBodyBytesMax)
+      co_return fail(ErrorCode::kInvalid, "the request is larger than 64 KiB");
+    body.append(piece.view());
+  }
+}
+
+// "/v1/buckets/photos/grants" -> {"v1", "buckets", "photos", "grants"}
+std::vector<std::string> split_path(std::string_view target) {
+  target = target.substr(0, target.find('?'));
+  std::vector<std::string> parts;
+  while (!target.empty() && parts.size() < 8) {
+    target.remove_prefix(target.front() == '/' ? 1 : 0);
+    size_t end = std::min(target.find('/'), target.size());
+    if (end > 0) parts.emplace_back(target.substr(0, end));
+    target.remove_prefix(end);
+  }
+  parts.resize(std::max<size_t>(parts.size(), 4));
+  return parts;
+}
+
+constexpr std::chrono::seconds kImportLookWithin{
+    1};  // the look at the cluster's health waits for it
+
+// What requests get before this node serves S3.
+constexpr std::string_view kAtOnce = "";  // their answer
+constexpr std::string_view kNoS3 = "S3 has not started yet";
+constexpr std::string_view kNoKeys = "the store of keys has not started yet; try again in a moment";
+constexpr std::string_view kNoObjects =
+    "the object store has not started yet; try again in a moment";
+
+}  // namespace
+
+struct Admin::Asked {
+  std::string method;
+  std::string first, second;  // "photos" and "grants" of /v1/buckets/photos/grants
+  Json wish;                  // the body; null: none
+};
+
+// The first row that fits answers.
+struct Admin::Route {
+  std::string_view name;    // /v1/NAME
+  std::string_view method;  // empty: any
+  std::string_view before;  // this node serves S3: kAtOnce and the others
+  Task<HttpResponse> (*answer)(Admin& on, Asked& a);
+};
+
+const Admin::Route Admin::kRoutes[] = {
+    {"status", "GET", kAtOnce, [](Admin& on, Asked&) { return on.status_.show(); }},
+    {"snapshots", "", kAtOnce, [](Admin& on, Asked& a) { return on.upkeep_.snapshots(a.method); }},
+    {"repair", "", kAtOnce,
+     [](Admin& on, Asked& a) { return on.upkeep_.repair(a.method, a.first); }},
+    {"jobs", "GET", kAtOnce, [](Admin& on, Asked&) { return on.upkeep_.jobs(); }},
+    {"layout", "", kAtOnce,
+     [](Admin& on, Asked& a) { return on.layout_.layout(a.method, a.first, a.wish); }},
+    {"nodes", "", kAtOnce,
+     [](Admin& on, Asked& a) { return on.layout_.nodes(a.method, a.first, a.second); }},
+    {"invite", "", kAtOnce,
+     [](Admin& on, Asked& a) { return on.secret_.invite(a.method, a.wish); }},
+    {"secret", "", kAtOnce,
+     [](Admin& on, Asked& a) { return on.secret_.secret(a.method, a.wish); }},
+    {"box", "GET", kAtOnce, [](Admin& on, Asked&) { return on.box_.show(); }},
+    {"join", "POST", kAtOnce, [](Admin& on, Asked& a) { return on.box_.join(a.wish); }},
+    {"reload", "POST", kAtOnce, [](Admin& on, Asked&) { return on.box_.reload(); }},
+    {"doctor", "GET", kAtOnce, [](Admin& on, Asked&) { return on.box_.examine(); }},
+    {"trace", "", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.ask(a.first, a.wish); }},
+    {"who", "", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.ask(a.first, a.wish); }},
+    {"traces", "GET", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.traces(a.wish); }},
+    {"activity", "GET", kAtOnce,
+     [](Admin& on, Asked& a) { return on.trace_.activity(text_of(a.wish, "node")); }},
+    {"keys", "", kNoKeys,
+     [](Admin& on, Asked& a) { return on.store_->users.keys(a.method, a.first, a.wish); }},
+    {"users", "", kNoS3,
+     [](Admin& on, Asked& a) { return on.store_->users.users(a.method, a.wish); }},
+    {"buckets", "", kNoObjects,
+     [](Admin& on, Asked& a) {
+       return on.store_->buckets.answer(a.method, a.first, a.second, a.wish);
+     }},
+    {"policies", "", kNoKeys,
+     [](Admin& on, Asked& a) { return on.store_->policies.policies(a.method, a.wish); }},
+    {"access", "GET", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->policies.explain(a.wish); }},
+    {"kms", "", kNoKeys,
+     [](Admin& on, Asked& a) { return on.store_->encryption.answer(a.method, a.first, a.wish); }},
+    {"classes", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.classes_.answer(a.method, a.first, a.wish); }},
+    {"targets", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->targets.answer(a.method, a.first, a.wish); }},
+    {"events", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->events.answer(a.method, a.first, a.wish); }},
+    {"links", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->links.answer(a.method, a.first, a.wish); }},
+    {"import", "", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->import.answer(a.method, a.first, a.wish); }},
+    {"folder", "POST", kNoObjects,
+     [](Admin& on, Asked& a) { return on.store_->folder.answer(a.wish); }},
+};
+
+Admin::Admin(AdminSources sources)
+    : clock_(sources.clock),
+      topology_(sources.topology),
+      name_(std::move(sources.name)),
+      audit_(std::move(sources.audit)),
+      view_(sources.clock, sources.peers, topology_, std::move(sources.nodes)),
+      health_(clock_, topology_, view_, std::move(sources.retired)),
+      numbers_(sources.clock, health_, std::move(sources.own)),
+      activity_(clock_, std::move(sources.activity)),
+      questions_(numbers_, activity_, std::move(sources.questions)),
+      upkeep_(clock_, view_, sources.upkeep),
+      metrics_(topology_, health_, numbers_, upkeep_, std::move(sources.metrics)),
+      status_(clock_, sources.cpu, topology_, view_, health_, std::move(sources.status)),
+      layout_(topology_, std::move(sources.layout)),
+      secret_(std::move(sources.secret)),
+      box_(std::move(sources.box)),
+      trace_(clock_, sources.peers, view_),
+      classes_(clock_, topology_, sources.classes) {}
+
+Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health,
+                            const ServedStore& store)
+    : names(store.users, store.iam),
+      users(clock, names, {store.users, store.policies, store.objects, store.sizes, store.quotas}),
+      buckets(clock, names,
+              {store.objects, store.users, store.sizes, store.conflicts, topology, store.region,
+               store.closed_buckets}),
+      policies(clock, names, {store.policies, store.users, store.objects, topology}),
+      encryption(clock, {store.encryption.keys, store.encryption.rewrapper, store.objects,
+                         store.users, topology}),
+      targets(clock, names, {store.events, store.objects.buckets(), topology}),
+      events(clock, names, {store.events, store.objects.buckets(), topology}, store.region),
+      links({clock, topology, names, store.links, store.imports.imports, store.events,
+             store.objects.buckets(), store.users, store.policies, store.region,
+             store.closed_buckets}),
+      import_watch(clock, store.imports.imports, health),
+      import({clock, store.imports, import_watch, store.links, names, store.users,
+              store.objects.buckets()}),
+      folder({clock, names, store.users, store.imports.session_keys, store.objects.buckets(),
+              store.region, store.closed_buckets}) {}
+
+void Admin::serve(const ServedStore& store) {
+  store_ = std::make_unique<StoreApis>(clock_, topology_, health_, store);
+  const ImportWatch& import = store_->import_watch;
+  health_.serve(store.sizes);
+  numbers_.serve(store.losses,
+                 [&sizes = store.sizes, &quotas = store.quotas, &users = store.users, &import] {
+                   std::vector<Problem> all = quota_problems(sizes, quotas, users);
+                   for (Problem& one : import_problems(import.figures()))
+                     all.push_back(std::move(one));
+                   return all;
+                 });
+  activity_.serve(store.requests);
+  metrics_.serve(store.sizes, store.levels, store.requests, import);
+  status_.serve(import);
+}
+
+Task<Status> Admin::look() {
+  activity_.sample();
+  Status looked = co_await health_.look();
+  // Without a majority the last figures stay, and another problem says why.
+  if (store_) (void)co_await store_->import_watch.look(clock_.after(kImportLookWithin));
+  co_return looked;
+}
+
+HttpResponse Admin::refuse(HttpRequest&, int status, std::string_view why) {
+  HttpResponse response = reply(status, Json{{"error", "invalid"}, {"message", std::string(why)}});
+  response.close = true;
+  return response;
+}
+
+Task<HttpResponse> Admin::handle(HttpRequest& request) {
+  std::vector<std::string> path = split_path(request.target);
+  if (path[0] == "metrics") co_return metrics_.answer();
+  if (path[0] == "health") co_return health(path[1], true);
+  auto body = co_await read_body(request);
+  co_return co_await answer(request, std::move(body));
+}
+
+Task<HttpResponse> Admin::answer(const HttpRequest& request, Result<std::string> body) {
+  const std::string sent = body ? *body : std::string();
+  HttpResponse done = co_await dispatch(request.method, request.target, std::move(body));
+  audit(request, sent, done);
+  co_return done;
+}
+
+void Admin::audit(const HttpRequest& request, std::string_view body, const HttpResponse& response) {
+  if (is_act(request.method, request.target))
+    audit_(audit_line(request, body, response, clock_.wall_now(), name_));
+}
+
+Task<HttpResponse> Admin::dispatch(std::string method, std::string target,
+                                   Result<std::string> body) {
+  if (!body) co_return error_reply(body.error());
+  std::vector<std::string> path = split_path(target);
+  for (const Route& route : kRoutes) {
+    const bool fits = path[0] == "v1" && path[1] == route.name &&
+                      (route.method.empty() || method == route.method);
+    if (!fits) continue;
+    if (!route.before.empty() && !store_)
+      co_return error_reply(ErrorCode::kUnavailable, std::string(route.before));
+    Asked asked{std::move(method), std::move(path[2]), std::move(path[3]), parse_json(*body)};
+    co_return co_await route.answer(*this, asked);
+  }
+  co_return error_reply(ErrorCode::kNotFound,
+                        fmt::format("the admin API has no {} {}", method, target));
+}
+
+Task<HttpResponse> Admin::Public::handle(HttpRequest& request) {
+  std::vector<std::string> path = split_path(request.target);
+  if (path[0] == "metrics") co_return admin_.metrics_.answer();
+  if (path[0] == "health") co_return admin_.health(path[1], true);
+  co_return error_reply(ErrorCode::kNotFound,
+                        "only /metrics and /health answer here; use the covey command");
+}
+
+}  // namespace covey

@@ -1,0 +1,88 @@
+#include "admin/cluster_view.h"
+
+#include <algorithm>
+
+#include "admin/own_numbers.h"
+#include "base/async/scope.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kCollectTimeout = std::chrono::milliseconds(1500);
+
+NodeView& add_member(std::vector<NodeView>& nodes, const Member& member, const char* role) {
+  auto it = std::find_if(nodes.begin(), nodes.end(),
+                         [&](const NodeView& n) { return n.id == member.id; });
+  if (it == nodes.end()) {  // gossip has not heard of it since this node started
+    NodeView missing;
+    missing.id = member.id;
+    missing.state = "dead";
+    nodes.push_back(std::move(missing));
+    it = std::prev(nodes.end());
+  }
+  it->name = member.name, it->zone = member.zone, it->role = role;
+  it->capacity_bytes = member.capacity_bytes;
+  return *it;
+}
+
+}  // namespace
+
+Task<void> ClusterView::ask(NodeView& node, TimePoint deadline) {
+  PeerMessage request;
+  request.head = "numbers";
+  const TimePoint asked = clock_.now();
+  const WallTime own = clock_.own_wall();
+  auto answer = co_await peers_.call(node.id, PeerService::kAdmin, std::move(request), deadline);
+  node.silent = !answer;
+  if (!answer) co_return;
+  const Json said = parse_json(answer->head);
+  take_numbers(said, node);
+  if (uint64_t wall_ms = number_of(said, "clock_ms"); wall_ms > 0) {
+    const Duration half = (clock_.now() - asked) / 2;
+    const std::chrono::milliseconds apart(static_cast<int64_t>(wall_ms) - own.ms);
+    node.clock = ClockSample{node.id, apart - half, half};
+  }
+  for (Problem& problem : node.problems) problem.elsewhere = node.id != peers_.self();
+}
+
+Task<std::vector<NodeView>> ClusterView::collect() {
+  std::vector<NodeView> nodes = gossip_();
+  Scope scope;
+  TimePoint until = clock_.after(kCollectTimeout);
+  for (NodeView& node : nodes)
+    if (node.reachable()) scope.spawn(ask(node, until));
+  co_await scope.join();
+  auto layout = topology_.layout();
+  if (!layout) co_return nodes;
+  std::erase_if(nodes, [&](const NodeView& node) {  // taken out, and gone
+    return !node.reachable() && layout->has_departed(node.id);
+  });
+  for (NodeView& node : nodes)
+    if (layout->has_departed(node.id)) node.role = "out";
+  if (layout->next)
+    for (const Member& member : layout->next->members) add_member(nodes, member, "joins");
+  for (const Member& member : layout->current.members) {
+    bool stays = !layout->next || layout->next->find(member.id);
+    add_member(nodes, member, stays ? "member" : "leaves").member = true;
+  }
+  for (NodeView& node : nodes) {
+    if (node.tells_gaps || node.to_repair == 0) continue;
+    for (PartitionId p = 0; p < layout->current.partitions(); ++p)
+      if (has_node(layout->current.replicas(p), node.id)) node.gaps.unchecked.insert(p);
+  }
+  co_return nodes;
+}
+
+// Only members have a say.
+void ClusterView::compare_clocks(const std::vector<NodeView>& nodes) {
+  std::vector<ClockSample> others;
+  size_t members = 1;
+  for (const NodeView& node : nodes) {
+    if (node.id == topology_.self() || !node.member) continue;
+    ++members;
+    if (node.clock && !node.silent) others.push_back(*node.clock);
+  }
+  clock_.compare(std::move(others), members);
+}
+
+}  // namespace covey

@@ -1,0 +1,123 @@
+#include "admin/headline.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "admin/verdict.h"
+#include "base/core/human.h"
+
+namespace covey {
+namespace {
+
+template <class Fits>
+const Problem* first_problem(const Health& health, Fits fits) {
+  const auto found = std::find_if(health.problems.begin(), health.problems.end(), fits);
+  return found == health.problems.end() ? nullptr : &*found;
+}
+
+const Problem* first_of_kind(const Health& health, std::string_view kind) {
+  return first_problem(health, [kind](const Problem& one) { return one.kind == kind; });
+}
+
+// Several nodes may tell the same problem.
+size_t count_of(const Health& health, Severity severity) {
+  std::set<std::string> ids;
+  for (const Problem& problem : health.problems)
+    if (problem.severity == severity) ids.insert(problem.id());
+  return ids.size();
+}
+
+// The worst problem by which some request fails. nullptr: there is none.
+const Problem* refusal_of(const Health& health) {
+  if (const Problem* writes = first_problem(health, [](auto& one) { return one.refuses_writes; }))
+    return writes;
+  return first_problem(health, [](const Problem& one) {
+    return one.refuses_reads || (one.kind == kImportFailing && one.severity == Severity::kBroken);
+  });
+}
+
+// The number of members that answer, and without which something would fail.
+size_t needed_members(const HealthFacts& facts) {
+  const auto is_needed = [&facts](const NodeView& node) {
+    return facts.layout.current.find(node.id) != nullptr && node.reachable() && !node.silent &&
+           judge_departure(facts.layout, facts.nodes, node.id, facts.buckets).breaks_something();
+  };
+  return static_cast<size_t>(std::count_if(facts.nodes.begin(), facts.nodes.end(), is_needed));
+}
+
+std::string degraded(const HealthFacts& facts, const Health& health) {
+  const std::string down = fmt::format("degraded: {} of {} nodes down or cut off; ", facts.down,
+                                       facts.layout.current.members.size());
+  if (const Problem* refusal = refusal_of(health)) return down + refusal->what;
+  if (!health.serves_all)
+    return down + "some objects may be unreadable, since " +
+           who_has_gaps(facts.nodes, facts.outage.no_blocks, nullptr);
+  const bool on_the_edge = facts.outage.any() || needed_members(facts) > 0;
+  return down + "everything is served, " +
+         (on_the_edge ? "but no further node may fail" : "and one more may fail");
+}
+
+std::string not_healthy(const HealthFacts& facts, const Health& health) {
+  if (const uint64_t lost = lost_objects(facts.nodes).count; lost > 0)
+    return fmt::format("data lost: {} cannot be read in full; the rest is served",
+                       human_count(lost, "object"));
+  const Problem* worst = refusal_of(health);
+  if (!worst) worst = first_of_kind(health, kDiskMissing);
+  for (const NodeView& node : facts.nodes) {
+    if (worst || !node.member) continue;
+    const bool lacks = !node.gaps.lacking.empty();
+    if (!lacks && node.partitions_behind == 0 && node.gaps.unchecked.empty()) continue;
+    const std::string because = node.why_behind();
+    return fmt::format("recovering: {}node {} {}; wait before you stop another one",
+                       health.serves_all ? "everything is served, " : "", node.name,
+                       !because.empty() ? "has not caught up: " + because
+                       : lacks          ? "lacks blocks and fetches them"
+                                        : "catches up");
+  }
+  if (!worst)
+    worst = first_problem(health, [](auto& one) { return one.severity == Severity::kBroken; });
+  const size_t broken = count_of(health, Severity::kBroken);
+  return "not healthy: " + worst->what +
+         (broken > 1 ? fmt::format(", and {} more", broken - 1) : "");
+}
+
+std::string good_news(const HealthFacts& facts, const Health& health) {
+  const Problem* import = first_problem(health, [](const Problem& one) {
+    return one.kind == kImportUnfinished && one.severity == Severity::kWarning;
+  });
+  if (import) return "importing: " + import->what + "; keep that store running";
+  const size_t members = facts.layout.current.members.size();
+  const size_t needed = needed_members(facts);
+  std::string news = fmt::format("healthy: any one of {} nodes may fail", members);
+  if (members == 1)
+    news = "healthy: one node, one copy of everything; it may not fail";
+  else if (needed == members)
+    news = fmt::format("healthy: all {} nodes are up, but none may fail", members);
+  else if (needed > 0)
+    news =
+        fmt::format("healthy: all {} nodes are up, but {} of them may not fail", members, needed);
+  const size_t warnings = count_of(health, Severity::kWarning);
+  return warnings > 0 ? news + "; " + human_count(warnings, "warning") : news;
+}
+
+}  // namespace
+
+void conclude(const HealthFacts& facts, Health& health) {
+  health.healthy = count_of(health, Severity::kBroken) == 0;
+  health.serves_all = !refusal_of(health) && facts.outage.no_blocks.empty();
+  health.fully_replicated = health.healthy;
+  for (const char* kind : {"copies-owed", "blocks-to-repair", "rows-wait", kImportUnfinished})
+    if (first_of_kind(health, kind)) health.fully_replicated = false;
+  if (health.unserved.touches_buckets())
+    health.summary =
+        fmt::format("UNAVAILABLE: {} ({} of {} nodes are down or cut off)", health.unserved.what(),
+                    facts.down, facts.layout.current.members.size());
+  else if (facts.down > 0)
+    health.summary = degraded(facts, health);
+  else
+    health.summary = health.healthy ? good_news(facts, health) : not_healthy(facts, health);
+}
+
+}  // namespace covey

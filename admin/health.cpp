@@ -1,0 +1,319 @@
+#include "admin/health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "admin/form_figures.h"
+#include "admin/headline.h"
+#include "admin/room.h"
+#include "admin/verdict.h"
+#include "base/core/human.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kLossesShown = 10;
+
+const NodeView* find(const std::vector<NodeView>& nodes, const NodeId& id) {
+  auto it = std::find_if(nodes.begin(), nodes.end(), [&](const auto& n) { return n.id == id; });
+  return it == nodes.end() ? nullptr : &*it;
+}
+
+}  // namespace
+
+const Problem* NodeView::own_problem(std::string_view kind) const {
+  auto is_it = [&](const Problem& one) { return one.kind == kind && one.node == name; };
+  const auto found = std::find_if(problems.begin(), problems.end(), is_it);
+  return found == problems.end() ? nullptr : &*found;
+}
+
+LostObjects lost_objects(const std::vector<NodeView>& nodes) {
+  std::map<std::pair<std::string, std::string>, int64_t> since;
+  LostObjects all;
+  for (const NodeView& node : nodes) {
+    all.count = std::max(all.count, node.lost.count);
+    for (const LostObjects::One& one : node.lost.named) {
+      auto [at, fresh] = since.try_emplace({one.bucket, one.key}, one.since_ms);
+      at->second = std::min(at->second, one.since_ms);
+    }
+  }
+  for (const auto& [name, ms] : since) all.named.push_back({name.first, name.second, ms});
+  all.count = std::max<uint64_t>(all.count, all.named.size());
+  return all;
+}
+
+std::string seeds_advice(const std::vector<NodeView>& nodes) {
+  auto self = std::find_if(nodes.begin(), nodes.end(), [](const auto& n) { return n.seed != ""; });
+  if (self == nodes.end()) return {};
+  return fmt::format(
+      "if they run and this box has a new address, on each of them: set seeds = [\"{}\"] in "
+      "covey.toml, then systemctl reload covey",
+      self->seed);
+}
+
+namespace {
+
+// Data that no node has: nobody but people can do something about it.
+void tell_losses(const LostObjects& lost, Health& health) {
+  if (lost.count == 0) return;
+  std::map<std::string, Problem> buckets;
+  std::map<std::string, uint64_t> counts;
+  for (const LostObjects::One& one : lost.named) {
+    Problem& problem = buckets[one.bucket];
+    const uint64_t n = ++counts[one.bucket];
+    if (n <= kLossesShown) problem.what += (n > 1 ? ", " : "") + one.key;
+    if (problem.since.ms == 0 || one.since_ms < problem.since.ms) problem.since.ms = one.since_ms;
+  }
+  uint64_t unnamed = lost.count - std::min<uint64_t>(lost.count, lost.named.size());
+  if (unnamed > 0) counts[""] = unnamed;
+  for (const auto& [bucket, count] : counts) {
+    Problem problem = std::move(buckets[bucket]);
+    problem.kind = "data-lost", problem.severity = Severity::kBroken, problem.bucket = bucket;
+    problem.what = bucket.empty()
+                       ? fmt::format("{} cannot be read in full: covey repair status lists them",
+                                     human_count(count, "more object"))
+                       : fmt::format("no node has a good copy of all data of {} in bucket {}: {}{}",
+                                     human_count(count, "object"), bucket, problem.what,
+                                     count > kLossesShown ? ", ..." : "");
+    problem.means = "reads of them fail; everything else is served";
+    problem.next = {
+        "bring back a node or disk that had them; else restore the objects from a "
+        "backup, or delete them"};
+    problem.refuses_reads = true;
+    health.problems.push_back(std::move(problem));
+  }
+}
+
+// Who has an outdated secret runs, though it does not answer.
+bool has_outdated_secret(const std::vector<NodeView>& nodes, const std::string& name) {
+  auto says = [&name](const Problem& p) { return p.kind == kOutdatedSecret && p.node == name; };
+  return std::any_of(nodes.begin(), nodes.end(), [&says](const NodeView& node) {
+    return std::any_of(node.problems.begin(), node.problems.end(), says);
+  });
+}
+
+// A node that says so of itself is listened to by nobody: what it sees of the others means nothing.
+std::optional<Health> cut_off(const std::vector<NodeView>& nodes) {
+  for (const NodeView& node : nodes)
+    if (const Problem* problem = node.own_problem(kOutdatedSecret))
+      return Health{.summary = "CUT OFF: " + problem->what, .problems = {*problem}};
+  return std::nullopt;
+}
+
+void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
+               const std::set<NodeId>& up, const Outage& outage, WallTime now, Health& health) {
+  for (const Member& member : layout.current.members) {
+    if (up.contains(member.id) || has_outdated_secret(nodes, member.name)) continue;
+    const NodeView* node = find(nodes, member.id);
+    const std::string called = fmt::format("node {} (zone {}{})", member.name, member.zone,
+                                           node ? ", " + node->address : "");
+    Problem problem;
+    problem.kind = "node-down", problem.severity = Severity::kBroken, problem.node = member.name;
+    problem.what = called + " does not answer";
+    problem.over = called + " is back";
+    problem.next = {fmt::format("on {}: systemctl restart covey", member.name)};
+    if (!outage.any()) problem.means = "the other copies serve everything";
+    // Without a quorum nobody can take it out, and where blocks are lacking it may have the last.
+    if (outage.no_quorum.empty() && outage.no_blocks.empty()) {
+      problem.next.push_back(
+          fmt::format("if {} is lost for ever: covey node remove {}", member.name, member.name));
+    }
+    if (node && node->since_seen > Duration::zero())
+      problem.since.ms = now.ms - ms_of(node->since_seen);
+    health.problems.push_back(std::move(problem));
+  }
+}
+
+// Members that compare their rows with the others, or have not checked their blocks yet.
+void tell_behind(const std::vector<NodeView>& nodes, Health& health) {
+  for (const NodeView& node : nodes) {
+    const bool unchecked = !node.gaps.unchecked.empty() && node.gaps.lacking.empty();
+    if (!node.member || (node.partitions_behind == 0 && !unchecked)) continue;
+    Problem problem;
+    problem.kind = "catching-up", problem.severity = Severity::kBroken, problem.node = node.name;
+    problem.what =
+        node.partitions_behind == 0
+            ? fmt::format("node {} still checks and fetches the blocks of {}", node.name,
+                          human_count(node.gaps.unchecked.size(), "partition"))
+            : fmt::format(
+                  "node {} was away and still compares {} with the others{}", node.name,
+                  human_count(node.partitions_behind, "partition"),
+                  node.rows_behind > 0 ? ", lacking " + human_count(node.rows_behind, "row") : "");
+    problem.over = "node " + node.name + " has caught up";
+    const std::string because = node.why_behind();
+    problem.means =
+        because.empty() ? "wait before you stop another node" : "it tries again after: " + because;
+    health.problems.push_back(std::move(problem));
+  }
+}
+
+void tell_lacking(const std::vector<NodeView>& nodes, Health& health) {
+  for (const NodeView& node : nodes) {
+    if (!node.member || node.gaps.lacking.empty()) continue;
+    Problem problem;
+    problem.kind = "blocks-missing", problem.severity = Severity::kBroken, problem.node = node.name;
+    problem.what = fmt::format("node {} lacks blocks in {}", node.name,
+                               human_count(node.gaps.lacking.size(), "partition"));
+    problem.over = "node " + node.name + " has all its blocks again";
+    problem.means = "it fetches what other nodes have; do not stop another node meanwhile";
+    if (!node.gaps.error.empty()) problem.means += ". Its last try failed: " + node.gaps.error;
+    problem.next = {"see how far it is: covey repair status",
+                    fmt::format("if one of its disks is missing, mount it. Then, on {}: systemctl "
+                                "restart covey",
+                                node.name)};
+    health.problems.push_back(std::move(problem));
+  }
+}
+
+// Copies that are not there yet, and those that went bad.
+void tell_copies(const std::vector<NodeView>& nodes, Health& health) {
+  uint64_t owed = 0, to_repair = 0;
+  for (const NodeView& node : nodes) {
+    owed += node.copies_owed, to_repair += node.to_repair;
+    if (node.quarantined == 0) continue;
+    Problem problem;
+    problem.kind = "bad-records", problem.node = node.name;
+    problem.what =
+        fmt::format("node {}: {} on its disks failed the checksum or the read since it started",
+                    node.name, human_count(node.quarantined, "record"));
+    problem.means = "they are fetched again from other nodes; the disk may be dying";
+    problem.next = {fmt::format("on {}: dmesg | grep -i error; smartctl -a /dev/DISK", node.name),
+                    "covey repair status"};
+    health.problems.push_back(std::move(problem));
+  }
+  Problem problem;
+  problem.severity = Severity::kNote;
+  if (owed > 0) {
+    problem.kind = "copies-owed";
+    problem.what = fmt::format("{} still to be written",
+                               owed == 1 ? "1 copy is" : fmt::format("{} copies are", owed));
+    health.problems.push_back(problem);
+  }
+  if (to_repair > 0) {
+    problem.kind = "blocks-to-repair";
+    problem.what = human_count(to_repair, "block") + " without a good copy on its node yet";
+    health.problems.push_back(problem);
+  }
+}
+
+// A body is refused when no quorum of a partition's replicas has room for it.
+void tell_refused_bodies(const LayoutState& layout, const Outage& outage,
+                         const std::vector<BucketRef>* buckets, Health& health) {
+  if (outage.no_uploads.empty()) return;
+  Problem problem;
+  problem.kind = "uploads-refused", problem.severity = Severity::kBroken;
+  problem.what = "uploads of more than 4 KiB are refused for " +
+                 unserved_of(layout.current, outage.no_uploads, buckets).keys();
+  problem.means = "too few nodes answer and take new data; reads and deletes work";
+  problem.next = {"delete objects, add disks to data_dirs, or add a node: covey invite"};
+  problem.refuses_writes = true;
+  health.problems.push_back(std::move(problem));
+}
+
+// A box that will be full long before the others, because its zone has no other. What is left of
+// the room says when it is time.
+void tell_lone_box(const Layout& layout, const std::vector<NodeView>& nodes, Health& health) {
+  auto lone = lone_box(layout);
+  if (!lone) return;
+  const Member& box = layout.members[lone->member];
+  const uint64_t all = room_of(layout)->bytes,
+                 left = room_of(layout, free_bytes(layout, nodes))->bytes;
+  Problem problem;
+  problem.kind = "lone-box", problem.node = box.name;
+  problem.severity = left < all / 3 ? Severity::kWarning : Severity::kNote;
+  problem.what = fmt::format(
+      "node {} is alone in zone {} and has to keep a copy of everything: the cluster is full at {} "
+      "of objects, where the other boxes could hold {}",
+      box.name, box.zone, human_size(all), human_size(lone->without_bytes));
+  problem.means = fmt::format("{} can still come", human_size(left));
+  problem.next = {fmt::format("set up the next box there: covey join TOKEN --zone {}", box.zone)};
+  health.problems.push_back(std::move(problem));
+}
+
+// `lost`: the members that do not answer, if they should be lost for good.
+void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::string& lost,
+                    Health& health) {
+  const Unserved& unserved = health.unserved;
+  if (!unserved.any()) return;
+  Problem problem;
+  problem.kind = "no-quorum", problem.severity = Severity::kBroken;
+  problem.what = unserved.what();
+  problem.over = "every key can be read and written again";
+  problem.means = unserved.no_requests ? "too few nodes know the buckets' names and settings"
+                  : unserved.touches_buckets()
+                      ? "buckets that lack keys cannot be listed; everything else is served"
+                      : "every existing bucket is served in full";
+  problem.next = {
+      fmt::format("start the {} not answer", down == 1 ? "node that does" : "nodes that do"),
+      seeds_advice(nodes),
+      "to read in the meantime what the other nodes have: covey recover --read-only",
+      fmt::format(
+          "only if they can never be started again: covey recover {} (shows what would be lost)",
+          lost)};
+  std::erase(problem.next, "");
+  if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
+  problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
+  health.problems.push_back(std::move(problem));
+}
+
+Health not_ready() {
+  Health health;
+  health.summary = "not ready: this node has not joined a cluster yet";
+  Problem problem;
+  problem.kind = "not-joined", problem.severity = Severity::kBroken;
+  problem.what = "this node has not joined a cluster yet";
+  problem.next = {
+      "check that one of its `seeds` runs and holds the same secret: covey status "
+      "(there)"};
+  problem.refuses_reads = problem.refuses_writes = true;
+  health.problems.push_back(std::move(problem));
+  return health;
+}
+
+}  // namespace
+
+Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
+                    const std::vector<BucketRef>* buckets) {
+  if (auto health = cut_off(nodes)) return std::move(*health);
+  if (!layout || layout->current.members.empty()) return not_ready();
+  Health health;
+  std::set<NodeId> up;
+  for (const NodeView& node : nodes)
+    if (node.reachable() && !node.silent) up.insert(node.id);
+  const size_t members = layout->current.members.size();
+  std::set<std::string> silent;  // in the order of their names
+  for (const Member& member : layout->current.members)
+    if (!up.contains(member.id)) silent.insert(member.name);
+  const size_t down = silent.size();
+  std::string lost;
+  for (const std::string& name : silent) lost += (lost.empty() ? "" : " ") + name;
+  const HealthFacts facts{*layout, nodes, buckets, outage_of(*layout, serving_nodes(nodes)), down};
+  health.unserved = unserved_of(layout->current, facts.outage.no_quorum, buckets);
+  tell_no_quorum(nodes, down, lost, health);
+  tell_refused_bodies(*layout, facts.outage, buckets, health);
+  tell_losses(lost_objects(nodes), health);
+  tell_down(*layout, nodes, up, facts.outage, now, health);
+  if (auto at_risk = coded_at_risk(nodes)) health.problems.push_back(std::move(*at_risk));
+  tell_lacking(nodes, health);
+  tell_behind(nodes, health);
+  tell_copies(nodes, health);
+  if (!layout->joint()) tell_lone_box(layout->current, nodes, health);
+  for (const NodeView& node : nodes)
+    health.problems.insert(health.problems.end(), node.problems.begin(), node.problems.end());
+  conclude(facts, health);
+  if (health.healthy && members < 3) {
+    Problem problem;
+    problem.kind = "few-nodes", problem.severity = Severity::kNote;
+    problem.what = members == 1 ? "there is one copy of everything" : "both nodes have to run";
+    problem.next = {fmt::format("to survive the loss of a node, have {}: covey invite",
+                                human_count(3 - members, "more node"))};
+    health.problems.push_back(std::move(problem));
+  }
+  return health;
+}
+
+}  // namespace covey

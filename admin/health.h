@@ -1,0 +1,86 @@
+// What `covey status` says: one sentence on the cluster, and its problems. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/unserved.h"
+#include "base/async/clock.h"
+#include "cluster/layout/cluster_clock.h"
+#include "gossip/ring/layout.h"
+#include "gossip/ring/outage.h"
+#include "report/problems.h"
+#include "store/forms/figures.h"
+
+namespace covey {
+
+// Objects of which some data are on no node.
+struct LostObjects {
+  struct One {
+    std::string bucket, key;  // the key as in a URL
+    int64_t since_ms = 0;     // when it was noticed
+  };
+  std::vector<One> named;
+  uint64_t count = 0;  // with those that are not named
+};
+
+// The part of a node's bytes that is on its slow disks.
+struct SlowSpace {
+  uint64_t used_bytes = 0, free_bytes = 0;
+};
+
+// One node as this one knows it, from gossip and from its own answer.
+struct NodeView {
+  NodeId id;
+  std::string name, zone, address, version;
+  std::string state;  // "alive", "suspect", "dead" or "left"
+  Duration since_seen{};
+  uint64_t capacity_bytes = 0, used_bytes = 0, free_bytes = 0;
+  std::optional<uint64_t> room_bytes;  // what it can still take, when it says so
+  std::optional<SlowSpace> slow;       // if it has slow disks
+  FormFigures forms;
+  uint64_t copies_owed = 0, quarantined = 0, to_repair = 0;
+  uint64_t partitions_behind = 0, rows_behind = 0;  // of its metadata, since it was away
+  std::string behind_because;  // why it did not catch up when it last tried; empty: it did not fail
+  BlockGaps gaps;
+  bool tells_gaps = true;  // a node of an earlier release only counts its repairs
+  uint64_t leaving = 0;    // partitions it no longer keeps and has not handed over yet
+  bool member = false;     // holds data by the current layout
+  // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits"
+  std::string role = "waits";
+  LostObjects lost;      // as it knows them
+  bool silent = false;   // it did not answer this node just now, whatever gossip still says of it
+  bool no_room = false;  // its data disks take no more blocks
+  std::vector<Problem> problems;  // as it tells them
+  std::optional<ClockSample> clock;
+  // Of the node that looks, if the others may not know it: the gossip address that finds it.
+  std::string seed;
+  bool reachable() const { return state == "alive" || state == "suspect"; }
+  std::string why_behind() const { return behind_because.empty() ? gaps.error : behind_because; }
+  // The problem of this kind that it reports of itself. nullptr: none.
+  const Problem* own_problem(std::string_view kind) const;
+};
+
+struct Health {
+  bool healthy = false;           // nothing is broken
+  bool serves_all = false;        // no request is refused, and no object may be unreadable
+  bool fully_replicated = false;  // healthy, and every object has all its copies in this cluster
+  std::string summary;            // "healthy: any one of 3 nodes may fail"
+  std::vector<Problem> problems;  // as merged()
+  Unserved unserved;              // for want of a quorum
+};
+
+// What the nodes know together, by bucket and key.
+LostObjects lost_objects(const std::vector<NodeView>& nodes);
+
+// What to do on boxes that run and are not heard: they are told where this node is.
+// Empty if they know that.
+std::string seeds_advice(const std::vector<NodeView>& nodes);
+
+// `layout` may be null while the node has not adopted one, `buckets` while nobody knows them.
+Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
+                    const std::vector<BucketRef>* buckets = nullptr);
+
+}  // namespace covey

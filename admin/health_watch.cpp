@@ -1,0 +1,99 @@
+#include "admin/health_watch.h"
+
+#include <fmt/format.h>
+
+#include "admin/minio_info.h"
+#include "admin/reply.h"
+#include "admin/room.h"
+
+namespace covey {
+
+Task<Status> HealthWatch::look() {
+  std::vector<NodeView> nodes = co_await view_.collect();
+  view_.compare_clocks(nodes);
+  Health health = judge(nodes);
+  last_ = {health.healthy, health.summary}, looked_ = true;
+  if (const auto layout = topology_.layout())
+    if (const auto room = room_of(layout->current, free_bytes(layout->current, nodes)))
+      room_bytes_ = room->bytes;
+  problems_.renew(std::move(health.problems), clock_.wall_now());
+  nodes_ = std::move(nodes);
+  co_return Status();
+}
+
+HealthWatch::Verdict HealthWatch::last() const {
+  const std::string why = retired_();
+  return why.empty() ? last_ : Verdict{false, "OUT OF SERVICE: " + why};
+}
+
+Health HealthWatch::judge(const std::vector<NodeView>& nodes) {
+  auto layout = topology_.layout();
+  const WallTime now = clock_.wall_now();
+  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
+  Health health = judge_health(layout.get(), nodes, now, sizes ? &sizes->buckets : nullptr);
+  problems_.date(health.problems, now);
+  health.problems = merged(std::move(health.problems));
+  return health;
+}
+
+Departure HealthWatch::judge_departure_of(const NodeId& box,
+                                          const std::vector<NodeView>& nodes) const {
+  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
+  return judge_departure(*topology_.layout(), nodes, box, sizes ? &sizes->buckets : nullptr);
+}
+
+Task<Departure> HealthWatch::departure_of(NodeId box) {
+  const std::vector<NodeView> nodes = co_await view_.collect();
+  co_return judge_departure_of(box, nodes);
+}
+
+bool HealthWatch::can_spare_this_node() const {
+  const auto layout = topology_.layout();
+  return layout && looked_ && outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
+         !judge_departure_of(topology_.self(), nodes_).breaks_something();
+}
+
+std::string HealthWatch::info_for_mc() const {
+  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
+  return minio_info(looked_ ? nodes_ : view_.gossip(), sizes.get());
+}
+
+HttpResponse HealthWatch::answer(std::string_view what, bool in_detail) const {
+  if (what == "spare")
+    return can_spare_this_node() ? text_reply(200, "ok\n") : text_reply(503, "needed\n");
+  const bool reads = what == "read", writes = what == "write";
+  if (!what.empty() && !reads && !writes)
+    return text_reply(404, "there are /health, /health/read and /health/write\n");
+  if (const std::string why = retired_(); !why.empty())
+    return text_reply(503, (in_detail ? why : "out of service") + "\n");
+  const bool serves = sizes_ && topology_.layout();
+  if (!serves) return text_reply(503, "starting\n");
+  bool refuses = false;
+  std::string told;
+  for (const Problem& problem : problems_.list()) {
+    refuses |= (reads && problem.refuses_reads) || (writes && problem.refuses_writes);
+    if (problem.severity == Severity::kNote) continue;
+    told += fmt::format("{}: {}\n", severity_name(problem.severity),
+                        in_detail ? problem.kind + ": " + problem.what : problem.kind);
+  }
+  return refuses ? text_reply(503, "refused\n" + told) : text_reply(200, "ok\n" + told);
+}
+
+void HealthWatch::tell(MetricText& out) const {
+  if (!looked_) return;
+  out.add("covey_healthy", "1: nothing is broken in the cluster, as this node sees it.",
+          last_.healthy);
+  out.family("covey_problem", "What `covey status` lists, of all nodes. Always 1.");
+  for (const Problem& problem : problems_.list())
+    out.line({{"kind", problem.kind},
+              {"severity", severity_name(problem.severity)},
+              {"node", problem.node},
+              {"disk", problem.disk},
+              {"bucket", problem.bucket},
+              {"user", problem.user},
+              {"target", problem.target},
+              {"link", problem.link}},
+             1);
+}
+
+}  // namespace covey

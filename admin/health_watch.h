@@ -1,0 +1,72 @@
+// HealthWatch: knows how the cluster is. It asks all nodes every few seconds, and keeps the answer
+// for /health, /metrics and the log.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/cluster_view.h"
+#include "admin/verdict.h"
+#include "report/metric_text.h"
+#include "s3gw/http/http.h"
+#include "store/objects/quotas/size_book.h"
+
+namespace covey {
+
+class HealthWatch {
+ public:
+  // Everything outlives it. `retired`: why this node serves nothing any more; empty: it does.
+  HealthWatch(const Clock& clock, const Topology& topology, ClusterView& view,
+              std::function<std::string()> retired)
+      : clock_(clock), topology_(topology), view_(view), retired_(std::move(retired)) {}
+
+  // This node serves S3 now.
+  void serve(const SizeBook& sizes) { sizes_ = &sizes; }
+
+  // Asks all nodes how they are. Call it every few seconds.
+  Task<Status> look();
+  struct Verdict {
+    bool healthy = false;
+    std::string summary;
+  };
+  // What the last look() found.
+  Verdict last() const;
+  // How much more of objects the cluster could take then. nullopt: it had no layout.
+  std::optional<uint64_t> room_bytes() const { return room_bytes_; }
+  // The problems have their times, and are merged.
+  Health judge(const std::vector<NodeView>& nodes);
+  // Asks all nodes now. REQUIRES: there is a layout.
+  Task<Departure> departure_of(NodeId box);
+  // Fills in since when the problems are there.
+  void date(std::vector<Problem>& problems) { problems_.date(problems, clock_.wall_now()); }
+  std::string retired() const { return retired_(); }
+
+  // `what`: "" is 200 once this node serves S3, 503 before; "read" and "write" are 200 only where
+  // all such requests to S3 would be served. The text names the problems; with names of nodes and
+  // disks only if `in_detail`.
+  // "spare" is 200 where all keys would still be served without this node.
+  HttpResponse answer(std::string_view what, bool in_detail) const;
+  void tell(MetricText& out) const;
+  // For `mc admin info`, as the last look() found it.
+  std::string info_for_mc() const;
+
+ private:
+  Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
+  bool can_spare_this_node() const;
+
+  const Clock& clock_;
+  const Topology& topology_;
+  ClusterView& view_;
+  std::function<std::string()> retired_;
+  const SizeBook* sizes_ = nullptr;  // null until this node serves S3
+  Problems problems_;                // of all nodes, as this one knows them
+  Verdict last_;
+  std::vector<NodeView> nodes_;  // of the last look()
+  std::optional<uint64_t> room_bytes_;
+  bool looked_ = false;
+};
+
+}  // namespace covey

@@ -1,0 +1,172 @@
+#include "admin/own_problems.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <cstring>
+
+#include "base/core/human.h"
+#include "base/core/node_names.h"
+#include "report/version.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kSignedWithin = std::chrono::minutes(15);  // as S3 asks for
+
+}  // namespace
+
+std::vector<Problem> vote_problems(const std::string& node, const std::string& waits) {
+  if (waits.empty()) return {};
+  Problem problem;
+  problem.kind = "does-not-vote", problem.severity = Severity::kBroken, problem.node = node;
+  problem.what = "node " + node + " does not vote: " + waits;
+  problem.over = "node " + node + " votes again";
+  problem.means = "its copies do not count until then";
+  return {problem};
+}
+
+std::vector<Problem> rebirth_problems(const std::string& node, const std::optional<Reborn>& last) {
+  if (!last || last->aside.empty()) return {};
+  Problem problem;
+  problem.kind = "new-id", problem.severity = Severity::kNote, problem.node = node;
+  problem.what = fmt::format("node {} took a new id, since {}; its old metadata is kept in {}",
+                             node, last->why, last->aside);
+  problem.next = {fmt::format("when the old metadata is not needed any more: on {}: rm -r {}", node,
+                              last->aside)};
+  return {problem};
+}
+
+std::vector<Problem> member_problems(const std::string& node, const Cluster& cluster) {
+  std::vector<Problem> problems;
+  if (std::string why = cluster.standing().waits(); !why.empty()) {
+    Problem problem;
+    problem.kind = "not-joined", problem.severity = Severity::kBroken, problem.node = node;
+    problem.what = "node " + node + ": " + why;
+    problem.over = "node " + node + " has joined its cluster";
+    problems.push_back(std::move(problem));
+  }
+  if (const std::string& why = cluster.standing().retired(); !why.empty()) {
+    Problem problem;
+    problem.kind = cluster.standing().outdated() ? "outdated-release" : "given-up";
+    problem.severity = Severity::kBroken, problem.node = node;
+    problem.what = "node " + node + ": " + why;
+    problem.refuses_reads = problem.refuses_writes = true;
+    problems.push_back(std::move(problem));
+  }
+  for (OtherClusters::Returned& other : cluster.others().returned()) {
+    Problem problem;
+    problem.kind = "given-up-back", problem.node = other.name;
+    problem.what = fmt::format(
+        "node {} is back, but was given up as lost: the other nodes ignore it", other.name);
+    problem.next = {std::move(other.way_back)};
+    problems.push_back(std::move(problem));
+  }
+  return problems;
+}
+
+// Nodes of several releases work together. Told so that an upgrade is not left half done.
+std::vector<Problem> release_problems(const Cluster& cluster) {
+  std::string newest = kCoveyVersion, ahead, behind;
+  std::vector<std::pair<std::string, std::string>> nodes;  // version, name
+  for (const MemberStatus& one : cluster.roster().members()) {
+    const bool self = one.member.id == cluster.self();
+    if (!self && !one.gossip) continue;
+    nodes.emplace_back(self ? kCoveyVersion : one.gossip->meta.version, one.member.name);
+    if (::strverscmp(newest.c_str(), nodes.back().first.c_str()) < 0) newest = nodes.back().first;
+  }
+  for (const auto& [version, name] : nodes) {
+    std::string& names = version == newest ? ahead : behind;
+    names += (names.empty() ? "" : ", ") + name;
+  }
+  if (behind.empty()) return {};
+  Problem problem;
+  problem.kind = "mixed-releases", problem.severity = Severity::kNote;
+  problem.what = fmt::format("{} run covey {}, and {} older releases", ahead, newest, behind);
+  problem.over = "all nodes run the same release";
+  problem.means = "everything works; new features begin when all nodes run the new release";
+  problem.next = {fmt::format("upgrade one after the other: {}", behind)};
+  return {problem};
+}
+
+std::vector<Problem> candidate_problems(Cluster& cluster) {
+  std::vector<Problem> problems;
+  for (const Candidate& candidate : cluster.planner().candidates()) {
+    const std::string& name = candidate.gossip.meta.name;
+    Problem problem;
+    problem.kind = "no-member", problem.severity = Severity::kNote, problem.node = name;
+    problem.what = fmt::format("node {} is no member: {}", name, candidate.waits);
+    problem.means = "it keeps no data";
+    problems.push_back(std::move(problem));
+  }
+  return problems;
+}
+
+std::vector<Problem> clock_problems(const std::string& node, const ClusterClock::State& clock) {
+  std::vector<Problem> problems;
+  if (clock.behind != Duration::zero()) {
+    Problem problem;
+    problem.kind = "clock-wrong", problem.node = node;
+    problem.what = fmt::format("node {}: its clock is {} {} the others'", node,
+                               human_span(std::abs(ms_of(clock.behind))),
+                               clock.behind > Duration::zero() ? "behind" : "ahead of");
+    problem.over = "node " + node + ": its clock is right";
+    problem.means =
+        "it answers S3 requests by their time; its logs and all else on that box are wrong";
+    problem.next = {"on " + node + ": timedatectl set-ntp true"};
+    problems.push_back(std::move(problem));
+  }
+  if (clock.apart.empty()) return problems;
+  std::string names = node;
+  Duration most{0};
+  for (const ClockSample& other : clock.apart) {
+    names += " and " + node_name(other.node);
+    most = std::max<Duration>(most, std::chrono::abs(other.ahead));
+  }
+  Problem problem;  // about no single node: none is known to be wrong
+  problem.kind = "clocks-differ";
+  problem.what =
+      fmt::format("the clocks of {} are up to {} apart, and no majority says which is right", names,
+                  human_span(ms_of(most)));
+  problem.over = "the clocks agree";
+  problem.next = {"on each of them: timedatectl set-ntp true"};
+  if (most > kSignedWithin) {
+    problem.severity = Severity::kBroken;
+    problem.means = "one of them refuses requests as signed at the wrong time";
+    problem.refuses_reads = problem.refuses_writes = true;
+  }
+  problems.push_back(std::move(problem));
+  return problems;
+}
+
+std::vector<Problem> folder_problems(const std::string& node,
+                                     const std::map<std::string, std::string>& dirs) {
+  std::vector<Problem> problems;
+  for (const auto& [dir, error] : dirs) {
+    Problem problem;
+    problem.kind = kDiskMissing, problem.severity = Severity::kBroken;
+    problem.node = node, problem.disk = dir;
+    problem.what = fmt::format("node {}: the data folder {} cannot be read: {}", node, dir, error);
+    problem.over = fmt::format("node {}: the data folder {} is back", node, dir);
+    problem.means = "the blocks in it count as missing until it is back; none of them is deleted";
+    problem.next = {
+        fmt::format("see whether its disk is there, and mount it. On {}: dmesg | tail", node),
+        fmt::format("if it is lost, mount a new one or take it out of data_dirs. Then, on {}: "
+                    "systemctl restart covey",
+                    node)};
+    problems.push_back(std::move(problem));
+  }
+  return problems;
+}
+
+std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available) {
+  if (available.hints == 0) return {};
+  Problem problem;
+  problem.kind = "rows-wait", problem.severity = Severity::kNote, problem.node = node;
+  problem.what =
+      fmt::format("node {}: {} rows of available buckets wait there for their replicas to return",
+                  node, available.hints);
+  return {problem};
+}
+
+}  // namespace covey

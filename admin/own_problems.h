@@ -1,0 +1,32 @@
+// What one node knows to be wrong of itself, or sees alone, and no class of its own tells
+// (report/problems.h). Pure. `node` is this node's name.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "box/rebirth.h"
+#include "cluster/layout/cluster.h"
+#include "cluster/layout/cluster_clock.h"
+#include "report/problems.h"
+#include "store/merged/service.h"
+
+namespace covey {
+
+// `waits`: why this node does not vote; empty: it does.
+std::vector<Problem> vote_problems(const std::string& node, const std::string& waits);
+std::vector<Problem> rebirth_problems(const std::string& node, const std::optional<Reborn>& last);
+// Whether this node is a member, and which members it has to ignore.
+std::vector<Problem> member_problems(const std::string& node, const Cluster& cluster);
+// What every node sees alike is about no node, so that it is shown once.
+std::vector<Problem> release_problems(const Cluster& cluster);
+std::vector<Problem> candidate_problems(Cluster& cluster);
+std::vector<Problem> clock_problems(const std::string& node, const ClusterClock::State& clock);
+// `dirs`: the data folders that cannot be read, each with its error.
+std::vector<Problem> folder_problems(const std::string& node,
+                                     const std::map<std::string, std::string>& dirs);
+std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available);
+
+}  // namespace covey

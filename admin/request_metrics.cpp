@@ -1,0 +1,38 @@
+#include "admin/request_metrics.h"
+
+#include <fmt/format.h>
+
+namespace covey {
+
+void tell_requests(MetricText& out, const RequestCounters& requests) {
+  using One = RequestCounters::One;
+  out.family("covey_s3_requests_total", "Answered S3 requests, by operation and HTTP status.");
+  for (const One& one : requests.all())
+    for (const auto& [status, count] : one.counter->statuses())
+      out.line({{"operation", one.counter->name()}, {"code", std::to_string(status)}}, count);
+  out.family("covey_s3_received_bytes_total", "Bodies of S3 requests.");
+  for (const One& one : requests.all())
+    out.line({{"operation", one.counter->name()}}, one.counter->bytes_in());
+  out.family("covey_s3_sent_bytes_total", "Bodies of the answers.");
+  for (const One& one : requests.all())
+    out.line({{"operation", one.counter->name()}}, one.counter->bytes_out());
+
+  out.histogram("covey_s3_request_duration_seconds",
+                "From an S3 request's head to the first byte of its answer.");
+  for (const One& one : requests.all()) {
+    const OperationCounter& counter = *one.counter;
+    uint64_t count = 0;
+    for (size_t i = 0; i < counter.times().size(); ++i) {
+      count += counter.times()[i];
+      const bool last = i == OperationCounter::kBoundsSeconds.size();
+      const std::string bound =
+          last ? "+Inf" : fmt::format("{}", OperationCounter::kBoundsSeconds[i]);
+      out.line({{"operation", counter.name()}, {"le", bound}}, count, "_bucket");
+    }
+    out.line({{"operation", counter.name()}}, counter.seconds(), "_sum");
+    out.line({{"operation", counter.name()}}, count, "_count");
+  }
+  tell_old_requests(out, requests);
+}
+
+}  // namespace covey

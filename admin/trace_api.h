@@ -1,0 +1,37 @@
+// TraceApi: /v1/trace and /v1/who. `covey trace` shows what a node saw of S3 requests since it was
+// asked last, `covey who` what its object log has of one object. The commands ask each node for
+// itself, through this one. A browser has too few connections for that: /v1/traces and
+// /v1/activity ask all nodes at once.
+#pragma once
+
+#include <string>
+
+#include "admin/cluster_view.h"
+#include "proto/peers.h"
+
+namespace covey {
+
+class TraceApi {
+ public:
+  // Everything outlives it.
+  TraceApi(const Clock& clock, Peers& peers, const ClusterView& view)
+      : clock_(clock), peers_(peers), view_(view) {}
+
+  // `node`: its id.
+  Task<HttpResponse> ask(std::string node, Json wish);
+  // Both answer {NODE_ID: its answer}. Null: the node is silent, or too old for the question.
+  Task<HttpResponse> traces(const Json& wish);
+  // `node`: the id of the node that also lists its resting jobs; may be empty.
+  Task<HttpResponse> activity(std::string node);
+
+ private:
+  using QuestionFor = std::function<std::string(const NodeId&)>;
+  Task<HttpResponse> ask_all(QuestionFor question, Duration within);
+  Task<void> add_answer(NodeId node, std::string question, Duration within, std::string& answers);
+
+  const Clock& clock_;
+  Peers& peers_;
+  const ClusterView& view_;
+};
+
+}  // namespace covey

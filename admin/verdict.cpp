@@ -1,0 +1,108 @@
+#include "admin/verdict.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/core/human.h"
+
+namespace covey {
+namespace {
+
+bool votes(const NodeView& node) {
+  if (!node.reachable() || node.silent) return false;
+  const auto says = [&node](const char* kind) { return node.own_problem(kind) != nullptr; };
+  return !says("does-not-vote") && !says("given-up") && !says("outdated-release");
+}
+
+// An available bucket acknowledges a write that only one node has.
+bool may_have_only_copy(const NodeView& box, const std::vector<BucketRef>* buckets) {
+  const auto is_available = [](const BucketRef& bucket) { return bucket->space.available; };
+  const bool any_available =
+      buckets == nullptr || std::any_of(buckets->begin(), buckets->end(), is_available);
+  return box.own_problem("rows-wait") != nullptr || (box.copies_owed > 0 && any_available);
+}
+
+void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, Departure& out) {
+  const Outage& outage = out.outage;
+  if (!outage.no_quorum.empty())
+    out.reasons.push_back(fmt::format(
+        "{} of its partitions would have no quorum: no reads or writes", outage.no_quorum.size()));
+  if (!outage.no_blocks.empty())
+    out.reasons.push_back(fmt::format("objects in {} of its partitions could become unreadable: {}",
+                                      outage.no_blocks.size(),
+                                      who_has_gaps(nodes, outage.no_blocks, &box)));
+  if (!outage.no_uploads.empty())
+    out.reasons.push_back(
+        fmt::format("{} of its partitions would refuse uploads: too few other nodes take new data",
+                    outage.no_uploads.size()));
+}
+
+void add_waiting_reasons(const std::vector<NodeView>& nodes, const NodeId& box, Departure& out) {
+  uint64_t owed = 0;
+  uint64_t behind = 0;
+  for (const NodeView& node : nodes) {
+    if (!node.member && node.role != "joins") continue;
+    owed += node.copies_owed;
+    if (node.id != box) behind += node.partitions_behind;
+  }
+  if (owed > 0)
+    out.reasons.push_back(fmt::format("other nodes still have to get {} copies of blocks", owed));
+  if (behind > 0)
+    out.reasons.push_back(fmt::format(
+        "the other nodes still compare {} partitions, because one of them was away", behind));
+}
+
+}  // namespace
+
+ServingNodes serving_nodes(const std::vector<NodeView>& nodes) {
+  ServingNodes serving;
+  for (const NodeView& node : nodes) {
+    const auto refuses_rows = [](const Problem& problem) {
+      return problem.kind == "disk-full" && problem.refuses_writes;
+    };
+    const bool takes_uploads =
+        !node.no_room && std::none_of(node.problems.begin(), node.problems.end(), refuses_rows);
+    if (votes(node)) serving[node.id] = {takes_uploads, node.gaps};
+  }
+  return serving;
+}
+
+std::string who_has_gaps(const std::vector<NodeView>& nodes,
+                         const std::vector<PartitionId>& partitions, const NodeId* except) {
+  const auto meets = [&partitions](const std::set<PartitionId>& some) {
+    return std::any_of(partitions.begin(), partitions.end(),
+                       [&some](PartitionId p) { return some.contains(p); });
+  };
+  std::vector<std::string> parts;
+  for (const NodeView& node : nodes) {
+    if (!votes(node) || (except != nullptr && node.id == *except)) continue;
+    if (meets(node.gaps.lacking))
+      parts.push_back("node " + node.name + " lacks blocks");
+    else if (meets(node.gaps.unchecked))
+      parts.push_back("node " + node.name + " has not checked its blocks yet");
+  }
+  // While the layout changes, the quorum may rest on a replica that has no blocks to check yet.
+  if (parts.empty()) return "too few nodes with their blocks answer";
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>& nodes,
+                          const NodeId& box, const std::vector<BucketRef>* buckets) {
+  Departure out;
+  out.outage = outage_without(layout, serving_nodes(nodes), box);
+  add_outage_reasons(nodes, box, out);
+  if (layout.current.find(box) != nullptr || (layout.next && layout.next->find(box) != nullptr))
+    add_waiting_reasons(nodes, box, out);
+  const auto view = std::find_if(nodes.begin(), nodes.end(),
+                                 [&box](const NodeView& node) { return node.id == box; });
+  if (view == nodes.end()) return out;
+  out.has_only_copy = may_have_only_copy(*view, buckets);
+  if (out.has_only_copy)
+    out.reasons.emplace_back("it may have the only copy of writes to available buckets");
+  if (view->leaving > 0)
+    out.reasons.push_back("it still hands over " + human_count(view->leaving, "partition"));
+  return out;
+}
+
+}  // namespace covey

@@ -1,0 +1,183 @@
+#include "box/disk_watch.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "cli/commands.h"
+
+namespace covey {
+namespace {
+
+// A disk that is sold as 1 TB has less once there is a file system on it: by up to this part.
+constexpr uint64_t kSoldAsMore = 10;
+
+// 0: not known.
+uint64_t device_of(const std::string& folder) {
+  struct stat info;
+  return ::stat(folder.c_str(), &info) == 0 ? info.st_dev : 0;
+}
+
+std::string joined_by_and(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) out += (out.empty() ? "" : " and ") + text;
+  return out;
+}
+
+}  // namespace
+
+DiskWatch::DiskWatch(const Config& config, Disk& disk) : config_(config), disk_(disk) {
+  for (const std::string& dir : config.data_dirs) add(dir, &One::data);
+  add(config.meta_dir, &One::tables);
+  add(config.journal == "meta" ? config.meta_dir : config.data_dirs.front(), &One::journal);
+  for (One& one : disks_) {
+    auto is_slow = [&config](const std::string& folder) {
+      const auto at = std::find(config.data_dirs.begin(), config.data_dirs.end(), folder);
+      return config.slow_dirs.contains(static_cast<size_t>(at - config.data_dirs.begin()));
+    };
+    one.slow = std::all_of(one.folders.begin(), one.folders.end(), is_slow);
+  }
+}
+
+void DiskWatch::add(const std::string& folder, bool One::*what) {
+  const uint64_t device = device_of(folder);
+  auto at = std::find(devices_.begin(), devices_.end(), device);
+  const auto place = static_cast<size_t>(at - devices_.begin());
+  if (at == devices_.end() || device == 0) devices_.push_back(device), disks_.emplace_back();
+  One& disk = disks_[device == 0 ? disks_.size() - 1 : place];
+  if (std::find(disk.folders.begin(), disk.folders.end(), folder) == disk.folders.end())
+    disk.folders.push_back(folder);
+  disk.*what = true;
+}
+
+void DiskWatch::use(Kv& kv, std::function<Task<Status>()> room_for_block) {
+  kv_ = &kv;
+  room_for_block_ = std::move(room_for_block);
+}
+
+// A disk that is missing keeps its last figures. An empty mount point would give those of another
+// disk, and a change of the capacity moves data.
+Task<Status> DiskWatch::measure() {
+  for (size_t i = 0; i < disks_.size(); ++i) {
+    const bool is_in_use = disks_[i].data && kv_ != nullptr;
+    const std::string path = disks_[i].folders.front() + (is_in_use ? "/segments" : "");
+    Result<DiskSpace> space = co_await disk_.space(path);
+    if (!space && is_in_use) continue;  // store/block/segment_watch.h reports it
+    CO_TRY(disks_[i].space, std::move(space));
+  }
+  if (kv_) rows_ = full_disk(*kv_);
+  if (!room_for_block_) co_return Status();
+  Status room = co_await room_for_block_();
+  if (room || room.is(ErrorCode::kNoSpace)) no_room_ = !room;
+  co_return Status();
+}
+
+DiskSpace DiskWatch::data_space() const {
+  DiskSpace sum;
+  for (const One& disk : disks_)
+    if (disk.data)
+      sum.total_bytes += disk.space.total_bytes, sum.free_bytes += disk.space.free_bytes;
+  return sum;
+}
+
+BoxSpace DiskWatch::space(const Blocks::Usage& blocks) const {
+  const RowSpace rows = space_of(*kv_);
+  BoxSpace box;
+  box.capacity_bytes = offered_bytes(config_, data_space());
+  box.block_bytes = blocks.used_bytes, box.garbage_bytes = blocks.reclaimable_bytes;
+  box.row_bytes = rows.used_bytes;
+  if (!config_.slow_dirs.empty()) box.slow = {blocks.slow_bytes, 0};
+  for (const One& disk : disks_) {
+    if (disk.slow) box.slow->free_bytes += disk.space.free_bytes;
+    if (disk.data)
+      box.free_bytes.push_back(disk.space.free_bytes);
+    else if (disk.tables)
+      box.rows_free_bytes = disk.space.free_bytes + rows.reusable_bytes;
+  }
+  box.refuses = no_room_ || rows_ != KvFull::kNo;
+  return box;
+}
+
+std::optional<Problem> DiskWatch::smaller_than_set() const {
+  const uint64_t wanted = config_.capacity_bytes, there = data_space().total_bytes;
+  if (wanted <= there) return std::nullopt;
+  Problem problem;
+  problem.kind = "capacity-not-there", problem.node = config_.name;
+  const bool nearly = there >= wanted - wanted / kSoldAsMore;
+  problem.severity = nearly ? Severity::kNote : Severity::kWarning;
+  problem.what =
+      fmt::format("node {}: `capacity` is {}, but the disks of data_dirs have {}: it uses those",
+                  config_.name, human_size(wanted), human_size(there));
+  if (!nearly) problem.next.emplace_back("see whether a disk is not mounted: findmnt");
+  problem.next.push_back(fmt::format(
+      "set `capacity` in {} to at most that, or remove the line to use all of it", config_.file));
+  return problem;
+}
+
+std::vector<Problem> DiskWatch::problems() const {
+  std::vector<Problem> problems;
+  if (auto less = smaller_than_set()) problems.push_back(std::move(*less));
+  for (const One& disk : disks_) {
+    const bool rows =
+        (rows_ == KvFull::kTables && disk.tables) || (rows_ == KvFull::kJournal && disk.journal);
+    if (rows || (no_room_ && disk.data)) {
+      problems.push_back(full(disk, rows));
+      continue;
+    }
+    const uint64_t total = disk.space.total_bytes, used = total - disk.space.free_bytes;
+    if (total == 0 || config_.disk_warning_percent >= 100 ||
+        used < total / 100 * config_.disk_warning_percent)
+      continue;
+    Problem problem = full(disk, false);
+    problem.kind = "disk-nearly-full", problem.severity = Severity::kWarning;
+    problem.what = fmt::format("node {}: {} % of the disk of {} are used, {} are free",
+                               config_.name, used / (total / 100), joined_by_and(disk.folders),
+                               human_size(disk.space.free_bytes));
+    problem.means = "uploads are refused when it is full";
+    if (!disk.slow && !config_.slow_dirs.empty())
+      problem.means = "large bodies go to the slow disks; metadata and small bodies need this one";
+    problems.push_back(std::move(problem));
+  }
+  return problems;
+}
+
+Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
+  Problem problem;
+  problem.kind = "disk-full", problem.severity = Severity::kBroken;
+  problem.node = config_.name, problem.disk = disk.folders.front();
+  problem.what = fmt::format("node {}: the disk of {} is full ({}, {} free)", config_.name,
+                             joined_by_and(disk.folders), human_size(disk.space.total_bytes),
+                             human_size(disk.space.free_bytes));
+  problem.over = fmt::format("node {}: the disk of {} has room again", config_.name,
+                             joined_by_and(disk.folders));
+  problem.means = refuses_rows ? "the node refuses uploads; reads and deletes work"
+                               : "it takes no new data; reads and deletes work";
+  problem.next = {
+      "delete objects (the space is back after about 20 minutes), free or add space on "
+      "that disk, or add a node: covey invite"};
+  problem.refuses_writes = refuses_rows;
+  return problem;
+}
+
+Json DiskWatch::json() const {
+  Json all = Json::array();
+  for (const One& disk : disks_)
+    all.push_back({{"folder", disk.folders.front()},
+                   {"tier", disk.slow ? "slow" : "fast"},
+                   {"size_bytes", disk.space.total_bytes},
+                   {"free_bytes", disk.space.free_bytes}});
+  return all;
+}
+
+int64_t written_ms(const std::string& path) {
+  struct stat info;
+  return ::stat(path.c_str(), &info) == 0 ? int64_t{info.st_mtime} * 1000 : 0;
+}
+
+uint64_t offered_bytes(const Config& config, const DiskSpace& disks) {
+  return config.capacity_bytes == 0 ? disks.total_bytes
+                                    : std::min(config.capacity_bytes, disks.total_bytes);
+}
+
+}  // namespace covey

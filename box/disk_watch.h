@@ -1,0 +1,66 @@
+// DiskWatch: how full this node's disks are, and what is refused because of it.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/room.h"
+#include "base/async/disk.h"
+#include "config/config.h"
+#include "report/problems.h"
+#include "store/block/blocks.h"
+#include "store/meta/open_kv.h"
+
+namespace covey {
+
+class DiskWatch {
+ public:
+  struct One {  // file system
+    std::vector<std::string> folders;
+    bool data = false, tables = false, journal = false;  // what stands there
+    bool slow = false;  // a slow data folder, and nothing that needs a fast disk
+    DiskSpace space;
+  };
+
+  // Everything handed in outlives it. REQUIRES: the folders exist.
+  DiskWatch(const Config& config, Disk& disk);
+  // What refuses, once there is something: the metadata, and whether a block finds its place.
+  void use(Kv& kv, std::function<Task<Status>()> room_for_block);
+
+  // Looks at every disk. Cheap; every few seconds. Errors: kIo.
+  Task<Status> measure();
+  // Of the disks of data_dirs together, each counted once.
+  DiskSpace data_space() const;
+  // What stands there and how much more can, as last measured. REQUIRES: use().
+  BoxSpace space(const Blocks::Usage& blocks) const;
+  // No data disk takes another block.
+  bool no_room() const { return no_room_; }
+  // `capacity` is more than there is.
+  std::optional<Problem> smaller_than_set() const;
+  std::vector<Problem> problems() const;
+  const std::vector<One>& disks() const { return disks_; }  // as last measured
+  Json json() const;                                        // the same, for Activity
+
+ private:
+  void add(const std::string& folder, bool One::*what);
+  Problem full(const One& disk, bool refuses_rows) const;
+
+  const Config& config_;
+  Disk& disk_;
+  std::vector<One> disks_;
+  std::vector<uint64_t> devices_;  // of disks_
+  Kv* kv_ = nullptr;
+  std::function<Task<Status>()> room_for_block_;
+  bool no_room_ = false;
+  KvFull rows_ = KvFull::kNo;
+};
+
+// When the file was last written, since 1970; 0: not known.
+int64_t written_ms(const std::string& path);
+
+// What this node offers: `capacity`, or what the disks of data_dirs have where that is less.
+uint64_t offered_bytes(const Config& config, const DiskSpace& disks);
+
+}  // namespace covey

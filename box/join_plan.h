@@ -1,0 +1,45 @@
+// What `covey join` does with a box on which a node has been set up before. Pure but for Json.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/core/ids.h"
+#include "base/core/result.h"
+#include "peer/identity/identity.h"
+#include "report/json.h"
+
+namespace covey {
+
+// What stands on a box.
+struct Box {
+  NodeId node;                       // zero: no node has run here
+  std::optional<ClusterId> cluster;  // nullopt: it has not met one
+  std::vector<std::string> others;   // the other members of that
+  std::vector<std::string> buckets;  // of which this box has a copy
+};
+Json to_json(const Box& box);
+Box box_from(const Json& json);
+
+enum class JoinWay {
+  kFresh,   // there is nothing to be lost
+  kBack,    // it is of that cluster: it keeps its data and its id
+  kDiscard  // it is a cluster of its own without a bucket: that is thrown away
+};
+// Errors: kConflict (there is something to be lost: says what to do).
+Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster);
+
+// What an invitation brought and the operator wants.
+struct Joining {
+  ClusterSecret secret;
+  ClusterId cluster;
+  std::string name, zone, advertise;  // settings; empty: as they are
+  std::vector<std::string> seeds;
+  bool accepted = false;  // the operator agrees that the box's own cluster goes
+};
+Json to_json(const Joining& joining);
+// Errors: kInvalid.
+Result<Joining> joining_from(const Json& json);
+
+}  // namespace covey

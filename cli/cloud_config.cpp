@@ -1,0 +1,86 @@
+#include "cli/cloud_config.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "report/json.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kHostNameMax = 63;
+constexpr const char* kSourcesFile = "/etc/apt/sources.list.d/covey.sources";
+// At first a box may have no address yet, or a clock that the network has not set.
+constexpr int kTries = 360, kPauseSeconds = 10;
+
+// Raspberry Pi OS has it switched off. Before anything that needs the network, so that somebody can
+// log in and look when the rest fails; once, so that its owner may switch it off again.
+constexpr const char* kSwitchOnSsh =
+    "bootcmd:\n"
+    "  - [cloud-init-per, instance, covey-ssh, systemctl, enable, --now, --no-block, ssh]\n";
+
+bool is_host_name(const std::string& name) {
+  auto fits = [](unsigned char c) { return std::isalnum(c) || c == '-'; };
+  return !name.empty() && name.size() <= kHostNameMax && name.front() != '-' &&
+         name.back() != '-' && std::all_of(name.begin(), name.end(), fits);
+}
+
+bool is_ssh_key(const std::string& line) {
+  return line.starts_with("ssh-") || line.starts_with("ecdsa-") || line.starts_with("sk-");
+}
+
+// YAML reads JSON's strings.
+std::string yaml_quoted(const std::string& text) { return Json(text).dump(); }
+
+template <class Each>
+void each_line(const std::string& text, Each each) {
+  for (size_t at = 0; at < text.size();) {
+    size_t end = std::min(text.find('\n', at), text.size());
+    if (end > at) each(text.substr(at, end - at));
+    at = end + 1;
+  }
+}
+
+}  // namespace
+
+Result<std::string> cloud_config(const CardOptions& wish) {
+  if (!is_host_name(wish.name))
+    return fail(ErrorCode::kInvalid, "--name must be a host name: letters, digits and -");
+  std::string out = "#cloud-config\n# Covey: at its first start this box joins the cluster.\n";
+  out += fmt::format("hostname: {}\n", yaml_quoted(wish.name));
+  bool good = true;
+  std::string keys;
+  each_line(wish.ssh_keys, [&](const std::string& line) {
+    good &= is_ssh_key(line);
+    keys += fmt::format("  - {}\n", yaml_quoted(line));
+  });
+  if (!good)
+    return fail(ErrorCode::kInvalid,
+                "--ssh-key must name a file of public keys, such as id_ed25519.pub");
+  if (!keys.empty()) out += "ssh_authorized_keys:\n" + keys + kSwitchOnSsh;
+  if (!wish.sources.empty()) {
+    out += fmt::format("write_files:\n  - path: {}\n    content: |\n", kSourcesFile);
+    each_line(wish.sources, [&](const std::string& line) { out += "      " + line + "\n"; });
+    out += "package_update: true\npackages: [covey]\n";
+  }
+  const char* install = wish.sources.empty() ? ""
+                                             : "        command -v covey || "
+                                               "{ apt-get update; apt-get install -y covey; }\n";
+  out += fmt::format(
+      "runcmd:\n  - - sh\n    - -c\n    - |\n"
+      "      for try in $(seq {}); do\n"
+      "{}"
+      "        covey join \"$1\" --name \"$2\"{} --serve && exit\n"
+      "        sleep {}\n"
+      "      done\n"
+      "      exit 1\n"
+      "    - join\n    - {}\n    - {}\n",
+      kTries, install, wish.zone.empty() ? "" : " --zone \"$3\"", kPauseSeconds,
+      yaml_quoted(wish.token), yaml_quoted(wish.name));
+  if (!wish.zone.empty()) out += fmt::format("    - {}\n", yaml_quoted(wish.zone));
+  return out;
+}
+
+}  // namespace covey

@@ -1,0 +1,92 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+
+#include "base/core/human.h"
+#include "cli/commands.h"
+#include "cli/terminal_text.h"
+
+namespace covey {
+
+std::string TextTable::str() const {
+  std::vector<size_t> widths;
+  for (const auto& row : rows_) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string out;
+  for (const auto& row : rows_) {
+    std::string line;
+    for (size_t i = 0; i < row.size(); ++i)
+      line += i + 1 == row.size() ? row[i] : fmt::format("{:<{}}  ", row[i], widths[i]);
+    line.resize(line.find_last_not_of(' ') + 1);
+    out += line + "\n";
+  }
+  return out;
+}
+
+bool confirmed() {
+  if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1) {
+    fmt::print(stderr, "nothing was changed; add --yes to confirm\n");
+    return false;
+  }
+  fmt::print(stderr, "Go on? [y/N] ");
+  std::fflush(stderr);
+  int answer = std::getchar();
+  bool yes = answer == 'y' || answer == 'Y';
+  if (!yes) fmt::print(stderr, "nothing was changed\n");
+  return yes;
+}
+
+std::string human_time(uint64_t ms_since_1970) {
+  auto seconds = static_cast<time_t>(ms_since_1970 / 1000);
+  tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  char text[32];
+  size_t n = std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%SZ", &parts);
+  return std::string(text, n);
+}
+
+std::string ago_of(const Json& json, const char* ms_field) {
+  return human_ago(static_cast<int64_t>(number_of(json, ms_field)));
+}
+
+int usage_error(const std::string& what) {
+  fmt::print(stderr, "covey: {}\n", what);
+  return kExitUsage;
+}
+
+std::string names_in(const Json& list) {
+  std::string all;
+  for (const Json& one : list)
+    all += (all.empty() ? "" : ", ") +
+           (one.is_string() ? one.get<std::string>() : text_of(one, "name"));
+  return terminal_text(std::move(all));
+}
+
+std::string owners_of(const Json& shown) {
+  if (flag_of(shown, "all_owners")) return "all users";
+  const std::string owners = names_in(part_of(shown, "owners"));
+  return owners.empty() ? "nobody" : owners;
+}
+
+std::string local_s3_endpoint(const Config& config) {
+  Address address = *parse_listen(config.listen_s3);
+  if (unspecified(address.host)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
+  return (config.tls_certificate.empty() ? "http://" : "https://") + address.str();
+}
+
+std::string own_s3_endpoint(const CliOptions& options) {
+  const auto config = load_config(find_config(options.config));
+  const auto listen = config ? parse_listen(config->listen_s3) : std::nullopt;
+  if (!listen) return "ENDPOINT";
+  std::string host = unspecified(listen->host) ? config->advertise : listen->host;
+  if (host.empty()) host = "localhost";
+  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  return fmt::format("{}://{}:{}", config->tls_certificate.empty() ? "http" : "https", host,
+                     listen->port);
+}
+
+}  // namespace covey

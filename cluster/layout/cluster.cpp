@@ -1,0 +1,206 @@
+#include "cluster/layout/cluster.h"
+
+#include <algorithm>
+
+#include "base/core/codec.h"
+#include "base/core/log.h"
+
+namespace covey {
+
+Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
+                 Membership& membership)
+    : options_(std::move(options)),
+      runtime_(runtime),
+      kv_(kv),
+      gossip_(peers.self(), runtime.clock, membership, options_.last_known),
+      own_(options_.meta, membership),
+      calls_(runtime.clock, peers),
+      layouts_(runtime, kv, calls_, peers.self()),
+      standing_(layouts_, own_, options_.on_retired),
+      roster_(layouts_, gossip_),
+      others_(runtime.clock, layouts_, calls_, gossip_, standing_, scope_),
+      changes_(layouts_, calls_, roster_, standing_, wake_),
+      planner_({options_.auto_layout, options_.closed}, runtime.clock, layouts_, calls_, gossip_,
+               roster_, standing_, changes_),
+      leader_({runtime.clock, kv, layouts_, calls_, gossip_, roster_, changes_, planner_, scope_}),
+      levels_(options_.meta.level, options_.level_pause, runtime.clock, layouts_, gossip_,
+              changes_),
+      recovery_(runtime, layouts_, calls_, gossip_, roster_, standing_, changes_, options_.unfit),
+      mover_(runtime, kv, *this) {
+  layouts_.knows_level(options_.meta.level);
+  peers.serve(PeerService::kLayout, layouts_);
+  layouts_.on_enter(
+      [this](std::vector<PartitionId> partitions) { return mover_.enter(std::move(partitions)); });
+  layouts_.may_vote([this] {
+    return standing_.retired().empty() && (!options_.may_vote || options_.may_vote());
+  });
+  layouts_.on_recovery([this](const LayoutState& value) { return recovery_.agree(value); });
+  layouts_.on_report(
+      [this](LayoutAsk ask, std::string value) { return report(ask, std::move(value)); });
+  layouts_.on_adopt([this](const LayoutState& state) {
+    Status taken = mover_.adopted(state);
+    if (!taken)
+      log_error("the progress of the layout change is lost: {}", to_string(taken.error()));
+  });
+}
+
+Task<Status> Cluster::start() {
+  CO_TRY_STATUS(layouts_.load());
+  gossip_.start();
+  if (layouts_.state()) {
+    CO_TRY_STATUS(mover_.adopted(*layouts_.state()));
+  }
+  if (!layouts_.state() && !options_.has_seeds) {
+    LayoutState first;
+    first.cluster = runtime_.rng.id<ClusterId>();
+    first.epoch = 1;
+    first.level = options_.meta.level;
+    const MemberMeta& own = own_.meta();
+    std::vector<Member> members(1);
+    members[0] = {self(), own.name, own.zone, std::max<uint64_t>(own.capacity_bytes, 1)};
+    CO_TRY(first.current, assign_layout(nullptr, std::move(members), options_.partitions));
+    CO_TRY_STATUS(co_await layouts_.bootstrap(std::move(first)));
+    log_info("founded cluster {}", layouts_.state()->cluster.hex());
+  }
+  if (!layouts_.state()) {
+    CO_TRY(bool empty, registers_empty(kv_));
+    if (!empty)
+      co_return fail(ErrorCode::kCorrupt,
+                     "the metadata holds rows but no layout: move meta_dir away and start again, "
+                     "this node then joins as a new one");
+  }
+  standing_.announce();
+  mover_.start(scope_);
+  scope_.spawn(run());
+  co_return Status();
+}
+
+Task<void> Cluster::stop() {
+  scope_.request_stop();
+  wake_.set();
+  ready_.set();
+  co_await scope_.join();
+}
+
+Task<bool> Cluster::wait_ready(TimePoint deadline) {
+  if (!layouts_.state()) (void)co_await ready_.wait_until(runtime_.clock, deadline);
+  co_return layouts_.state() != nullptr;
+}
+
+Task<void> Cluster::run() {
+  while (!scope_.stop_requested()) {
+    co_await step();
+    if (layouts_.state() && !ready_.is_set()) ready_.set();
+    (void)co_await wake_.wait_until(runtime_.clock, runtime_.clock.after(kClusterStep));
+    wake_.reset();
+  }
+}
+
+Task<void> Cluster::step() {
+  reach_members();
+  if (!layouts_.state()) co_return co_await join();
+  co_await pull_newer();
+  standing_.announce();
+  if (!standing_.retired().empty()) co_return;
+  mover_.wake();
+  if (options_.may_vote && !options_.may_vote()) co_return;
+  if (changes_.busy() || !roster_.leads()) co_return;
+  if (layouts_.state()->joint()) {
+    LayoutChanges::Turn turn(changes_);
+    co_await leader_.look();
+  } else if (options_.auto_layout) {
+    co_await planner_.begin_when_settled();
+  }
+  if (!changes_.busy()) co_await levels_.look();
+  if (!changes_.busy() && mover_.data().wants_columns()) co_await levels_.add_columns();
+}
+
+// A node without a layout adopts that of the one cluster gossip shows.
+Task<void> Cluster::join() {
+  std::optional<ClusterId> found;
+  std::vector<NodeId> ask;
+  const Gossip::Members seen = gossip_.nodes();
+  for (const MemberView& node : *seen) {
+    if (node.id == self() || node.state != MemberState::kAlive || node.meta.layout_epoch == 0)
+      continue;
+    if (found && *found != node.meta.cluster) {
+      others_.found_two(node, *found);
+      standing_.wait_because("the seeds show two clusters; keep the seeds of one");
+      co_return;
+    }
+    found = node.meta.cluster;
+    ask.push_back(node.id);
+  }
+  for (const NodeId& node : ask) {
+    auto state = co_await calls_.fetch(node);
+    if (scope_.stop_requested()) co_return;
+    if (!state || !*state) {
+      standing_.wait_because("found the cluster, but node " + short_name(node) +
+                             " does not answer on rpc" +
+                             (state ? "" : ": " + state.error().message));
+      continue;
+    }
+    ClusterId cluster = (*state)->cluster;
+    Status adopted = co_await layouts_.adopt(std::move(**state));
+    if (adopted) log_info("joined cluster {} through {}", cluster.hex(), short_name(node));
+    if (!adopted) standing_.cannot_follow(adopted.error());
+    standing_.announce();
+    co_return;
+  }
+}
+
+Task<void> Cluster::pull_newer() {
+  std::vector<NodeId> newer;
+  std::vector<MemberView> others;
+  const Gossip::Members seen = gossip_.nodes();
+  for (const MemberView& node : *seen) {
+    if (node.id == self() || node.meta.layout_epoch == 0 || node.state > MemberState::kSuspect)
+      continue;
+    if (node.meta.cluster != layouts_.state()->cluster)
+      others.push_back(node);
+    else if (node.meta.layout_epoch > layouts_.state()->epoch)
+      newer.push_back(node.id);
+  }
+  for (MemberView& node : others) co_await others_.meet(std::move(node));
+  for (const NodeId& node : newer) {
+    auto state = co_await calls_.fetch(node);
+    if (state.is(ErrorCode::kNotImplemented)) standing_.cannot_follow(state.error());
+    if (!state || !*state || (*state)->epoch <= layouts_.state()->epoch) continue;
+    Status adopted = co_await layouts_.adopt(std::move(**state));
+    if (!adopted) standing_.cannot_follow(adopted.error());
+    co_return;
+  }
+}
+
+void Cluster::reach_members() {
+  if (!options_.reach) return;
+  const Gossip::Members seen = gossip_.nodes();
+  for (const MemberView& node : *seen) {
+    if (node.id == self() || node.meta.rpc.host.empty() || node.meta.rpc.port == 0) continue;
+    Address& known = reached_[node.id];
+    if (known == node.meta.rpc) continue;
+    known = node.meta.rpc;
+    options_.reach(node.id, known);
+  }
+}
+
+bool Cluster::same_zone(const NodeId& node) const {
+  if (node == self()) return true;
+  const MemberView* known = gossip_.find(node);
+  return known && known->meta.zone == options_.meta.zone;
+}
+
+Task<Result<std::string>> Cluster::report(LayoutAsk ask, std::string value) {
+  if (ask == LayoutAsk::kReport) {
+    auto heard = decode_change_view(value);
+    if (heard) mover_.hear(*heard);
+    co_return encode(mover_.report());
+  }
+  std::string out;
+  CO_TRY(std::vector<uint64_t> sizes, co_await mover_.data().sizes());
+  Writer w(out);
+  for (uint64_t size : sizes) w.varint(size);
+  co_return out;
+}
+
+}  // namespace covey

@@ -1,0 +1,188 @@
+#include "cluster/layout/layout_draft.h"
+
+#include <algorithm>
+
+#include "base/core/human.h"
+#include "gossip/ring/bucket_copies.h"
+#include "gossip/ring/columns.h"
+#include "proto/protocol.h"
+
+namespace covey {
+namespace {
+
+constexpr const char* kClosedText =
+    "the cluster's secret is being rotated: no new node is taken in until that is done";
+// Free-running capacities (the size of the file systems) may differ a little from start to start.
+constexpr uint64_t kCapacityNoise = 20;  // a 20th
+
+bool differs(uint64_t a, uint64_t b) {
+  return std::max(a, b) - std::min(a, b) > b / kCapacityNoise;
+}
+
+void depart(std::vector<NodeId>& departed, const NodeId& node) {
+  departed.push_back(node);
+  if (departed.size() > kDepartedMax) departed.erase(departed.begin());
+}
+
+const Member* named(const std::vector<Member>& members, const std::string& name) {
+  auto at = std::find_if(members.begin(), members.end(),
+                         [&](const Member& member) { return member.name == name; });
+  return at == members.end() ? nullptr : &*at;
+}
+
+}  // namespace
+
+bool LayoutDrafts::paused(const NodeId& node) const {
+  auto back = taken_back_.find(node);
+  return back != taken_back_.end() && clock_.now() < back->second;
+}
+
+std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string& otherwise) const {
+  auto state = layouts_.state();
+  if (closed()) return kClosedText;
+  if (node.meta.level < state->level)
+    return "it runs covey " + node.meta.version +
+           ", which is older than what this cluster needs: " +
+           "install there the release that the members run";
+  const Member* same = named(state->current.members, node.meta.name);
+  const bool taken = same && !gossip_.silent(same->id);
+  if (state->has_departed(node.id) && !taken)
+    return "it was taken out or replaced; to take it in again: covey node add " + node.meta.name;
+  if (taken)
+    return "another member is named " + same->name +
+           " already: set another `name` in its covey.toml and restart it";
+  if (state->joint()) return "a change of the layout is under way; it joins with the next one";
+  if (same && !gossip_.may_inherit(node, same->id))
+    return "it has the name of a member that is silent, and takes its place in " +
+           human_span(ms_of(kHeirWaits)) + " if that does not come back; at once: covey node add " +
+           short_name(node.id) + "; to be a node of its own it needs another `name`";
+  if (!settings_.auto_layout)
+    return "auto_layout is off: covey layout plan, then covey layout apply";
+  if (paused(node.id))
+    return "it was away, so its joining was reverted; the next try is in a minute";
+  return otherwise;
+}
+
+std::vector<Candidate> LayoutDrafts::candidates(const std::string& otherwise) const {
+  std::vector<Candidate> list;
+  for (MemberView& node : roster_.new_nodes()) {
+    std::string waits = why_waiting(node, otherwise);
+    list.push_back({std::move(node), std::move(waits)});
+  }
+  return list;
+}
+
+// As a new member, or in the place of the silent one that has its name. `asked`: by an operator,
+// who knows that that one is lost.
+void LayoutDrafts::add_node(LayoutDraft& draft, const MemberView& node, bool asked) const {
+  if (node.meta.level < layouts_.state()->level) return;
+  Member member{node.id, node.meta.name, node.meta.zone,
+                std::max<uint64_t>(node.meta.capacity_bytes, 1)};
+  if (const Member* same = named(draft.members, member.name)) {
+    if (asked ? !gossip_.silent(same->id) : !gossip_.may_inherit(node, same->id)) return;
+    depart(draft.departed, same->id);
+    draft.what.push_back(member.name + " takes the place of the node of that name that is gone");
+    ++draft.heirs;
+    draft.members[static_cast<size_t>(same - draft.members.data())] = std::move(member);
+    return;
+  }
+  if (draft.members.size() >= kNodesMax) return;
+  draft.what.push_back(member.name + " joins in zone " + member.zone);
+  draft.members.push_back(std::move(member));
+}
+
+LayoutDraft LayoutDrafts::news() const {
+  auto state = layouts_.state();
+  LayoutDraft draft{state->current.members, state->departed, {}, 0};
+  for (Member& member : draft.members) {
+    const MemberView* node = gossip_.find(member.id);
+    if (!node || node->state != MemberState::kAlive) continue;
+    const MemberMeta& meta = node->meta;
+    if (meta.name != member.name && !named(draft.members, meta.name)) {
+      draft.what.push_back(member.name + " is called " + meta.name + " now");
+      member.name = meta.name;
+    }
+    if (meta.zone != member.zone) {
+      draft.what.push_back(member.name + " moves from zone " + member.zone + " to " + meta.zone);
+      member.zone = meta.zone;
+    }
+    if (meta.capacity_bytes != 0 && differs(meta.capacity_bytes, member.capacity_bytes)) {
+      draft.what.push_back(member.name + " has another capacity");
+      member.capacity_bytes = meta.capacity_bytes;
+    }
+  }
+  if (uint32_t n = state->current.short_of_copies(); n > 0)
+    draft.what.push_back(std::to_string(n) + (n == 1 ? " partition" : " partitions") +
+                         " get back the copies that were lost");
+  if (lacks_bucket_copies(*state))
+    draft.what.push_back("names and settings of buckets are kept on " +
+                         std::to_string(bucket_copies(state->current.members)) + " nodes");
+  if (closed()) return draft;
+  for (const MemberView& node : roster_.new_nodes())
+    if (!paused(node.id) && !state->has_departed(node.id)) add_node(draft, node, false);
+  return draft;
+}
+
+Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name) const {
+  TRY(NamedNode meant, roster_.find(name, Meant::kMember));
+  auto at = std::find_if(draft.members.begin(), draft.members.end(),
+                         [&](const Member& m) { return m.id == meant.id; });
+  if (at == draft.members.end())
+    return fail(ErrorCode::kInvalid, meant.name + " is no member: see covey node list");
+  draft.what.push_back(at->name + " leaves");
+  depart(draft.departed, at->id);
+  draft.members.erase(at);
+  return {};
+}
+
+Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) const {
+  std::vector<MemberView> fresh = roster_.new_nodes();
+  TRY(NamedNode meant, roster_.find(name, Meant::kNoMember));
+  auto at = std::find_if(fresh.begin(), fresh.end(),
+                         [&](const MemberView& node) { return node.id == meant.id; });
+  if (at == fresh.end())
+    return fail(ErrorCode::kInvalid, meant.name + " is a member already: see covey node list");
+  std::erase(draft.departed, at->id);
+  size_t lines = draft.what.size();
+  add_node(draft, *at, true);
+  if (draft.what.size() > lines) return {};
+  return fail(ErrorCode::kInvalid, at->meta.level < layouts_.state()->level
+                                       ? why_waiting(*at, {})
+                                       : "another member is named " + meant.name + " and is up");
+}
+
+Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const {
+  auto state = layouts_.state();
+  if (!state) return fail(ErrorCode::kUnavailable, standing_.waits());
+  if (state->joint() || busy)
+    return fail(ErrorCode::kConflict,
+                "a change of the layout is under way: see covey status, and try again after it");
+  if (wish.remove.empty() && wish.add.empty()) return news();
+  LayoutDraft draft{state->current.members, state->departed, {}, 0};
+  for (const std::string& name : wish.remove) {
+    TRY_STATUS(remove_named(draft, name));
+  }
+  if (closed() && !wish.add.empty()) return fail(ErrorCode::kConflict, kClosedText);
+  for (const std::string& name : wish.add) {
+    TRY_STATUS(add_named(draft, name));
+  }
+  // One that is taken in by the same change may take the place of all that leave.
+  if (draft.members.empty()) return fail(ErrorCode::kInvalid, "the last node cannot be removed");
+  return draft;
+}
+
+Result<LayoutState> LayoutDrafts::joint_of(const LayoutDraft& draft) const {
+  LayoutState joint = *layouts_.state();
+  joint.epoch += 1;
+  joint.departed = draft.departed;
+  TRY(joint.next,
+      assign_layout(&joint.current, draft.members, joint.current.partitions(), joint.epoch));
+  if (joint.level >= kBucketCopiesLevel) add_bucket_copies(joint.current, joint.epoch, *joint.next);
+  if (joint.current.has_columns()) number_columns(joint.current, *joint.next);
+  if (joint.next->members == joint.current.members && joint.current.short_of_copies() == 0 &&
+      !lacks_bucket_copies(joint))
+    return fail(ErrorCode::kInvalid, "there is nothing to change: see covey node list");
+  return joint;
+}
+
+}  // namespace covey

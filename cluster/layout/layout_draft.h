@@ -1,0 +1,88 @@
+// LayoutDrafts: who the members of the next layout would be. What has come about by itself (new
+// nodes, members that say other things of themselves), or what an operator asks for. Loop thread
+// only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/layout/roster.h"
+#include "cluster/layout/standing.h"
+
+namespace covey {
+
+// A node whose coming was taken back is not taken up again for so long.
+inline constexpr Duration kTakenBackPause = std::chrono::seconds(60);
+
+struct LayoutDraft {
+  std::vector<Member> members;
+  std::vector<NodeId> departed;
+  std::vector<std::string> what;  // one line per member that comes, goes or changes
+  size_t heirs = 0;  // lines of `what` about nodes that take the place of one that is gone
+};
+
+// What an operator wants.
+struct LayoutEdit {
+  std::vector<std::string> remove;  // members to take out, by name or id
+  std::vector<std::string> add;     // nodes that were taken out and may come back
+  bool accepted = false;            // the operator agrees to what LayoutPlan::dangers says
+};
+
+// A node that is no member yet.
+struct Candidate {
+  MemberView gossip;
+  std::string waits;  // why it is not, for people
+};
+
+class LayoutDrafts {
+ public:
+  struct Settings {
+    bool auto_layout = true;  // new nodes join by themselves
+    // While this says true no new node is taken in: the cluster's secret is being rotated. May be
+    // empty.
+    std::function<bool()> closed;
+  };
+  LayoutDrafts(Settings settings, const Clock& clock, const LayoutRegister& layouts,
+               const GossipView& gossip, const Roster& roster, const Standing& standing)
+      : settings_(std::move(settings)),
+        clock_(clock),
+        layouts_(layouts),
+        gossip_(gossip),
+        roster_(roster),
+        standing_(standing) {}
+
+  // What has come about by itself. REQUIRES: there is a layout.
+  LayoutDraft news() const;
+  // Without a wish: news(). `busy`: this node changes the layout already. Errors: kNotFound (no
+  // such node), kInvalid (nothing to change, or the last node), kConflict (a change is under way),
+  // kUnavailable.
+  Result<LayoutDraft> draft(const LayoutEdit& wish, bool busy) const;
+  // The state in which both layouts stand. Errors: kInvalid (nothing would change).
+  Result<LayoutState> joint_of(const LayoutDraft& draft) const;
+
+  // Nodes that are no members, and why not. `otherwise`: what all of them wait for if nothing else
+  // stands against them.
+  std::vector<Candidate> candidates(const std::string& otherwise) const;
+  // The coming of this node was taken back.
+  void pause(const NodeId& node) { taken_back_[node] = clock_.after(kTakenBackPause); }
+
+ private:
+  bool closed() const { return settings_.closed && settings_.closed(); }
+  bool paused(const NodeId& node) const;
+  void add_node(LayoutDraft& draft, const MemberView& node, bool asked) const;
+  Status remove_named(LayoutDraft& draft, const std::string& name) const;
+  Status add_named(LayoutDraft& draft, const std::string& name) const;
+  std::string why_waiting(const MemberView& node, const std::string& otherwise) const;
+
+  Settings settings_;
+  const Clock& clock_;
+  const LayoutRegister& layouts_;
+  const GossipView& gossip_;
+  const Roster& roster_;
+  const Standing& standing_;
+  std::map<NodeId, TimePoint> taken_back_;  // until when
+};
+
+}  // namespace covey

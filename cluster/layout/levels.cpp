@@ -1,0 +1,52 @@
+#include "cluster/layout/levels.h"
+
+#include <algorithm>
+
+#include "base/core/log.h"
+#include "gossip/ring/columns.h"
+#include "proto/protocol.h"
+
+namespace covey {
+
+// The highest level that every member knows, as far as gossip tells; 0: not all of them are heard.
+uint32_t LevelRise::common() const {
+  uint32_t common = own_;
+  for (const Member& member : layouts_.state()->current.members) {
+    if (member.id == gossip_.self()) continue;
+    const MemberView* known = gossip_.find(member.id);
+    if (!known || known->state != MemberState::kAlive) return 0;
+    common = std::min(common, known->meta.level);
+  }
+  return common;
+}
+
+Task<void> LevelRise::look() {
+  const LayoutState state = *layouts_.state();
+  const uint32_t level = common();
+  if (state.joint() || level <= state.level) {
+    rises_ = std::nullopt;
+    co_return;
+  }
+  const TimePoint now = clock_.now();
+  if (!rises_) rises_ = now + pause_;
+  if (now < *rises_) co_return;
+  LayoutState next = state;
+  next.epoch += 1, next.level = level;
+  log_info("every node runs the new release: the cluster goes on to level {}", level);
+  LayoutChanges::Turn turn(changes_);
+  Status done = co_await changes_.propose(state, std::move(next));
+  if (!done) log_debug("raising the level waits: {}", to_string(done.error()));
+}
+
+Task<void> LevelRise::add_columns() {
+  const std::shared_ptr<const LayoutState> state = layouts_.state();
+  if (state->joint() || state->level < kFormsLevel || state->current.has_columns()) co_return;
+  LayoutState next = *state;
+  next.epoch += 1;
+  number_columns(state->current, next.current);
+  LayoutChanges::Turn turn(changes_);
+  Status done = co_await changes_.propose(*state, std::move(next));
+  if (!done) log_debug("the layout has no columns yet: {}", to_string(done.error()));
+}
+
+}  // namespace covey

@@ -1,0 +1,80 @@
+#include "cluster/layout/roster.h"
+
+#include <set>
+
+namespace covey {
+
+std::vector<MemberStatus> Roster::members() const {
+  std::vector<MemberStatus> list;
+  auto state = layouts_.state();
+  if (!state) return list;
+  auto add = [&](const Member& member) {
+    MemberStatus status{member,
+                        state->current.find(member.id) != nullptr,
+                        state->next && state->next->find(member.id),
+                        {}};
+    if (const MemberView* known = gossip_.find(member.id)) status.gossip = *known;
+    list.push_back(std::move(status));
+  };
+  for (const Member& member : state->current.members) add(member);
+  if (state->next)
+    for (const Member& member : state->next->members)
+      if (!state->current.find(member.id)) add(member);
+  return list;
+}
+
+std::vector<NodeId> Roster::live_members() const {
+  std::vector<NodeId> live;
+  auto state = layouts_.state();
+  if (!state) return live;
+  for (const Member& member : state->current.members)
+    if (gossip_.alive(member.id)) live.push_back(member.id);
+  return live;
+}
+
+bool Roster::leads() const {
+  std::vector<NodeId> live = live_members();
+  return !live.empty() && live.front() == gossip_.self();
+}
+
+std::vector<MemberView> Roster::new_nodes() const {
+  std::vector<MemberView> fresh;
+  auto state = layouts_.state();
+  if (!state) return fresh;
+  const Gossip::Members nodes = gossip_.nodes();
+  for (const MemberView& node : *nodes) {
+    if (node.state != MemberState::kAlive || node.meta.cluster != state->cluster) continue;
+    if (state->current.find(node.id) || (state->next && state->next->find(node.id))) continue;
+    fresh.push_back(node);
+  }
+  return fresh;
+}
+
+std::vector<NodeId> Roster::everybody() const {
+  std::set<NodeId> nodes;
+  auto state = layouts_.state();
+  for (const Member& member : state->current.members) nodes.insert(member.id);
+  if (state->next)
+    for (const Member& member : state->next->members) nodes.insert(member.id);
+  for (const MemberView& node : new_nodes()) nodes.insert(node.id);
+  // Who left the layout is to hear so, too.
+  std::erase_if(
+      nodes, [this](const NodeId& node) { return node == gossip_.self() || !gossip_.alive(node); });
+  return {nodes.begin(), nodes.end()};
+}
+
+Result<NamedNode> Roster::find(const std::string& name, Meant meant) const {
+  std::vector<NamedNode> in, out;
+  for (const MemberStatus& one : members())
+    in.push_back({one.member.id, one.member.name, one.gossip ? one.gossip->meta.rpc.host : ""});
+  for (const MemberView& node : new_nodes())
+    out.push_back({node.id, node.meta.name, node.meta.rpc.host});
+  std::vector<NamedNode> all = in;
+  all.insert(all.end(), out.begin(), out.end());
+  Result<NamedNode> found = find_node(all, name);
+  if (!found.is(ErrorCode::kInvalid) || meant == Meant::kAny) return found;
+  Result<NamedNode> likely = find_node(meant == Meant::kMember ? in : out, name);
+  return likely ? likely : found;
+}
+
+}  // namespace covey

@@ -1,0 +1,86 @@
+#include "cluster/secrets/invitations.h"
+
+#include "admin/peer_questions.h"
+#include "base/core/log.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kWelcomingMax = 16;  // guests at a time
+constexpr Duration kNameWithin = std::chrono::seconds(1);
+
+}  // namespace
+
+Result<std::string> Invitations::invite(std::chrono::seconds valid) const {
+  if (deps_.secrets.phase == SecretRing::Phase::kStaged)
+    return fail(ErrorCode::kUnavailable,
+                "the cluster's secret is being rotated: invite when that is done (covey status)");
+  if (!deps_.cluster.layout())
+    return fail(ErrorCode::kUnavailable,
+                "this node has not joined a cluster yet: invite on one that has (covey status)");
+  const std::vector<std::string> seeds = deps_.known.seeds_for_others();
+  if (seeds.size() < 2) {  // the name alone, which may mean nothing there
+    TRY_STATUS(deps_.own_meta.places());
+  }
+  WallTime expires = deps_.runtime.clock.wall_now();
+  expires.ms += ms_of(valid);
+  return make_invitation(deps_.secrets.use, expires, seeds);
+}
+
+void Invitations::answer(const Address& from, const std::string& datagram) {
+  AskVerdict verdict = judge_ask(deps_.secrets, datagram, deps_.runtime.clock.wall_now());
+  if (!verdict.refusal.empty()) {
+    if (!read_secret_question(deps_.secrets, datagram))
+      log_info("an invitation was refused that came from {}", from.str());
+    deps_.gossip.gossip().send_unsealed(from, std::move(verdict.refusal));
+  }
+  if (verdict.guest && welcoming_ < kWelcomingMax)
+    deps_.scope.spawn(welcome(from, std::move(*verdict.guest)));
+}
+
+// Without an answer the box asks again.
+Task<void> Invitations::welcome(Address from, Guest guest) {
+  ++welcoming_;
+  guest.wish.host = from.host;
+  auto name = co_await find_name(guest.wish);
+  --welcoming_;
+  auto layout = deps_.cluster.layout();
+  if (!name || !layout || deps_.scope.stop_requested()) co_return;
+  log_info("an invitation was used from {}, by {}", from.str(), name->name);
+  Welcome welcome{deps_.secrets.use, layout->cluster, std::move(*name),
+                  deps_.known.seeds_for_others()};
+  deps_.gossip.gossip().send_unsealed(from, welcome_guest(guest, welcome));
+}
+
+// The first live member knows all names that were given. One that does not answer may be dead: the
+// next one stands in for it.
+Task<Result<GivenName>> Invitations::find_name(NameRequest wish) {
+  const std::vector<NodeId> members = deps_.cluster.roster().live_members();
+  for (const NodeId& member : members) {
+    if (member == deps_.cluster.self()) co_return give_name(wish);
+    PeerMessage request;
+    request.head = std::string(kNameAsked) + encode(wish);
+    auto answer = co_await deps_.peers.call(member, PeerService::kAdmin, std::move(request),
+                                            deps_.runtime.clock.after(kNameWithin));
+    if (answer) co_return decode_given_name(answer->head);
+  }
+  co_return fail(ErrorCode::kUnavailable, "no member gives names");
+}
+
+GivenName Invitations::give_name(const NameRequest& wish) {
+  std::vector<NameHolder> holders;
+  const TimePoint now = deps_.runtime.clock.now();
+  for (const MemberStatus& one : deps_.cluster.roster().members()) {
+    NameHolder holder{one.member.id, one.member.name, {}, std::nullopt};
+    if (one.gossip) holder.host = one.gossip->meta.gossip.host;
+    if (!deps_.cluster.alive(one.member.id))
+      holder.silent = one.gossip ? now - one.gossip->last_seen : now - deps_.started;
+    holders.push_back(std::move(holder));
+  }
+  for (const Candidate& one : deps_.cluster.planner().candidates())
+    holders.push_back(
+        {one.gossip.id, one.gossip.meta.name, one.gossip.meta.gossip.host, std::nullopt});
+  return names_.give(wish, holders, now);
+}
+
+}  // namespace covey

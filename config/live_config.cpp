@@ -1,0 +1,118 @@
+#include "config/live_config.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/core/log.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kLookAtSettings = std::chrono::seconds(10);
+
+std::string joined(const std::vector<std::string>& names) {
+  std::string text;
+  for (const std::string& name : names) text.append(text.empty() ? "" : ", ").append(name);
+  return text;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<TlsContext>> load_tls(const Config& config) {
+  if (config.tls_certificate.empty()) return std::shared_ptr<TlsContext>();
+  return TlsContext::load(config.tls_certificate, config.tls_key);
+}
+
+Result<Reloaded> LiveConfig::reload() {
+  auto done = take();
+  if (!done) log_error("the settings were not reloaded, nothing changes: {}", done.error().message);
+  return done;
+}
+
+Result<Reloaded> LiveConfig::take() {
+  TRY(Config fresh, load_config(config_.file));
+  TRY_STATUS(refuse_new_mistakes(config_, fresh));
+  TRY(auto tls, load_tls(fresh));
+  waiting_ = waiting_settings(config_, fresh);
+  Reloaded done{std::move(waiting_.reload), waiting_.restart};
+  waiting_.reload.clear();
+  const Config before = config_;
+  if (config_.tls_certificate.empty() == fresh.tls_certificate.empty()) {
+    config_.tls_certificate = fresh.tls_certificate, config_.tls_key = fresh.tls_key;
+    const auto& taken = done.taken;
+    if (use_certificate(std::move(tls)) &&
+        std::find(taken.begin(), taken.end(), "tls_certificate") == taken.end())
+      done.taken.emplace_back("tls_certificate");
+  }
+  config_.seeds = fresh.seeds;
+  config_.broadcast = fresh.broadcast;
+  config_.log_level = fresh.log_level;
+  config_.access_log = fresh.access_log;
+  config_.access_log_file = fresh.access_log_file;
+  config_.access_log_size_bytes = fresh.access_log_size_bytes;
+  config_.access_log_old_files = fresh.access_log_old_files;
+  config_.audit_log = fresh.audit_log;
+  config_.memory_cap_bytes = fresh.memory_cap_bytes;
+  config_.event_backlog_bytes = fresh.event_backlog_bytes;
+  set_log_level(config_.log_level);
+  on_change(before);
+  log_info(
+      "reloaded log_level, memory_cap, event_backlog, seeds, broadcast, the logs and the TLS "
+      "certificate from {}{}",
+      config_.file,
+      done.restart.empty() ? "" : "; a restart is needed for " + joined(done.restart));
+  return done;
+}
+
+Job LiveConfig::job() {
+  Job job;
+  job.name = "settings";
+  job.pass = [this](Scope&) { return look(); };
+  job.first_after = kLookAtSettings;
+  job.pause = every(kLookAtSettings);
+  return job;
+}
+
+// A certificate that was renewed needs no order to be used, since its files have their names
+// already. Other changes wait for an operator, who may still be writing the file.
+Task<Status> LiveConfig::look() {
+  auto read = [file = config_.file] { return load_config(file); };
+  Result<Config> fresh = co_await pool_.run(std::move(read));
+  wrong_ = fresh ? std::string() : fresh.error().message;
+  waiting_ = fresh ? waiting_settings(config_, *fresh) : WaitingSettings();
+  auto tls = load_tls(config_);
+  if (!tls && wrong_.empty()) wrong_ = tls.error().message;
+  if (tls && use_certificate(std::move(*tls)))
+    log_info("{} was renewed: new connections get it", config_.tls_certificate);
+  co_return Status();
+}
+
+std::vector<Problem> LiveConfig::problems() const {
+  std::vector<Problem> problems;
+  const std::string there = "on " + config_.name + ": ";
+  if (!wrong_.empty()) {
+    Problem problem;
+    problem.kind = "settings-wrong", problem.node = config_.name;
+    problem.what = fmt::format("node {}: its settings cannot be used: {}", config_.name, wrong_);
+    problem.over = "node " + config_.name + ": its settings can be used again";
+    problem.means = "it runs with its old settings, but would not start with the new ones";
+    problem.next = {"mend them, then " + there + "systemctl reload covey"};
+    problems.push_back(std::move(problem));
+  }
+  for (const auto& [names, verb] :
+       {std::pair(&waiting_.reload, "reload"), std::pair(&waiting_.restart, "restart")}) {
+    if (names->empty()) continue;
+    Problem problem;
+    problem.kind = fmt::format("settings-want-{}", verb), problem.severity = Severity::kNote;
+    problem.node = config_.name;
+    problem.what = fmt::format("node {} does not use these settings of {} yet: {}", config_.name,
+                               config_.file, joined(*names));
+    problem.over = "node " + config_.name + " uses the settings of its file";
+    problem.next = {fmt::format("{}systemctl {} covey", there, verb)};
+    problems.push_back(std::move(problem));
+  }
+  return problems;
+}
+
+}  // namespace covey

@@ -1,0 +1,163 @@
+// Each check is a function; kBoxChecks lists them in the order in which they are shown.
+#include "doctor/box.h"
+
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysinfo.h>
+#include <sys/timex.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <memory>
+
+#include "base/core/limits.h"
+#include "base/os/address.h"
+#include "config/own_addresses.h"
+#include "doctor/disks.h"
+
+namespace covey {
+namespace {
+
+constexpr rlim_t kOpenFilesMin = 4096;
+constexpr int kCertificateDaysMin = 14;
+
+std::string restart(const Config& config) {
+  return fmt::format("in {}, then restart covey", config.file.empty() ? "covey.toml" : config.file);
+}
+
+// The call itself: glibc's makes another one, which containers refuse more often.
+void clock(const Config&, Notes& notes) {
+  timex now{};
+  judge_clock(static_cast<int>(::syscall(SYS_adjtimex, &now)), notes);
+}
+
+void addresses(const Config& config, Notes& notes) {
+  auto own = own_addresses(config);
+  if (!own) return notes.bad("this box cannot tell others where it is", own.error().message);
+  std::string seen;
+  for (const Address& one : *own) seen += (seen.empty() ? "" : ", ") + one.host;
+  notes.fine(std::move(seen));
+}
+
+void memory(const Config& config, Notes& notes) {
+  struct sysinfo info {};
+  ::sysinfo(&info);
+  uint64_t total = static_cast<uint64_t>(info.totalram) * info.mem_unit;
+  std::string seen = fmt::format("{} MiB, of which covey may take {} MiB beside the page cache",
+                                 total / kMiB, config.memory_cap_bytes / kMiB);
+  if (config.memory_cap_bytes <= total / 2) return notes.fine(std::move(seen));
+  notes.warning(std::move(seen), "lower `memory_cap` " + restart(config));
+}
+
+void open_files(const Config&, Notes& notes) {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  std::string seen = limit.rlim_cur == RLIM_INFINITY ? "as many as it likes"
+                                                     : fmt::format("up to {}", limit.rlim_cur);
+  if (limit.rlim_cur >= kOpenFilesMin) return notes.fine(std::move(seen));
+  notes.warning(seen + ": busy clients and many disks need more",
+                "LimitNOFILE=65536 in the systemd unit, or `ulimit -n 65536` before covey serve");
+}
+
+void secret(const Config& config, Notes& notes) {
+  struct stat file {};
+  const char* path = config.secret_file.c_str();
+  if (::stat(path, &file) != 0)
+    return notes.bad("there is no " + config.secret_file,
+                     "covey invite on another node, then here: covey join TOKEN. Or put back what "
+                     "covey secret show printed");
+  if ((file.st_mode & 077) == 0) return notes.fine("only its owner can read it");
+  notes.bad(
+      config.secret_file + " can be read by others: whoever has it can join the cluster",
+      "chmod 600 " + config.secret_file + "; if somebody may have read it: covey secret rotate");
+}
+
+void certificate(const Config& config, Notes& notes) {
+  if (config.tls_certificate.empty()) return;
+  std::string how = "renew it, then: systemctl reload covey";
+  std::unique_ptr<FILE, int (*)(FILE*)> file(::fopen(config.tls_certificate.c_str(), "re"),
+                                             ::fclose);
+  std::unique_ptr<X509, void (*)(X509*)> read(
+      file ? PEM_read_X509(file.get(), nullptr, nullptr, nullptr) : nullptr, X509_free);
+  int days = 0, seconds = 0;
+  if (!read || ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(read.get())) != 1)
+    return notes.bad("cannot read " + config.tls_certificate, std::move(how));
+  if (days < 0 || seconds < 0)
+    return notes.bad(fmt::format("ended {} days ago: clients refuse it", -days), std::move(how));
+  std::string left = fmt::format("valid for {} more days", days);
+  if (days >= kCertificateDaysMin) return notes.fine(std::move(left));
+  notes.warning(std::move(left), std::move(how));
+}
+
+// Before the node runs: whether it could listen.
+void ports(const Config& config, Notes& notes) {
+  struct Port {
+    const char* what;
+    const std::string& listen;
+    int kind;
+  };
+  bool free = true;
+  for (const Port& port :
+       {Port{"S3", config.listen_s3, SOCK_STREAM}, Port{"gossip", config.listen_gossip, SOCK_DGRAM},
+        Port{"rpc", config.listen_rpc, SOCK_STREAM}}) {
+    auto listen = parse_listen(port.listen);
+    auto address = listen ? to_sockaddr(*listen) : std::nullopt;
+    if (!address) continue;
+    int fd = ::socket(address->ss_family, port.kind | SOCK_CLOEXEC, 0), on = 1;
+    ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, port.kind == SOCK_STREAM ? sizeof on : 0);
+    socklen_t size = address->ss_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+    bool bound = ::bind(fd, reinterpret_cast<sockaddr*>(&*address), size) == 0;
+    ::close(fd);
+    if (bound) continue;
+    free = false;
+    notes.bad(fmt::format("covey cannot listen on {} ({})", port.listen, port.what),
+              fmt::format("ss -lnp 'sport = :{}' shows who does; stop that, or set another port {}",
+                          listen->port, restart(config)));
+  }
+  if (free) notes.fine("free");
+}
+
+struct BoxCheck {
+  const char* name;
+  void (*look)(const Config&, Notes&);
+  enum When { kAlways, kStopped, kRunning } when = kAlways;
+};
+constexpr BoxCheck kBoxChecks[] = {
+    {"clock", clock},
+    {"memory", memory},
+    {"open files", open_files, BoxCheck::kRunning},  // the limit of a shell says nothing
+    {"addresses", addresses, BoxCheck::kRunning},    // a shell may see more
+    {"disk", disks},
+    {"secret", secret},
+    {"certificate", certificate},
+    {"ports", ports, BoxCheck::kStopped},
+};
+
+}  // namespace
+
+void judge_clock(int state, Notes& notes) {
+  if (state < 0)
+    return notes.warning(
+        "not known: covey cannot ask this system whether a time service sets the clock",
+        "timedatectl    # on the host; or: chronyc tracking");
+  if (state != TIME_ERROR) return notes.fine("set by a time service");
+  notes.warning("no time service sets it: it will go wrong, and S3 refuses clients 15 minutes off",
+                "timedatectl set-ntp true    # or: apt-get install chrony");
+}
+
+Findings examine_box(const Config& config, bool runs) {
+  Findings findings;
+  for (const BoxCheck& check : kBoxChecks) {
+    if (check.when == (runs ? BoxCheck::kStopped : BoxCheck::kRunning)) continue;
+    Notes notes(check.name, findings);
+    check.look(config, notes);
+  }
+  return findings;
+}
+
+}  // namespace covey

@@ -1,0 +1,44 @@
+// Examiner: the running node's part of `covey doctor`. It looks at its own box, and asks all others
+// to look at theirs.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "admin/health.h"
+#include "base/async/runtime.h"
+#include "config/config.h"
+#include "doctor/compare.h"
+#include "doctor/reach.h"
+#include "proto/peers.h"
+
+namespace covey {
+
+class Examiner {
+ public:
+  struct Sources {
+    std::function<Config()> config;
+    std::function<std::vector<NodeView>()> nodes;        // with this one
+    std::function<std::vector<Neighbour>()> neighbours;  // that are thought to live
+    // What this box's own clock shows. The node's may be set right by the others'.
+    std::function<WallTime()> own_clock;
+  };
+  // `peers` outlives it.
+  Examiner(Runtime runtime, Peers& peers, Sources sources)
+      : runtime_(runtime), peers_(peers), sources_(std::move(sources)) {}
+
+  // This box, as JSON for the node that asked.
+  Task<std::string> report();
+  // All boxes: {"now_ms": ..., "findings": [...]}.
+  Task<Json> collect();
+
+ private:
+  Task<void> ask(NodeId node, BoxReport& report, TimePoint deadline);
+
+  Runtime runtime_;
+  Peers& peers_;
+  Sources sources_;
+};
+
+}  // namespace covey

@@ -1,0 +1,332 @@
+#include "features/events/core/backlog.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/core/human.h"
+#include "base/core/log.h"
+#include "base/core/seeded_bug.h"
+#include "features/events/core/tables.h"
+#include "store/objects/buckets/step.h"
+#include "store/objects/tables/change_rows.h"
+#include "store/register/walk.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kBacklogEvery = std::chrono::seconds(2);
+constexpr size_t kTrimPage = 128;
+constexpr size_t kFeedsFoundAtOnce = 1024;
+constexpr uint64_t kReplacedTolerated = 256;  // and a quarter of the feed's positions
+constexpr size_t kHeadsSettledMax = 64;       // in one pass
+constexpr size_t kDropPagesMax = 64;          // of one feed in one pass
+// A cursor is saved some seconds after its events were taken. Such changes are not behind.
+constexpr Duration kNeverDroppedFor = std::chrono::seconds(15);
+
+void take_off(Backlog::Feed& feed, size_t bytes) {
+  feed.positions -= std::min<uint64_t>(feed.positions, 1);
+  feed.bytes -= std::min<uint64_t>(feed.bytes, bytes);
+}
+
+bool is_young(const Positions::At& at, WallTime now) {
+  rows::ChangeRow change;
+  return at.row && at.row->rank == at.position && change.ParseFromString(at.row->row) &&
+         std::abs(now.ms - change.time_ms()) < ms_of(kNeverDroppedFor);
+}
+
+}  // namespace
+
+Job Backlog::job() {
+  Job job;
+  job.name = "event-backlog";
+  job.pass = [this](Scope& scope) { return pass(scope); };
+  job.pause = every(kBacklogEvery);
+  job.progress = [this] {
+    JobProgress progress;
+    if (const uint64_t kept = bytes(); kept > 0)
+      progress.doing = fmt::format("keeps {} of changes for subscribers", human_size(kept));
+    return progress;
+  };
+  return job;
+}
+
+void Backlog::for_each_in(const std::function<bool(PartitionId)>& wanted,
+                          const std::function<void(const FeedName&, const Feed&)>& visit) const {
+  for (auto at = feeds_.begin(); at != feeds_.end();) {
+    const PartitionId partition = at->first.partition;
+    const auto end = feeds_.lower_bound({partition + 1, {}});
+    if (!wanted(partition)) at = end;
+    for (; at != end; ++at) visit(at->first, at->second);
+  }
+}
+
+uint64_t Backlog::bytes() const {
+  uint64_t sum = 0;
+  for (const auto& [name, feed] : feeds_) sum += feed.bytes;
+  return sum;
+}
+
+Task<Status> Backlog::pass(Scope& scope) {
+  if (!found_) {
+    CO_TRY_STATUS(co_await find_feeds());
+    found_ = true;
+  }
+  take_news();
+  CO_TRY_STATUS(co_await trim_all(scope));
+  // One walk in a pass: it may be long, and the other feeds have to be trimmed meanwhile.
+  for (const auto& [name, feed] : feeds_) {
+    if (feed.counted && feed.replaced <= kReplacedTolerated + feed.positions / 4) continue;
+    const bool is_long = registers_.acceptor().positions().count(name, {}, kTrimPage) == kTrimPage;
+    CO_TRY_STATUS(co_await count(scope, name));
+    if (is_long) break;
+  }
+  std::erase_if(feeds_, [](const auto& one) {
+    const Feed& feed = one.second;
+    return !feed.subscribed && !feed.left_behind && !feed.changed && !feed.awaits_mark &&
+           feed.positions == 0;
+  });
+  Status kept = co_await keep_limit();
+  co_await settle_heads(scope);
+  co_return kept;
+}
+
+// The keys of both tables begin with partition and bucket id.
+Task<Status> Backlog::find_feeds() {
+  for (TableId table : {TableId::kFeeds, TableId::kPositions}) {
+    std::string begin = table_begin(table);
+    for (bool more = true; more;) {
+      {
+        auto it = kv_.scan(begin, table_end(table));
+        for (size_t n = 0; it->valid() && n < kFeedsFoundAtOnce; ++n, it->seek(begin)) {
+          const std::string_view key = it->key().substr(0, kStorePrefixBytes + BucketId::kSize);
+          feeds_[feed_of(Reader(key.substr(1)).u16_be(), key.substr(kStorePrefixBytes))];
+          begin = behind_prefix(std::string(key));
+        }
+        CO_TRY_STATUS(it->status());
+        more = it->valid();
+      }
+      co_await runtime_.loop.yield();
+    }
+  }
+  co_return Status();
+}
+
+void Backlog::take_news() {
+  for (const auto& [name, news] : registers_.acceptor().positions().take_news()) {
+    Feed& feed = feeds_[name];
+    feed.positions += news.positions, feed.bytes += news.bytes, feed.replaced += news.replaced;
+    feed.changed = true;
+  }
+  // A partition that this node has left is purged without news.
+  for (auto& [name, feed] : feeds_)
+    if (!registers_.feeds().replica(name.partition)) feed.changed = true;
+}
+
+// ---- forgetting what was told
+
+// The batch is written before anything else runs, so that no row has changed since it was judged.
+Task<Status> Backlog::trim_all(Scope& scope) {
+  auto next = feeds_.begin();
+  while (next != feeds_.end() && !scope.stop_requested()) {
+    WriteBatch batch;
+    std::vector<Feed*> trimmed;
+    for (size_t n = 0; next != feeds_.end() && n < kFeedsFoundAtOnce; ++next) {
+      if (!next->second.changed && !next->second.awaits_mark) continue;
+      ++n, trimmed.push_back(&next->second);
+      CO_TRY(bool whole, trim(next->first, next->second, batch));
+      if (!whole) break;
+    }
+    Status written;
+    if (!batch.empty()) written = co_await kv_.write(std::move(batch));
+    if (written.is(ErrorCode::kTooLarge)) batch_bytes_ /= 2;
+    if (!written) {
+      for (Feed* feed : trimmed) feed->changed = true, feed->counted = false;
+      co_return written;
+    }
+    co_await runtime_.loop.yield();
+  }
+  co_return Status();
+}
+
+Result<bool> Backlog::trim(const FeedName& name, Feed& feed, WriteBatch& batch) {
+  const Positions& positions = registers_.acceptor().positions();
+  TRY(Rank floor, committed_floor(kv_, name));
+  feed.changed = feed.awaits_mark = false;
+  TRY_STATUS(look_at(name, feed));
+  size_t bytes = batch.bytes();
+  Rank after;
+  for (bool more = true; more;) {
+    TRY(Positions::Page page, positions.read(name, after, floor, kTrimPage));
+    for (const Positions::At& at : page.all) {
+      if (bytes > batch_bytes_) {
+        feed.changed = true;
+        return false;
+      }
+      after = at.position;
+      const bool own_row = at.row && at.row->rank == at.position;
+      TRY(bool needed, own_row ? head_in_doubt(name, at) : Result<bool>(false));
+      feed.awaits_mark = feed.awaits_mark || needed;
+      if (needed) continue;
+      batch.erase(position_store_key(name, at.position));
+      if (own_row) batch.erase(register_store_key({TableId::kChanges, name.partition, at.key}));
+      bytes += 2 * kSortableRankBytes + at.key.size();
+      take_off(feed, at.bytes);
+    }
+    more = page.cut;
+  }
+  if (positions.count(name, floor, 1) == 0) feed.positions = feed.bytes = feed.replaced = 0;
+  return true;
+}
+
+// Such a head may yet be settled, and must not stand without its change row then.
+Result<bool> Backlog::head_in_doubt(const FeedName& name, const Positions::At& at) {
+  if (at.row->committed || SEEDED_BUG("feed-doubt")) return false;
+  const RegisterKey head{TableId::kHeads, name.partition, thing_of(at.key).value_or(Thing()).head};
+  TRY(std::optional<KvValue> stored, kv_.get(register_store_key(head)));
+  if (!stored) return false;
+  TRY(EntryView view, view_entry(stored->bytes));
+  if (view.committed || view.rank != at.position) return false;
+  if (heads_in_doubt_.size() < kHeadsSettledMax) heads_in_doubt_.push_back(head);
+  return true;
+}
+
+// A power cut may take the mark from every replica, and equal rows are never compared further.
+Task<void> Backlog::settle_heads(Scope& scope) {
+  std::vector<RegisterKey> heads = std::exchange(heads_in_doubt_, {});
+  const TimePoint deadline = runtime_.clock.after(kStepTimeout);
+  for (RegisterKey& head : heads) {
+    if (scope.stop_requested() || runtime_.clock.now() >= deadline) break;
+    (void)co_await registers_.settle_key(std::move(head), Rank{}, deadline);  // else the next pass
+  }
+}
+
+Status Backlog::look_at(const FeedName& name, Feed& feed) const {
+  TRY(std::optional<KvValue> stored, kv_.get(register_store_key(name.key())));
+  FeedFacts facts;
+  if (stored) {
+    TRY(EntryView view, view_entry(stored->bytes));
+    facts = feed_facts(view.row);
+    if (!view.committed) feed.awaits_mark = true;
+  }
+  feed.subscribed = facts.subscribed;
+  feed.left_behind = false;
+  if (feed.subscribed) return {};
+  feed.left_behind = registers_.acceptor().positions().count(name, facts.floor, 1) > 0;
+  const std::string begin =
+      register_store_prefix(TableId::kWaiting, name.partition).append(name.bucket.view());
+  auto it = kv_.scan(begin, behind_prefix(begin));
+  for (; it->valid() && !feed.left_behind; it->next()) {
+    TRY(EntryView view, view_entry(it->value()));
+    feed.left_behind = !view.tombstone;
+  }
+  return it->status();
+}
+
+// ---- one position for each thing
+
+// A position may go once this replica knows that a later change of its thing is chosen.
+Task<Status> Backlog::count(Scope& scope, FeedName name) {
+  Positions& positions = registers_.acceptor().positions();
+  Feed found;
+  Rank after;
+  WriteBatch batch;
+  for (bool more = true; more;) {
+    if (scope.stop_requested()) co_return Status();
+    CO_TRY(Positions::Page page, positions.read(name, after, kLastRank, kTrimPage));
+    for (const Positions::At& at : page.all) {
+      after = at.position;
+      if (!at.row || (at.row->committed && at.position < at.row->rank)) {
+        batch.erase(position_store_key(name, at.position));
+      } else {
+        ++found.positions, found.bytes += at.bytes;
+      }
+    }
+    more = page.cut;
+    if (!more) {
+      take_news();  // the walk has met these positions
+      Feed& feed = feeds_.at(name);
+      feed.positions = found.positions, feed.bytes = found.bytes;
+      feed.replaced = 0, feed.counted = true;
+    }
+    // A position is never written twice, and one that a crash brings back is dropped again.
+    if (!batch.empty()) {
+      CO_TRY_STATUS(kv_.write_unlogged(std::exchange(batch, WriteBatch())));
+    }
+    if (more) co_await runtime_.loop.yield();
+  }
+  co_return Status();
+}
+
+// ---- the limit
+
+Task<Status> Backlog::keep_limit() {
+  uint64_t used = bytes();
+  if (used <= limit_bytes_) co_return Status();
+  std::vector<std::pair<uint64_t, FeedName>> largest;
+  for (const auto& [name, feed] : feeds_)
+    if (feed.subscribed) largest.emplace_back(feed.bytes, name);
+  std::sort(largest.rbegin(), largest.rend());
+  const uint64_t wanted = limit_bytes_ / 10 * 9;
+  for (const auto& [kept, name] : largest) {
+    // A pass frees only a part of a large feed. The small feeds of others must not pay the rest.
+    if (used <= wanted || kept < largest.front().first / 2) break;
+    if (const Feed& feed = feeds_.at(name); !feed.counted || feed.changed) continue;
+    CO_TRY(uint64_t freed, co_await drop_oldest(name, std::min(used - wanted, kept / 2)));
+    used -= std::min(used, freed);
+  }
+  co_return Status();
+}
+
+Task<Result<uint64_t>> Backlog::drop_oldest(FeedName name, uint64_t bytes) {
+  CO_TRY(Registers::LocalState local, registers_.local(name.key()));
+  CO_TRY(rows::FeedRow feed, parse_feed(local.row.value_or("")));
+  const WallTime now = runtime_.clock.wall_now();
+  rows::FeedRow named;
+  named.set_floor(feed.floor());  // the other replicas may have the same idea
+  for (const rows::Subscriber& one : feed.subscribers())
+    named.add_subscribers()->set_name(one.name());
+  Rank last = from_sortable(feed.floor());
+  uint64_t freed = 0;
+  bool more = local.committed;
+  for (size_t pages = 0; more && pages < kDropPagesMax; ++pages) {
+    CO_TRY(Positions::Page page,
+           registers_.acceptor().positions().read(name, last, kLastRank, kTrimPage));
+    more = page.cut;
+    for (const Positions::At& at : page.all) {
+      if (freed >= bytes || is_young(at, now)) {
+        more = false;
+        break;
+      }
+      last = at.position, freed += at.bytes;
+      if (!at.row || at.row->rank != at.position) continue;
+      for (int i = 0; i < feed.subscribers_size(); ++i) {
+        rows::Subscriber& one = *named.mutable_subscribers(i);
+        if (from_sortable(feed.subscribers(i).cursor()) < last) one.set_dropped(one.dropped() + 1);
+      }
+    }
+    co_await runtime_.loop.yield();
+  }
+  if (freed == 0) co_return freed;
+  for (rows::Subscriber& one : *named.mutable_subscribers())
+    one.set_cursor(sortable(last)), one.set_dropped_ms(now.ms);
+  Mutation mutation = feed_mutation(runtime_.rng, rows::FeedMutation::ADVANCE, named);
+  auto done = co_await registers_.mutate(name.key(), std::move(mutation),
+                                         runtime_.clock.after(kStepTimeout));
+  if (done.is(ErrorCode::kPreconditionFailed)) co_return freed;
+  if (!done) co_return tl::unexpected<Error>(std::move(done).error());
+  for (const rows::Subscriber& one : named.subscribers())
+    if (one.dropped() > 0 && is_link(one.name()))
+      log_warn(
+          "the link {} will look at all versions of the bucket {} again: event_backlog ({}) is "
+          "full",
+          one.name().substr(1), feed.bucket(), human_size(limit_bytes_));
+    else if (one.dropped() > 0 && one.name() != kWatchers)
+      log_error(
+          "the event target {} will never hear of {} changes in the bucket {}: event_backlog ({}) "
+          "is full. See `covey event target list`",
+          one.name(), one.dropped(), feed.bucket(), human_size(limit_bytes_));
+  co_return freed;
+}
+
+}  // namespace covey

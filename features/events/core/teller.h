@@ -1,0 +1,90 @@
+// Teller: the feeds that this node tells, and the targets that it sends to. It starts a FeedWorker
+// for each feed whose partition this node holds or ought to hold, and brings their outboxes
+// together with the pushers and the readers of queues.
+//
+// Loop thread only.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "features/events/core/backlog.h"
+#include "features/events/core/feed_worker.h"
+#include "features/events/core/pusher.h"
+
+namespace covey {
+
+class Teller {
+ public:
+  // Everything outlives it.
+  Teller(Runtime runtime, RegisterService& registers, const EventTargets& targets,
+         const Backlog& backlog);
+
+  // Returns the job that looks for feeds to tell.
+  Job start(SinkMaker make_sink);
+  // Saves the cursors, and completes when nothing runs. Idempotent.
+  Task<void> stop();
+
+  // Of the messages that this node has for the queue.
+  std::vector<Ticket> receive(const rows::TargetRow& queue, size_t most, Duration hidden);
+  // As Events::finish.
+  bool finish(const std::string& queue, const FeedName& feed, uint64_t id,
+              std::optional<Duration> hidden);
+  // Puts an event that is no change into an outbox of the target: one of the event's bucket, if it
+  // names one. False: this node has none.
+  bool inject(const std::string& target, rows::Event event);
+
+  std::vector<rows::TargetReport> reports();
+  void retry(const std::string& target);
+  void forget(const std::string& target);
+
+  // The feeds that have a worker, by the names of their buckets.
+  std::multimap<std::string, FeedName> told() const;
+  void bucket_deleted(const FeedName& feed);
+  // There is no target and no link, and this node tells no feed.
+  bool idle() const { return workers_.empty() && targets_.list().empty() && !links.any(); }
+
+  // features/replication/core takes what the outboxes of links have.
+  struct {
+    std::function<bool()> any = [] { return false; };
+    // The link's outbox in this feed may have something to hand out, or its walk may go on.
+    std::function<void(const std::string& link, const FeedName& feed)> ready;
+  } links;
+  // Null: this node does not tell the feed. Borrowed until the caller suspends.
+  FeedWorker* find(const FeedName& feed);
+  const std::map<FeedName, std::unique_ptr<FeedWorker>>& workers() const { return workers_; }
+
+ private:
+  // The feeds whose outboxes may have events for one target. They take turns.
+  struct Ready {
+    std::set<FeedName> feeds;
+    FeedName last;
+  };
+  using HandOut = std::function<std::vector<Outbox::Handed>(Outbox&, size_t, const OutboxTime&)>;
+
+  Task<Status> tick();
+  void wake(const FeedName& feed);
+  Task<void> run_worker(FeedName feed);
+  void ready(const std::string& target, const FeedName& feed);
+  std::vector<Ticket> take(const rows::TargetRow& target, size_t most, const HandOut& hand_out);
+  bool sent(const std::string& target, const Ticket& ticket, const SendOutcome& outcome);
+
+  Runtime runtime_;
+  RegisterService& registers_;
+  const EventTargets& targets_;
+  const Backlog& backlog_;
+  std::map<PartitionId, TimePoint> confirm_asked_;
+  FeedWorker::Deps worker_deps_;
+  Pusher::Deps pusher_deps_;
+  Scope worker_scope_, pusher_scope_;
+  bool running_ = false;
+  std::map<FeedName, std::unique_ptr<FeedWorker>> workers_;
+  std::map<std::string, std::unique_ptr<Pusher>> pushers_;
+  std::map<std::string, Ready> ready_;
+  std::map<std::string, uint64_t> deleted_;  // messages, by queue
+};
+
+}  // namespace covey

@@ -1,0 +1,194 @@
+#include "features/events/core/watch.h"
+
+#include <sodium.h>
+
+#include "features/events/core/tables.h"
+#include "store/objects/buckets/step.h"
+
+namespace covey {
+namespace {
+
+constexpr uint8_t kWatchPositionFormat = 1;
+constexpr int kWatchBase64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
+constexpr size_t kWatchPositionBytesMax = 4096;
+constexpr size_t kWatchedEventsMax = 256;  // in one node's answer
+constexpr Duration kWatchAnswerWithin = std::chrono::seconds(1);
+constexpr TimePoint kNoDeadline{INT64_MAX};
+
+using FeedsAnswered = std::map<FeedName, rows::WatchedFeed>;
+
+// A holder that was replaced may answer, too: the later position counts.
+Task<FeedsAnswered> ask_holders(FeedCalls& calls, const std::vector<Watched>& watched) {
+  rows::FeedCall call;
+  call.set_verb(rows::FeedCall::WATCH);
+  for (const Watched& one : watched) {
+    for (PartitionId partition : partitions_of(*one.bucket)) {
+      rows::WatchedFeed& feed = *call.add_feeds();
+      feed.set_bucket(std::string(one.bucket->id.view())), feed.set_partition(partition);
+      auto known = one.position.ranks.find(partition);
+      if (known != one.position.ranks.end()) feed.set_position(known->second);
+    }
+  }
+  std::vector<FeedCalls::Answer> answers =
+      co_await calls.ask_all(calls.members(), std::move(call), kNoDeadline);
+  FeedsAnswered feeds;
+  for (FeedCalls::Answer& one : answers) {
+    if (!one.answer) continue;
+    for (rows::WatchedFeed& feed : *one.answer->mutable_feeds()) {
+      rows::WatchedFeed& best = feeds[feed_of(feed.partition(), feed.bucket())];
+      if (best.position() < feed.position()) best = std::move(feed);
+    }
+  }
+  co_return feeds;
+}
+
+Status take_answers(FeedsAnswered& feeds, Watched& one, std::vector<WatchedEvent>& events) {
+  const std::set<PartitionId> partitions = partitions_of(*one.bucket);
+  for (PartitionId partition : partitions) {
+    auto feed = feeds.find({partition, one.bucket->id});
+    if (feed != feeds.end() && feed->second.forgotten())
+      return fail(ErrorCode::kStale, "the changes after this position are no longer kept");
+  }
+  for (PartitionId partition : partitions) {
+    auto known = feeds.find({partition, one.bucket->id});
+    if (known == feeds.end()) continue;
+    rows::WatchedFeed& feed = known->second;
+    for (int i = 0; i < std::min(feed.events_size(), feed.positions_size()); ++i) {
+      one.position.ranks[partition] = feed.positions(i);
+      events.push_back({std::move(*feed.mutable_events(i)), one.position.text()});
+    }
+    one.position.ranks[partition] = feed.position();
+  }
+  return {};
+}
+
+// nullopt: this node does not hold the feed.
+Task<Result<std::optional<rows::WatchedFeed>>> read_watched(RegisterService& registers,
+                                                            const Clock& clock,
+                                                            rows::WatchedFeed asked, size_t most,
+                                                            TimePoint deadline) {
+  FeedHolder& holder = registers.feeds();
+  const FeedName name = feed_of(asked.partition(), asked.bucket());
+  const std::optional<Ballot> ballot = holder.held(name.partition);
+  std::optional<rows::WatchedFeed> feed;
+  if (!ballot) co_return feed;
+  const Rank after =
+      asked.position().empty() ? holder.last_rank(name.partition) : from_sortable(asked.position());
+  CO_TRY(ChangePage page, co_await holder.page(name, *ballot, after, most, deadline));
+  // Read after the page: the floor has then not passed any of its changes.
+  CO_TRY(rows::FeedRow row, parse_feed(holder.row(name)));
+  if (row.subscribers().empty()) co_return feed;
+  feed = std::move(asked);
+  feed->set_forgotten(after < from_sortable(row.floor()));
+  if (feed->forgotten()) page.changes.clear();
+  CO_TRY(std::vector<PlacedEvent> events,
+         co_await events_of(registers, name.partition, page, clock, deadline));
+  feed->set_position(sortable(page.reach));
+  feed->set_more(page.more);
+  for (PlacedEvent& one : events) {
+    one.event.set_bucket(row.bucket()), one.event.set_owner(row.owner());
+    *feed->add_events() = std::move(one.event);
+    feed->add_positions(sortable(one.position));
+  }
+  co_return feed;
+}
+
+}  // namespace
+
+std::string WatchPosition::text() const {
+  std::string bytes;
+  Writer w(bytes);
+  w.u8(kWatchPositionFormat), w.raw(bucket.view());
+  for (const auto& [partition, rank] : ranks)
+    w.varint(partition), write_rank(w, from_sortable(rank));
+  std::string text(sodium_base64_ENCODED_LEN(bytes.size(), kWatchBase64), '\0');
+  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()),
+                    bytes.size(), kWatchBase64);
+  text.pop_back();
+  return text;
+}
+
+std::optional<WatchPosition> WatchPosition::parse(std::string_view text) {
+  char bytes[kWatchPositionBytesMax];
+  size_t size = 0;
+  if (sodium_base642bin(reinterpret_cast<unsigned char*>(bytes), sizeof bytes, text.data(),
+                        text.size(), nullptr, &size, nullptr, kWatchBase64) != 0)
+    return std::nullopt;
+  Reader r(std::string_view(bytes, size));
+  if (r.u8() != kWatchPositionFormat) return std::nullopt;
+  WatchPosition position;
+  position.bucket = BucketId::from_bytes(r.raw(BucketId::kSize)).value_or(BucketId{});
+  while (r.ok() && !r.done()) {
+    const auto partition = static_cast<PartitionId>(r.varint());
+    position.ranks[partition] = sortable(read_rank(r));
+  }
+  return r.ok() ? std::optional(std::move(position)) : std::nullopt;
+}
+
+Task<Result<Watched>> begin_watch(FeedCalls& calls, Subscriptions& subscriptions, BucketRef bucket,
+                                  std::optional<WatchPosition> from, TimePoint deadline) {
+  const std::set<PartitionId> partitions = partitions_of(*bucket);
+  auto has_all = [&partitions](const WatchPosition& position) {
+    return std::all_of(partitions.begin(), partitions.end(),
+                       [&](PartitionId one) { return position.ranks.contains(one); });
+  };
+  if (from && (from->bucket != bucket->id || !has_all(*from)))
+    co_return fail(ErrorCode::kInvalid, "the position is incomplete, or of another bucket");
+  std::vector<Watched> one(1);
+  CO_TRY(one[0].bucket, co_await subscriptions.keep_watched(bucket, deadline));
+  CO_TRY_STATUS(co_await subscriptions.follow(one[0].bucket, deadline));
+  one[0].position = from.value_or(WatchPosition{bucket->id, {}});
+  for (int looks = 1; !has_all(one[0].position); ++looks) {
+    const FeedsAnswered feeds = co_await ask_holders(calls, one);
+    for (const auto& [name, feed] : feeds)
+      if (!feed.forgotten()) one[0].position.ranks.emplace(name.partition, feed.position());
+    if (has_all(one[0].position)) break;
+    const bool go_on = co_await calls.pause(looks, deadline);
+    if (!go_on) co_return fail(ErrorCode::kUnavailable, "no node holds a part of the bucket");
+  }
+  co_return std::move(one[0]);
+}
+
+Task<Result<std::vector<WatchedEvent>>> next_watched(FeedCalls& calls, Subscriptions& subscriptions,
+                                                     const Clock& clock,
+                                                     std::vector<Watched>& watched,
+                                                     TimePoint until) {
+  for (Watched& one : watched) {
+    auto now = co_await subscriptions.keep_watched(one.bucket, clock.after(kStepTimeout));
+    if (now.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected<Error>(std::move(now).error());
+    if (now) one.bucket = std::move(*now);  // else the next call tries again
+  }
+  std::vector<WatchedEvent> events;
+  for (int looks = 1;; ++looks) {
+    FeedsAnswered feeds = co_await ask_holders(calls, watched);
+    for (Watched& one : watched) {
+      CO_TRY_STATUS(take_answers(feeds, one, events));
+    }
+    if (!events.empty()) co_return events;
+    if (std::any_of(feeds.begin(), feeds.end(), [](const auto& one) { return one.second.more(); }))
+      looks = 0;
+    const bool go_on = co_await calls.pause(looks, until);
+    if (calls.stopping()) co_return fail(ErrorCode::kCancelled, "this node stops");
+    if (!go_on) co_return events;
+  }
+}
+
+Task<rows::FeedAnswer> answer_watch(RegisterService& registers, Runtime runtime,
+                                    rows::FeedCall call) {
+  rows::FeedAnswer answer;
+  const TimePoint deadline = runtime.clock.after(kWatchAnswerWithin);
+  const auto count = static_cast<size_t>(call.feeds_size());
+  // A busy feed must not always use up the answer before the same others.
+  const size_t start = count == 0 ? 0 : runtime.rng.below(count);
+  size_t left = kWatchedEventsMax;
+  for (size_t i = 0; i < count && left > 0 && runtime.clock.now() < deadline; ++i) {
+    rows::WatchedFeed asked = call.feeds(static_cast<int>((start + i) % count));
+    auto feed = co_await read_watched(registers, runtime.clock, std::move(asked), left, deadline);
+    if (!feed || !*feed) continue;
+    left -= std::min(left, static_cast<size_t>((*feed)->events_size()));
+    *answer.add_feeds() = std::move(**feed);
+  }
+  co_return answer;
+}
+
+}  // namespace covey

@@ -1,0 +1,98 @@
+#include "features/import/admin/folder_api.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "admin/reply.h"
+#include "s3gw/ops/names.h"
+#include "s3gw/ops/new_bucket.h"
+#include "store/iam/session.h"
+
+namespace covey {
+namespace {
+
+constexpr int64_t kFolderSessionSeconds = 3600;  // the command asks for the next one in time
+
+std::string folder_policy(const std::string& bucket) {
+  const std::string arn = "arn:aws:s3:::" + bucket;
+  const Json statement{
+      {"Effect", "Allow"},
+      {"Action",
+       Json::array({"s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:AbortMultipartUpload",
+                    "s3:ListBucketMultipartUploads", "s3:ListMultipartUploadParts"})},
+      {"Resource", Json::array({arn, arn + "/*"})}};
+  return dump({{"Version", "2012-10-17"}, {"Statement", Json::array({statement})}});
+}
+
+}  // namespace
+
+Task<HttpResponse> FolderApi::answer(Json wish) {
+  const Result<Json> done = co_await admit(std::move(wish));
+  co_return done ? reply(200, *done) : error_reply(done.error());
+}
+
+// A session rests on a key of its user.
+Result<AccessKey> FolderApi::key_of(const std::string& user) const {
+  for (const AccessKey& key : sources_.users.list())
+    if (key.user_id == user) return key;
+  return fail(
+      ErrorCode::kInvalid,
+      fmt::format("the bucket's owner {0} has no key: covey key create --name {0} --user {0}",
+                  sources_.names.name_of(user)));
+}
+
+Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string owner) {
+  if (owner.empty()) {
+    std::set<std::string> ids;
+    for (const AccessKey& key : sources_.users.list()) ids.insert(key.user_id);
+    if (ids.size() != 1)
+      co_return fail(ErrorCode::kInvalid,
+                     ids.empty()
+                         ? "a new bucket needs an owner: make one with covey key create --name NAME"
+                         : "say who owns the new bucket: --owner USER; covey user list shows them");
+    owner = *ids.begin();
+  }
+  CO_TRY_STATUS(key_of(owner));
+  NewBucket wanted;
+  wanted.name = std::move(name), wanted.owner = std::move(owner), wanted.region = sources_.region;
+  if (sources_.closed_buckets) close_settings(wanted.settings);
+  co_return co_await sources_.buckets.create(std::move(wanted), call_deadline(sources_.clock));
+}
+
+Task<Result<Json>> FolderApi::admit(Json wish) {
+  const Clock& clock = sources_.clock;
+  const std::string name = text_of(wish, "bucket"), named = text_of(wish, "owner");
+  if (!valid_bucket_name(name))
+    co_return fail(ErrorCode::kInvalid,
+                   "--bucket: a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-'; --prefix names "
+                   "a folder in it");
+  CO_TRY_STATUS(co_await sources_.users.confirm(call_deadline(clock)));
+  std::string owner;
+  if (!named.empty()) {
+    CO_TRY(owner, co_await sources_.names.find(named, call_deadline(clock)));
+  }
+  auto found = co_await sources_.buckets.find(name, call_deadline(clock), Freshness::kNow);
+  const bool makes = found.is(ErrorCode::kNoSuchBucket) && flag_of(wish, "make");
+  if (makes) found = co_await make_bucket(name, owner);
+  CO_TRY(const BucketRef bucket, std::move(found));
+  if (!owner.empty() && owner != bucket->owner)
+    co_return fail(ErrorCode::kInvalid,
+                   fmt::format("bucket {} belongs to {}: leave out --owner, or choose another name",
+                               name, sources_.names.name_of(bucket->owner)));
+  CO_TRY(const AccessKey key, key_of(bucket->owner));
+  CO_TRY(const SessionKey sealer, co_await sources_.session_keys.to_seal(call_deadline(clock)));
+  Session session;
+  session.principal = key.user_id, session.made_with = key.access_key;
+  session.issued = clock.wall_now();
+  session.ends = {session.issued.ms + kFolderSessionSeconds * 1000};
+  session.policy = folder_policy(name);
+  const SessionCredentials made = seal_session(session, sealer);
+  Json json;
+  json["bucket"] = name, json["made"] = makes, json["owner"] = key.display_name;
+  json["access_key"] = made.access_key, json["secret_key"] = made.secret_key;
+  json["token"] = made.token, json["valid_s"] = kFolderSessionSeconds;
+  co_return json;
+}
+
+}  // namespace covey

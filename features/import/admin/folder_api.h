@@ -1,0 +1,41 @@
+// FolderApi: /v1/folder: what `covey import folder` needs to fill a bucket over S3.
+#pragma once
+
+#include <string>
+
+#include "admin/user_names.h"
+#include "report/json.h"
+#include "store/iam/session_keys.h"
+#include "store/objects/buckets/buckets.h"
+
+namespace covey {
+
+class FolderApi {
+ public:
+  struct Sources {
+    const Clock& clock;
+    UserNames& names;
+    Users& users;
+    SessionKeys& session_keys;
+    Buckets& buckets;
+    std::string region;
+    bool closed_buckets = false;  // how new ones begin
+  };
+  // Everything outlives it.
+  explicit FolderApi(Sources sources) : sources_(std::move(sources)) {}
+
+  // POST {"bucket", "owner", "make"}: with "make" it makes the bucket if that is missing. Answers
+  // a session of the bucket's owner that may only fill this bucket. A session is stored nowhere,
+  // so a command that is killed leaves no key behind.
+  Task<HttpResponse> answer(Json wish);
+
+ private:
+  Task<Result<Json>> admit(Json wish);
+  // `owner`: an id; empty: the only user.
+  Task<Result<BucketRef>> make_bucket(std::string name, std::string owner);
+  Result<AccessKey> key_of(const std::string& user) const;
+
+  Sources sources_;
+};
+
+}  // namespace covey

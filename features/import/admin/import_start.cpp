@@ -1,0 +1,155 @@
+// covey import minio and s3: the survey, and the start. All that can be refused is tried before a
+// user is made.
+#include <fmt/format.h>
+
+#include "features/import/admin/import_api.h"
+#include "features/replication/admin/link_wish.h"
+#include "store/objects/users/key_users.h"
+
+namespace covey {
+namespace {
+
+constexpr std::chrono::seconds kOldStoreAnswersWithin{30};
+constexpr size_t kImportBucketsMax = 256, kOldBucketNameBytesMax = 255;  // of --bucket
+
+Result<rows::ImportRow> import_of(const Json& wish) {
+  rows::ImportRow import;
+  TRY(*import.mutable_old(), changed_old_store({}, wish));
+  import.set_minio(flag_of(wish, "minio"));
+  import.set_users(import.minio() && flag_of(wish, "users", true));
+  // It would come as the key of the root, and never expire.
+  if (import.users() && !import.old().session_token().empty())
+    return fail(ErrorCode::kInvalid,
+                "MinIO's users come only with the key of its root (MINIO_ROOT_USER), which has no "
+                "session token. Give that key, or add --no-users --owner USER");
+  import.set_no_way_back(!flag_of(wish, "way_back", true));
+  import.set_fast(flag_of(wish, "fast"));
+  for (const Json& one : part_of(wish, "buckets")) {
+    const std::string name = one.is_string() ? one.get<std::string>() : std::string();
+    if (name.empty() || name.size() > kOldBucketNameBytesMax || name.find('/') != std::string::npos)
+      return fail(ErrorCode::kInvalid, "--bucket takes the name of a bucket, without a path");
+    if (std::count(import.buckets().begin(), import.buckets().end(), name) == 0)
+      import.add_buckets(name);
+    if (static_cast<size_t>(import.buckets_size()) > kImportBucketsMax)
+      return fail(
+          ErrorCode::kInvalid,
+          fmt::format("give at most {} buckets; without --bucket all come", kImportBucketsMax));
+  }
+  return import;
+}
+
+Json survey_json(const Survey& found, std::optional<uint64_t> room_bytes) {
+  Json json;
+  json["buckets"] = Json::array();
+  for (const Survey::Bucket& one : found.buckets)
+    json["buckets"].push_back({{"name", one.name},
+                               {"versioning", one.versioning},
+                               {"lock", one.lock},
+                               {"versions", one.versions},
+                               {"bytes", one.bytes},
+                               {"exact", one.exact},
+                               {"open_uploads", one.open_uploads}});
+  json["versions"] = found.versions, json["bytes"] = found.bytes, json["exact"] = found.exact;
+  json["open_uploads"] = found.open_uploads;
+  json["users"] = nullptr;
+  if (found.users)
+    json["users"] = {{"users", found.users->users},
+                     {"groups", found.users->groups},
+                     {"policies", found.users->policies},
+                     {"service_accounts", found.users->service_accounts},
+                     {"clashes", found.users->clashes}};
+  json["notes"] = found.notes;
+  json["names_seconds"] = found.names_seconds, json["bodies_seconds"] = found.bodies_seconds;
+  json["room_bytes"] = room_bytes ? Json(*room_bytes) : Json();
+  json["fits"] = !room_bytes || found.bytes <= *room_bytes;
+  return json;
+}
+
+}  // namespace
+
+Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::string named) {
+  if (!named.empty() && import.users())
+    co_return fail(ErrorCode::kInvalid,
+                   "MinIO's root comes along and owns the buckets: leave out --owner, or add "
+                   "--no-users");
+  if (!named.empty()) co_return co_await sources_.names.find(std::move(named), soon());
+  const std::optional<AccessKey> key = sources_.users.find(import.old().access_key());
+  if (!key && !import.old().session_token().empty())
+    co_return fail(ErrorCode::kInvalid,
+                   "a temporary key does not become a user here. Give the buckets to a user with "
+                   "--owner USER (covey key create makes one)");
+  if (!key) co_return std::string();
+  if (key->secret_key == import.old().secret_key()) {
+    if (import.users() && !key->terms) {
+      CO_TRY_STATUS(co_await check_no_own_buckets(*key));
+    }
+    co_return key->user_id;
+  }
+  co_return fail(ErrorCode::kAlreadyExists,
+                 fmt::format("the key {0} exists here with another secret. Delete it (covey key "
+                             "delete {0}), or give the buckets to a user with {1}--owner USER",
+                             key->access_key, import.users() ? "--no-users " : ""));
+}
+
+// The policies from MinIO hold in all buckets of the user who has the root's key.
+Task<Status> ImportApi::check_no_own_buckets(AccessKey root) {
+  CO_TRY(const std::vector<BucketRef> all, co_await sources_.buckets.all(soon()));
+  for (const BucketRef& bucket : all)
+    if (bucket->owner == root.user_id)
+      co_return fail(
+          ErrorCode::kAlreadyExists,
+          fmt::format("the root's key is here already, and its user owns the bucket {0}. MinIO's "
+                      "users would reach that bucket. Give it to another user (covey bucket give "
+                      "{0} --user USER), or import with --no-users",
+                      bucket->name));
+  co_return Status();
+}
+
+Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
+  AccessKey key = KeyUsers::generate(import.old().access_key(), sources_.clock.wall_now());
+  key.access_key = import.old().access_key(), key.secret_key = import.old().secret_key();
+  const std::string id = key.user_id;
+  const Status stored = co_await sources_.users.put(std::move(key), soon());
+  if (stored) co_return id;
+  co_return fail(stored.code(), fmt::format("the old store's key cannot become a user here: {}. "
+                                            "Give the buckets to another user with --owner USER",
+                                            stored.error().message));
+}
+
+Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
+  CO_TRY(rows::ImportRow import, import_of(wish));
+  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));
+  Imports& imports = sources_.node.imports;
+  CO_TRY(const std::string id,
+         co_await imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
+  import.set_id(id);  // the users are marked with it
+  CO_TRY(std::string owner, co_await known_owner(import, text_of(wish, "owner")));
+  Json json;
+  if (!starts) {
+    CO_TRY(const Survey found, co_await sources_.node.survey(import));
+    json = survey_json(found, sources_.watch.figures().room_bytes);
+  }
+  json["address"] = import.old().address(), json["minio"] = import.minio();
+  json["way_back"] = !import.no_way_back();
+  json["owner"] = owner.empty() ? import.old().access_key() : sources_.names.name_of(owner);
+  json["new_owner"] = owner.empty();
+  json["started"] = starts;
+  if (!starts) co_return json;
+
+  if (import.users()) {
+    CO_TRY(owner, co_await sources_.node.bring_users(import));
+  } else if (owner.empty()) {
+    CO_TRY(owner, co_await make_owner(import));
+  }
+  import.set_owner(owner);
+  Status started =
+      co_await imports.start(std::move(import), sources_.clock.after(kOldStoreAnswersWithin));
+  // Without an import nothing would keep these users in step with the old store.
+  const ImportRef now = imports.current();
+  const bool left_behind = !started && (!now || now->id() != id);
+  if (left_behind) (void)co_await sources_.node.remove_users(id);
+  CO_TRY_STATUS(std::move(started));
+  co_return json;
+}
+
+}  // namespace covey

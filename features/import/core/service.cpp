@@ -1,0 +1,252 @@
+#include "features/import/core/service.h"
+
+#include <fmt/core.h>
+
+#include "features/import/core/check.h"
+#include "features/import/core/run.h"
+#include "features/import/core/state_table.h"
+#include "proto/protocol.h"
+#include "store/objects/buckets/step.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kImportJobEvery = std::chrono::milliseconds(500);
+constexpr Duration kHeldLooksEvery = std::chrono::milliseconds(100);
+constexpr size_t kHeldRequestsMax = 2000;
+
+// Empty: the wish fits the phase.
+const char* why_not_now(rows::ImportRow::Wish wish, const ImportStatus& now) {
+  using Row = rows::ImportRow;
+  using State = rows::ImportState;
+  const State::Phase phase = now.state.phase();
+  const bool cancels = now.import->wish() == Row::CANCEL && now.state.refusal().empty();
+  if (phase >= State::ENDING || cancels) return "the import is ending";
+  const bool closed = phase <= State::FOLLOWING;
+  const bool gone_back = phase == State::CLOSING || phase == State::CLOSED;
+  if (wish == Row::CANCEL)
+    return closed || phase == State::CLOSED
+               ? ""
+               : "the buckets are open: `covey import back` returns to the old store first";
+  if (wish == Row::BACK)
+    return closed ? "the applications have not been switched: `covey import cancel` ends the import"
+                  : "";
+  if (gone_back) return "the import has gone back to the old store: `covey import cancel` ends it";
+  if (wish == Row::FINISH)
+    return closed ? "the buckets are closed: `covey import switch` first" : "";
+  if (!closed) return "the buckets are open already";
+  if (wish == Row::COPY) return "";
+  if (phase == State::NAMES)
+    return "not all names are here yet: `covey import status --wait` waits for them";
+  const bool prepared = now.import->wish() == Row::PREPARE || now.import->wish() == Row::SWITCH;
+  return wish == Row::PREPARE || prepared ? "" : "the switch is not prepared: switch again";
+}
+
+}  // namespace
+
+ImportService::ImportService(Deps deps) : deps_(std::move(deps)) {
+  deps_.store.far().awaited_bytes = deps_.settings.awaited_bytes;
+  deps_.store.far().old_store = [this](const BucketState& bucket) -> std::shared_ptr<OldStore> {
+    const ImportRef now = current();
+    return now && now->id() == bucket.import.id ? shared_old_store() : nullptr;
+  };
+}
+
+std::shared_ptr<OldStore> ImportService::make(const rows::ImportRow& import) {
+  if (stopping_ || !deps_.make_old_store) return nullptr;
+  std::erase_if(made_, [](const auto& one) { return one.expired(); });
+  std::shared_ptr<OldStore> old = deps_.make_old_store(import);
+  made_.push_back(old);
+  return old;
+}
+
+std::shared_ptr<OldStore> ImportService::shared_old_store() {
+  const ImportRef now = current();
+  if (!now || !shared_of_ || !has_same_way(*now, *shared_of_)) shared_ = now ? make(*now) : nullptr;
+  shared_of_ = now;
+  return shared_;
+}
+
+void ImportService::end_waiting() {
+  waits_ = false;
+  if (run_) run_->stop();
+}
+
+void ImportService::request_stop() {
+  end_waiting();
+  stopping_ = true;
+  for (const std::weak_ptr<OldStore>& one : std::exchange(made_, {}))
+    if (const std::shared_ptr<OldStore> old = one.lock()) old->interrupt();
+}
+
+// ---- running the import
+
+bool ImportService::is_first() const {
+  return deps_.registers.feeds().first(import_state_key(deps_.topology, "").partition);
+}
+
+Job ImportService::job() {
+  Job job;
+  job.name = "import";
+  job.pass = [this](Scope&) { return run(); };
+  job.pause = every(kImportJobEvery);
+  job.due = [this] {
+    if (!current()) shared_.reset(), shared_of_.reset();
+    return waits_ && deps_.make_old_store && current() && is_first();
+  };
+  return job;
+}
+
+Task<Status> ImportService::run() {
+  const ImportRef import = current();
+  std::shared_ptr<OldStore> old = import && waits_ ? make(*import) : nullptr;
+  if (!old) co_return Status();
+  ImportRun::Deps deps{deps_.runtime, deps_.registers, deps_.topology, deps_.store, deps_.links,
+                       deps_.events,  deps_.table,     deps_.settings, deps_.self,  {}};
+  deps.is_first = [this] { return is_first(); };
+  ImportRun term(std::move(deps), import, std::move(old));
+  run_ = &term;
+  Status done = co_await term.run();
+  run_ = nullptr;
+  co_return done;
+}
+
+// ---- for operators
+
+Task<Result<std::vector<OldBucket>>> ImportService::ask_buckets(const rows::ImportRow& import,
+                                                                TimePoint deadline) {
+  const std::shared_ptr<OldStore> old = make(import);
+  if (!old) co_return fail(ErrorCode::kUnavailable, "this node stops");
+  Clock& clock = deps_.runtime.clock;
+  const TimerId late = clock.schedule(deadline, [&old] { old->interrupt(); });
+  Result<std::vector<OldBucket>> theirs = co_await old->buckets();
+  clock.cancel(late);
+  co_await deps_.runtime.loop.yield();  // it may be in the middle of its interrupt()
+  if (theirs) co_return theirs;
+  if (theirs.is(ErrorCode::kCancelled))
+    co_return fail(ErrorCode::kInvalid, "the old store does not answer: check its address");
+  co_return fail(ErrorCode::kInvalid, theirs.error().message);
+}
+
+Task<Result<std::string>> ImportService::may_start(rows::ImportRow import, TimePoint deadline) {
+  if (deps_.topology.layout()->level < kImportLevel)
+    co_return fail(ErrorCode::kNotImplemented,
+                   "Some nodes run a release that does not know imports: upgrade them.");
+  CO_TRY_STATUS(co_await deps_.table.confirm(deadline));
+  if (current())
+    co_return fail(ErrorCode::kAlreadyExists,
+                   "another import is under way: see `covey import status`");
+  if (!import.no_way_back() && deps_.links.table().find(kImportName))
+    co_return fail(ErrorCode::kAlreadyExists,
+                   "the way back needs the name of the link `import`: remove that link first");
+  CO_TRY(std::string id, co_await next_import_id(deps_.registers, deps_.topology, deadline));
+  CO_TRY(const std::vector<BucketRef> ours, co_await deps_.store.buckets().all(deadline));
+  CO_TRY(const std::vector<OldBucket> theirs, co_await ask_buckets(import, deadline));
+  std::set<std::string> wanted;
+  for (const OldBucket& bucket : theirs)
+    if (is_wanted(import, bucket.name)) wanted.insert(bucket.name);
+  for (const std::string& name : import.buckets())
+    if (!wanted.contains(name))
+      co_return fail(ErrorCode::kInvalid,
+                     fmt::format("the old store has no bucket {} that this key may see", name));
+  for (const BucketRef& bucket : ours)
+    if (wanted.contains(bucket->name) && bucket->import.id != id)
+      co_return fail(ErrorCode::kAlreadyExists,
+                     fmt::format("the bucket {} exists here, and an import fills new buckets only. "
+                                 "Delete it, or name the other buckets with --bucket",
+                                 bucket->name));
+  co_return id;
+}
+
+Task<Status> ImportService::start(rows::ImportRow import, TimePoint deadline) {
+  CO_TRY(std::string id, co_await may_start(import, deadline));
+  import.set_name(kImportName), import.set_id(std::move(id));
+  import.set_created_ms(deps_.runtime.clock.wall_now().ms);
+  import.clear_wish(), import.clear_attempt(), import.clear_force();
+  co_return co_await deps_.table.put(std::move(import), deadline);
+}
+
+Task<Result<ImportStatus>> ImportService::status(TimePoint deadline) {
+  CO_TRY_STATUS(co_await deps_.table.confirm(deadline));
+  ImportStatus now{current(), {}};
+  if (!now.import)
+    co_return fail(ErrorCode::kNotFound, "there is no import: `covey import minio` starts one");
+  CO_TRY(now.state, co_await read_import_state(deps_.registers,
+                                               import_state_key(deps_.topology, now.import->id()),
+                                               step(deps_.runtime.clock, deadline)));
+  co_return now;
+}
+
+Task<Status> ImportService::adjust(rows::LinkRow old, bool fast, TimePoint deadline) {
+  CO_TRY(const ImportStatus now, co_await status(deadline));
+  rows::ImportRow import = *now.import;
+  *import.mutable_old() = std::move(old);
+  import.set_fast(fast);
+  co_return co_await deps_.table.put(std::move(import), deadline);
+}
+
+Task<Result<uint64_t>> ImportService::wish(rows::ImportRow::Wish wish, bool force,
+                                           TimePoint deadline) {
+  CO_TRY(const ImportStatus now, co_await status(deadline));
+  const bool again = wish == now.import->wish() && now.import->attempt() > now.state.answered() &&
+                     force == now.import->force();
+  if (again) co_return now.import->attempt();
+  if (const std::string why = why_not_now(wish, now); !why.empty())
+    co_return fail(ErrorCode::kInvalid, why);
+  rows::ImportRow import = *now.import;
+  const uint64_t attempt = std::max(import.attempt(), now.state.answered()) + 1;
+  import.set_wish(wish), import.set_force(force), import.set_attempt(attempt);
+  CO_TRY_STATUS(co_await deps_.table.put(std::move(import), deadline));
+  co_return attempt;
+}
+
+Task<Result<ImportCheck>> ImportService::check(std::string cursor, ImportCheck::Depth depth,
+                                               TimePoint deadline) {
+  CO_TRY(ImportStatus now, co_await status(deadline));
+  const std::shared_ptr<OldStore> old = shared_old_store();
+  if (!old) co_return fail(ErrorCode::kUnavailable, "this node stops");
+  const CheckedImport import{deps_.runtime, deps_.store, *old, std::move(now), &deps_.links, depth};
+  Result<ImportCheck> result = co_await check_import(import, std::move(cursor));
+  co_await deps_.runtime.loop.yield();
+  co_return result;
+}
+
+// ---- for clients
+
+Task<Result<BucketRef>> ImportService::wait_until_open(BucketRef bucket) {
+  Clock& clock = deps_.runtime.clock;
+  Buckets& buckets = deps_.store.buckets();
+  const TimePoint end = clock.after(deps_.settings.hold);
+  while (true) {
+    CO_TRY(bucket, co_await buckets.find(bucket->name, clock.after(kStepTimeout), Freshness::kNow));
+    if (!bucket->import.closed) co_return bucket;
+    const ImportRef now = current();
+    if (!now || now->id() != bucket->import.id) break;
+    const bool switches =
+        now->wish() == rows::ImportRow::PREPARE || now->wish() == rows::ImportRow::SWITCH;
+    if (!switches || !waits_ || clock.now() >= end || held_ >= kHeldRequestsMax)
+      co_return closed_for_import(*bucket);
+    ++held_;
+    // The more requests wait, the less often each one asks.
+    co_await clock.sleep(kHeldLooksEvery * static_cast<int64_t>(1 + held_ / 200));
+    --held_;
+  }
+  // A node whose term was over may have made the bucket after the import had ended.
+  CO_TRY_STATUS(co_await deps_.table.confirm(clock.after(kStepTimeout)));
+  const ImportRef now = current();
+  const bool unreadable = !now && deps_.control.get("imports", kImportName);
+  if (unreadable || (now && now->id() == bucket->import.id)) co_return closed_for_import(*bucket);
+  // The row of an import that has not ended may be on a node that is away.
+  CO_TRY(const std::string unended,
+         co_await next_import_id(deps_.registers, deps_.topology, clock.after(kStepTimeout)));
+  if (unended == bucket->import.id) co_return closed_for_import(*bucket);
+  Buckets::SettingsChange release = [id = bucket->import.id](auto& settings) {
+    if (settings.contains(kImportSetting) && parse_bucket_import(settings[kImportSetting]).id == id)
+      forget_import(settings);
+    return Status();
+  };
+  co_return co_await buckets.change_settings(bucket->name, std::move(release),
+                                             clock.after(kStepTimeout));
+}
+
+}  // namespace covey

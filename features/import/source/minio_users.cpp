@@ -1,0 +1,159 @@
+#include "features/import/source/minio_users.h"
+
+#include "base/async/scope.h"
+#include "features/import/source/minio_plan.h"
+#include "store/objects/users/accounts.h"
+
+namespace covey {
+namespace {
+
+// "TABLE/KEY" -> the id of the import that has brought that row.
+constexpr char kBroughtTable[] = "from-import";
+constexpr Duration kUserWriteWithin = std::chrono::seconds(10);
+constexpr size_t kUserWritesAtOnce = 16;
+
+std::string brought_row(const HomeKey& key) { return key.first + "/" + key.second; }
+
+Task<Result<MinioExport>> fetch_minio_export(Runtime runtime, S3Client& client) {
+  S3Call call;
+  call.bucket = "minio";
+  call.key = "admin/v3/export-iam";
+  call.answer_bytes_max = kMinioExportBytesMax;
+  auto reply = co_await client.call(std::move(call));
+  if (reply) {
+    auto read = [archive = std::move(reply->body)] { return read_minio_export(archive); };
+    co_return co_await runtime.cpu.run(std::move(read));
+  }
+  const int status = refusal_of(reply.error()).status;
+  if (status == 403)
+    co_return fail(ErrorCode::kDenied,
+                   "MinIO does not give its users to this key. Give the key and the secret of its "
+                   "root (MINIO_ROOT_USER), or import with --no-users");
+  if ((status >= 400 && status < 500 && status != 429) || status == 501)
+    co_return fail(ErrorCode::kInvalid,
+                   "the store does not export its users, as MinIO has done since mid-2022. Import "
+                   "with --no-users, or with covey import s3");
+  if (reply.error().message.find("empty actions") != std::string::npos)
+    co_return fail(
+        ErrorCode::kInvalid,
+        "MinIO cannot export its users, because this release of it cannot read back a "
+        "policy with NotAction. Rewrite that policy with Action, or import with --no-users");
+  co_return tl::unexpected<Error>(std::move(reply).error());
+}
+
+Task<Result<UsersHere>> read_users_here(Runtime runtime, Accounts& accounts,
+                                        std::string import_id) {
+  ControlTables& tables = accounts.tables();
+  CO_TRY_STATUS(co_await tables.confirm(runtime.clock.after(kUserWriteWithin)));
+  UsersHere here{read_user_rows(tables, accounts.users(), {})};
+  for (const auto& [row, id] : tables.list(kBroughtTable)) {
+    const size_t slash = row.find('/');
+    if (id == import_id) here.brought.emplace(row.substr(0, slash), row.substr(slash + 1));
+  }
+  co_return here;
+}
+
+// Makes the rows of one import equal to the wanted ones.
+class ImportedUserWriter {
+ public:
+  ImportedUserWriter(Runtime runtime, Accounts& accounts, std::string import_id)
+      : runtime_(runtime), accounts_(accounts), import_id_(std::move(import_id)) {}
+
+  // Keys go first and come last, so no key works with half of its policies. The arguments outlive
+  // the task.
+  Task<Status> write(const UsersHere& here, const HomeRows& wanted) {
+    std::vector<Change> lost_keys, rights, lost_rights, keys;
+    for (const HomeKey& key : here.brought)
+      if (!wanted.contains(key))
+        (key.first == kHomeKeys ? lost_keys : lost_rights).push_back({key});
+    for (const auto& [key, row] : wanted) {
+      const auto known = here.rows.find(key);
+      if (known == here.rows.end() || (known->second != row && here.brought.contains(key)))
+        (key.first == kHomeKeys ? keys : rights).push_back({key, row.value});
+    }
+    CO_TRY_STATUS(co_await write_all(std::move(lost_keys)));
+    CO_TRY_STATUS(co_await write_all(std::move(rights)));
+    CO_TRY_STATUS(co_await write_all(std::move(lost_rights)));
+    co_return co_await write_all(std::move(keys));
+  }
+
+ private:
+  struct Change {
+    HomeKey key;
+    std::optional<std::string> value;  // nullopt removes the row
+  };
+
+  TimePoint soon() const { return runtime_.clock.after(kUserWriteWithin); }
+
+  // The mark is there whenever the row is, so a run that fails halfway leaves no row behind.
+  Task<Status> write_one(Change change) {
+    ControlTables& tables = accounts_.tables();
+    const std::string mark = brought_row(change.key);
+    if (change.value) {
+      if (tables.get(kBroughtTable, mark) != import_id_) {
+        CO_TRY_STATUS(co_await tables.put(kBroughtTable, mark, import_id_, soon()));
+      }
+      co_return co_await put_user_row(tables, accounts_.users(), change.key, *change.value, soon());
+    }
+    // An operator may have made a key in the place of one that was brought.
+    const auto key =
+        change.key.first == kHomeKeys ? accounts_.users().find(change.key.second) : std::nullopt;
+    if (!key || key->terms) {
+      CO_TRY_STATUS(co_await tables.remove(change.key.first, change.key.second, soon()));
+    }
+    co_return co_await tables.remove(kBroughtTable, mark, soon());
+  }
+
+  Task<void> write_noting(Change change, Status& failure) {
+    Status done = co_await write_one(std::move(change));
+    if (!done) failure = std::move(done);
+  }
+
+  Task<Status> write_all(std::vector<Change> changes) {
+    Status done;
+    for (size_t at = 0; at < changes.size() && done; at += kUserWritesAtOnce) {
+      Scope writes;
+      for (size_t i = at; i < std::min(at + kUserWritesAtOnce, changes.size()); ++i)
+        writes.spawn(write_noting(std::move(changes[i]), done));
+      co_await writes.join();
+    }
+    co_return done;
+  }
+
+  Runtime runtime_;
+  Accounts& accounts_;
+  std::string import_id_;
+};
+
+}  // namespace
+
+Task<Result<MinioExport>> MinioUsers::read_users_there(MinioExpiries::Extent extent) {
+  CO_TRY(MinioExport minio, co_await fetch_minio_export(runtime_, client_));
+  CO_TRY_STATUS(co_await expiries_.fill(minio, extent));
+  co_return minio;
+}
+
+Task<Result<MinioUsersSurvey>> MinioUsers::survey() {
+  CO_TRY(const MinioExport minio, co_await read_users_there(MinioExpiries::Extent::kQuick));
+  CO_TRY(const UsersHere here, co_await read_users_here(runtime_, accounts_, import_.id()));
+  CO_TRY(MinioPlan plan, plan_minio_users(minio, import_, here, runtime_.clock.wall_now()));
+  co_return std::move(plan.survey);
+}
+
+Task<Result<std::string>> MinioUsers::bring(MinioExpiries::Extent extent) {
+  CO_TRY(const MinioExport minio, co_await read_users_there(extent));
+  CO_TRY(const UsersHere here, co_await read_users_here(runtime_, accounts_, import_.id()));
+  CO_TRY(const MinioPlan plan, plan_minio_users(minio, import_, here, runtime_.clock.wall_now()));
+  ImportedUserWriter writer(runtime_, accounts_, import_.id());
+  CO_TRY_STATUS(co_await writer.write(here, plan.wanted));
+  co_return plan.root;
+}
+
+Task<Status> remove_minio_users(Runtime runtime, Accounts& accounts, std::string import_id) {
+  CO_TRY(const UsersHere here, co_await read_users_here(runtime, accounts, import_id));
+  const HomeRows none;
+  ImportedUserWriter writer(runtime, accounts, std::move(import_id));
+  co_return co_await writer.write(here, none);
+}
+
+}  // namespace covey

@@ -1,0 +1,3 @@
+subdir('events')
+subdir('replication')
+subdir('import')

@@ -1,0 +1,205 @@
+// covey link accept: the buckets that another cluster fills, and the key with which it may.
+#include <fmt/format.h>
+
+#include <set>
+
+#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/links_api.h"
+#include "s3gw/ops/new_bucket.h"
+#include "store/objects/users/key_users.h"
+
+namespace covey {
+
+// What the other cluster may do here. Its policy is the only record of that.
+struct AcceptedSender {
+  std::set<std::string> buckets;
+  bool users = false;
+};
+
+namespace {
+
+constexpr const char* kLinkPolicy = "link";  // a user with this policy was made by accept()
+constexpr std::string_view kBucketArn = "arn:aws:s3:::";
+constexpr uint64_t kKeepRemovedMsMax = 3650ull * 24 * 3600 * 1000;
+
+AcceptedSender accepted_by(const std::string& policy) {
+  AcceptedSender accepted;
+  for (const Json& statement : part_of(parse_json(policy), "Statement")) {
+    accepted.users |= text_of(statement, "Sid") == "Users";
+    if (text_of(statement, "Sid") != "Buckets") continue;
+    for (const Json& arn : part_of(statement, "Resource"))
+      if (arn.is_string() && arn.get<std::string>().starts_with(kBucketArn))
+        accepted.buckets.insert(arn.get<std::string>().substr(kBucketArn.size()));
+  }
+  return accepted;
+}
+
+std::string policy_for(const AcceptedSender& accepted) {
+  Json statements = Json::array(), buckets = Json::array(), objects = Json::array();
+  auto allow = [&statements](const char* sid, Json actions, Json resources) {
+    statements.push_back({{"Sid", sid},
+                          {"Effect", "Allow"},
+                          {"Action", std::move(actions)},
+                          {"Resource", std::move(resources)}});
+  };
+  for (const std::string& bucket : accepted.buckets) {
+    buckets.push_back(std::string(kBucketArn) + bucket);
+    objects.push_back(std::string(kBucketArn) + bucket + "/*");
+  }
+  if (!buckets.empty()) {
+    allow("Buckets", "s3:ListBucketVersions", buckets);
+    allow("Objects", Json::array({"s3:ReplicateObject", "s3:ReplicateDelete"}), objects);
+  }
+  if (accepted.users) allow("Users", "covey:ReplicateUsers", "*");
+  return dump({{"Version", "2012-10-17"}, {"Statement", std::move(statements)}});
+}
+
+// The key of an earlier accept(), or a new one that is not stored yet and has its secret.
+Result<AccessKey> sender_key(const std::string& name, const LinksApi::Sources& sources) {
+  if (!is_row_name(name))
+    return fail(ErrorCode::kInvalid, "a link's name has 1 to 64 letters, digits, '-' and '_'");
+  const std::string user = "link-" + name;
+  std::optional<AccessKey> newest;
+  for (const AccessKey& key : sources.names.everybody()) {
+    if (key.display_name != user) continue;
+    if (!sources.policies.document(key.user_id, kLinkPolicy))
+      return fail(ErrorCode::kAlreadyExists,
+                  "there is a user " + user + " who is not a link's: choose another name");
+    if (!newest || newest->created < key.created) newest = key;
+  }
+  if (newest) return newest->secret_key.clear(), *newest;
+  AccessKey key = KeyUsers::generate(user, sources.clock.wall_now());
+  key.create_buckets = false;
+  return key;
+}
+
+// The buckets that the command names, or else those that were accepted before.
+Result<std::vector<std::string>> accepted_now(const Json& wish, AcceptedSender& accepted) {
+  TRY(const auto pairs, bucket_pairs(wish));
+  std::vector<std::string> names;
+  for (const BucketPair& pair : pairs) {
+    if (!pair.there.empty())
+      return fail(ErrorCode::kInvalid,
+                  "--bucket takes only the name here; HERE=THERE is for covey link add");
+    names.push_back(pair.here);
+  }
+  if (names.empty()) names.assign(accepted.buckets.begin(), accepted.buckets.end());
+  accepted.buckets.insert(names.begin(), names.end());
+  accepted.users = flag_of(wish, "users", accepted.users);
+  if (accepted.buckets.empty() && !accepted.users)
+    return fail(ErrorCode::kInvalid, "say which bucket the other cluster may fill: --bucket NAME");
+  if (number_of(wish, "keep_removed_ms") > kKeepRemovedMsMax)
+    return fail(ErrorCode::kInvalid, "--keep-removed takes at most 3650d");
+  return names;
+}
+
+}  // namespace
+
+// Never the link's user: that key would own what it sends, and nobody here could read it.
+Task<Result<std::string>> LinksApi::owner_for_new_buckets(std::string named) {
+  if (!named.empty()) {
+    CO_TRY(std::string id, co_await sources_.names.find(named, soon()));
+    if (!sources_.policies.document(id, kLinkPolicy)) co_return id;
+    co_return fail(ErrorCode::kInvalid, named + " is the user of a link: name another --owner");
+  }
+  std::set<std::string> ids;
+  for (const AccessKey& key : sources_.names.everybody())
+    if (!sources_.policies.document(key.user_id, kLinkPolicy)) ids.insert(key.user_id);
+  if (ids.size() == 1) co_return *ids.begin();
+  co_return fail(ErrorCode::kInvalid,
+                 ids.empty()
+                     ? "a new bucket needs an owner: make one with covey key create --name NAME"
+                     : "say who owns the new bucket: --owner USER; covey user list shows them");
+}
+
+// Null `bucket`: it is missing.
+Task<Result<Json>> LinksApi::ready_bucket(std::string name, BucketRef bucket, std::string owner,
+                                          Json wish) {
+  std::map<std::string, std::string> settings;
+  if (!bucket || bucket->versioning != Versioning::kEnabled)
+    settings["versioning"] = versioning_name(Versioning::kEnabled);
+  if (flag_of(wish, "lock") && !(bucket && bucket->lock.enabled))
+    settings["object-lock"] = to_string(BucketLock{.enabled = true});
+  const uint64_t keep_ms = number_of(wish, "keep_removed_ms");
+  if (keep_ms > 0) settings[kKeepRemovedSetting] = std::to_string(keep_ms);
+
+  const bool made = !bucket;
+  if (made) {
+    NewBucket wanted;
+    wanted.name = name, wanted.owner = std::move(owner), wanted.region = sources_.region;
+    wanted.settings = std::exchange(settings, {});
+    if (sources_.closed_buckets) close_settings(wanted.settings);
+    CO_TRY(bucket, co_await sources_.buckets.create(std::move(wanted), soon()));
+  }
+  for (const auto& setting : settings) {
+    CO_TRY(bucket, co_await sources_.buckets.set(name, setting.first, setting.second, soon()));
+  }
+  if (keep_ms == 0 && wish.contains("keep_removed_ms") && bucket->keep_removed.count() > 0) {
+    CO_TRY(bucket, co_await sources_.buckets.set(name, kKeepRemovedSetting, std::nullopt, soon()));
+  }
+  Json json;
+  json["bucket"] = name, json["made"] = made;
+  json["owner"] = sources_.names.name_of(bucket->owner);
+  json["lock"] = bucket->lock.enabled;
+  json["keep_removed_ms"] = ms_of(bucket->keep_removed);
+  co_return json;
+}
+
+Task<Result<Json>> LinksApi::accept(Json wish) {
+  CO_TRY_STATUS(check_level());
+  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));
+  CO_TRY(const AccessKey key, sender_key(text_of(wish, "name"), sources_));
+  AcceptedSender accepted =
+      accepted_by(sources_.policies.document(key.user_id, kLinkPolicy).value_or(""));
+  CO_TRY(const auto names, accepted_now(wish, accepted));
+
+  std::map<std::string, BucketRef> buckets;
+  std::string owner;
+  Json json, unversioned = Json::array();
+  for (const std::string& name : names) {
+    const auto bucket = co_await find_bucket(name);
+    if (!bucket && !bucket.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected(bucket.error());
+    // A bucket that was deleted is made again only if the command names it.
+    if (!bucket && part_of(wish, "buckets").empty()) {
+      accepted.buckets.erase(name);
+      continue;
+    }
+    if (!bucket && owner.empty()) {
+      CO_TRY(owner, co_await owner_for_new_buckets(text_of(wish, "owner")));
+    }
+    if (bucket && (*bucket)->consistency != Consistency::kStrong)
+      co_return fail(ErrorCode::kInvalid, "bucket " + name +
+                                              " has the consistency `available`, and only a "
+                                              "strong bucket can be linked");
+    if (bucket && (*bucket)->versioning != Versioning::kEnabled) unversioned.push_back(name);
+    buckets[name] = bucket ? *bucket : nullptr;
+  }
+  if (accepted.buckets.empty() && !accepted.users)
+    co_return fail(ErrorCode::kInvalid, "the link's buckets are gone: name one with --bucket");
+  json["name"] = text_of(wish, "name");
+  if (!unversioned.empty() && !flag_of(wish, "versions")) {
+    json["needs_versions"] = std::move(unversioned);
+    co_return json;
+  }
+
+  json["buckets"] = Json::array();
+  for (const auto& named : buckets) {
+    auto ready = co_await ready_bucket(named.first, named.second, owner, wish);
+    if (!ready) co_return tl::unexpected(of_bucket(named.first, ready.error()));
+    json["buckets"].push_back(std::move(*ready));
+  }
+  // The policy comes first: a key without it would have the rights of any user.
+  CO_TRY_STATUS(
+      co_await sources_.policies.put(key.user_id, kLinkPolicy, policy_for(accepted), soon()));
+  if (!key.secret_key.empty()) {
+    CO_TRY_STATUS(co_await sources_.users.put(key, soon()));
+    json["secret_key"] = key.secret_key;
+  }
+  json["access_key"] = key.access_key, json["user"] = key.display_name;
+  json["accepted"] = accepted.buckets, json["users"] = accepted.users;
+  json["region"] = sources_.region;
+  json["versions_enabled"] = std::move(unversioned);
+  co_return json;
+}
+
+}  // namespace covey

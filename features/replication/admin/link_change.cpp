@@ -1,0 +1,211 @@
+// covey link add and set. All that can be refused is tried before a bucket is changed.
+#include <fmt/format.h>
+
+#include "admin/user_lists.h"
+#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/links_api.h"
+
+namespace covey {
+namespace {
+
+bool lacks_versions(const rows::LinkRow& link, const BucketState& bucket) {
+  return !link.plain() && bucket.versioning != Versioning::kEnabled;
+}
+
+std::string rules_setting_of(const BucketState& bucket) {
+  const auto at = bucket.settings.find(kReplicationSetting);
+  return at == bucket.settings.end() ? std::string() : at->second;
+}
+
+tl::unexpected<Error> out_of_time() {
+  return fail(ErrorCode::kTimeout, "the other side answers slowly: give fewer buckets at once");
+}
+
+}  // namespace
+
+Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(std::string link, Json wish, bool adds,
+                                                         bool all_buckets) {
+  CO_TRY(std::vector<BucketPair> pairs, bucket_pairs(wish));
+  CO_TRY(const RuleWish rules, rule_wish(wish));
+  if (adds && pairs.empty() && !rules.empty())
+    co_return fail(ErrorCode::kInvalid, "--prefix, --mirror and --only-new need a --bucket");
+  const bool none_named = pairs.empty();
+  const size_t wished = none_named ? SIZE_MAX : pairs.size();  // the first so many get `rules`
+  if (all_buckets || (none_named && !rules.empty())) {
+    CO_TRY(const auto linked, co_await buckets_of(link, std::string()));
+    for (const BucketRef& bucket : linked)
+      if (std::ranges::find(pairs, bucket->name, &BucketPair::here) == pairs.end())
+        pairs.push_back({bucket->name, {}});
+  }
+  std::vector<Plan> plans;
+  for (const BucketPair& pair : pairs) {
+    Plan one;
+    CO_TRY(one.bucket, co_await find_bucket(pair.here));
+    if (one.bucket->consistency != Consistency::kStrong)
+      co_return fail(ErrorCode::kInvalid, "bucket " + pair.here +
+                                              " has the consistency `available`, and only a "
+                                              "strong bucket can be linked");
+    const rows::LinkRules all = link_rules(*one.bucket);
+    const auto before = rules_for(all, link);
+    one.there = pair.there;
+    if (one.there.empty()) one.there = before.empty() ? pair.here : before.front().bucket();
+    one.rules = rules_with(all, link, one.there, plans.size() < wished ? rules : RuleWish());
+    plans.push_back(std::move(one));
+  }
+  co_return plans;
+}
+
+Task<Status> LinksApi::change_owners(rows::LinkRow& link, Json wish) {
+  std::vector<std::string> known(link.owners().begin(), link.owners().end());
+  CO_TRY(const auto owners,
+         co_await user_ids(sources_.names, part_of(wish, "owners"), std::move(known), soon()));
+  const bool revoke = flag_of(wish, "revoke");
+  if (flag_of(wish, "all_owners")) link.set_all_owners(!revoke);
+  co_return change_users(*link.mutable_owners(), owners, revoke);
+}
+
+// By bucket: what the other side said. `link` gets what a plain store has refused.
+Task<Result<Json>> LinksApi::greet_all(rows::LinkRow& link, const std::vector<Plan>& plans,
+                                       TimePoint until) {
+  Json said = Json::object();
+  const LinkRef asked = std::make_shared<const rows::LinkRow>(link);
+  for (const Plan& one : plans) {
+    if (sources_.clock.now() >= until) co_return out_of_time();
+    const auto greeting =
+        co_await sources_.links.greet(asked, one.there, sources_.clock.after(kGreetedWithin));
+    // With one code: what the other side lacks is not a wrong name in this cluster.
+    if (!greeting)
+      co_return fail(ErrorCode::kInvalid,
+                     link.address() + ", " + of_bucket(one.there, greeting.error()).message);
+    said[one.bucket->name]["said"] = greeting->said;
+    said[one.bucket->name]["warning"] = greeting->warning;
+    if (const auto& refused = greeting->refused_headers) {
+      link.set_tried_address(link.address());
+      link.mutable_refused_headers()->Assign(refused->begin(), refused->end());
+    }
+  }
+  co_return said;
+}
+
+Task<Status> LinksApi::prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves,
+                                   TimePoint until) {
+  for (Plan& one : plans) {
+    if (sources_.clock.now() >= until) co_return out_of_time();
+    // As it will be. Versions cannot be switched off again, so they wait until all is accepted.
+    auto bucket = std::make_shared<BucketState>(*one.bucket);
+    if (lacks_versions(*link, *bucket)) bucket->versioning = Versioning::kEnabled;
+    if (moves) {
+      // prepare() checks only a new destination, and does not know that the address has changed.
+      auto unlinked = std::make_shared<BucketState>(*bucket);
+      unlinked->settings[kReplicationSetting] =
+          rules_without(one.rules, link->name()).SerializeAsString();
+      const auto fits = co_await sources_.links.prepare(
+          std::move(unlinked), one.rules, std::string(), sources_.clock.after(kGreetedWithin));
+      if (!fits) co_return tl::unexpected(of_bucket(one.bucket->name, fits.error()));
+    }
+    // Another address may be another store, which has nothing yet.
+    std::string walker = moves ? link->name() : std::string();
+    auto setting = co_await sources_.links.prepare(std::move(bucket), one.rules, std::move(walker),
+                                                   sources_.clock.after(kGreetedWithin));
+    if (!setting) co_return tl::unexpected(of_bucket(one.bucket->name, setting.error()));
+    one.setting = std::move(*setting);
+  }
+  co_return Status();
+}
+
+// After an error the buckets get their earlier rules back.
+Task<Status> LinksApi::store_all(LinkRef link, const std::vector<Plan>& plans) {
+  for (size_t i = 0; i < plans.size(); ++i) {
+    const BucketRef& bucket = plans[i].bucket;
+    Status done;
+    if (lacks_versions(*link, *bucket)) {
+      std::string enabled(versioning_name(Versioning::kEnabled));
+      const auto set = co_await sources_.buckets.set(bucket->name, "versioning", enabled, soon());
+      if (!set) done = tl::unexpected(set.error());
+    }
+    if (done) done = co_await store_rules(bucket->name, plans[i].setting);
+    if (done) continue;
+    for (size_t back = 0; back <= i; ++back) {
+      const BucketRef& was = plans[back].bucket;
+      const Status undone = co_await store_rules(was->name, rules_setting_of(*was));
+      if (!undone)
+        co_return fail(ErrorCode::kUnknownOutcome,
+                       of_bucket(bucket->name, done.error()).message +
+                           "; some buckets may have their rules: run the command again");
+    }
+    co_return tl::unexpected(of_bucket(bucket->name, done.error()));
+  }
+  co_return Status();
+}
+
+Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
+  CO_TRY_STATUS(check_level());
+  const TimePoint until = sources_.clock.after(kLinkRequestWithin);
+  const std::string name = text_of(wish, "name");
+  const auto found = co_await find(name);
+  if (!found && !(adds && found.is(ErrorCode::kNotFound))) co_return tl::unexpected(found.error());
+  CO_TRY_STATUS(check_not_way_back(sources_.imports, name));
+  const LinkRef old = found ? *found : nullptr;
+  rows::LinkRow row;
+  row.set_name(name), row.set_created_ms(sources_.clock.wall_now().ms);
+  CO_TRY(row, changed_link(old ? *old : row, wish));
+  const bool moves = old && old->address() != row.address();
+  if (adds && moves)
+    co_return fail(ErrorCode::kAlreadyExists,
+                   fmt::format("there is a link {0} to {1} already: choose another name, or give "
+                               "it the new address: covey link set {0} {2}",
+                               name, old->address(), row.address()));
+  const bool new_way = old && !same_way(*old, row);
+  CO_TRY(std::vector<Plan> plans, co_await plan(name, wish, adds, new_way));
+  CO_TRY_STATUS(co_await change_owners(row, wish));
+  std::vector<std::string> owners;
+  Json unversioned = Json::array();
+  for (const Plan& one : plans) {
+    if (!may_link(row, one.bucket->owner)) owners.push_back(one.bucket->owner);
+    if (lacks_versions(row, *one.bucket)) unversioned.push_back(one.bucket->name);
+  }
+  CO_TRY_STATUS(change_users(*row.mutable_owners(), owners, false));
+
+  // Other rules alone need no line: prepare() greets a destination that is new.
+  Json said = Json::object();
+  if (adds || new_way) {
+    CO_TRY(said, co_await greet_all(row, plans, until));
+  }
+  const LinkRef link = std::make_shared<const rows::LinkRow>(std::move(row));
+  Json json = link_json(*link);
+  if (!unversioned.empty() && !flag_of(wish, "versions")) {
+    json["needs_versions"] = std::move(unversioned);
+    co_return json;
+  }
+
+  LinkTable& table = sources_.links.table();
+  if (table.find(name) != old)
+    co_return fail(ErrorCode::kConflict, "the link was changed at the same time; try again");
+  const bool differs = !old || old->SerializeAsString() != link->SerializeAsString();
+  if (differs) {
+    CO_TRY_STATUS(co_await table.put(*link, soon()));
+  }
+  Status done = co_await prepare_all(link, plans, moves, until);
+  if (done) done = co_await store_all(link, plans);
+  if (!done && differs && !done.is(ErrorCode::kUnknownOutcome)) {
+    Status undone;
+    if (old) undone = co_await table.put(*old, soon());
+    if (!old) undone = co_await table.remove(name, soon());
+    if (!undone) done.error().message += "; the link is stored without these rules";
+  }
+  CO_TRY_STATUS(std::move(done));
+
+  json["existed"] = old != nullptr;
+  json["versions_enabled"] = std::move(unversioned);
+  json["buckets"] = Json::array();
+  for (const Plan& one : plans) {
+    const Json greeted = part_of(said, one.bucket->name.c_str());
+    json["buckets"].push_back({{"bucket", one.bucket->name},
+                               {"there", one.there},
+                               {"said", text_of(greeted, "said")},
+                               {"warning", text_of(greeted, "warning")}});
+  }
+  co_return json;
+}
+
+}  // namespace covey

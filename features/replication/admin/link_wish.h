@@ -1,0 +1,48 @@
+// What `covey link add` and `covey link set` make of a link and of a bucket's rules. Pure.
+// Errors: kInvalid, which names the option to correct.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "proto/link.pb.h"
+#include "report/json.h"
+
+namespace covey {
+
+inline constexpr size_t kLinkBucketsMax = 64;  // of one command
+inline constexpr uint32_t kMinutesOfDay = 24 * 60;
+
+// `link` with the options that `wish` has, all but its owners. A new link has only its name.
+Result<rows::LinkRow> changed_link(rows::LinkRow link, const Json& wish);
+// Likewise for the old store of an import: the way to it, and the pace.
+Result<rows::LinkRow> changed_old_store(rows::LinkRow old, const Json& wish);
+// A row with nothing but the bandwidth and the hours.
+Result<rows::LinkRow> import_pace(const Json& wish);
+// Whether both reach the same store in the same way, so that an earlier greeting still holds.
+bool same_way(const rows::LinkRow& a, const rows::LinkRow& b);
+
+struct BucketPair {
+  std::string here, there;  // empty `there`: not given
+};
+// Of "buckets": ["photos", "cameras=site1-cameras"].
+Result<std::vector<BucketPair>> bucket_pairs(const Json& wish);
+
+// What is not given stays as it is. A new rule has `existing`, no `removals` and no prefix.
+struct RuleWish {
+  std::optional<bool> mirror, existing;
+  std::vector<std::string> prefixes;  // they replace the link's rules
+  bool empty() const { return !mirror && !existing && prefixes.empty(); }
+};
+Result<RuleWish> rule_wish(const Json& wish);
+
+std::vector<rows::LinkRules::Rule> rules_for(const rows::LinkRules& all, std::string_view link);
+rows::LinkRules rules_without(rows::LinkRules all, std::string_view link);
+// The rules for other links stay. So does a rule that the wish would make again, with its id and
+// its priority: the same command twice changes nothing.
+rows::LinkRules rules_with(const rows::LinkRules& all, const std::string& link,
+                           const std::string& there, const RuleWish& wish);
+
+}  // namespace covey

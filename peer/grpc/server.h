@@ -1,0 +1,12 @@
+// The listening side: it takes streams of frames and bulk calls.
+#pragma once
+
+#include "peer/grpc/poller.h"
+
+namespace covey {
+
+Result<std::unique_ptr<PeerServer>> start_peer_server(Loop& loop, Poller& poller,
+                                                      const TlsMaterial& tls, const Address& listen,
+                                                      uint32_t protocol, ServerEvents events);
+
+}  // namespace covey

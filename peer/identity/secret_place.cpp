@@ -1,0 +1,168 @@
+// The file of the cluster's secrets, sealed by a key from elsewhere:
+//
+//   "sealed " + hexadecimal digits of a nonce and what libsodium's crypto_secretbox_easy makes of
+//   the text that the file would have without a key
+#include "peer/identity/secret_place.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sodium.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstdlib>
+#include <cstring>
+
+#include "base/core/check.h"
+#include "base/core/ids.h"
+#include "peer/identity/identity.h"
+#include "peer/identity/sealed_secrets.h"
+
+namespace covey {
+namespace {
+
+constexpr std::string_view kCredential = "credential:", kFd = "fd:", kSealed = "sealed ";
+constexpr std::string_view kPurpose = "covey secret_file 1";
+constexpr size_t kKeyBytesMin = 16, kKeyBytesMax = 4096;
+constexpr int kFdMin = 3, kFdMax = 1023;
+
+std::string_view credential_in(const std::string& from) {
+  return std::string_view(from).substr(kCredential.size());
+}
+
+int fd_in(const std::string& from) {
+  int fd = -1;
+  const char* end = from.data() + from.size();
+  auto [at, wrong] = std::from_chars(from.data() + std::min(kFd.size(), from.size()), end, fd);
+  return wrong == std::errc() && at == end && fd >= kFdMin && fd <= kFdMax ? fd : -1;
+}
+
+std::string read_all(int fd) {
+  std::string text(kKeyBytesMax, '\0');
+  size_t size = 0;
+  while (size < text.size()) {
+    const ssize_t n = ::read(fd, text.data() + size, text.size() - size);
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0) break;
+    size += static_cast<size_t>(n);
+  }
+  text.resize(size);
+  return text;
+}
+
+// What comes through a pipe can be read once, and is needed whenever the secrets change: it is kept
+// in memory, under the same number.
+Result<std::string> read_fd(int fd) {
+  if (::lseek(fd, 0, SEEK_SET) == 0) return read_all(fd);
+  if (errno != ESPIPE)
+    return fail(ErrorCode::kDenied,
+                fmt::format("secret_file_key says fd:{}, but nothing is open there: covey serve "
+                            "{}< <(what prints the key)",
+                            fd, fd));
+  const std::string text = read_all(fd);
+  const int kept = ::memfd_create("covey secret_file_key", MFD_CLOEXEC);
+  const bool good = kept >= 0 &&
+                    ::write(kept, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+                    ::dup3(kept, fd, O_CLOEXEC) == fd;
+  const std::string why = good ? "" : std::strerror(errno);
+  if (kept >= 0) ::close(kept);
+  if (!good) return fail(ErrorCode::kIo, "the key of secret_file cannot be kept in memory: " + why);
+  return text;
+}
+
+Result<std::string> read_credential(std::string_view name) {
+  const char* folder = ::getenv("CREDENTIALS_DIRECTORY");
+  const std::string path = fmt::format("{}/{}", folder ? folder : "", name);
+  const int fd = folder ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
+  if (fd < 0)
+    return fail(ErrorCode::kDenied,
+                fmt::format("secret_file is sealed by the credential {0}, which systemd has not "
+                            "given to this process. It has to be in /etc/credstore.encrypted, and "
+                            "the service needs a line LoadCredentialEncrypted={0} (systemctl edit "
+                            "covey). Run a command with: systemd-run -P -p User=covey -p "
+                            "LoadCredentialEncrypted={0} covey ...",
+                            name));
+  std::string text = read_all(fd);
+  ::close(fd);
+  return text;
+}
+
+using Key = std::array<unsigned char, crypto_secretbox_KEYBYTES>;
+
+Result<Key> key_of(const SecretPlace& place) {
+  const bool credential = place.key_from.starts_with(kCredential);
+  TRY(std::string text,
+      credential ? read_credential(credential_in(place.key_from)) : read_fd(fd_in(place.key_from)));
+  while (!text.empty() && text.back() == '\n') text.pop_back();
+  if (text.size() < kKeyBytesMin)
+    return fail(ErrorCode::kInvalid,
+                fmt::format("{} has to give at least {} bytes: openssl rand -hex 32 makes some",
+                            place.key_from, kKeyBytesMin));
+  CHECK(sodium_init() >= 0);
+  Key key;
+  CHECK(crypto_generichash(key.data(), key.size(),
+                           reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                           reinterpret_cast<const unsigned char*>(kPurpose.data()),
+                           kPurpose.size()) == 0);
+  sodium_memzero(text.data(), text.size());
+  return key;
+}
+
+unsigned char* bytes(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
+
+}  // namespace
+
+bool valid_key_source(const std::string& from) {
+  if (from.starts_with(kFd)) return fd_in(from) >= 0;
+  if (!from.starts_with(kCredential)) return false;
+  const std::string_view name = credential_in(from);
+  return !name.empty() && name.front() != '.' && name.find('/') == std::string_view::npos;
+}
+
+bool is_sealed(std::string_view text) { return text.starts_with(kSealed); }
+
+Result<std::string> seal_secrets(const SecretPlace& place, std::string_view text) {
+  if (place.key_from.empty()) return std::string(text);
+  TRY(Key key, key_of(place));
+  std::string sealed(crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES + text.size(), '\0');
+  const ClusterSecret random = ClusterSecret::random();
+  static_assert(crypto_secretbox_NONCEBYTES <= sizeof random.bytes);
+  std::copy_n(random.bytes.begin(), crypto_secretbox_NONCEBYTES, sealed.begin());
+  crypto_secretbox_easy(bytes(sealed) + crypto_secretbox_NONCEBYTES,
+                        reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                        bytes(sealed), key.data());
+  sodium_memzero(key.data(), key.size());
+  return std::string(kSealed) + hex_encode(sealed) + "\n";
+}
+
+Result<std::string> open_secrets(const SecretPlace& place, std::string text) {
+  if (!is_sealed(text)) return text;
+  if (place.key_from.empty())
+    return fail(ErrorCode::kInvalid,
+                place.file +
+                    " is sealed: set secret_file_key as it was, or take the secret from another "
+                    "node (there: covey invite, here: covey join TOKEN)");
+  TRY(Key key, key_of(place));
+  while (!text.empty() && text.back() == '\n') text.pop_back();
+  std::string sealed = hex_decode(std::string_view(text).substr(kSealed.size())).value_or("");
+  constexpr size_t kExtra = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
+  std::string plain(std::max(sealed.size(), kExtra) - kExtra, '\0');
+  const bool opened =
+      sealed.size() > kExtra &&
+      crypto_secretbox_open_easy(bytes(plain), bytes(sealed) + crypto_secretbox_NONCEBYTES,
+                                 sealed.size() - crypto_secretbox_NONCEBYTES, bytes(sealed),
+                                 key.data()) == 0;
+  sodium_memzero(key.data(), key.size());
+  if (opened) return plain;
+  return fail(ErrorCode::kInvalid,
+              fmt::format("{} was sealed by another key than {} gives now: put that one back, or "
+                          "take the secret from another node (there: covey invite, here: covey "
+                          "join TOKEN)",
+                          place.file, place.key_from));
+}
+
+}  // namespace covey

@@ -1,0 +1,2 @@
+subdir('identity')
+subdir('grpc')

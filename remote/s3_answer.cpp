@@ -1,0 +1,198 @@
+#include "remote/s3_answer.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "remote/plain_listing.h"
+#include "s3gw/http/header_text.h"
+#include "s3gw/xml/xml.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kAnswerHeadBytesMax = 128 << 10;
+constexpr size_t kAnswerWordsMax = 300, kAnswerCodeMax = 64;
+// Error::detail of an answer: this, the status, 'c' if Covey answered or else ' ', and the code.
+constexpr std::string_view kAnsweredDetail = "answered ";
+
+struct KnownCode {
+  std::string_view name;
+  ErrorCode code;
+  std::string_view advice;
+  bool of_token = false;  // stores answer so when a temporary key has expired
+};
+constexpr std::string_view kTokenAdvice = "A temporary key needs its own session token";
+constexpr KnownCode kKnownCodes[] = {
+    {"AccessDenied", ErrorCode::kDenied, "Check the rights of the key there"},
+    {"AuthorizationHeaderMalformed", ErrorCode::kInvalid, "Check --region and the access key"},
+    {"BadDigest", ErrorCode::kBadDigest, ""},
+    {"ExpiredToken", ErrorCode::kDenied, "", true},
+    {"InternalError", ErrorCode::kUnavailable, ""},
+    {"InvalidAccessKeyId", ErrorCode::kDenied, "Check the access key", true},
+    {"InvalidStorageClass", ErrorCode::kInvalid,
+     "Let the bucket's rule name a class that the other side has, or none"},
+    {"InvalidToken", ErrorCode::kDenied, kTokenAdvice, true},
+    {"InvalidTokenId", ErrorCode::kDenied, kTokenAdvice, true},
+    {"NoSuchBucket", ErrorCode::kNoSuchBucket, "Make the bucket there, or check its name"},
+    {"NoSuchKey", ErrorCode::kNoSuchKey, ""},
+    {"NoSuchUpload", ErrorCode::kNoSuchUpload, ""},
+    {"NoSuchVersion", ErrorCode::kNoSuchVersion, ""},
+    {"NotImplemented", ErrorCode::kNotImplemented, ""},
+    {"RequestTimeTooSkewed", ErrorCode::kDenied, "Set the clocks of both sides"},
+    {"RequestTimeout", ErrorCode::kUnavailable, ""},
+    {"SignatureDoesNotMatch", ErrorCode::kDenied, "Check the secret key"},
+    {"SlowDown", ErrorCode::kOverloaded, ""},
+    {"TokenRefreshRequired", ErrorCode::kDenied, "", true},
+    {"XAmzContentSHA256Mismatch", ErrorCode::kBadDigest, ""},
+};
+
+ErrorCode code_of_status(int status) {
+  switch (status) {
+    case 304: return ErrorCode::kNotModified;
+    case 401:
+    case 403: return ErrorCode::kDenied;
+    case 404: return ErrorCode::kNotFound;
+    case 408: return ErrorCode::kUnavailable;
+    case 409: return ErrorCode::kConflict;
+    case 412: return ErrorCode::kPreconditionFailed;
+    case 429: return ErrorCode::kOverloaded;
+    case 501: return ErrorCode::kNotImplemented;
+    case 507: return ErrorCode::kNoSpace;
+    default:
+      return status / 100 == 3 || status / 100 == 4 ? ErrorCode::kInvalid : ErrorCode::kUnavailable;
+  }
+}
+
+// The other store's text goes to terminals and logs.
+std::string harmless_words(std::string_view text, size_t most) {
+  std::string out(text.substr(0, most));
+  for (char& c : out)
+    if (c < ' ' || c > '~') c = '?';
+  while (out.ends_with('.')) out.pop_back();
+  return out;
+}
+
+AnswerParser& parser_of(llhttp_t* parser) { return *static_cast<AnswerParser*>(parser->data); }
+
+}  // namespace
+
+AnswerParser::AnswerParser(bool to_head) : to_head_(to_head) {
+  llhttp_init(&parser_, HTTP_RESPONSE, &settings());
+  parser_.data = this;
+}
+
+const llhttp_settings_t& AnswerParser::settings() {
+  static const llhttp_settings_t made = [] {
+    llhttp_settings_t settings;
+    llhttp_settings_init(&settings);
+    settings.on_header_field = [](llhttp_t* parser, const char* at, size_t size) {
+      AnswerParser& self = parser_of(parser);
+      if (self.has_head()) return 0;  // a trailer
+      if (!std::exchange(self.in_name_, true)) self.reply.headers.emplace_back();
+      self.reply.headers.back().first += lower({at, size});
+      return 0;
+    };
+    settings.on_header_field_complete = [](llhttp_t* parser) {
+      parser_of(parser).in_name_ = false;
+      return 0;
+    };
+    settings.on_header_value = [](llhttp_t* parser, const char* at, size_t size) {
+      AnswerParser& self = parser_of(parser);
+      if (!self.has_head() && !self.reply.headers.empty())
+        self.reply.headers.back().second.append(at, size);
+      return 0;
+    };
+    settings.on_headers_complete = [](llhttp_t* parser) { return parser_of(parser).end_head(); };
+    settings.on_body = [](llhttp_t* parser, const char* at, size_t size) {
+      parser_of(parser).reply.body.append(at, size);
+      parser_of(parser).idle_bytes_ = 0;
+      return 0;
+    };
+    settings.on_message_complete = [](llhttp_t* parser) {
+      AnswerParser& self = parser_of(parser);
+      self.complete_ = self.has_head();
+      return int(self.complete_ ? HPE_PAUSED : HPE_OK);
+    };
+    return settings;
+  }();
+  return made;
+}
+
+// Returns 1 if no body follows.
+int AnswerParser::end_head() {
+  const int status = parser_.status_code;
+  if (status < 200) {  // the real answer follows
+    reply.headers.clear();
+    return 1;
+  }
+  reply.status = status;
+  for (auto& [name, value] : reply.headers) value = std::string(trim_space(value));
+  keeps_open_ = llhttp_should_keep_alive(&parser_) != 0;
+  return to_head_ || status == 204 || status == 304 ? 1 : 0;
+}
+
+Status AnswerParser::feed(std::string_view bytes) {
+  if (bytes.empty()) {
+    if (has_head()) llhttp_finish(&parser_);
+    keeps_open_ = false;
+    if (complete_) return {};
+    return fail(ErrorCode::kUnavailable, "it closed the connection");
+  }
+  begun_ = true;
+  idle_bytes_ += bytes.size();
+  const llhttp_errno error = llhttp_execute(&parser_, bytes.data(), bytes.size());
+  if (error == HPE_PAUSED && llhttp_get_error_pos(&parser_) != bytes.data() + bytes.size())
+    keeps_open_ = false;
+  if (error != HPE_OK && error != HPE_PAUSED)
+    return fail(ErrorCode::kUnavailable, "its answer is not HTTP: check the scheme and the port");
+  if (idle_bytes_ > kAnswerHeadBytesMax)
+    return fail(ErrorCode::kTooLarge, "the headers of its answer are too long");
+  return {};
+}
+
+std::string_view S3Reply::header(std::string_view name) const {
+  for (const auto& [has, value] : headers)
+    if (has == name) return value;
+  return {};
+}
+
+Error error_of_answer(const S3Reply& reply, std::string_view token_advice) {
+  const XmlNode document = parse_store_xml(reply.body).value_or(XmlNode());
+  const std::string name = harmless_words(document.value("Code"), kAnswerCodeMax);
+  const std::string words = harmless_words(document.value("Message"), kAnswerWordsMax);
+  ErrorCode code = code_of_status(reply.status);
+  std::string advice;
+  for (const KnownCode& known : kKnownCodes) {
+    if (known.name != name) continue;
+    code = known.code;
+    advice = known.of_token && !token_advice.empty() ? token_advice : known.advice;
+  }
+
+  const bool redirect = reply.status / 100 == 3 && reply.status != 304;
+  if (redirect) advice = "Redirects are not followed: give the address that serves the bucket";
+  if (redirect || name == "AuthorizationHeaderMalformed") {
+    std::string_view region = document.value("Region");
+    if (region.empty()) region = reply.header("x-amz-bucket-region");
+    if (!region.empty())
+      advice += fmt::format(". Its region is {}", harmless_words(region, kAnswerCodeMax));
+  }
+  std::string message = fmt::format("the other side answers {}", reply.status);
+  if (!name.empty()) message += " " + name;
+  if (!words.empty()) message += ": " + words;
+  if (!advice.empty()) message += ". " + advice;
+  const bool covey = lower(reply.header("server")).starts_with("covey");
+  return {code, std::move(message),
+          fmt::format("{}{:03}{}{}", kAnsweredDetail, reply.status, covey ? 'c' : ' ', name)};
+}
+
+S3Refusal refusal_of(const Error& error) {
+  std::string_view detail = error.detail;
+  if (!detail.starts_with(kAnsweredDetail) || detail.size() < kAnsweredDetail.size() + 4) return {};
+  detail.remove_prefix(kAnsweredDetail.size());
+  S3Refusal refusal{0, detail.substr(4), detail[3] == 'c'};
+  std::from_chars(detail.data(), detail.data() + 3, refusal.status);
+  return refusal;
+}
+
+}  // namespace covey
