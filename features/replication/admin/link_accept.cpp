@@ -77,7 +77,7 @@ Result<AccessKey> sender_key(const std::string& name, const LinksApi::Sources& s
 Result<std::vector<std::string>> accepted_now(const Json& wish, AcceptedSender& accepted) {
   TRY(const auto pairs, bucket_pairs(wish));
   std::vector<std::string> names;
-  for (const BucketPair& pair : pairs) {
+  for (const NamedBucket& pair : pairs) {
     if (!pair.there.empty())
       return fail(ErrorCode::kInvalid,
                   "--bucket takes only the name here; HERE=THERE is for covey link add");

@@ -25,7 +25,7 @@ tl::unexpected<Error> out_of_time() {
 
 Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(std::string link, Json wish, bool adds,
                                                          bool all_buckets) {
-  CO_TRY(std::vector<BucketPair> pairs, bucket_pairs(wish));
+  CO_TRY(std::vector<NamedBucket> pairs, bucket_pairs(wish));
   CO_TRY(const RuleWish rules, rule_wish(wish));
   if (adds && pairs.empty() && !rules.empty())
     co_return fail(ErrorCode::kInvalid, "--prefix, --mirror and --only-new need a --bucket");
@@ -34,11 +34,11 @@ Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(std::string link, Json 
   if (all_buckets || (none_named && !rules.empty())) {
     CO_TRY(const auto linked, co_await buckets_of(link, std::string()));
     for (const BucketRef& bucket : linked)
-      if (std::ranges::find(pairs, bucket->name, &BucketPair::here) == pairs.end())
+      if (std::ranges::find(pairs, bucket->name, &NamedBucket::here) == pairs.end())
         pairs.push_back({bucket->name, {}});
   }
   std::vector<Plan> plans;
-  for (const BucketPair& pair : pairs) {
+  for (const NamedBucket& pair : pairs) {
     Plan one;
     CO_TRY(one.bucket, co_await find_bucket(pair.here));
     if (one.bucket->consistency != Consistency::kStrong)

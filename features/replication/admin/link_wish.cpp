@@ -185,20 +185,20 @@ bool same_way(const rows::LinkRow& a, const rows::LinkRow& b) {
          a.region() == b.region() && a.ca() == b.ca() && a.virtual_hosts() == b.virtual_hosts();
 }
 
-Result<std::vector<BucketPair>> bucket_pairs(const Json& wish) {
-  std::vector<BucketPair> all;
+Result<std::vector<NamedBucket>> bucket_pairs(const Json& wish) {
+  std::vector<NamedBucket> all;
   for (const Json& one : part_of(wish, "buckets")) {
     const std::string text = one.is_string() ? one.get<std::string>() : std::string();
     const size_t sign = text.find('=');
     const bool both = sign != std::string::npos;
-    BucketPair pair{text.substr(0, sign), both ? text.substr(sign + 1) : ""};
+    NamedBucket pair{text.substr(0, sign), both ? text.substr(sign + 1) : ""};
     // Other stores have older rules for names, with capitals and '_'.
     const bool fits = !both || (is_link_word(pair.there) &&
                                 pair.there.find_first_of("/?#%=:@") == std::string::npos);
     if (!valid_bucket_name(pair.here) || !fits)
       return bad_link("--bucket " + text +
                       ": a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-', and no path");
-    if (std::ranges::find(all, pair.here, &BucketPair::here) != all.end())
+    if (std::ranges::find(all, pair.here, &NamedBucket::here) != all.end())
       return bad_link("--bucket " + pair.here + " is given twice");
     all.push_back(std::move(pair));
     if (all.size() > kLinkBucketsMax)

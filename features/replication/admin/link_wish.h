@@ -24,11 +24,11 @@ Result<rows::LinkRow> import_pace(const Json& wish);
 // Whether both reach the same store in the same way, so that an earlier greeting still holds.
 bool same_way(const rows::LinkRow& a, const rows::LinkRow& b);
 
-struct BucketPair {
+struct NamedBucket {
   std::string here, there;  // empty `there`: not given
 };
 // Of "buckets": ["photos", "cameras=site1-cameras"].
-Result<std::vector<BucketPair>> bucket_pairs(const Json& wish);
+Result<std::vector<NamedBucket>> bucket_pairs(const Json& wish);
 
 // What is not given stays as it is. A new rule has `existing`, no `removals` and no prefix.
 struct RuleWish {
