@@ -11,6 +11,7 @@
 #include "cluster/layout/cluster_clock.h"
 #include "gossip/ring/layout.h"
 #include "gossip/ring/outage.h"
+#include "report/box_space.h"
 #include "report/problems.h"
 #include "store/forms/figures.h"
 
@@ -24,11 +25,6 @@ struct LostObjects {
   };
   std::vector<One> named;
   uint64_t count = 0;  // with those that are not named
-};
-
-// The part of a node's bytes that is on its slow disks.
-struct SlowSpace {
-  uint64_t used_bytes = 0, free_bytes = 0;
 };
 
 // One node as this one knows it, from gossip and from its own answer.

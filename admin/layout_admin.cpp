@@ -6,7 +6,6 @@
 
 #include "base/core/codec.h"
 #include "base/core/human.h"
-#include "cli/commands.h"
 
 namespace covey {
 namespace {

@@ -14,7 +14,6 @@ namespace covey {
 
 // How a question begins. Any other one, such as "numbers", is answered with this node's numbers.
 inline constexpr std::string_view kTraceAsked = "trace ";
-inline constexpr std::string_view kNameAsked = "name ";  // with a NameRequest
 inline constexpr std::string_view kActivityAsked = "activity";
 inline constexpr std::string_view kAllActivityAsked = "activity all";  // with the jobs that rest
 inline constexpr const char* kExamine = "examine";  // look at your box, for `covey doctor`

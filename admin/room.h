@@ -9,19 +9,6 @@
 
 namespace covey {
 
-// What is on one box, and what its disks have left.
-struct BoxSpace {
-  uint64_t capacity_bytes = 0;       // what it offers
-  uint64_t block_bytes = 0;          // of objects
-  uint64_t garbage_bytes = 0;        // deleted blocks, which compaction gives back
-  uint64_t row_bytes = 0;            // metadata and small bodies
-  std::vector<uint64_t> free_bytes;  // of each disk of data_dirs
-  // Of the disk of meta_dir, with what rows have given up, where it is none of those.
-  std::optional<uint64_t> rows_free_bytes;
-  std::optional<SlowSpace> slow;
-  bool refuses = false;  // large uploads: a disk is full
-  uint64_t used_bytes() const { return block_bytes + row_bytes; }
-};
 // How much more of objects it takes, if their sizes are like those of the objects there are.
 uint64_t room_on(const BoxSpace& box);
 

@@ -23,8 +23,6 @@ constexpr std::string_view kAdvice =
 
 }  // namespace
 
-std::string member_file(const Config& config) { return config.meta_dir + "/members"; }
-
 DamagedStart::DamagedStart(const Config& config, Runtime runtime, std::string why)
     : config_(config), runtime_(runtime), why_(std::move(why)) {}
 
@@ -52,7 +50,7 @@ Task<Result<bool>> DamagedStart::run() {
   CO_TRY(NodeIdentity identity, load_or_create_identity(config_.identity_file()));
   CO_TRY(SecretRing secrets, load_secrets(config_.secrets()));
   self_ = identity.id;
-  auto members = load_members(member_file(config_));
+  auto members = load_members(config_.member_file());
   if (members) members_ = std::move(*members);
   CO_TRY_STATUS(may_give_up());
   log_error(

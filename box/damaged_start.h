@@ -55,7 +55,4 @@ class DamagedStart {
 // with what the operator has to do.
 Status may_give_up_damaged(const Config& config, WallTime now, const std::string& why);
 
-// Where a node keeps its members.
-std::string member_file(const Config& config);
-
 }  // namespace covey

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "cli/commands.h"
+#include "base/core/human.h"
 
 namespace covey {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/room.h"
 #include "base/async/disk.h"
 #include "config/config.h"
+#include "report/box_space.h"
 #include "report/problems.h"
 #include "store/block/blocks.h"
 #include "store/meta/open_kv.h"

@@ -6,10 +6,15 @@
 #include <vector>
 
 #include "base/async/runtime.h"
-#include "cli/cli.h"
 #include "config/config.h"
 
 namespace covey {
+
+struct RebuildOptions {
+  bool node = false, cluster = false;  // exactly one of them is set
+  bool replace = false;                // move existing metadata aside
+  bool accept_loss = false;
+};
 
 class Rebuild {
  public:
@@ -39,8 +44,5 @@ class Rebuild {
   RebuildOptions wish_;
   std::vector<std::string> story_;
 };
-
-// The process around it; returns the exit code.
-int rebuild_command(const Config& config, const RebuildOptions& wish);
 
 }  // namespace covey

@@ -616,7 +616,7 @@ Json request(const CliOptions& options, const std::string& method, const std::st
   return std::move(reply->json);
 }
 
-int run_cli(int argc, char** argv, const LocalCommands& local) {
+int run_cli(int argc, char** argv, ServeNode serve) {
   try {
     CliOptions options;
     int code = kExitOk;
@@ -626,8 +626,8 @@ int run_cli(int argc, char** argv, const LocalCommands& local) {
     } catch (const CLI::ParseError& error) {
       return grammar.explain(error) == 0 ? kExitOk : kExitUsage;
     }
-    if (grammar.init->parsed()) return run_init(options, local);
-    if (grammar.join->parsed()) return run_join(options, local);
+    if (grammar.init->parsed()) return run_init(options, serve);
+    if (grammar.join->parsed()) return run_join(options, serve);
     bool rebuild = grammar.rebuild->parsed();
     if (!grammar.serve->parsed() && !rebuild) return code;
     if (rebuild && options.rebuild.node == options.rebuild.cluster) {
@@ -639,7 +639,7 @@ int run_cli(int argc, char** argv, const LocalCommands& local) {
       fmt::print(stderr, "{}\n", config.error().message);
       return kExitUsage;
     }
-    return rebuild ? local.rebuild(*config, options.rebuild) : local.serve(*config);
+    return rebuild ? rebuild_command(*config, options.rebuild) : serve(*config);
   } catch (const std::exception& error) {
     fmt::print(stderr, "covey: {}\n", error.what());
     return kExitFailed;

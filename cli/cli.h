@@ -2,9 +2,6 @@
 // asks the running node through its admin socket.
 #pragma once
 
-#include <functional>
-
-#include "box/join_plan.h"
 #include "config/config.h"
 
 namespace covey {
@@ -18,23 +15,9 @@ enum ExitCode : int {
   kExitClone = 4,   // serve: another process runs under this node's id; do not restart this one
 };
 
-// `covey meta rebuild`.
-struct RebuildOptions {
-  bool node = false, cluster = false;  // exactly one of them is set
-  bool replace = false;                // move existing metadata aside
-  bool accept_loss = false;
-};
-
-// Commands that work on the node's own files. They return the exit code.
-struct LocalCommands {
-  std::function<int(const Config&)> serve;
-  std::function<int(const Config&, const RebuildOptions&)> rebuild;
-  // For `covey join`, as box/join_box.h has them.
-  std::function<Result<Box>(const Config&)> look;
-  std::function<Status(const Config&, const Joining&)> join;
-};
+using ServeNode = int (*)(const Config&);  // `covey serve`; returns the exit code
 
 // Parses the arguments and runs one command. No exception leaves it.
-int run_cli(int argc, char** argv, const LocalCommands& local);
+int run_cli(int argc, char** argv, ServeNode serve);
 
 }  // namespace covey

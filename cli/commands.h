@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/core/human.h"
+#include "box/rebuild.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 
@@ -99,8 +100,8 @@ std::string change_progress(const Json& change);
 Json request(const CliOptions& options, const std::string& method, const std::string& target,
              const Json& body, int& exit_code);
 
-int run_init(const CliOptions& options, const LocalCommands& local);
-int run_join(const CliOptions& options, const LocalCommands& local);
+int run_init(const CliOptions& options, ServeNode serve);
+int run_join(const CliOptions& options, ServeNode serve);
 int run_prepare(const CliOptions& options);
 int run_status(const CliOptions& options);
 int run_trace(const CliOptions& options);
@@ -115,6 +116,7 @@ int run_layout_apply(const CliOptions& options);
 int run_layout_revert(const CliOptions& options);
 int run_recover(const CliOptions& options);
 int run_meta_snapshot(const CliOptions& options);
+int rebuild_command(const Config& config, const RebuildOptions& wish);
 int run_repair_status(const CliOptions& options);
 int run_repair_start(const CliOptions& options);
 int run_repair_pause(const CliOptions& options);

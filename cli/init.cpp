@@ -126,15 +126,15 @@ int wait_for_service(const Config& config) {
 
 }  // namespace
 
-int serve_from(const Places& places, const LocalCommands& local) {
+int serve_from(const Places& places, ServeNode serve) {
   auto config = load_config(places.config);
   if (!config) return failed(config.error().message, kExitUsage);
   if (is_service(places.config)) return start_service() ? wait_for_service(*config) : kExitFailed;
   std::fflush(stdout);
-  return local.serve(*config);
+  return serve(*config);
 }
 
-int run_init(const CliOptions& options, const LocalCommands& local) {
+int run_init(const CliOptions& options, ServeNode serve) {
   Places places = places_for(options);
   std::error_code error;
   if (std::filesystem::exists(places.config, error))
@@ -149,7 +149,7 @@ int run_init(const CliOptions& options, const LocalCommands& local) {
         kExitUsage);
   int code = write_setup(options, nullptr, options.seeds);
   if (code != kExitOk) return code;
-  if (options.serve) return serve_from(places, local);
+  if (options.serve) return serve_from(places, serve);
   std::string with = config_argument(places);
   fmt::print("next:\n  {}\n  covey{} key create --name me\n", first_start_command(places.config),
              with);

@@ -8,6 +8,7 @@
 
 #include "base/core/human.h"
 #include "base/os/interfaces.h"
+#include "box/join_box.h"
 #include "box/service.h"
 #include "cli/ask_cluster.h"
 #include "cli/setup.h"
@@ -52,8 +53,7 @@ bool tell_name(const GivenName& given, const NameRequest& wish) {
   return true;
 }
 
-int join_new_box(const CliOptions& options, const Invitation& invitation,
-                 const LocalCommands& local) {
+int join_new_box(const CliOptions& options, const Invitation& invitation, ServeNode serve) {
   const Places places = places_for(options);
   NameRequest wish;
   auto defaults = parse_config("", places.config);
@@ -73,7 +73,7 @@ int join_new_box(const CliOptions& options, const Invitation& invitation,
   chosen.name = let_in->welcome.name.name;
   int code = write_setup(chosen, &let_in->welcome.secret, seeds_of(invitation, *let_in));
   if (code != kExitOk) return code;
-  if (options.serve) return serve_from(places, local);
+  if (options.serve) return serve_from(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
   return code;
 }
@@ -85,13 +85,13 @@ struct OldBox {
   bool runs = false;
 };
 
-Result<OldBox> look_at(const Places& places, const LocalCommands& local) {
+Result<OldBox> look_at(const Places& places) {
   OldBox old;
   TRY(old.config, load_config(places.config));
   auto reply = ask_admin(old.config, "GET", "/v1/box");
   old.runs = reply.has_value();
   if (!old.runs) {
-    TRY(old.box, local.look(old.config));
+    TRY(old.box, look_at_stopped_box(old.config));
     return old;
   }
   if (reply->status != 200) return fail(ErrorCode::kUnavailable, text_of(reply->json, "message"));
@@ -126,13 +126,12 @@ int join_running_node(const OldBox& old, const Joining& joining) {
       "the node on this box has restarted, but is not in the cluster yet; covey status says why");
 }
 
-int join_old_box(const CliOptions& options, const Invitation& invitation,
-                 const LocalCommands& local) {
+int join_old_box(const CliOptions& options, const Invitation& invitation, ServeNode serve) {
   const Places places = places_for(options);
   if (!options.data_dirs.empty())
     return failed("this box was set up before: its folders are `data_dirs` in " + places.config,
                   kExitUsage);
-  auto old = look_at(places, local);
+  auto old = look_at(places);
   if (!old) return failed(old.error().message);
   NameRequest wish;
   wish.name = options.name.empty() ? old->config.name : options.name;
@@ -145,7 +144,7 @@ int join_old_box(const CliOptions& options, const Invitation& invitation,
   if (*way == JoinWay::kBack && has_secret(old->config, welcome.secret)) {
     fmt::print("nothing to do: this box is in that cluster already{}\n",
                old->runs ? "" : "; " + first_start_command(places.config) + " starts it");
-    return !old->runs && options.serve ? serve_from(places, local) : kExitOk;
+    return !old->runs && options.serve ? serve_from(places, serve) : kExitOk;
   }
   if (*way == JoinWay::kDiscard)
     fmt::print(
@@ -161,25 +160,25 @@ int join_old_box(const CliOptions& options, const Invitation& invitation,
                   seeds_of(invitation, *let_in),
                   true};
   if (old->runs) return join_running_node(*old, joining);
-  Status joined = local.join(old->config, joining);
+  Status joined = join_stopped_box(old->config, joining);
   if (!joined) return failed(joined.error().message);
   fmt::print("{}\n", *way == JoinWay::kBack
                          ? "this box has the cluster's new secret, and keeps its data and its id"
                          : "this box has the cluster's secret");
-  if (options.serve) return serve_from(places, local);
+  if (options.serve) return serve_from(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
   return kExitOk;
 }
 
 }  // namespace
 
-int run_join(const CliOptions& options, const LocalCommands& local) {
+int run_join(const CliOptions& options, ServeNode serve) {
   auto invitation = read_invitation(options.token);
   if (!invitation) return failed(invitation.error().message, kExitUsage);
   std::error_code error;
   return std::filesystem::exists(places_for(options).config, error)
-             ? join_old_box(options, *invitation, local)
-             : join_new_box(options, *invitation, local);
+             ? join_old_box(options, *invitation, serve)
+             : join_new_box(options, *invitation, serve);
 }
 
 }  // namespace covey

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "box/offline.h"
-#include "box/rebuild.h"
+#include "cli/commands.h"
 
 namespace covey {
 

@@ -30,6 +30,6 @@ void warn_of_disks(const Config& config);
 int write_setup(const CliOptions& options, const ClusterSecret* secret,
                 const std::vector<std::string>& seeds);
 // Runs the node that has these settings, or starts the service for it; returns the exit code.
-int serve_from(const Places& places, const LocalCommands& local);
+int serve_from(const Places& places, ServeNode serve);
 
 }  // namespace covey

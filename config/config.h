@@ -88,6 +88,7 @@ struct Config {
 
   SecretPlace secrets() const { return {secret_file, secret_file_key}; }
   std::string log_dir() const { return data_dirs.front() + "/logs"; }
+  std::string member_file() const { return meta_dir + "/members"; }
   std::string admin_socket() const { return meta_dir + "/admin.sock"; }
   // A file that says why this node did not start with its metadata, for `covey status`.
   std::string damage_note() const { return meta_dir + "/" + kDamageNote; }

@@ -71,14 +71,17 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
   CO_TRY_STATUS(co_await rows_->open(tuning_.unsettled_max));
   accounts_ = std::make_unique<Accounts>(runtime_, kv_, peers_, topology_);
-  CO_TRY_STATUS(accounts_->open(raw_secrets(secrets_)));
+  const std::vector<std::string> secrets = raw_secrets(secrets_);
+  CO_TRY_STATUS(accounts_->open(secrets));
+  accounts_->sealed().push_back(&targets_.emplace(accounts_->tables(), secrets));
+  accounts_->sealed().push_back(&link_table_.emplace(accounts_->tables(), secrets));
+  accounts_->sealed().push_back(&import_table_.emplace(accounts_->tables(), secrets));
   feeds_ = std::make_unique<FeedService>(FeedService::Deps{runtime_, kv_, rows_->registers(),
-                                                           peers_, topology_, accounts_->targets(),
+                                                           peers_, topology_, *targets_,
                                                            config_.event_backlog_bytes});
   peers_.serve(PeerService::kFeed, *feeds_);
-  links_ = std::make_unique<LinkService>(LinkService::Deps{runtime_, kv_, rows_->registers(),
-                                                           peers_, topology_, *feeds_,
-                                                           accounts_->links(), tuning_.links});
+  links_ = std::make_unique<LinkService>(LinkService::Deps{
+      runtime_, kv_, rows_->registers(), peers_, topology_, *feeds_, *link_table_, tuning_.links});
   peers_.serve(PeerService::kLink, *links_);
   forms_ = std::make_unique<FormService>(FormService::Deps{runtime_, scope_, kv_, peers_, topology_,
                                                            blocks_->service(), accounts_->tables(),
@@ -139,10 +142,9 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   };
   for (Job& job : feeds_->start(objects_->store().buckets(), std::move(make_sink)))
     jobs_.start(scope_, std::move(job));
-  imports_ = std::make_unique<ImportService>(
-      ImportService::Deps{runtime_, rows_->registers(), topology_, objects_->store(), *links_,
-                          *feeds_, accounts_->imports(), accounts_->tables(), tuning_.imports,
-                          peers_.self(), std::move(make_old_store)});
+  imports_ = std::make_unique<ImportService>(ImportService::Deps{
+      runtime_, rows_->registers(), topology_, objects_->store(), *links_, *feeds_, *import_table_,
+      accounts_->tables(), tuning_.imports, peers_.self(), std::move(make_old_store)});
   jobs_.start(scope_, imports_->job());
 }
 

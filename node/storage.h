@@ -112,6 +112,9 @@ class Storage {
   std::unique_ptr<BlockLayer> blocks_;
   std::unique_ptr<RowLayer> rows_;
   std::unique_ptr<Accounts> accounts_;
+  std::optional<EventTargets> targets_;
+  std::optional<LinkTable> link_table_;
+  std::optional<ImportTable> import_table_;
   std::unique_ptr<FormService> forms_;
   std::unique_ptr<StorageMover> mover_;
   std::unique_ptr<ObjectLayer> objects_;

@@ -188,6 +188,12 @@ class S3Client::Inner {
   S3Connections connections_;
 };
 
+std::string_view without_quotes(std::string_view etag) {
+  if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"')
+    return etag.substr(1, etag.size() - 2);
+  return etag;
+}
+
 S3Remote remote_of(const rows::LinkRow& link) {
   S3Remote remote{link.address(), link.access_key(), link.secret_key(),
                   link.region(),  link.ca(),         link.virtual_hosts()};

@@ -32,6 +32,8 @@ struct S3Remote {
 };
 S3Remote remote_of(const rows::LinkRow& link);
 
+std::string_view without_quotes(std::string_view etag);
+
 using S3Fields = std::vector<std::pair<std::string, std::string>>;
 
 struct S3Call {

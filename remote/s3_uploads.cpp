@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/core/limits.h"
-#include "features/replication/carriers/plain_source.h"
 #include "remote/plain_listing.h"
 #include "store/objects/model/digest.h"
 

@@ -4,7 +4,6 @@
 
 #include "base/core/log.h"
 #include "base/os/interfaces.h"
-#include "box/damaged_start.h"
 #include "cluster/members/known_peers.h"
 #include "peer/identity/invitation.h"
 
@@ -50,7 +49,7 @@ void tell_cluster(Gossip& gossip, const Layout& layout) {
 Status KnownNodes::load(const std::vector<Address>& more) {
   TRY(peers_, load_known_peers(kv_));
   peers_.insert(peers_.end(), more.begin(), more.end());
-  if (auto members = load_members(member_file(config_))) members_ = std::move(*members);
+  if (auto members = load_members(config_.member_file())) members_ = std::move(*members);
   return {};
 }
 
@@ -158,7 +157,7 @@ Task<Status> KnownNodes::remember_members(std::shared_ptr<const LayoutState> lay
   // One that is away is not seen after a start, but is a member all the same.
   bool all = layout && members.size() == layout->current.members.size();
   if (!all || members == members_) co_return Status();
-  std::string path = member_file(config_);
+  std::string path = config_.member_file();
   auto save = [path, members] { return save_members(path, members); };
   CO_TRY_STATUS(co_await runtime_.cpu.run(std::move(save)));
   members_ = std::move(members);

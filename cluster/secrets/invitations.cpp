@@ -1,6 +1,5 @@
 #include "cluster/secrets/invitations.h"
 
-#include "admin/peer_questions.h"
 #include "base/core/log.h"
 
 namespace covey {

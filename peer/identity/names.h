@@ -69,6 +69,7 @@ class Names {
 };
 
 // The encoding between box and node.
+inline constexpr std::string_view kNameAsked = "name ";  // before it, on PeerService::kAdmin
 std::string encode(const NameRequest& wish);
 std::string encode(const GivenName& name);
 // Errors: kInvalid.

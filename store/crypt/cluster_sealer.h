@@ -18,6 +18,8 @@ namespace covey {
 class SealedTable {
  public:
   virtual ~SealedTable() = default;
+  // As ClusterSealer has it.
+  virtual void use_secrets(const std::vector<std::string>& cluster_secrets) = 0;
   // Rows that are not sealed under the secret in use.
   virtual size_t to_reseal() const = 0;
   // Seals them anew. What is deleted meanwhile stays deleted. Errors: as ControlTables::rewrite.

@@ -71,7 +71,7 @@ class KeyTable final : public SealedTable {
   // The key and all its versions.
   Task<Status> remove(std::string name, TimePoint deadline);
 
-  void use_secrets(const std::vector<std::string>& cluster_secrets);
+  void use_secrets(const std::vector<std::string>& cluster_secrets) final;
   size_t to_reseal() const override { return to_reseal_.size(); }
   Task<Status> reseal(TimePoint deadline) override;
 

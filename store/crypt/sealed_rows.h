@@ -82,8 +82,7 @@ class SealedRows : public SealedTable {
     return tables_.remove(kind_.table, std::move(name), deadline);
   }
 
-  // As ClusterSealer has it.
-  void use_secrets(const std::vector<std::string>& cluster_secrets) {
+  void use_secrets(const std::vector<std::string>& cluster_secrets) final {
     sealer_.use_secrets(cluster_secrets);
     for (const auto& [name, row] : tables_.list(kind_.table)) reload(name);
   }

@@ -46,8 +46,7 @@ class SessionKeys : public SealedTable {
   // One to seal a session with; makes it where there is none. Errors: as ControlTables::put.
   Task<Result<SessionKey>> to_seal(TimePoint deadline);
 
-  // As ClusterSealer has it.
-  void use_secrets(const std::vector<std::string>& cluster_secrets);
+  void use_secrets(const std::vector<std::string>& cluster_secrets) final;
   size_t to_reseal() const override { return to_reseal_.size(); }
   Task<Status> reseal(TimePoint deadline) override;
 

@@ -35,7 +35,8 @@ Store::Store(Runtime runtime, Scope& scope, MemoryBudget& memory, Registers& reg
       imported_(runtime, rows_, heads_, encryption_, bodies_),
       fetcher_(runtime, heads_, encryption_, bodies_, transfers_),
       far_(runtime, scope, heads_, data_, fetcher_) {
-  data_.far = &far_;
+  data_.open_far = std::bind_front(&FarBodies::open, &far_);
+  data_.far_manifest = std::bind_front(&FarBodies::manifest, &far_);
 }
 
 Task<Result<ObjectInfo>> Store::put(PutRequest request, BodySource& body, TimePoint deadline) {

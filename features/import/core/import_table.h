@@ -7,15 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "features/replication/core/link_table.h"
 #include "proto/import.pb.h"
-#include "store/crypt/sealed_rows.h"
 
 namespace covey {
 
 class OldStore;
-
-// The name of the row, and that of the link which is the way back.
-inline constexpr const char* kImportName = "import";
 
 using ImportRef = std::shared_ptr<const rows::ImportRow>;
 // It never fails or blocks: what is wrong with the row shows in the results of the calls.

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "features/import/core/import_table.h"
 #include "features/replication/carriers/plain_check.h"
 #include "features/replication/carriers/plain_locks.h"
 #include "features/replication/carriers/plain_uploads.h"

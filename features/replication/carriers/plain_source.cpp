@@ -202,12 +202,6 @@ S3Fields plain_headers(const PlainEnds& ends, const ObjectInfo& object) {
   return headers;
 }
 
-std::string_view without_quotes(std::string_view etag) {
-  if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"')
-    return etag.substr(1, etag.size() - 2);
-  return etag;
-}
-
 bool is_same_object(const ObjectInfo& object, const S3Reply& there) {
   const std::string_view length = there.header("content-length");
   if ((length.empty() ? "0" : length) != std::to_string(object.size)) return false;

@@ -57,7 +57,6 @@ bool is_same_object(const ObjectInfo& object, const S3Reply& there);
 // Likewise, and it was imported from that version or sent `with_locks` as that version. Two equal
 // versions may have different locks.
 bool is_same_version(const ObjectInfo& object, const S3Reply& there);
-std::string_view without_quotes(std::string_view etag);
 
 // The sizes of the parts in which the object goes. None: it goes in one PUT. The object's own parts
 // keep its ETag. `even`: only if are_even().

@@ -13,6 +13,8 @@
 namespace covey {
 
 inline constexpr size_t kLinksMax = 64;
+// The name of the link that an import makes back to the old store, and of the import's own row.
+inline constexpr const char* kImportName = "import";
 
 using LinkRef = std::shared_ptr<const rows::LinkRow>;
 

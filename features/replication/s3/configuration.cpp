@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "features/events/s3/feed_rules.h"
-#include "features/import/core/import_table.h"
 #include "features/replication/s3/destination.h"
 #include "features/replication/s3/rules_document.h"
 #include "s3gw/ops/reply.h"

@@ -8,7 +8,6 @@
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
 #include "store/objects/heads/heads.h"
-#include "store/objects/imported/far_bodies.h"
 
 namespace covey {
 
@@ -76,7 +75,7 @@ Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
 
 Task<Result<std::unique_ptr<BodyReader>>> ObjectData::open(HeadAt head, uint64_t first,
                                                            uint64_t length) {
-  if (head.row.far()) co_return co_await far->open(std::move(head), first, length);
+  if (head.row.far()) co_return co_await open_far(std::move(head), first, length);
   if (head.row.inline_body()) {
     CO_TRY_STATUS(co_await load_inline_body(head, runtime_.clock.after(kLookAgainWithin)));
     Blob body = Blob::own(std::move(*head.inline_body));
@@ -97,7 +96,7 @@ Task<Result<std::unique_ptr<BodyReader>>> ObjectData::open(HeadAt head, uint64_t
 
 Task<Result<rows::ManifestChunk>> ObjectData::chunk(HeadAt& head, uint32_t index,
                                                     TimePoint deadline) {
-  if (head.row.far()) co_return co_await far->manifest(head);
+  if (head.row.far()) co_return co_await far_manifest(head);
   auto read = co_await read_chunk(rows_.of(head.at), head.partition, head.row, index,
                                   step(runtime_.clock, deadline));
   if (read) co_return read;
@@ -108,7 +107,7 @@ Task<Result<rows::ManifestChunk>> ObjectData::chunk(HeadAt& head, uint32_t index
 
 Task<Result<std::vector<rows::ManifestPart>>> ObjectData::parts(HeadAt& head, TimePoint deadline) {
   if (head.row.far()) {
-    CO_TRY(rows::ManifestChunk all, co_await far->manifest(head));
+    CO_TRY(rows::ManifestChunk all, co_await far_manifest(head));
     co_return std::vector<rows::ManifestPart>(all.parts().begin(), all.parts().end());
   }
   auto parts = co_await read_parts(rows_.of(head.at), head.partition, head.row,

@@ -18,7 +18,6 @@ namespace covey {
 class Blocks;
 class BucketDirectory;
 class BucketRows;
-class FarBodies;
 class Heads;
 class ObjectEncryption;
 struct HeadAt;
@@ -69,7 +68,9 @@ class ObjectData {
   Task<Status> check(ObjectName object, TimePoint deadline);
   // Told of each object of which data turned out to be lost, every time.
   std::function<void(ObjectName object)> on_lost;
-  FarBodies* far = nullptr;  // reads what is still in an old store. Set before the first call
+  // As open() and chunk(), for a body that is still in an old store. Set before the first call.
+  std::function<Task<Result<std::unique_ptr<BodyReader>>>(HeadAt, uint64_t, uint64_t)> open_far;
+  std::function<Task<Result<rows::ManifestChunk>>(HeadAt&)> far_manifest;
 
  private:
   // Enough of a HeadAt to find it again.

@@ -10,19 +10,12 @@ Status Accounts::open(const std::vector<std::string>& secrets) {
   users_->name_others([this](std::string_view id) { return iam_->name_of(id); });
   policies_ = std::make_unique<UserPolicies>(tables_, iam_.get());
   encryption_ = std::make_unique<EncryptionKeys>(tables_, clock_, secrets);
-  targets_ = std::make_unique<EventTargets>(tables_, secrets);
-  links_ = std::make_unique<LinkTable>(tables_, secrets);
-  imports_ = std::make_unique<ImportTable>(tables_, secrets);
+  sealed_ = {users_.get(), session_keys_.get(), &encryption_->table()};
   return {};
 }
 
 void Accounts::use_secrets(const std::vector<std::string>& secrets) {
-  users_->use_secrets(secrets);
-  session_keys_->use_secrets(secrets);
-  encryption_->table().use_secrets(secrets);
-  targets_->use_secrets(secrets);
-  links_->use_secrets(secrets);
-  imports_->use_secrets(secrets);
+  for (SealedTable* table : sealed_) table->use_secrets(secrets);
 }
 
 }  // namespace covey

@@ -1,6 +1,5 @@
-// Accounts: users, roles, their keys and policies, the keys that objects are encrypted with,
-// the targets of events, links and the import. Every node holds all of them in memory
-// (store/table).
+// Accounts: users, roles, their keys and policies, and the keys that objects are encrypted with.
+// Every node holds all of them in memory (store/table).
 #pragma once
 
 #include <memory>
@@ -8,9 +7,6 @@
 #include <vector>
 
 #include "base/async/runtime.h"
-#include "features/events/core/targets.h"
-#include "features/import/core/import_table.h"
-#include "features/replication/core/link_table.h"
 #include "store/crypt/encryption_keys.h"
 #include "store/iam/iam.h"
 #include "store/iam/session_keys.h"
@@ -30,11 +26,8 @@ class Accounts {
   Status open(const std::vector<std::string>& secrets);
   // While the cluster's secret is rotated: as for open().
   void use_secrets(const std::vector<std::string>& secrets);
-  // Those with secrets in them.
-  std::vector<SealedTable*> sealed() {
-    return {users_.get(),   session_keys_.get(), &encryption_->table(),
-            targets_.get(), links_.get(),        imports_.get()};
-  }
+  // The tables with secrets in them. Features add theirs, which live as long as it is used.
+  std::vector<SealedTable*>& sealed() { return sealed_; }
 
   // Where all below is stored.
   ControlStore& tables() { return tables_; }
@@ -44,9 +37,6 @@ class Accounts {
   Iam& iam() { return *iam_; }
   UserPolicies& policies() { return *policies_; }
   EncryptionKeys& encryption() { return *encryption_; }
-  EventTargets& targets() { return *targets_; }
-  LinkTable& links() { return *links_; }
-  ImportTable& imports() { return *imports_; }
 
  private:
   Clock& clock_;
@@ -56,9 +46,7 @@ class Accounts {
   std::unique_ptr<Iam> iam_;
   std::unique_ptr<EncryptionKeys> encryption_;
   std::unique_ptr<UserPolicies> policies_;
-  std::unique_ptr<EventTargets> targets_;
-  std::unique_ptr<LinkTable> links_;
-  std::unique_ptr<ImportTable> imports_;
+  std::vector<SealedTable*> sealed_;
 };
 
 }  // namespace covey

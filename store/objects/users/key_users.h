@@ -31,8 +31,7 @@ class KeyUsers : public Users, public SealedTable {
   Task<Status> change(AccessKey key, TimePoint deadline) override;
   Task<Status> remove(std::string access_key, TimePoint deadline) override;
 
-  // As ClusterSealer has it.
-  void use_secrets(const std::vector<std::string>& cluster_secrets);
+  void use_secrets(const std::vector<std::string>& cluster_secrets) final;
   size_t to_reseal() const override { return to_reseal_.size(); }
   Task<Status> reseal(TimePoint deadline) override;
 
