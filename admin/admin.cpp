@@ -36,9 +36,6 @@ std::vector<std::string> split_path(std::string_view target) {
   return parts;
 }
 
-constexpr std::chrono::seconds kImportLookWithin{
-    1};  // the look at the cluster's health waits for it
-
 // What requests get before this node serves S3.
 constexpr std::string_view kAtOnce = "";  // their answer
 constexpr std::string_view kNoS3 = "S3 has not started yet";
@@ -48,72 +45,58 @@ constexpr std::string_view kNoObjects =
 
 }  // namespace
 
-struct Admin::Asked {
-  std::string method;
-  std::string first, second;  // "photos" and "grants" of /v1/buckets/photos/grants
-  Json wish;                  // the body; null: none
-};
-
 // The first row that fits answers.
 struct Admin::Route {
   std::string_view name;    // /v1/NAME
   std::string_view method;  // empty: any
   std::string_view before;  // this node serves S3: kAtOnce and the others
-  Task<HttpResponse> (*answer)(Admin& on, Asked& a);
+  Task<HttpResponse> (*answer)(Admin& on, AdminCall& a);
 };
 
 const Admin::Route Admin::kRoutes[] = {
-    {"status", "GET", kAtOnce, [](Admin& on, Asked&) { return on.status_.show(); }},
-    {"snapshots", "", kAtOnce, [](Admin& on, Asked& a) { return on.upkeep_.snapshots(a.method); }},
+    {"status", "GET", kAtOnce, [](Admin& on, AdminCall&) { return on.status_.show(); }},
+    {"snapshots", "", kAtOnce,
+     [](Admin& on, AdminCall& a) { return on.upkeep_.snapshots(a.method); }},
     {"repair", "", kAtOnce,
-     [](Admin& on, Asked& a) { return on.upkeep_.repair(a.method, a.first); }},
-    {"jobs", "GET", kAtOnce, [](Admin& on, Asked&) { return on.upkeep_.jobs(); }},
+     [](Admin& on, AdminCall& a) { return on.upkeep_.repair(a.method, a.first); }},
+    {"jobs", "GET", kAtOnce, [](Admin& on, AdminCall&) { return on.upkeep_.jobs(); }},
     {"layout", "", kAtOnce,
-     [](Admin& on, Asked& a) { return on.layout_.layout(a.method, a.first, a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.layout_.layout(a.method, a.first, a.wish); }},
     {"nodes", "", kAtOnce,
-     [](Admin& on, Asked& a) { return on.layout_.nodes(a.method, a.first, a.second); }},
+     [](Admin& on, AdminCall& a) { return on.layout_.nodes(a.method, a.first, a.second); }},
     {"invite", "", kAtOnce,
-     [](Admin& on, Asked& a) { return on.secret_.invite(a.method, a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.secret_.invite(a.method, a.wish); }},
     {"secret", "", kAtOnce,
-     [](Admin& on, Asked& a) { return on.secret_.secret(a.method, a.wish); }},
-    {"box", "GET", kAtOnce, [](Admin& on, Asked&) { return on.box_.show(); }},
-    {"join", "POST", kAtOnce, [](Admin& on, Asked& a) { return on.box_.join(a.wish); }},
-    {"reload", "POST", kAtOnce, [](Admin& on, Asked&) { return on.box_.reload(); }},
-    {"doctor", "GET", kAtOnce, [](Admin& on, Asked&) { return on.box_.examine(); }},
-    {"trace", "", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.ask(a.first, a.wish); }},
-    {"who", "", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.ask(a.first, a.wish); }},
-    {"traces", "GET", kAtOnce, [](Admin& on, Asked& a) { return on.trace_.traces(a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.secret_.secret(a.method, a.wish); }},
+    {"box", "GET", kAtOnce, [](Admin& on, AdminCall&) { return on.box_.show(); }},
+    {"join", "POST", kAtOnce, [](Admin& on, AdminCall& a) { return on.box_.join(a.wish); }},
+    {"reload", "POST", kAtOnce, [](Admin& on, AdminCall&) { return on.box_.reload(); }},
+    {"doctor", "GET", kAtOnce, [](Admin& on, AdminCall&) { return on.box_.examine(); }},
+    {"trace", "", kAtOnce, [](Admin& on, AdminCall& a) { return on.trace_.ask(a.first, a.wish); }},
+    {"who", "", kAtOnce, [](Admin& on, AdminCall& a) { return on.trace_.ask(a.first, a.wish); }},
+    {"traces", "GET", kAtOnce, [](Admin& on, AdminCall& a) { return on.trace_.traces(a.wish); }},
     {"activity", "GET", kAtOnce,
-     [](Admin& on, Asked& a) { return on.trace_.activity(text_of(a.wish, "node")); }},
+     [](Admin& on, AdminCall& a) { return on.trace_.activity(text_of(a.wish, "node")); }},
     {"keys", "", kNoKeys,
-     [](Admin& on, Asked& a) { return on.store_->users.keys(a.method, a.first, a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.store_->users.keys(a.method, a.first, a.wish); }},
     {"users", "", kNoS3,
-     [](Admin& on, Asked& a) { return on.store_->users.users(a.method, a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.store_->users.users(a.method, a.wish); }},
     {"buckets", "", kNoObjects,
-     [](Admin& on, Asked& a) {
+     [](Admin& on, AdminCall& a) {
        return on.store_->buckets.answer(a.method, a.first, a.second, a.wish);
      }},
     {"policies", "", kNoKeys,
-     [](Admin& on, Asked& a) { return on.store_->policies.policies(a.method, a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.store_->policies.policies(a.method, a.wish); }},
     {"access", "GET", kNoObjects,
-     [](Admin& on, Asked& a) { return on.store_->policies.explain(a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.store_->policies.explain(a.wish); }},
     {"kms", "", kNoKeys,
-     [](Admin& on, Asked& a) { return on.store_->encryption.answer(a.method, a.first, a.wish); }},
+     [](Admin& on,
+        AdminCall& a) { return on.store_->encryption.answer(a.method, a.first, a.wish); }},
     {"classes", "", kNoObjects,
-     [](Admin& on, Asked& a) { return on.classes_.answer(a.method, a.first, a.wish); }},
-    {"targets", "", kNoObjects,
-     [](Admin& on, Asked& a) { return on.store_->targets.answer(a.method, a.first, a.wish); }},
-    {"events", "", kNoObjects,
-     [](Admin& on, Asked& a) { return on.store_->events.answer(a.method, a.first, a.wish); }},
-    {"links", "", kNoObjects,
-     [](Admin& on, Asked& a) { return on.store_->links.answer(a.method, a.first, a.wish); }},
-    {"import", "", kNoObjects,
-     [](Admin& on, Asked& a) { return on.store_->import.answer(a.method, a.first, a.wish); }},
-    {"folder", "POST", kNoObjects,
-     [](Admin& on, Asked& a) { return on.store_->folder.answer(a.wish); }},
+     [](Admin& on, AdminCall& a) { return on.classes_.answer(a.method, a.first, a.wish); }},
 };
 
-Admin::Admin(AdminSources sources)
+Admin::Admin(AdminSources sources, std::vector<std::unique_ptr<Feature>> features)
     : clock_(sources.clock),
       topology_(sources.topology),
       name_(std::move(sources.name)),
@@ -130,50 +113,45 @@ Admin::Admin(AdminSources sources)
       secret_(std::move(sources.secret)),
       box_(std::move(sources.box)),
       trace_(clock_, sources.peers, view_),
-      classes_(clock_, topology_, sources.classes) {}
+      classes_(clock_, topology_, sources.classes),
+      features_(std::move(features)) {}
 
-Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health,
-                            const ServedStore& store)
-    : names(store.users, store.iam),
-      users(clock, names, {store.users, store.policies, store.objects, store.sizes, store.quotas}),
+Admin::StoreApis::StoreApis(const Clock& clock, const Topology& topology, const ServedStore& store)
+    : names(store.accounts.users(), store.accounts.iam()),
+      users(clock, names,
+            {store.accounts.users(), store.accounts.policies(), store.objects, store.sizes,
+             store.quotas}),
       buckets(clock, names,
-              {store.objects, store.users, store.sizes, store.conflicts, topology, store.region,
-               store.closed_buckets}),
-      policies(clock, names, {store.policies, store.users, store.objects, topology}),
-      encryption(clock, {store.encryption.keys, store.encryption.rewrapper, store.objects,
-                         store.users, topology}),
-      targets(clock, names, {store.events, store.objects.buckets(), topology}),
-      events(clock, names, {store.events, store.objects.buckets(), topology}, store.region),
-      links({clock, topology, names, store.links, store.imports.imports, store.events,
-             store.objects.buckets(), store.users, store.policies, store.region,
-             store.closed_buckets}),
-      import_watch(clock, store.imports.imports, health),
-      import({clock, store.imports, import_watch, store.links, names, store.users,
-              store.objects.buckets()}),
-      folder({clock, names, store.users, store.imports.session_keys, store.objects.buckets(),
-              store.region, store.closed_buckets}) {}
+              {store.objects, store.accounts.users(), store.sizes, store.conflicts, topology,
+               store.region, store.closed_buckets}),
+      policies(clock, names,
+               {store.accounts.policies(), store.accounts.users(), store.objects, topology}),
+      encryption(clock, {store.accounts.encryption(), store.rewrapper, store.objects,
+                         store.accounts.users(), topology}) {}
 
 void Admin::serve(const ServedStore& store) {
-  store_ = std::make_unique<StoreApis>(clock_, topology_, health_, store);
-  const ImportWatch& import = store_->import_watch;
+  store_ = std::make_unique<StoreApis>(clock_, topology_, store);
+  for (const auto& feature : features_)
+    feature->serve({clock_, topology_, health_, store_->names, store.accounts,
+                    store.objects.buckets(), store.region, store.closed_buckets});
   health_.serve(store.sizes);
-  numbers_.serve(store.losses,
-                 [&sizes = store.sizes, &quotas = store.quotas, &users = store.users, &import] {
-                   std::vector<Problem> all = quota_problems(sizes, quotas, users);
-                   for (Problem& one : import_problems(import.figures()))
-                     all.push_back(std::move(one));
-                   return all;
-                 });
+  numbers_.serve(store.losses, [this, store] {
+    std::vector<Problem> all = quota_problems(store.sizes, store.quotas, store.accounts.users());
+    for (const auto& feature : features_)
+      for (Problem& one : feature->problems(name_, clock_.wall_now()))
+        all.push_back(std::move(one));
+    return all;
+  });
   activity_.serve(store.requests);
-  metrics_.serve(store.sizes, store.levels, store.requests, import);
-  status_.serve(import);
+  metrics_.serve(store.sizes, store.levels, store.requests, features_);
+  status_.serve(features_);
 }
 
 Task<Status> Admin::look() {
   activity_.sample();
   Status looked = co_await health_.look();
-  // Without a majority the last figures stay, and another problem says why.
-  if (store_) (void)co_await store_->import_watch.look(clock_.after(kImportLookWithin));
+  if (!store_) co_return looked;
+  for (const auto& feature : features_) co_await feature->look();
   co_return looked;
 }
 
@@ -185,7 +163,7 @@ HttpResponse Admin::refuse(HttpRequest&, int status, std::string_view why) {
 
 Task<HttpResponse> Admin::handle(HttpRequest& request) {
   std::vector<std::string> path = split_path(request.target);
-  if (path[0] == "metrics") co_return metrics_.answer();
+  if (path[0] == "metrics") co_return metrics_.answer(clock_.wall_now());
   if (path[0] == "health") co_return health(path[1], true);
   auto body = co_await read_body(request);
   co_return co_await answer(request, std::move(body));
@@ -207,22 +185,30 @@ Task<HttpResponse> Admin::dispatch(std::string method, std::string target,
                                    Result<std::string> body) {
   if (!body) co_return error_reply(body.error());
   std::vector<std::string> path = split_path(target);
+  AdminCall call{method, std::move(path[2]), std::move(path[3]), parse_json(*body)};
+  auto fits = [&](const auto& route) {
+    return path[0] == "v1" && path[1] == route.name &&
+           (route.method.empty() || method == route.method);
+  };
   for (const Route& route : kRoutes) {
-    const bool fits = path[0] == "v1" && path[1] == route.name &&
-                      (route.method.empty() || method == route.method);
-    if (!fits) continue;
+    if (!fits(route)) continue;
     if (!route.before.empty() && !store_)
       co_return error_reply(ErrorCode::kUnavailable, std::string(route.before));
-    Asked asked{std::move(method), std::move(path[2]), std::move(path[3]), parse_json(*body)};
-    co_return co_await route.answer(*this, asked);
+    co_return co_await route.answer(*this, call);
   }
+  for (const auto& feature : features_)
+    for (const Feature::Route& route : feature->routes()) {
+      if (!fits(route)) continue;
+      if (!store_) co_return error_reply(ErrorCode::kUnavailable, std::string(kNoObjects));
+      co_return co_await route.answer(call);
+    }
   co_return error_reply(ErrorCode::kNotFound,
                         fmt::format("the admin API has no {} {}", method, target));
 }
 
 Task<HttpResponse> Admin::Public::handle(HttpRequest& request) {
   std::vector<std::string> path = split_path(request.target);
-  if (path[0] == "metrics") co_return admin_.metrics_.answer();
+  if (path[0] == "metrics") co_return admin_.metrics_.answer(admin_.clock_.wall_now());
   if (path[0] == "health") co_return admin_.health(path[1], true);
   co_return error_reply(ErrorCode::kNotFound,
                         "only /metrics and /health answer here; use the covey command");

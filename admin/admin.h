@@ -4,7 +4,7 @@
 // answer().
 //
 // Each group of requests has a class of its own, which names what it uses. The table in admin.cpp
-// says which request goes where.
+// says which request goes where. Features bring their own routes (feature.h).
 #pragma once
 
 #include <functional>
@@ -24,10 +24,6 @@
 #include "admin/status_api.h"
 #include "admin/trace_api.h"
 #include "admin/users_api.h"
-#include "features/events/admin/events_api.h"
-#include "features/import/admin/folder_api.h"
-#include "features/import/admin/import_api.h"
-#include "features/replication/admin/links_api.h"
 
 namespace covey {
 
@@ -55,20 +51,11 @@ struct AdminSources {
   Activity::Sources activity;
 };
 
-struct ServedKeys {
-  EncryptionKeys& keys;
-  Rewrapper& rewrapper;
-};
 // What is there once this node serves S3.
 struct ServedStore {
   ObjectStore& objects;
-  Users& users;
-  const Iam& iam;
-  UserPolicies& policies;
-  ServedKeys encryption;
-  Events& events;
-  Links& links;
-  ServedImports imports;
+  Accounts& accounts;
+  Rewrapper& rewrapper;
   SizeBook& sizes;
   Quotas& quotas;
   const ConflictLog& conflicts;
@@ -82,7 +69,7 @@ struct ServedStore {
 class Admin final : public HttpHandler {
  public:
   // Everything outlives it.
-  explicit Admin(AdminSources sources);
+  Admin(AdminSources sources, std::vector<std::unique_ptr<Feature>> features);
 
   // This node serves S3 from now on. Until then requests that need the store get 503.
   void serve(const ServedStore& store);
@@ -118,24 +105,16 @@ class Admin final : public HttpHandler {
   };
 
  private:
-  struct Asked;
   struct Route;
   static const Route kRoutes[];
   // The groups that need the store.
   struct StoreApis {
-    StoreApis(const Clock& clock, const Topology& topology, const HealthWatch& health,
-              const ServedStore& store);
+    StoreApis(const Clock& clock, const Topology& topology, const ServedStore& store);
     UserNames names;
     UsersApi users;
     BucketsApi buckets;
     PoliciesApi policies;
     EncryptionApi encryption;
-    TargetsApi targets;
-    EventsApi events;
-    LinksApi links;
-    ImportWatch import_watch;
-    ImportApi import;
-    FolderApi folder;
   };
 
   Task<HttpResponse> dispatch(std::string method, std::string target, Result<std::string> body);
@@ -158,6 +137,7 @@ class Admin final : public HttpHandler {
   TraceApi trace_;
   ClassesApi classes_;
   std::unique_ptr<StoreApis> store_;  // null until this node serves S3
+  std::vector<std::unique_ptr<Feature>> features_;
 };
 
 }  // namespace covey

@@ -10,7 +10,7 @@
 
 namespace covey {
 
-HttpResponse Metrics::answer() const {
+HttpResponse Metrics::answer(WallTime now) const {
   MetricText out;
   out.family("covey_build_info", "The release that runs.");
   out.line({{"version", kCoveyVersion}}, 1);
@@ -23,8 +23,8 @@ HttpResponse Metrics::answer() const {
   if (sizes_ && sizes_->latest()) tell_sizes(out, *sizes_->latest());
   upkeep_.tell_jobs(out);
   if (requests_) tell_requests(out, *requests_);
-  if (import_) tell_import(out, import_->figures());
   server_(out);
+  for (const auto& feature : features_) feature->tell(out, now);
   return text_reply(200, out.take());
 }
 

@@ -3,11 +3,10 @@
 
 #include <functional>
 
-#include "admin/health_watch.h"
+#include "admin/feature.h"
 #include "admin/own_numbers.h"
 #include "admin/upkeep_api.h"
 #include "base/core/level.h"
-#include "features/import/admin/import_watch.h"
 #include "s3gw/ops/request_counters.h"
 
 namespace covey {
@@ -25,11 +24,11 @@ class Metrics {
 
   // This node serves S3 now. `levels`: of its store.
   void serve(const SizeBook& sizes, std::function<Levels()> levels, const RequestCounters& requests,
-             const ImportWatch& import) {
-    sizes_ = &sizes, levels_ = std::move(levels), requests_ = &requests, import_ = &import;
+             Features features) {
+    sizes_ = &sizes, levels_ = std::move(levels), requests_ = &requests, features_ = features;
   }
 
-  HttpResponse answer() const;
+  HttpResponse answer(WallTime now) const;
 
  private:
   void tell_cluster(MetricText& out) const;
@@ -44,7 +43,7 @@ class Metrics {
   const SizeBook* sizes_ = nullptr;
   std::function<Levels()> levels_;
   const RequestCounters* requests_ = nullptr;
-  const ImportWatch* import_ = nullptr;
+  Features features_;
 };
 
 }  // namespace covey

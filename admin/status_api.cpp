@@ -105,7 +105,7 @@ Task<HttpResponse> StatusApi::show() {
       json["room"] = std::move(room);
   }
   json["coding"] = coding_json(nodes);
-  if (import_ && import_->figures().import) json["import"] = import_json(import_->figures());
+  for (const auto& feature : features_) feature->add_status(json);
   json["nodes"] = Json::array();
   for (const NodeView& node : nodes) json["nodes"].push_back(node_json(node, self));
   co_return reply(200, json);

@@ -6,9 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "admin/health_watch.h"
+#include "admin/feature.h"
 #include "base/async/loop.h"
-#include "features/import/admin/import_watch.h"
 #include "gossip/ring/room.h"
 
 namespace covey {
@@ -31,7 +30,7 @@ class StatusApi {
         sources_(std::move(sources)) {}
 
   // This node serves S3 now.
-  void serve(const ImportWatch& import) { import_ = &import; }
+  void serve(Features features) { features_ = features; }
 
   Task<HttpResponse> show();
 
@@ -44,7 +43,7 @@ class StatusApi {
   ClusterView& view_;
   HealthWatch& health_;
   Sources sources_;
-  const ImportWatch* import_ = nullptr;
+  Features features_;
   std::optional<Growth> growth_;
   uint32_t growth_of_ = 0;  // the layout's epoch
 };

@@ -1,7 +1,6 @@
 // class: how the objects of each storage class are kept.
 #pragma once
 
-#include "cli/command_table.h"
 #include "cli/commands.h"
 
 namespace covey {

@@ -9,11 +9,6 @@
 #include "cli/class_commands.h"
 #include "cli/commands.h"
 #include "cli/manual.h"
-#include "cli/reload_command.h"
-#include "cli/who.h"
-#include "features/events/cli/event_commands.h"
-#include "features/import/cli/import_commands.h"
-#include "features/replication/cli/link_commands.h"
 #include "proto/protocol.h"
 #include "report/version.h"
 
@@ -42,9 +37,8 @@ class Grammar {
     add_row(app, class_grammar(options_, class_));
     encryption_keys();
     rights();
-    for (const CommandRow& row : event_grammar(options_, event_)) add_row(app, row);
-    add_row(app, link_grammar(options_, link_));
-    add_row(app, import_grammar(options_, import_));
+    for (FeatureCommands* feature : options.features)
+      for (const CommandRow& row : feature->grammar(options_)) add_row(app, row);
     texts();
     // Last: every command begins with the footer that its parent has then.
     app.footer(
@@ -581,9 +575,6 @@ class Grammar {
 
   CliOptions& options_;
   int& code_;
-  EventOptions event_;
-  LinkOptions link_;
-  ImportOptions import_;
   ClassOptions class_;
   uint64_t last_ = 100;  // of `covey who`
 };
@@ -616,9 +607,9 @@ Json request(const CliOptions& options, const std::string& method, const std::st
   return std::move(reply->json);
 }
 
-int run_cli(int argc, char** argv, ServeNode serve) {
+int run_cli(int argc, char** argv, ServeNode serve, std::vector<FeatureCommands*> features) {
   try {
-    CliOptions options;
+    CliOptions options{std::move(features)};
     int code = kExitOk;
     Grammar grammar(options, code);
     try {

@@ -2,6 +2,7 @@
 // asks the running node through its admin socket.
 #pragma once
 
+#include "cli/command_table.h"
 #include "config/config.h"
 
 namespace covey {
@@ -18,6 +19,6 @@ enum ExitCode : int {
 using ServeNode = int (*)(const Config&);  // `covey serve`; returns the exit code
 
 // Parses the arguments and runs one command. No exception leaves it.
-int run_cli(int argc, char** argv, ServeNode serve);
+int run_cli(int argc, char** argv, ServeNode serve, std::vector<FeatureCommands*> features);
 
 }  // namespace covey

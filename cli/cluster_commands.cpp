@@ -5,7 +5,6 @@
 #include "base/core/human.h"
 #include "cli/class_commands.h"
 #include "cli/commands.h"
-#include "features/import/cli/import_text.h"
 #include "report/problems.h"
 
 namespace covey {
@@ -63,7 +62,7 @@ void print_room(const Json& room) {
   fmt::print("{}\n", line);
 }
 
-void print_status(const Json& status) {
+void print_status(const CliOptions& options, const Json& status) {
   fmt::print("{}\n\n", text_of(status, "summary"));
   print_nodes(status["nodes"]);
   if (auto layout = status.find("layout"); layout != status.end())
@@ -74,8 +73,7 @@ void print_status(const Json& status) {
                number_of(status, "copies_to_repair"), text_of(status, "cluster"));
   if (auto room = status.find("room"); room != status.end()) print_room(*room);
   fmt::print("{}", forms_text(status));
-  if (auto import = status.find("import"); import != status.end())
-    fmt::print("import from {}: {}\n", text_of(*import, "address"), import_text(*import));
+  for (const FeatureCommands* feature : options.features) feature->print_status(status);
   if (!status["problems"].empty()) fmt::print("\n");
   for (const Problem& problem : problems_from(status["problems"]))
     print_problem(problem, static_cast<int64_t>(number_of(status, "now_ms")));
@@ -132,7 +130,7 @@ int status_once(const CliOptions& options) {
   if (options.json)
     fmt::print("{}\n", status.dump(2, ' ', false, Json::error_handler_t::replace));
   else
-    print_status(status);
+    print_status(options, status);
   return flag_of(status, "healthy") ? kExitOk : kExitFailed;
 }
 

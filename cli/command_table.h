@@ -8,6 +8,8 @@
 #include <variant>
 #include <vector>
 
+#include "report/json.h"
+
 namespace covey {
 
 struct OptionRow {
@@ -25,6 +27,17 @@ struct CommandRow {
   const char* example = nullptr;
   std::vector<OptionRow> options = {};
   std::vector<CommandRow> commands = {};
+};
+
+struct CliOptions;
+// All that a feature adds to the command line. node/main.cpp lists the features.
+class FeatureCommands {
+ public:
+  virtual ~FeatureCommands() = default;
+  // The rows point into `options` and into this object, which outlive them.
+  virtual std::vector<CommandRow> grammar(CliOptions& options) = 0;
+  // Its lines of `covey status`.
+  virtual void print_status(const Json& status) const {}
 };
 
 }  // namespace covey

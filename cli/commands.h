@@ -16,6 +16,7 @@ inline constexpr const char* kSameName = "true";  // a flag without a value
 
 // All options of the command line; each command uses its own.
 struct CliOptions {
+  std::vector<FeatureCommands*> features;
   std::string config;
   int answer_within_s = kAnswerWithinSeconds;  // longer where the node asks another store
   bool json = false, watch = false, jobs = false;
@@ -105,6 +106,9 @@ int run_join(const CliOptions& options, ServeNode serve);
 int run_prepare(const CliOptions& options);
 int run_status(const CliOptions& options);
 int run_trace(const CliOptions& options);
+// `last`: how many deeds, the latest. 0 when all nodes told of theirs.
+int run_who(const CliOptions& options, uint64_t last);
+int run_reload(const CliOptions& options);
 int run_doctor(const CliOptions& options);
 int run_nodes(const CliOptions& options);
 int run_node_remove(const CliOptions& options);

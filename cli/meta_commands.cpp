@@ -4,6 +4,7 @@
 #include <chrono>
 #include <thread>
 
+#include "box/offline.h"
 #include "cli/commands.h"
 
 namespace covey {
@@ -47,6 +48,19 @@ int run_meta_snapshot(const CliOptions& options) {
     print_kept(kept);
   bool failed = !options.list && !text_of(kept, "trouble").empty();
   return failed || !flag_of(kept, "covered") ? kExitFailed : kExitOk;
+}
+
+int rebuild_command(const Config& config, const RebuildOptions& wish) {
+  std::optional<Rebuild> rebuild;
+  Status done = offline(config, config.log_level, [&](Runtime runtime) {
+    rebuild.emplace(runtime, config, wish);
+    return rebuild->run();
+  });
+  if (rebuild)
+    for (const std::string& line : rebuild->story()) fmt::print("{}\n", line);
+  if (done) return kExitOk;
+  fmt::print(stderr, "covey: {}\n", done.error().message);
+  return kExitFailed;
 }
 
 }  // namespace covey

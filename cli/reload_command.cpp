@@ -1,9 +1,9 @@
 // reload: the node takes over its settings, as far as it can while it runs.
-#include "cli/reload_command.h"
-
+// `covey reload`.
 #include <fmt/format.h>
 
 #include "box/service.h"
+#include "cli/commands.h"
 
 namespace covey {
 namespace {

@@ -5,8 +5,8 @@
 #include <future>
 #include <vector>
 
+#include "cli/commands.h"
 #include "cli/terminal_text.h"
-#include "cli/who.h"
 
 namespace covey {
 namespace {

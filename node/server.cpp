@@ -12,11 +12,11 @@
 #include "base/os/interfaces.h"
 #include "box/join_box.h"
 #include "box/metadata_place.h"
-#include "features/events/admin/event_health.h"
+#include "features/events/admin/events_feature.h"
 #include "features/events/targets/sinks.h"
-#include "features/import/source/minio_users.h"
+#include "features/import/admin/import_feature.h"
 #include "features/import/source/old_stores.h"
-#include "features/replication/admin/link_health.h"
+#include "features/replication/admin/replication_feature.h"
 #include "features/replication/carriers/carriers.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
@@ -51,25 +51,16 @@ Task<Result<std::string>> answer_trace(RequestLog& log, Json wish) {
   co_return co_await log.trace().next(number_of(wish, "number"), std::move(filter));
 }
 
-Task<Result<std::string>> bring_minio_users(Runtime runtime, Accounts& accounts,
-                                            rows::ImportRow import) {
-  S3Client client(runtime, remote_of(import.old()));
-  MinioUsers users(runtime, client, accounts, std::move(import));
-  co_return co_await users.bring(MinioExpiries::Extent::kQuick);
-}
-
-ServedImports served_imports(Runtime runtime, Storage& storage, const std::string& region) {
-  Accounts& accounts = storage.accounts();
-  return {storage.imports(), accounts.session_keys(),
-          [runtime, &accounts, region](rows::ImportRow import) {
-            return survey(runtime, accounts, region, std::move(import));
-          },
-          [runtime, &accounts](rows::ImportRow import) {
-            return bring_minio_users(runtime, accounts, std::move(import));
-          },
-          [runtime, &accounts](std::string import_id) {
-            return remove_minio_users(runtime, accounts, std::move(import_id));
-          }};
+std::vector<std::unique_ptr<Feature>> features(Runtime runtime, const Config& config,
+                                               Storage& storage) {
+  auto imports = [&storage]() -> Imports& { return storage.imports(); };
+  auto is_importing = [imports] { return imports().current() != nullptr; };
+  std::vector<std::unique_ptr<Feature>> all;
+  all.push_back(std::make_unique<EventsFeature>(storage.events(), config.event_backlog_bytes));
+  all.push_back(
+      std::make_unique<ReplicationFeature>(storage.links(), storage.events(), is_importing));
+  all.push_back(std::make_unique<ImportFeature>(runtime, storage.links(), imports));
+  return all;
 }
 
 }  // namespace
@@ -275,7 +266,7 @@ Status Server::start_admin() {
   examiner_ = std::make_unique<Examiner>(runtime_, *witness_, std::move(sources));
   auto change = [this] { return layout_admin_->change(); };
   auto rotation = [this] { return cluster_secrets_->json(); };
-  admin_ = std::make_unique<Admin>(AdminSources{
+  AdminSources parts{
       .clock = clock_,
       .cpu = runtime_.cpu,
       .peers = *witness_,
@@ -332,7 +323,8 @@ Status Server::start_admin() {
       .activity = {.jobs = jobs_,
                    .errors = request_log_->errors(),
                    .disks = [this] { return disks_->json(); },
-                   .console_port = [this] { return console_ ? console_->port() : uint16_t{0}; }}});
+                   .console_port = [this] { return console_ ? console_->port() : uint16_t{0}; }}};
+  admin_ = std::make_unique<Admin>(std::move(parts), features(runtime_, config_, *storage_));
   witness_->serve(PeerService::kAdmin, admin_->questions());
   admin_http_ = std::make_unique<HttpServer>(loop_, *admin_);
   TRY_STATUS(admin_http_->listen_unix(config_.admin_socket()));
@@ -394,13 +386,8 @@ Status Server::serve_s3() {
   read_only_->allow();
   TRY_STATUS(s3_->listen());
   admin_->serve({.objects = storage_->objects().store(),
-                 .users = storage_->accounts().users(),
-                 .iam = storage_->accounts().iam(),
-                 .policies = storage_->accounts().policies(),
-                 .encryption = {storage_->accounts().encryption(), storage_->objects().rewrapper()},
-                 .events = storage_->events(),
-                 .links = storage_->links(),
-                 .imports = served_imports(runtime_, *storage_, config_.region),
+                 .accounts = storage_->accounts(),
+                 .rewrapper = storage_->objects().rewrapper(),
                  .sizes = storage_->objects().sizes(),
                  .quotas = storage_->objects().quotas(),
                  .conflicts = storage_->rows().conflicts(),
@@ -493,10 +480,6 @@ std::vector<Problem> Server::problems() const {
   add(external_keys_->problems());
   add(local_.problems());
   add(row_problems(node, storage_->rows().merged().progress()));
-  if (s3_)
-    add(event_problems(node, event_figures(storage_->events(), config_.event_backlog_bytes),
-                       clock_.wall_now()));
-  if (s3_) add(link_problems(node, link_figures(storage_->links(), clock_.wall_now())));
   return all;
 }
 
@@ -508,10 +491,6 @@ void Server::tell_metrics(MetricText& out) {
   tell_logs(out, *request_log_, bucket_logs_.get());
   if (s3_) s3_->tell_metrics(out);
   tell_rows(out, *storage_);
-  if (s3_)
-    tell_events(out, event_figures(storage_->events(), config_.event_backlog_bytes),
-                clock_.wall_now());
-  if (s3_) tell_links(out, link_figures(storage_->links(), clock_.wall_now()));
 }
 
 // Each step is named in the debug log: a node that hangs on its way down says where.

@@ -78,13 +78,14 @@ Task<HttpResponse> EventsApi::answer(std::string method, std::string verb, Json 
     co_return error_reply(ErrorCode::kNotFound,
                           fmt::format("the admin API has no {} /v1/events/{}", method, verb));
   const std::string name = text_of(wish, "name");
-  const auto target = co_await find_target(sources_.events.targets(), name, call_deadline(clock_));
+  const auto target =
+      co_await find_target(sources_.events.targets(), name, call_deadline(sources_.clock));
   if (!target) co_return error_reply(target.error());
   Status done;
   if (verb == "retry")
-    done = co_await sources_.events.retry(name, call_deadline(clock_));
+    done = co_await sources_.events.retry(name, call_deadline(sources_.clock));
   else
-    done = co_await sources_.events.forget(name, call_deadline(clock_));
+    done = co_await sources_.events.forget(name, call_deadline(sources_.clock));
   if (!done) co_return error_reply(done.error());
   co_return reply(200, Json{{"name", name}});
 }
@@ -94,23 +95,23 @@ Task<Result<Json>> EventsApi::list(Json wish) {
   EventTargets& targets = sources_.events.targets();
   const std::string only = text_of(wish, "name");
   const bool details = flag_of(wish, "details");
-  const auto found = co_await find_target(targets, only, call_deadline(clock_));
+  const auto found = co_await find_target(targets, only, call_deadline(sources_.clock));
   if (!only.empty() && !targets.find(only) && !found)
     co_return fail(found.code(), found.error().message);
   Json shown = Json::array();
   if (targets.list().empty()) co_return shown;
   Result<std::vector<BucketRef>> buckets = fail(ErrorCode::kUnavailable);
-  if (details) buckets = co_await sources_.buckets.all(call_deadline(clock_));
-  const Events::Reports reports = co_await sources_.events.reports(call_deadline(clock_));
+  if (details) buckets = co_await sources_.buckets.all(call_deadline(sources_.clock));
+  const Events::Reports reports = co_await sources_.events.reports(call_deadline(sources_.clock));
   for (const TargetRef& target : targets.list()) {
     const std::string& name = target->name();
     if (!only.empty() && name != only) continue;
     const auto at = std::find_if(reports.targets.begin(), reports.targets.end(),
                                  [&name](const auto& one) { return one.name() == name; });
     const rows::TargetReport report = at == reports.targets.end() ? rows::TargetReport() : *at;
-    Json json = target_json(*target, names_);
+    Json json = target_json(*target, sources_.names);
     tell_report(json, report, sources_.topology);
-    json["now_ms"] = clock_.wall_now().ms;
+    json["now_ms"] = sources_.clock.wall_now().ms;
     json["silent"] = Json::array();
     for (const NodeId& node : reports.silent)
       json["silent"].push_back(member_name(sources_.topology, node));
@@ -137,19 +138,19 @@ Task<Result<Json>> EventsApi::watch(Json wish) {
   }
   const bool waits = flag_of(wish, "wait");
   const Freshness freshness = waits ? Freshness::kCached : Freshness::kNow;
-  CO_TRY(BucketRef bucket,
-         co_await sources_.buckets.find(text_of(wish, "bucket"), call_deadline(clock_), freshness));
+  CO_TRY(BucketRef bucket, co_await sources_.buckets.find(
+                               text_of(wish, "bucket"), call_deadline(sources_.clock), freshness));
   if (bucket->consistency != Consistency::kStrong)
     co_return fail(ErrorCode::kInvalid, "bucket " + bucket->name +
                                             " has the consistency `available`, and so no events; "
                                             "covey trace --bucket shows its requests");
-  CO_TRY(Watched one,
-         co_await sources_.events.watch(std::move(bucket), std::move(from), call_deadline(clock_)));
+  CO_TRY(Watched one, co_await sources_.events.watch(std::move(bucket), std::move(from),
+                                                     call_deadline(sources_.clock)));
   std::vector<Watched> watched;
   watched.push_back(std::move(one));
   std::vector<WatchedEvent> events;
   if (waits) {
-    CO_TRY(events, co_await sources_.events.next(watched, clock_.after(kWatchWaits)));
+    CO_TRY(events, co_await sources_.events.next(watched, sources_.clock.after(kWatchWaits)));
   }
   rows::EventRules::Rule rule;
   rule.set_prefix(text_of(wish, "prefix")), rule.set_suffix(text_of(wish, "suffix"));
@@ -163,7 +164,7 @@ Task<Result<Json>> EventsApi::watch(Json wish) {
     // As text: to parse it here would hold up the loop.
     if (flag_of(wish, "records"))
       json["events"].back()["message"] =
-          event_message({&seen.event, 1}, rows::TargetRow::AWS, region_);
+          event_message({&seen.event, 1}, rows::TargetRow::AWS, sources_.region);
   }
   co_return json;
 }

@@ -10,9 +10,7 @@ namespace covey {
 class EventsApi {
  public:
   // Everything outlives it.
-  EventsApi(const Clock& clock, const UserNames& names, TargetsApi::Sources sources,
-            std::string region)
-      : clock_(clock), names_(names), sources_(sources), region_(std::move(region)) {}
+  explicit EventsApi(TargetsApi::Sources sources) : sources_(std::move(sources)) {}
 
   // GET: each target with its figures, or only {"name"}. With {"details": true} also its buckets
   // and the events that were set aside. POST retry, forget: {"name"}. GET watch: see watch().
@@ -25,10 +23,7 @@ class EventsApi {
   // moment for the first event; without, it only answers with the position.
   Task<Result<Json>> watch(Json wish);
 
-  const Clock& clock_;
-  const UserNames& names_;
   TargetsApi::Sources sources_;
-  std::string region_;
 };
 
 }  // namespace covey

@@ -179,17 +179,17 @@ Task<Result<Json>> TargetsApi::add(Json wish) {
   CO_TRY_STATUS(check_readers(target, wish));
   CO_TRY_STATUS(check_feed_level(sources_.topology));
   const std::vector<std::string> none;
-  CO_TRY(const auto owners,
-         co_await user_ids(names_, part_of(wish, "owners"), none, call_deadline(clock_)));
-  CO_TRY(const auto readers,
-         co_await user_ids(names_, part_of(wish, "readers"), none, call_deadline(clock_)));
+  CO_TRY(const auto owners, co_await user_ids(sources_.names, part_of(wish, "owners"), none,
+                                              call_deadline(sources_.clock)));
+  CO_TRY(const auto readers, co_await user_ids(sources_.names, part_of(wish, "readers"), none,
+                                               call_deadline(sources_.clock)));
   CO_TRY_STATUS(change_users(*target.mutable_owners(), owners, false));
   CO_TRY_STATUS(change_users(*target.mutable_readers(), readers, false));
   target.set_all_owners(flag_of(wish, "all_owners"));
-  target.set_created_ms(clock_.wall_now().ms);
+  target.set_created_ms(sources_.clock.wall_now().ms);
 
   EventTargets& targets = sources_.events.targets();
-  CO_TRY_STATUS(co_await targets.confirm(call_deadline(clock_)));
+  CO_TRY_STATUS(co_await targets.confirm(call_deadline(sources_.clock)));
   const TargetRef old = targets.find(target.name());
   if (old && !flag_of(wish, "replace"))
     co_return fail(ErrorCode::kAlreadyExists,
@@ -198,9 +198,9 @@ Task<Result<Json>> TargetsApi::add(Json wish) {
   if (old) keep_from(*old, wish, target);
   const bool new_key = target.kind() == TargetRow::WEBHOOK && target.signing_key().empty();
   CO_TRY_STATUS(complete_target(target));
-  CO_TRY_STATUS(co_await targets.put(target, call_deadline(clock_)));
+  CO_TRY_STATUS(co_await targets.put(target, call_deadline(sources_.clock)));
 
-  Json json = target_json(target, names_);
+  Json json = target_json(target, sources_.names);
   json["replaced"] = old != nullptr;
   if (new_key)
     json["signing_key"] = std::string(kSigningKeyPrefix) + base64_encode(target.signing_key());
@@ -215,14 +215,14 @@ Task<Result<Json>> TargetsApi::add(Json wish) {
 Task<Result<Json>> TargetsApi::allow(Json wish) {
   EventTargets& targets = sources_.events.targets();
   CO_TRY(const TargetRef old,
-         co_await find_target(targets, text_of(wish, "name"), call_deadline(clock_)));
+         co_await find_target(targets, text_of(wish, "name"), call_deadline(sources_.clock)));
   CO_TRY_STATUS(check_readers(*old, wish));
   std::vector<std::string> known(old->owners().begin(), old->owners().end());
   known.insert(known.end(), old->readers().begin(), old->readers().end());
-  CO_TRY(const auto owners,
-         co_await user_ids(names_, part_of(wish, "owners"), known, call_deadline(clock_)));
-  CO_TRY(const auto readers,
-         co_await user_ids(names_, part_of(wish, "readers"), known, call_deadline(clock_)));
+  CO_TRY(const auto owners, co_await user_ids(sources_.names, part_of(wish, "owners"), known,
+                                              call_deadline(sources_.clock)));
+  CO_TRY(const auto readers, co_await user_ids(sources_.names, part_of(wish, "readers"), known,
+                                               call_deadline(sources_.clock)));
   if (targets.find(old->name()) != old)
     co_return fail(ErrorCode::kConflict, "the target was changed at the same time; try again");
   TargetRow target = *old;
@@ -230,30 +230,30 @@ Task<Result<Json>> TargetsApi::allow(Json wish) {
   CO_TRY_STATUS(change_users(*target.mutable_owners(), owners, revoke));
   CO_TRY_STATUS(change_users(*target.mutable_readers(), readers, revoke));
   if (flag_of(wish, "all_owners")) target.set_all_owners(!revoke);
-  CO_TRY_STATUS(co_await targets.put(target, call_deadline(clock_)));
-  co_return target_json(target, names_);
+  CO_TRY_STATUS(co_await targets.put(target, call_deadline(sources_.clock)));
+  co_return target_json(target, sources_.names);
 }
 
 Task<Result<Json>> TargetsApi::test(Json wish) {
   CO_TRY(const TargetRef target,
          co_await find_target(sources_.events.targets(), text_of(wish, "name"),
-                              call_deadline(clock_)));
-  const WallTime now = clock_.wall_now();
+                              call_deadline(sources_.clock)));
+  const WallTime now = sources_.clock.wall_now();
   rows::Event event = test_event({}, fmt::format("{:016X}", now.ms), now);
-  const TimePoint began = clock_.now();
+  const TimePoint began = sources_.clock.now();
   const SendOutcome outcome =
-      co_await sources_.events.test(target, std::move(event), clock_.after(kTestedWithin));
+      co_await sources_.events.test(target, std::move(event), sources_.clock.after(kTestedWithin));
   Json json;
   json["name"] = target->name();
   json["outcome"] = outcome_name(outcome.kind);
   json["said"] = outcome.said;
-  json["took_ms"] = ms_of(clock_.now() - began);
+  json["took_ms"] = ms_of(sources_.clock.now() - began);
   co_return json;
 }
 
 Task<Status> TargetsApi::remove_rules(std::string bucket, std::string target) {
   CO_TRY(BucketRef now,
-         co_await sources_.buckets.find(bucket, call_deadline(clock_), Freshness::kNow));
+         co_await sources_.buckets.find(bucket, call_deadline(sources_.clock), Freshness::kNow));
   const rows::EventRules all = event_rules(*now);
   rows::EventRules others;
   for (const auto& rule : all.rules())
@@ -261,21 +261,21 @@ Task<Status> TargetsApi::remove_rules(std::string bucket, std::string target) {
   std::optional<std::string> kept;
   if (others.rules_size() > 0) kept = others.SerializeAsString();
   CO_TRY(now, co_await sources_.buckets.set(bucket, kNotificationSetting, std::move(kept),
-                                            call_deadline(clock_)));
-  co_return co_await sources_.events.follow(std::move(now), call_deadline(clock_));
+                                            call_deadline(sources_.clock)));
+  co_return co_await sources_.events.follow(std::move(now), call_deadline(sources_.clock));
 }
 
 Task<Result<Json>> TargetsApi::remove(Json wish) {
   const std::string name = text_of(wish, "name");
-  const TimePoint deadline = call_deadline(clock_);
+  const TimePoint deadline = call_deadline(sources_.clock);
   EventTargets& targets = sources_.events.targets();
   CO_TRY(const TargetRef target, co_await find_target(targets, name, deadline));
   CO_TRY(const auto buckets, co_await sources_.buckets.all(deadline));
-  const TimePoint until = clock_.after(kRulesRemovedWithin);
+  const TimePoint until = sources_.clock.after(kRulesRemovedWithin);
   Json feeding = Json::array();
   for (const BucketRef& bucket : buckets) {
     if (!feeds(*bucket, name)) continue;
-    if (!flag_of(wish, "rules") || clock_.now() >= until) {
+    if (!flag_of(wish, "rules") || sources_.clock.now() >= until) {
       feeding.push_back(bucket->name);
       continue;
     }
@@ -287,8 +287,8 @@ Task<Result<Json>> TargetsApi::remove(Json wish) {
   const bool removes = feeding.empty();
   if (removes) {
     // Otherwise a new target of this name would inherit them. A node that is down may keep some.
-    (void)co_await sources_.events.forget(name, call_deadline(clock_));
-    CO_TRY_STATUS(co_await targets.remove(name, call_deadline(clock_)));
+    (void)co_await sources_.events.forget(name, call_deadline(sources_.clock));
+    CO_TRY_STATUS(co_await targets.remove(name, call_deadline(sources_.clock)));
   }
   Json json;
   json["name"] = name, json["removed"] = removes, json["buckets"] = std::move(feeding);

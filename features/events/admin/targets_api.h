@@ -4,11 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "admin/user_names.h"
+#include "admin/feature.h"
 #include "features/events/core/events.h"
-#include "gossip/ring/topology.h"
-#include "report/json.h"
-#include "store/objects/buckets/buckets.h"
 
 namespace covey {
 
@@ -23,14 +20,11 @@ bool feeds(const BucketState& bucket, std::string_view target);
 
 class TargetsApi {
  public:
-  struct Sources {
+  struct Sources : Feature::Core {
     Events& events;
-    Buckets& buckets;
-    const Topology& topology;
   };
   // Everything outlives it.
-  TargetsApi(const Clock& clock, UserNames& names, Sources sources)
-      : clock_(clock), names_(names), sources_(sources) {}
+  explicit TargetsApi(Sources sources) : sources_(std::move(sources)) {}
 
   // GET usable {"user"}: names and ARNs of the targets that this user's buckets may use.
   // POST add, allow, test, remove: {"name", ...}. Address, password and signing key of `add` stand
@@ -47,8 +41,6 @@ class TargetsApi {
   Task<Result<Json>> remove(Json wish);
   Task<Status> remove_rules(std::string bucket, std::string target);
 
-  const Clock& clock_;
-  UserNames& names_;
   Sources sources_;
 };
 

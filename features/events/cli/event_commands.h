@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "cli/command_table.h"
 #include "cli/commands.h"
 
 namespace covey {
@@ -22,8 +21,10 @@ struct EventOptions {
   std::string place, suffix, events, from;
 };
 
-// The rows point into both options, which outlive them.
-std::vector<CommandRow> event_grammar(CliOptions& options, EventOptions& event);
+struct EventCommands final : FeatureCommands {
+  std::vector<CommandRow> grammar(CliOptions& options) override;
+  EventOptions event;
+};
 
 int run_target_add(const CliOptions& options, const EventOptions& event);
 int run_target_allow(const CliOptions& options, const EventOptions& event);

@@ -137,7 +137,7 @@ class EventGrammar {
 
 }  // namespace
 
-std::vector<CommandRow> event_grammar(CliOptions& options, EventOptions& event) {
+std::vector<CommandRow> EventCommands::grammar(CliOptions& options) {
   const EventGrammar grammar(options, event);
   return {grammar.event(), grammar.watch()};
 }

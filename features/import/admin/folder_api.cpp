@@ -34,7 +34,7 @@ Task<HttpResponse> FolderApi::answer(Json wish) {
 
 // A session rests on a key of its user.
 Result<AccessKey> FolderApi::key_of(const std::string& user) const {
-  for (const AccessKey& key : sources_.users.list())
+  for (const AccessKey& key : sources_.accounts.users().list())
     if (key.user_id == user) return key;
   return fail(
       ErrorCode::kInvalid,
@@ -45,7 +45,7 @@ Result<AccessKey> FolderApi::key_of(const std::string& user) const {
 Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string owner) {
   if (owner.empty()) {
     std::set<std::string> ids;
-    for (const AccessKey& key : sources_.users.list()) ids.insert(key.user_id);
+    for (const AccessKey& key : sources_.accounts.users().list()) ids.insert(key.user_id);
     if (ids.size() != 1)
       co_return fail(ErrorCode::kInvalid,
                      ids.empty()
@@ -67,7 +67,7 @@ Task<Result<Json>> FolderApi::admit(Json wish) {
     co_return fail(ErrorCode::kInvalid,
                    "--bucket: a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-'; --prefix names "
                    "a folder in it");
-  CO_TRY_STATUS(co_await sources_.users.confirm(call_deadline(clock)));
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(call_deadline(clock)));
   std::string owner;
   if (!named.empty()) {
     CO_TRY(owner, co_await sources_.names.find(named, call_deadline(clock)));
@@ -81,7 +81,8 @@ Task<Result<Json>> FolderApi::admit(Json wish) {
                    fmt::format("bucket {} belongs to {}: leave out --owner, or choose another name",
                                name, sources_.names.name_of(bucket->owner)));
   CO_TRY(const AccessKey key, key_of(bucket->owner));
-  CO_TRY(const SessionKey sealer, co_await sources_.session_keys.to_seal(call_deadline(clock)));
+  CO_TRY(const SessionKey sealer,
+         co_await sources_.accounts.session_keys().to_seal(call_deadline(clock)));
   Session session;
   session.principal = key.user_id, session.made_with = key.access_key;
   session.issued = clock.wall_now();

@@ -3,26 +3,14 @@
 
 #include <string>
 
-#include "admin/user_names.h"
-#include "report/json.h"
-#include "store/iam/session_keys.h"
-#include "store/objects/buckets/buckets.h"
+#include "admin/feature.h"
 
 namespace covey {
 
 class FolderApi {
  public:
-  struct Sources {
-    const Clock& clock;
-    UserNames& names;
-    Users& users;
-    SessionKeys& session_keys;
-    Buckets& buckets;
-    std::string region;
-    bool closed_buckets = false;  // how new ones begin
-  };
   // Everything outlives it.
-  explicit FolderApi(Sources sources) : sources_(std::move(sources)) {}
+  explicit FolderApi(Feature::Core sources) : sources_(std::move(sources)) {}
 
   // POST {"bucket", "owner", "make"}: with "make" it makes the bucket if that is missing. Answers
   // a session of the bucket's owner that may only fill this bucket. A session is stored nowhere,
@@ -35,7 +23,7 @@ class FolderApi {
   Task<Result<BucketRef>> make_bucket(std::string name, std::string owner);
   Result<AccessKey> key_of(const std::string& user) const;
 
-  Sources sources_;
+  Feature::Core sources_;
 };
 
 }  // namespace covey

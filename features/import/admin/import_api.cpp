@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "admin/reply.h"
+#include "features/import/source/minio_users.h"
 #include "features/replication/admin/link_wish.h"
 
 namespace covey {
@@ -38,18 +39,36 @@ Task<HttpResponse> ImportApi::answer(std::string method, std::string verb, Json 
   co_return done ? reply(200, *done) : error_reply(done.error());
 }
 
+Task<Status> ImportApi::look(TimePoint deadline) {
+  if (!sources_.imports.current()) co_return Status();
+  Result<ImportStatus> now = co_await sources_.imports.status(deadline);
+  if (!now && !now.is(ErrorCode::kNotFound)) co_return tl::unexpected(now.error());
+  // Of two looks at once, the earlier one may end later.
+  if (now && (now->state.id() != state_.id() || now->state.serial() >= state_.serial()))
+    state_ = std::move(now->state);
+  co_return Status();
+}
+
+ImportFigures ImportApi::figures() const {
+  ImportFigures figures{
+      sources_.imports.current(), {}, sources_.health.room_bytes(), sources_.clock.wall_now()};
+  if (figures.import && figures.import->id() == state_.id()) figures.state = state_;
+  return figures;
+}
+
 Task<Result<ImportRef>> ImportApi::find() {
-  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));  // it confirms all control tables
-  if (ImportRef import = sources_.node.imports.current()) co_return import;
+  CO_TRY_STATUS(
+      co_await sources_.accounts.users().confirm(soon()));  // it confirms all control tables
+  if (ImportRef import = sources_.imports.current()) co_return import;
   co_return fail(ErrorCode::kNotFound,
                  "there is no import; covey import minio --help says how to start one");
 }
 
 Task<Result<Json>> ImportApi::status(bool brief) {
   // An import may have begun or ended on another node a moment ago.
-  if (!brief) (void)co_await sources_.users.confirm(soon());
-  CO_TRY_STATUS(co_await sources_.watch.look(soon()));
-  Json json = import_json(sources_.watch.figures());
+  if (!brief) (void)co_await sources_.accounts.users().confirm(soon());
+  CO_TRY_STATUS(co_await look(soon()));
+  Json json = import_json(figures());
   if (brief || text_of(json, "phase") == "none") co_return json;
   Json back = co_await way_back();
   json["way_back"] = std::move(back);
@@ -79,7 +98,8 @@ Task<Result<Json>> ImportApi::open_uploads() {
   CO_TRY(const ImportRef import, co_await find());
   rows::ImportRow buckets_only = *import;
   buckets_only.set_users(false);
-  CO_TRY(const Survey found, co_await sources_.node.survey(std::move(buckets_only)));
+  CO_TRY(const Survey found, co_await survey(sources_.runtime, sources_.accounts, sources_.region,
+                                             std::move(buckets_only)));
   Json json;
   json["open_uploads"] = found.open_uploads;
   json["buckets"] = Json::array();
@@ -97,8 +117,8 @@ Task<Result<Json>> ImportApi::check(std::string from, bool all) {
   }
   const auto depth = all ? ImportCheck::Depth::kAll : ImportCheck::Depth::kSample;
   CO_TRY(const ImportCheck step,
-         co_await sources_.node.imports.check(std::move(*cursor), depth,
-                                              sources_.clock.after(kImportCheckStepWithin)));
+         co_await sources_.imports.check(std::move(*cursor), depth,
+                                         sources_.clock.after(kImportCheckStepWithin)));
   Json json;
   json["compared"] = step.versions, json["bodies"] = step.bodies;
   json["details"] = step.details, json["unsampled"] = step.unsampled;
@@ -128,9 +148,10 @@ Task<Result<Json>> ImportApi::adjust(std::string verb, Json wish) {
     rows::ImportRow tried = *import;
     *tried.mutable_old() = old;
     tried.set_users(false);
-    CO_TRY_STATUS(co_await sources_.node.survey(std::move(tried)));
+    CO_TRY_STATUS(
+        co_await survey(sources_.runtime, sources_.accounts, sources_.region, std::move(tried)));
   }
-  CO_TRY_STATUS(co_await sources_.node.imports.adjust(std::move(old), fast, soon()));
+  CO_TRY_STATUS(co_await sources_.imports.adjust(std::move(old), fast, soon()));
   co_return co_await status(false);
 }
 
@@ -141,15 +162,14 @@ Task<Result<Json>> ImportApi::pass_on(std::string verb, bool force) {
     bool with_users = known.second == rows::ImportRow::CANCEL && import->users();
     if (with_users) {
       // After a switch they may own objects that stay. A switch under way may outrun the wish.
-      CO_TRY(const ImportStatus now, co_await sources_.node.imports.status(soon()));
+      CO_TRY(const ImportStatus now, co_await sources_.imports.status(soon()));
       with_users = now.state.opened_ms() == 0 && (now.import->wish() != rows::ImportRow::SWITCH ||
                                                   now.state.answered() >= now.import->attempt());
     }
-    CO_TRY(const uint64_t attempt,
-           co_await sources_.node.imports.wish(known.second, force, soon()));
+    CO_TRY(const uint64_t attempt, co_await sources_.imports.wish(known.second, force, soon()));
     // A later import would not touch these users, so they would keep the rights of today.
     if (with_users) {
-      CO_TRY_STATUS(co_await sources_.node.remove_users(import->id()));
+      CO_TRY_STATUS(co_await remove_minio_users(sources_.runtime, sources_.accounts, import->id()));
     }
     Json json;
     json["id"] = import->id(), json["attempt"] = attempt;

@@ -2,38 +2,21 @@
 // commands behind it.
 #pragma once
 
-#include <functional>
 #include <string>
 
-#include "admin/user_names.h"
-#include "features/import/admin/import_watch.h"
+#include "admin/feature.h"
+#include "features/import/admin/import_health.h"
 #include "features/import/source/survey.h"
 #include "features/replication/core/links.h"
-#include "store/iam/session_keys.h"
-#include "store/objects/buckets/buckets.h"
 
 namespace covey {
 
-// What the node has for imports. Everything outlives the admin API.
-struct ServedImports {
-  Imports& imports;
-  SessionKeys& session_keys;  // for folders
-  std::function<Task<Result<Survey>>(rows::ImportRow)> survey;
-  // Brings MinIO's users, and returns the id that its root has here.
-  std::function<Task<Result<std::string>>(rows::ImportRow)> bring_users;
-  std::function<Task<Status>(std::string import_id)> remove_users;  // those that it has brought
-};
-
 class ImportApi {
  public:
-  struct Sources {
-    const Clock& clock;
-    ServedImports node;
-    ImportWatch& watch;
+  struct Sources : Feature::Core {
+    Runtime runtime;
+    Imports& imports;
     Links& links;
-    UserNames& names;
-    Users& users;
-    Buckets& buckets;
   };
   // Everything outlives it.
   explicit ImportApi(Sources sources) : sources_(std::move(sources)) {}
@@ -48,6 +31,11 @@ class ImportApi {
   //                as "answered" once it was carried out, or with a "refusal"
   // Address and secret key stand in "secrets", which the audit log leaves out.
   Task<HttpResponse> answer(std::string method, std::string verb, Json wish);
+
+  // Asks how far the import is, if there is one. After an error the figures stay as they were.
+  Task<Status> look(TimePoint deadline);
+  // As of the last look(), for `covey status`, the problems and /metrics.
+  ImportFigures figures() const;
 
  private:
   // import_api.cpp
@@ -69,6 +57,7 @@ class ImportApi {
   Task<Result<std::string>> make_owner(rows::ImportRow import);
 
   Sources sources_;
+  rows::ImportState state_;
 };
 
 }  // namespace covey

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "features/import/admin/import_api.h"
+#include "features/import/source/minio_users.h"
 #include "features/replication/admin/link_wish.h"
-#include "store/objects/users/key_users.h"
 
 namespace covey {
 namespace {
@@ -73,7 +73,7 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
                    "MinIO's root comes along and owns the buckets: leave out --owner, or add "
                    "--no-users");
   if (!named.empty()) co_return co_await sources_.names.find(std::move(named), soon());
-  const std::optional<AccessKey> key = sources_.users.find(import.old().access_key());
+  const std::optional<AccessKey> key = sources_.accounts.users().find(import.old().access_key());
   if (!key && !import.old().session_token().empty())
     co_return fail(ErrorCode::kInvalid,
                    "a temporary key does not become a user here. Give the buckets to a user with "
@@ -109,7 +109,7 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
   AccessKey key = KeyUsers::generate(import.old().access_key(), sources_.clock.wall_now());
   key.access_key = import.old().access_key(), key.secret_key = import.old().secret_key();
   const std::string id = key.user_id;
-  const Status stored = co_await sources_.users.put(std::move(key), soon());
+  const Status stored = co_await sources_.accounts.users().put(std::move(key), soon());
   if (stored) co_return id;
   co_return fail(stored.code(), fmt::format("the old store's key cannot become a user here: {}. "
                                             "Give the buckets to another user with --owner USER",
@@ -118,16 +118,17 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
 
 Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   CO_TRY(rows::ImportRow import, import_of(wish));
-  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));
-  Imports& imports = sources_.node.imports;
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(soon()));
+  Imports& imports = sources_.imports;
   CO_TRY(const std::string id,
          co_await imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
   import.set_id(id);  // the users are marked with it
   CO_TRY(std::string owner, co_await known_owner(import, text_of(wish, "owner")));
   Json json;
   if (!starts) {
-    CO_TRY(const Survey found, co_await sources_.node.survey(import));
-    json = survey_json(found, sources_.watch.figures().room_bytes);
+    CO_TRY(const Survey found,
+           co_await survey(sources_.runtime, sources_.accounts, sources_.region, import));
+    json = survey_json(found, figures().room_bytes);
   }
   json["address"] = import.old().address(), json["minio"] = import.minio();
   json["way_back"] = !import.no_way_back();
@@ -137,7 +138,9 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   if (!starts) co_return json;
 
   if (import.users()) {
-    CO_TRY(owner, co_await sources_.node.bring_users(import));
+    S3Client client(sources_.runtime, remote_of(import.old()));
+    MinioUsers users(sources_.runtime, client, sources_.accounts, import);
+    CO_TRY(owner, co_await users.bring(MinioExpiries::Extent::kQuick));
   } else if (owner.empty()) {
     CO_TRY(owner, co_await make_owner(import));
   }
@@ -147,7 +150,7 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   // Without an import nothing would keep these users in step with the old store.
   const ImportRef now = imports.current();
   const bool left_behind = !started && (!now || now->id() != id);
-  if (left_behind) (void)co_await sources_.node.remove_users(id);
+  if (left_behind) (void)co_await remove_minio_users(sources_.runtime, sources_.accounts, id);
   CO_TRY_STATUS(std::move(started));
   co_return json;
 }

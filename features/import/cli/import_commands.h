@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "cli/command_table.h"
 #include "cli/commands.h"
 #include "features/replication/cli/way_options.h"
 
@@ -20,8 +19,11 @@ struct ImportOptions : WayOptions {
   std::string path, bucket, prefix;
 };
 
-// The row points into both options, which outlive it.
-CommandRow import_grammar(CliOptions& options, ImportOptions& import);
+struct ImportCommands final : FeatureCommands {
+  std::vector<CommandRow> grammar(CliOptions& options) override;
+  void print_status(const Json& status) const override;
+  ImportOptions import;
+};
 
 int run_import_minio(const CliOptions& options, const ImportOptions& import);
 int run_import_s3(const CliOptions& options, const ImportOptions& import);

@@ -196,8 +196,8 @@ class ImportGrammar {
 
 }  // namespace
 
-CommandRow import_grammar(CliOptions& options, ImportOptions& import) {
-  return ImportGrammar(options, import).import();
+std::vector<CommandRow> ImportCommands::grammar(CliOptions& options) {
+  return {ImportGrammar(options, import).import()};
 }
 
 }  // namespace covey

@@ -90,4 +90,9 @@ int run_import_check(const CliOptions& options, const ImportOptions& import) {
   return check.exit_code();
 }
 
+void ImportCommands::print_status(const Json& status) const {
+  if (auto import = status.find("import"); import != status.end())
+    fmt::print("import from {}: {}\n", text_of(*import, "address"), import_text(*import));
+}
+
 }  // namespace covey

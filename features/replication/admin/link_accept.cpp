@@ -62,7 +62,7 @@ Result<AccessKey> sender_key(const std::string& name, const LinksApi::Sources& s
   std::optional<AccessKey> newest;
   for (const AccessKey& key : sources.names.everybody()) {
     if (key.display_name != user) continue;
-    if (!sources.policies.document(key.user_id, kLinkPolicy))
+    if (!sources.accounts.policies().document(key.user_id, kLinkPolicy))
       return fail(ErrorCode::kAlreadyExists,
                   "there is a user " + user + " who is not a link's: choose another name");
     if (!newest || newest->created < key.created) newest = key;
@@ -99,12 +99,12 @@ Result<std::vector<std::string>> accepted_now(const Json& wish, AcceptedSender& 
 Task<Result<std::string>> LinksApi::owner_for_new_buckets(std::string named) {
   if (!named.empty()) {
     CO_TRY(std::string id, co_await sources_.names.find(named, soon()));
-    if (!sources_.policies.document(id, kLinkPolicy)) co_return id;
+    if (!sources_.accounts.policies().document(id, kLinkPolicy)) co_return id;
     co_return fail(ErrorCode::kInvalid, named + " is the user of a link: name another --owner");
   }
   std::set<std::string> ids;
   for (const AccessKey& key : sources_.names.everybody())
-    if (!sources_.policies.document(key.user_id, kLinkPolicy)) ids.insert(key.user_id);
+    if (!sources_.accounts.policies().document(key.user_id, kLinkPolicy)) ids.insert(key.user_id);
   if (ids.size() == 1) co_return *ids.begin();
   co_return fail(ErrorCode::kInvalid,
                  ids.empty()
@@ -147,10 +147,10 @@ Task<Result<Json>> LinksApi::ready_bucket(std::string name, BucketRef bucket, st
 
 Task<Result<Json>> LinksApi::accept(Json wish) {
   CO_TRY_STATUS(check_level());
-  CO_TRY_STATUS(co_await sources_.users.confirm(soon()));
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(soon()));
   CO_TRY(const AccessKey key, sender_key(text_of(wish, "name"), sources_));
   AcceptedSender accepted =
-      accepted_by(sources_.policies.document(key.user_id, kLinkPolicy).value_or(""));
+      accepted_by(sources_.accounts.policies().document(key.user_id, kLinkPolicy).value_or(""));
   CO_TRY(const auto names, accepted_now(wish, accepted));
 
   std::map<std::string, BucketRef> buckets;
@@ -189,10 +189,10 @@ Task<Result<Json>> LinksApi::accept(Json wish) {
     json["buckets"].push_back(std::move(*ready));
   }
   // The policy comes first: a key without it would have the rights of any user.
-  CO_TRY_STATUS(
-      co_await sources_.policies.put(key.user_id, kLinkPolicy, policy_for(accepted), soon()));
+  CO_TRY_STATUS(co_await sources_.accounts.policies().put(key.user_id, kLinkPolicy,
+                                                          policy_for(accepted), soon()));
   if (!key.secret_key.empty()) {
-    CO_TRY_STATUS(co_await sources_.users.put(key, soon()));
+    CO_TRY_STATUS(co_await sources_.accounts.users().put(key, soon()));
     json["secret_key"] = key.secret_key;
   }
   json["access_key"] = key.access_key, json["user"] = key.display_name;

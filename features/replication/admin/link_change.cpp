@@ -144,7 +144,7 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
   const std::string name = text_of(wish, "name");
   const auto found = co_await find(name);
   if (!found && !(adds && found.is(ErrorCode::kNotFound))) co_return tl::unexpected(found.error());
-  CO_TRY_STATUS(check_not_way_back(sources_.imports, name));
+  CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), name));
   const LinkRef old = found ? *found : nullptr;
   rows::LinkRow row;
   row.set_name(name), row.set_created_ms(sources_.clock.wall_now().ms);

@@ -25,8 +25,8 @@ Status LinksApi::check_level() const {
               "minutes");
 }
 
-Status check_not_way_back(const Imports& imports, const std::string& link) {
-  if (link != kImportName || !imports.current()) return {};
+Status check_not_way_back(bool is_importing, const std::string& link) {
+  if (link != kImportName || !is_importing) return {};
   return fail(ErrorCode::kConflict,
               "the link import is the import's way back: without it the old store would miss what "
               "is written here. covey import finish ends it, and covey import set changes its key");
@@ -51,7 +51,7 @@ Task<HttpResponse> LinksApi::answer(std::string method, std::string verb, Json w
 Task<Result<Json>> LinksApi::act(std::string verb, Json wish) {
   CO_TRY(const LinkRef link, co_await find(text_of(wish, "name")));
   if (verb == "pause" || verb == "remove") {
-    CO_TRY_STATUS(check_not_way_back(sources_.imports, link->name()));
+    CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), link->name()));
   }
   if (verb == "pause" || verb == "resume") co_return co_await pause(link, verb == "pause");
   if (verb == "resync") co_return co_await resync(link, text_of(wish, "bucket"));

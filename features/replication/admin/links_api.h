@@ -6,14 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "admin/user_names.h"
+#include "admin/feature.h"
 #include "features/events/core/events.h"
-#include "features/import/core/imports.h"
 #include "features/replication/core/links.h"
-#include "gossip/ring/topology.h"
-#include "report/json.h"
-#include "store/objects/buckets/buckets.h"
-#include "store/objects/users/user_policies.h"
 
 namespace covey {
 
@@ -23,22 +18,14 @@ inline constexpr std::chrono::seconds kLinkRequestWithin{120};
 inline constexpr std::chrono::seconds kGreetedWithin{20};
 
 // Errors: kConflict (the link is the way back of an import, which alone may change it).
-Status check_not_way_back(const Imports& imports, const std::string& link);
+Status check_not_way_back(bool is_importing, const std::string& link);
 
 class LinksApi {
  public:
-  struct Sources {
-    const Clock& clock;
-    const Topology& topology;
-    UserNames& names;
+  struct Sources : Feature::Core {
     Links& links;
-    const Imports& imports;
     Events& events;
-    Buckets& buckets;
-    Users& users;
-    UserPolicies& policies;
-    std::string region;
-    bool closed_buckets = false;  // how new ones begin
+    std::function<bool()> is_importing;
   };
   // Everything outlives it.
   explicit LinksApi(Sources sources) : sources_(std::move(sources)) {}

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "cli/command_table.h"
 #include "cli/commands.h"
 #include "features/replication/cli/way_options.h"
 
@@ -22,8 +21,10 @@ struct LinkOptions : WayOptions {
   bool lock = false;
 };
 
-// The row points into both options, which outlive it.
-CommandRow link_grammar(CliOptions& options, LinkOptions& link);
+struct LinkCommands final : FeatureCommands {
+  std::vector<CommandRow> grammar(CliOptions& options) override;
+  LinkOptions link;
+};
 
 int run_link_accept(const CliOptions& options, const LinkOptions& link);
 int run_link_add(const CliOptions& options, const LinkOptions& link);

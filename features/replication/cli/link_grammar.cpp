@@ -158,8 +158,8 @@ class LinkGrammar {
 
 }  // namespace
 
-CommandRow link_grammar(CliOptions& options, LinkOptions& link) {
-  return LinkGrammar(options, link).link();
+std::vector<CommandRow> LinkCommands::grammar(CliOptions& options) {
+  return {LinkGrammar(options, link).link()};
 }
 
 }  // namespace covey
