@@ -15,11 +15,6 @@ namespace {
 constexpr size_t kCardFileBytesMax = 1 << 20;
 constexpr const char* kOwnSources = "/etc/apt/sources.list.d/covey.sources";
 
-int refused(const std::string& message) {
-  fmt::print(stderr, "covey: {}\n", message);
-  return kExitUsage;
-}
-
 bool read_text(const std::string& path, std::string& out) {
   const Result<std::string> text = read_saved_text(path, kCardFileBytesMax);
   out = text.value_or("");
@@ -30,18 +25,18 @@ bool read_text(const std::string& path, std::string& out) {
 
 int run_image_user_data(const CliOptions& options) {
   auto valid = parse_duration(options.card_expires);
-  if (!valid) return refused("--expires takes a time such as 1h or 7d");
+  if (!valid) return usage_error("--expires takes a time such as 1h or 7d");
   CardOptions wish;
   wish.name = options.name, wish.zone = options.zone;
   if (!options.ssh_key.empty() && !read_text(options.ssh_key, wish.ssh_keys))
-    return refused("cannot read " + options.ssh_key);
+    return usage_error("cannot read " + options.ssh_key);
   // The new box gets the package from the apt source of this one.
   const bool own = options.sources.empty() && ::access(kOwnSources, R_OK) == 0;
   const std::string sources = own ? kOwnSources : options.sources;
   if (!sources.empty() && !read_text(sources, wish.sources))
-    return refused("cannot read " + sources);
+    return usage_error("cannot read " + sources);
   auto checked = cloud_config(wish);  // before an invitation is made
-  if (!checked) return refused(checked.error().message);
+  if (!checked) return usage_error(checked.error().message);
   int code = kExitOk;
   Json body;
   body["expires_s"] = valid->count();

@@ -116,10 +116,8 @@ int run_access_explain(const CliOptions& options) {
   body["resource"] = options.resource;
   for (const std::string& pair : options.with) {
     const size_t equals = pair.find('=');
-    if (equals == std::string::npos) {
-      fmt::print(stderr, "covey: --with takes KEY=VALUE: aws:SourceIp=192.0.2.7\n");
-      return kExitUsage;
-    }
+    if (equals == std::string::npos)
+      return usage_error("--with takes KEY=VALUE: aws:SourceIp=192.0.2.7");
     body["with"][pair.substr(0, equals)] = pair.substr(equals + 1);
   }
   int code = kExitOk;

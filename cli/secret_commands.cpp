@@ -41,10 +41,7 @@ int print_state(const CliOptions& options, const Json& state) {
 
 int run_invite(const CliOptions& options) {
   auto valid = parse_duration(options.expires);
-  if (!valid) {
-    fmt::print(stderr, "covey: --expires takes a time such as 10m, 1h or 7d\n");
-    return kExitUsage;
-  }
+  if (!valid) return usage_error("--expires takes a time such as 10m, 1h or 7d");
   int code = kExitOk;
   Json body;
   body["expires_s"] = valid->count();

@@ -128,10 +128,7 @@ int run_trace(const CliOptions& options) {
     const Json& nodes = status["nodes"];
     if (first && !options.node.empty()) {
       auto id = id_of(nodes, options.node);
-      if (!id) {
-        fmt::print(stderr, "covey: {}\n", id.error().message);
-        return kExitUsage;
-      }
+      if (!id) return usage_error(id.error().message);
       only = id->hex();
     }
     if (first && !options.json)
