@@ -129,13 +129,16 @@ class Grammar {
       fmt::print("{}", completion(text_of(app), options_.words.front()));
       code_ = kExitOk;
     });
-    // The package's build makes the man pages with it.
+    // The package's build makes the man pages with it, and deploy/reference its pages.
     CLI::App* manual = app.add_subcommand("manual", "the man page of section 1 or 5")->group("");
-    manual->add_option("section", options_.words)->required()->check(CLI::IsMember({"1", "5"}));
+    manual->add_option("section", options_.words)
+        ->required()
+        ->check(CLI::IsMember({"1", "5", "settings"}));
     manual->callback([this] {
-      bool commands = options_.words.front() == "1";
-      fmt::print("{}", commands ? man_page(text_of(app), kCoveyVersion)
-                                : settings_page(config_template({}), kCoveyVersion));
+      const std::string& section = options_.words.front();
+      if (section == "1") fmt::print("{}", man_page(text_of(app), kCoveyVersion));
+      if (section == "5") fmt::print("{}", settings_page(config_template(), kCoveyVersion));
+      if (section == "settings") fmt::print("{}", settings_reference());
       code_ = kExitOk;
     });
   }

@@ -72,18 +72,20 @@ int write_setup(const CliOptions& options, const ClusterSecret* secret,
                 const std::vector<std::string>& seeds) {
   const Places places = places_for(options);
   const std::filesystem::path folder = std::filesystem::path(places.config).parent_path();
-  ChosenSettings chosen;
-  chosen.name = options.name, chosen.zone = options.zone, chosen.advertise = options.advertise;
-  chosen.seeds = seeds;
-  chosen.meta_dir = places.meta, chosen.data_dir = places.data;
-  chosen.secret_file = folder.empty() || places.secret.front() != '/'
-                           ? std::filesystem::path(places.secret).filename().string()
-                           : places.secret;
+  const std::string secret_file = folder.empty() || places.secret.front() != '/'
+                                      ? std::filesystem::path(places.secret).filename().string()
+                                      : places.secret;
   std::vector<std::string> dirs = options.data_dirs;
   for (std::string& dir : dirs) dir = std::filesystem::absolute(dir).lexically_normal();
-  std::vector<SettingValue> more;
-  if (!dirs.empty()) more.emplace_back("data_dirs", toml_list(dirs));
-  auto text = with_settings(config_template(chosen), places.config, more);
+  if (dirs.empty()) dirs.push_back(places.data);
+  std::vector<SettingValue> chosen{{"meta_dir", toml_text(places.meta)},
+                                   {"data_dirs", toml_list(dirs)},
+                                   {"secret_file", toml_text(secret_file)}};
+  if (!options.name.empty()) chosen.emplace_back("name", toml_text(options.name));
+  if (!options.zone.empty()) chosen.emplace_back("zone", toml_text(options.zone));
+  if (!options.advertise.empty()) chosen.emplace_back("advertise", toml_text(options.advertise));
+  if (!seeds.empty()) chosen.emplace_back("seeds", toml_list(seeds));
+  auto text = with_settings(config_template(), places.config, chosen);
   if (!text) return failed(text.error().message, kExitUsage);
   auto checked = parse_config(*text, places.config);
   if (!checked) return failed(checked.error().message, kExitUsage);

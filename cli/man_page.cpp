@@ -83,7 +83,7 @@ std::string settings_page(std::string_view settings, std::string_view version) {
   std::string out = title("COVEY.TOML", 5, version);
   out += ".SH NAME\ncovey.toml \\- settings of a node of Covey\n";
   out +=
-      ".SH DESCRIPTION\nWhat \\fBcovey init\\fR writes. A line that starts with # is a default.\n";
+      ".SH DESCRIPTION\nWhat \\fBcovey init\\fR writes.\n";
   return out + verbatim(settings) + ".SH SEE ALSO\n.BR covey (1)\n";
 }
 

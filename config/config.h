@@ -118,14 +118,10 @@ std::vector<std::string_view> changed_settings(const Config& before, const Confi
 // /etc/covey/covey.toml. Any path or link that leads to the last is returned as kServiceConfig.
 std::string find_config(const std::string& given);
 
-// The text of a fresh covey.toml: every setting with a comment; those in `chosen` are active.
-struct ChosenSettings {
-  std::string name, zone, meta_dir, data_dir, secret_file;
-  std::string listen_s3, listen_gossip, listen_rpc, listen_admin;
-  std::string advertise;
-  std::vector<std::string> seeds;
-};
-std::string config_template(const ChosenSettings& chosen);
+// The text of a fresh covey.toml: every setting with a comment, and none active.
+std::string config_template();
+// The same as tables in Markdown, for deploy/reference.
+std::string settings_reference();
 
 // The text of a settings file with these settings changed to TOML values ("\"pi2\""). All other
 // lines stay as they are. Errors: kInvalid.

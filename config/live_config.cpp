@@ -38,30 +38,17 @@ Result<Reloaded> LiveConfig::take() {
   Reloaded done{std::move(waiting_.reload), waiting_.restart};
   waiting_.reload.clear();
   const Config before = config_;
+  reload_settings(config_, fresh);
   if (config_.tls_certificate.empty() == fresh.tls_certificate.empty()) {
-    config_.tls_certificate = fresh.tls_certificate, config_.tls_key = fresh.tls_key;
     const auto& taken = done.taken;
     if (use_certificate(std::move(tls)) &&
         std::find(taken.begin(), taken.end(), "tls_certificate") == taken.end())
       done.taken.emplace_back("tls_certificate");
   }
-  config_.seeds = fresh.seeds;
-  config_.broadcast = fresh.broadcast;
-  config_.log_level = fresh.log_level;
-  config_.access_log = fresh.access_log;
-  config_.access_log_file = fresh.access_log_file;
-  config_.access_log_size_bytes = fresh.access_log_size_bytes;
-  config_.access_log_old_files = fresh.access_log_old_files;
-  config_.audit_log = fresh.audit_log;
-  config_.memory_cap_bytes = fresh.memory_cap_bytes;
-  config_.event_backlog_bytes = fresh.event_backlog_bytes;
   set_log_level(config_.log_level);
   on_change(before);
-  log_info(
-      "reloaded log_level, memory_cap, event_backlog, seeds, broadcast, the logs and the TLS "
-      "certificate from {}{}",
-      config_.file,
-      done.restart.empty() ? "" : "; a restart is needed for " + joined(done.restart));
+  log_info("reloaded {}{}{}", config_.file, done.taken.empty() ? "" : ": " + joined(done.taken),
+           done.restart.empty() ? "" : "; a restart is needed for " + joined(done.restart));
   return done;
 }
 

@@ -1,4 +1,4 @@
-// The table of settings: name, what is allowed, how it is stored.
+// The table of settings. The parser, a reload, the file of `covey init` and the manual read it.
 #include <algorithm>
 #include <thread>
 #include <utility>
@@ -17,7 +17,8 @@ Field field_of(T Config::*member, std::function<std::optional<T>(const toml::nod
             if (value) config.*member = std::move(*value);
             return value.has_value();
           },
-          [=](const Config& a, const Config& b) { return a.*member == b.*member; }};
+          [=](const Config& a, const Config& b) { return a.*member == b.*member; },
+          [=](const Config& from, Config& to) { to.*member = from.*member; }};
 }
 
 bool valid_name(std::string_view text) {
@@ -127,119 +128,234 @@ bool same_data_dirs(const Config& a, const Config& b) {
   return a.data_dirs == b.data_dirs && a.slow_dirs == b.slow_dirs;
 }
 
-std::vector<Setting> with_log_settings(std::vector<Setting> all) {
-  using namespace std::chrono_literals;
-  const std::vector<Setting> logs = {
-      {"log_level", "\"debug\", \"info\", \"warn\", \"error\" or \"off\"",
-       one_of(&Config::log_level, {"debug", "info", "warn", "error", "off"})},
-      {"access_log", "\"off\", \"errors\", \"writes\" or \"all\"",
-       one_of(&Config::access_log, {"off", "errors", "writes", "all"})},
-      {"access_log_file", "a file, or \"stderr\" for the journal",
-       text(&Config::access_log_file, any_path)},
-      {"access_log_size", "a size of at least 1MiB, like \"64MiB\"",
-       size(&Config::access_log_size_bytes, 1ull << 20)},
-      {"access_log_old_files", "how many old files are kept, 0 to 1000",
-       count(&Config::access_log_old_files, 0, 1000)},
-      {"audit_log", "true or false", boolean(&Config::audit_log)},
-      {"bucket_log_interval", "a time of at least a second, like \"5m\"",
-       duration(&Config::bucket_log_interval, 1s)},
-  };
-  all.insert(all.end(), logs.begin(), logs.end());
-  return all;
-}
+using namespace std::chrono_literals;
+using enum Setting::Needs;
 
-}  // namespace
+Setting::Value by_default(std::string_view toml) { return {toml, true}; }
+Setting::Value for_example(std::string_view toml) { return {toml, false}; }
 
-const std::vector<Setting>& settings() {
-  using namespace std::chrono_literals;
-  static const std::vector<Setting> all = with_log_settings({
-      {"name", "a name of up to 63 letters, digits, '-', '_', '.', unique in the cluster",
+std::vector<Setting> node_settings() {
+  return {
+      {"name", for_example(R"("node1")"), kRestart, "The node's name. Unset: the host's name.",
+       "a name of up to 63 letters, digits, '-', '_', '.', unique in the cluster",
        text(&Config::name, valid_name)},
-      {"zone", "a name of up to 63 letters, digits, '-', '_', '.': copies are spread over zones",
+      {"zone", by_default(R"("default")"), kRestart,
+       "Where the node stands. Give every site, or every box, a zone of its own.",
+       "a name of up to 63 letters, digits, '-', '_', '.': copies are spread over zones",
        text(&Config::zone, valid_name)},
-      {"capacity", "a size of at least 100MB like \"200GB\" or \"1.5TiB\"",
-       size(&Config::capacity_bytes, 100'000'000)},
-      {"meta_dir", "a folder", text(&Config::meta_dir, any_path)},
-      {"data_dirs",
-       "a list of 1 to 16 folders, [\"/mnt/disk1\"]; any but the first may be "
-       "{ path = \"/mnt/usb\", tier = \"slow\" }",
-       {take_data_dirs, same_data_dirs}},
-      {"journal", "\"data\" (in the first of data_dirs) or \"meta\" (in meta_dir)",
-       one_of(&Config::journal, {"data", "meta"})},
-      {"secret_file", "a file that holds the cluster secret", text(&Config::secret_file, any_path)},
-      {"secret_file_key",
+      {"secret_file", by_default(R"("secret")"), kRestart,
+       "The secret that all nodes share. Whoever has it is a member.",
+       "a file that holds the cluster secret", text(&Config::secret_file, any_path)},
+      {"secret_file_key", for_example(R"("credential:covey")"), kRestart,
+       "Seals secret_file with a key that does not lie on this disk. See docs/operate/security.md.",
        "where the key comes from that secret_file is sealed with: \"credential:NAME\" (of "
        "systemd) or \"fd:3\"",
        text(&Config::secret_file_key, valid_key_source)},
-      {"seeds", "a list of up to 64 gossip addresses, [\"192.168.1.7:3901\"]",
+      {"memory_cap", by_default(R"("256MiB")"), kReload,
+       "Above this much memory, new requests are told to slow down.",
+       "a size of at least 64MiB, like \"256MiB\"", size(&Config::memory_cap_bytes, 64ull << 20)},
+      {"gateway_loops", for_example("0"), kRestart,
+       "Further threads that serve S3 connections. Unset: none below 8 cores, else one for every 4 "
+       "cores, up to 8.",
+       "a number from 0 to 64, like 4", count(&Config::gateway_loops, 0, 64)},
+  };
+}
+
+std::vector<Setting> disk_settings() {
+  return {
+      {"meta_dir", by_default(R"("meta")"), kRestart,
+       "The metadata. It wants the fastest, most durable disk.", "a folder",
+       text(&Config::meta_dir, any_path)},
+      {"data_dirs",
+       by_default(R"(["data"])"),
+       kRestart,
+       "The objects. A slow disk is written { path = \"/mnt/usb\", tier = \"slow\" }, and is never "
+       "the first.",
+       "a list of 1 to 16 folders, [\"/mnt/disk1\"]; any but the first may be "
+       "{ path = \"/mnt/usb\", tier = \"slow\" }",
+       {take_data_dirs, same_data_dirs}},
+      {"journal", by_default(R"("data")"), kRestart,
+       "Where the journal of acknowledged writes is. With \"data\", data_dirs alone bring "
+       "everything back. Take \"meta\" when only meta_dir is fast.",
+       "\"data\" (in the first of data_dirs) or \"meta\" (in meta_dir)",
+       one_of(&Config::journal, {"data", "meta"})},
+      {"capacity", for_example(R"("200GB")"), kRestart,
+       "How much of the disks to use. Unset: all of the file systems of data_dirs.",
+       "a size of at least 100MB like \"200GB\" or \"1.5TiB\"",
+       size(&Config::capacity_bytes, 100'000'000)},
+      {"disk_warning", by_default("90"), kRestart,
+       "A disk is reported when so many percent of it are used. 100: only when it is full.",
+       "a number of percent from 10 to 100, like 90",
+       count(&Config::disk_warning_percent, 10, 100)},
+      {"reclaim_delay", by_default(R"("10m")"), kRestart,
+       "How long replaced data is kept for readers under way.",
+       "a time of at least one second, like \"10m\"", duration(&Config::reclaim_delay, 1s)},
+      {"scrub_interval", by_default(R"("7d")"), kRestart,
+       "Every block is read and verified once in this time.",
+       "a time of at least an hour, like \"7d\"", duration(&Config::scrub_interval, 1h)},
+      {"metadata_check_interval", by_default(R"("1h")"), kRestart,
+       "All metadata is read and checked once in this time.",
+       "a time of at least ten seconds, like \"1h\"",
+       duration(&Config::metadata_check_interval, 10s)},
+      {"snapshot_interval", by_default(R"("24h")"), kRestart,
+       "How often the metadata is copied to the first of data_dirs.",
+       "a time of at least a minute, like \"24h\"", duration(&Config::snapshot_interval, 1min)},
+  };
+}
+
+std::vector<Setting> network_settings() {
+  return {
+      {"seeds", for_example(R"(["192.168.1.7:3901"])"), kReload,
+       "Gossip addresses of other nodes, any of them. The first node of a cluster has none.",
+       "a list of up to 64 gossip addresses, [\"192.168.1.7:3901\"]",
        texts(&Config::seeds, 0, kSeedsMax, [](const std::string& s) { return may_resolve(s); }),
        texts(&Config::seeds, 0, kSeedsMax, tolerated_seed)},
-      {"broadcast", "true or false", boolean(&Config::broadcast)},
-      {"auto_layout", "true or false", boolean(&Config::auto_layout)},
-      {"advertise", "the numeric address at which other nodes reach this one, \"192.168.1.7\"",
+      {"broadcast", by_default("true"), kReload,
+       "A node that hears too few others looks for them by a datagram to its networks.",
+       "true or false", boolean(&Config::broadcast)},
+      {"advertise", for_example(R"("192.168.1.8")"), kRestart,
+       "The address at which other nodes reach this one. Unset: the node finds it out.",
+       "the numeric address at which other nodes reach this one, \"192.168.1.7\"",
        text(&Config::advertise,
             [](const std::string& s) {
               return parse_listen(s.find(':') == s.npos ? s + ":1" : "[" + s + "]:1").has_value();
             })},
-      {"s3_listen", "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",
+      {"auto_layout", by_default("true"), kRestart,
+       "The cluster grows by itself when a node joins. With false, growth waits for an operator.",
+       "true or false", boolean(&Config::auto_layout)},
+      {"gossip_profile", by_default(R"("edge")"), kRestart, "How patient the failure detector is.",
+       "\"lan\", \"wan\" or \"edge\"", one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
+      {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart, "Where the node serves S3.",
+       "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",
        text(&Config::listen_s3, listen_address)},
-      {"gossip_listen", "address:port, like \"0.0.0.0:3901\"",
-       text(&Config::listen_gossip, listen_address)},
-      {"rpc_listen", "address:port, like \"0.0.0.0:3902\"",
+      {"gossip_listen", by_default(R"("0.0.0.0:3901")"), kRestart, "Where the node gossips (UDP).",
+       "address:port, like \"0.0.0.0:3901\"", text(&Config::listen_gossip, listen_address)},
+      {"rpc_listen", by_default(R"("0.0.0.0:3902")"), kRestart,
+       "Where the node takes calls of other nodes (TCP).", "address:port, like \"0.0.0.0:3902\"",
        text(&Config::listen_rpc, listen_address)},
-      {"admin_listen", "address:port, like \"127.0.0.1:3909\"; serves /metrics and /health",
-       text(&Config::listen_admin, listen_address)},
-      {"console_listen", "address:port, like \"0.0.0.0:3903\", or \"off\"",
+      {"console_listen", for_example(R"("0.0.0.0:3903")"), kRestart,
+       "Where the node serves the console. Unset: port 3903 on the address of s3_listen.",
+       "address:port, like \"0.0.0.0:3903\", or \"off\"",
        text(&Config::listen_console, listen_address_or_off)},
-      {"region", "a region's name, like \"us-east-1\"", text(&Config::region, valid_name)},
-      {"s3_domain", "a domain, like \"s3.example.net\", for bucket.s3.example.net",
+      {"admin_listen", for_example(R"("127.0.0.1:3909")"), kRestart,
+       "Where the node serves /metrics and /health. Commands use a Unix socket in meta_dir "
+       "instead.",
+       "address:port, like \"127.0.0.1:3909\"; serves /metrics and /health",
+       text(&Config::listen_admin, listen_address)},
+  };
+}
+
+std::vector<Setting> s3_settings() {
+  return {
+      {"region", by_default(R"("us-east-1")"), kRestart,
+       "The region that clients sign requests for.", "a region's name, like \"us-east-1\"",
+       text(&Config::region, valid_name)},
+      {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
+       "The domain for virtual-host style. Unset: path style only.",
+       "a domain, like \"s3.example.net\", for bucket.s3.example.net",
        text(&Config::s3_domain, valid_name)},
-      {"new_buckets",
+      {"tls_certificate", for_example(R"("cert.pem")"), kReload,
+       "The certificate for HTTPS. To turn HTTPS on or off needs a restart.", "a PEM file",
+       text(&Config::tls_certificate, any_path)},
+      {"tls_key", for_example(R"("key.pem")"), kReload, "The private key of tls_certificate.",
+       "a PEM file", text(&Config::tls_key, any_path)},
+      {"new_buckets", by_default(R"("open")"), kRestart,
+       "How buckets begin. \"closed\" is as on AWS: public access is blocked until the owner "
+       "allows it.",
        "\"open\" (ACLs can be used) or \"closed\" (no ACL counts, all public access is blocked)",
        one_of(&Config::new_buckets, {"open", "closed"})},
-      {"encrypt_folders", "true or false", boolean(&Config::encrypt_folders)},
-      {"encryption",
+      {"upload_expiry", by_default(R"("7d")"), kRestart,
+       "Multipart uploads that are never completed are dropped after this time.",
+       "a time of at least an hour, like \"7d\"", duration(&Config::upload_expiry, 1h)},
+      {"event_backlog", by_default(R"("1GiB")"), kReload,
+       "The most metadata for events that wait for their targets. Beyond it the oldest are lost.",
+       "a size of at least 1MiB, like \"1GiB\"", size(&Config::event_backlog_bytes, 1ull << 20)},
+      {"lifecycle_day", by_default(R"("24h")"), kRestart,
+       "For tests: how long a day is for lifecycle rules.",
+       "a time of at least a second and at most a day, like \"10s\"",
+       duration(&Config::lifecycle_day, 1s, 24h)},
+  };
+}
+
+std::vector<Setting> encryption_settings() {
+  return {
+      {"encryption", by_default(R"("auto")"), kRestart,
+       "The cipher of objects at rest. \"auto\" takes the one that is fastest here.",
        "\"auto\", \"aes-256-gcm\", \"xchacha20-poly1305\", or \"off\" (only where a client or a "
-       "bucket "
-       "asks for it)",
+       "bucket asks for it)",
        one_of(&Config::encryption, {"auto", "aes-256-gcm", "xchacha20-poly1305", "off"})},
-      {"tls_certificate", "a PEM file", text(&Config::tls_certificate, any_path)},
-      {"tls_key", "a PEM file", text(&Config::tls_key, any_path)},
-      {"kms_url",
+      {"encrypt_folders", by_default("false"), kRestart,
+       "The kernel encrypts meta_dir and data_dirs, names and all. Set it before the first start.",
+       "true or false", boolean(&Config::encrypt_folders)},
+      {"kms_url", for_example(R"("https://vault.example.net:8200/v1/transit")"), kRestart,
+       "The key management service that opens the keys of `covey kms create --external`. See "
+       "docs/guide/encryption.md.",
        "\"https://host:8200/v1/transit\" for the transit engine of Vault or OpenBao, or "
        "\"https://host:7373\" for KES; http:// only where it runs on this box",
        text(&Config::kms_url,
             [](const std::string& s) { return kms_address(s) && impossible_address(s).empty(); }),
        text(&Config::kms_url, kms_address)},
-      {"kms_token_file", "a file that holds a token of Vault or OpenBao",
-       text(&Config::kms_token_file, any_path)},
-      {"kms_certificate", "a PEM file", text(&Config::kms_certificate, any_path)},
-      {"kms_key", "a PEM file", text(&Config::kms_key, any_path)},
-      {"kms_ca", "a PEM file", text(&Config::kms_ca, any_path)},
-      {"kms_cache", "a time of at least a second and at most a day, like \"5m\"",
+      {"kms_token_file", for_example(R"("kms-token")"), kRestart, "The token for Vault or OpenBao.",
+       "a file that holds a token of Vault or OpenBao", text(&Config::kms_token_file, any_path)},
+      {"kms_certificate", for_example(R"("kms.crt")"), kRestart, "The client certificate for KES.",
+       "a PEM file", text(&Config::kms_certificate, any_path)},
+      {"kms_key", for_example(R"("kms.key")"), kRestart, "The private key of kms_certificate.",
+       "a PEM file", text(&Config::kms_key, any_path)},
+      {"kms_ca", for_example(R"("kms-ca.crt")"), kRestart,
+       "The CA of the service's certificate, if the system does not trust that CA.", "a PEM file",
+       text(&Config::kms_ca, any_path)},
+      {"kms_cache", by_default(R"("5m")"), kRestart,
+       "How long an opened key can be used while the service does not answer.",
+       "a time of at least a second and at most a day, like \"5m\"",
        duration(&Config::kms_cache, 1s, 24h)},
-      {"upload_expiry", "a time of at least an hour, like \"7d\"",
-       duration(&Config::upload_expiry, 1h)},
-      {"memory_cap", "a size of at least 64MiB, like \"256MiB\"",
-       size(&Config::memory_cap_bytes, 64ull << 20)},
-      {"gateway_loops", "a number from 0 to 64, like 4", count(&Config::gateway_loops, 0, 64)},
-      {"disk_warning", "a number of percent from 10 to 100, like 90",
-       count(&Config::disk_warning_percent, 10, 100)},
-      {"reclaim_delay", "a time of at least one second, like \"10m\"",
-       duration(&Config::reclaim_delay, 1s)},
-      {"event_backlog", "a size of at least 1MiB, like \"1GiB\"",
-       size(&Config::event_backlog_bytes, 1ull << 20)},
-      {"lifecycle_day", "a time of at least a second and at most a day, like \"10s\"",
-       duration(&Config::lifecycle_day, 1s, 24h)},
-      {"scrub_interval", "a time of at least an hour, like \"7d\"",
-       duration(&Config::scrub_interval, 1h)},
-      {"metadata_check_interval", "a time of at least ten seconds, like \"1h\"",
-       duration(&Config::metadata_check_interval, 10s)},
-      {"snapshot_interval", "a time of at least a minute, like \"24h\"",
-       duration(&Config::snapshot_interval, 1min)},
-      {"gossip_profile", "\"lan\", \"wan\" or \"edge\"",
-       one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
-  });
+  };
+}
+
+std::vector<Setting> log_settings() {
+  return {
+      {"log_level", by_default(R"("info")"), kReload, "How much the node logs to standard error.",
+       "\"debug\", \"info\", \"warn\", \"error\" or \"off\"",
+       one_of(&Config::log_level, {"debug", "info", "warn", "error", "off"})},
+      {"access_log", by_default(R"("off")"), kReload,
+       "Which S3 requests get a line. \"writes\" includes errors. See docs/operate/logs.md.",
+       "\"off\", \"errors\", \"writes\" or \"all\"",
+       one_of(&Config::access_log, {"off", "errors", "writes", "all"})},
+      {"access_log_file", for_example(R"("stderr")"), kReload,
+       "Where the access log goes. Unset: logs/access.log in the first of data_dirs.",
+       "a file, or \"stderr\" for the journal", text(&Config::access_log_file, any_path)},
+      {"access_log_size", by_default(R"("64MiB")"), kReload,
+       "The access log begins a new file at this size.", "a size of at least 1MiB, like \"64MiB\"",
+       size(&Config::access_log_size_bytes, 1ull << 20)},
+      {"access_log_old_files", by_default("4"), kReload,
+       "How many old files of the access log are kept.", "how many old files are kept, 0 to 1000",
+       count(&Config::access_log_old_files, 0, 1000)},
+      {"audit_log", by_default("true"), kReload,
+       "What administrators did goes to logs/audit.log in the first of data_dirs.", "true or false",
+       boolean(&Config::audit_log)},
+      {"bucket_log_interval", by_default(R"("5m")"), kRestart,
+       "How often buckets with a log of their own (?logging) get their new lines.",
+       "a time of at least a second, like \"5m\"", duration(&Config::bucket_log_interval, 1s)},
+  };
+}
+
+}  // namespace
+
+const std::vector<SettingGroup>& setting_groups() {
+  static const std::vector<SettingGroup> all = {
+      {"This node", node_settings()},        {"Disks", disk_settings()},
+      {"Network", network_settings()},       {"S3", s3_settings()},
+      {"Encryption", encryption_settings()}, {"Logs", log_settings()},
+  };
+  return all;
+}
+
+const std::vector<Setting>& settings() {
+  static const std::vector<Setting> all = [] {
+    std::vector<Setting> rows;
+    for (const SettingGroup& group : setting_groups())
+      rows.insert(rows.end(), group.settings.begin(), group.settings.end());
+    return rows;
+  }();
   return all;
 }
 

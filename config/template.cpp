@@ -4,15 +4,22 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "config/config.h"
+#include "config/setting.h"
 
 namespace covey {
 namespace {
 
-// "name = value", commented out when the default stands.
-std::string line(std::string_view name, const std::string& value, std::string_view fallback) {
-  if (value.empty()) return fmt::format("#{} = \"{}\"\n", name, fallback);
-  return fmt::format("{} = {}\n", name, toml_text(value));
+constexpr size_t kCommentColumns = 100;
+
+std::string comment(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const size_t end =
+        text.size() + 2 <= kCommentColumns ? text.size() : text.rfind(' ', kCommentColumns - 2);
+    out += fmt::format("# {}\n", text.substr(0, end));
+    text.remove_prefix(std::min(end, text.size() - 1) + 1);
+  }
+  return out;
 }
 
 }  // namespace
@@ -33,99 +40,30 @@ std::string toml_list(const std::vector<std::string>& texts) {
   return "[" + out + "]";
 }
 
-std::string config_template(const ChosenSettings& c) {
-  std::string out =
-      "# Covey's settings. What starts with # shows a default. See docs/reference/settings.md.\n\n";
-  out +=
-      "# This box: a name unique in the cluster (default: the host's name), and where it stands.\n"
-      "# Copies of an object are spread over zones: give every site, or every box, its own.\n";
-  out += line("name", c.name, "node1") + line("zone", c.zone, "default");
-  out +=
-      "# How much of the disks to use (default: all of the file systems of data_dirs).\n"
-      "#capacity = \"200GB\"\n\n";
-  out +=
-      "# Metadata wants the fastest, most durable disk; data can go on several.\n"
-      "# A slow one is written { path = \"/mnt/usb\", tier = \"slow\" }, and is never the first.\n";
-  out += line("meta_dir", c.meta_dir, "meta");
-  out += c.data_dir.empty() ? "#data_dirs = [\"data\"]\n"
-                            : fmt::format("data_dirs = {}\n", toml_list({c.data_dir}));
-  out +=
-      "# Where the journal of acknowledged writes stands: \"data\", in the first of data_dirs, so "
-      "that the\n# data directories alone bring everything back; or \"meta\", when only meta_dir "
-      "is fast.\n#journal = \"data\"\n";
-  out += "# The secret that all nodes share. Whoever has it is a member.\n";
-  out += line("secret_file", c.secret_file, "secret");
-  out +=
-      "# Seals that file with a key that does not lie on this disk: docs/operate/security.md.\n"
-      "#secret_file_key = \"credential:covey\"\n";
-  out +=
-      "\n# Gossip addresses of other nodes, any of them; none for the first node of a cluster.\n";
-  out += c.seeds.empty() ? "#seeds = [\"192.168.1.7:3901\"]\n"
-                         : fmt::format("seeds = {}\n", toml_list(c.seeds));
-  out +=
-      "# false: never looks for the other nodes by a datagram to its networks.\n"
-      "#broadcast = true\n";
-  out += "# The address other nodes reach this one at (default: found out).\n";
-  out += line("advertise", c.advertise, "192.168.1.8");
-  out +=
-      "# false: growth waits for an operator.\n#auto_layout = true\n"
-      "# How patient the failure detector is: \"lan\", \"wan\" or \"edge\".\n"
-      "#gossip_profile = \"edge\"\n#log_level = \"info\"\n";
-  out += "\n# Where this node listens: S3, gossip (UDP), calls between nodes (TCP).\n";
-  out += line("s3_listen", c.listen_s3, "0.0.0.0:3900") +
-         line("gossip_listen", c.listen_gossip, "0.0.0.0:3901") +
-         line("rpc_listen", c.listen_rpc, "0.0.0.0:3902");
-  out += "# The console for browsers, or \"off\".\n#console_listen = \"0.0.0.0:3903\"\n";
-  out += "# /metrics and /health; commands use a Unix socket in meta_dir instead.\n";
-  out += line("admin_listen", c.listen_admin, "127.0.0.1:3909");
-  out +=
-      "\n#region = \"us-east-1\"\n"
-      "# For virtual-host style: bucket.s3.example.net\n#s3_domain = \"s3.example.net\"\n"
-      "# How buckets begin: \"open\", where ACLs can be used; \"closed\", as on AWS: no ACL "
-      "counts,\n"
-      "# and public access is blocked until the owner allows it.\n#new_buckets = \"open\"\n"
-      "# HTTPS, when both are set.\n#tls_certificate = \"cert.pem\"\n#tls_key = \"key.pem\"\n"
-      "# Multipart uploads never finished are dropped after this time.\n"
-      "#upload_expiry = \"7d\"\n"
-      "# How long replaced data is kept for readers under way.\n#reclaim_delay = \"10m\"\n"
-      "# Objects are encrypted at rest, with the cipher that is fastest here; \"off\": only where "
-      "a\n"
-      "# client or a bucket asks for it.\n#encryption = \"auto\"\n"
-      "# The kernel encrypts meta_dir and data_dirs, names and all; before the first start.\n"
-      "#encrypt_folders = false\n"
-      "# What opens the keys of `covey kms create --external`: the transit engine of Vault or "
-      "OpenBao, or\n# KES (https://kes.example.net:7373, with a certificate in place of the "
-      "token). "
-      "See docs/guide/encryption.md.\n"
-      "#kms_url = \"https://vault.example.net:8200/v1/transit\"\n#kms_token_file = \"kms-token\"\n"
-      "#kms_certificate = \"kms.crt\"\n#kms_key = \"kms.key\"\n"
-      "# The CA of its certificate, if the system does not trust that CA.\n#kms_ca = "
-      "\"kms-ca.crt\"\n"
-      "# How long an opened key can be used while that service does not answer.\n#kms_cache = "
-      "\"5m\"\n"
-      "# The most metadata for events that wait for their targets; beyond it the oldest are lost.\n"
-      "#event_backlog = \"1GiB\"\n"
-      "# For tests: how long lifecycle rules take a day to be.\n#lifecycle_day = \"24h\"\n"
-      "# Every block is read and verified once in this time.\n#scrub_interval = \"7d\"\n"
-      "# All metadata is read and checked once in this time.\n#metadata_check_interval = \"1h\"\n"
-      "# How often the metadata is copied to the first of data_dirs.\n"
-      "#snapshot_interval = \"24h\"\n"
-      "# A disk is reported when so many percent of it are used; 100: only when it is full.\n"
-      "#disk_warning = 90\n"
-      "# Above this much memory new requests are told to slow down.\n"
-      "#memory_cap = \"256MiB\"\n"
-      "# So many further threads serve the S3 connections. Without this line: none below 8 cores,\n"
-      "# else one for every 4 cores, up to 8.\n"
-      "#gateway_loops = 0\n"
-      "\n# S3 requests, one line each: \"off\", \"errors\", \"writes\" (and errors) or \"all\"; "
-      "into\n"
-      "# logs/access.log of the first of data_dirs, or \"stderr\" for the journal. See "
-      "docs/operate/logs.md.\n"
-      "#access_log = \"off\"\n#access_log_file = \"stderr\"\n#access_log_size = \"64MiB\"\n"
-      "#access_log_old_files = 4\n"
-      "# What administrators did: logs/audit.log.\n#audit_log = true\n"
-      "# How often buckets with a log of their own (?logging) get what came in.\n"
-      "#bucket_log_interval = \"5m\"\n";
+std::string config_template() {
+  std::string out = comment(
+      "Covey's settings. A setting behind # shows its default, unless it is called an example. "
+      "See docs/reference/settings.md.");
+  for (const SettingGroup& group : setting_groups()) {
+    out += fmt::format("\n# ---- {}\n", group.title);
+    for (const Setting& one : group.settings) {
+      out += comment(fmt::format("{}{}", one.help, one.shown.is_default ? "" : " For example:"));
+      out += fmt::format("#{} = {}\n", one.name, one.shown.toml);
+    }
+  }
+  return out;
+}
+
+std::string settings_reference() {
+  std::string out;
+  for (const SettingGroup& group : setting_groups()) {
+    out += fmt::format("\n## {}\n\n", group.title);
+    out += "| setting | default | meaning | values | needs a |\n|---|---|---|---|---|\n";
+    for (const Setting& one : group.settings)
+      out += fmt::format("| `{}` | {}`{}` | {} | {} | {} |\n", one.name,
+                         one.shown.is_default ? "" : "unset; example: ", one.shown.toml, one.help,
+                         one.allowed, one.needs == Setting::Needs::kReload ? "reload" : "restart");
+  }
   return out;
 }
 

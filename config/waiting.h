@@ -13,5 +13,7 @@ struct WaitingSettings {
   std::vector<std::string> reload, restart;
 };
 WaitingSettings waiting_settings(const Config& in_use, const Config& file);
+// Takes over those that need no restart.
+void reload_settings(Config& in_use, const Config& file);
 
 }  // namespace covey

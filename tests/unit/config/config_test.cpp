@@ -1,6 +1,7 @@
 #include "config/config.h"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 
 #include "config/waiting.h"
@@ -9,12 +10,12 @@
 using namespace covey;
 
 TEST_CASE("the template is a valid configuration, also with everything in it active") {
-  auto plain = parse_config(config_template({}), "/etc/covey/covey.toml");
+  auto plain = parse_config(config_template(), "/etc/covey/covey.toml");
   REQUIRE(plain.has_value());
   EXPECT(plain->meta_dir == "/etc/covey/meta");
   EXPECT(plain->listen_s3 == "0.0.0.0:3900");
 
-  std::string text = config_template({});
+  std::string text = config_template();
   std::string active;
   for (size_t at = 0; at < text.size();) {
     size_t end = text.find('\n', at);
@@ -29,13 +30,40 @@ TEST_CASE("the template is a valid configuration, also with everything in it act
   EXPECT(all->capacity_bytes == 200'000'000'000ull);
   EXPECT(all->upload_expiry == std::chrono::hours(168));
 
-  ChosenSettings chosen;
-  chosen.name = "n2";
-  chosen.seeds = {"127.0.0.1:1", "[::1]:2"};
-  auto some = parse_config(config_template(chosen), "covey.toml");
+  const auto chosen =
+      with_settings(text, "covey.toml",
+                    {{"name", toml_text("n2")}, {"seeds", toml_list({"127.0.0.1:1", "[::1]:2"})}});
+  auto some = parse_config(chosen.value_or("?"), "covey.toml");
   REQUIRE(some.has_value());
   EXPECT(some->name == "n2");
   EXPECT(some->seeds.size() == 2);
+}
+
+TEST_CASE("what the template shows as a default is the default") {
+  const Config unset = *parse_config("", "covey.toml");
+  std::istringstream lines(config_template());
+  size_t defaults = 0;
+  for (std::string line, before; std::getline(lines, line); before = line) {
+    if (line.size() < 2 || line[1] == ' ' || before.ends_with("example:")) continue;
+    CAPTURE(line);
+    const auto set = parse_config(line.substr(1), "covey.toml");
+    REQUIRE(set);
+    EXPECT(changed_settings(unset, *set).empty());
+    ++defaults;
+  }
+  EXPECT(defaults > 20);
+}
+
+TEST_CASE("a reload takes over what needs no restart, and nothing else") {
+  Config in_use = *parse_config("", "c");
+  const Config file = *parse_config(
+      "log_level = \"debug\"\nseeds = [\"a:1\"]\nregion = \"eu\"\ntls_certificate = \"c\"\n"
+      "tls_key = \"k\"",
+      "c");
+  reload_settings(in_use, file);
+  EXPECT((in_use.log_level == "debug" && in_use.seeds == file.seeds));
+  const std::vector<std::string_view> left{"region", "tls_certificate", "tls_key"};
+  EXPECT(changed_settings(in_use, file) == left);
 }
 
 TEST_CASE("a wrong setting is named with its line and what is allowed") {
@@ -284,9 +312,9 @@ TEST_CASE("settings are changed where they stand, and every other line stays") {
   EXPECT(changed("zone = \"a\"\n", {{"name", toml_text("pi")}}) == "name = \"pi\"\nzone = \"a\"\n");
   EXPECT(changed("", {{"name", toml_text("not a name")}}).find("`name` must be") !=
          std::string::npos);
-  auto fresh = with_settings(config_template({}), "covey.toml", {{"seeds", toml_list({"y:1"})}});
+  auto fresh = with_settings(config_template(), "covey.toml", {{"seeds", toml_list({"y:1"})}});
   REQUIRE(fresh);
-  EXPECT(fresh->size() < config_template({}).size());
+  EXPECT(fresh->size() < config_template().size());
   EXPECT(parse_config(*fresh, "covey.toml")->seeds.size() == 1);
 }
 
