@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The usual linters, on every file that is not exempt: clang-format, ruff, shellcheck, and mypy for Python in deploy/.
+"""The usual linters, on every file that is not exempt: clang-format, ruff, shellcheck, Biome, and mypy for Python in deploy/.
 
 `tests/lint/tools.py --shrink` drops the files from exempt.txt that pass now, or are gone. clang-tidy, which takes longer, has
 a program of its own beside this one.
@@ -7,6 +7,7 @@ a program of its own beside this one.
 import argparse
 import os
 import re
+import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -16,8 +17,10 @@ from common import exempt, tree
 VENV = os.path.join(tree.TREE, "build", "lint", "venv")
 REQUIREMENTS = os.path.join(tree.TREE, "tests", "lint", "requirements.txt")
 CACHE = os.path.join(tree.TREE, "build", "lint")
-# All four print problems like a compiler does.
-PROBLEM = re.compile(r"^(?P<path>[^:\n]+):(?P<line>\d+):(?:\d+:)? *(?P<text>.*)$", re.MULTILINE)
+BIOME_VERSION = "2.6.11"
+BIOME_DIR = os.path.join(CACHE, f"biome-{BIOME_VERSION}")
+# All print problems like a compiler does; Biome puts a sign before them.
+PROBLEM = re.compile(r"^(?:[!×] )?(?P<path>[^:\n]+):(?P<line>\d+):(?:\d+:)? *(?P<text>.*)$", re.MULTILINE)
 
 
 class Linter:
@@ -58,34 +61,47 @@ CLANG_FORMAT = Linter("clang-format", ["clang-format-14", "--dry-run", "--Werror
 RUFF = Linter("ruff", [f"{VENV}/bin/ruff", "check", "--quiet", "--output-format=concise", f"--cache-dir={CACHE}/ruff"],
               "deploy/format {}; what is left has to be changed by hand")
 SHELLCHECK = Linter("shellcheck", ["shellcheck", "--format=gcc"], "https://www.shellcheck.net/wiki/SCnnnn explains each")
+BIOME = Linter("biome", [f"{BIOME_DIR}/node_modules/.bin/biome", "lint", "--error-on-warnings", "--diagnostic-level=warn",
+                         "--max-diagnostics=none", "--reporter=concise", "--colors=off"],
+               "https://biomejs.dev/linter/ explains each")
 MYPY = Linter("mypy", [f"{VENV}/bin/mypy", "--disallow-untyped-defs", "--disallow-incomplete-defs", "--warn-unused-ignores",
                        "--ignore-missing-imports", "--follow-imports=silent", "--scripts-are-modules",
                        "--no-error-summary", f"--cache-dir={CACHE}/mypy"],
               "give each function of {} its types")
 
 
+def must_run(command):
+    if subprocess.run(command, check=False).returncode != 0:
+        sys.exit(f"lint: this failed: {' '.join(command)}")
+
+
 def install():
-    """ruff and mypy, in the versions of requirements.txt."""
+    """Biome; ruff and mypy, in the versions of requirements.txt."""
+    if not os.path.exists(BIOME.command[0]):
+        if not shutil.which("npm"):
+            sys.exit("lint: npm is missing: deploy/install-deps --test")
+        must_run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--ignore-scripts", "--prefix", BIOME_DIR,
+                  f"@biomejs/biome@{BIOME_VERSION}"])
     ready = os.path.join(VENV, "ready")
     wanted = tree.read(os.path.relpath(REQUIREMENTS, tree.TREE))
     if os.path.exists(ready):
         with open(ready, encoding="utf-8") as f:
             if f.read() == wanted:
                 return
-    pip = [f"{VENV}/bin/pip", "install", "--quiet", "--disable-pip-version-check", "-r", REQUIREMENTS]
-    for command in [[sys.executable, "-m", "venv", VENV], pip]:
-        if subprocess.run(command, check=False).returncode != 0:
-            sys.exit(f"lint: this failed: {' '.join(command)}")
+    must_run([sys.executable, "-m", "venv", VENV])
+    must_run([f"{VENV}/bin/pip", "install", "--quiet", "--disable-pip-version-check", "-r", REQUIREMENTS])
     with open(ready, "w", encoding="utf-8") as f:
         f.write(wanted)
 
 
 def language(path):
-    """cpp, python, shell or None: by the name, else by the first line."""
+    """cpp, python, javascript, shell or None: by the name, else by the first line."""
     if path.endswith(tree.CODE):
         return "cpp"
     if path.endswith(".py"):
         return "python"
+    if path.endswith(".js"):
+        return "javascript"
     with open(os.path.join(tree.TREE, path), "rb") as f:
         first = f.readline(100)
     if not first.startswith(b"#!"):
@@ -106,6 +122,7 @@ def main():
     for linter, paths in [(CLANG_FORMAT, [path for path in languages if languages[path] == "cpp"]),
                           (RUFF, python),
                           (SHELLCHECK, [path for path in languages if languages[path] == "shell"]),
+                          (BIOME, [path for path in languages if languages[path] == "javascript"]),
                           (MYPY, [path for path in python if path.startswith("deploy/")])]:
         left_alone = exempt.listed(linter.name)
         if shrink:
