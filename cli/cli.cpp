@@ -77,7 +77,8 @@ class Grammar {
 
  private:
   static std::string version_line() {
-    return fmt::format("covey {}, level {}", kCoveyVersion, kClusterLevel);
+    // Scripts read the version at the start and the level at the end.
+    return fmt::format("covey {}, commit {}, level {}", kCoveyVersion, kCoveyCommit, kClusterLevel);
   }
   static std::vector<std::string> commands_of(CLI::App& app) {
     std::vector<std::string> names;

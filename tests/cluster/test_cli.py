@@ -1,6 +1,8 @@
 """The command line, as people and scripts use it: what it prints, what it changes, and its exit codes."""
 import json
 import os
+import pathlib
+import re
 import stat
 import subprocess
 
@@ -8,7 +10,7 @@ import boto3
 import pytest
 from botocore.exceptions import ClientError
 
-from local import status_of, wait_until
+from local import TREE, status_of, wait_until
 from process import BINARY, covey
 
 DONE, REFUSED, USAGE, NO_NODE = 0, 1, 2, 3
@@ -306,3 +308,10 @@ def cannot_read(client):
         return False
     except ClientError:
         return True
+
+
+def test_the_version_is_that_of_the_build_and_names_a_commit():
+    said = subprocess.run([BINARY, "version"], capture_output=True, text=True, check=True).stdout
+    version, commit = re.fullmatch(r"covey (\S+), commit ([0-9a-f]{7,})(?:-dirty)?, level \d+\n", said).groups()
+    assert f"  version: '{version}',\n" in pathlib.Path(TREE, "meson.build").read_text()
+    subprocess.run(["git", "cat-file", "-e", commit + "^{commit}"], cwd=TREE, check=True)
