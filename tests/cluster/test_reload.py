@@ -18,6 +18,14 @@ def kinds(node):
     return {problem["kind"]: problem["what"] for problem in json.loads(node.covey("status", "--json").stdout)["problems"]}
 
 
+def test_a_reloaded_event_backlog_is_the_limit_that_the_node_reports(tmp_path):
+    with OwnNode(tmp_path) as node:
+        node.start()
+        set_lines(node.config, event_backlog='"1MiB"')
+        assert reloaded(node)["taken"] == ["event_backlog"]
+        assert "\ncovey_event_backlog_limit_bytes 1048576\n" in node.get("/metrics")[2]
+
+
 def test_reload_says_what_is_in_use_now_and_what_needs_a_restart(tmp_path):
     with OwnNode(tmp_path) as node:
         node.start()

@@ -7,7 +7,8 @@ namespace covey {
 
 class EventsFeature final : public Feature {
  public:
-  EventsFeature(Events& events, uint64_t backlog_bytes)
+  // `backlog_bytes` is the setting itself, since a reload changes it.
+  EventsFeature(Events& events, const uint64_t& backlog_bytes)
       : events_(events), backlog_bytes_(backlog_bytes) {}
 
   std::vector<Route> routes() override {
@@ -26,7 +27,7 @@ class EventsFeature final : public Feature {
 
  private:
   Events& events_;
-  uint64_t backlog_bytes_;
+  const uint64_t& backlog_bytes_;
   std::optional<TargetsApi> targets_;
   std::optional<EventsApi> api_;
 };
