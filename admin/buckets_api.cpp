@@ -82,7 +82,7 @@ Task<Result<BucketRef>> BucketsApi::change_quota(std::string bucket, Json wish) 
 }
 
 Task<Result<BucketRef>> BucketsApi::change_class(std::string bucket, Json wish) {
-  CO_TRY_STATUS(check_forms_level(sources_.topology));
+  CO_TRY_STATUS(check_erasure_level(sources_.topology));
   CO_TRY(std::optional<std::string> name, storage_class_named(text_of(wish, "storage_class")));
   if (name == "STANDARD") name.reset();
   co_return co_await sources_.objects.buckets().set(std::move(bucket), kStorageClassSetting,

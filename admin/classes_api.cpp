@@ -16,39 +16,39 @@ Result<std::string> storage_class_named(std::string name) {
                                                fmt::join(kStorageClasses, ", ")));
 }
 
-Status check_forms_level(const Topology& topology) {
+Status check_erasure_level(const Topology& topology) {
   const auto layout = topology.layout();
-  if (layout && layout->level >= kFormsLevel) return {};
+  if (layout && layout->level >= kErasureLevel) return {};
   return fail(ErrorCode::kInvalid,
               "this needs every node to have run this release for 10 minutes: see covey status");
 }
 
-Task<Status> ClassesApi::change(std::string verb, Json wish) {
-  CO_TRY_STATUS(check_forms_level(topology_));
+Task<Status> ClassesApi::change(std::string verb, Json wanted) {
+  CO_TRY_STATUS(check_erasure_level(topology_));
   if (verb == "pause" || verb == "resume")
     co_return co_await classes_.pause(verb == "pause", call_deadline(clock_));
   if (verb != "set") co_return fail(ErrorCode::kInvalid, "classes take set, pause and resume");
-  CO_TRY(std::string name, storage_class_named(text_of(wish, "name")));
-  Form form = classes_.form_of(name);
-  if (wish.contains("coded")) form.coded = flag_of(wish, "coded");
-  if (wish.contains("slow")) form.slow = flag_of(wish, "slow");
-  co_return co_await classes_.set(std::move(name), form, call_deadline(clock_));
+  CO_TRY(std::string name, storage_class_named(text_of(wanted, "name")));
+  StorageProfile profile = classes_.profile_of(name);
+  if (wanted.contains("coded")) profile.coded = flag_of(wanted, "coded");
+  if (wanted.contains("slow")) profile.slow = flag_of(wanted, "slow");
+  co_return co_await classes_.set(std::move(name), profile, call_deadline(clock_));
 }
 
-Task<HttpResponse> ClassesApi::answer(std::string method, std::string verb, Json wish) {
+Task<HttpResponse> ClassesApi::answer(std::string method, std::string verb, Json wanted) {
   if (method != "GET" && method != "POST")
     co_return error_reply(ErrorCode::kInvalid, "classes take GET and POST");
   if (method == "POST") {
-    const Status changed = co_await change(std::move(verb), std::move(wish));
+    const Status changed = co_await change(std::move(verb), std::move(wanted));
     if (!changed) co_return error_reply(changed.error());
   }
   Json json;
   json["paused"] = classes_.is_paused();
   json["copies"] = topology_.layout()->current.copies;
   for (const std::string_view name : kStorageClasses) {
-    const Form form = classes_.form_of(name);
+    const StorageProfile profile = classes_.profile_of(name);
     Json& one = json["classes"].emplace_back();
-    one["name"] = name, one["coded"] = form.coded, one["slow"] = form.slow;
+    one["name"] = name, one["coded"] = profile.coded, one["slow"] = profile.slow;
   }
   co_return reply(200, json);
 }

@@ -1,10 +1,10 @@
-// ClassesApi: /v1/classes: the forms of storage classes.
+// ClassesApi: /v1/classes: the profiles of storage classes.
 #pragma once
 
 #include "gossip/ring/topology.h"
 #include "report/json.h"
 #include "s3gw/http/http.h"
-#include "store/forms/classes.h"
+#include "store/erasure/classes.h"
 
 namespace covey {
 
@@ -16,10 +16,10 @@ class ClassesApi {
 
   // GET: all. POST "set" with {"name"} and "coded" or "slow", of which the missing one stays;
   // "pause"; "resume".
-  Task<HttpResponse> answer(std::string method, std::string verb, Json wish);
+  Task<HttpResponse> answer(std::string method, std::string verb, Json wanted);
 
  private:
-  Task<Status> change(std::string verb, Json wish);
+  Task<Status> change(std::string verb, Json wanted);
 
   const Clock& clock_;
   const Topology& topology_;
@@ -28,7 +28,7 @@ class ClassesApi {
 
 // The class as S3 writes it, whatever its case. Errors: kInvalid, with all names.
 Result<std::string> storage_class_named(std::string name);
-// Errors: kInvalid (a node runs a release without forms).
-Status check_forms_level(const Topology& topology);
+// Errors: kInvalid (a node runs a release without profiles).
+Status check_erasure_level(const Topology& topology);
 
 }  // namespace covey

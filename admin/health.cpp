@@ -7,7 +7,7 @@
 #include <optional>
 #include <set>
 
-#include "admin/form_figures.h"
+#include "admin/erasure_figures.h"
 #include "admin/headline.h"
 #include "admin/room.h"
 #include "admin/verdict.h"

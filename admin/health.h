@@ -13,7 +13,7 @@
 #include "gossip/ring/outage.h"
 #include "report/box_space.h"
 #include "report/problems.h"
-#include "store/forms/figures.h"
+#include "store/erasure/figures.h"
 
 namespace covey {
 
@@ -36,7 +36,7 @@ struct NodeView {
   uint64_t capacity_bytes = 0, used_bytes = 0, free_bytes = 0;
   std::optional<uint64_t> room_bytes;  // what it can still take, when it says so
   std::optional<SlowSpace> slow;       // if it has slow disks
-  FormFigures forms;
+  ErasureFigures forms;
   uint64_t copies_owed = 0, quarantined = 0, to_repair = 0;
   uint64_t partitions_behind = 0, rows_behind = 0;  // of its metadata, since it was away
   std::string behind_because;  // why it did not catch up when it last tried; empty: it did not fail

@@ -2,7 +2,7 @@
 
 #include <numeric>
 
-#include "admin/form_figures.h"
+#include "admin/erasure_figures.h"
 #include "report/version.h"
 #include "s3gw/ops/text.h"
 
@@ -98,7 +98,7 @@ void take_numbers(const Json& said, NodeView& node) {
   if (!said.is_object()) return;
   if (said.contains("slow_free_bytes"))
     node.slow = {number_of(said, "slow_used_bytes"), number_of(said, "slow_free_bytes")};
-  node.forms = form_figures_from(part_of(said, "forms"));
+  node.forms = erasure_figures_from(part_of(said, "forms"));
   const Json gaps = part_of(said, "gaps");
   node.gaps = {partitions_from(part_of(gaps, "unchecked")),
                partitions_from(part_of(gaps, "lacking")), text_of(gaps, "error")};
@@ -112,7 +112,7 @@ void OwnNumbers::tell(MetricText& out) const {
   const Blocks::Usage usage = sources_.blocks.usage();
   out.add("covey_block_used_bytes", "Blocks of objects on this node.", usage.used_bytes);
   out.add("covey_block_slow_bytes", "Of those, the blocks on slow disks.", usage.slow_bytes);
-  tell_forms(out, sources_.forms());
+  tell_erasure(out, sources_.forms());
   out.add("covey_block_reclaimable_bytes", "Deleted blocks whose space is not free yet.",
           usage.reclaimable_bytes);
   out.add("covey_copies_owed", "Copies of blocks that some replica still has to get.",

@@ -24,7 +24,7 @@ class OwnNumbers {
   struct Sources {
     const Blocks& blocks;
     std::function<BoxSpace()> space;  // what this node's disks hold and have left
-    std::function<FormFigures()> forms;
+    std::function<ErasureFigures()> forms;
     std::function<bool()> no_room;                   // its data disks take no more blocks
     std::function<Behind()> behind;                  // of its rows and blocks
     std::function<size_t()> leaving;                 // partitions to be handed over and purged

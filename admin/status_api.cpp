@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "admin/form_figures.h"
+#include "admin/erasure_figures.h"
 #include "admin/reply.h"
 #include "admin/room.h"
 #include "report/version.h"

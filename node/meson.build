@@ -1,5 +1,5 @@
 # Everything between the disks and the S3 API; the simulation runs it too.
-storage_deps = [objects_dep, forms_dep, feed_dep, link_dep, import_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep]
+storage_deps = [objects_dep, erasure_dep, events_core_dep, link_dep, import_dep, sync_dep, block_repair_dep, cluster_dep, identity_dep]
 storage_lib = static_library('storage', run_command(together, 'storage',
   'block_layer.cpp', 'object_layer.cpp', 'row_layer.cpp', 'storage.cpp', 'storage_mover.cpp',
   check: true).stdout().split(), dependencies: storage_deps)

@@ -15,7 +15,7 @@ RowLayer::RowLayer(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, Topology
 
 Task<Status> RowLayer::open(size_t unsettled_max) {
   std::vector<const RegisterTable*> tables = tables_.all();
-  for (const RegisterTable* table : feed_tables_.all()) tables.push_back(table);
+  for (const RegisterTable* table : event_tables_.all()) tables.push_back(table);
   tables.push_back(&import_table_);
   CO_TRY(registers_,
          co_await RegisterService::open(runtime_, kv_, topology_, peers_, std::move(tables)));

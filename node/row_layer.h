@@ -44,7 +44,7 @@ class RowLayer {
   GarbageClock garbage_clock_;
   ConflictLog conflicts_;
   ObjectTables tables_;
-  FeedTables feed_tables_;
+  EventTables event_tables_;
   ImportStateTable import_table_;
   std::unique_ptr<RegisterService> registers_;
   std::unique_ptr<ReadOnlyRegisters> read_only_;

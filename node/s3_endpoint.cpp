@@ -7,9 +7,9 @@
 #include "config/live_config.h"
 #include "features/events/s3/service.h"
 #include "features/replication/core/links.h"
-#include "features/replication/home/home_receiver.h"
-#include "features/replication/home/home_sender.h"
 #include "features/replication/s3/service.h"
+#include "features/replication/users/receiver.h"
+#include "features/replication/users/sender.h"
 #include "remote/web_fetch.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/iam/oidc.h"
@@ -22,7 +22,7 @@ namespace {
 constexpr Duration kHurryAfter = std::chrono::seconds(2);
 constexpr std::chrono::milliseconds kCertificateRenewWithin = std::chrono::days(14);
 
-HomeDeps home_deps(const S3Endpoint::Deps& deps) {
+UserSyncDeps user_sync_deps(const S3Endpoint::Deps& deps) {
   Accounts& accounts = deps.storage.accounts();
   return {deps.runtime,
           deps.cluster,
@@ -44,9 +44,9 @@ S3Endpoint::S3Endpoint(Deps deps)
           deps_.storage.accounts().users(), deps_.storage.accounts().policies(),
           deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),
       event_api_(make_event_api(deps_.storage.events())),
-      home_receiver_(std::make_unique<HomeReceiver>(home_deps(deps_))),
-      home_sender_(std::make_unique<HomeSender>(home_deps(deps_))),
-      link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *home_receiver_)),
+      user_receiver_(std::make_unique<UserSyncReceiver>(user_sync_deps(deps_))),
+      user_sender_(std::make_unique<UserSyncSender>(user_sync_deps(deps_))),
+      link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *user_receiver_)),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),
@@ -93,10 +93,10 @@ Status S3Endpoint::listen() {
   return http_.listen(*parse_listen(deps_.config.listen_s3));
 }
 
-void S3Endpoint::start_jobs(Jobs& jobs, Scope& scope) { home_sender_->start(jobs, scope); }
+void S3Endpoint::start_jobs(Jobs& jobs, Scope& scope) { user_sender_->start(jobs, scope); }
 
 Task<void> S3Endpoint::stop(TimePoint deadline) {
-  home_sender_->interrupt();
+  user_sender_->interrupt();
   co_await http_.stop(deadline);
   guard_.stop();
 }

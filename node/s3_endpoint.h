@@ -21,8 +21,8 @@
 
 namespace covey {
 
-class HomeReceiver;
-class HomeSender;
+class UserSyncReceiver;
+class UserSyncSender;
 class OidcKeys;
 class WebFetch;
 
@@ -73,8 +73,8 @@ class S3Endpoint {
   std::unique_ptr<OidcKeys> oidc_;
   std::unique_ptr<ServiceApi> iam_api_;
   std::unique_ptr<EventApi> event_api_;
-  std::unique_ptr<HomeReceiver> home_receiver_;
-  std::unique_ptr<HomeSender> home_sender_;
+  std::unique_ptr<UserSyncReceiver> user_receiver_;
+  std::unique_ptr<UserSyncSender> user_sender_;
   std::unique_ptr<LinkApi> link_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;

@@ -20,7 +20,7 @@
 #include "features/replication/carriers/carriers.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
-#include "store/forms/service.h"
+#include "store/erasure/service.h"
 
 namespace covey {
 namespace {
@@ -271,7 +271,7 @@ Status Server::start_admin() {
       .cpu = runtime_.cpu,
       .peers = *witness_,
       .topology = *cluster_,
-      .classes = storage_->forms().classes(),
+      .classes = storage_->erasure().classes(),
       .nodes = nodes,
       .retired = [this] { return cluster_->standing().retired(); },
       .metrics = [this](MetricText& out) { tell_metrics(out); },
@@ -279,7 +279,7 @@ Status Server::start_admin() {
       .audit = [this](const std::string& line) { audit_log_->add(line); },
       .own = {.blocks = storage_->blocks().service(),
               .space = [this] { return disks_->space(storage_->blocks().service().usage()); },
-              .forms = [this] { return storage_->forms().figures(); },
+              .forms = [this] { return storage_->erasure().figures(); },
               .no_room =
                   [this] {
                     return disks_->no_room() || storage_->blocks().watch().lacks_fast_dirs();

@@ -4,7 +4,7 @@
 #include "features/events/core/service.h"
 #include "features/import/core/service.h"
 #include "features/replication/core/service.h"
-#include "store/forms/service.h"
+#include "store/erasure/service.h"
 #include "store/meta/node_rows.h"
 
 namespace covey {
@@ -76,23 +76,23 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   accounts_->sealed().push_back(&targets_.emplace(accounts_->tables(), secrets));
   accounts_->sealed().push_back(&link_table_.emplace(accounts_->tables(), secrets));
   accounts_->sealed().push_back(&import_table_.emplace(accounts_->tables(), secrets));
-  feeds_ = std::make_unique<FeedService>(FeedService::Deps{runtime_, kv_, rows_->registers(),
-                                                           peers_, topology_, *targets_,
-                                                           config_.event_backlog_bytes});
-  peers_.serve(PeerService::kFeed, *feeds_);
+  events_ = std::make_unique<EventService>(EventService::Deps{runtime_, kv_, rows_->registers(),
+                                                              peers_, topology_, *targets_,
+                                                              config_.event_backlog_bytes});
+  peers_.serve(PeerService::kEvents, *events_);
   links_ = std::make_unique<LinkService>(LinkService::Deps{
-      runtime_, kv_, rows_->registers(), peers_, topology_, *feeds_, *link_table_, tuning_.links});
+      runtime_, kv_, rows_->registers(), peers_, topology_, *events_, *link_table_, tuning_.links});
   peers_.serve(PeerService::kLink, *links_);
-  forms_ = std::make_unique<FormService>(FormService::Deps{runtime_, scope_, kv_, peers_, topology_,
-                                                           blocks_->service(), accounts_->tables(),
-                                                           tuning_.forms_pause});
+  erasure_ = std::make_unique<ErasureService>(
+      ErasureService::Deps{runtime_, scope_, kv_, peers_, topology_, blocks_->service(),
+                           accounts_->tables(), tuning_.erasure_pause});
   mover_ = std::make_unique<StorageMover>(runtime_, kv_, rows_->registers(), rows_->sync(),
-                                          blocks_->repair(), accounts_->tables(), forms_->classes(),
-                                          topology_);
+                                          blocks_->repair(), accounts_->tables(),
+                                          erasure_->classes(), topology_);
   co_return Status{};
 }
 
-Events& Storage::events() { return *feeds_; }
+Events& Storage::events() { return *events_; }
 
 Links& Storage::links() { return *links_; }
 
@@ -124,7 +124,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   objects_->expirer().behind = behind;
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
-  jobs_.start(scope_, forms_->job());
+  jobs_.start(scope_, erasure_->job());
   jobs_.start(scope_, objects_->losses().job());
   jobs_.start(scope_, blocks_->orphans().job());
   jobs_.start(scope_, accounts_->tables().job());
@@ -140,10 +140,10 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
                                       uint64_t order) {
     return links_->unsent(bucket, key, order);
   };
-  for (Job& job : feeds_->start(objects_->store().buckets(), std::move(make_sink)))
+  for (Job& job : events_->start(objects_->store().buckets(), std::move(make_sink)))
     jobs_.start(scope_, std::move(job));
   imports_ = std::make_unique<ImportService>(ImportService::Deps{
-      runtime_, rows_->registers(), topology_, objects_->store(), *links_, *feeds_, *import_table_,
+      runtime_, rows_->registers(), topology_, objects_->store(), *links_, *events_, *import_table_,
       accounts_->tables(), tuning_.imports, peers_.self(), std::move(make_old_store)});
   jobs_.start(scope_, imports_->job());
 }
@@ -156,14 +156,14 @@ Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
 
 void Storage::end_waiting() {
   if (imports_) imports_->end_waiting();
-  if (feeds_) feeds_->request_stop();
+  if (events_) events_->request_stop();
   if (links_) links_->request_stop();
 }
 
 Task<void> Storage::stop_events() {
   if (imports_) imports_->request_stop();
   if (links_) co_await links_->stop();
-  if (feeds_) co_await feeds_->stop();
+  if (events_) co_await events_->stop();
 }
 
 void Storage::request_stop() {

@@ -26,8 +26,8 @@
 
 namespace covey {
 
-class FeedService;
-class FormService;
+class EventService;
+class ErasureService;
 class ImportService;
 class LinkService;
 
@@ -41,7 +41,7 @@ struct StorageTuning {
   Duration reclaim_pause = ReclaimSettings().pause;
   ResyncSettings resync;
   size_t unsettled_max = kUnsettledMax;  // RowSync's
-  Duration forms_pause = std::chrono::seconds(10);
+  Duration erasure_pause = std::chrono::seconds(10);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
   LinkSettings links;
@@ -78,7 +78,7 @@ class Storage {
   BlockLayer& blocks() { return *blocks_; }
   RowLayer& rows() { return *rows_; }
   Accounts& accounts() { return *accounts_; }
-  FormService& forms() { return *forms_; }
+  ErasureService& erasure() { return *erasure_; }
   // REQUIRES: start() was called.
   ObjectLayer& objects() { return *objects_; }
   Events& events();
@@ -115,10 +115,10 @@ class Storage {
   std::optional<EventTargets> targets_;
   std::optional<LinkTable> link_table_;
   std::optional<ImportTable> import_table_;
-  std::unique_ptr<FormService> forms_;
+  std::unique_ptr<ErasureService> erasure_;
   std::unique_ptr<StorageMover> mover_;
   std::unique_ptr<ObjectLayer> objects_;
-  std::unique_ptr<FeedService> feeds_;
+  std::unique_ptr<EventService> events_;
   std::unique_ptr<LinkService> links_;
   std::unique_ptr<ImportService> imports_;
   std::unique_ptr<Resync> resync_;

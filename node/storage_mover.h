@@ -3,7 +3,7 @@
 
 #include "base/async/runtime.h"
 #include "cluster/layout/data_mover.h"
-#include "store/forms/classes.h"
+#include "store/erasure/classes.h"
 #include "store/meta/kv.h"
 #include "store/sync/block_repair.h"
 #include "store/sync/row_sync.h"

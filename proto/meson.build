@@ -1,5 +1,5 @@
 # Protobuf messages without gRPC: peer/grpc carries raw bytes, so no gRPC code is generated.
-protos = ['rows', 'peer', 'iam', 'feed', 'link', 'replication', 'home', 'import']
+protos = ['rows', 'peer', 'iam', 'events', 'link', 'replication', 'user_sync', 'import']
 proto_sources = []
 proto_headers = []
 foreach name : protos

@@ -26,9 +26,9 @@ enum class PeerService : uint8_t {
   kSecrets = 9,     // rotation of the cluster secret: node
   kAvailable = 10,  // rows of available buckets: store/merged
   kUsage = 11,      // what buckets hold: store/sync
-  kFeed = 12,       // queues, watchers and reports of feeds: features/events/core
+  kEvents = 12,     // queues, watchers and reports of event streams: features/events/core
   kLink = 13,       // reports of links: features/replication/core
-  kForms = 14,      // who has its column of a coded version: store/forms
+  kErasure = 14,    // who has its column of a coded version: store/erasure
 };
 
 // A message: a small head (serialized by the service's own encoding) and, for blocks, a body that

@@ -26,10 +26,10 @@ inline constexpr uint32_t kExternalKeyLevel = 3;  // older releases would add ow
 inline constexpr uint32_t kBucketCopiesLevel = 4;
 // The order of a version names its bucket and is never given twice (adr/0013-versions.md).
 inline constexpr uint32_t kOrderLevel = 5;
-inline constexpr uint32_t kFeedLevel = 5;  // buckets may have subscribers (0017-notifications.md)
-inline constexpr uint32_t kLinkLevel = 6;  // buckets may be linked (adr/0018-replication.md)
+inline constexpr uint32_t kEventsLevel = 5;  // buckets may have subscribers (0017-notifications.md)
+inline constexpr uint32_t kLinkLevel = 6;    // buckets may be linked (adr/0018-replication.md)
 // Versions may have far bodies and the ids of another store (docs/internals/adr/0019-migration.md).
 inline constexpr uint32_t kImportLevel = 7;
-inline constexpr uint32_t kFormsLevel = 8;  // bodies may be coded (adr/0020-erasure-coding.md)
+inline constexpr uint32_t kErasureLevel = 8;  // bodies may be coded (adr/0020-erasure-coding.md)
 
 }  // namespace covey

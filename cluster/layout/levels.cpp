@@ -40,7 +40,7 @@ Task<void> LevelRise::look() {
 
 Task<void> LevelRise::add_columns() {
   const std::shared_ptr<const LayoutState> state = layouts_.state();
-  if (state->joint() || state->level < kFormsLevel || state->current.has_columns()) co_return;
+  if (state->joint() || state->level < kErasureLevel || state->current.has_columns()) co_return;
   LayoutState next = *state;
   next.epoch += 1;
   number_columns(state->current, next.current);

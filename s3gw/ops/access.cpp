@@ -1,7 +1,7 @@
 // Rights of a request: what s3gw/access decides, with what it must know fetched.
 #include <algorithm>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "s3gw/access/minio_rules.h"
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/fields.h"

@@ -163,15 +163,15 @@ static bool is_for_queues(const Call& call) {
 }
 
 // It is about no bucket and needs no action of S3, so it has no row in the table of routes.
-static constexpr Route kHomeRoute = {"ReplicateUsers", "POST", "covey-home"};
+static constexpr Route kUserSyncRoute = {"ReplicateUsers", "POST", "covey-home"};
 
-static bool is_from_home(const Call& call) {
-  return call.gateway.settings().links && call.http.method == kHomeRoute.method &&
-         call.bucket_name.empty() && call.has(kHomeRoute.subresource);
+static bool is_user_sync(const Call& call) {
+  return call.gateway.settings().links && call.http.method == kUserSyncRoute.method &&
+         call.bucket_name.empty() && call.has(kUserSyncRoute.subresource);
 }
 
-static ReplyTask serve_home(Call& call) {
-  call.route = kHomeRoute;
+static ReplyTask serve_user_sync(Call& call) {
+  call.route = kUserSyncRoute;
   CO_TRY_STATUS(co_await identify_surely(call));
   call.asker = asker_of(call);
   co_return co_await call.gateway.settings().links->receive_users(call);
@@ -188,7 +188,7 @@ static ServiceApi* service_for(const Call& call) {
 
 static ReplyTask dispatch(Call& call) {
   CO_TRY_STATUS(read_address(call));
-  if (is_from_home(call)) co_return co_await serve_home(call);
+  if (is_user_sync(call)) co_return co_await serve_user_sync(call);
   call.service = service_for(call);
   if (call.service) co_return co_await call.service->serve(call);
   CO_TRY(std::optional<HttpResponse> for_minio, co_await answer_minio_admin(call));

@@ -16,7 +16,7 @@
 namespace covey {
 
 // This node's row of a version that is coded, or about to be. The row says that this node's column
-// was read or written after the wish to code it came.
+// was read or written after the request to code it came.
 struct CodedRow {
   uint32_t pairs = 0;  // from the first on; a last block without a partner stays three copies
   bool cut = false;    // all three replicas had their columns, so the copies are not needed

@@ -55,7 +55,7 @@ Task<Status> SegmentWriter::move(BlockKey key, BlockOwner owner, Blob payload, M
   co_return co_await append(pending);
 }
 
-// Compaction and store/forms each move one block at a time, beside the puts.
+// Compaction and store/erasure each move one block at a time, beside the puts.
 Level SegmentWriter::waiting() const {
   return {"blocks_for_disk", waiting_.size(), kWaitingMax + 2};
 }

@@ -19,9 +19,9 @@ enum class TableId : uint8_t {
   kAvailableUploads = 0x16,
   kAvailableParts = 0x17,
   kVersions = 0x18,  // past versions: bucket id, shard u16 BE, object key, order -> HeadRow
-  // The feed (docs/internals/adr/0017-notifications.md).
-  kFeeds = 0x19,    // bucket id -> FeedRow
-  kChanges = 0x1a,  // companions of heads: head key, order, version id, aspect -> ChangeRow
+  // The event stream (docs/internals/adr/0017-notifications.md).
+  kEventStreams = 0x19,  // bucket id -> EventStreamRow
+  kChanges = 0x1a,       // companions of heads: head key, order, version id, aspect -> ChangeRow
   kWaiting = 0x1b,  // bucket id, subscriber, 0x00, the rest of a change row's key -> WaitingRow
   kGraves = 0x1c,   // companions of heads: removed versions of linked buckets, keyed as kVersions
   // The import (docs/internals/adr/0019-migration.md).
@@ -48,7 +48,7 @@ enum class TableId : uint8_t {
       0x43,  // store/block: version ids whose blocks were reclaimed and may never be named again
   kBlockRepairs = 0x44,  // store/block: as kBlockDebts: blocks that this node lacks and looks for
   kCoded = 0x45,         // store/block: home u16 BE, version id -> CodedRow
-  kCopyClasses = 0x46,   // store/forms: home u16 BE, version id, holder -> owner, storage class
+  kCopyClasses = 0x46,   // store/erasure: home u16 BE, version id, holder -> owner, storage class
   kNode =
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };

@@ -37,7 +37,7 @@ constexpr TableTraits traits_of(TableId table) {
       return {.exists = true, .of_registers = true, .names = RowNames::kOfPart, .purged = true};
     // A reference names versions, not blocks: store/sync/named_versions.h reads it.
     case TableId::kBuckets:
-    case TableId::kFeeds:
+    case TableId::kEventStreams:
     case TableId::kChanges:
     case TableId::kWaiting:
     case TableId::kGraves:

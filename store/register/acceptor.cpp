@@ -102,8 +102,8 @@ Acceptor::Outcome Acceptor::prepare(PartitionId id, const Ballot& ballot) {
   if (ballot < state->promised) return nack(state->promised, out.after);
   out.reply.promised = ballot;
   {
-    const std::string feeds = register_store_prefix(TableId::kFeeds, id);
-    auto it = kv_.scan(feeds, behind_prefix(feeds));
+    const std::string streams = register_store_prefix(TableId::kEventStreams, id);
+    auto it = kv_.scan(streams, behind_prefix(streams));
     if (it->valid() || !it->status()) out.reply.text.emplace();
   }
   if (ballot == state->promised) return out;
@@ -156,16 +156,16 @@ Acceptor::Outcome Acceptor::learn_rows(const RegisterKey& from, const std::strin
   return out;
 }
 
-Acceptor::Outcome Acceptor::learn_positions(const FeedName& feed, const Rank& after, uint64_t limit,
-                                            const Ballot& ballot) {
+Acceptor::Outcome Acceptor::learn_positions(const StreamName& stream, const Rank& after,
+                                            uint64_t limit, const Ballot& ballot) {
   Outcome out;
-  auto state = partition(feed.partition, out.after);
+  auto state = partition(stream.partition, out.after);
   if (!state) return refusal(state.error());
   // Only under exactly this promise: else a lower rank could still be accepted here.
   if (ballot != state->promised && !SEEDED_BUG("feed-unpromised"))
     return nack(state->promised, out.after);
   auto page =
-      positions_.read(feed, after, Rank{ballot, 0}, std::clamp<size_t>(limit, 1, kLearnRowsMax));
+      positions_.read(stream, after, Rank{ballot, 0}, std::clamp<size_t>(limit, 1, kLearnRowsMax));
   if (!page) return refusal(page.error());
   out.after = std::max(out.after, page->after);
   out.reply.cut = page->cut;
@@ -182,7 +182,7 @@ void Acceptor::replaced(const RegisterKey& key, std::string_view store_key, cons
   // The ranks of a key only rise.
   CHECK(!old || old->rank < fresh.rank || SEEDED_BUG("sync-merge-lower-rank"));
   if (!SEEDED_BUG("register-dead-run-kept")) dead_runs_.written(store_key);
-  if (is_of_feeds(key.table)) return positions_.replaced(key, old, fresh, batch);
+  if (is_of_streams(key.table)) return positions_.replaced(key, old, fresh, batch);
   const RegisterTable* table = tables_.find(key.table);
   if (!table) return;
   if (old && !old->tombstone) {
@@ -254,7 +254,7 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
     out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix), row.value);
   out.batch.put(std::move(store_key), encode_entry(entry));
   // A cursor that moves frees space, too.
-  if (entry.tombstone || key.table == TableId::kFeeds) out.batch.use_reserve();
+  if (entry.tombstone || key.table == TableId::kEventStreams) out.batch.use_reserve();
   changes_.add(key.partition);
   return out;
 }

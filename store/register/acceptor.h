@@ -54,7 +54,7 @@ class Acceptor {
     WriteBatch batch;
     KvVersion after = 0;
   };
-  // The answer has a text if the partition has feed rows here.
+  // The answer has a text if the partition has stream rows here.
   Outcome prepare(PartitionId partition, const Ballot& ballot);
   Outcome learn(const RegisterKey& key, const Ballot& ballot);
   // Rows of [from.key, end), up to the `limit`th that exists.
@@ -62,7 +62,7 @@ class Acceptor {
                      const Ballot& ballot);
   // The first `limit` positions after `after` that lie below the ballot. Each is a companion of the
   // answer: its key is the position and the change row's key, and its entry is that row.
-  Outcome learn_positions(const FeedName& feed, const Rank& after, uint64_t limit,
+  Outcome learn_positions(const StreamName& stream, const Rank& after, uint64_t limit,
                           const Ballot& ballot);
   // Takes the row with all its companions, or nothing. `epoch` is the layout epoch this node has
   // adopted: rows of other epochs are refused. REQUIRES: belong(entry, companions).

@@ -192,9 +192,9 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
 Request Holder::accept_of(const RegisterTable& table, const RegisterKey& key,
                           RegisterTable::Write& write, const Mutation& mutation,
                           const Entry& before, const Rank& rank) const {
-  if (key.table == TableId::kFeeds) {
+  if (key.table == TableId::kEventStreams) {
     begin_cursors(write.row, rank);
-  } else if (holdings_.feeds.records(key)) {
+  } else if (holdings_.streams.records(key)) {
     auto change = table.change_of(key.key, mutation, write, rank, calls_.clock().wall_now());
     if (change) write.companions.push_back(std::move(*change));
   }

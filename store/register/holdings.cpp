@@ -33,7 +33,7 @@ void Holdings::take(PartitionId partition, const Ballot& ballot) {
   holding.held = true;
   holding.open = false;
   holding.seq = 0;
-  feeds.forget(partition);
+  streams.forget(partition);
 }
 
 void Holdings::drop(PartitionId partition, const Ballot& ballot) {

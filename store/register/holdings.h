@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "store/register/acceptor.h"
-#include "store/register/held_feeds.h"
+#include "store/register/held_event_streams.h"
 #include "store/register/learnt.h"
 
 namespace covey {
@@ -30,7 +30,7 @@ class Holdings {
   Ballot next_ballot(uint32_t epoch) { return {epoch, ++counter_, tag_, boot_}; }
   // A quorum promised the ballot.
   void take(PartitionId partition, const Ballot& ballot);
-  // The feeds of the partition are learnt, so its keys may be written.
+  // The event streams of the partition are learnt, so its keys may be written.
   void open(PartitionId partition) { holdings_[partition].open = true; }
   // The ballot is given up, if it is still held.
   void drop(PartitionId partition, const Ballot& ballot);
@@ -46,7 +46,7 @@ class Holdings {
   uint64_t promises(PartitionId partition) const;
 
   LearntStates learnt;
-  HeldFeeds feeds;
+  HeldEventStreams streams;
 
  private:
   struct Holding {

@@ -226,16 +226,16 @@ Task<Result<Learner::Rows>> Learner::learn_rows(PartitionId partition, Ballot ba
   }
 }
 
-// ---- positions of a feed
+// ---- positions of an event stream
 
-Task<Result<Learner::Changes>> Learner::learn_changes(FeedName feed, Ballot ballot, Rank after,
+Task<Result<Learner::Changes>> Learner::learn_changes(StreamName stream, Ballot ballot, Rank after,
                                                       size_t limit, TimePoint deadline) {
-  CO_TRY(ReplicasRef at, calls_.replicas(feed.partition));
+  CO_TRY(ReplicasRef at, calls_.replicas(stream.partition));
   if (at->epoch != ballot.epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
   Request request;
   request.verb = Verb::kLearnPositions;
   request.epoch = at->epoch;
-  request.key = feed.key();
+  request.key = stream.key();
   request.above = after;
   request.limit = limit;
   request.ballot = ballot;

@@ -24,7 +24,7 @@ class Learner {
   Task<Result<Rows>> learn_rows(PartitionId partition, Ballot ballot, CompanionRange range,
                                 TimePoint deadline);
 
-  // The first positions of a feed after `after` that lie below the ballot.
+  // The first positions of an event stream after `after` that lie below the ballot.
   struct Changes {
     struct At {
       Rank position;
@@ -35,7 +35,7 @@ class Learner {
     std::vector<At> all;
     Rank reach;  // there are no others up to here
   };
-  Task<Result<Changes>> learn_changes(FeedName feed, Ballot ballot, Rank after, size_t limit,
+  Task<Result<Changes>> learn_changes(StreamName stream, Ballot ballot, Rank after, size_t limit,
                                       TimePoint deadline);
 
  private:

@@ -35,7 +35,7 @@ enum class Verb : uint8_t {
   kSettle = 13,
   // To a replica.
   kLearnRows = 14,  // [key.key, end): up to `limit` that exist
-  // From kFeedLevel on. key.key: the bucket's id; up to `limit` positions after `above`.
+  // From kEventsLevel on. key.key: the bucket's id; up to `limit` positions after `above`.
   kLearnPositions = 15,
 };
 

@@ -10,8 +10,8 @@ constexpr size_t kPositionKeyBytes = kStorePrefixBytes + BucketId::kSize + kSort
 constexpr size_t kEntryBytesAbout = 32;  // of a change row's entry, beside the row
 constexpr size_t kEndsMax = 32768;
 
-std::string positions_prefix(const FeedName& feed) {
-  return register_store_prefix(TableId::kPositions, feed.partition).append(feed.bucket.view());
+std::string positions_prefix(const StreamName& stream) {
+  return register_store_prefix(TableId::kPositions, stream.partition).append(stream.bucket.view());
 }
 
 size_t position_bytes(std::string_view key) { return kPositionKeyBytes + key.size(); }
@@ -21,43 +21,44 @@ size_t change_bytes(std::string_view key, const Entry& row) {
 
 }  // namespace
 
-std::string position_store_key(const FeedName& feed, const Rank& position) {
-  return positions_prefix(feed).append(sortable(position));
+std::string position_store_key(const StreamName& stream, const Rank& position) {
+  return positions_prefix(stream).append(sortable(position));
 }
 
 void Positions::replaced(const RegisterKey& key, const EntryView* old, const Entry& fresh,
                          WriteBatch& batch) {
-  const FeedName feed = feed_of(key.partition, key.key);
-  News& news = news_[feed];
+  const StreamName stream = stream_of(key.partition, key.key);
+  News& news = news_[stream];
   if (key.table != TableId::kChanges) return;
-  ends_.erase(feed);
+  ends_.erase(stream);
   ++news.positions;
   news.replaced += old ? 1 : 0;
   news.bytes += position_bytes(key.key) + (old ? 0 : change_bytes(key.key, fresh));
-  if (old && SEEDED_BUG("feed-moved")) batch.erase(position_store_key(feed, old->rank));
+  if (old && SEEDED_BUG("feed-moved")) batch.erase(position_store_key(stream, old->rank));
   if (old && old->row == fresh.row && SEEDED_BUG("feed-kept")) return;
-  batch.put(position_store_key(feed, fresh.rank), key.key.substr(BucketId::kSize));
+  batch.put(position_store_key(stream, fresh.rank), key.key.substr(BucketId::kSize));
 }
 
 Result<bool> Positions::passed(const RegisterKey& key, const Rank& rank) const {
   if (key.table != TableId::kChanges || SEEDED_BUG("feed-revived")) return false;
-  TRY(Rank floor, committed_floor(kv_, feed_of(key.partition, key.key)));
+  TRY(Rank floor, committed_floor(kv_, stream_of(key.partition, key.key)));
   return rank <= floor;
 }
 
-Result<Positions::Page> Positions::read(const FeedName& feed, const Rank& after, const Rank& last,
-                                        size_t limit) const {
+Result<Positions::Page> Positions::read(const StreamName& stream, const Rank& after,
+                                        const Rank& last, size_t limit) const {
   Page page;
-  if (last <= after || none_follows(feed, after)) return page;
-  const std::string changes = register_store_prefix(TableId::kChanges, feed.partition);
+  if (last <= after || none_follows(stream, after)) return page;
+  const std::string changes = register_store_prefix(TableId::kChanges, stream.partition);
   size_t bytes = 0;
-  auto it = kv_.scan(position_store_key(feed, after) + '\0', position_store_key(feed, last) + '\0');
+  auto it =
+      kv_.scan(position_store_key(stream, after) + '\0', position_store_key(stream, last) + '\0');
   for (; it->valid(); it->next()) {
     page.cut = page.all.size() == limit || bytes > kPositionsBytesMax;
     if (page.cut) break;
     At& at = page.all.emplace_back();
     at.position = from_sortable(it->key().substr(kStorePrefixBytes + BucketId::kSize));
-    at.key.append(feed.bucket.view()).append(it->value());
+    at.key.append(stream.bucket.view()).append(it->value());
     at.bytes = position_bytes(at.key);
     page.after = std::max(page.after, it->version());
     TRY(std::optional<KvValue> stored, kv_.get(changes + at.key));
@@ -72,19 +73,20 @@ Result<Positions::Page> Positions::read(const FeedName& feed, const Rank& after,
   return page;
 }
 
-size_t Positions::count(const FeedName& feed, const Rank& after, size_t most) const {
-  if (none_follows(feed, after)) return 0;
+size_t Positions::count(const StreamName& stream, const Rank& after, size_t most) const {
+  if (none_follows(stream, after)) return 0;
   size_t found = 0;
-  auto it = kv_.scan(position_store_key(feed, after) + '\0', behind_prefix(positions_prefix(feed)));
+  auto it =
+      kv_.scan(position_store_key(stream, after) + '\0', behind_prefix(positions_prefix(stream)));
   for (; found < most && it->valid(); it->next()) ++found;
   if (found > 0 || it->valid() || !it->status()) return found;
   if (ends_.size() == kEndsMax) ends_.clear();
-  ends_[feed] = after;
+  ends_[stream] = after;
   return 0;
 }
 
-bool Positions::none_follows(const FeedName& feed, const Rank& after) const {
-  const auto end = ends_.find(feed);
+bool Positions::none_follows(const StreamName& stream, const Rank& after) const {
+  const auto end = ends_.find(stream);
   return end != ends_.end() && end->second <= after;
 }
 

@@ -13,7 +13,7 @@
 
 #include "base/core/limits.h"
 #include "store/register/entry.h"
-#include "store/register/feed_rows.h"
+#include "store/register/event_stream_rows.h"
 
 namespace covey {
 
@@ -21,13 +21,14 @@ inline constexpr size_t kPositionsBytesMax = 1 * kMiB;  // of one read(), about
 
 inline constexpr Rank kLastRank{{UINT32_MAX, UINT64_MAX, UINT64_MAX, UINT32_MAX}, UINT64_MAX};
 
-std::string position_store_key(const FeedName& feed, const Rank& position);
+std::string position_store_key(const StreamName& stream, const Rank& position);
 
 class Positions {
  public:
   explicit Positions(Kv& kv) : kv_(kv) {}
 
-  // `fresh` becomes this replica's row of a key in kFeeds, kChanges or kWaiting. Adds to `batch`.
+  // `fresh` becomes this replica's row of a key in kEventStreams, kChanges or kWaiting. Adds to
+  // `batch`.
   void replaced(const RegisterKey& key, const EntryView* old, const Entry& fresh,
                 WriteBatch& batch);
   // Whether this is a change row that every cursor has passed. Such a row is neither compared nor
@@ -46,25 +47,26 @@ class Positions {
     KvVersion after = 0;
   };
   // The first positions in (after, last]. Errors: kCorrupt.
-  Result<Page> read(const FeedName& feed, const Rank& after, const Rank& last, size_t limit) const;
+  Result<Page> read(const StreamName& stream, const Rank& after, const Rank& last,
+                    size_t limit) const;
   // How many positions follow `after`, up to `most`.
-  size_t count(const FeedName& feed, const Rank& after, size_t most) const;
+  size_t count(const StreamName& stream, const Rank& after, size_t most) const;
 
-  // What has happened to a feed's rows since the last call.
+  // What has happened to an event stream's rows since the last call.
   struct News {
     uint64_t positions = 0, bytes = 0;
     uint64_t replaced = 0;  // of these, positions of a thing that had one already
   };
-  std::map<FeedName, News> take_news() { return std::exchange(news_, {}); }
+  std::map<StreamName, News> take_news() { return std::exchange(news_, {}); }
 
  private:
-  bool none_follows(const FeedName& feed, const Rank& after) const;
+  bool none_follows(const StreamName& stream, const Rank& after) const;
 
   Kv& kv_;
-  std::map<FeedName, News> news_;
-  // count() has found no position of the feed after this rank, and none was written since. Reports
-  // ask again and again, about every idle feed.
-  mutable std::map<FeedName, Rank> ends_;
+  std::map<StreamName, News> news_;
+  // count() has found no position of the event stream after this rank, and none was written since.
+  // Reports ask again and again, about every idle event stream.
+  mutable std::map<StreamName, Rank> ends_;
 };
 
 }  // namespace covey

@@ -55,7 +55,7 @@ Acceptor::Outcome Replica::decide(const Request& q) {
     case Verb::kLearn: return acceptor_.learn(q.key, q.ballot);
     case Verb::kLearnRows: return acceptor_.learn_rows(q.key, q.end, q.limit, q.ballot);
     case Verb::kLearnPositions:
-      return acceptor_.learn_positions(feed_of(q.key.partition, q.key.key), q.above, q.limit,
+      return acceptor_.learn_positions(stream_of(q.key.partition, q.key.key), q.above, q.limit,
                                        q.ballot);
     case Verb::kAccept: {
       const uint32_t epoch = placement_.epoch();

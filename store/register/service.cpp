@@ -73,7 +73,7 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       notices_(clock_, placement_, peers, replica_, scope_),
       fences_(calls_, scope_),
       holder_(calls_, replica_, holdings_, notices_, tables_),
-      feeds_(calls_, replica_, holdings_, holder_),
+      streams_(calls_, replica_, holdings_, holder_),
       router_(calls_, peers, replica_, holder_, boot),
       reader_(calls_, replica_, holdings_, notices_, router_, tables_),
       ranges_(calls_, reader_) {}

@@ -5,7 +5,7 @@
 //   holder.h    holds partitions and writes their keys
 //   router.h    brings a mutation to the partition's holder
 //   reader.h    reads a key, ranges.h lists keys
-//   feed_holder.h  reads the changes of buckets with subscribers
+//   event_stream_holder.h  reads the changes of buckets with subscribers
 //
 // Loop thread only.
 #pragma once
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/core/level.h"
-#include "store/register/feed_holder.h"
+#include "store/register/event_stream_holder.h"
 #include "store/register/fences.h"
 #include "store/register/proposals.h"
 #include "store/register/ranges.h"
@@ -69,7 +69,7 @@ class RegisterService final : public Registers, public PeerHandler {
   // What anti-entropy does here.
   Replica& replica() { return replica_; }
   Acceptor& acceptor() { return replica_.acceptor(); }
-  FeedHolder& feeds() { return feeds_; }
+  EventStreamHolder& streams() { return streams_; }
   const TableSet& tables() const { return tables_; }
   Levels levels() const;
 
@@ -97,7 +97,7 @@ class RegisterService final : public Registers, public PeerHandler {
   CommitNotices notices_;
   Fences fences_;
   Holder holder_;
-  FeedHolder feeds_;
+  EventStreamHolder streams_;
   Router router_;
   KeyReader reader_;
   RangeReader ranges_;

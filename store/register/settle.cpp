@@ -60,8 +60,9 @@ RegisterKey Holder::head_of(const RegisterKey& key) const {
 
 bool Holder::passed(const RegisterKey& key, const Rank& rank) const {
   if (key.table != TableId::kChanges || SEEDED_BUG("feed-revived")) return false;
-  const HeldFeeds::Feed* feed = holdings_.feeds.find(feed_of(key.partition, key.key));
-  return feed && rank <= feed->floor;
+  const HeldEventStreams::Stream* stream =
+      holdings_.streams.find(stream_of(key.partition, key.key));
+  return stream && rank <= stream->floor;
 }
 
 // A companion is written together with its head, which is therefore committed first.

@@ -9,7 +9,7 @@ namespace covey {
 namespace {
 constexpr Duration kTakeOverStep = std::chrono::milliseconds(1000);
 
-bool has_feed_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
+bool has_stream_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
 }  // namespace
 
 Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) {
@@ -36,8 +36,8 @@ Task<Status> Takeovers::take_over(PartitionId partition, TimePoint deadline) {
   CO_TRY(Promised promised, co_await prepare(partition, deadline));
   holdings_.take(partition, promised.ballot);
   Status learnt;
-  if (promised.has_feeds && !SEEDED_BUG("feed-unlearnt"))
-    learnt = co_await learn_feeds(partition, promised.ballot, deadline);
+  if (promised.has_streams && !SEEDED_BUG("feed-unlearnt"))
+    learnt = co_await learn_streams(partition, promised.ballot, deadline);
   if (learnt) {
     holdings_.open(partition);
     co_return learnt;
@@ -48,24 +48,25 @@ Task<Status> Takeovers::take_over(PartitionId partition, TimePoint deadline) {
   co_return Status();
 }
 
-// A feed row in doubt is committed: else the next holder might go by the one before it. Nobody
-// else writes in the partition yet, so no key's turn is needed.
-Task<Status> Takeovers::learn_feeds(PartitionId partition, Ballot ballot, TimePoint deadline) {
-  CompanionRange range{TableId::kFeeds, {}, std::string(BucketId::kSize + 1, '\xff'), SIZE_MAX};
+// A stream row in doubt is committed: else the next holder might go by the one before it.
+// Nobody else writes in the partition yet, so no key's turn is needed.
+Task<Status> Takeovers::learn_streams(PartitionId partition, Ballot ballot, TimePoint deadline) {
+  CompanionRange range{
+      TableId::kEventStreams, {}, std::string(BucketId::kSize + 1, '\xff'), SIZE_MAX};
   while (true) {
     CO_TRY(Learner::Rows rows,
            co_await learner_.learn_rows(partition, ballot, range,
                                         calls_.within(kTakeOverStep, deadline)));
     for (CompanionRow& one : rows.exist)
-      holdings_.feeds.set(feed_of(partition, one.key), std::move(one.row));
+      holdings_.streams.set(stream_of(partition, one.key), std::move(one.row));
     for (const Companion& one : rows.in_doubt) {
-      const RegisterKey key{TableId::kFeeds, partition, one.name.key};
+      const RegisterKey key{TableId::kEventStreams, partition, one.name.key};
       CO_TRY(KeyState state, co_await learner_.learn(key, ballot, deadline));
       if (!state.chosen) {
         auto committed = co_await writer_.commit(key, state, ballot, deadline);
         if (!committed) co_return tl::unexpected<Error>(std::move(committed.error().error));
       }
-      holdings_.feeds.set(feed_of(partition, key.key), std::move(state.entry.row));
+      holdings_.streams.set(stream_of(partition, key.key), std::move(state.entry.row));
       range.begin = key.key + '\0';
     }
     if (rows.in_doubt.size() < kCompanionsMax) co_return Status();
@@ -100,7 +101,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     // Another node may have gone above it meanwhile; then this replica has promised that.
     auto now = replica_.acceptor().partition(partition, after);
     if (done && now && now->promised <= ballot && ballot.epoch == calls_.epoch())
-      co_return Promised{ballot, !replies.who(has_feed_rows).empty()};
+      co_return Promised{ballot, !replies.who(has_stream_rows).empty()};
     if (!done) error = done.error();
     if (error.code == ErrorCode::kNoSpace || error.code == ErrorCode::kCorrupt) break;
     co_await calls_.pause(kContention);

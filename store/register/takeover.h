@@ -1,6 +1,6 @@
 // Takeovers: makes this node a partition's holder, by a ballot that a quorum of its replicas
-// promises. It learns the partition's feeds before the first write, since they decide which writes
-// get a change row.
+// promises. It learns the partition's event streams before the first write, since they decide which
+// writes get a change row.
 #pragma once
 
 #include <map>
@@ -29,11 +29,11 @@ class Takeovers {
   };
   struct Promised {
     Ballot ballot;
-    bool has_feeds = false;  // a replica of the quorum has feed rows
+    bool has_streams = false;  // a replica of the quorum has stream rows
   };
   Task<Result<Promised>> prepare(PartitionId partition, TimePoint deadline);
   Task<Status> take_over(PartitionId partition, TimePoint deadline);
-  Task<Status> learn_feeds(PartitionId partition, Ballot ballot, TimePoint deadline);
+  Task<Status> learn_streams(PartitionId partition, Ballot ballot, TimePoint deadline);
 
   ReplicaCalls& calls_;
   Replica& replica_;

@@ -37,28 +37,29 @@ Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline) {
   size_t changes = 0;
   for (const Companion& one : accept.companions) changes += one.name.table == TableId::kChanges;
   CHECK(changes <= 1);  // a rank is the position of one change row
-  if (changes == 0 && accept.key.table != TableId::kFeeds) return send(std::move(accept), deadline);
-  return send_to_feed(std::move(accept), deadline);
+  if (changes == 0 && accept.key.table != TableId::kEventStreams)
+    return send(std::move(accept), deadline);
+  return send_to_stream(std::move(accept), deadline);
 }
 
-// Who reads the feed waits for this write. It then takes the rank for chosen or for nowhere, if the
-// ballot is still held: so the ballot is given up here, before the write ends.
-Task<SendResult> RowWriter::send_to_feed(Request accept, TimePoint deadline) {
-  HeldFeeds& feeds = holdings_.feeds;
-  const FeedName feed = feed_of(accept.key.partition, accept.key.key);
+// Who reads the event stream waits for this write. It then takes the rank for chosen or for
+// nowhere, if the ballot is still held: so the ballot is given up here, before the write ends.
+Task<SendResult> RowWriter::send_to_stream(Request accept, TimePoint deadline) {
+  HeldEventStreams& streams = holdings_.streams;
+  const StreamName stream = stream_of(accept.key.partition, accept.key.key);
   const Rank rank = accept.entry.rank;
-  std::optional<std::string> feed_row;
-  if (accept.key.table == TableId::kFeeds) feed_row = accept.entry.row;
-  if (feed_row) feeds.expect(feed, *feed_row);
-  feeds.begin_write(feed.partition, rank);
+  std::optional<std::string> stream_row;
+  if (accept.key.table == TableId::kEventStreams) stream_row = accept.entry.row;
+  if (stream_row) streams.expect(stream, *stream_row);
+  streams.begin_write(stream.partition, rank);
   SendResult sent = co_await send(std::move(accept), deadline);
   const bool chosen = sent.sending == Sending::kChosen;
   const bool nowhere = sent.sending == Sending::kNotSent || sent.sending == Sending::kStale;
-  if (!chosen && !nowhere) holdings_.drop(feed.partition, rank.ballot);
-  feeds.end_write(feed.partition, rank);
-  if (!holdings_.holds(feed.partition, rank.ballot)) co_return sent;
-  if (feed_row) feeds.set(feed, chosen ? std::move(*feed_row) : feeds.find(feed)->row);
-  if (chosen && feeds.on_change) feeds.on_change(feed);
+  if (!chosen && !nowhere) holdings_.drop(stream.partition, rank.ballot);
+  streams.end_write(stream.partition, rank);
+  if (!holdings_.holds(stream.partition, rank.ballot)) co_return sent;
+  if (stream_row) streams.set(stream, chosen ? std::move(*stream_row) : streams.find(stream)->row);
+  if (chosen && streams.on_change) streams.on_change(stream);
   co_return sent;
 }
 
@@ -96,8 +97,8 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
     result.error = Error{mine->code, mine->message, mine->detail};
     if (mine->code == ErrorCode::kNoSpace || mine->code == ErrorCode::kOverloaded) co_return result;
     if (mine->code == ErrorCode::kTooLarge) {
-      // The next attempt gets a new rank: a feed may pass this one while the attachments are
-      // stored.
+      // The next attempt gets a new rank: an event stream may pass this one while the attachments
+      // are stored.
       Status stored;
       if (accept.repair)
         stored = co_await replica_.store_singly(accept.key.partition, accept.attachments);
@@ -198,9 +199,10 @@ Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId part
 // client never got an answer, but both clusters have to agree on them.
 void RowWriter::note_for_links(const RegisterKey& key, const Rank& rank, KeyState& state) const {
   if ((state.chosen && state.companions.empty()) || SEEDED_BUG("link-bare")) return;
-  const HeldFeeds::Feed* feed = holdings_.feeds.find(feed_of(key.partition, key.key));
+  const HeldEventStreams::Stream* stream =
+      holdings_.streams.find(stream_of(key.partition, key.key));
   const RegisterTable* table = tables_.find(key.table);
-  if (!feed || !feed->linked || !table || state.companions.size() >= kCompanionsMax) return;
+  if (!stream || !stream->linked || !table || state.companions.size() >= kCompanionsMax) return;
   for (const Companion& one : state.companions)
     if (one.name.table == TableId::kChanges) return;
   auto change = table->change_of_settled(key.key, rank, calls_.clock().wall_now());

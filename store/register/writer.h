@@ -59,8 +59,8 @@ class RowWriter {
 
  private:
   Task<SendResult> send(Request accept, TimePoint deadline);
-  // The same for a feed row, or a head with a change row.
-  Task<SendResult> send_to_feed(Request accept, TimePoint deadline);
+  // The same for a stream row, or a head with a change row.
+  Task<SendResult> send_to_stream(Request accept, TimePoint deadline);
 
   // The attachments that the state names. Errors: kUnavailable: one may be on a replica that does
   // not answer.

@@ -112,14 +112,14 @@ bool PartitionWalk::read_row() {
 }
 
 bool PartitionWalk::passed() {
-  const FeedName feed = feed_of(partition_, std::string_view(place_).substr(1));
-  if (feed_ != feed) {
-    auto floor = committed_floor(kv_, feed);
+  const StreamName stream = stream_of(partition_, std::string_view(place_).substr(1));
+  if (stream_ != stream) {
+    auto floor = committed_floor(kv_, stream);
     if (!floor) status_ = tl::unexpected<Error>(floor.error());
     if (!floor) return true;
-    feed_ = feed, feed_floor_ = *floor;
+    stream_ = stream, stream_floor_ = *floor;
   }
-  return rank_ <= feed_floor_;
+  return rank_ <= stream_floor_;
 }
 
 bool PartitionWalk::dead(const RegisterTable& table, std::string_view row) {

@@ -67,9 +67,9 @@ class PartitionWalk {
   // The last look-up of another row: the parts of one upload ask for the same.
   std::string looked_up_;
   std::optional<std::string> found_;
-  // Likewise the floor of the last feed.
-  std::optional<FeedName> feed_;
-  Rank feed_floor_;
+  // Likewise the floor of the last event stream.
+  std::optional<StreamName> stream_;
+  Rank stream_floor_;
 };
 
 }  // namespace covey

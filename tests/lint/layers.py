@@ -32,7 +32,7 @@ INSIDE = {
         "block": {"meta", "quorum"},
         "merged": {"meta", "quorum", "register"},
         "objects": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged"},
-        "forms": {"meta", "quorum", "table", "register", "block", "merged", "objects"},
+        "erasure": {"meta", "quorum", "table", "register", "block", "merged", "objects"},
         "sync": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged", "objects"},
     },
     "features": {

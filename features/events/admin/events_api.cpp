@@ -129,7 +129,7 @@ Task<Result<Json>> EventsApi::list(Json wish) {
 }
 
 Task<Result<Json>> EventsApi::watch(Json wish) {
-  CO_TRY_STATUS(check_feed_level(sources_.topology));
+  CO_TRY_STATUS(check_events_level(sources_.topology));
   std::optional<WatchPosition> from;
   if (const std::string given = text_of(wish, "from"); !given.empty()) {
     from = WatchPosition::parse(given);

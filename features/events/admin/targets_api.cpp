@@ -106,9 +106,9 @@ const char* outcome_name(SendOutcome::Kind kind) {
 
 }  // namespace
 
-Status check_feed_level(const Topology& topology) {
+Status check_events_level(const Topology& topology) {
   const auto layout = topology.layout();
-  if (layout && layout->level >= kFeedLevel) return {};
+  if (layout && layout->level >= kEventsLevel) return {};
   return fail(ErrorCode::kNotImplemented,
               "some nodes run a release that does not know events: upgrade them, then wait ten "
               "minutes");
@@ -177,7 +177,7 @@ Json TargetsApi::usable(const std::string& user) const {
 Task<Result<Json>> TargetsApi::add(Json wish) {
   CO_TRY(TargetRow target, target_from(wish));
   CO_TRY_STATUS(check_readers(target, wish));
-  CO_TRY_STATUS(check_feed_level(sources_.topology));
+  CO_TRY_STATUS(check_events_level(sources_.topology));
   const std::vector<std::string> none;
   CO_TRY(const auto owners, co_await user_ids(sources_.names, part_of(wish, "owners"), none,
                                               call_deadline(sources_.clock)));

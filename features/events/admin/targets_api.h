@@ -9,8 +9,8 @@
 
 namespace covey {
 
-// Errors: kNotImplemented, which says what to do, while the cluster's level is below kFeedLevel.
-Status check_feed_level(const Topology& topology);
+// Errors: kNotImplemented, which says what to do, while the cluster's level is below kEventsLevel.
+Status check_events_level(const Topology& topology);
 // Asks the other nodes first, so that the target is the newest. Errors: kNotFound, kUnavailable.
 Task<Result<TargetRef>> find_target(EventTargets& targets, std::string name, TimePoint deadline);
 // Without its secrets.

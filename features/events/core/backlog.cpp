@@ -17,16 +17,16 @@ namespace {
 
 constexpr Duration kBacklogEvery = std::chrono::seconds(2);
 constexpr size_t kTrimPage = 128;
-constexpr size_t kFeedsFoundAtOnce = 1024;
-constexpr uint64_t kReplacedTolerated = 256;  // and a quarter of the feed's positions
+constexpr size_t kStreamsFoundAtOnce = 1024;
+constexpr uint64_t kReplacedTolerated = 256;  // and a quarter of the event stream's positions
 constexpr size_t kHeadsSettledMax = 64;       // in one pass
-constexpr size_t kDropPagesMax = 64;          // of one feed in one pass
+constexpr size_t kDropPagesMax = 64;          // of one event stream in one pass
 // A cursor is saved some seconds after its events were taken. Such changes are not behind.
 constexpr Duration kNeverDroppedFor = std::chrono::seconds(15);
 
-void take_off(Backlog::Feed& feed, size_t bytes) {
-  feed.positions -= std::min<uint64_t>(feed.positions, 1);
-  feed.bytes -= std::min<uint64_t>(feed.bytes, bytes);
+void take_off(Backlog::Stream& stream, size_t bytes) {
+  stream.positions -= std::min<uint64_t>(stream.positions, 1);
+  stream.bytes -= std::min<uint64_t>(stream.bytes, bytes);
 }
 
 bool is_young(const Positions::At& at, WallTime now) {
@@ -51,11 +51,12 @@ Job Backlog::job() {
   return job;
 }
 
-void Backlog::for_each_in(const std::function<bool(PartitionId)>& wanted,
-                          const std::function<void(const FeedName&, const Feed&)>& visit) const {
-  for (auto at = feeds_.begin(); at != feeds_.end();) {
+void Backlog::for_each_in(
+    const std::function<bool(PartitionId)>& wanted,
+    const std::function<void(const StreamName&, const Stream&)>& visit) const {
+  for (auto at = streams_.begin(); at != streams_.end();) {
     const PartitionId partition = at->first.partition;
-    const auto end = feeds_.lower_bound({partition + 1, {}});
+    const auto end = streams_.lower_bound({partition + 1, {}});
     if (!wanted(partition)) at = end;
     for (; at != end; ++at) visit(at->first, at->second);
   }
@@ -63,28 +64,28 @@ void Backlog::for_each_in(const std::function<bool(PartitionId)>& wanted,
 
 uint64_t Backlog::bytes() const {
   uint64_t sum = 0;
-  for (const auto& [name, feed] : feeds_) sum += feed.bytes;
+  for (const auto& [name, stream] : streams_) sum += stream.bytes;
   return sum;
 }
 
 Task<Status> Backlog::pass(Scope& scope) {
   if (!found_) {
-    CO_TRY_STATUS(co_await find_feeds());
+    CO_TRY_STATUS(co_await find_streams());
     found_ = true;
   }
   take_news();
   CO_TRY_STATUS(co_await trim_all(scope));
-  // One walk in a pass: it may be long, and the other feeds have to be trimmed meanwhile.
-  for (const auto& [name, feed] : feeds_) {
-    if (feed.counted && feed.replaced <= kReplacedTolerated + feed.positions / 4) continue;
+  // One walk in a pass: it may be long, and the other event streams have to be trimmed meanwhile.
+  for (const auto& [name, stream] : streams_) {
+    if (stream.counted && stream.replaced <= kReplacedTolerated + stream.positions / 4) continue;
     const bool is_long = registers_.acceptor().positions().count(name, {}, kTrimPage) == kTrimPage;
     CO_TRY_STATUS(co_await count(scope, name));
     if (is_long) break;
   }
-  std::erase_if(feeds_, [](const auto& one) {
-    const Feed& feed = one.second;
-    return !feed.subscribed && !feed.left_behind && !feed.changed && !feed.awaits_mark &&
-           feed.positions == 0;
+  std::erase_if(streams_, [](const auto& one) {
+    const Stream& stream = one.second;
+    return !stream.subscribed && !stream.left_behind && !stream.changed && !stream.awaits_mark &&
+           stream.positions == 0;
   });
   Status kept = co_await keep_limit();
   co_await settle_heads(scope);
@@ -92,15 +93,15 @@ Task<Status> Backlog::pass(Scope& scope) {
 }
 
 // The keys of both tables begin with partition and bucket id.
-Task<Status> Backlog::find_feeds() {
-  for (TableId table : {TableId::kFeeds, TableId::kPositions}) {
+Task<Status> Backlog::find_streams() {
+  for (TableId table : {TableId::kEventStreams, TableId::kPositions}) {
     std::string begin = table_begin(table);
     for (bool more = true; more;) {
       {
         auto it = kv_.scan(begin, table_end(table));
-        for (size_t n = 0; it->valid() && n < kFeedsFoundAtOnce; ++n, it->seek(begin)) {
+        for (size_t n = 0; it->valid() && n < kStreamsFoundAtOnce; ++n, it->seek(begin)) {
           const std::string_view key = it->key().substr(0, kStorePrefixBytes + BucketId::kSize);
-          feeds_[feed_of(Reader(key.substr(1)).u16_be(), key.substr(kStorePrefixBytes))];
+          streams_[stream_of(Reader(key.substr(1)).u16_be(), key.substr(kStorePrefixBytes))];
           begin = behind_prefix(std::string(key));
         }
         CO_TRY_STATUS(it->status());
@@ -114,24 +115,25 @@ Task<Status> Backlog::find_feeds() {
 
 void Backlog::take_news() {
   for (const auto& [name, news] : registers_.acceptor().positions().take_news()) {
-    Feed& feed = feeds_[name];
-    feed.positions += news.positions, feed.bytes += news.bytes, feed.replaced += news.replaced;
-    feed.changed = true;
+    Stream& stream = streams_[name];
+    stream.positions += news.positions, stream.bytes += news.bytes,
+        stream.replaced += news.replaced;
+    stream.changed = true;
   }
   // A partition that this node has left is purged without news.
-  for (auto& [name, feed] : feeds_)
-    if (!registers_.feeds().replica(name.partition)) feed.changed = true;
+  for (auto& [name, stream] : streams_)
+    if (!registers_.streams().replica(name.partition)) stream.changed = true;
 }
 
 // ---- forgetting what was told
 
 // The batch is written before anything else runs, so that no row has changed since it was judged.
 Task<Status> Backlog::trim_all(Scope& scope) {
-  auto next = feeds_.begin();
-  while (next != feeds_.end() && !scope.stop_requested()) {
+  auto next = streams_.begin();
+  while (next != streams_.end() && !scope.stop_requested()) {
     WriteBatch batch;
-    std::vector<Feed*> trimmed;
-    for (size_t n = 0; next != feeds_.end() && n < kFeedsFoundAtOnce; ++next) {
+    std::vector<Stream*> trimmed;
+    for (size_t n = 0; next != streams_.end() && n < kStreamsFoundAtOnce; ++next) {
       if (!next->second.changed && !next->second.awaits_mark) continue;
       ++n, trimmed.push_back(&next->second);
       CO_TRY(bool whole, trim(next->first, next->second, batch));
@@ -141,7 +143,7 @@ Task<Status> Backlog::trim_all(Scope& scope) {
     if (!batch.empty()) written = co_await kv_.write(std::move(batch));
     if (written.is(ErrorCode::kTooLarge)) batch_bytes_ /= 2;
     if (!written) {
-      for (Feed* feed : trimmed) feed->changed = true, feed->counted = false;
+      for (Stream* stream : trimmed) stream->changed = true, stream->counted = false;
       co_return written;
     }
     co_await runtime_.loop.yield();
@@ -149,38 +151,38 @@ Task<Status> Backlog::trim_all(Scope& scope) {
   co_return Status();
 }
 
-Result<bool> Backlog::trim(const FeedName& name, Feed& feed, WriteBatch& batch) {
+Result<bool> Backlog::trim(const StreamName& name, Stream& stream, WriteBatch& batch) {
   const Positions& positions = registers_.acceptor().positions();
   TRY(Rank floor, committed_floor(kv_, name));
-  feed.changed = feed.awaits_mark = false;
-  TRY_STATUS(look_at(name, feed));
+  stream.changed = stream.awaits_mark = false;
+  TRY_STATUS(look_at(name, stream));
   size_t bytes = batch.bytes();
   Rank after;
   for (bool more = true; more;) {
     TRY(Positions::Page page, positions.read(name, after, floor, kTrimPage));
     for (const Positions::At& at : page.all) {
       if (bytes > batch_bytes_) {
-        feed.changed = true;
+        stream.changed = true;
         return false;
       }
       after = at.position;
       const bool own_row = at.row && at.row->rank == at.position;
       TRY(bool needed, own_row ? head_in_doubt(name, at) : Result<bool>(false));
-      feed.awaits_mark = feed.awaits_mark || needed;
+      stream.awaits_mark = stream.awaits_mark || needed;
       if (needed) continue;
       batch.erase(position_store_key(name, at.position));
       if (own_row) batch.erase(register_store_key({TableId::kChanges, name.partition, at.key}));
       bytes += 2 * kSortableRankBytes + at.key.size();
-      take_off(feed, at.bytes);
+      take_off(stream, at.bytes);
     }
     more = page.cut;
   }
-  if (positions.count(name, floor, 1) == 0) feed.positions = feed.bytes = feed.replaced = 0;
+  if (positions.count(name, floor, 1) == 0) stream.positions = stream.bytes = stream.replaced = 0;
   return true;
 }
 
 // Such a head may yet be settled, and must not stand without its change row then.
-Result<bool> Backlog::head_in_doubt(const FeedName& name, const Positions::At& at) {
+Result<bool> Backlog::head_in_doubt(const StreamName& name, const Positions::At& at) {
   if (at.row->committed || SEEDED_BUG("feed-doubt")) return false;
   const RegisterKey head{TableId::kHeads, name.partition, thing_of(at.key).value_or(Thing()).head};
   TRY(std::optional<KvValue> stored, kv_.get(register_store_key(head)));
@@ -201,24 +203,24 @@ Task<void> Backlog::settle_heads(Scope& scope) {
   }
 }
 
-Status Backlog::look_at(const FeedName& name, Feed& feed) const {
+Status Backlog::look_at(const StreamName& name, Stream& stream) const {
   TRY(std::optional<KvValue> stored, kv_.get(register_store_key(name.key())));
-  FeedFacts facts;
+  StreamFacts facts;
   if (stored) {
     TRY(EntryView view, view_entry(stored->bytes));
-    facts = feed_facts(view.row);
-    if (!view.committed) feed.awaits_mark = true;
+    facts = stream_facts(view.row);
+    if (!view.committed) stream.awaits_mark = true;
   }
-  feed.subscribed = facts.subscribed;
-  feed.left_behind = false;
-  if (feed.subscribed) return {};
-  feed.left_behind = registers_.acceptor().positions().count(name, facts.floor, 1) > 0;
+  stream.subscribed = facts.subscribed;
+  stream.left_behind = false;
+  if (stream.subscribed) return {};
+  stream.left_behind = registers_.acceptor().positions().count(name, facts.floor, 1) > 0;
   const std::string begin =
       register_store_prefix(TableId::kWaiting, name.partition).append(name.bucket.view());
   auto it = kv_.scan(begin, behind_prefix(begin));
-  for (; it->valid() && !feed.left_behind; it->next()) {
+  for (; it->valid() && !stream.left_behind; it->next()) {
     TRY(EntryView view, view_entry(it->value()));
-    feed.left_behind = !view.tombstone;
+    stream.left_behind = !view.tombstone;
   }
   return it->status();
 }
@@ -226,9 +228,9 @@ Status Backlog::look_at(const FeedName& name, Feed& feed) const {
 // ---- one position for each thing
 
 // A position may go once this replica knows that a later change of its thing is chosen.
-Task<Status> Backlog::count(Scope& scope, FeedName name) {
+Task<Status> Backlog::count(Scope& scope, StreamName name) {
   Positions& positions = registers_.acceptor().positions();
-  Feed found;
+  Stream found;
   Rank after;
   WriteBatch batch;
   for (bool more = true; more;) {
@@ -245,9 +247,9 @@ Task<Status> Backlog::count(Scope& scope, FeedName name) {
     more = page.cut;
     if (!more) {
       take_news();  // the walk has met these positions
-      Feed& feed = feeds_.at(name);
-      feed.positions = found.positions, feed.bytes = found.bytes;
-      feed.replaced = 0, feed.counted = true;
+      Stream& stream = streams_.at(name);
+      stream.positions = found.positions, stream.bytes = found.bytes;
+      stream.replaced = 0, stream.counted = true;
     }
     // A position is never written twice, and one that a crash brings back is dropped again.
     if (!batch.empty()) {
@@ -263,30 +265,31 @@ Task<Status> Backlog::count(Scope& scope, FeedName name) {
 Task<Status> Backlog::keep_limit() {
   uint64_t used = bytes();
   if (used <= limit_bytes_) co_return Status();
-  std::vector<std::pair<uint64_t, FeedName>> largest;
-  for (const auto& [name, feed] : feeds_)
-    if (feed.subscribed) largest.emplace_back(feed.bytes, name);
+  std::vector<std::pair<uint64_t, StreamName>> largest;
+  for (const auto& [name, stream] : streams_)
+    if (stream.subscribed) largest.emplace_back(stream.bytes, name);
   std::sort(largest.rbegin(), largest.rend());
   const uint64_t wanted = limit_bytes_ / 10 * 9;
   for (const auto& [kept, name] : largest) {
-    // A pass frees only a part of a large feed. The small feeds of others must not pay the rest.
+    // A pass frees only a part of a large event stream. The small event streams of others must not
+    // pay the rest.
     if (used <= wanted || kept < largest.front().first / 2) break;
-    if (const Feed& feed = feeds_.at(name); !feed.counted || feed.changed) continue;
+    if (const Stream& stream = streams_.at(name); !stream.counted || stream.changed) continue;
     CO_TRY(uint64_t freed, co_await drop_oldest(name, std::min(used - wanted, kept / 2)));
     used -= std::min(used, freed);
   }
   co_return Status();
 }
 
-Task<Result<uint64_t>> Backlog::drop_oldest(FeedName name, uint64_t bytes) {
+Task<Result<uint64_t>> Backlog::drop_oldest(StreamName name, uint64_t bytes) {
   CO_TRY(Registers::LocalState local, registers_.local(name.key()));
-  CO_TRY(rows::FeedRow feed, parse_feed(local.row.value_or("")));
+  CO_TRY(rows::EventStreamRow stream, parse_stream(local.row.value_or("")));
   const WallTime now = runtime_.clock.wall_now();
-  rows::FeedRow named;
-  named.set_floor(feed.floor());  // the other replicas may have the same idea
-  for (const rows::Subscriber& one : feed.subscribers())
+  rows::EventStreamRow named;
+  named.set_floor(stream.floor());  // the other replicas may have the same idea
+  for (const rows::Subscriber& one : stream.subscribers())
     named.add_subscribers()->set_name(one.name());
-  Rank last = from_sortable(feed.floor());
+  Rank last = from_sortable(stream.floor());
   uint64_t freed = 0;
   bool more = local.committed;
   for (size_t pages = 0; more && pages < kDropPagesMax; ++pages) {
@@ -300,9 +303,10 @@ Task<Result<uint64_t>> Backlog::drop_oldest(FeedName name, uint64_t bytes) {
       }
       last = at.position, freed += at.bytes;
       if (!at.row || at.row->rank != at.position) continue;
-      for (int i = 0; i < feed.subscribers_size(); ++i) {
+      for (int i = 0; i < stream.subscribers_size(); ++i) {
         rows::Subscriber& one = *named.mutable_subscribers(i);
-        if (from_sortable(feed.subscribers(i).cursor()) < last) one.set_dropped(one.dropped() + 1);
+        if (from_sortable(stream.subscribers(i).cursor()) < last)
+          one.set_dropped(one.dropped() + 1);
       }
     }
     co_await runtime_.loop.yield();
@@ -310,7 +314,7 @@ Task<Result<uint64_t>> Backlog::drop_oldest(FeedName name, uint64_t bytes) {
   if (freed == 0) co_return freed;
   for (rows::Subscriber& one : *named.mutable_subscribers())
     one.set_cursor(sortable(last)), one.set_dropped_ms(now.ms);
-  Mutation mutation = feed_mutation(runtime_.rng, rows::FeedMutation::ADVANCE, named);
+  Mutation mutation = stream_mutation(runtime_.rng, rows::StreamMutation::ADVANCE, named);
   auto done = co_await registers_.mutate(name.key(), std::move(mutation),
                                          runtime_.clock.after(kStepTimeout));
   if (done.is(ErrorCode::kPreconditionFailed)) co_return freed;
@@ -320,12 +324,12 @@ Task<Result<uint64_t>> Backlog::drop_oldest(FeedName name, uint64_t bytes) {
       log_warn(
           "the link {} will look at all versions of the bucket {} again: event_backlog ({}) is "
           "full",
-          one.name().substr(1), feed.bucket(), human_size(limit_bytes_));
+          one.name().substr(1), stream.bucket(), human_size(limit_bytes_));
     else if (one.dropped() > 0 && one.name() != kWatchers)
       log_error(
           "the event target {} will never hear of {} changes in the bucket {}: event_backlog ({}) "
           "is full. See `covey event target list`",
-          one.name(), one.dropped(), feed.bucket(), human_size(limit_bytes_));
+          one.name(), one.dropped(), stream.bucket(), human_size(limit_bytes_));
   co_return freed;
 }
 

@@ -19,7 +19,7 @@ class Backlog {
   Backlog(Runtime runtime, Kv& kv, RegisterService& registers, const uint64_t& limit_bytes)
       : runtime_(runtime), kv_(kv), registers_(registers), limit_bytes_(limit_bytes) {}
 
-  struct Feed {
+  struct Stream {
     bool subscribed = false;
     bool left_behind = false;           // it has changes above its floor, or waiting rows
     uint64_t positions = 0, bytes = 0;  // about
@@ -27,37 +27,37 @@ class Backlog {
     bool counted = false, changed = true;
     bool awaits_mark = false;  // a row's committed mark comes without news
   };
-  // The feeds of this replica that have subscribers or rows.
-  const std::map<FeedName, Feed>& feeds() const { return feeds_; }
+  // The event streams of this replica that have subscribers or rows.
+  const std::map<StreamName, Stream>& streams() const { return streams_; }
   // Visits those in the partitions that are `wanted`.
   void for_each_in(const std::function<bool(PartitionId)>& wanted,
-                   const std::function<void(const FeedName&, const Feed&)>& visit) const;
+                   const std::function<void(const StreamName&, const Stream&)>& visit) const;
   uint64_t bytes() const;
   Job job();
 
  private:
   Task<Status> pass(Scope& scope);
-  Task<Status> find_feeds();
+  Task<Status> find_streams();
   void take_news();
   // Adds the erasures to `batch`. False: the batch is full, and more is left.
-  Result<bool> trim(const FeedName& name, Feed& feed, WriteBatch& batch);
-  Result<bool> head_in_doubt(const FeedName& name, const Positions::At& at);
-  Status look_at(const FeedName& name, Feed& feed) const;
+  Result<bool> trim(const StreamName& name, Stream& stream, WriteBatch& batch);
+  Result<bool> head_in_doubt(const StreamName& name, const Positions::At& at);
+  Status look_at(const StreamName& name, Stream& stream) const;
   Task<Status> trim_all(Scope& scope);
-  Task<Status> count(Scope& scope, FeedName name);
+  Task<Status> count(Scope& scope, StreamName name);
   Task<void> settle_heads(Scope& scope);
   Task<Status> keep_limit();
   // Returns the bytes that it frees.
-  Task<Result<uint64_t>> drop_oldest(FeedName name, uint64_t bytes);
+  Task<Result<uint64_t>> drop_oldest(StreamName name, uint64_t bytes);
 
   Runtime runtime_;
   Kv& kv_;
   RegisterService& registers_;
   const uint64_t& limit_bytes_;
-  std::map<FeedName, Feed> feeds_;
+  std::map<StreamName, Stream> streams_;
   std::vector<RegisterKey> heads_in_doubt_;  // that this pass has met
   size_t batch_bytes_ = 256 * kKiB;          // of erasures; less if the journal takes no such batch
-  bool found_ = false;                       // the feeds that were on disk at the start
+  bool found_ = false;                       // the event streams that were on disk at the start
 };
 
 }  // namespace covey

@@ -14,37 +14,39 @@ constexpr Duration kLookPauseMax = std::chrono::milliseconds(250);
 // Each look asks every node. Many readers and watchers must not use up the processors.
 constexpr Duration kLookPausePerWaiter = std::chrono::milliseconds(20);
 // A node that has just died must not hold up what the others have.
-constexpr Duration kFeedCallWithin = std::chrono::seconds(2);
+constexpr Duration kEventCallWithin = std::chrono::seconds(2);
 
 }  // namespace
 
-std::vector<NodeId> FeedCalls::members() const {
-  if (topology_.layout()->level < kFeedLevel) return {};
+std::vector<NodeId> EventCalls::members() const {
+  if (topology_.layout()->level < kEventsLevel) return {};
   std::vector<NodeId> all = all_members(topology_).all;
   std::erase_if(all, [this](const NodeId& node) { return !topology_.alive(node); });
   return all;
 }
 
-Task<Result<rows::FeedAnswer>> FeedCalls::ask(NodeId node, const rows::FeedCall& call,
-                                              TimePoint deadline) {
+Task<Result<rows::EventAnswer>> EventCalls::ask(NodeId node, const rows::EventCall& call,
+                                                TimePoint deadline) {
   return send(node, call.SerializeAsString(), deadline);
 }
 
-Task<Result<rows::FeedAnswer>> FeedCalls::send(NodeId node, std::string head, TimePoint deadline) {
+Task<Result<rows::EventAnswer>> EventCalls::send(NodeId node, std::string head,
+                                                 TimePoint deadline) {
   PeerMessage request;
   request.head = std::move(head);
-  deadline = std::min(deadline, runtime_.clock.after(kFeedCallWithin));
+  deadline = std::min(deadline, runtime_.clock.after(kEventCallWithin));
   CO_TRY(PeerMessage reply,
-         co_await peers_.call(node, PeerService::kFeed, std::move(request), deadline));
-  rows::FeedAnswer answer;
+         co_await peers_.call(node, PeerService::kEvents, std::move(request), deadline));
+  rows::EventAnswer answer;
   if (!answer.ParseFromString(reply.head))
     co_return fail(ErrorCode::kUnavailable, "a node's answer about its feeds does not decode");
   co_return answer;
 }
 
-Task<std::vector<FeedCalls::Answer>> FeedCalls::ask_all(std::vector<NodeId> nodes,
-                                                        rows::FeedCall call, TimePoint deadline) {
-  Gather<Result<rows::FeedAnswer>> answers;
+Task<std::vector<EventCalls::Answer>> EventCalls::ask_all(std::vector<NodeId> nodes,
+                                                          rows::EventCall call,
+                                                          TimePoint deadline) {
+  Gather<Result<rows::EventAnswer>> answers;
   Scope scope;
   for (const NodeId& node : nodes) answers.ask(scope, node, ask(node, call, deadline));
   co_await scope.join();
@@ -53,7 +55,7 @@ Task<std::vector<FeedCalls::Answer>> FeedCalls::ask_all(std::vector<NodeId> node
   co_return all;
 }
 
-Task<bool> FeedCalls::pause(int looks, TimePoint until) {
+Task<bool> EventCalls::pause(int looks, TimePoint until) {
   Clock& clock = runtime_.clock;
   if (clock.now() >= until) co_return false;
   const Duration own = std::min<Duration>(kLookPauseMin * looks, kLookPauseMax);

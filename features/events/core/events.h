@@ -1,5 +1,5 @@
-// Events: what the gateway and the admin API ask of the feeds of all buckets. Any node answers for
-// the whole cluster. docs/guide/notifications.md says what users may rely on.
+// Events: what the gateway and the admin API ask of the event streams of all buckets. Any node
+// answers for the whole cluster. docs/guide/notifications.md says what users may rely on.
 //
 // Errors, beside those named: kUnavailable.
 #pragma once
@@ -23,7 +23,7 @@ inline constexpr std::chrono::hours kGiveUpAfter{4 * 24};
 // A watcher can go on from a position that is at most this old.
 inline constexpr std::chrono::minutes kWatchKept{15};
 
-// Where a watcher is in the feed of one bucket: a rank for each partition of the bucket.
+// Where a watcher is in the event stream of one bucket: a rank for each partition of the bucket.
 struct WatchPosition {
   BucketId bucket;
   std::map<PartitionId, std::string> ranks;  // a partition is missing until its holder has answered
@@ -47,10 +47,11 @@ class Events {
 
   virtual EventTargets& targets() = 0;
 
-  // Makes the feeds of the bucket follow its settings: when it completes, every later change is
-  // told by these rules. Call it after a change of kNotificationSetting or kReplicationSetting, and
-  // before that setting is shown. It only reads where nothing is to do. REQUIRES: the bucket is
-  // strong, and the cluster's level is kFeedLevel or the bucket has no rules.
+  // Makes the event streams of the bucket follow its settings: when it completes, every later
+  // change is told by these rules. Call it after a change of kNotificationSetting or
+  // kReplicationSetting, and before that setting is shown. It only reads where nothing is to do.
+  // REQUIRES: the bucket is strong, and the cluster's level is kEventsLevel or the bucket has no
+  // rules.
   virtual Task<Status> follow(BucketRef bucket, TimePoint deadline) = 0;
 
   // Sends one event from this node, at once and once, over a connection of its own; the target need
@@ -73,7 +74,7 @@ class Events {
 
   // Has the bucket's changes recorded for a while, and returns the position of this moment, or
   // `from` if it is given. Errors: kInvalid (`from` is of another bucket). REQUIRES: as follow(),
-  // and the level is kFeedLevel.
+  // and the level is kEventsLevel.
   virtual Task<Result<Watched>> watch(BucketRef bucket, std::optional<WatchPosition> from,
                                       TimePoint deadline) = 0;
   // The next events of these buckets, of all kinds; moves their positions and keeps their recording
@@ -84,7 +85,8 @@ class Events {
 
   // ---- for operators
 
-  // Of the partitions that this node holds: one for each target that they feed, or have fed.
+  // Of the partitions that this node holds: one for each target that they feed, or have
+  // fed.
   virtual std::vector<rows::TargetReport> own_reports() = 0;
   // The bytes of all changes that this node keeps for subscribers.
   virtual uint64_t backlog_bytes() const = 0;

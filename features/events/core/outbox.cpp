@@ -49,7 +49,7 @@ size_t Outbox::room(const OutboxTime& at) {
   for (const Item& item : items_) fresh += item.tries == 0 ? 1 : 0;
   const bool idle = !last_taken_ || at.now - *last_taken_ > kOutboxIdleAfter;
   const size_t kept = idle ? kIdleEventsMax : kOutboxPage;
-  // The feed still has what is dropped here.
+  // The event stream still has what is dropped here.
   const size_t most = std::exchange(outdated_, false) ? 0 : idle ? kept : SIZE_MAX;
   for (; fresh > most; --fresh) {
     const Item& last = items_.back();

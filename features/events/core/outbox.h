@@ -1,6 +1,6 @@
-// Outbox: the events of one subscriber in one feed, from their page until they are taken. It says
-// how far the cursor may move. An event that is not taken in its turn is set aside in a waiting
-// row, so that the cursor can pass it. Pure state, in the holder's memory.
+// Outbox: the events of one subscriber in one event stream, from their page until they are taken.
+// It says how far the cursor may move. An event that is not taken in its turn is set aside in a
+// waiting row, so that the cursor can pass it. Pure state, in the holder's memory.
 #pragma once
 
 #include <list>
@@ -14,7 +14,8 @@
 
 namespace covey {
 
-// With that many events refused, given up or held by readers, later events wait in the feed.
+// With that many events refused, given up or held by readers, later events wait in the event
+// stream.
 inline constexpr size_t kOutboxEventsMax = 1024;
 inline constexpr size_t kOutboxPage = 256;
 inline constexpr size_t kAsideShownMax = 20;  // in a report

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "proto/feed.pb.h"
-#include "store/register/feed_holder.h"
+#include "proto/events.pb.h"
+#include "store/register/event_stream_holder.h"
 
 namespace covey {
 

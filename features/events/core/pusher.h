@@ -1,5 +1,5 @@
-// Pusher: sends the events of all feeds on this node to one target. While the target is in trouble
-// the breaker is open: single events probe it, with growing pauses.
+// Pusher: sends the events of all event streams on this node to one target. While the target is in
+// trouble the breaker is open: single events probe it, with growing pauses.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@ namespace covey {
 
 // An event that an outbox has handed out.
 struct Ticket {
-  FeedName feed;
+  StreamName stream;
   Outbox::Handed handed;
 };
 

@@ -5,12 +5,12 @@
 #include <string>
 #include <string_view>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "store/objects/model/bucket_state.h"
 
 namespace covey {
 
-// The rules of a bucket stand in each of its feed rows, so they are small.
+// The rules of a bucket stand in each of its stream rows, so they are small.
 inline constexpr size_t kEventRulesMax = 100;
 inline constexpr size_t kEventRulesBytesMax = 32 * 1024;  // as they are stored
 

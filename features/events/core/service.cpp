@@ -15,13 +15,13 @@ constexpr Duration kReceiveCallWithin = std::chrono::seconds(2);
 // Names the outbox and its event, and the node that has them.
 struct Receipt {
   uint64_t node = 0;  // node_tag()
-  FeedName feed;
+  StreamName stream;
   uint64_t id = 0;
 
   std::string text() const {
     std::string bytes;
     Writer w(bytes);
-    w.u64(node), w.u32(feed.partition), w.raw(feed.bucket.view()), w.u64(id);
+    w.u64(node), w.u32(stream.partition), w.raw(stream.bucket.view()), w.u64(id);
     return hex_encode(bytes);
   }
   static std::optional<Receipt> parse(std::string_view text) {
@@ -30,7 +30,7 @@ struct Receipt {
     Receipt receipt;
     receipt.node = r.u64();
     const PartitionId partition = r.u32();
-    receipt.feed = feed_of(partition, r.raw(BucketId::kSize));
+    receipt.stream = stream_of(partition, r.raw(BucketId::kSize));
     receipt.id = r.u64();
     return r.done() ? std::optional(receipt) : std::nullopt;
   }
@@ -57,29 +57,29 @@ void add_report(rows::TargetReport& sum, const rows::TargetReport& more) {
 
 }  // namespace
 
-FeedService::FeedService(Deps deps)
+EventService::EventService(Deps deps)
     : deps_(deps),
       calls_(deps.runtime, deps.peers, deps.topology),
       backlog_(deps.runtime, deps.kv, deps.registers, deps.backlog_limit_bytes),
       teller_(deps.runtime, deps.registers, deps.targets, backlog_) {}
 
-std::vector<Job> FeedService::start(Buckets& buckets, SinkMaker make_sink) {
+std::vector<Job> EventService::start(Buckets& buckets, SinkMaker make_sink) {
   make_sink_ = make_sink;
   subscriptions_ = std::make_unique<Subscriptions>(deps_.runtime, deps_.registers, deps_.topology,
                                                    buckets, teller_);
   return {backlog_.job(), teller_.start(std::move(make_sink)), subscriptions_->job()};
 }
 
-Task<void> FeedService::stop() {
+Task<void> EventService::stop() {
   request_stop();
   return teller_.stop();
 }
 
-Task<Status> FeedService::follow(BucketRef bucket, TimePoint deadline) {
+Task<Status> EventService::follow(BucketRef bucket, TimePoint deadline) {
   return subscriptions_->follow(std::move(bucket), deadline);
 }
 
-Task<SendOutcome> FeedService::test(TargetRef target, rows::Event event, TimePoint deadline) {
+Task<SendOutcome> EventService::test(TargetRef target, rows::Event event, TimePoint deadline) {
   if (target->kind() == rows::TargetRow::QUEUE)
     co_return co_await test_queue(target->name(), std::move(event), deadline);
   if (tests_ == kTestsMax)
@@ -99,10 +99,10 @@ Task<SendOutcome> FeedService::test(TargetRef target, rows::Event event, TimePoi
 // ---- queues
 
 // A bucket that has just got its rule may not have its outboxes yet.
-Task<SendOutcome> FeedService::test_queue(std::string queue, rows::Event event,
-                                          TimePoint deadline) {
-  rows::FeedCall call;
-  call.set_verb(rows::FeedCall::INJECT), call.set_target(queue);
+Task<SendOutcome> EventService::test_queue(std::string queue, rows::Event event,
+                                           TimePoint deadline) {
+  rows::EventCall call;
+  call.set_verb(rows::EventCall::INJECT), call.set_target(queue);
   *call.mutable_event() = std::move(event);
   const TimePoint until = std::min(deadline, deps_.runtime.clock.after(kQueueTestWithin));
   for (int looks = 1;; ++looks) {
@@ -119,11 +119,11 @@ Task<SendOutcome> FeedService::test_queue(std::string queue, rows::Event event,
 }
 
 // One node after the other, so that no message is hidden that the reader does not get.
-Task<Result<std::vector<rows::QueueMessage>>> FeedService::receive(std::string queue, size_t most,
-                                                                   Duration hidden,
-                                                                   TimePoint until) {
-  rows::FeedCall call;
-  call.set_verb(rows::FeedCall::RECEIVE), call.set_target(queue);
+Task<Result<std::vector<rows::QueueMessage>>> EventService::receive(std::string queue, size_t most,
+                                                                    Duration hidden,
+                                                                    TimePoint until) {
+  rows::EventCall call;
+  call.set_verb(rows::EventCall::RECEIVE), call.set_target(queue);
   call.set_hidden_ms(ms_of(hidden));
   std::vector<rows::QueueMessage> messages;
   for (int looks = 1;; ++looks) {
@@ -143,24 +143,24 @@ Task<Result<std::vector<rows::QueueMessage>>> FeedService::receive(std::string q
   }
 }
 
-void FeedService::hand_out(const rows::FeedCall& call, rows::FeedAnswer& answer) {
+void EventService::hand_out(const rows::EventCall& call, rows::EventAnswer& answer) {
   const TargetRef queue = deps_.targets.find(call.target());
   if (!queue || queue->kind() != rows::TargetRow::QUEUE) return;
   const size_t most = std::min<size_t>(call.most(), kReceivedMax);
   for (Ticket& one : teller_.receive(*queue, most, std::chrono::milliseconds(call.hidden_ms()))) {
     rows::QueueMessage& message = *answer.add_messages();
     *message.mutable_event() = std::move(one.handed.event);
-    message.set_receipt(Receipt{node_tag(deps_.peers.self()), one.feed, one.handed.id}.text());
+    message.set_receipt(Receipt{node_tag(deps_.peers.self()), one.stream, one.handed.id}.text());
     message.set_receives(one.handed.tries), message.set_first_received_ms(one.handed.first_ms);
   }
 }
 
-Task<Result<bool>> FeedService::finish(std::string queue, std::string receipt,
-                                       std::optional<Duration> hidden, TimePoint deadline) {
+Task<Result<bool>> EventService::finish(std::string queue, std::string receipt,
+                                        std::optional<Duration> hidden, TimePoint deadline) {
   const std::optional<Receipt> parsed = Receipt::parse(receipt);
   if (!parsed) co_return fail(ErrorCode::kInvalid, "this is no receipt of a message");
-  rows::FeedCall call;
-  call.set_verb(rows::FeedCall::FINISH), call.set_target(queue), call.set_receipt(receipt);
+  rows::EventCall call;
+  call.set_verb(rows::EventCall::FINISH), call.set_target(queue), call.set_receipt(receipt);
   call.set_hidden_ms(hidden ? ms_of(*hidden) : -1);
   for (const NodeId& node : calls_.members()) {
     if (node_tag(node) != parsed->node) continue;
@@ -173,33 +173,33 @@ Task<Result<bool>> FeedService::finish(std::string queue, std::string receipt,
 
 // ---- watchers
 
-Task<Result<Watched>> FeedService::watch(BucketRef bucket, std::optional<WatchPosition> from,
-                                         TimePoint deadline) {
+Task<Result<Watched>> EventService::watch(BucketRef bucket, std::optional<WatchPosition> from,
+                                          TimePoint deadline) {
   return begin_watch(calls_, *subscriptions_, std::move(bucket), std::move(from), deadline);
 }
 
-Task<Result<std::vector<WatchedEvent>>> FeedService::next(std::vector<Watched>& watched,
-                                                          TimePoint until) {
+Task<Result<std::vector<WatchedEvent>>> EventService::next(std::vector<Watched>& watched,
+                                                           TimePoint until) {
   return next_watched(calls_, *subscriptions_, deps_.runtime.clock, watched, until);
 }
 
 // ---- for operators
 
-std::vector<rows::TargetReport> FeedService::own_reports() {
+std::vector<rows::TargetReport> EventService::own_reports() {
   std::vector<rows::TargetReport> all = teller_.reports();
   for (rows::TargetReport& one : all)
     if (!one.error().empty()) one.set_error_node(std::string(deps_.peers.self().view()));
   return all;
 }
 
-Task<Events::Reports> FeedService::reports(TimePoint deadline) {
-  rows::FeedCall call;
-  call.set_verb(rows::FeedCall::REPORT);
-  const std::vector<FeedCalls::Answer> answers =
+Task<Events::Reports> EventService::reports(TimePoint deadline) {
+  rows::EventCall call;
+  call.set_verb(rows::EventCall::REPORT);
+  const std::vector<EventCalls::Answer> answers =
       co_await calls_.ask_all(calls_.members(), std::move(call), deadline);
   Reports all;
   std::map<std::string, rows::TargetReport> by_name;
-  for (const FeedCalls::Answer& one : answers) {
+  for (const EventCalls::Answer& one : answers) {
     if (!one.answer) all.silent.push_back(one.node);
     if (!one.answer) continue;
     for (const rows::TargetReport& report : one.answer->reports())
@@ -209,50 +209,50 @@ Task<Events::Reports> FeedService::reports(TimePoint deadline) {
   co_return all;
 }
 
-Task<Status> FeedService::retry(std::string target, TimePoint deadline) {
-  return tell_all(rows::FeedCall::RETRY, std::move(target), deadline);
+Task<Status> EventService::retry(std::string target, TimePoint deadline) {
+  return tell_all(rows::EventCall::RETRY, std::move(target), deadline);
 }
 
-Task<Status> FeedService::forget(std::string target, TimePoint deadline) {
-  return tell_all(rows::FeedCall::FORGET, std::move(target), deadline);
+Task<Status> EventService::forget(std::string target, TimePoint deadline) {
+  return tell_all(rows::EventCall::FORGET, std::move(target), deadline);
 }
 
-Task<Status> FeedService::tell_all(rows::FeedCall::Verb verb, std::string target,
-                                   TimePoint deadline) {
-  rows::FeedCall call;
+Task<Status> EventService::tell_all(rows::EventCall::Verb verb, std::string target,
+                                    TimePoint deadline) {
+  rows::EventCall call;
   call.set_verb(verb), call.set_target(target);
-  const std::vector<FeedCalls::Answer> answers =
+  const std::vector<EventCalls::Answer> answers =
       co_await calls_.ask_all(calls_.members(), std::move(call), deadline);
-  for (const FeedCalls::Answer& one : answers)
+  for (const EventCalls::Answer& one : answers)
     if (!one.answer) co_return fail(ErrorCode::kUnavailable, "a node does not answer: try again");
   co_return Status();
 }
 
 // ---- for other nodes
 
-Task<Result<PeerMessage>> FeedService::serve(NodeId, PeerMessage request) {
-  rows::FeedCall call;
+Task<Result<PeerMessage>> EventService::serve(NodeId, PeerMessage request) {
+  rows::EventCall call;
   if (!call.ParseFromString(request.head))
     co_return fail(ErrorCode::kInvalid, "a question about feeds does not decode");
-  rows::FeedAnswer answer;
+  rows::EventAnswer answer;
   switch (call.verb()) {
-    case rows::FeedCall::RECEIVE: hand_out(call, answer); break;
-    case rows::FeedCall::FINISH: {
+    case rows::EventCall::RECEIVE: hand_out(call, answer); break;
+    case rows::EventCall::FINISH: {
       const Receipt receipt = Receipt::parse(call.receipt()).value_or(Receipt());
       std::optional<Duration> hidden;
       if (call.hidden_ms() >= 0) hidden = std::chrono::milliseconds(call.hidden_ms());
-      answer.set_done(teller_.finish(call.target(), receipt.feed, receipt.id, hidden));
+      answer.set_done(teller_.finish(call.target(), receipt.stream, receipt.id, hidden));
       break;
     }
-    case rows::FeedCall::INJECT:
+    case rows::EventCall::INJECT:
       answer.set_done(teller_.inject(call.target(), call.event()));
       break;
-    case rows::FeedCall::REPORT:
+    case rows::EventCall::REPORT:
       for (rows::TargetReport& one : own_reports()) *answer.add_reports() = std::move(one);
       break;
-    case rows::FeedCall::RETRY: teller_.retry(call.target()); break;
-    case rows::FeedCall::FORGET: teller_.forget(call.target()); break;
-    case rows::FeedCall::WATCH:
+    case rows::EventCall::RETRY: teller_.retry(call.target()); break;
+    case rows::EventCall::FORGET: teller_.forget(call.target()); break;
+    case rows::EventCall::WATCH:
       answer = co_await answer_watch(deps_.registers, deps_.runtime, std::move(call));
       break;
     default:

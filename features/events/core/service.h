@@ -1,5 +1,5 @@
-// FeedService: the door to events.h on a node. It puts the parts together, asks the other nodes for
-// what they hold, and answers them.
+// EventService: the door to events.h on a node. It puts the parts together, asks the other nodes
+// for what they hold, and answers them.
 //
 // Loop thread only.
 #pragma once
@@ -12,9 +12,9 @@
 
 namespace covey {
 
-class FeedService final : public Events, public PeerHandler {
+class EventService final : public Events, public PeerHandler {
  public:
-  // Everything outlives it. The caller registers it: peers.serve(PeerService::kFeed, *service).
+  // Everything outlives it. The caller registers it: peers.serve(PeerService::kEvents, *service).
   struct Deps {
     Runtime runtime;
     Kv& kv;
@@ -24,7 +24,7 @@ class FeedService final : public Events, public PeerHandler {
     EventTargets& targets;
     const uint64_t& backlog_limit_bytes;
   };
-  explicit FeedService(Deps deps);
+  explicit EventService(Deps deps);
 
   // Before the first call of Events. Returns the jobs that the caller has to run.
   std::vector<Job> start(Buckets& buckets, SinkMaker make_sink);
@@ -36,7 +36,7 @@ class FeedService final : public Events, public PeerHandler {
   // For features/replication/core.
   Teller& teller() { return teller_; }
   const Backlog& backlog() const { return backlog_; }
-  FeedCalls& calls() { return calls_; }
+  EventCalls& calls() { return calls_; }
 
   EventTargets& targets() override { return deps_.targets; }
   Task<Status> follow(BucketRef bucket, TimePoint deadline) override;
@@ -59,11 +59,11 @@ class FeedService final : public Events, public PeerHandler {
 
  private:
   Task<SendOutcome> test_queue(std::string queue, rows::Event event, TimePoint deadline);
-  Task<Status> tell_all(rows::FeedCall::Verb verb, std::string target, TimePoint deadline);
-  void hand_out(const rows::FeedCall& call, rows::FeedAnswer& answer);
+  Task<Status> tell_all(rows::EventCall::Verb verb, std::string target, TimePoint deadline);
+  void hand_out(const rows::EventCall& call, rows::EventAnswer& answer);
 
   Deps deps_;
-  FeedCalls calls_;
+  EventCalls calls_;
   Backlog backlog_;
   Teller teller_;
   std::unique_ptr<Subscriptions> subscriptions_;  // null before start()

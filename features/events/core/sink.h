@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/async/task.h"
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 
 namespace covey {
 

@@ -13,13 +13,13 @@ constexpr Duration kSubscriptionsEvery = std::chrono::seconds(30);
 constexpr Duration kWatchRenewedEvery = std::chrono::minutes(5);
 constexpr int kFollowTriesMax = 4;
 
-bool must_follow(const rows::FeedRow& now, const rows::FeedRow& wanted) {
+bool must_follow(const rows::EventStreamRow& now, const rows::EventStreamRow& wanted) {
   return now.generation() < wanted.generation() &&
          (!now.subscribers().empty() || !wanted.subscribers().empty());
 }
 
 // A link goes by the bucket's own rules. Its subscriber only needs their prefixes.
-void add_links(const BucketState& bucket, rows::FeedRow& row) {
+void add_links(const BucketState& bucket, rows::EventStreamRow& row) {
   rows::LinkRules rules;
   const auto stored = bucket.settings.find(kReplicationSetting);
   if (stored == bucket.settings.end() || !rules.ParseFromString(stored->second)) return;
@@ -28,7 +28,7 @@ void add_links(const BucketState& bucket, rows::FeedRow& row) {
     if (rule.disabled()) continue;
     rows::Subscriber& one = by_link[rule.link()];
     one.set_name(kLinkSubscriber + rule.link());
-    one.set_wish(std::max(one.wish(), rule.walk()));
+    one.set_wanted_walk(std::max(one.wanted_walk(), rule.walk()));
     rows::EventRules::Rule& filter = *one.mutable_rules()->add_rules();
     filter.set_names(UINT32_MAX), filter.set_prefix(rule.prefix());
   }
@@ -44,8 +44,8 @@ std::set<PartitionId> partitions_of(const BucketState& bucket) {
   return all;
 }
 
-rows::FeedRow Subscriptions::wanted_row(const BucketState& bucket) const {
-  rows::FeedRow row;
+rows::EventStreamRow Subscriptions::wanted_row(const BucketState& bucket) const {
+  rows::EventStreamRow row;
   row.set_generation(bucket.generation), row.set_bucket(bucket.name), row.set_owner(bucket.owner);
   std::map<std::string, rows::EventRules> by_target;
   const rows::EventRules rules = event_rules(bucket);
@@ -68,8 +68,8 @@ rows::FeedRow Subscriptions::wanted_row(const BucketState& bucket) const {
 }
 
 Task<Status> Subscriptions::follow(BucketRef bucket, TimePoint deadline) {
-  if (topology_.layout()->level < kFeedLevel || bucket->space.available) co_return Status();
-  const rows::FeedRow wanted = wanted_row(*bucket);
+  if (topology_.layout()->level < kEventsLevel || bucket->space.available) co_return Status();
+  const rows::EventStreamRow wanted = wanted_row(*bucket);
   std::vector<Task<Status>> asked;
   for (PartitionId partition : partitions_of(*bucket))
     asked.push_back(follow_in({partition, bucket->id}, wanted, deadline));
@@ -77,15 +77,16 @@ Task<Status> Subscriptions::follow(BucketRef bucket, TimePoint deadline) {
 }
 
 // The same mutation twice does no harm, so one of unknown outcome is sent again.
-Task<Status> Subscriptions::follow_in(FeedName feed, rows::FeedRow wanted, TimePoint deadline) {
+Task<Status> Subscriptions::follow_in(StreamName stream, rows::EventStreamRow wanted,
+                                      TimePoint deadline) {
   for (int tries = 1;; ++tries) {
     CO_TRY(ReadResult stored,
-           co_await registers_.read(feed.key(), false, Fence{}, step(runtime_.clock, deadline)));
-    CO_TRY(rows::FeedRow now, parse_feed(stored.row.value_or("")));
+           co_await registers_.read(stream.key(), false, Fence{}, step(runtime_.clock, deadline)));
+    CO_TRY(rows::EventStreamRow now, parse_stream(stored.row.value_or("")));
     if (!must_follow(now, wanted)) co_return Status();
-    Mutation mutation = feed_mutation(runtime_.rng, rows::FeedMutation::FOLLOW, wanted);
-    auto done =
-        co_await registers_.mutate(feed.key(), std::move(mutation), step(runtime_.clock, deadline));
+    Mutation mutation = stream_mutation(runtime_.rng, rows::StreamMutation::FOLLOW, wanted);
+    auto done = co_await registers_.mutate(stream.key(), std::move(mutation),
+                                           step(runtime_.clock, deadline));
     if (done || done.is(ErrorCode::kPreconditionFailed)) co_return Status();
     const bool again = done.is(ErrorCode::kConflict) || done.is(ErrorCode::kUnknownOutcome);
     if (!again || tries == kFollowTriesMax)
@@ -121,13 +122,13 @@ Job Subscriptions::job() {
   job.pause = every(kSubscriptionsEvery);
   job.first_after = kSubscriptionsEvery;
   // A pass lists all buckets. A cluster that uses no events is spared that.
-  job.due = [this] { return topology_.layout()->level >= kFeedLevel && !teller_.idle(); };
+  job.due = [this] { return topology_.layout()->level >= kEventsLevel && !teller_.idle(); };
   return job;
 }
 
 Task<Status> Subscriptions::pass(Scope& scope) {
   auto soon = [this] { return runtime_.clock.after(kStepTimeout); };
-  std::multimap<std::string, FeedName> told = teller_.told();
+  std::multimap<std::string, StreamName> told = teller_.told();
   CO_TRY(std::vector<BucketRef> all,
          co_await buckets_.all(runtime_.clock.after(kSubscriptionsEvery)));
   Status worst;
@@ -137,23 +138,23 @@ Task<Status> Subscriptions::pass(Scope& scope) {
     while (one != end) one = one->second.bucket == bucket->id ? told.erase(one) : std::next(one);
     const bool watched = runtime_.clock.wall_now() < bucket->watched_until;
     if (told.size() == before && !bucket->notifies && !bucket->replicates && !watched) continue;
-    const rows::FeedRow wanted = wanted_row(*bucket);
+    const rows::EventStreamRow wanted = wanted_row(*bucket);
     for (PartitionId partition : partitions_of(*bucket)) {
-      const FeedName feed{partition, bucket->id};
-      if (scope.stop_requested() || !registers_.feeds().first(partition)) continue;
-      CO_TRY(Registers::LocalState local, registers_.local(feed.key()));
-      CO_TRY(rows::FeedRow now, parse_feed(local.row.value_or("")));
+      const StreamName stream{partition, bucket->id};
+      if (scope.stop_requested() || !registers_.streams().first(partition)) continue;
+      CO_TRY(Registers::LocalState local, registers_.local(stream.key()));
+      CO_TRY(rows::EventStreamRow now, parse_stream(local.row.value_or("")));
       if (!must_follow(now, wanted)) continue;
-      Status followed = co_await follow_in(feed, wanted, soon());
+      Status followed = co_await follow_in(stream, wanted, soon());
       if (!followed) worst = std::move(followed);
     }
   }
   // The list of all buckets has a limit, so it does not prove that a bucket has gone.
-  for (const auto& [name, feed] : told) {
+  for (const auto& [name, stream] : told) {
     if (scope.stop_requested()) break;
     auto found = co_await buckets_.find(name, soon(), Freshness::kNow);
-    if (found.is(ErrorCode::kNoSuchBucket) || (found && (*found)->id != feed.bucket))
-      teller_.bucket_deleted(feed);
+    if (found.is(ErrorCode::kNoSuchBucket) || (found && (*found)->id != stream.bucket))
+      teller_.bucket_deleted(stream);
   }
   co_return worst;
 }

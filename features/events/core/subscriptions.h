@@ -1,4 +1,4 @@
-// Subscriptions: makes the feed rows of a bucket follow its settings. The settings are the truth;
+// Subscriptions: makes the stream rows of a bucket follow its settings. The settings are the truth;
 // each partition of the bucket has a copy of what its holder needs of them.
 #pragma once
 
@@ -32,8 +32,8 @@ class Subscriptions {
   Job job();
 
  private:
-  rows::FeedRow wanted_row(const BucketState& bucket) const;
-  Task<Status> follow_in(FeedName feed, rows::FeedRow wanted, TimePoint deadline);
+  rows::EventStreamRow wanted_row(const BucketState& bucket) const;
+  Task<Status> follow_in(StreamName stream, rows::EventStreamRow wanted, TimePoint deadline);
   Task<Status> pass(Scope& scope);
   Task<Result<BucketRef>> find_same(BucketRef bucket, Freshness freshness, TimePoint deadline);
 

@@ -9,7 +9,7 @@ namespace covey {
 namespace {
 
 template <class Message>
-Result<Message> parse_feed_message(std::string_view bytes) {
+Result<Message> parse_stream_message(std::string_view bytes) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return fail(ErrorCode::kCorrupt, "a row of a feed does not decode");
@@ -17,9 +17,9 @@ Result<Message> parse_feed_message(std::string_view bytes) {
 }
 
 template <class Message>
-Result<Message> parse_feed_body(const Mutation& mutation) {
+Result<Message> parse_stream_body(const Mutation& mutation) {
   if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "an empty mutation");
-  return parse_feed_message<Message>(std::string_view(mutation.body).substr(1));
+  return parse_stream_message<Message>(std::string_view(mutation.body).substr(1));
 }
 
 void begin_walk(rows::Subscriber& link) {
@@ -39,7 +39,7 @@ void advance_link(rows::Subscriber& link, const rows::Subscriber& named) {
 }
 
 // A subscriber that stays keeps how far it is.
-rows::FeedRow followed(const rows::FeedRow& now, rows::FeedRow wanted) {
+rows::EventStreamRow followed(const rows::EventStreamRow& now, rows::EventStreamRow wanted) {
   for (rows::Subscriber& one : *wanted.mutable_subscribers()) {
     const rows::Subscriber* known = find_subscriber(now, one.name());
     // The walks of a link that is made again must not be taken for those of the old one.
@@ -48,7 +48,7 @@ rows::FeedRow followed(const rows::FeedRow& now, rows::FeedRow wanted) {
       one.set_walk_at(known->walk_at()), one.set_walk_again(known->walk_again());
       one.set_passed_over(known->passed_over());
     }
-    if (one.wish() > (known ? known->wish() : 0)) begin_walk(one);
+    if (one.wanted_walk() > (known ? known->wanted_walk() : 0)) begin_walk(one);
     if (!known) continue;
     one.set_cursor(known->cursor());
     one.set_dropped(known->dropped()), one.set_dropped_ms(known->dropped_ms());
@@ -58,32 +58,32 @@ rows::FeedRow followed(const rows::FeedRow& now, rows::FeedRow wanted) {
 }
 
 // False: the subscriber goes.
-bool change_subscriber(rows::Subscriber& one, rows::FeedMutation::Kind kind,
+bool change_subscriber(rows::Subscriber& one, rows::StreamMutation::Kind kind,
                        const rows::Subscriber& named) {
   switch (kind) {
-    case rows::FeedMutation::ADVANCE:
+    case rows::StreamMutation::ADVANCE:
       if (is_link(one.name())) advance_link(one, named);
       if (named.cursor() <= one.cursor()) break;
       one.set_cursor(named.cursor());
       if (named.dropped() == 0) break;
       one.set_dropped(one.dropped() + named.dropped()), one.set_dropped_ms(named.dropped_ms());
       break;
-    case rows::FeedMutation::ROLL:
+    case rows::StreamMutation::ROLL:
       one.set_cursor(std::max(one.cursor(), one.mark()));
       one.clear_mark(), one.set_mark_ms(named.mark_ms());
       break;
-    case rows::FeedMutation::WALKED:
+    case rows::StreamMutation::WALKED:
       if (named.walk() == one.walk()) one.set_walk_at(named.walk_at());
       if (one.walk_at().empty() && one.walk_again()) begin_walk(one);
       break;
-    case rows::FeedMutation::WALK:
+    case rows::StreamMutation::WALK:
       if (named.walk() == one.walk()) begin_walk(one);
       break;
-    case rows::FeedMutation::FORGIVE:
+    case rows::StreamMutation::FORGIVE:
       one.clear_dropped(), one.clear_dropped_ms(), one.clear_passed_over();
       break;
     // A watcher may have asked for more time meanwhile.
-    case rows::FeedMutation::REMOVE: return one.until_ms() > named.until_ms();
+    case rows::StreamMutation::REMOVE: return one.until_ms() > named.until_ms();
     default: break;
   }
   return true;
@@ -91,18 +91,18 @@ bool change_subscriber(rows::Subscriber& one, rows::FeedMutation::Kind kind,
 
 }  // namespace
 
-const rows::Subscriber* find_subscriber(const rows::FeedRow& feed, std::string_view name) {
-  for (const rows::Subscriber& one : feed.subscribers())
+const rows::Subscriber* find_subscriber(const rows::EventStreamRow& stream, std::string_view name) {
+  for (const rows::Subscriber& one : stream.subscribers())
     if (one.name() == name) return &one;
   return nullptr;
 }
 
-Result<rows::FeedRow> parse_feed(std::string_view row) {
-  return parse_feed_message<rows::FeedRow>(row);
+Result<rows::EventStreamRow> parse_stream(std::string_view row) {
+  return parse_stream_message<rows::EventStreamRow>(row);
 }
 
-Mutation feed_mutation(Rng& rng, rows::FeedMutation::Kind kind, rows::FeedRow row) {
-  rows::FeedMutation want;
+Mutation stream_mutation(Rng& rng, rows::StreamMutation::Kind kind, rows::EventStreamRow row) {
+  rows::StreamMutation want;
   want.set_kind(kind);
   *want.mutable_row() = std::move(row);
   return new_mutation(rng, encode_mutation(kConditional, want));
@@ -120,28 +120,28 @@ WaitingName waiting_name(std::string_view key) {
           std::string(key.substr(0, BucketId::kSize)).append(key.substr(end + 1))};
 }
 
-Result<RegisterTable::Write> FeedTable::apply(const std::optional<std::string>& current,
-                                              const Mutation& mutation) const {
-  TRY(rows::FeedMutation want, parse_feed_body<rows::FeedMutation>(mutation));
-  TRY(rows::FeedRow feed, parse_feed(current.value_or("")));
-  if (!rows::FeedMutation::Kind_IsValid(want.kind()))
+Result<RegisterTable::Write> EventStreamTable::apply(const std::optional<std::string>& current,
+                                                     const Mutation& mutation) const {
+  TRY(rows::StreamMutation want, parse_stream_body<rows::StreamMutation>(mutation));
+  TRY(rows::EventStreamRow stream, parse_stream(current.value_or("")));
+  if (!rows::StreamMutation::Kind_IsValid(want.kind()))
     return fail(ErrorCode::kInvalid, "an unknown change of a feed: upgrade this node");
   const std::string& floor = want.row().floor();
-  if (!floor.empty() && floor != feed.floor())
+  if (!floor.empty() && floor != stream.floor())
     return fail(ErrorCode::kPreconditionFailed, "the feed's floor has moved");
-  if (want.kind() == rows::FeedMutation::FOLLOW) {
-    if (want.row().generation() < feed.generation())
+  if (want.kind() == rows::StreamMutation::FOLLOW) {
+    if (want.row().generation() < stream.generation())
       return fail(ErrorCode::kPreconditionFailed, "the feed follows later settings");
-    feed = followed(feed, want.row());
+    stream = followed(stream, want.row());
   } else {
-    auto& all = *feed.mutable_subscribers();
+    auto& all = *stream.mutable_subscribers();
     for (auto one = all.begin(); one != all.end();) {
       const rows::Subscriber* named = find_subscriber(want.row(), one->name());
       one = !named || change_subscriber(*one, want.kind(), *named) ? one + 1 : all.erase(one);
     }
   }
   Write write;
-  write.row = feed.SerializeAsString();
+  write.row = stream.SerializeAsString();
   return write;
 }
 
@@ -156,8 +156,8 @@ std::optional<std::pair<TableId, std::string>> ChangeTable::head_of(std::string_
 
 Result<RegisterTable::Write> WaitingTable::apply(const std::optional<std::string>& current,
                                                  const Mutation& mutation) const {
-  TRY(rows::WaitingMutation want, parse_feed_body<rows::WaitingMutation>(mutation));
-  TRY(rows::WaitingRow now, parse_feed_message<rows::WaitingRow>(current.value_or("")));
+  TRY(rows::WaitingMutation want, parse_stream_body<rows::WaitingMutation>(mutation));
+  TRY(rows::WaitingRow now, parse_stream_message<rows::WaitingRow>(current.value_or("")));
   if (want.row().event().change().sequencer() < now.event().change().sequencer())
     return fail(ErrorCode::kPreconditionFailed, "a later event of the thing waits");
   Write write;

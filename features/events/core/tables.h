@@ -1,4 +1,4 @@
-// The register tables of the feed: what a mutation makes of each row. Pure.
+// The register tables of the event stream: what a mutation makes of each row. Pure.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/async/rng.h"
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "store/objects/tables/tables.h"
 
 namespace covey {
@@ -15,9 +15,9 @@ namespace covey {
 inline constexpr std::string_view kWatchers = "";
 
 // nullptr: there is none of that name.
-const rows::Subscriber* find_subscriber(const rows::FeedRow& feed, std::string_view name);
+const rows::Subscriber* find_subscriber(const rows::EventStreamRow& stream, std::string_view name);
 // An empty row where there is none. Errors: kCorrupt.
-Result<rows::FeedRow> parse_feed(std::string_view row);
+Result<rows::EventStreamRow> parse_stream(std::string_view row);
 
 // A walk goes through the heads, the past versions and the graves, in the order of these tables'
 // ids.
@@ -27,7 +27,7 @@ inline bool walk_is_before(std::string_view a, std::string_view b) {
   return !a.empty() && (b.empty() || a < b);
 }
 
-Mutation feed_mutation(Rng& rng, rows::FeedMutation::Kind kind, rows::FeedRow row);
+Mutation stream_mutation(Rng& rng, rows::StreamMutation::Kind kind, rows::EventStreamRow row);
 
 // The key of the waiting row for the thing with this change row.
 std::string waiting_key(std::string_view subscriber, std::string_view change_key);
@@ -36,11 +36,11 @@ struct WaitingName {
 };
 WaitingName waiting_name(std::string_view waiting_key);
 
-// Feed rows are never removed: a replica that was away learns from the floor what it may forget.
-// Refusals: kPreconditionFailed (the row follows a later generation, or has another floor).
-class FeedTable final : public PlainTable {
+// Stream rows are never removed: a replica that was away learns from the floor what it may
+// forget. Refusals: kPreconditionFailed (the row follows a later generation, or has another floor).
+class EventStreamTable final : public PlainTable {
  public:
-  TableId id() const override { return TableId::kFeeds; }
+  TableId id() const override { return TableId::kEventStreams; }
   Result<Write> apply(const std::optional<std::string>& current,
                       const Mutation& mutation) const override;
 };
@@ -61,9 +61,9 @@ class WaitingTable final : public PlainTable {
                       const Mutation& mutation) const override;
 };
 
-struct FeedTables {
-  std::vector<const RegisterTable*> all() const { return {&feeds, &changes, &waiting}; }
-  FeedTable feeds;
+struct EventTables {
+  std::vector<const RegisterTable*> all() const { return {&streams, &changes, &waiting}; }
+  EventStreamTable streams;
   ChangeTable changes;
   WaitingTable waiting;
 };

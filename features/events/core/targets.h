@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "store/crypt/sealed_rows.h"
 
 namespace covey {

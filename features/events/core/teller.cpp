@@ -17,8 +17,8 @@ Teller::Teller(Runtime runtime, RegisterService& registers, const EventTargets& 
       backlog_(backlog),
       worker_deps_{runtime, registers, targets, confirm_asked_, {}},
       pusher_deps_{runtime, targets, {}, {}, {}} {
-  worker_deps_.on_ready = [this](const std::string& target, const FeedName& feed) {
-    ready(target, feed);
+  worker_deps_.on_ready = [this](const std::string& target, const StreamName& stream) {
+    ready(target, stream);
   };
   pusher_deps_.take = [this](const rows::TargetRow& target, size_t most) {
     return take(target, most, [](Outbox& outbox, size_t left, const OutboxTime& at) {
@@ -32,7 +32,7 @@ Teller::Teller(Runtime runtime, RegisterService& registers, const EventTargets& 
 Job Teller::start(SinkMaker make_sink) {
   pusher_deps_.make_sink = std::move(make_sink);
   running_ = true;
-  registers_.feeds().on_change([this](const FeedName& feed) { wake(feed); });
+  registers_.streams().on_change([this](const StreamName& stream) { wake(stream); });
   Job job;
   job.name = "events";
   job.pass = [this](Scope&) { return tick(); };
@@ -45,45 +45,45 @@ Task<void> Teller::stop() {
   running_ = false;
   for (auto& [name, pusher] : pushers_) pusher->stop();
   co_await pusher_scope_.join();
-  for (auto& [feed, worker] : workers_) worker->stop();
+  for (auto& [stream, worker] : workers_) worker->stop();
   co_await worker_scope_.join();
 }
 
 Task<Status> Teller::tick() {
-  FeedHolder& holder = registers_.feeds();
+  EventStreamHolder& holder = registers_.streams();
   backlog_.for_each_in(
       [&](PartitionId partition) { return holder.held(partition) || holder.first(partition); },
-      [this](const FeedName& feed, const Backlog::Feed& state) {
-        if ((state.subscribed || state.left_behind) && !workers_.contains(feed)) wake(feed);
+      [this](const StreamName& stream, const Backlog::Stream& state) {
+        if ((state.subscribed || state.left_behind) && !workers_.contains(stream)) wake(stream);
       });
-  for (auto& [feed, worker] : workers_) worker->tick();
+  for (auto& [stream, worker] : workers_) worker->tick();
   co_return Status();
 }
 
-FeedWorker* Teller::find(const FeedName& feed) {
-  auto known = workers_.find(feed);
+StreamWorker* Teller::find(const StreamName& stream) {
+  auto known = workers_.find(stream);
   return known == workers_.end() ? nullptr : known->second.get();
 }
 
-void Teller::wake(const FeedName& feed) {
-  if (FeedWorker* worker = find(feed)) return worker->wake();
+void Teller::wake(const StreamName& stream) {
+  if (StreamWorker* worker = find(stream)) return worker->wake();
   if (!running_) return;
-  workers_[feed] = std::make_unique<FeedWorker>(worker_deps_, feed);
-  worker_scope_.spawn(run_worker(feed));
+  workers_[stream] = std::make_unique<StreamWorker>(worker_deps_, stream);
+  worker_scope_.spawn(run_worker(stream));
 }
 
-Task<void> Teller::run_worker(FeedName feed) {
-  co_await workers_.at(feed)->run();
-  workers_.erase(feed);
+Task<void> Teller::run_worker(StreamName stream) {
+  co_await workers_.at(stream)->run();
+  workers_.erase(stream);
 }
 
 // ---- between outboxes and targets
 
-void Teller::ready(const std::string& target, const FeedName& feed) {
-  if (is_link(target) && links.ready) return links.ready(target.substr(1), feed);
+void Teller::ready(const std::string& target, const StreamName& stream) {
+  if (is_link(target) && links.ready) return links.ready(target.substr(1), stream);
   const TargetRef known = targets_.find(target);
   if (!known || !running_) return;
-  ready_[target].feeds.insert(feed);
+  ready_[target].streams.insert(stream);
   if (known->kind() == rows::TargetRow::QUEUE) return;
   std::unique_ptr<Pusher>& pusher = pushers_[target];
   if (pusher) return pusher->wake();
@@ -95,26 +95,27 @@ std::vector<Ticket> Teller::take(const rows::TargetRow& target, size_t most,
                                  const HandOut& hand_out) {
   std::vector<Ticket> tickets;
   Ready& ready = ready_[target.name()];
-  while (tickets.size() < most && !ready.feeds.empty()) {
-    auto next = ready.feeds.upper_bound(ready.last);
-    const FeedName feed = ready.last = next == ready.feeds.end() ? *ready.feeds.begin() : *next;
-    FeedWorker* worker = find(feed);
+  while (tickets.size() < most && !ready.streams.empty()) {
+    auto next = ready.streams.upper_bound(ready.last);
+    const StreamName stream = ready.last =
+        next == ready.streams.end() ? *ready.streams.begin() : *next;
+    StreamWorker* worker = find(stream);
     if (Outbox* outbox = worker ? worker->outbox_to_send(target) : nullptr) {
       std::vector<Outbox::Handed> handed = hand_out(*outbox, most - tickets.size(), worker->now());
-      for (Outbox::Handed& one : handed) tickets.push_back({feed, std::move(one)});
+      for (Outbox::Handed& one : handed) tickets.push_back({stream, std::move(one)});
       if (!handed.empty()) worker->outbox_changed();
     }
-    if (tickets.size() < most) ready.feeds.erase(feed);
+    if (tickets.size() < most) ready.streams.erase(stream);
   }
   return tickets;
 }
 
 bool Teller::sent(const std::string& target, const Ticket& ticket, const SendOutcome& outcome) {
-  FeedWorker* worker = find(ticket.feed);
+  StreamWorker* worker = find(ticket.stream);
   Outbox* outbox = worker ? worker->kept_outbox(target) : nullptr;
   if (!outbox) return outcome.kind != SendOutcome::Kind::kAway;
   const bool works = outbox->sent(ticket.handed.id, outcome, worker->now());
-  if (!outbox->empty()) ready_[target].feeds.insert(ticket.feed);
+  if (!outbox->empty()) ready_[target].streams.insert(ticket.stream);
   worker->outbox_changed();
   return works;
 }
@@ -127,28 +128,28 @@ std::vector<Ticket> Teller::receive(const rows::TargetRow& queue, size_t most, D
   });
 }
 
-bool Teller::finish(const std::string& queue, const FeedName& feed, uint64_t id,
+bool Teller::finish(const std::string& queue, const StreamName& stream, uint64_t id,
                     std::optional<Duration> hidden) {
-  FeedWorker* worker = find(feed);
+  StreamWorker* worker = find(stream);
   Outbox* outbox = worker ? worker->kept_outbox(queue) : nullptr;
   if (!outbox) return false;
   const bool found =
       hidden ? outbox->finish(id, runtime_.clock.after(*hidden)) : outbox->finish(id);
   if (found && !hidden) ++deleted_[queue];
-  if (hidden) ready(queue, feed);
+  if (hidden) ready(queue, stream);
   worker->outbox_changed();
   return found;
 }
 
 bool Teller::inject(const std::string& target, rows::Event event) {
-  for (auto& [feed, worker] : workers_) {
+  for (auto& [stream, worker] : workers_) {
     Outbox* outbox = worker->outbox(target);
     if (!outbox || (!event.bucket().empty() && event.bucket() != worker->row().bucket())) continue;
     // No change row has a key that is so short.
-    std::string key(feed.bucket.view());
+    std::string key(stream.bucket.view());
     Writer(key).u64(runtime_.rng.next());
     if (!outbox->inject(std::move(key), event)) continue;
-    ready(target, feed);
+    ready(target, stream);
     worker->wake();
     return true;
   }
@@ -159,9 +160,9 @@ bool Teller::inject(const std::string& target, rows::Event event) {
 
 std::vector<rows::TargetReport> Teller::reports() {
   std::map<std::string, rows::TargetReport> by_name;
-  for (auto& [feed, worker] : workers_) {
-    auto kept = backlog_.feeds().find(feed);
-    worker->report(by_name, kept == backlog_.feeds().end() ? 0 : kept->second.positions);
+  for (auto& [stream, worker] : workers_) {
+    auto kept = backlog_.streams().find(stream);
+    worker->report(by_name, kept == backlog_.streams().end() ? 0 : kept->second.positions);
   }
   for (const auto& [name, pusher] : pushers_)
     if (targets_.find(name)) pusher->report(by_name[name]);
@@ -176,18 +177,18 @@ std::vector<rows::TargetReport> Teller::reports() {
 }
 
 void Teller::retry(const std::string& target) {
-  for (auto& [feed, worker] : workers_) {
+  for (auto& [stream, worker] : workers_) {
     Outbox* outbox = worker->outbox(target);
     if (!outbox) continue;
     outbox->retry(worker->now());
-    ready(target, feed);
+    ready(target, stream);
     worker->wake();
   }
   if (auto pusher = pushers_.find(target); pusher != pushers_.end()) pusher->second->retry();
 }
 
 void Teller::forget(const std::string& target) {
-  for (auto& [feed, worker] : workers_) {
+  for (auto& [stream, worker] : workers_) {
     Outbox* outbox = worker->outbox(target);
     if (!outbox) continue;
     outbox->forget(worker->now());
@@ -195,15 +196,15 @@ void Teller::forget(const std::string& target) {
   }
 }
 
-std::multimap<std::string, FeedName> Teller::told() const {
-  std::multimap<std::string, FeedName> all;
-  for (const auto& [feed, worker] : workers_)
-    if (!worker->row().subscribers().empty()) all.emplace(worker->row().bucket(), feed);
+std::multimap<std::string, StreamName> Teller::told() const {
+  std::multimap<std::string, StreamName> all;
+  for (const auto& [stream, worker] : workers_)
+    if (!worker->row().subscribers().empty()) all.emplace(worker->row().bucket(), stream);
   return all;
 }
 
-void Teller::bucket_deleted(const FeedName& feed) {
-  if (FeedWorker* worker = find(feed)) worker->bucket_deleted();
+void Teller::bucket_deleted(const StreamName& stream) {
+  if (StreamWorker* worker = find(stream)) worker->bucket_deleted();
 }
 
 }  // namespace covey

@@ -1,6 +1,6 @@
-// Teller: the feeds that this node tells, and the targets that it sends to. It starts a FeedWorker
-// for each feed whose partition this node holds or ought to hold, and brings their outboxes
-// together with the pushers and the readers of queues.
+// Teller: the event streams that this node tells, and the targets that it sends to. It starts a
+// StreamWorker for each event stream whose partition this node holds or ought to hold, and brings
+// their outboxes together with the pushers and the readers of queues.
 //
 // Loop thread only.
 #pragma once
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "features/events/core/backlog.h"
-#include "features/events/core/feed_worker.h"
 #include "features/events/core/pusher.h"
+#include "features/events/core/stream_worker.h"
 
 namespace covey {
 
@@ -23,7 +23,7 @@ class Teller {
   Teller(Runtime runtime, RegisterService& registers, const EventTargets& targets,
          const Backlog& backlog);
 
-  // Returns the job that looks for feeds to tell.
+  // Returns the job that looks for event streams to tell.
   Job start(SinkMaker make_sink);
   // Saves the cursors, and completes when nothing runs. Idempotent.
   Task<void> stop();
@@ -31,7 +31,7 @@ class Teller {
   // Of the messages that this node has for the queue.
   std::vector<Ticket> receive(const rows::TargetRow& queue, size_t most, Duration hidden);
   // As Events::finish.
-  bool finish(const std::string& queue, const FeedName& feed, uint64_t id,
+  bool finish(const std::string& queue, const StreamName& stream, uint64_t id,
               std::optional<Duration> hidden);
   // Puts an event that is no change into an outbox of the target: one of the event's bucket, if it
   // names one. False: this node has none.
@@ -41,34 +41,34 @@ class Teller {
   void retry(const std::string& target);
   void forget(const std::string& target);
 
-  // The feeds that have a worker, by the names of their buckets.
-  std::multimap<std::string, FeedName> told() const;
-  void bucket_deleted(const FeedName& feed);
-  // There is no target and no link, and this node tells no feed.
+  // The event streams that have a worker, by the names of their buckets.
+  std::multimap<std::string, StreamName> told() const;
+  void bucket_deleted(const StreamName& stream);
+  // There is no target and no link, and this node tells no event stream.
   bool idle() const { return workers_.empty() && targets_.list().empty() && !links.any(); }
 
   // features/replication/core takes what the outboxes of links have.
   struct {
     std::function<bool()> any = [] { return false; };
-    // The link's outbox in this feed may have something to hand out, or its walk may go on.
-    std::function<void(const std::string& link, const FeedName& feed)> ready;
+    // The link's outbox in this event stream may have something to hand out, or its walk may go on.
+    std::function<void(const std::string& link, const StreamName& stream)> ready;
   } links;
-  // Null: this node does not tell the feed. Borrowed until the caller suspends.
-  FeedWorker* find(const FeedName& feed);
-  const std::map<FeedName, std::unique_ptr<FeedWorker>>& workers() const { return workers_; }
+  // Null: this node does not tell the event stream. Borrowed until the caller suspends.
+  StreamWorker* find(const StreamName& stream);
+  const std::map<StreamName, std::unique_ptr<StreamWorker>>& workers() const { return workers_; }
 
  private:
-  // The feeds whose outboxes may have events for one target. They take turns.
+  // The event streams whose outboxes may have events for one target. They take turns.
   struct Ready {
-    std::set<FeedName> feeds;
-    FeedName last;
+    std::set<StreamName> streams;
+    StreamName last;
   };
   using HandOut = std::function<std::vector<Outbox::Handed>(Outbox&, size_t, const OutboxTime&)>;
 
   Task<Status> tick();
-  void wake(const FeedName& feed);
-  Task<void> run_worker(FeedName feed);
-  void ready(const std::string& target, const FeedName& feed);
+  void wake(const StreamName& stream);
+  Task<void> run_worker(StreamName stream);
+  void ready(const std::string& target, const StreamName& stream);
   std::vector<Ticket> take(const rows::TargetRow& target, size_t most, const HandOut& hand_out);
   bool sent(const std::string& target, const Ticket& ticket, const SendOutcome& outcome);
 
@@ -77,11 +77,11 @@ class Teller {
   const EventTargets& targets_;
   const Backlog& backlog_;
   std::map<PartitionId, TimePoint> confirm_asked_;
-  FeedWorker::Deps worker_deps_;
+  StreamWorker::Deps worker_deps_;
   Pusher::Deps pusher_deps_;
   Scope worker_scope_, pusher_scope_;
   bool running_ = false;
-  std::map<FeedName, std::unique_ptr<FeedWorker>> workers_;
+  std::map<StreamName, std::unique_ptr<StreamWorker>> workers_;
   std::map<std::string, std::unique_ptr<Pusher>> pushers_;
   std::map<std::string, Ready> ready_;
   std::map<std::string, uint64_t> deleted_;  // messages, by queue

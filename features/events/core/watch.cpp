@@ -15,82 +15,82 @@ constexpr size_t kWatchedEventsMax = 256;  // in one node's answer
 constexpr Duration kWatchAnswerWithin = std::chrono::seconds(1);
 constexpr TimePoint kNoDeadline{INT64_MAX};
 
-using FeedsAnswered = std::map<FeedName, rows::WatchedFeed>;
+using StreamsAnswered = std::map<StreamName, rows::WatchedStream>;
 
 // A holder that was replaced may answer, too: the later position counts.
-Task<FeedsAnswered> ask_holders(FeedCalls& calls, const std::vector<Watched>& watched) {
-  rows::FeedCall call;
-  call.set_verb(rows::FeedCall::WATCH);
+Task<StreamsAnswered> ask_holders(EventCalls& calls, const std::vector<Watched>& watched) {
+  rows::EventCall call;
+  call.set_verb(rows::EventCall::WATCH);
   for (const Watched& one : watched) {
     for (PartitionId partition : partitions_of(*one.bucket)) {
-      rows::WatchedFeed& feed = *call.add_feeds();
-      feed.set_bucket(std::string(one.bucket->id.view())), feed.set_partition(partition);
+      rows::WatchedStream& stream = *call.add_streams();
+      stream.set_bucket(std::string(one.bucket->id.view())), stream.set_partition(partition);
       auto known = one.position.ranks.find(partition);
-      if (known != one.position.ranks.end()) feed.set_position(known->second);
+      if (known != one.position.ranks.end()) stream.set_position(known->second);
     }
   }
-  std::vector<FeedCalls::Answer> answers =
+  std::vector<EventCalls::Answer> answers =
       co_await calls.ask_all(calls.members(), std::move(call), kNoDeadline);
-  FeedsAnswered feeds;
-  for (FeedCalls::Answer& one : answers) {
+  StreamsAnswered streams;
+  for (EventCalls::Answer& one : answers) {
     if (!one.answer) continue;
-    for (rows::WatchedFeed& feed : *one.answer->mutable_feeds()) {
-      rows::WatchedFeed& best = feeds[feed_of(feed.partition(), feed.bucket())];
-      if (best.position() < feed.position()) best = std::move(feed);
+    for (rows::WatchedStream& stream : *one.answer->mutable_streams()) {
+      rows::WatchedStream& best = streams[stream_of(stream.partition(), stream.bucket())];
+      if (best.position() < stream.position()) best = std::move(stream);
     }
   }
-  co_return feeds;
+  co_return streams;
 }
 
-Status take_answers(FeedsAnswered& feeds, Watched& one, std::vector<WatchedEvent>& events) {
+Status take_answers(StreamsAnswered& streams, Watched& one, std::vector<WatchedEvent>& events) {
   const std::set<PartitionId> partitions = partitions_of(*one.bucket);
   for (PartitionId partition : partitions) {
-    auto feed = feeds.find({partition, one.bucket->id});
-    if (feed != feeds.end() && feed->second.forgotten())
+    auto stream = streams.find({partition, one.bucket->id});
+    if (stream != streams.end() && stream->second.forgotten())
       return fail(ErrorCode::kStale, "the changes after this position are no longer kept");
   }
   for (PartitionId partition : partitions) {
-    auto known = feeds.find({partition, one.bucket->id});
-    if (known == feeds.end()) continue;
-    rows::WatchedFeed& feed = known->second;
-    for (int i = 0; i < std::min(feed.events_size(), feed.positions_size()); ++i) {
-      one.position.ranks[partition] = feed.positions(i);
-      events.push_back({std::move(*feed.mutable_events(i)), one.position.text()});
+    auto known = streams.find({partition, one.bucket->id});
+    if (known == streams.end()) continue;
+    rows::WatchedStream& stream = known->second;
+    for (int i = 0; i < std::min(stream.events_size(), stream.positions_size()); ++i) {
+      one.position.ranks[partition] = stream.positions(i);
+      events.push_back({std::move(*stream.mutable_events(i)), one.position.text()});
     }
-    one.position.ranks[partition] = feed.position();
+    one.position.ranks[partition] = stream.position();
   }
   return {};
 }
 
-// nullopt: this node does not hold the feed.
-Task<Result<std::optional<rows::WatchedFeed>>> read_watched(RegisterService& registers,
-                                                            const Clock& clock,
-                                                            rows::WatchedFeed asked, size_t most,
-                                                            TimePoint deadline) {
-  FeedHolder& holder = registers.feeds();
-  const FeedName name = feed_of(asked.partition(), asked.bucket());
+// nullopt: this node does not hold the event stream.
+Task<Result<std::optional<rows::WatchedStream>>> read_watched(RegisterService& registers,
+                                                              const Clock& clock,
+                                                              rows::WatchedStream asked,
+                                                              size_t most, TimePoint deadline) {
+  EventStreamHolder& holder = registers.streams();
+  const StreamName name = stream_of(asked.partition(), asked.bucket());
   const std::optional<Ballot> ballot = holder.held(name.partition);
-  std::optional<rows::WatchedFeed> feed;
-  if (!ballot) co_return feed;
+  std::optional<rows::WatchedStream> stream;
+  if (!ballot) co_return stream;
   const Rank after =
       asked.position().empty() ? holder.last_rank(name.partition) : from_sortable(asked.position());
   CO_TRY(ChangePage page, co_await holder.page(name, *ballot, after, most, deadline));
   // Read after the page: the floor has then not passed any of its changes.
-  CO_TRY(rows::FeedRow row, parse_feed(holder.row(name)));
-  if (row.subscribers().empty()) co_return feed;
-  feed = std::move(asked);
-  feed->set_forgotten(after < from_sortable(row.floor()));
-  if (feed->forgotten()) page.changes.clear();
+  CO_TRY(rows::EventStreamRow row, parse_stream(holder.row(name)));
+  if (row.subscribers().empty()) co_return stream;
+  stream = std::move(asked);
+  stream->set_forgotten(after < from_sortable(row.floor()));
+  if (stream->forgotten()) page.changes.clear();
   CO_TRY(std::vector<PlacedEvent> events,
          co_await events_of(registers, name.partition, page, clock, deadline));
-  feed->set_position(sortable(page.reach));
-  feed->set_more(page.more);
+  stream->set_position(sortable(page.reach));
+  stream->set_more(page.more);
   for (PlacedEvent& one : events) {
     one.event.set_bucket(row.bucket()), one.event.set_owner(row.owner());
-    *feed->add_events() = std::move(one.event);
-    feed->add_positions(sortable(one.position));
+    *stream->add_events() = std::move(one.event);
+    stream->add_positions(sortable(one.position));
   }
-  co_return feed;
+  co_return stream;
 }
 
 }  // namespace
@@ -125,7 +125,7 @@ std::optional<WatchPosition> WatchPosition::parse(std::string_view text) {
   return r.ok() ? std::optional(std::move(position)) : std::nullopt;
 }
 
-Task<Result<Watched>> begin_watch(FeedCalls& calls, Subscriptions& subscriptions, BucketRef bucket,
+Task<Result<Watched>> begin_watch(EventCalls& calls, Subscriptions& subscriptions, BucketRef bucket,
                                   std::optional<WatchPosition> from, TimePoint deadline) {
   const std::set<PartitionId> partitions = partitions_of(*bucket);
   auto has_all = [&partitions](const WatchPosition& position) {
@@ -139,9 +139,9 @@ Task<Result<Watched>> begin_watch(FeedCalls& calls, Subscriptions& subscriptions
   CO_TRY_STATUS(co_await subscriptions.follow(one[0].bucket, deadline));
   one[0].position = from.value_or(WatchPosition{bucket->id, {}});
   for (int looks = 1; !has_all(one[0].position); ++looks) {
-    const FeedsAnswered feeds = co_await ask_holders(calls, one);
-    for (const auto& [name, feed] : feeds)
-      if (!feed.forgotten()) one[0].position.ranks.emplace(name.partition, feed.position());
+    const StreamsAnswered streams = co_await ask_holders(calls, one);
+    for (const auto& [name, stream] : streams)
+      if (!stream.forgotten()) one[0].position.ranks.emplace(name.partition, stream.position());
     if (has_all(one[0].position)) break;
     const bool go_on = co_await calls.pause(looks, deadline);
     if (!go_on) co_return fail(ErrorCode::kUnavailable, "no node holds a part of the bucket");
@@ -149,7 +149,8 @@ Task<Result<Watched>> begin_watch(FeedCalls& calls, Subscriptions& subscriptions
   co_return std::move(one[0]);
 }
 
-Task<Result<std::vector<WatchedEvent>>> next_watched(FeedCalls& calls, Subscriptions& subscriptions,
+Task<Result<std::vector<WatchedEvent>>> next_watched(EventCalls& calls,
+                                                     Subscriptions& subscriptions,
                                                      const Clock& clock,
                                                      std::vector<Watched>& watched,
                                                      TimePoint until) {
@@ -160,12 +161,13 @@ Task<Result<std::vector<WatchedEvent>>> next_watched(FeedCalls& calls, Subscript
   }
   std::vector<WatchedEvent> events;
   for (int looks = 1;; ++looks) {
-    FeedsAnswered feeds = co_await ask_holders(calls, watched);
+    StreamsAnswered streams = co_await ask_holders(calls, watched);
     for (Watched& one : watched) {
-      CO_TRY_STATUS(take_answers(feeds, one, events));
+      CO_TRY_STATUS(take_answers(streams, one, events));
     }
     if (!events.empty()) co_return events;
-    if (std::any_of(feeds.begin(), feeds.end(), [](const auto& one) { return one.second.more(); }))
+    if (std::any_of(streams.begin(), streams.end(),
+                    [](const auto& one) { return one.second.more(); }))
       looks = 0;
     const bool go_on = co_await calls.pause(looks, until);
     if (calls.stopping()) co_return fail(ErrorCode::kCancelled, "this node stops");
@@ -173,20 +175,20 @@ Task<Result<std::vector<WatchedEvent>>> next_watched(FeedCalls& calls, Subscript
   }
 }
 
-Task<rows::FeedAnswer> answer_watch(RegisterService& registers, Runtime runtime,
-                                    rows::FeedCall call) {
-  rows::FeedAnswer answer;
+Task<rows::EventAnswer> answer_watch(RegisterService& registers, Runtime runtime,
+                                     rows::EventCall call) {
+  rows::EventAnswer answer;
   const TimePoint deadline = runtime.clock.after(kWatchAnswerWithin);
-  const auto count = static_cast<size_t>(call.feeds_size());
-  // A busy feed must not always use up the answer before the same others.
+  const auto count = static_cast<size_t>(call.streams_size());
+  // A busy event stream must not always use up the answer before the same others.
   const size_t start = count == 0 ? 0 : runtime.rng.below(count);
   size_t left = kWatchedEventsMax;
   for (size_t i = 0; i < count && left > 0 && runtime.clock.now() < deadline; ++i) {
-    rows::WatchedFeed asked = call.feeds(static_cast<int>((start + i) % count));
-    auto feed = co_await read_watched(registers, runtime.clock, std::move(asked), left, deadline);
-    if (!feed || !*feed) continue;
-    left -= std::min(left, static_cast<size_t>((*feed)->events_size()));
-    *answer.add_feeds() = std::move(**feed);
+    rows::WatchedStream asked = call.streams(static_cast<int>((start + i) % count));
+    auto stream = co_await read_watched(registers, runtime.clock, std::move(asked), left, deadline);
+    if (!stream || !*stream) continue;
+    left -= std::min(left, static_cast<size_t>((*stream)->events_size()));
+    *answer.add_streams() = std::move(**stream);
   }
   co_return answer;
 }

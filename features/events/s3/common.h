@@ -12,17 +12,17 @@ namespace covey {
 inline constexpr Duration kWaitSlice = std::chrono::milliseconds(500);
 
 // Errors: kNotImplemented.
-inline Status check_feed_level(const Call& call) {
+inline Status check_events_level(const Call& call) {
   const auto& level = call.gateway.settings().level;
-  if (!level || level() >= kFeedLevel) return {};
+  if (!level || level() >= kEventsLevel) return {};
   return s3_error(S3Code::kNotImplemented,
                   "Some nodes run a release that knows no events: try again when all have been "
                   "upgraded.");
 }
 
 // Whether the addressed bucket can have events. Errors: kNotImplemented.
-inline Status check_has_feed(const Call& call) {
-  if (call.bucket->consistency == Consistency::kStrong) return check_feed_level(call);
+inline Status check_has_streams(const Call& call) {
+  if (call.bucket->consistency == Consistency::kStrong) return check_events_level(call);
   return s3_error(S3Code::kNotImplemented,
                   "Events need a strong bucket, and this one is available. Create a bucket with "
                   "the default consistency.");

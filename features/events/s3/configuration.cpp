@@ -8,9 +8,9 @@
 #include "base/core/log.h"
 #include "features/events/s3/common.h"
 #include "features/events/s3/event_names.h"
-#include "features/events/s3/feed_rules.h"
 #include "features/events/s3/format.h"
 #include "features/events/s3/rules_document.h"
+#include "features/events/s3/stream_rules.h"
 #include "features/events/s3/target_arn.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
@@ -121,7 +121,7 @@ ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
   std::optional<std::string> stored;
   std::vector<Destination> untested;
   if (!rules.rules().empty()) {
-    CO_TRY_STATUS(check_has_feed(call));
+    CO_TRY_STATUS(check_has_streams(call));
     CO_TRY(untested, co_await bind_rules_surely(call, events, rules));
     stored = rules.SerializeAsString();
     if (stored->size() > kEventRulesBytesMax)

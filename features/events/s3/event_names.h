@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 
 namespace covey {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/async/clock.h"
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 
 namespace covey {
 

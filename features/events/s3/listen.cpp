@@ -72,7 +72,7 @@ Result<ListenQuery> read_listen_query(Call& call) {
   return query;
 }
 
-// The feed keeps what happens meanwhile, so the listener only has to wait.
+// The event stream keeps what happens meanwhile, so the listener only has to wait.
 bool is_passing(const Error& error) {
   return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout ||
          error.code == ErrorCode::kOverloaded || error.code == ErrorCode::kConflict ||
@@ -262,7 +262,7 @@ Task<Result<Blob>> Listener::next() {
 }  // namespace
 
 ReplyTask begin_listening(Call& call, Events& events, size_t& listeners) {
-  CO_TRY_STATUS(call.bucket_name.empty() ? check_feed_level(call) : check_has_feed(call));
+  CO_TRY_STATUS(call.bucket_name.empty() ? check_events_level(call) : check_has_streams(call));
   CO_TRY(ListenQuery query, read_listen_query(call));
   if (listeners >= kListenersMax)
     co_return s3_error(S3Code::kSlowDown,

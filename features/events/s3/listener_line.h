@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 
 namespace covey {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "s3gw/ops/call.h"
 #include "s3gw/xml/xml.h"
 

@@ -237,7 +237,7 @@ ReplyTask serve_sqs(Call& call, Events& events) {
   if (!action->right.empty()) {
     CO_TRY(std::string name, named_queue(request, std::move(in_path)));
     CO_TRY(sqs.queue, co_await open_queue(call, events, name, action->right));
-    CO_TRY_STATUS(check_feed_level(call));
+    CO_TRY_STATUS(check_events_level(call));
     call.log_reason = "queue " + name;
   }
   CO_TRY_STATUS(co_await action->handler(sqs));

@@ -6,7 +6,7 @@
 
 #include "base/async/net.h"
 #include "base/core/result.h"
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 
 namespace covey {
 

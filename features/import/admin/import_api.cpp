@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::chrono::seconds kImportCheckStepWithin{120};
 
-constexpr std::pair<std::string_view, rows::ImportRow::Wish> kImportWishes[] = {
+constexpr std::pair<std::string_view, rows::ImportRow::Action> kImportWishes[] = {
     {"copy", rows::ImportRow::COPY},     {"prepare", rows::ImportRow::PREPARE},
     {"switch", rows::ImportRow::SWITCH}, {"finish", rows::ImportRow::FINISH},
     {"back", rows::ImportRow::BACK},     {"cancel", rows::ImportRow::CANCEL},
@@ -163,10 +163,10 @@ Task<Result<Json>> ImportApi::pass_on(std::string verb, bool force) {
     if (with_users) {
       // After a switch they may own objects that stay. A switch under way may outrun the wish.
       CO_TRY(const ImportStatus now, co_await sources_.imports.status(soon()));
-      with_users = now.state.opened_ms() == 0 && (now.import->wish() != rows::ImportRow::SWITCH ||
+      with_users = now.state.opened_ms() == 0 && (now.import->action() != rows::ImportRow::SWITCH ||
                                                   now.state.answered() >= now.import->attempt());
     }
-    CO_TRY(const uint64_t attempt, co_await sources_.imports.wish(known.second, force, soon()));
+    CO_TRY(const uint64_t attempt, co_await sources_.imports.request(known.second, force, soon()));
     // A later import would not touch these users, so they would keep the rights of today.
     if (with_users) {
       CO_TRY_STATUS(co_await remove_minio_users(sources_.runtime, sources_.accounts, import->id()));

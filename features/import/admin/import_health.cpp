@@ -60,7 +60,7 @@ void add_import_settings(Json& json, const rows::ImportRow& import, WallTime now
   json["bytes_per_second"] = old.bytes_per_second();
   json["from_minute"] = old.from_minute(), json["until_minute"] = old.until_minute();
   json["outside_hours"] = outside_hours(old, now);
-  json["wish"] = lower(rows::ImportRow::Wish_Name(import.wish()));
+  json["wish"] = lower(rows::ImportRow::Action_Name(import.action()));
   json["attempt"] = import.attempt();
 }
 
@@ -100,7 +100,7 @@ Problem unfinished_import(const ImportFigures& figures) {
   problem.means = "keep the old store until covey import finish has succeeded";
   // A node that has just started has not read the state yet.
   const bool is_open = state.phase() == ImportState::OPEN ||
-                       (state.id().empty() && figures.import->wish() == rows::ImportRow::SWITCH);
+                       (state.id().empty() && figures.import->action() == rows::ImportRow::SWITCH);
   const bool all_here = state.counted() && state.far().versions() + state.failed() == 0;
   if (!is_open || all_here) return problem;
   problem.severity = Severity::kWarning;

@@ -56,16 +56,16 @@ class Imports {
   // bucket that exists here), kInvalid (the old store does not answer, refuses, or lacks a bucket
   // that is named).
   virtual Task<Result<std::string>> may_start(rows::ImportRow import, TimePoint deadline) = 0;
-  // Sets `name`, `id`, `created_ms`, `wish` and `attempt`. It continues an import whose start got
+  // Sets `name`, `id`, `created_ms`, `action` and `attempt`. It continues an import whose start got
   // no clear answer. REQUIRES: `owner` exists. Errors: as may_start().
   virtual Task<Status> start(rows::ImportRow import, TimePoint deadline) = 0;
   // Replaces ImportRow::old and ImportRow::fast: to pause, to resume, for another pace or key.
   virtual Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) = 0;
 
-  // Stores the wish, and returns its number. The wish was carried out or refused when
+  // Stores the request, and returns its number. The request was carried out or refused when
   // ImportState::answered has reached that number. After FINISH and CANCEL there is no import then.
   //
-  //   wish     allowed in       done when
+  //   action   allowed in       done when
   //   COPY     NAMES, FOLLOWING at once: it takes PREPARE back
   //   PREPARE  FOLLOWING        users, settings and names have caught up
   //   SWITCH   after PREPARE    the buckets are open. Refused if the old store fails or goes on
@@ -74,13 +74,13 @@ class Imports {
   //                             that all data of the old store is here, unless `force`
   //   BACK     OPEN             the buckets are closed, and the old store has the last writes. If
   //                             it does not get them within a minute, the buckets open again and
-  //                             the wish is refused, unless `force`
+  //                             the request is refused, unless `force`
   //   CANCEL   NAMES, FOLLOWING, CLOSED
   //                             the imported versions are removed, and the buckets that are empty
   //
   // Errors: kInvalid (not in this phase).
-  virtual Task<Result<uint64_t>> wish(rows::ImportRow::Wish wish, bool force,
-                                      TimePoint deadline) = 0;
+  virtual Task<Result<uint64_t>> request(rows::ImportRow::Action action, bool force,
+                                         TimePoint deadline) = 0;
   virtual Task<Result<ImportStatus>> status(TimePoint deadline) = 0;
   // `cursor`: ImportCheck::next; empty at first. A step takes some seconds.
   virtual Task<Result<ImportCheck>> check(std::string cursor, ImportCheck::Depth depth,

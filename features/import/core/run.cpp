@@ -47,14 +47,14 @@ void ImportRun::stop() {
 }
 
 // The newest row of this import that this node has.
-ImportRef ImportRun::wished() const {
+ImportRef ImportRun::newest_row() const {
   const ImportRef now = deps_.table.current();
   return now && now->id() == term_.import->id() ? now : term_.import;
 }
 
 Task<Status> ImportRun::run() {
   CO_TRY_STATUS(co_await ledger_.take(deps_.self));
-  pacer_.follow(*wished());
+  pacer_.follow(*newest_row());
   scope_.spawn(keep_books());
   scope_.spawn(follower_.run());
   while (!scope_.stop_requested()) {
@@ -77,7 +77,7 @@ Task<void> ImportRun::keep_books() {
       break;
     pacer_.follow(*now);
     // Who waits for a switch must not wait for the rest of a slow step.
-    if (now->attempt() > ledger_.state.answered() && now->wish() != rows::ImportRow::COPY)
+    if (now->attempt() > ledger_.state.answered() && now->action() != rows::ImportRow::COPY)
       pacer_.urgent = true;
     ledger_.state.set_resting(pacer_.is_resting());
     if (ledger_.state.phase() <= State::FOLLOWING) names_.report();
@@ -94,8 +94,8 @@ Task<Status> ImportRun::enter(State::Phase phase) {
   return ledger_.save();
 }
 
-Task<Status> ImportRun::answer(const rows::ImportRow& wish, std::string refusal) {
-  ledger_.state.set_answered(wish.attempt()), ledger_.state.set_refusal(std::move(refusal));
+Task<Status> ImportRun::answer(const rows::ImportRow& request, std::string refusal) {
+  ledger_.state.set_answered(request.attempt()), ledger_.state.set_refusal(std::move(refusal));
   return ledger_.save();
 }
 
@@ -107,10 +107,10 @@ Task<Status> ImportRun::step() {
     scope_.spawn(bodies_.run());
   }
   const State::Phase phase = ledger_.state.phase();
-  const ImportRef wish = wished();
-  const bool waits = wish->attempt() > ledger_.state.answered();
-  pacer_.urgent = waits && wish->wish() != rows::ImportRow::COPY;
-  if (waits && std::exchange(attempt_, wish->attempt()) != wish->attempt())
+  const ImportRef request = newest_row();
+  const bool waits = request->attempt() > ledger_.state.answered();
+  pacer_.urgent = waits && request->action() != rows::ImportRow::COPY;
+  if (waits && std::exchange(attempt_, request->attempt()) != request->attempt())
     attempt_began_ = term_.now();
   // The phase is only in memory if its write has failed. Nothing may rest on it then.
   if (phase >= State::OPENING && phase != State::OPEN && phase != State::CLOSED) {
@@ -118,7 +118,7 @@ Task<Status> ImportRun::step() {
   }
   if (phase == State::OPENING) co_return co_await open();
   if (phase == State::ENDING || phase == State::ENDED) co_return co_await end();
-  if (waits) co_return co_await carry_out(wish);
+  if (waits) co_return co_await carry_out(request);
   if (phase == State::CLOSING) co_return co_await enter(State::OPENING);
   if (phase > State::FOLLOWING || pacer_.is_resting())
     co_return co_await term_.sleep(kImportIdleFor);
@@ -129,33 +129,34 @@ bool ImportRun::is_overdue() const {
   return term_.now() > attempt_began_ + deps_.settings.switch_within;
 }
 
-Task<Status> ImportRun::carry_out(ImportRef wish) {
+Task<Status> ImportRun::carry_out(ImportRef request) {
   using Row = rows::ImportRow;
   const State::Phase phase = ledger_.state.phase();
   const bool closed = phase <= State::FOLLOWING;
   Status done;
-  if (wish->wish() == Row::COPY && closed) {
-    done = co_await answer(*wish);
-  } else if (wish->wish() == Row::PREPARE && phase == State::FOLLOWING) {
-    done = co_await prepare(wish);
-  } else if (wish->wish() == Row::SWITCH && phase == State::FOLLOWING) {
-    done = co_await switch_over(wish);
-  } else if (wish->wish() == Row::SWITCH && phase == State::OPEN) {
-    done = co_await answer(*wish);
-  } else if (wish->wish() == Row::FINISH && phase == State::OPEN) {
-    done = co_await finish(wish);
-  } else if (wish->wish() == Row::BACK && !closed) {
-    co_return co_await go_back(wish);
-  } else if (wish->wish() == Row::CANCEL && (closed || phase == State::CLOSED)) {
+  if (request->action() == Row::COPY && closed) {
+    done = co_await answer(*request);
+  } else if (request->action() == Row::PREPARE && phase == State::FOLLOWING) {
+    done = co_await prepare(request);
+  } else if (request->action() == Row::SWITCH && phase == State::FOLLOWING) {
+    done = co_await switch_over(request);
+  } else if (request->action() == Row::SWITCH && phase == State::OPEN) {
+    done = co_await answer(*request);
+  } else if (request->action() == Row::FINISH && phase == State::OPEN) {
+    done = co_await finish(request);
+  } else if (request->action() == Row::BACK && !closed) {
+    co_return co_await go_back(request);
+  } else if (request->action() == Row::CANCEL && (closed || phase == State::CLOSED)) {
     ledger_.state.set_cancelled(true);
     co_return co_await enter(State::ENDING);
   } else {
-    done = co_await answer(*wish, "the import has moved on meanwhile: see `covey import status`");
+    done =
+        co_await answer(*request, "the import has moved on meanwhile: see `covey import status`");
   }
   if (done || !is_overdue() || ledger_.state.phase() != phase ||
-      ledger_.state.answered() >= wish->attempt() || scope_.stop_requested())
+      ledger_.state.answered() >= request->attempt() || scope_.stop_requested())
     co_return done;
-  co_return co_await answer(*wish, done.error().message);
+  co_return co_await answer(*request, done.error().message);
 }
 
 // ---- while the buckets are closed
@@ -188,13 +189,13 @@ Task<Status> ImportRun::copy_names() {
   co_return Status();
 }
 
-Task<Status> ImportRun::prepare(ImportRef wish) {
+Task<Status> ImportRun::prepare(ImportRef request) {
   co_await follower_.first_try();
   CO_TRY_STATUS(co_await refresh());
   CO_TRY_STATUS(co_await way_back_.prepare());
   // Also when it is in step: MinIO does not tell of a prefix that was deleted by force.
-  if (std::exchange(listed_for_, wish->attempt()) != wish->attempt()) names_.begin_pass(true);
-  while (names_.is_passing() && wished()->attempt() == wish->attempt()) {
+  if (std::exchange(listed_for_, request->attempt()) != request->attempt()) names_.begin_pass(true);
+  while (names_.is_passing() && newest_row()->attempt() == request->attempt()) {
     CO_TRY_STATUS(co_await names_.pass_page());
     CO_TRY_STATUS(co_await names_.take_changes());
     attempt_began_ = term_.now();  // only a time without progress counts
@@ -202,19 +203,19 @@ Task<Status> ImportRun::prepare(ImportRef wish) {
   names_.retry_failed();
   CO_TRY_STATUS(co_await names_.take_changes());
   names_.report();
-  co_return co_await answer(*wish);
+  co_return co_await answer(*request);
 }
 
-Task<Result<bool>> ImportRun::take_last_changes(const rows::ImportRow& wish) {
+Task<Result<bool>> ImportRun::take_last_changes(const rows::ImportRow& request) {
   const Duration quiet = deps_.settings.quiet;
   auto is_quiet = [&] {
     if (!follower_.changed.empty() || !ledger_.state.intents().empty()) return false;
     if (follower_.epoch() != 0) return follower_.was_quiet(quiet, attempt_began_);
     // A line that has broken says nothing: the store may be too busy to tell.
-    return (!follower_.has_heard() || wish.force()) && term_.now() >= attempt_began_ + quiet;
+    return (!follower_.has_heard() || request.force()) && term_.now() >= attempt_began_ + quiet;
   };
   while (!is_quiet()) {
-    if (is_overdue() || wished()->attempt() != wish.attempt()) co_return false;
+    if (is_overdue() || newest_row()->attempt() != request.attempt()) co_return false;
     CO_TRY_STATUS(co_await names_.take_changes());
     CO_TRY_STATUS(co_await term_.sleep(kImportIdleFor / 2));
   }
@@ -233,24 +234,24 @@ Task<Result<bool>> ImportRun::take_last_changes(const rows::ImportRow& wish) {
   CO_TRY_STATUS(co_await names_.take_changes());
   CO_TRY_STATUS(co_await names_.take_changes());
   co_return is_quiet() && (follower_.epoch() == 0 || names_.is_in_step()) &&
-      wished()->attempt() == wish.attempt();
+      newest_row()->attempt() == request.attempt();
 }
 
-Task<Status> ImportRun::switch_over(ImportRef wish) {
+Task<Status> ImportRun::switch_over(ImportRef request) {
   co_await follower_.first_try();
-  CO_TRY(const bool equal, co_await take_last_changes(*wish));
+  CO_TRY(const bool equal, co_await take_last_changes(*request));
   if (!equal && !is_overdue()) co_return Status();
   if (!equal)
     co_return co_await answer(
-        *wish,
+        *request,
         "the old store still takes writes, or does not say that it takes none. Stop the "
         "applications that use it, or point them here, and switch again");
   names_.report();
-  if (ledger_.state.failed() > 0 && !wish->force())
+  if (ledger_.state.failed() > 0 && !request->force())
     co_return co_await answer(
-        *wish, fmt::format("{} keys or buckets have not come. `covey import status` names them: "
-                           "mend them, or switch with --force",
-                           ledger_.state.failed()));
+        *request, fmt::format("{} keys or buckets have not come. `covey import status` names them: "
+                              "mend them, or switch with --force",
+                              ledger_.state.failed()));
   CO_TRY_STATUS(co_await way_back_.prepare());
   ledger_.state.set_opened_ms(deps_.runtime.clock.wall_now().ms);
   ledger_.state.set_following(false);
@@ -262,7 +263,7 @@ Task<Status> ImportRun::switch_over(ImportRef wish) {
 
 // ---- from the opening on
 
-// No client may write before the feeds have the way back.
+// No client may write before the event streams have the way back.
 Task<Status> ImportRun::open_bucket(std::string name) {
   CO_TRY_STATUS(co_await claims_.use_held_back(name));
   CO_TRY_STATUS(co_await way_back_.follow(name));
@@ -276,12 +277,12 @@ Task<Status> ImportRun::open() {
   co_return co_await enter(State::OPEN);
 }
 
-Task<Status> ImportRun::go_back(ImportRef wish) {
+Task<Status> ImportRun::go_back(ImportRef request) {
   // Only now: buckets that are closing may open again, and need their rules then.
   if (ledger_.state.phase() == State::CLOSED) {
     CO_TRY_STATUS(co_await ledger_.save_changes());
     CO_TRY_STATUS(co_await way_back_.end());
-    co_return co_await answer(*wish);
+    co_return co_await answer(*request);
   }
   if (ledger_.state.phase() == State::OPEN) co_return co_await enter(State::CLOSING);
   auto close = [this](std::string name) { return claims_.set_closed(std::move(name), true); };
@@ -296,31 +297,33 @@ Task<Status> ImportRun::go_back(ImportRef wish) {
       calm = behind.empty() ? calm + 1 : 0;
     }
   }
-  if (!behind.empty() && !wish->force()) {
+  if (!behind.empty() && !request->force()) {
     ledger_.state.set_phase(State::OPENING);
     co_return co_await answer(
-        *wish, fmt::format("the old store lacks some writes, so the buckets open again: {}. Try "
-                           "again later, or go back with --force",
-                           behind));
+        *request, fmt::format("the old store lacks some writes, so the buckets open again: {}. Try "
+                              "again later, or go back with --force",
+                              behind));
   }
   co_return co_await enter(State::CLOSED);
 }
 
-// One step of the final check at a time, so that a newer wish can take the place of this one.
-Task<Status> ImportRun::finish(ImportRef wish) {
-  if (wish->force()) co_return co_await enter(State::ENDING);
-  if (checked_for_ != wish->attempt()) {
+// One step of the final check at a time, so that a newer request can take the place of this one.
+Task<Status> ImportRun::finish(ImportRef request) {
+  if (request->force()) co_return co_await enter(State::ENDING);
+  if (checked_for_ != request->attempt()) {
     CO_TRY(const rows::ImportCount far, co_await bodies_.count());
     if (far.versions() > 0) {
       bodies_.count_again();
       co_return co_await answer(
-          *wish, fmt::format("{} bodies are still in the old store. `covey import status --wait` "
-                             "waits for them. With --force their versions are removed here",
-                             far.versions()));
+          *request,
+          fmt::format("{} bodies are still in the old store. `covey import status --wait` "
+                      "waits for them. With --force their versions are removed here",
+                      far.versions()));
     }
-    checked_for_ = wish->attempt(), final_check_ = {};
+    checked_for_ = request->attempt(), final_check_ = {};
   }
-  CheckedImport import{deps_.runtime, deps_.store, *term_.old, {wish, ledger_.state}, &deps_.links};
+  CheckedImport import{
+      deps_.runtime, deps_.store, *term_.old, {request, ledger_.state}, &deps_.links};
   const Status compared = co_await final_check_.step(std::move(import));
   if (!compared)
     co_return fail(compared.code(),
@@ -331,7 +334,7 @@ Task<Status> ImportRun::finish(ImportRef wish) {
   if (!final_check_.is_done()) co_return Status();
   std::string refusal = final_check_.refusal();
   if (refusal.empty()) co_return co_await enter(State::ENDING);
-  co_return co_await answer(*wish, std::move(refusal));
+  co_return co_await answer(*request, std::move(refusal));
 }
 
 // The way back has ended before: it would delete the keys there, and the only copies with them.

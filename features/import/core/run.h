@@ -1,5 +1,5 @@
 // ImportRun: one node's term of running the import. It does what the phase asks for, and carries
-// out the operator's wishes (imports.h). Every step can be repeated, by this node or by the next.
+// out the operator's requests (imports.h). Every step can be repeated, by this node or by the next.
 //
 // Loop thread only.
 #pragma once
@@ -40,23 +40,23 @@ class ImportRun {
   using State = rows::ImportState;
   // Watches the operator's row, and saves the figures.
   Task<void> keep_books();
-  ImportRef wished() const;
+  ImportRef newest_row() const;
   Task<Status> step();
   Task<Status> enter(State::Phase phase);
-  Task<Status> answer(const rows::ImportRow& wish, std::string refusal = {});
-  // REQUIRES: the wish has no answer yet.
-  Task<Status> carry_out(ImportRef wish);
+  Task<Status> answer(const rows::ImportRow& request, std::string refusal = {});
+  // REQUIRES: the request has no answer yet.
+  Task<Status> carry_out(ImportRef request);
 
   Task<Status> copy_names();
   Task<Status> refresh();
-  Task<Status> prepare(ImportRef wish);
-  Task<Status> switch_over(ImportRef wish);
-  // False: the old store still changes, or there is a newer wish.
-  Task<Result<bool>> take_last_changes(const rows::ImportRow& wish);
+  Task<Status> prepare(ImportRef request);
+  Task<Status> switch_over(ImportRef request);
+  // False: the old store still changes, or there is a newer request.
+  Task<Result<bool>> take_last_changes(const rows::ImportRow& request);
   Task<Status> open_bucket(std::string name);
   Task<Status> open();
-  Task<Status> go_back(ImportRef wish);
-  Task<Status> finish(ImportRef wish);
+  Task<Status> go_back(ImportRef request);
+  Task<Status> finish(ImportRef request);
   Task<Status> discard_far();
   Task<Status> end();
   bool is_overdue() const;
@@ -75,9 +75,9 @@ class ImportRun {
 
   bool claimed_ = false;
   TimePoint next_pass_;
-  uint64_t listed_for_ = 0;   // the wish for which the last pass has begun
-  uint64_t checked_for_ = 0;  // the wish for which the final check has begun
-  uint64_t attempt_ = 0;      // the wish that is being carried out,
+  uint64_t listed_for_ = 0;   // the request for which the last pass has begun
+  uint64_t checked_for_ = 0;  // the request for which the final check has begun
+  uint64_t attempt_ = 0;      // the request that is being carried out,
   TimePoint attempt_began_;   // and since when
 };
 

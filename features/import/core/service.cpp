@@ -15,31 +15,31 @@ constexpr Duration kImportJobEvery = std::chrono::milliseconds(500);
 constexpr Duration kHeldLooksEvery = std::chrono::milliseconds(100);
 constexpr size_t kHeldRequestsMax = 2000;
 
-// Empty: the wish fits the phase.
-const char* why_not_now(rows::ImportRow::Wish wish, const ImportStatus& now) {
+// Empty: the request fits the phase.
+const char* why_not_now(rows::ImportRow::Action action, const ImportStatus& now) {
   using Row = rows::ImportRow;
   using State = rows::ImportState;
   const State::Phase phase = now.state.phase();
-  const bool cancels = now.import->wish() == Row::CANCEL && now.state.refusal().empty();
+  const bool cancels = now.import->action() == Row::CANCEL && now.state.refusal().empty();
   if (phase >= State::ENDING || cancels) return "the import is ending";
   const bool closed = phase <= State::FOLLOWING;
   const bool gone_back = phase == State::CLOSING || phase == State::CLOSED;
-  if (wish == Row::CANCEL)
+  if (action == Row::CANCEL)
     return closed || phase == State::CLOSED
                ? ""
                : "the buckets are open: `covey import back` returns to the old store first";
-  if (wish == Row::BACK)
+  if (action == Row::BACK)
     return closed ? "the applications have not been switched: `covey import cancel` ends the import"
                   : "";
   if (gone_back) return "the import has gone back to the old store: `covey import cancel` ends it";
-  if (wish == Row::FINISH)
+  if (action == Row::FINISH)
     return closed ? "the buckets are closed: `covey import switch` first" : "";
   if (!closed) return "the buckets are open already";
-  if (wish == Row::COPY) return "";
+  if (action == Row::COPY) return "";
   if (phase == State::NAMES)
     return "not all names are here yet: `covey import status --wait` waits for them";
-  const bool prepared = now.import->wish() == Row::PREPARE || now.import->wish() == Row::SWITCH;
-  return wish == Row::PREPARE || prepared ? "" : "the switch is not prepared: switch again";
+  const bool prepared = now.import->action() == Row::PREPARE || now.import->action() == Row::SWITCH;
+  return action == Row::PREPARE || prepared ? "" : "the switch is not prepared: switch again";
 }
 
 }  // namespace
@@ -82,7 +82,7 @@ void ImportService::request_stop() {
 // ---- running the import
 
 bool ImportService::is_first() const {
-  return deps_.registers.feeds().first(import_state_key(deps_.topology, "").partition);
+  return deps_.registers.streams().first(import_state_key(deps_.topology, "").partition);
 }
 
 Job ImportService::job() {
@@ -162,7 +162,7 @@ Task<Status> ImportService::start(rows::ImportRow import, TimePoint deadline) {
   CO_TRY(std::string id, co_await may_start(import, deadline));
   import.set_name(kImportName), import.set_id(std::move(id));
   import.set_created_ms(deps_.runtime.clock.wall_now().ms);
-  import.clear_wish(), import.clear_attempt(), import.clear_force();
+  import.clear_action(), import.clear_attempt(), import.clear_force();
   co_return co_await deps_.table.put(std::move(import), deadline);
 }
 
@@ -185,17 +185,17 @@ Task<Status> ImportService::adjust(rows::LinkRow old, bool fast, TimePoint deadl
   co_return co_await deps_.table.put(std::move(import), deadline);
 }
 
-Task<Result<uint64_t>> ImportService::wish(rows::ImportRow::Wish wish, bool force,
-                                           TimePoint deadline) {
+Task<Result<uint64_t>> ImportService::request(rows::ImportRow::Action action, bool force,
+                                              TimePoint deadline) {
   CO_TRY(const ImportStatus now, co_await status(deadline));
-  const bool again = wish == now.import->wish() && now.import->attempt() > now.state.answered() &&
-                     force == now.import->force();
+  const bool again = action == now.import->action() &&
+                     now.import->attempt() > now.state.answered() && force == now.import->force();
   if (again) co_return now.import->attempt();
-  if (const std::string why = why_not_now(wish, now); !why.empty())
+  if (const std::string why = why_not_now(action, now); !why.empty())
     co_return fail(ErrorCode::kInvalid, why);
   rows::ImportRow import = *now.import;
   const uint64_t attempt = std::max(import.attempt(), now.state.answered()) + 1;
-  import.set_wish(wish), import.set_force(force), import.set_attempt(attempt);
+  import.set_action(action), import.set_force(force), import.set_attempt(attempt);
   CO_TRY_STATUS(co_await deps_.table.put(std::move(import), deadline));
   co_return attempt;
 }
@@ -223,7 +223,7 @@ Task<Result<BucketRef>> ImportService::wait_until_open(BucketRef bucket) {
     const ImportRef now = current();
     if (!now || now->id() != bucket->import.id) break;
     const bool switches =
-        now->wish() == rows::ImportRow::PREPARE || now->wish() == rows::ImportRow::SWITCH;
+        now->action() == rows::ImportRow::PREPARE || now->action() == rows::ImportRow::SWITCH;
     if (!switches || !waits_ || clock.now() >= end || held_ >= kHeldRequestsMax)
       co_return closed_for_import(*bucket);
     ++held_;

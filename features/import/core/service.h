@@ -47,7 +47,8 @@ class ImportService final : public Imports {
   Task<Result<std::string>> may_start(rows::ImportRow import, TimePoint deadline) override;
   Task<Status> start(rows::ImportRow import, TimePoint deadline) override;
   Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) override;
-  Task<Result<uint64_t>> wish(rows::ImportRow::Wish wish, bool force, TimePoint deadline) override;
+  Task<Result<uint64_t>> request(rows::ImportRow::Action action, bool force,
+                                 TimePoint deadline) override;
   Task<Result<ImportStatus>> status(TimePoint deadline) override;
   Task<Result<ImportCheck>> check(std::string cursor, ImportCheck::Depth depth,
                                   TimePoint deadline) override;

@@ -20,7 +20,7 @@ struct ImportTerm {
   Scope& scope;  // is asked to stop when the term is over
   Store& store;
   const ImportSettings& settings;
-  const ImportRef import;  // as it was when the term began. Its wish and its pace may be old
+  const ImportRef import;  // as it was when the term began. Its request and its pace may be old
   const std::shared_ptr<OldStore> old;
   ImportLedger& ledger;
   ImportPacer& pacer;

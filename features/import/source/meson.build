@@ -1,4 +1,4 @@
-old_store_deps = [import_dep, ops_dep, home_dep, json_dep, zlib_dep, argon2_dep, crypto_dep]
+old_store_deps = [import_dep, ops_dep, user_sync_dep, json_dep, zlib_dep, argon2_dep, crypto_dep]
 old_store_lib = static_library('old_store', run_command(together, '--at-most=19', 'old_store',
   'bucket_settings.cpp', 'bucket_settings_lifecycle.cpp', 'bucket_settings_policy.cpp', 'listed_page.cpp', 'minio_cipher.cpp',
   'minio_expiries.cpp', 'minio_export.cpp', 'minio_plan.cpp', 'minio_policy.cpp', 'minio_users.cpp', 'minio_zip.cpp', 'old_changes.cpp',

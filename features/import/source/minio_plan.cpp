@@ -88,8 +88,8 @@ class MinioPlanner {
   }
 
  private:
-  static HomeKey user_row(const std::string& id) { return {kHomeIam, "user " + id}; }
-  void want(HomeKey key, std::string value) {
+  static SyncedKey user_row(const std::string& id) { return {kSyncedIam, "user " + id}; }
+  void want(SyncedKey key, std::string value) {
     plan_.wanted[std::move(key)].value = std::move(value);
   }
   void list(const std::string& what, const std::string& name) { lists_[what].push_back(name); }
@@ -98,18 +98,18 @@ class MinioPlanner {
     for (const std::string& one : remarks)
       plan_.survey.notes.push_back(fmt::format("{} {}: {}.", kind, foreign_name(name), one));
   }
-  bool was_here(const HomeKey& key) const {
+  bool was_here(const SyncedKey& key) const {
     return here_.rows.contains(key) && !here_.brought.contains(key);
   }
 
   std::optional<AccessKey> key_here(const std::string& access_key) const {
-    const auto row = here_.rows.find({kHomeKeys, access_key});
+    const auto row = here_.rows.find({kSyncedKeys, access_key});
     return row == here_.rows.end() ? std::nullopt : access_key_of(access_key, row->second.value);
   }
   // Also a key that an operator has made in the place of one that was brought.
   bool key_was_here(const std::string& access_key) const {
     const auto key = key_here(access_key);
-    return was_here({kHomeKeys, access_key}) || (key && !key->terms);
+    return was_here({kSyncedKeys, access_key}) || (key && !key->terms);
   }
   // An earlier import has brought this very key.
   bool came_earlier(const std::string& access_key, const std::string& secret) const {
@@ -120,7 +120,7 @@ class MinioPlanner {
     const auto ids = ids_by_name_.find(name);
     return ids != ids_by_name_.end() && !ids->second.contains(id);
   }
-  rows::IamRow iam_row_here(const HomeKey& key) const {
+  rows::IamRow iam_row_here(const SyncedKey& key) const {
     rows::IamRow row;
     const auto found = here_.rows.find(key);
     if (found == here_.rows.end() || !row.ParseFromString(found->second.value)) row.Clear();
@@ -128,7 +128,7 @@ class MinioPlanner {
   }
 
   // An operator's tags on the row stay.
-  rows::IamRow iam_row(const HomeKey& key, const std::string& id, const std::string& name,
+  rows::IamRow iam_row(const SyncedKey& key, const std::string& id, const std::string& name,
                        const std::string& account_id) const {
     rows::IamRow row = iam_row_here(key);
     if (row.id() != id) row.Clear(), row.set_created_ms(now_.ms);
@@ -149,12 +149,12 @@ class MinioPlanner {
     key.created = known ? known->created : now_;
     terms.minio_root = plan_.root;
     key.terms = std::make_shared<const KeyTerms>(std::move(terms));
-    want({kHomeKeys, key.access_key}, value_of_key(key));
+    want({kSyncedKeys, key.access_key}, value_of_key(key));
   }
   void attach(const std::string& id, const std::vector<std::string>& policies) {
     for (const std::string& name : policies)
       if (const auto arn = arns_.find(name); arn != arns_.end())
-        want({kHomeIam, fmt::format("has {} {}", arn->second, id)}, "1");
+        want({kSyncedIam, fmt::format("has {} {}", arn->second, id)}, "1");
   }
 
   // ---- the root
@@ -171,7 +171,7 @@ class MinioPlanner {
           foreign_name(taken), name));
     }
     want_user(id, name);
-    want({kHomePolicies, id + "/minio-root"},
+    want({kSyncedPolicies, id + "/minio-root"},
          carry_minio_policy(kRootPolicy, account_of(plan_.root)).document);
     return {id, name};
   }
@@ -227,12 +227,12 @@ class MinioPlanner {
 
   // If the name is taken, it comes under another name: to leave it out could lose a Deny.
   std::string free_name(std::string_view kind, const std::string& name, const std::string& id) {
-    const HomeKey key(kHomeIam, fmt::format("{} {}", kind, lower_ascii(name)));
+    const SyncedKey key(kSyncedIam, fmt::format("{} {}", kind, lower_ascii(name)));
     const std::string holder = iam_row_here(key).id();
     const bool taken = plan_.wanted.contains(key) || (here_.rows.contains(key) && holder != id);
     const std::string other = other_name(name, id);
     const bool renamed =
-        here_.rows.contains({kHomeIam, fmt::format("{} {}", kind, lower_ascii(other))});
+        here_.rows.contains({kSyncedIam, fmt::format("{} {}", kind, lower_ascii(other))});
     if (is_iam_name(name) && !taken && !renamed) return name;
     clash(fmt::format("The name of the {} {} is {} here, so it comes as {}.", kind,
                       foreign_name(name), is_iam_name(name) ? "taken" : "not possible", other));
@@ -248,7 +248,7 @@ class MinioPlanner {
     if (carried.document.empty()) return;
     // A policy from an earlier import may have been changed since. Then it is another one.
     std::string id = derived_id(plan_.root, "policy", name);
-    if (const HomeKey plain(kHomeIam, "policy " + lower_ascii(name)); was_here(plain)) {
+    if (const SyncedKey plain(kSyncedIam, "policy " + lower_ascii(name)); was_here(plain)) {
       const rows::IamRow row = iam_row_here(plain);
       if (row.id() == id && row.versions_size() == 1 &&
           row.versions(0).document() == carried.document) {
@@ -258,7 +258,7 @@ class MinioPlanner {
       id = derived_id(id, "import", import_.id());
     }
     const std::string ours = free_name("policy", name, id);
-    const HomeKey key(kHomeIam, "policy " + lower_ascii(ours));
+    const SyncedKey key(kSyncedIam, "policy " + lower_ascii(ours));
     rows::IamRow row = iam_row(key, id, ours, plan_.root);
     row.set_description("From MinIO");
     row.clear_versions();
@@ -286,20 +286,20 @@ class MinioPlanner {
       if (const auto id = user_ids_.find(member); id != user_ids_.end())
         members.push_back(id->second);
     std::string id = derived_id(plan_.root, "group", name);
-    if (const HomeKey plain(kHomeIam, "group " + lower_ascii(name)); was_here(plain)) {
+    if (const SyncedKey plain(kSyncedIam, "group " + lower_ascii(name)); was_here(plain)) {
       if (members.empty() && iam_row_here(plain).id() == id)
         return;  // an earlier import has brought it
       id = derived_id(id, "import", import_.id());
     }
     const std::string ours = free_name("group", name, id);
-    const HomeKey key(kHomeIam, "group " + lower_ascii(ours));
+    const SyncedKey key(kSyncedIam, "group " + lower_ascii(ours));
     want(key, iam_row(key, id, ours, plan_.root).SerializeAsString());
     attach(id, group.policies);
     for (const std::string& member : members)
-      want({kHomeIam, fmt::format("in {} {}", lower_ascii(ours), member)}, "1");
+      want({kSyncedIam, fmt::format("in {} {}", lower_ascii(ours), member)}, "1");
     ++plan_.survey.groups;
     if (group.enabled) return;
-    want({kHomePolicies, id + "/disabled-in-minio"}, std::string(kDenyAllOfS3));
+    want({kSyncedPolicies, id + "/disabled-in-minio"}, std::string(kDenyAllOfS3));
     list("As in MinIO since 2024-03, the members of a disabled group may do nothing at all", name);
   }
 

@@ -6,19 +6,19 @@
 
 #include "features/import/source/minio_export.h"
 #include "features/import/source/minio_users.h"
-#include "features/replication/home/home_rows.h"
+#include "features/replication/users/rows.h"
 
 namespace covey {
 
 // What this cluster has.
 struct UsersHere {
-  HomeRows rows;
-  std::set<HomeKey> brought;  // by this import. It changes and removes no other row
+  SyncedRows rows;
+  std::set<SyncedKey> brought;  // by this import. It changes and removes no other row
 };
 
 struct MinioPlan {
-  HomeRows wanted;   // all rows that belong to the import
-  std::string root;  // the id of the user who has the root's key
+  SyncedRows wanted;  // all rows that belong to the import
+  std::string root;   // the id of the user who has the root's key
   MinioUsersSurvey survey;
 };
 

@@ -12,7 +12,7 @@ constexpr char kBroughtTable[] = "from-import";
 constexpr Duration kUserWriteWithin = std::chrono::seconds(10);
 constexpr size_t kUserWritesAtOnce = 16;
 
-std::string brought_row(const HomeKey& key) { return key.first + "/" + key.second; }
+std::string brought_row(const SyncedKey& key) { return key.first + "/" + key.second; }
 
 Task<Result<MinioExport>> fetch_minio_export(Runtime runtime, S3Client& client) {
   S3Call call;
@@ -61,15 +61,15 @@ class ImportedUserWriter {
 
   // Keys go first and come last, so no key works with half of its policies. The arguments outlive
   // the task.
-  Task<Status> write(const UsersHere& here, const HomeRows& wanted) {
+  Task<Status> write(const UsersHere& here, const SyncedRows& wanted) {
     std::vector<Change> lost_keys, rights, lost_rights, keys;
-    for (const HomeKey& key : here.brought)
+    for (const SyncedKey& key : here.brought)
       if (!wanted.contains(key))
-        (key.first == kHomeKeys ? lost_keys : lost_rights).push_back({key});
+        (key.first == kSyncedKeys ? lost_keys : lost_rights).push_back({key});
     for (const auto& [key, row] : wanted) {
       const auto known = here.rows.find(key);
       if (known == here.rows.end() || (known->second != row && here.brought.contains(key)))
-        (key.first == kHomeKeys ? keys : rights).push_back({key, row.value});
+        (key.first == kSyncedKeys ? keys : rights).push_back({key, row.value});
     }
     CO_TRY_STATUS(co_await write_all(std::move(lost_keys)));
     CO_TRY_STATUS(co_await write_all(std::move(rights)));
@@ -79,7 +79,7 @@ class ImportedUserWriter {
 
  private:
   struct Change {
-    HomeKey key;
+    SyncedKey key;
     std::optional<std::string> value;  // nullopt removes the row
   };
 
@@ -97,7 +97,7 @@ class ImportedUserWriter {
     }
     // An operator may have made a key in the place of one that was brought.
     const auto key =
-        change.key.first == kHomeKeys ? accounts_.users().find(change.key.second) : std::nullopt;
+        change.key.first == kSyncedKeys ? accounts_.users().find(change.key.second) : std::nullopt;
     if (!key || key->terms) {
       CO_TRY_STATUS(co_await tables.remove(change.key.first, change.key.second, soon()));
     }
@@ -151,7 +151,7 @@ Task<Result<std::string>> MinioUsers::bring(MinioExpiries::Extent extent) {
 
 Task<Status> remove_minio_users(Runtime runtime, Accounts& accounts, std::string import_id) {
   CO_TRY(const UsersHere here, co_await read_users_here(runtime, accounts, import_id));
-  const HomeRows none;
+  const SyncedRows none;
   ImportedUserWriter writer(runtime, accounts, std::move(import_id));
   co_return co_await writer.write(here, none);
 }

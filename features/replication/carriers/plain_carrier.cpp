@@ -184,8 +184,8 @@ class PlainCarrier final : public Carrier {
 
   // Returns whether the other side was changed.
   Task<Result<bool>> make_equal(const PlainEnds& ends, const Destination& to, Changed thing) {
-    CO_TRY(PlainWish wish, co_await plain_wish(ends, to, thing));
-    if (wish.kind == PlainWish::Kind::kNothing) {
+    CO_TRY(DesiredState desired, co_await desired_state(ends, to, thing));
+    if (desired.kind == DesiredState::Kind::kNothing) {
       co_await uploads_.abandon(ends, thing.key);
       co_return false;
     }
@@ -195,21 +195,22 @@ class PlainCarrier final : public Carrier {
     }
     // First, because a past version that is sent becomes the current one there.
     Result<bool> past = false;
-    if (ends.with_locks) past = co_await lock_past_version(ends, thing, wish.object.order);
-    CO_TRY(const bool changed, co_await make_current_equal(ends, thing.key, std::move(wish)));
+    if (ends.with_locks) past = co_await lock_past_version(ends, thing, desired.object.order);
+    CO_TRY(const bool changed, co_await make_current_equal(ends, thing.key, std::move(desired)));
     if (!past) co_return past;
     co_return changed || *past;
   }
 
-  Task<Result<bool>> make_current_equal(const PlainEnds& ends, std::string key, PlainWish wish) {
-    ObjectInfo& object = wish.object;
+  Task<Result<bool>> make_current_equal(const PlainEnds& ends, std::string key,
+                                        DesiredState desired) {
+    ObjectInfo& object = desired.object;
     if (object.encryption.kind == Encryption::Kind::kClient)
       co_return fail(kNeverSendable, std::string(kUnderClientKey));
     const Result<S3Reply> there = co_await client_.call(ends.head(key, object));
     if (there || refusal_of(there.error()).status != 0) ends.answered = true;
     if (!there && !leaves_open(there.error())) co_return tl::unexpected(there.error());
 
-    if (wish.kind == PlainWish::Kind::kAbsent) {
+    if (desired.kind == DesiredState::Kind::kAbsent) {
       co_await uploads_.abandon(ends, key);
       // In a bucket with versions, each DELETE would add a marker.
       if (!there && refusal_of(there.error()).status == 404) co_return false;
@@ -227,7 +228,7 @@ class PlainCarrier final : public Carrier {
     }
     if (object.lock.empty()) co_return changed;
     // Also after a PUT with the locks, since a store may ignore their headers.
-    CO_TRY(const LockedCopies copies, co_await make_locks_equal(ends, wish));
+    CO_TRY(const LockedCopies copies, co_await make_locks_equal(ends, desired));
     if (!copies.found)
       co_return fail(kLockDeclined, "the old store does not show the version that is to be locked");
     co_return changed || copies.changed;
@@ -235,7 +236,7 @@ class PlainCarrier final : public Carrier {
 
   // A past version under a legal hold goes to the old store, if it is not there.
   Task<Result<bool>> lock_past_version(const PlainEnds& ends, Changed thing, uint64_t current) {
-    CO_TRY(std::optional<PlainWish> past,
+    CO_TRY(std::optional<DesiredState> past,
            co_await locked_past_version(ends, std::move(thing), current));
     if (!past) co_return false;
     CO_TRY_STATUS(co_await fit_to_store(ends, past->object));

@@ -30,9 +30,9 @@ Task<Result<Finding>> look_closer(const PlainEnds& ends, const Destination& to, 
   Changed thing;
   thing.key = key;
   thing.why = Changed::Why::kExists;
-  CO_TRY(const PlainWish wish, co_await plain_wish(ends, to, std::move(thing)));
-  if (wish.kind != PlainWish::Kind::kObject) {
-    if (listed_there && wish.kind == PlainWish::Kind::kAbsent) found.what = "only there";
+  CO_TRY(const DesiredState desired, co_await desired_state(ends, to, std::move(thing)));
+  if (desired.kind != DesiredState::Kind::kObject) {
+    if (listed_there && desired.kind == DesiredState::Kind::kAbsent) found.what = "only there";
     found.only_there = listed_there && found.what.empty();
     co_return found;
   }
@@ -40,12 +40,12 @@ Task<Result<Finding>> look_closer(const PlainEnds& ends, const Destination& to, 
     found.what = "missing there";
     co_return found;
   }
-  const Result<S3Reply> there = co_await ends.client.call(ends.head(key, wish.object));
+  const Result<S3Reply> there = co_await ends.client.call(ends.head(key, desired.object));
   if (!there && refusal_of(there.error()).status != 404) co_return tl::unexpected(there.error());
   if (!there) {
     found.what = "missing there";
-  } else if (!is_same_object(wish.object, *there)) {
-    const bool same_size = there->header("content-length") == std::to_string(wish.object.size);
+  } else if (!is_same_object(desired.object, *there)) {
+    const bool same_size = there->header("content-length") == std::to_string(desired.object.size);
     found.what = same_size ? "its ETag differs" : "its size differs";
   }
   co_return found;

@@ -47,11 +47,12 @@ Task<Status> add_if_copy(const PlainEnds& ends, const ObjectInfo& version, std::
   co_return Status();
 }
 
-Task<Result<std::vector<LockedCopy>>> find_copies(const PlainEnds& ends, const PlainWish& wish) {
-  const ObjectInfo& version = wish.object;
+Task<Result<std::vector<LockedCopy>>> find_copies(const PlainEnds& ends,
+                                                  const DesiredState& desired) {
+  const ObjectInfo& version = desired.object;
   std::vector<LockedCopy> copies;
   CO_TRY_STATUS(co_await add_if_copy(ends, version, std::string(), copies));
-  if (wish.imported && (copies.empty() || copies[0].id != version.version_id)) {
+  if (desired.imported && (copies.empty() || copies[0].id != version.version_id)) {
     CO_TRY_STATUS(co_await add_if_copy(ends, version, version.version_id, copies));
   }
   if (!copies.empty()) co_return copies;
@@ -127,23 +128,23 @@ S3Fields lock_headers(const ObjectLock& lock, WallTime now) {
   return headers;
 }
 
-Task<Result<std::optional<PlainWish>>> locked_past_version(const PlainEnds& ends, Changed thing,
-                                                           uint64_t current) {
-  std::optional<PlainWish> past;
+Task<Result<std::optional<DesiredState>>> locked_past_version(const PlainEnds& ends, Changed thing,
+                                                              uint64_t current) {
+  std::optional<DesiredState> past;
   if (!thing.order || *thing.order == current) co_return past;
   const Result<VersionOrGrave> found =
       co_await ends.deps.store.linked().find(ends.bucket, thing.key, *thing.order, ends.soon());
   if (!found) co_return source_failure(found.error());
   if (!found->version || found->version->deletion()) co_return past;
-  PlainWish wish = wish_for(ends, thing.key, *found->version);
+  DesiredState desired = desired_state_of(ends, thing.key, *found->version);
   // A retention that has not changed went with the version, if that went at all.
-  const ObjectLock& lock = wish.object.lock;
+  const ObjectLock& lock = desired.object.lock;
   if (lock.legal_hold == true || (thing.why == Changed::Why::kDetails && !lock.empty()))
-    past = std::move(wish);
+    past = std::move(desired);
   co_return past;
 }
 
-Task<Result<LockedCopies>> make_locks_equal(const PlainEnds& ends, PlainWish version) {
+Task<Result<LockedCopies>> make_locks_equal(const PlainEnds& ends, DesiredState version) {
   CO_TRY(const std::vector<LockedCopy> copies, co_await find_copies(ends, version));
   LockedCopies result;
   for (const LockedCopy& copy : copies) {

@@ -18,14 +18,14 @@ inline constexpr ErrorCode kLockDeclined = ErrorCode::kPreconditionFailed;
 S3Fields lock_headers(const ObjectLock& lock, WallTime now);
 
 // The version that `thing` names, if it is not `current` and its locks may have to go.
-Task<Result<std::optional<PlainWish>>> locked_past_version(const PlainEnds& ends, Changed thing,
-                                                           uint64_t current);
+Task<Result<std::optional<DesiredState>>> locked_past_version(const PlainEnds& ends, Changed thing,
+                                                              uint64_t current);
 
 struct LockedCopies {
   bool found = false, changed = false;
 };
 // Errors: kLockDeclined, and those of S3Client.
-Task<Result<LockedCopies>> make_locks_equal(const PlainEnds& ends, PlainWish version);
+Task<Result<LockedCopies>> make_locks_equal(const PlainEnds& ends, DesiredState version);
 // `what`: the lock, for the message. Errors: kLockDeclined (the bucket there has no object lock),
 // and those of S3Client.
 Task<Status> check_takes_locks(const PlainEnds& ends, const char* what);

@@ -148,9 +148,10 @@ S3Call PlainEnds::head(std::string key, const ObjectInfo& object) const {
 
 TimePoint PlainEnds::soon() const { return deps.runtime.clock.after(kPlainStep); }
 
-Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to, Changed thing) {
-  PlainWish wish;
-  if (!to.covers(thing.key)) co_return wish;
+Task<Result<DesiredState>> desired_state(const PlainEnds& ends, const Destination& to,
+                                         Changed thing) {
+  DesiredState desired;
+  if (!to.covers(thing.key)) co_return desired;
   const auto head = co_await ends.deps.store.linked().current(ends.bucket, thing.key, ends.soon());
   if (!head) co_return source_failure(head.error());
   const bool walks = thing.why == Changed::Why::kExists;
@@ -160,26 +161,27 @@ Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to,
     marker.set_deletion(true);
     const bool by_client = !ends.bucket->has_versions() && thing.deleted;
     if (to.of_removal(thing.key) || (by_client && to.of_version(thing.key, marker)))
-      wish.kind = PlainWish::Kind::kAbsent;
-    co_return wish;
+      desired.kind = DesiredState::Kind::kAbsent;
+    co_return desired;
   }
   const rows::HeadRow& row = **head;
   const rows::LinkRules::Rule* rule = to.of_version(thing.key, row);
-  if (!rule || (walks && !is_in_time(*rule, row))) co_return wish;
-  wish = wish_for(ends, thing.key, row);
-  if (!rule->storage_class().empty()) wish.object.storage_class = rule->storage_class();
-  co_return wish;
+  if (!rule || (walks && !is_in_time(*rule, row))) co_return desired;
+  desired = desired_state_of(ends, thing.key, row);
+  if (!rule->storage_class().empty()) desired.object.storage_class = rule->storage_class();
+  co_return desired;
 }
 
-PlainWish wish_for(const PlainEnds& ends, std::string key, const rows::HeadRow& version) {
-  PlainWish wish;
-  wish.kind = version.deletion() ? PlainWish::Kind::kAbsent : PlainWish::Kind::kObject;
-  wish.object = object_info(*ends.bucket, std::move(key), version);
-  wish.imported = !version.imported().empty();
-  wish.object.storage_class = "STANDARD";  // few stores have the classes that this one has
-  if (!ends.with_locks) wish.object.lock = {};
-  leave_out(ends.refused, wish.object);
-  return wish;
+DesiredState desired_state_of(const PlainEnds& ends, std::string key,
+                              const rows::HeadRow& version) {
+  DesiredState desired;
+  desired.kind = version.deletion() ? DesiredState::Kind::kAbsent : DesiredState::Kind::kObject;
+  desired.object = object_info(*ends.bucket, std::move(key), version);
+  desired.imported = !version.imported().empty();
+  desired.object.storage_class = "STANDARD";  // few stores have the classes that this one has
+  if (!ends.with_locks) desired.object.lock = {};
+  leave_out(ends.refused, desired.object);
+  return desired;
 }
 
 void leave_out(const RefusedHeaders& refused, ObjectInfo& object) {

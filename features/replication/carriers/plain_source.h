@@ -36,16 +36,17 @@ struct PlainEnds {
 };
 
 // What the rules want of a key on the other side.
-struct PlainWish {
+struct DesiredState {
   enum class Kind : uint8_t { kNothing, kAbsent, kObject };
   Kind kind = Kind::kNothing;
   // Of kObject, as it is to be there: with the rule's storage class, and without what is refused.
   ObjectInfo object;
   bool imported = false;
 };
-Task<Result<PlainWish>> plain_wish(const PlainEnds& ends, const Destination& to, Changed thing);
+Task<Result<DesiredState>> desired_state(const PlainEnds& ends, const Destination& to,
+                                         Changed thing);
 // For a version or a delete marker that is to go.
-PlainWish wish_for(const PlainEnds& ends, std::string key, const rows::HeadRow& version);
+DesiredState desired_state_of(const PlainEnds& ends, std::string key, const rows::HeadRow& version);
 void leave_out(const RefusedHeaders& refused, ObjectInfo& object);
 // An error of this cluster as send_range() gives it.
 tl::unexpected<Error> source_failure(const Error& error);

@@ -242,10 +242,10 @@ Task<void> PlainUploads::sweep(const PlainEnds& ends, const Destination& to) {
   for (const std::string& key : keys) {
     Changed thing;
     thing.key = key;
-    const Result<PlainWish> wish = co_await plain_wish(ends, to, std::move(thing));
-    if (!wish) co_return;
-    const bool large = wish->kind == PlainWish::Kind::kObject &&
-                       (wish->object.parts > 0 || wish->object.size > kWholeBytesMax);
+    const Result<DesiredState> desired = co_await desired_state(ends, to, std::move(thing));
+    if (!desired) co_return;
+    const bool large = desired->kind == DesiredState::Kind::kObject &&
+                       (desired->object.parts > 0 || desired->object.size > kWholeBytesMax);
     const Result<std::vector<LabelThere>> labels = co_await own_labels(ends, *open, key);
     if (!labels) co_return;
     for (const LabelThere& label : *labels) {

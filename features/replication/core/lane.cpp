@@ -46,7 +46,7 @@ std::string aside_key(const BucketId& bucket, const rows::Event& event, std::str
 }  // namespace
 
 Subscription* Lane::subscription() const {
-  FeedWorker* worker = deps_.teller.find(feed_);
+  StreamWorker* worker = deps_.teller.find(stream_);
   return worker ? worker->subscription(subscriber_) : nullptr;
 }
 
@@ -62,7 +62,7 @@ void Lane::follow_outbox(const Subscription& told) {
 
 std::optional<Load> Lane::next(const rows::LinkRow& link, size_t most) {
   Subscription* told = subscription();
-  FeedWorker* worker = deps_.teller.find(feed_);
+  StreamWorker* worker = deps_.teller.find(stream_);
   if (!told || shortcut_busy_ || !may_link(link, worker->row().owner())) return std::nullopt;
   follow_outbox(*told);
   std::optional<Load> load = Load{Load::From::kShortcut};
@@ -88,7 +88,7 @@ std::optional<Load> Lane::next(const rows::LinkRow& link, size_t most) {
 std::optional<Load> Lane::next_of_walk(Subscription& told, const rows::LinkRow& link, size_t most) {
   walk_for_passed_over(told);
   if (told.walk_at.empty() || walk_busy_) return std::nullopt;
-  const Ballot& ballot = deps_.teller.find(feed_)->ballot();
+  const Ballot& ballot = deps_.teller.find(stream_)->ballot();
   if (walk_.number != told.walk || walk_.ballot != ballot) {
     walk_ = {told.walk, ballot};
     walk_after_ = deps_.runtime.clock.after(kWalkBeginsAfter);
@@ -113,17 +113,17 @@ Task<void> Lane::fetch(Load::From from, LinkRef link) {
     shortcut_busy_ = false;
   } else {
     if (told)
-      fetched = co_await walk_.fetch(deps_.registers.feeds(), feed_,
-                                     *find_subscriber(deps_.teller.find(feed_)->row(), subscriber_),
-                                     told->walk_at, link->plain(),
-                                     deps_.runtime.clock.after(2 * kStepTimeout));
+      fetched = co_await walk_.fetch(
+          deps_.registers.streams(), stream_,
+          *find_subscriber(deps_.teller.find(stream_)->row(), subscriber_), told->walk_at,
+          link->plain(), deps_.runtime.clock.after(2 * kStepTimeout));
     if (!fetched) walk_after_ = deps_.runtime.clock.after(kWalkAfterFailure);
     walk_busy_ = false;
   }
   if (!fetched) log_debug("the link {} waits: {}", link->name(), to_string(fetched.error()));
 }
 
-// The feed row counts such things before the cursor or the walk passes them.
+// The stream row counts such things before the cursor or the walk passes them.
 bool Lane::passes_over(Subscription& told, const Carried& result) {
   const bool hopeless = result.hopeless && result.outcome.kind == SendOutcome::Kind::kRefused;
   if (count_failed(told.outbox) < (hopeless ? kHopelessKeptMax : kFailedKeptMax)) return false;
@@ -133,7 +133,7 @@ bool Lane::passes_over(Subscription& told, const Carried& result) {
 
 // They may go now if many of those in the outbox have gone.
 void Lane::walk_for_passed_over(Subscription& told) {
-  const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(feed_)->row(), subscriber_);
+  const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(stream_)->row(), subscriber_);
   if (stored.passed_over() == 0 || !stored.walk_at().empty() || told.wants_walk) return;
   if (count_failed(told.outbox) > kFailedKeptMax / 2 && now().now < walk_again_after_) return;
   told.wants_walk = true;
@@ -145,12 +145,12 @@ void Lane::tell_failure(rows::Event event, const std::string& error) {
   change.set_name(rows::ChangeRow::NOT_SENT), change.set_time_ms(now().wall.ms);
   change.set_link(subscriber_.substr(1)), change.set_error(error);
   if (change.order() == kEveryOrder) change.clear_order();
-  deps_.teller.find(feed_)->tell(aside_key(feed_.bucket, event, subscriber_), event);
+  deps_.teller.find(stream_)->tell(aside_key(stream_.bucket, event, subscriber_), event);
 }
 
 bool Lane::sent_from_outbox(Load& load, const std::vector<Carried>& results) {
   Subscription* told = subscription();
-  FeedWorker* worker = deps_.teller.find(feed_);
+  StreamWorker* worker = deps_.teller.find(stream_);
   Outbox* outbox = worker ? worker->kept_outbox(subscriber_) : nullptr;
   if (!outbox) return std::none_of(results.begin(), results.end(), is_trouble);
   bool works = true;
@@ -199,10 +199,10 @@ bool Lane::walked(Subscription& told, Load& load, const std::vector<Carried>& re
       rows::ChangeRow& change = *event.mutable_change();
       change.set_name(rows::ChangeRow::SETTLED), change.set_order(*one.thing.order);
       change.set_size(one.bytes), change.set_time_ms(now().wall.ms);
-      change.set_sequencer(sortable(deps_.registers.feeds().last_rank(feed_.partition)));
+      change.set_sequencer(sortable(deps_.registers.streams().last_rank(stream_.partition)));
       change.set_version(one.id), change.set_null_version(one.null);
       change.set_versioned(!one.id.empty());
-      if (!told.outbox.inject(aside_key(feed_.bucket, event, {}), event)) {
+      if (!told.outbox.inject(aside_key(stream_.bucket, event, {}), event)) {
         walk_after_ = deps_.runtime.clock.after(kWalkAfterFullOutbox);
         return false;
       }
@@ -224,7 +224,7 @@ void Lane::forget() {
   if (!told) return;
   told->outbox.forget(now());
   told->passed_over = 0;
-  deps_.teller.find(feed_)->forgive(subscriber_);
+  deps_.teller.find(stream_)->forgive(subscriber_);
 }
 
 void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
@@ -236,7 +236,7 @@ void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
     if (report.oldest_ms() == 0 || change.time_ms() < report.oldest_ms())
       report.set_oldest_ms(change.time_ms());
   };
-  const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(feed_)->row(), subscriber_);
+  const rows::Subscriber& stored = *find_subscriber(deps_.teller.find(stream_)->row(), subscriber_);
   report.set_failed(report.failed() + hopeless_ + told->passed_over + stored.passed_over());
   // The walk, and each change of a version, may have set the same version aside.
   std::set<std::pair<std::string, uint64_t>> failed;
@@ -249,10 +249,10 @@ void Lane::report(rows::LinkReport& report, uint64_t backlog) const {
     shown.set_key(event.key()), shown.set_error(error), shown.set_tries(tries);
   });
   const Positions& positions = deps_.registers.acceptor().positions();
-  uint64_t unread = positions.count(feed_, told->outbox.read(), kWaitingCounted);
+  uint64_t unread = positions.count(stream_, told->outbox.read(), kWaitingCounted);
   if (unread == kWaitingCounted) unread = std::max(unread, backlog);
   uint64_t waiting = sampled + unread;
-  const auto sample = positions.read(feed_, told->outbox.read(), kLastRank, kWaitingSampled);
+  const auto sample = positions.read(stream_, told->outbox.read(), kLastRank, kWaitingSampled);
   for (size_t i = 0; sample && i < sample->all.size(); ++i) {
     const Positions::At& at = sample->all[i];
     rows::ChangeRow change;

@@ -1,4 +1,5 @@
-// Lane: what one link has to send of one feed, and what goes next. Things come from three places.
+// Lane: what one link has to send of one event stream, and what goes next. Things come from three
+// places.
 //
 //   - The outbox has the changes in their order. Only the outbox moves the cursor.
 //   - While the link is behind, the shortcut has the same changes, the last one first. What it has
@@ -22,14 +23,14 @@ namespace covey {
 // While things that were passed over still fail, a walk tries them again so often.
 inline constexpr Duration kWalkAgainEvery = std::chrono::hours(24);
 
-// Things of one feed that are carried together.
+// Things of one event stream that are carried together.
 struct Load {
   enum class From : uint8_t { kOutbox, kShortcut, kWalk };
   From from = From::kOutbox;
   std::vector<Waiting> things;         // none: Lane::fetch() has to run first
   std::vector<Outbox::Handed> handed;  // by the outbox
   uint64_t walk = 0;
-  // Of the feed row.
+  // Of the stream row.
   std::string bucket;
   uint64_t generation = 0;
 };
@@ -43,14 +44,14 @@ class Lane {
     const LinkSettings& settings;
   };
   // Everything in `deps` outlives it.
-  Lane(const Deps& deps, FeedName feed, const std::string& link)
+  Lane(const Deps& deps, StreamName stream, const std::string& link)
       : deps_(deps),
-        feed_(feed),
+        stream_(stream),
         subscriber_(kLinkSubscriber + link),
-        shortcut_(deps.runtime, deps.registers.acceptor().positions(), feed),
+        shortcut_(deps.runtime, deps.registers.acceptor().positions(), stream),
         walk_again_after_(deps.runtime.clock.after(kWalkAgainEvery)) {}
 
-  // False: this node no longer sends the feed over the link.
+  // False: this node no longer sends the event stream over the link.
   bool alive() const { return subscription() != nullptr; }
   // nullopt: nothing can go now. Each load has to come back by fetch() or by carried().
   std::optional<Load> next(const rows::LinkRow& link, size_t most);
@@ -60,7 +61,7 @@ class Lane {
   void retry();
   void forget();
 
-  // Adds its figures. `backlog`: the positions of the feed on this node.
+  // Adds its figures. `backlog`: the positions of the event stream on this node.
   void report(rows::LinkReport& report, uint64_t backlog) const;
 
  private:
@@ -76,7 +77,7 @@ class Lane {
   OutboxTime now() const { return {deps_.runtime.clock.now(), deps_.runtime.clock.wall_now()}; }
 
   const Deps& deps_;
-  const FeedName feed_;
+  const StreamName stream_;
   const std::string subscriber_;
   Shortcut shortcut_;
   LinkWalk walk_;

@@ -1,4 +1,4 @@
-link_deps = [feed_dep]
+link_deps = [events_core_dep]
 # Sources with seeded bugs (base/core/seeded_bug.h): a library of their own, so that simulations can take them with the bugs.
 link_seedable = ['tidier.cpp']
 link_seedable_lib = static_library('link_seedable', link_seedable, include_directories: root_inc, dependencies: link_deps, override_options: seldom_run)

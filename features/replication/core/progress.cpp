@@ -17,7 +17,7 @@ bool owes_a_walk(const Subscription& told, const rows::Subscriber& stored) {
 
 rows::LinkNodeAnswer::Status LinkProgress::of(const std::string& link, const RegisterKey& head,
                                               uint64_t order) {
-  FeedWorker* worker = teller_.find(feed_of(head.partition, head.key));
+  StreamWorker* worker = teller_.find(stream_of(head.partition, head.key));
   const Subscription* told = worker ? worker->subscription(kLinkSubscriber + link) : nullptr;
   if (!told || head.key.size() < kShardPrefixBytes) return rows::LinkNodeAnswer::PENDING;
   const std::string_view key = std::string_view(head.key).substr(kShardPrefixBytes);
@@ -48,12 +48,12 @@ bool LinkProgress::has_change_after(const RegisterKey& head, uint64_t order,
 }
 
 bool LinkProgress::all_told(const RegisterKey& head, const Rank& rank) {
-  const FeedName feed = feed_of(head.partition, head.key);
-  const Result<Registers::LocalState> local = registers_.local(feed.key());
+  const StreamName stream = stream_of(head.partition, head.key);
+  const Result<Registers::LocalState> local = registers_.local(stream.key());
   if (!local || !local->committed) return false;
-  const Result<rows::FeedRow> row = parse_feed(local->row.value_or(""));
+  const Result<rows::EventStreamRow> row = parse_stream(local->row.value_or(""));
   if (!row) return false;
-  FeedWorker* worker = teller_.find(feed);
+  StreamWorker* worker = teller_.find(stream);
   const std::string_view key = std::string_view(head.key).substr(kShardPrefixBytes);
   for (const rows::Subscriber& one : row->subscribers()) {
     if (!is_link(one.name())) continue;

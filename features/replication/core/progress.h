@@ -1,4 +1,4 @@
-// How far the links of a feed are with one version, as the feed's holder knows it.
+// How far the links of an event stream are with one version, as the event stream's holder knows it.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ class LinkProgress {
   LinkProgress(Kv& kv, RegisterService& registers, Teller& teller)
       : kv_(kv), registers_(registers), teller_(teller) {}
 
-  // Pending, too, if this node does not hold the feed. `head`: the key's register.
+  // Pending, too, if this node does not hold the event stream. `head`: the key's register.
   rows::LinkNodeAnswer::Status of(const std::string& link, const RegisterKey& head, uint64_t order);
   // Whether every link has sent all that was written to the key up to `rank`.
   bool all_told(const RegisterKey& head, const Rank& rank);

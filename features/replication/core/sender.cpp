@@ -40,9 +40,9 @@ void Sender::stop() {
   woken_.set();
 }
 
-const std::shared_ptr<Lane>& Sender::lane(const FeedName& feed) {
-  std::shared_ptr<Lane>& known = lanes_[feed];
-  if (!known) known = std::make_shared<Lane>(deps_.lanes, feed, name_);
+const std::shared_ptr<Lane>& Sender::lane(const StreamName& stream) {
+  std::shared_ptr<Lane>& known = lanes_[stream];
+  if (!known) known = std::make_shared<Lane>(deps_.lanes, stream, name_);
   return known;
 }
 
@@ -55,24 +55,24 @@ void Sender::forget_ended() {
   std::erase_if(
       lanes_, [](const auto& one) { return one.second.use_count() == 1 && !one.second->alive(); });
   std::set<std::string> sent;
-  for (const auto& [feed, one] : lanes_)
-    if (const FeedWorker* worker = deps_.lanes.teller.find(feed))
+  for (const auto& [stream, one] : lanes_)
+    if (const StreamWorker* worker = deps_.lanes.teller.find(stream))
       sent.insert(worker->row().bucket());
   std::erase_if(buckets_, [&sent](const auto& one) { return !sent.contains(one.first); });
 }
 
-void Sender::ready(const FeedName& feed) {
-  if (ready_.insert(feed).second) woken_.set();
+void Sender::ready(const StreamName& stream) {
+  if (ready_.insert(stream).second) woken_.set();
 }
 
 void Sender::retry() {
   for (auto& [name, bucket] : buckets_) bucket.breaker.probe_now();
-  for (const auto& [feed, one] : lanes_) one->retry(), ready_.insert(feed);
+  for (const auto& [stream, one] : lanes_) one->retry(), ready_.insert(stream);
   woken_.set();
 }
 
 void Sender::forget() {
-  for (const auto& [feed, one] : lanes_) one->forget();
+  for (const auto& [stream, one] : lanes_) one->forget();
 }
 
 void Sender::follow_link() {
@@ -94,43 +94,43 @@ void Sender::follow_link() {
   throttle_.set_open(open_);
 }
 
-// A feed that has to wait is announced again each second.
+// An event stream that has to wait is announced again each second.
 void Sender::start_sends() {
   while (open_ && !ready_.empty() && under_way_ < kLoadsAtOnce) {
     const auto next = ready_.upper_bound(last_);
-    const FeedName feed = last_ = next == ready_.end() ? *ready_.begin() : *next;
-    const FeedWorker* worker = deps_.lanes.teller.find(feed);
+    const StreamName stream = last_ = next == ready_.end() ? *ready_.begin() : *next;
+    const StreamWorker* worker = deps_.lanes.teller.find(stream);
     OfBucket* bucket = worker ? &of_bucket(worker->row().bucket()) : nullptr;
     const bool probes = bucket && bucket->breaker.is_open();
     if (!bucket || (probes && runtime_.clock.now() <
                                   std::max(bucket->breaker.not_before(), bucket->probed_until))) {
-      ready_.erase(feed);
+      ready_.erase(stream);
       continue;
     }
     if (!carrier_)
       carrier_ = deps_.make_carrier(
           link_, {runtime_, deps_.store, throttle_, deps_.lanes.settings.piece_bytes});
     last_sent_ = runtime_.clock.now();
-    std::optional<Load> load = lane(feed)->next(*link_, probes ? 1 : carrier_->batch_max());
+    std::optional<Load> load = lane(stream)->next(*link_, probes ? 1 : carrier_->batch_max());
     if (!load) {
-      ready_.erase(feed);
+      ready_.erase(stream);
       continue;
     }
     if (probes && !load->things.empty())
       bucket->probed_until = runtime_.clock.after(kProbeAloneFor);
     ++under_way_;
-    sends_.spawn(send(feed, lane(feed), std::move(*load)));
+    sends_.spawn(send(stream, lane(stream), std::move(*load)));
   }
 }
 
-Task<void> Sender::send(FeedName feed, std::shared_ptr<Lane> lane, Load load) {
+Task<void> Sender::send(StreamName stream, std::shared_ptr<Lane> lane, Load load) {
   if (load.things.empty()) {
     co_await lane->fetch(load.from, link_);
   } else {
     const std::shared_ptr<Carrier> carrier = carrier_;
     const std::string name = load.bucket;
     const uint64_t failures = of_bucket(name).breaker.failures();
-    const std::vector<Carried> results = co_await carry(feed, carrier, load);
+    const std::vector<Carried> results = co_await carry(stream, carrier, load);
     count(load, results);
     if (auto left_out = carrier->left_out(); carrier == carrier_ && !left_out.empty())
       left_out_ = std::move(left_out);
@@ -149,28 +149,28 @@ Task<void> Sender::send(FeedName feed, std::shared_ptr<Lane> lane, Load load) {
   }
   co_await runtime_.loop.yield();  // a load that ends at once must not hold up the loop
   --under_way_;
-  ready_.insert(feed);
+  ready_.insert(stream);
   woken_.set();
 }
 
 // The rules have to be at least as new as the changes.
-Task<Result<BucketRef>> Sender::bucket_of(FeedName feed, const Load& load) {
+Task<Result<BucketRef>> Sender::bucket_of(StreamName stream, const Load& load) {
   Buckets& buckets = deps_.store.buckets();
   const TimePoint deadline = runtime_.clock.after(2 * kStepTimeout);
   Result<BucketRef> cached = co_await buckets.find(load.bucket, deadline);
-  if (cached && (*cached)->id == feed.bucket && (*cached)->generation >= load.generation)
+  if (cached && (*cached)->id == stream.bucket && (*cached)->generation >= load.generation)
     co_return cached;
   CO_TRY(BucketRef now, co_await buckets.find(load.bucket, deadline, Freshness::kNow));
-  if (now->id != feed.bucket) co_return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted");
+  if (now->id != stream.bucket) co_return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted");
   if (now->generation < load.generation)
     co_return fail(ErrorCode::kUnavailable, "the bucket's newest settings cannot be read");
   co_return now;
 }
 
-Task<std::vector<Carried>> Sender::carry(FeedName feed, std::shared_ptr<Carrier> carrier,
+Task<std::vector<Carried>> Sender::carry(StreamName stream, std::shared_ptr<Carrier> carrier,
                                          const Load& load) {
   std::vector<Carried> results(load.things.size(), Carried{{SendOutcome::Kind::kTaken, {}}});
-  const Result<BucketRef> bucket = co_await bucket_of(feed, load);
+  const Result<BucketRef> bucket = co_await bucket_of(stream, load);
   if (!bucket && !bucket.is(ErrorCode::kNoSuchBucket))
     results.assign(results.size(),
                    {{SendOutcome::Kind::kAway, "this cluster: " + bucket.error().message}});
@@ -180,7 +180,7 @@ Task<std::vector<Carried>> Sender::carry(FeedName feed, std::shared_ptr<Carrier>
   std::set<BusyKey> keys;
   std::vector<Changed> things;
   for (const Waiting& one : load.things)
-    keys.emplace(feed.bucket, one.thing.key), things.push_back(one.thing);
+    keys.emplace(stream.bucket, one.thing.key), things.push_back(one.thing);
   // The shortcut, the outbox and the walk may each have the same key.
   auto is_busy = [this](const BusyKey& key) { return busy_keys_.contains(key); };
   while (std::any_of(keys.begin(), keys.end(), is_busy))
@@ -202,8 +202,8 @@ void Sender::count(const Load& load, const std::vector<Carried>& results) {
   }
 }
 
-void Sender::report(rows::LinkReport& report, const FeedName& feed, uint64_t backlog) {
-  lane(feed)->report(report, backlog);
+void Sender::report(rows::LinkReport& report, const StreamName& stream, uint64_t backlog) {
+  lane(stream)->report(report, backlog);
 }
 
 void Sender::report(rows::LinkReport& report) const {

@@ -1,6 +1,6 @@
-// Sender: sends the feeds that this node holds over one link. The feeds take turns. While a bucket
-// does not get through, single things of it probe the link, with growing pauses. Each bucket has
-// its own breaker, because the other side may refuse one bucket only.
+// Sender: sends the event streams that this node holds over one link. The event streams take turns.
+// While a bucket does not get through, single things of it probe the link, with growing pauses.
+// Each bucket has its own breaker, because the other side may refuse one bucket only.
 //
 // Loop thread only.
 #pragma once
@@ -30,8 +30,8 @@ class Sender {
   // Completes after stop(), when nothing is under way.
   Task<void> run();
   void stop();
-  // The feed may have something to send.
-  void ready(const FeedName& feed);
+  // The event stream may have something to send.
+  void ready(const StreamName& stream);
   void retry();
   void forget();
 
@@ -39,8 +39,8 @@ class Sender {
   // So many nodes share the link's bandwidth.
   void share_with(size_t nodes) { sharing_ = std::max<size_t>(nodes, 1); }
 
-  // Adds the figures of a feed, ...
-  void report(rows::LinkReport& report, const FeedName& feed, uint64_t backlog);
+  // Adds the figures of an event stream, ...
+  void report(rows::LinkReport& report, const StreamName& stream, uint64_t backlog);
   // ... and then those of the report's bucket on this node.
   void report(rows::LinkReport& report) const;
 
@@ -52,15 +52,15 @@ class Sender {
   };
   using BusyKey = std::pair<BucketId, std::string>;
 
-  const std::shared_ptr<Lane>& lane(const FeedName& feed);
+  const std::shared_ptr<Lane>& lane(const StreamName& stream);
   OfBucket& of_bucket(const std::string& name);
   void forget_ended();
   void follow_link();
   void start_sends();
-  Task<void> send(FeedName feed, std::shared_ptr<Lane> lane, Load load);
-  Task<std::vector<Carried>> carry(FeedName feed, std::shared_ptr<Carrier> carrier,
+  Task<void> send(StreamName stream, std::shared_ptr<Lane> lane, Load load);
+  Task<std::vector<Carried>> carry(StreamName stream, std::shared_ptr<Carrier> carrier,
                                    const Load& load);
-  Task<Result<BucketRef>> bucket_of(FeedName feed, const Load& load);
+  Task<Result<BucketRef>> bucket_of(StreamName stream, const Load& load);
   void count(const Load& load, const std::vector<Carried>& results);
 
   const Deps& deps_;
@@ -70,9 +70,9 @@ class Sender {
   LinkRef link_;
   std::shared_ptr<Carrier> carrier_;   // null: nothing was sent for a while
   std::vector<std::string> left_out_;  // by this carrier or an earlier one to the same store
-  std::map<FeedName, std::shared_ptr<Lane>> lanes_;
-  std::set<FeedName> ready_;
-  FeedName last_;
+  std::map<StreamName, std::shared_ptr<Lane>> lanes_;
+  std::set<StreamName> ready_;
+  StreamName last_;
   std::set<BusyKey> busy_keys_;
   std::map<std::string, OfBucket> buckets_;  // by name; those with a lane
   Scope sends_;

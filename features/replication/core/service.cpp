@@ -58,11 +58,11 @@ std::vector<std::string> links_of(const BucketState& bucket, const ObjectInfo& o
 
 struct LinkService::Parts {
   Parts(const Deps& deps, Store& store, const CarrierMaker& make_carrier)
-      : senders{{deps.runtime, deps.registers, deps.feeds.teller(), deps.settings},
+      : senders{{deps.runtime, deps.registers, deps.streams.teller(), deps.settings},
                 deps.links,
                 store,
                 make_carrier},
-        progress(deps.kv, deps.registers, deps.feeds.teller()),
+        progress(deps.kv, deps.registers, deps.streams.teller()),
         tidier(
             {deps.runtime, deps.kv, deps.registers, deps.topology, store, progress, deps.settings}),
         visits(deps.runtime, deps.topology, deps.links, store, make_carrier),
@@ -83,10 +83,10 @@ LinkService::~LinkService() = default;
 std::vector<Job> LinkService::start(Store& store, CarrierMaker make_carrier) {
   parts_ = std::make_unique<Parts>(deps_, store, make_carrier);
   running_ = true;
-  Teller& teller = deps_.feeds.teller();
+  Teller& teller = deps_.streams.teller();
   teller.links.any = [this] { return !deps_.links.list().empty(); };
-  teller.links.ready = [this](const std::string& link, const FeedName& feed) {
-    if (running_) sender(link).ready(feed);
+  teller.links.ready = [this](const std::string& link, const StreamName& stream) {
+    if (running_) sender(link).ready(stream);
   };
   Job shares;
   shares.name = "link-bandwidth";
@@ -117,7 +117,7 @@ Sender& LinkService::sender(const std::string& link) {
   std::unique_ptr<Sender>& known = senders_[link];
   if (known) return *known;
   known = std::make_unique<Sender>(parts_->senders, link);
-  known->share_with(deps_.feeds.calls().members().size());
+  known->share_with(deps_.streams.calls().members().size());
   scope_.spawn(known->run());
   return *known;
 }
@@ -126,7 +126,7 @@ Sender& LinkService::sender(const std::string& link) {
 Task<Status> LinkService::share_bandwidth() {
   for (auto& [name, one] : senders_) {
     const LinkRef link = deps_.links.find(name);
-    size_t nodes = deps_.feeds.calls().members().size();
+    size_t nodes = deps_.streams.calls().members().size();
     if (link && link->bytes_per_second() != 0 && one->busy()) {
       const std::vector<Answer> all =
           co_await ask_all(rows::LinkNodeCall::BUSY, name, deps_.runtime.clock.after(kShareEvery));
@@ -184,7 +184,7 @@ Task<ReplicationStatus> LinkService::status_of(BucketRef bucket, ObjectInfo obje
   const RegisterKey head = head_key(bucket->space, object.key);
   call.set_verb(rows::LinkNodeCall::STATUS), call.set_partition(head.partition);
   call.set_head(head.key), call.set_order(object.order);
-  const std::optional<NodeId> holder = deps_.registers.feeds().first_node(head.partition);
+  const std::optional<NodeId> holder = deps_.registers.streams().first_node(head.partition);
   if (!holder) co_return ReplicationStatus::kPending;
   const Result<rows::LinkNodeAnswer> answer =
       co_await ask(*holder, call.SerializeAsString(), deps_.runtime.clock.after(kStatusWithin));
@@ -196,32 +196,32 @@ Task<ReplicationStatus> LinkService::status_of(BucketRef bucket, ObjectInfo obje
 
 // ---- for operators
 
-// A feed that this node ought to hold, and does not hold yet, counts as one that waits.
+// An event stream that this node ought to hold, and does not hold yet, counts as one that waits.
 std::vector<rows::LinkReport> LinkService::own_reports() {
   if (!running_) return {};
-  const Teller& teller = deps_.feeds.teller();
-  const auto& kept = deps_.feeds.backlog().feeds();
-  const FeedHolder& holder = deps_.registers.feeds();
-  std::set<FeedName> feeds;
-  for (const auto& [feed, worker] : teller.workers())
-    if (!holder.unlinked(feed)) feeds.insert(feed);
-  deps_.feeds.backlog().for_each_in([&](PartitionId partition) { return holder.first(partition); },
-                                    [&](const FeedName& feed, const Backlog::Feed& state) {
-                                      if (state.subscribed && !holder.unlinked(feed))
-                                        feeds.insert(feed);
-                                    });
+  const Teller& teller = deps_.streams.teller();
+  const auto& kept = deps_.streams.backlog().streams();
+  const EventStreamHolder& holder = deps_.registers.streams();
+  std::set<StreamName> streams;
+  for (const auto& [stream, worker] : teller.workers())
+    if (!holder.unlinked(stream)) streams.insert(stream);
+  deps_.streams.backlog().for_each_in(
+      [&](PartitionId partition) { return holder.first(partition); },
+      [&](const StreamName& stream, const Backlog::Stream& state) {
+        if (state.subscribed && !holder.unlinked(stream)) streams.insert(stream);
+      });
   std::map<std::pair<std::string, std::string>, rows::LinkReport> by_name;
-  for (const FeedName& feed : feeds) {
-    const Result<Registers::LocalState> local = deps_.registers.local(feed.key());
-    const rows::FeedRow row =
-        parse_feed(local ? local->row.value_or("") : "").value_or(rows::FeedRow());
-    const auto backlog = kept.find(feed);
+  for (const StreamName& stream : streams) {
+    const Result<Registers::LocalState> local = deps_.registers.local(stream.key());
+    const rows::EventStreamRow row =
+        parse_stream(local ? local->row.value_or("") : "").value_or(rows::EventStreamRow());
+    const auto backlog = kept.find(stream);
     for (const rows::Subscriber& one : row.subscribers()) {
       if (!is_link(one.name())) continue;
       const std::string name = one.name().substr(1);
       rows::LinkReport& report = by_name[{name, row.bucket()}];
       report.set_link(name), report.set_bucket(row.bucket());
-      sender(name).report(report, feed, backlog == kept.end() ? 0 : backlog->second.positions);
+      sender(name).report(report, stream, backlog == kept.end() ? 0 : backlog->second.positions);
       const LinkRef link = deps_.links.find(name);
       if (link && may_link(*link, row.owner())) continue;
       report.set_error(link ? "the owner of the bucket may not use this link"
@@ -285,7 +285,7 @@ Task<std::vector<LinkService::Answer>> LinkService::ask_all(rows::LinkNodeCall::
   call.set_verb(verb), call.set_link(link);
   Gather<Result<rows::LinkNodeAnswer>> answers;
   Scope scope;
-  for (const NodeId& node : deps_.feeds.calls().members())
+  for (const NodeId& node : deps_.streams.calls().members())
     answers.ask(scope, node, ask(node, call.SerializeAsString(), deadline));
   co_await scope.join();
   for (auto& [node, answer] : answers.answers()) all.push_back({node, std::move(answer)});

@@ -24,19 +24,19 @@ class LinkService final : public Links, public PeerHandler {
     RegisterService& registers;
     Peers& peers;
     const Topology& topology;
-    FeedService& feeds;
+    EventService& streams;
     LinkTable& links;
     const LinkSettings& settings;
   };
   explicit LinkService(Deps deps);
   ~LinkService() override;
 
-  // Before the first call of Links, and before the feeds start. `store` outlives the service.
-  // Returns the jobs that the caller has to run.
+  // Before the first call of Links, and before the event streams start. `store` outlives the
+  // service. Returns the jobs that the caller has to run.
   std::vector<Job> start(Store& store, CarrierMaker make_carrier);
   // Questions to other stores end now.
   void request_stop();
-  // Completes when nothing is sent any more. Call it before the feeds stop. Idempotent.
+  // Completes when nothing is sent any more. Call it before the event streams stop. Idempotent.
   Task<void> stop();
   // Whether a link has still to send this version, or this node cannot know.
   bool unsent(const BucketState& bucket, std::string_view key, uint64_t order);

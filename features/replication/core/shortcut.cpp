@@ -25,7 +25,7 @@ void Shortcut::end() {
 }
 
 bool Shortcut::stale() const {
-  return on_ && ((page_.empty() && !ranges_.empty()) || positions_.count(feed_, top_, 1) > 0);
+  return on_ && ((page_.empty() && !ranges_.empty()) || positions_.count(stream_, top_, 1) > 0);
 }
 
 void Shortcut::put_back(const std::vector<Waiting>& things) {
@@ -40,7 +40,7 @@ Task<Status> Shortcut::fetch(LinkRef link, Rank cursor) {
   if (!page_.empty()) ranges_.push_back({below(page_.front().position), page_.back().position});
   page_.clear();
   for (bool more = true; more && on_;) {
-    CO_TRY(Positions::Page found, positions_.read(feed_, top_, kLastRank, kShortcutPage));
+    CO_TRY(Positions::Page found, positions_.read(stream_, top_, kLastRank, kShortcutPage));
     if (found.all.empty()) break;
     ranges_.push_back({top_, found.all.back().position});
     top_ = ranges_.back().last, more = found.cut;
@@ -59,7 +59,7 @@ Task<Status> Shortcut::fetch(LinkRef link, Rank cursor) {
 }
 
 Status Shortcut::read(const Range& range, const rows::LinkRow& link) {
-  TRY(Positions::Page found, positions_.read(feed_, range.after, range.last, kShortcutPage));
+  TRY(Positions::Page found, positions_.read(stream_, range.after, range.last, kShortcutPage));
   for (const Positions::At& at : found.all) {
     const std::optional<Thing> thing = thing_of(at.key);
     rows::ChangeRow change;

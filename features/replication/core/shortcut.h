@@ -1,5 +1,5 @@
-// Shortcut: the changes of a feed that a link has not sent, the last one first. It reads only this
-// replica's positions, and is never saved: the outbox sends whatever the shortcut misses.
+// Shortcut: the changes of an event stream that a link has not sent, the last one first. It reads
+// only this replica's positions, and is never saved: the outbox sends whatever the shortcut misses.
 #pragma once
 
 #include <vector>
@@ -12,8 +12,8 @@ namespace covey {
 class Shortcut {
  public:
   // `positions` outlives it.
-  Shortcut(Runtime runtime, const Positions& positions, FeedName feed)
-      : runtime_(runtime), positions_(positions), feed_(feed) {}
+  Shortcut(Runtime runtime, const Positions& positions, StreamName stream)
+      : runtime_(runtime), positions_(positions), stream_(stream) {}
 
   bool on() const { return on_; }
   // With the changes after `cursor`.
@@ -36,7 +36,7 @@ class Shortcut {
 
   Runtime runtime_;
   const Positions& positions_;
-  const FeedName feed_;
+  const StreamName stream_;
   bool on_ = false;
   Rank top_;                   // no range reaches above
   std::vector<Range> ranges_;  // each has a page of positions at most; the next one is the last

@@ -56,7 +56,7 @@ Result<std::vector<Tidier::Dated>> Tidier::find_dated(std::string& next, const s
     const auto table = static_cast<TableId>(r.u8());
     const PartitionId partition = r.u16_be();
     TRY(EntryView entry, view_entry(it->value()));
-    if (entry.tombstone || !deps_.registers.feeds().first(partition)) continue;
+    if (entry.tombstone || !deps_.registers.streams().first(partition)) continue;
     TRY(rows::HeadRow row, parse_head(entry.row));
     if (row.removed_ms() == 0 || row.removed_ms() > before_ms) continue;
     if (row.default_retention().until_ms() > now_ms) continue;
@@ -127,7 +127,7 @@ Task<Status> Tidier::look_after_backups(Scope& scope) {
     if (clock.now() < after) continue;
     after = clock.after(look_again_in(bucket->keep_removed));
     for (PartitionId partition : partitions_of(*bucket)) {
-      if (!deps_.registers.feeds().first(partition)) continue;
+      if (!deps_.registers.streams().first(partition)) continue;
       Status done = co_await look_after_backup(scope, bucket, TableId::kVersions, partition);
       if (done) done = co_await look_after_backup(scope, bucket, TableId::kHeads, partition);
       if (!done) worst = std::move(done);

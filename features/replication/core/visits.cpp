@@ -44,7 +44,7 @@ std::string gist_of(Rule rule, bool with_choices) {
 }
 
 // A rule that stays keeps its date, and starts no walk. Every other rule starts one, also without
-// `existing`: what is written before the feeds follow the rule has no change row.
+// `existing`: what is written before the event streams follow the rule has no change row.
 void date_rules(rows::LinkRules& rules, const rows::LinkRules& before, const BucketState& bucket,
                 std::string_view walk, WallTime now) {
   uint64_t next_walk = bucket.generation + 1;

@@ -6,7 +6,7 @@
 
 #include "base/core/limits.h"
 #include "features/replication/core/carrier.h"
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "store/objects/tables/change_rows.h"
 
 namespace covey {

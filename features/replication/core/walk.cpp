@@ -21,13 +21,14 @@ std::string behind_table(TableId table, bool plain) {
 
 }  // namespace
 
-Task<Status> LinkWalk::fetch(FeedHolder& holder, FeedName feed, rows::Subscriber subscriber,
-                             std::string at, bool plain, TimePoint deadline) {
-  const std::string bucket(feed.bucket.view());
+Task<Status> LinkWalk::fetch(EventStreamHolder& holder, StreamName stream,
+                             rows::Subscriber subscriber, std::string at, bool plain,
+                             TimePoint deadline) {
+  const std::string bucket(stream.bucket.view());
   const auto table = static_cast<TableId>(at[0]);
   CompanionRange range{table, std::max(bucket, at.substr(1)), prefix_end(bucket), kWalkPage};
   CO_TRY(std::vector<CompanionRow> found,
-         co_await holder.rows(feed.partition, ballot, std::move(range), deadline));
+         co_await holder.rows(stream.partition, ballot, std::move(range), deadline));
   const auto& rules = subscriber.rules().rules();
   page.clear();
   for (const CompanionRow& one : found) {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "features/replication/core/waiting.h"
-#include "store/register/feed_holder.h"
+#include "store/register/event_stream_holder.h"
 
 namespace covey {
 
@@ -21,8 +21,8 @@ struct LinkWalk {
 
   // Reads the page that begins at `at`, a Subscriber::walk_at. `subscriber` has the prefixes.
   // `plain`: past versions are left out.
-  Task<Status> fetch(FeedHolder& holder, FeedName feed, rows::Subscriber subscriber, std::string at,
-                     bool plain, TimePoint deadline);
+  Task<Status> fetch(EventStreamHolder& holder, StreamName stream, rows::Subscriber subscriber,
+                     std::string at, bool plain, TimePoint deadline);
 };
 
 }  // namespace covey

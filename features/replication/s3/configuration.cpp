@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "features/events/s3/feed_rules.h"
+#include "features/events/s3/stream_rules.h"
 #include "features/replication/s3/destination.h"
 #include "features/replication/s3/rules_document.h"
 #include "s3gw/ops/reply.h"

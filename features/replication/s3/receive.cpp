@@ -126,7 +126,7 @@ ReplyTask serve_link_call(Call& call, Links& links) {
   co_return bytes_reply(std::move(*answer));
 }
 
-ReplyTask serve_home_call(Call& call, HomeDoor& home) {
+ReplyTask serve_user_sync_call(Call& call, UserSyncDoor& users) {
   CO_TRY_STATUS(check_protected(call));
   CO_TRY_STATUS(co_await require(call, may_bring_users));
   std::optional<AccessKey> key = call.gateway.users().find(call.who.identity.access_key);
@@ -134,14 +134,14 @@ ReplyTask serve_home_call(Call& call, HomeDoor& home) {
     co_return s3_error(S3Code::kAccessDenied,
                        "This operation takes no temporary credentials. Use the key that covey link "
                        "accept --users has made.");
-  HomeDoor::Request request;
+  UserSyncDoor::Request request;
   request.key = std::move(*key);
   request.may_replicate = [asker = call.asker](const BucketState& bucket) {
     return decide_some_replication(*asker, Replicating::kObject, bucket).allowed();
   };
   CO_TRY(request.sealed,
-         co_await read_small_body(call.http, call.who, kHomeCallBytesMax, call.runtime().cpu));
-  auto answer = co_await home.serve(std::move(request));
+         co_await read_small_body(call.http, call.who, kUserSyncBytesMax, call.runtime().cpu));
+  auto answer = co_await users.serve(std::move(request));
   if (!answer) co_return for_sender(std::move(answer).error());
   call.changes_iam = !answer->changed.empty();
   call.log_reason = std::move(answer->changed);

@@ -12,6 +12,6 @@ namespace covey {
 
 // Both check the sender's rights before they read the body. The arguments outlive the tasks.
 ReplyTask serve_link_call(Call& call, Links& links);
-ReplyTask serve_home_call(Call& call, HomeDoor& home);
+ReplyTask serve_user_sync_call(Call& call, UserSyncDoor& users);
 
 }  // namespace covey

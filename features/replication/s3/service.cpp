@@ -8,8 +8,8 @@ namespace {
 
 class LinkOperations final : public LinkApi {
  public:
-  LinkOperations(Links& links, Events& events, HomeDoor& home)
-      : links_(links), events_(events), home_(home) {}
+  LinkOperations(Links& links, Events& events, UserSyncDoor& users)
+      : links_(links), events_(events), users_(users) {}
 
   ReplyTask get_rules(Call& call) override { return get_link_rules(call, events_); }
   ReplyTask put_rules(Call& call, const XmlNode& document) override {
@@ -18,7 +18,7 @@ class LinkOperations final : public LinkApi {
   ReplyTask delete_rules(Call& call) override { return delete_link_rules(call, events_); }
   Task<Status> check_suspension(Call& call) override { return may_suspend_versions(call, links_); }
   ReplyTask receive_objects(Call& call) override { return serve_link_call(call, links_); }
-  ReplyTask receive_users(Call& call) override { return serve_home_call(call, home_); }
+  ReplyTask receive_users(Call& call) override { return serve_user_sync_call(call, users_); }
 
   Task<std::string_view> status_of(Call& call, const ObjectInfo& object) override {
     const ReplicationStatus status = co_await links_.status_of(call.bucket.state(), object);
@@ -35,13 +35,13 @@ class LinkOperations final : public LinkApi {
  private:
   Links& links_;
   Events& events_;
-  HomeDoor& home_;
+  UserSyncDoor& users_;
 };
 
 }  // namespace
 
-std::unique_ptr<LinkApi> make_link_api(Links& links, Events& events, HomeDoor& home) {
-  return std::make_unique<LinkOperations>(links, events, home);
+std::unique_ptr<LinkApi> make_link_api(Links& links, Events& events, UserSyncDoor& users) {
+  return std::make_unique<LinkOperations>(links, events, users);
 }
 
 }  // namespace covey

@@ -11,12 +11,12 @@ namespace covey {
 class Events;
 class Links;
 
-inline constexpr size_t kHomeCallBytesMax = 16 << 20;
+inline constexpr size_t kUserSyncBytesMax = 16 << 20;
 
-// Takes the users, policies and bucket settings that a home cluster brings (../home).
-class HomeDoor {
+// Takes the users, policies and bucket settings that a primary cluster brings (../users).
+class UserSyncDoor {
  public:
-  virtual ~HomeDoor() = default;
+  virtual ~UserSyncDoor() = default;
   struct Request {
     AccessKey key;  // that signed it; its user has covey:ReplicateUsers
     std::string sealed;
@@ -32,6 +32,6 @@ class HomeDoor {
 };
 
 // The arguments outlive the API, and the API outlives its answers.
-std::unique_ptr<LinkApi> make_link_api(Links& links, Events& events, HomeDoor& home);
+std::unique_ptr<LinkApi> make_link_api(Links& links, Events& events, UserSyncDoor& users);
 
 }  // namespace covey

@@ -1,6 +1,7 @@
 // Storage classes: names that clients give objects. The name is kept with the object, shown, and
-// changed by lifecycle rules; store/forms says how each class is stored. Classes whose objects AWS
-// has to restore before they can be read are not among them: clients would not even try to read.
+// changed by lifecycle rules; store/erasure says how each class is stored. Classes whose objects
+// AWS has to restore before they can be read are not among them: clients would not even try to
+// read.
 #pragma once
 
 #include <algorithm>

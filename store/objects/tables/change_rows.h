@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/core/ids.h"
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "proto/rows.pb.h"
 #include "store/objects/versions/merge.h"
 

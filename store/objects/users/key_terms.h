@@ -19,7 +19,7 @@ struct KeyTerms {
   WallTime ends;                            // 0: never
 };
 
-// `Row`: rows::AccessKeyRow or rows::HomeAccessKey. Null: the key has no terms.
+// `Row`: rows::AccessKeyRow or rows::SyncedAccessKey. Null: the key has no terms.
 template <class Row>
 std::shared_ptr<const KeyTerms> terms_in(const Row& row) {
   if (row.minio_root().empty()) return nullptr;

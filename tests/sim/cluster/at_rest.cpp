@@ -25,10 +25,10 @@ constexpr Duration kAgreeWithin = 3min;
 // none.
 std::string live_row(Kv& kv, TableId table) {
   for (auto row = kv.scan(table_begin(table), table_end(table)); row->valid(); row->next()) {
-    const FeedName feed =
-        feed_of(Reader(row->key().substr(1)).u16_be(), row->key().substr(kStorePrefixBytes));
-    const std::string where = fmt::format("in partition {}, whose floor is {}", feed.partition,
-                                          rank_text(committed_floor(kv, feed).value_or(Rank{})));
+    const StreamName stream =
+        stream_of(Reader(row->key().substr(1)).u16_be(), row->key().substr(kStorePrefixBytes));
+    const std::string where = fmt::format("in partition {}, whose floor is {}", stream.partition,
+                                          rank_text(committed_floor(kv, stream).value_or(Rank{})));
     auto entry = view_entry(row->value());
     if (table == TableId::kPositions || !entry) return where;
     if (table != TableId::kChanges && entry->tombstone) continue;

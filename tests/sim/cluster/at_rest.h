@@ -26,8 +26,8 @@ class AtRest {
   void check_idle();
   // Every node ends in good order, and serves again.
   void restart_all();
-  // Describes a row of one of these tables of the feeds that some node keeps. Empty: there is none.
-  // It does not wait.
+  // Describes a row of one of these tables of the event streams that some node keeps. Empty: there
+  // is none. It does not wait.
   std::string row_left(const std::vector<TableId>& tables);
 
  private:

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "tests/sim/cluster/forms_load.h"
+#include "tests/sim/cluster/erasure_load.h"
 
 namespace covey::sim {
 namespace {
@@ -89,8 +89,8 @@ std::string Client::random_key() { return world_.keys[rng_.below(world_.keys.siz
 TimePoint Client::deadline(const At& at) { return at->clock().after(kDeadline); }
 
 size_t Client::body_size() {
-  if (rng_.chance(world_.knobs.forms.drawn ? 0.3 : world_.knobs.huge))
-    return kBlockBytes + rng_.below((world_.knobs.forms.drawn ? 5 : 4) * kBlockBytes / 2);
+  if (rng_.chance(world_.knobs.erasure.drawn ? 0.3 : world_.knobs.huge))
+    return kBlockBytes + rng_.below((world_.knobs.erasure.drawn ? 5 : 4) * kBlockBytes / 2);
   if (rng_.chance(world_.knobs.large)) return kInlineBytesMax + 1 + rng_.below(30'000);
   return rng_.chance(0.05) ? 0 : rng_.below(kInlineBytesMax + 1);
 }

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "tests/sim/cluster/client.h"
-#include "tests/sim/cluster/forms_load.h"
+#include "tests/sim/cluster/erasure_load.h"
 
 namespace covey::sim {
 namespace {}  // namespace

@@ -128,7 +128,7 @@ class Look {
   // Whether the block, or else both others of its pair, are left after any one machine is lost.
   // With a machine that may lose its data, that is the one.
   bool survives_a_loss(const BlockKey& key) const {
-    if (!world_.knobs.forms.drawn) return false;
+    if (!world_.knobs.erasure.drawn) return false;
     for (const auto& lost : world_.nodes) {
       if (may_lose_ && lost->number != world_.knobs.victim) continue;
       auto is_left = [&](const BlockId& id) {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "proto/feed.pb.h"
+#include "proto/events.pb.h"
 #include "store/objects/model/requests.h"
 #include "tests/sim/cluster/history.h"
 

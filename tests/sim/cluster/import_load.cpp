@@ -96,9 +96,9 @@ Task<Result<ImportStatus>> ImportLoad::status() {
   if (!now) co_return now;
   const rows::ImportState& state = now->state;
   const std::string seen = fmt::format(
-      "{} in term {}; wish {} is {}, {} answered '{}'; {} far, {} and {} failed '{}'; '{}'",
+      "{} in term {}; request {} is {}, {} answered '{}'; {} far, {} and {} failed '{}'; '{}'",
       rows::ImportState::Phase_Name(state.phase()), state.term(), now->import->attempt(),
-      rows::ImportRow::Wish_Name(now->import->wish()), state.answered(), state.refusal(),
+      rows::ImportRow::Action_Name(now->import->action()), state.answered(), state.refusal(),
       state.far().versions(), state.failed(), state.failed_bodies(),
       !state.some_failed().empty()          ? state.some_failed(0).error()
       : !state.some_failed_bodies().empty() ? state.some_failed_bodies(0).error()
@@ -156,37 +156,37 @@ Task<void> ImportLoad::adjust(bool paused) {
 }
 
 // False: it was refused. Errors: kCancelled (it is time to stop).
-Task<Result<bool>> ImportLoad::wish(Wish wish, bool force) {
-  waits_for_ = rows::ImportRow::Wish_Name(wish);
-  const bool ends = wish == rows::ImportRow::FINISH || wish == rows::ImportRow::CANCEL;
+Task<Result<bool>> ImportLoad::request(Action action, bool force) {
+  waits_for_ = rows::ImportRow::Action_Name(action);
+  const bool ends = action == rows::ImportRow::FINISH || action == rows::ImportRow::CANCEL;
   uint64_t attempt = 0;
   for (bool go_on = true; go_on; go_on = co_await think()) {
     const auto now = co_await status();
     if (now.is(ErrorCode::kNotFound) && ends) co_return true;
     At at = world_.pick(rng_);
     if (!now || !at) continue;
-    // A wish whose answer was lost may have been carried out.
+    // A request whose answer was lost may have been carried out.
     const Phase phase = now->state.phase();
-    if (wish <= rows::ImportRow::SWITCH && phase >= rows::ImportState::OPEN) co_return true;
-    if (wish == rows::ImportRow::BACK && phase == rows::ImportState::CLOSED) co_return true;
-    if (attempt > 0 && now->import->wish() != wish) attempt = 0;
+    if (action <= rows::ImportRow::SWITCH && phase >= rows::ImportState::OPEN) co_return true;
+    if (action == rows::ImportRow::BACK && phase == rows::ImportState::CLOSED) co_return true;
+    if (attempt > 0 && now->import->action() != action) attempt = 0;
     if (attempt > 0 && now->state.answered() >= attempt) {
       refusal_ = now->state.refusal();
       if (!ends || !refusal_.empty()) co_return refusal_.empty();
     }
     if (attempt > 0) continue;
-    const auto sent = co_await at->storage().imports().wish(wish, force, import_deadline(*at));
+    const auto sent = co_await at->storage().imports().request(action, force, import_deadline(*at));
     world_.trace.line("import: {} at n{}: {}", waits_for_, at->number(),
                       sent ? "ok" : to_string(sent.error()));
     if (sent && !at->dead()) attempt = *sent;
-    if (sent.is(ErrorCode::kInvalid) && wish == rows::ImportRow::SWITCH) co_return false;
+    if (sent.is(ErrorCode::kInvalid) && action == rows::ImportRow::SWITCH) co_return false;
   }
   co_return fail(ErrorCode::kCancelled);
 }
 
-Task<bool> ImportLoad::insist(Wish wanted) {
+Task<bool> ImportLoad::insist(Action wanted) {
   for (bool go_on = true; go_on; go_on = co_await think()) {
-    const Result<bool> done = co_await wish(wanted);
+    const Result<bool> done = co_await request(wanted);
     if (!done || *done) co_return done.has_value();
   }
   co_return false;
@@ -194,7 +194,7 @@ Task<bool> ImportLoad::insist(Wish wanted) {
 
 Task<bool> ImportLoad::switch_over() {
   for (bool go_on = true; go_on; go_on = co_await think()) {
-    const Result<bool> prepared = co_await wish(rows::ImportRow::PREPARE);
+    const Result<bool> prepared = co_await request(rows::ImportRow::PREPARE);
     if (!prepared) co_return false;
     if (!*prepared) continue;
     if (!log_.frozen() && rng_.chance(0.15)) {
@@ -208,7 +208,7 @@ Task<bool> ImportLoad::switch_over() {
       // Applications are pointed here, and wait for the opening.
       if (knobs_.early_clients) here_.spawn(clients_.run(scope_));
     }
-    const Result<bool> open = co_await wish(rows::ImportRow::SWITCH);
+    const Result<bool> open = co_await request(rows::ImportRow::SWITCH);
     if (!open || *open) co_return open.has_value();
   }
   co_return false;
@@ -232,7 +232,7 @@ Task<bool> ImportLoad::finish() {
   if (knobs_.way_back && line_.evidence() == Evidence::kCount) line_.delete_hidden();
   bool force = false;
   for (bool go_on = true; go_on; go_on = co_await think()) {
-    const Result<bool> done = co_await wish(rows::ImportRow::FINISH, force);
+    const Result<bool> done = co_await request(rows::ImportRow::FINISH, force);
     if (done && *done && line_.evidence() != Evidence::kNone)
       world_.complain("import: it has finished, though the old store hides an object");
     if (!done || *done) co_return done.has_value();

@@ -37,7 +37,7 @@ class ImportLoad {
 
  private:
   using At = std::shared_ptr<Incarnation>;
-  using Wish = rows::ImportRow::Wish;
+  using Action = rows::ImportRow::Action;
   using Phase = rows::ImportState::Phase;
   Task<bool> think();
   Task<void> linger();
@@ -49,8 +49,8 @@ class ImportLoad {
   Task<Result<ImportStatus>> status();
   Task<bool> reach(Phase phase);
   Task<void> adjust(bool paused);
-  Task<Result<bool>> wish(Wish wish, bool force = false);
-  Task<bool> insist(Wish wish);
+  Task<Result<bool>> request(Action action, bool force = false);
+  Task<bool> insist(Action action);
   Task<bool> switch_over();
   Task<void> work_here();
   Task<bool> finish();
@@ -71,7 +71,7 @@ class ImportLoad {
   ImportClients clients_;
   std::set<BucketId> with_versions_;
   std::string waits_for_ = "the start", last_seen_;  // for a complaint
-  std::string refusal_;                              // of the last wish
+  std::string refusal_;                              // of the last request
   bool lingered_ = false, checked_ = false, ended_ = false;
   Scope here_;  // the clients
   Scope scope_;

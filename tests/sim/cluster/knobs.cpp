@@ -148,16 +148,16 @@ void draw_import(SimRng rng, const std::string& only, Knobs& knobs) {
   if (rng.chance(0.4)) import.settings.awaited_bytes = 16 * kKiB;
 }
 
-void draw_forms(SimRng rng, const std::string& only, Knobs& knobs) {
-  FormKnobs& forms = knobs.forms;
-  forms.drawn = rng.chance(0.12) || only == "forms";
-  if (!forms.drawn) return;
+void draw_erasure(SimRng rng, const std::string& only, Knobs& knobs) {
+  ErasureKnobs& erasure = knobs.erasure;
+  erasure.drawn = rng.chance(0.12) || only == "forms";
+  if (!erasure.drawn) return;
   // Room for a block that a dead peer never confirms, and for the next one.
   knobs.memory_cap_bytes = std::max<uint64_t>(knobs.memory_cap_bytes, 16 * kMiB);
-  forms.changes = rng.chance(0.5);
-  forms.slow_dirs = rng.chance(0.4);
-  forms.crowded = forms.slow_dirs && rng.chance(0.5);
-  forms.pause = std::chrono::seconds(1 + rng.below(6));
+  erasure.changes = rng.chance(0.5);
+  erasure.slow_dirs = rng.chance(0.4);
+  erasure.crowded = erasure.slow_dirs && rng.chance(0.5);
+  erasure.pause = std::chrono::seconds(1 + rng.below(6));
 }
 
 }  // namespace
@@ -227,7 +227,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_events(SimRng(seed).split("events"), only, knobs);
   draw_links(SimRng(seed).split("links"), only, knobs);
   draw_import(SimRng(seed).split("import"), only, knobs);
-  draw_forms(SimRng(seed).split("forms"), only, knobs);
+  draw_erasure(SimRng(seed).split("forms"), only, knobs);
   return knobs;
 }
 
@@ -277,7 +277,7 @@ std::string ImportKnobs::describe() const {
   return text;
 }
 
-std::string FormKnobs::describe() const {
+std::string ErasureKnobs::describe() const {
   return fmt::format("coded{}{}{}", changes ? ", changes" : "", slow_dirs ? ", slow folders" : "",
                      crowded ? ", crowded" : "");
 }
@@ -301,7 +301,7 @@ std::string Knobs::describe() const {
   for (Change change : changes) text += fmt::format(" {}", change_name(change));
   if (links.sites > 0) text += "; links: " + links.describe();
   if (import.drawn) text += "; import: " + import.describe();
-  if (forms.drawn) text += "; forms: " + forms.describe();
+  if (erasure.drawn) text += "; forms: " + erasure.describe();
   return text;
 }
 

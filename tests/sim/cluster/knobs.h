@@ -109,10 +109,10 @@ struct ImportKnobs {
   std::string describe() const;
 };
 
-// Storage classes with a form (forms_load.h).
-struct FormKnobs {
+// Storage classes with a profile (erasure_load.h).
+struct ErasureKnobs {
   bool drawn = false;
-  bool changes = false;    // forms are taken back and given again, and the work is paused
+  bool changes = false;    // profiles are taken back and given again, and the work is paused
   bool slow_dirs = false;  // every machine has a slow folder
   bool crowded = false;    // and bodies leave the fast one as soon as they can
   Duration pause{0};       // between passes
@@ -153,7 +153,7 @@ struct Knobs {
   bool events = false, watched = false, small_backlog = false;
   LinkKnobs links;
   ImportKnobs import;
-  FormKnobs forms;
+  ErasureKnobs erasure;
   bool encrypt = false;  // all bodies; their key is rotated now and then
   double huge = 0;       // bodies of several blocks; multipart uploads of several parts
   // ---- what goes wrong

@@ -393,7 +393,7 @@ void LinksLoad::check_aged() {
   if (!world_.good()) return;
   log_.aged();
   if (keeps) world_.loop.run_for(3 * knobs_.settings.tidy_pause);
-  // A look passes over the graves of a feed whose cursors its node has not read yet.
+  // A look passes over the graves of an event stream whose cursors its node has not read yet.
   for (int left = kMoreLooksMax; !keeps && left > 0 && world_.good(); --left) {
     world_.loop.run_for(3 * knobs_.settings.tidy_pause);
     if (AtRest(world_).row_left({TableId::kGraves}).empty()) break;

@@ -26,7 +26,7 @@ using Unsigned = unsigned long long;
 struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
-  bool twice = false, with_links = false, with_import = false, with_forms = false;
+  bool twice = false, with_links = false, with_import = false, with_erasure = false;
   std::string fault, bug;
 };
 
@@ -53,7 +53,7 @@ Args parse(int argc, char** argv) {
     } else if (arg == "--with-import") {
       args.with_import = true;
     } else if (arg == "--with-forms") {
-      args.with_forms = true;
+      args.with_erasure = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -75,7 +75,7 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
   for (;; ++seed) {
     const Knobs knobs = Knobs::draw(seed, args.fault);
     if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
-        (!args.with_forms || knobs.forms.drawn))
+        (!args.with_erasure || knobs.erasure.drawn))
       return seed;
   }
 }

@@ -1,5 +1,5 @@
 cluster_sim_sources = files('at_rest.cpp', 'available_load.cpp', 'bodies.cpp', 'client.cpp', 'client_copies.cpp', 'disks.cpp', 'endangered.cpp', 'event_log.cpp',
-  'events_load.cpp', 'faults.cpp', 'forms_load.cpp', 'history.cpp', 'import_clients.cpp', 'import_load.cpp', 'import_log.cpp', 'import_strays.cpp', 'knobs.cpp',
+  'events_load.cpp', 'faults.cpp', 'erasure_load.cpp', 'history.cpp', 'import_clients.cpp', 'import_load.cpp', 'import_log.cpp', 'import_strays.cpp', 'knobs.cpp',
   'link_clients.cpp', 'link_log.cpp', 'link_wire.cpp', 'links_load.cpp',
   'old_buckets.cpp', 'old_line.cpp', 'operator.cpp', 'placement.cpp', 'recovery.cpp', 'seeded_sodium.cpp', 'sim_node.cpp', 'sizes.cpp', 'two_dead.cpp', 'versions_load.cpp',
   'way_back.cpp', 'world.cpp')
@@ -16,7 +16,7 @@ test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') ==
 # The same with seeded bugs, one at a time (base/core/seeded_bug.h).
 executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
   include_directories: root_inc, link_with: cluster_world_lib,
-  dependencies: [meta_seeded_dep, block_seeded_dep, objects_seeded_dep, forms_seeded_dep, feed_seeded_dep, link_seeded_dep, import_seeded_dep, register_seeded_dep,
+  dependencies: [meta_seeded_dep, block_seeded_dep, objects_seeded_dep, erasure_seeded_dep, events_core_seeded_dep, link_seeded_dep, import_seeded_dep, register_seeded_dep,
                  sync_seeded_dep, block_repair_seeded_dep, cluster_seeded_dep] + cluster_sim_deps)
 if get_option('b_sanitize') == 'none'
   test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '60', '--seed', '5001'], suite: 'sim', timeout: 1200)

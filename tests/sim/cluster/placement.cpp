@@ -7,7 +7,7 @@
 
 #include "proto/rows.pb.h"
 #include "store/block/block_rows.h"
-#include "store/forms/service.h"
+#include "store/erasure/service.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
 #include "store/sync/partition_walk.h"
@@ -21,8 +21,8 @@ using Rows = std::map<std::string, Rank>;  // by place; no tombstones
 
 class Placement {
  public:
-  Placement(World& world, const LayoutState& state, bool forms)
-      : world_(world), state_(state), forms_(forms) {}
+  Placement(World& world, const LayoutState& state, bool erasure)
+      : world_(world), state_(state), erasure_(erasure) {}
 
   std::string look() {
     for (PartitionId p = 0; p < state_.current.partitions() && wrong_.empty(); ++p) {
@@ -30,7 +30,7 @@ class Placement {
       look_at_replicas();
       look_at_others();
     }
-    for (const auto& [key, use] : uses_) look_at_form(key, use);
+    for (const auto& [key, use] : uses_) look_at_profile(key, use);
     return wrong_;
   }
 
@@ -81,7 +81,8 @@ class Placement {
       return complain(node, "a head cannot be read");
     auto version = VersionId::from_bytes(head.version());
     if (!version) return complain(node, "a head has no version");
-    const Form form = node.now()->storage().forms().classes().form_of(head.storage_class());
+    const StorageProfile profile =
+        node.now()->storage().erasure().classes().profile_of(head.storage_class());
     if (head.inline_body()) look_for(node, VersionId{*version}, std::string(kInlineSuffix));
     for (int i = 0; i < head.chunk_offset_size(); ++i) {
       std::string suffix = manifest_suffix(head, static_cast<uint32_t>(i));
@@ -89,9 +90,9 @@ class Placement {
       std::string bytes = look_for(node, VersionId{*version}, suffix);
       if (!chunk.ParseFromString(bytes)) complain(node, "a manifest cannot be read");
       for (const rows::ManifestPart& part : chunk.parts())
-        for (const rows::Extent& extent : part.extents()) look_at_extent(extent, form);
+        for (const rows::Extent& extent : part.extents()) look_at_extent(extent, profile);
     }
-    for (const rows::Extent& extent : head.extents()) look_at_extent(extent, form);
+    for (const rows::Extent& extent : head.extents()) look_at_extent(extent, profile);
   }
 
   std::string look_for(SimNode& node, const VersionId& version, const std::string& suffix) {
@@ -101,12 +102,12 @@ class Placement {
     return {};
   }
 
-  void look_at_extent(const rows::Extent& extent, Form form) {
+  void look_at_extent(const rows::Extent& extent, StorageProfile profile) {
     if (!extent.inline_body().empty() || extent.block_bytes() == 0 || extent.size() == 0) return;
     auto version = VersionId::from_bytes(extent.version());
     uint64_t size = extent.block_bytes(), end = extent.offset() + extent.size();
-    if (forms_ && version)
-      uses_[{extent.home(), {*version, 0}}].add(form,
+    if (erasure_ && version)
+      uses_[{extent.home(), {*version, 0}}].add(profile,
                                                 static_cast<uint32_t>((end + size - 1) / size));
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i)
       for (SimNode* node : replicas(extent.home())) {
@@ -119,12 +120,12 @@ class Placement {
 
   // The reference of a copy that was replaced counts until it is given back, so a version that
   // could be coded need not be.
-  void look_at_form(const BlockKey& first, const FormWish& use) {
+  void look_at_profile(const BlockKey& first, const WantedProfile& use) {
     partition_ = first.home;
     for (SimNode* node : replicas(first.home)) {
       SegmentStore& segments = node->now()->storage().blocks().service().segments();
       const std::optional<uint8_t> column = column_of(state_, first.home, node->id);
-      const bool coded = use.form.coded && column;
+      const bool coded = use.profile.coded && column;
       if (coded && is_referenced(*node, first)) continue;
       for (uint32_t pair = 0; pair < use.blocks / 2; ++pair)
         for (uint8_t in = 0; in < kColumns; ++in) {
@@ -142,7 +143,7 @@ class Placement {
     auto rows = node.now()->kv().scan(prefix, prefix_end(prefix));
     for (; rows->valid(); rows->next()) {
       const std::string_view name = rows->value().substr(VersionId::kSize);
-      if (!node.now()->storage().forms().classes().form_of(name).coded) return true;
+      if (!node.now()->storage().erasure().classes().profile_of(name).coded) return true;
     }
     return false;
   }
@@ -160,8 +161,8 @@ class Placement {
 
   World& world_;
   const LayoutState& state_;
-  const bool forms_;
-  std::map<BlockKey, FormWish> uses_;  // by the first block of each version
+  const bool erasure_;
+  std::map<BlockKey, WantedProfile> uses_;  // by the first block of each version
   PartitionId partition_ = 0;
   std::string wrong_;
 };

@@ -119,7 +119,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
   tuning.unsettled_max = node_.unsettled_max;
-  tuning.forms_pause = node_.forms_pause;
+  tuning.erasure_pause = node_.erasure_pause;
   tuning.evict_below_percent = node_.evict_below_percent;
   tuning.links = node_.links;
   tuning.imports = node_.imports;

@@ -139,7 +139,7 @@ class SimNode {
   uint64_t journal_file_bytes = 0;
   size_t unsettled_max = kUnsettledMax;
   size_t dead_run_rows = WalkLimits().run_rows;
-  Duration forms_pause = StorageTuning().forms_pause;
+  Duration erasure_pause = StorageTuning().erasure_pause;
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;
   LinkSettings links;
   ImportSettings imports;

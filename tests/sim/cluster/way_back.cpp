@@ -112,7 +112,8 @@ class WayBack::Plain final : public Carrier {
 };
 
 std::unique_ptr<Carrier> WayBack::carrier_of(Incarnation& from, CarrierDeps deps) {
-  if (!world_.knobs.import.way_back) world_.complain("import: it has a way back against the wish");
+  if (!world_.knobs.import.way_back)
+    world_.complain("import: it has a way back although none was asked for");
   return std::make_unique<Plain>(*this, from, deps);
 }
 

@@ -8,9 +8,9 @@
 #include "tests/sim/cluster/client.h"
 #include "tests/sim/cluster/disks.h"
 #include "tests/sim/cluster/endangered.h"
+#include "tests/sim/cluster/erasure_load.h"
 #include "tests/sim/cluster/events_load.h"
 #include "tests/sim/cluster/faults.h"
-#include "tests/sim/cluster/forms_load.h"
 #include "tests/sim/cluster/import_load.h"
 #include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/operator.h"
@@ -76,9 +76,9 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->config.gateway_loops = nodes.size() == 3 ? 1 : 0;
     if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;
     if (!knobs.encrypt) nodes.back()->config.encryption = "off";
-    if (knobs.forms.drawn) nodes.back()->forms_pause = knobs.forms.pause;
-    if (knobs.forms.crowded) nodes.back()->evict_below_percent = 101;
-    if (knobs.forms.slow_dirs) {
+    if (knobs.erasure.drawn) nodes.back()->erasure_pause = knobs.erasure.pause;
+    if (knobs.erasure.crowded) nodes.back()->evict_below_percent = 101;
+    if (knobs.erasure.slow_dirs) {
       nodes.back()->config.data_dirs.emplace_back("/data/slow");
       nodes.back()->config.slow_dirs = {1};
     }
@@ -161,8 +161,8 @@ bool World::run() {
     Scope changes;
     changes.spawn(admin.run(changes));
     if (!knobs.changes.empty()) changes.spawn(admin.keep(changes));
-    FormsLoad forms(*this, SimRng(seed).split("classes"));
-    if (knobs.forms.drawn) changes.spawn(forms.run(changes));
+    ErasureLoad erasure(*this, SimRng(seed).split("classes"));
+    if (knobs.erasure.drawn) changes.spawn(erasure.run(changes));
     work(true);
     if (import_) import_->calm();
     bool healthy = heal();
@@ -173,7 +173,7 @@ bool World::run() {
     changes.request_stop();
     bool ended = loop.run_until([&] { return changes.running() == 0; }, kWorkWithin);
     CHECK(ended);
-    if (healthy && good_) last_checks(forms);
+    if (healthy && good_) last_checks(erasure);
   }
   if (import_) import_->stop();
   if (events_) events_->stop();
@@ -400,7 +400,7 @@ void World::check_sizes() {
   if (!wrong.empty()) complain("what buckets hold: " + wrong);
 }
 
-void World::last_checks(FormsLoad& forms) {
+void World::last_checks(ErasureLoad& erasure) {
   if (import_) import_->check();
   loop.run(look_at_everything());
   if (good_ && links_) links_->check();
@@ -418,10 +418,10 @@ void World::last_checks(FormsLoad& forms) {
     if (good_ && import_) import_->check();
   }
   if (good_) AtRest(*this).scrub();
-  if (good_ && knobs.forms.drawn) {
-    forms.check();
+  if (good_ && knobs.erasure.drawn) {
+    erasure.check();
     loop.run(look_at_everything());
-    if (good_ && (knobs.two_dead || knobs.lose_majority)) forms.undo_all();
+    if (good_ && (knobs.two_dead || knobs.lose_majority)) erasure.undo_all();
   }
   if (good_ && knobs.disks_leave) disks->leave_and_return();
   if (good_) check_sizes();

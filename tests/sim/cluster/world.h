@@ -55,7 +55,7 @@ struct Counts {
 class AvailableLoad;
 class Disks;
 class EventsLoad;
-class FormsLoad;
+class ErasureLoad;
 class ImportLoad;
 class LinksLoad;
 class VersionsLoad;
@@ -126,7 +126,7 @@ class World {
   void check_conditions_allowed();
   void check_versions();
   void check_sizes();
-  void last_checks(FormsLoad& forms);
+  void last_checks(ErasureLoad& erasure);
   // No node holds more of anything than its limit allows; called at every step.
   void look_for_endangered();
   void watch();

@@ -1,5 +1,5 @@
-// The rules of the feed (docs/internals/protocol.md), message by message. Each scenario returns
-// what a subscriber hears, and has the seeded bug that leaves its rule out.
+// The rules of the event stream (docs/internals/protocol.md), message by message. Each scenario
+// returns what a subscriber hears, and has the seeded bug that leaves its rule out.
 #include <algorithm>
 
 #include "base/core/seeded_bug.h"
@@ -17,29 +17,29 @@ namespace {
 
 using Heard = std::vector<std::string>;
 
-struct TablesOfFeed {
+struct TablesOfStream {
   std::vector<const RegisterTable*> all() const {
-    std::vector<const RegisterTable*> tables = feed.all();
+    std::vector<const RegisterTable*> tables = stream.all();
     tables.push_back(&heads);
     return tables;
   }
   SimLoop unused;
   GarbageClock garbage{unused, 1};
   HeadTable heads{garbage};
-  FeedTables feed;
+  EventTables stream;
 };
 
 // One key without versions, and one subscriber. A is the first holder.
-struct Fed : TablesOfFeed, Three {
-  Fed() : Three(TablesOfFeed::all()) { subscribe(1); }
+struct Fed : TablesOfStream, Three {
+  Fed() : Three(TablesOfStream::all()) { subscribe(1); }
   // What follows is about this bucket.
   void subscribe(uint8_t bucket) {
     name.bucket.bytes.fill(bucket);
     key.key = shard_prefix(name.bucket, 0) + "k";
-    rows::FeedRow wanted;
+    rows::EventStreamRow wanted;
     wanted.set_generation(1);
     wanted.add_subscribers()->set_name("s");
-    Mutation follow = feed_mutation(rng, rows::FeedMutation::FOLLOW, wanted);
+    Mutation follow = stream_mutation(rng, rows::StreamMutation::FOLLOW, wanted);
     REQUIRE(loop.run(at(kA).mutate(name.key(), std::move(follow), soon())));
     loop.run_for(100ms);
   }
@@ -85,9 +85,9 @@ struct Fed : TablesOfFeed, Three {
 
   // As a worker does: all pages, then the cursor.
   Task<Status> tell_by(int who) {
-    FeedHolder& holder = at(who).feeds();
+    EventStreamHolder& holder = at(who).streams();
     CO_TRY(Ballot ballot, co_await holder.hold(0, soon()));
-    Rank cursor = feed_facts(holder.row(name)).floor;
+    Rank cursor = stream_facts(holder.row(name)).floor;
     for (bool more = true; more;) {
       CO_TRY(ChangePage page,
              co_await holder.page(name, ballot, cursor, one_only ? 1 : 100, soon()));
@@ -102,10 +102,10 @@ struct Fed : TablesOfFeed, Three {
       }
       cursor = page.reach, more = page.more && !one_only;
     }
-    rows::FeedRow named;
+    rows::EventStreamRow named;
     named.add_subscribers()->set_name("s");
     named.mutable_subscribers(0)->set_cursor(sortable(cursor));
-    Mutation advance = feed_mutation(rng, rows::FeedMutation::ADVANCE, named);
+    Mutation advance = stream_mutation(rng, rows::StreamMutation::ADVANCE, named);
     advance.under = ballot;
     co_return co_await outcome_of(holder.write(name.key(), std::move(advance), soon()));
   }
@@ -124,7 +124,7 @@ struct Fed : TablesOfFeed, Three {
   }
   RegisterKey change_row() const { return {TableId::kChanges, 0, change_key({key.key})}; }
 
-  FeedName name;
+  StreamName name;
   bool one_only = false;  // tell() ends after one position
   Heard heard;            // an event that repeats the one before it is left out
   std::set<std::string> sequencers;
@@ -149,9 +149,9 @@ Heard written_by_the_next_holder() {
   f.dies(Fed::kA);
   f.put(Fed::kB, "x");
   f.holds(Fed::kC);
-  (void)f.loop.run(f.at(Fed::kC).feeds().hold(0, f.soon()));
+  (void)f.loop.run(f.at(Fed::kC).streams().hold(0, f.soon()));
   auto page = f.loop.run(
-      f.at(Fed::kC).feeds().page(f.name, *f.at(Fed::kC).feeds().held(0), {}, 9, f.soon()));
+      f.at(Fed::kC).streams().page(f.name, *f.at(Fed::kC).streams().held(0), {}, 9, f.soon()));
   return Heard(page.value().changes.size(), "x");
 }
 
@@ -277,7 +277,7 @@ Heard row_without_its_head() {
   f.leave_in_doubt("x");
   f.holds(Fed::kB);
   f.lose([](int to, Verb) { return to == Fed::kA; });
-  const Ballot ballot = f.loop.run(f.at(Fed::kB).feeds().hold(0, f.soon())).value();
+  const Ballot ballot = f.loop.run(f.at(Fed::kB).streams().hold(0, f.soon())).value();
   EXPECT(f.loop.run(f.at(Fed::kB).settle_key(f.key, Rank{ballot, 0}, f.soon())));
   f.dies(Fed::kC);
   f.holds(Fed::kB);
@@ -335,7 +335,7 @@ TEST_CASE("changes that were settled are told over a slow line, page by page") {
   for (int i = 0; i < 40; ++i) {
     f.key.key = prefix + std::to_string(i);
     f.put(Fed::kA, "x");
-    const Rank above = f.at(Fed::kA).feeds().last_rank(0);
+    const Rank above = f.at(Fed::kA).streams().last_rank(0);
     REQUIRE(f.loop.run(f.at(Fed::kA).settle_key(f.change_row(), above, f.soon())));
   }
   f.fate = [](int, int, bool, Verb) -> Delays { return in_ms(200); };
@@ -343,16 +343,16 @@ TEST_CASE("changes that were settled are told over a slow line, page by page") {
   EXPECT(f.sequencers.size() == 40);
 }
 
-TEST_CASE("a full backlog spares the small feeds") {
+TEST_CASE("a full backlog spares the small streams") {
   Fed f;
   f.put(Fed::kA, "x");
-  const FeedName small = f.name;
+  const StreamName small = f.name;
   f.subscribe(2);
   for (int i = 0; i < 40; ++i) f.key.key += "k", f.put(Fed::kA, "x");
   f.loop.run_for(20s);
   f.trim(Fed::kA, 1);
-  auto dropped = [&f](const FeedName& feed) {
-    return parse_feed(f.at(Fed::kA).feeds().row(feed)).value().subscribers(0).dropped();
+  auto dropped = [&f](const StreamName& stream) {
+    return parse_stream(f.at(Fed::kA).streams().row(stream)).value().subscribers(0).dropped();
   };
   EXPECT(dropped(f.name) > 0);
   EXPECT(dropped(small) == 0);
@@ -372,7 +372,7 @@ auto with_bug(std::string_view bug, Scenario scenario) {
 
 }  // namespace
 
-TEST_CASE("each scenario of the feed shows its bug") {
+TEST_CASE("each scenario of the stream shows its bug") {
   EXPECT(with_bug("feed-lonely", acknowledged_by_two).empty());
   EXPECT(with_bug("feed-unlearnt", written_by_the_next_holder).empty());
   EXPECT(with_bug("feed-open", under_way) == Heard{"x"});

@@ -1,4 +1,4 @@
-// What feeds cost while nothing happens, and that they still notice when something does.
+// What event streams cost while nothing happens, and that they still notice when something does.
 #include <sodium.h>
 
 #include "features/events/core/tables.h"
@@ -20,41 +20,41 @@ struct IdleTables {
   SimLoop unused;
   GarbageClock garbage{unused, 1};
   HeadTable heads{garbage};
-  FeedTables feed;
+  EventTables stream;
   std::vector<const RegisterTable*> all() const {
-    std::vector<const RegisterTable*> tables = feed.all();
+    std::vector<const RegisterTable*> tables = stream.all();
     tables.push_back(&heads);
     return tables;
   }
 };
 
-// Buckets with a rule for a queue, all in one partition. A tells their feeds.
-struct IdleFeeds : IdleTables, Three {
-  IdleFeeds() : Three(IdleTables::all()) {
+// Buckets with a rule for a queue, all in one partition. A tells their event streams.
+struct IdleStreams : IdleTables, Three {
+  IdleStreams() : Three(IdleTables::all()) {
     queue.set_name("q"), queue.set_kind(rows::TargetRow::QUEUE), queue.set_all_owners(true);
     REQUIRE(loop.run(targets.put(queue, loop.after(5s))));
     jobs.start(scope, backlog.job());
     jobs.start(scope, teller.start(nullptr));
     for (uint8_t bucket = 1; bucket <= kIdleBuckets; ++bucket) {
-      rows::FeedRow wanted;
+      rows::EventStreamRow wanted;
       wanted.set_generation(1);
       rows::Subscriber& one = *wanted.add_subscribers();
       one.set_name("q"), one.mutable_rules()->add_rules()->set_names(UINT32_MAX);
-      key = feed_name(bucket).key();
-      REQUIRE(loop.run(write(kA, feed_mutation(rng, rows::FeedMutation::FOLLOW, wanted))));
+      key = stream_name(bucket).key();
+      REQUIRE(loop.run(write(kA, stream_mutation(rng, rows::StreamMutation::FOLLOW, wanted))));
       loop.run_for(100ms);
     }
     loop.run_for(1min);
   }
-  ~IdleFeeds() {
+  ~IdleStreams() {
     fate = nullptr;
     scope.request_stop();
     loop.run(scope.join());
     loop.run(teller.stop());
   }
 
-  static FeedName feed_name(uint8_t bucket) {
-    FeedName name;
+  static StreamName stream_name(uint8_t bucket) {
+    StreamName name;
     name.bucket.bytes.fill(bucket);
     return name;
   }
@@ -65,7 +65,7 @@ struct IdleFeeds : IdleTables, Three {
     want.set_row(row.SerializeAsString());
     Mutation mutation;
     mutation.body = encode_mutation(kBlind, want);
-    key = {TableId::kHeads, 0, shard_prefix(feed_name(bucket).bucket, 0) + "k"};
+    key = {TableId::kHeads, 0, shard_prefix(stream_name(bucket).bucket, 0) + "k"};
     REQUIRE(loop.run(write(kA, std::move(mutation))));
   }
 
@@ -82,7 +82,8 @@ struct IdleFeeds : IdleTables, Three {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(IdleFeeds, "the idle feeds of a partition share one question about its ballot") {
+TEST_CASE_FIXTURE(IdleStreams,
+                  "the idle streams of a partition share one question about its ballot") {
   REQUIRE(teller.workers().size() == kIdleBuckets);
   int requests = 0;
   fate = [&requests](int, int to, bool reply, Verb) -> Delays {
@@ -93,12 +94,12 @@ TEST_CASE_FIXTURE(IdleFeeds, "the idle feeds of a partition share one question a
   EXPECT((requests >= 9 && requests <= 10));
 }
 
-TEST_CASE_FIXTURE(IdleFeeds, "idle feeds notice that a node took their partition and died") {
+TEST_CASE_FIXTURE(IdleStreams, "idle streams notice that a node took their partition and died") {
   fate = [](int from, int to, bool, Verb) -> Delays {
     return from == kA || to == kA ? lost() : in_ms(1);
   };
-  const Ballot first = teller.find(feed_name(1))->ballot();
-  REQUIRE(loop.run(node(kB).now->service->feeds().hold(0, loop.after(5s))));
+  const Ballot first = teller.find(stream_name(1))->ballot();
+  REQUIRE(loop.run(node(kB).now->service->streams().hold(0, loop.after(5s))));
   dies(kB);
   fate = nullptr;
   loop.run_for(35s);
@@ -106,14 +107,14 @@ TEST_CASE_FIXTURE(IdleFeeds, "idle feeds notice that a node took their partition
   EXPECT(teller.workers().size() == kIdleBuckets);
 }
 
-TEST_CASE_FIXTURE(IdleFeeds, "an idle feed reports a change, tells it and saves its cursor") {
+TEST_CASE_FIXTURE(IdleStreams, "an idle stream reports a change, tells it and saves its cursor") {
   EXPECT(teller.reports().at(0).waiting() == 0);
   put_into(7);
   EXPECT(teller.reports().at(0).waiting() == 1);
   loop.run_for(2s);
   const std::vector<Ticket> got = teller.receive(queue, 10, 30s);
   REQUIRE(got.size() == 1);
-  EXPECT(teller.finish("q", got[0].feed, got[0].handed.id, std::nullopt));
+  EXPECT(teller.finish("q", got[0].stream, got[0].handed.id, std::nullopt));
   loop.run_for(10s);
   EXPECT(teller.reports().at(0).waiting() == 0);
   EXPECT(backlog.bytes() == 0);

@@ -1,4 +1,4 @@
-// The rows of the feed, its targets, and the position of a watcher.
+// The rows of the event stream, its targets, and the position of a watcher.
 #include "features/events/core/tables.h"
 
 #include <sodium.h>
@@ -7,7 +7,7 @@
 #include "store/objects/tables/change_rows.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
-#include "store/register/feed_rows.h"
+#include "store/register/event_stream_rows.h"
 #include "tests/fake/memory_tables.h"
 #include "tests/sim/sim_loop.h"
 #include "tests/sim/sim_rng.h"
@@ -17,37 +17,38 @@ using namespace covey;
 
 namespace {
 
-struct FeedRowFixture {
-  Status write(rows::FeedMutation::Kind kind, rows::FeedRow named) {
-    TRY(RegisterTable::Write done, table.apply(stored, feed_mutation(rng, kind, std::move(named))));
+struct StreamRowFixture {
+  Status write(rows::StreamMutation::Kind kind, rows::EventStreamRow named) {
+    TRY(RegisterTable::Write done,
+        table.apply(stored, stream_mutation(rng, kind, std::move(named))));
     begin_cursors(done.row, rank(++seq));
     stored = std::move(done.row);
     return {};
   }
   Status follow(uint64_t generation, std::vector<std::string> names) {
-    rows::FeedRow wanted;
+    rows::EventStreamRow wanted;
     wanted.set_generation(generation);
     for (const std::string& name : names) wanted.add_subscribers()->set_name(name);
-    return write(rows::FeedMutation::FOLLOW, wanted);
+    return write(rows::StreamMutation::FOLLOW, wanted);
   }
   void advance(const std::string& name, uint64_t to) {
-    rows::FeedRow named;
+    rows::EventStreamRow named;
     rows::Subscriber& one = *named.add_subscribers();
     one.set_name(name), one.set_cursor(sortable(rank(to)));
-    REQUIRE(write(rows::FeedMutation::ADVANCE, named));
+    REQUIRE(write(rows::StreamMutation::ADVANCE, named));
   }
   static Rank rank(uint64_t seq) { return {{1, 2, 3, 4}, seq}; }
-  uint64_t floor() const { return feed_facts(*stored).floor.seq; }
+  uint64_t floor() const { return stream_facts(*stored).floor.seq; }
 
   SimRng rng{1};
-  FeedTable table;
+  EventStreamTable table;
   std::optional<std::string> stored;
   uint64_t seq = 10;
 };
 
 }  // namespace
 
-TEST_CASE_FIXTURE(FeedRowFixture, "the floor is the lowest cursor, and never falls") {
+TEST_CASE_FIXTURE(StreamRowFixture, "the floor is the lowest cursor, and never falls") {
   REQUIRE(follow(2, {"a"}));
   EXPECT(floor() == 11);
   REQUIRE(follow(3, {"a", "b"}));
@@ -60,10 +61,10 @@ TEST_CASE_FIXTURE(FeedRowFixture, "the floor is the lowest cursor, and never fal
   EXPECT(floor() == 15);
   REQUIRE(follow(4, {}));
   EXPECT(floor() == seq);
-  EXPECT_FALSE(feed_facts(*stored).subscribed);
+  EXPECT_FALSE(stream_facts(*stored).subscribed);
 }
 
-TEST_CASE_FIXTURE(FeedRowFixture, "settings that come late do not replace later ones") {
+TEST_CASE_FIXTURE(StreamRowFixture, "settings that come late do not replace later ones") {
   REQUIRE(follow(3, {"a"}));
   EXPECT(follow(2, {}).is(ErrorCode::kPreconditionFailed));
 }

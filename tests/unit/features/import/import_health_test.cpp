@@ -54,7 +54,7 @@ TEST_CASE("the old store is needed until the import is finished") {
   import.state.set_counted(false);
   EXPECT(told().what.starts_with("some objects may be only in the old store"));
   // A node that has just started knows only that the switch was asked for.
-  import.state.Clear(), import.row.set_wish(rows::ImportRow::SWITCH);
+  import.state.Clear(), import.row.set_action(rows::ImportRow::SWITCH);
   EXPECT(told().severity == Severity::kWarning);
   import.state.set_id("1"), import.state.set_phase(rows::ImportState::ENDED);
   EXPECT(import_problems(import.figures()).empty());

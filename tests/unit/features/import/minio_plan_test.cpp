@@ -3,7 +3,7 @@
 #include "base/core/ids.h"
 #include "features/import/source/minio_json.h"
 #include "features/import/source/minio_zip.h"
-#include "proto/home.pb.h"
+#include "proto/user_sync.pb.h"
 #include "s3gw/auth/auth.h"
 #include "store/objects/users/key_terms.h"
 #include "tests/unit/test.h"
@@ -34,7 +34,7 @@ struct Planning {
     for (const auto& [key, row] : plan().wanted) here.rows[key] = row, here.brought.insert(key);
   }
   static AccessKey key_in(const MinioPlan& plan, const std::string& name) {
-    return *access_key_of(name, plan.wanted.at({kHomeKeys, name}).value);
+    return *access_key_of(name, plan.wanted.at({kSyncedKeys, name}).value);
   }
 
   MinioExport minio;
@@ -54,7 +54,7 @@ TEST_CASE_FIXTURE(Planning, "the root of another store does not become that of t
   const std::string first = plan().root;
   bring();
   here.brought.clear();
-  here.rows.erase({kHomeKeys, "root"});
+  here.rows.erase({kSyncedKeys, "root"});
   import.set_id("2");
   import.mutable_old()->set_secret_key("another-secret");
   EXPECT(plan().root != first);
@@ -94,7 +94,8 @@ TEST_CASE_FIXTURE(Planning, "a later import leaves alone what an earlier one has
 
 TEST_CASE_FIXTURE(Planning,
                   "the root's service accounts do not get the rights of a user who was here") {
-  here.rows[{kHomeKeys, "root"}].value = value_of_key({"root", "root-secret", "admin-id", "admin"});
+  here.rows[{kSyncedKeys, "root"}].value =
+      value_of_key({"root", "root-secret", "admin-id", "admin"});
   const MinioPlan made = plan();
   EXPECT(made.root == "admin-id");
   EXPECT(key_in(made, "of-root").user_id != "admin-id");
@@ -123,8 +124,8 @@ TEST_CASE_FIXTURE(Planning, "service accounts of strangers, and expired ones, ar
 TEST_CASE_FIXTURE(Planning, "a service account has no key until its expiry is known") {
   minio.service_accounts["short"].lacks_expiry = true;
   const MinioPlan made = plan();
-  EXPECT((made.survey.service_accounts == 2 && !made.wanted.contains({kHomeKeys, "short"})));
-  EXPECT(made.wanted.contains({kHomeKeys, "of-root"}));
+  EXPECT((made.survey.service_accounts == 2 && !made.wanted.contains({kSyncedKeys, "short"})));
+  EXPECT(made.wanted.contains({kSyncedKeys, "of-root"}));
 }
 
 struct OneKey final : Users {
@@ -150,8 +151,8 @@ TEST_CASE_FIXTURE(Planning, "a key signs until its expiry") {
 
 TEST_CASE_FIXTURE(Planning,
                   "a cluster that does not know terms does not get the secret over a link") {
-  rows::HomeAccessKey row;
-  REQUIRE(row.ParseFromString(plan().wanted.at({kHomeKeys, "short"}).value));
+  rows::SyncedAccessKey row;
+  REQUIRE(row.ParseFromString(plan().wanted.at({kSyncedKeys, "short"}).value));
   EXPECT(row.secret_key().empty());
 }
 

@@ -48,38 +48,38 @@ TEST_CASE("the hours of a link may span midnight") {
 TEST_CASE("a link walks when it wishes to, and when it loses its cursor") {
   SimRng rng(1);
   std::optional<std::string> stored;
-  auto apply = [&](rows::FeedMutation::Kind kind, const rows::FeedRow& row) {
-    stored = FeedTable().apply(stored, feed_mutation(rng, kind, row)).value().row;
-    return parse_feed(*stored).value().subscribers(0);
+  auto apply = [&](rows::StreamMutation::Kind kind, const rows::EventStreamRow& row) {
+    stored = EventStreamTable().apply(stored, stream_mutation(rng, kind, row)).value().row;
+    return parse_stream(*stored).value().subscribers(0);
   };
-  rows::FeedRow wanted;
+  rows::EventStreamRow wanted;
   rows::Subscriber& link = *wanted.add_subscribers();
-  link.set_name("@core"), link.set_wish(3);
-  const rows::Subscriber first = apply(rows::FeedMutation::FOLLOW, wanted);
+  link.set_name("@core"), link.set_wanted_walk(3);
+  const rows::Subscriber first = apply(rows::StreamMutation::FOLLOW, wanted);
   EXPECT(first.walk_at() == kWalkBegins);
-  rows::FeedRow ended = wanted;
+  rows::EventStreamRow ended = wanted;
   ended.mutable_subscribers(0)->set_walk(first.walk());
-  EXPECT(apply(rows::FeedMutation::WALKED, ended).walk_at().empty());
-  EXPECT(apply(rows::FeedMutation::FOLLOW, wanted).walk_at().empty());
+  EXPECT(apply(rows::StreamMutation::WALKED, ended).walk_at().empty());
+  EXPECT(apply(rows::StreamMutation::FOLLOW, wanted).walk_at().empty());
 
-  rows::FeedRow dropped = wanted;
+  rows::EventStreamRow dropped = wanted;
   dropped.mutable_subscribers(0)->set_cursor("9"),
       dropped.mutable_subscribers(0)->set_dropped_ms(1);
-  EXPECT(apply(rows::FeedMutation::ADVANCE, dropped).walk_at() == kWalkBegins);
-  EXPECT(apply(rows::FeedMutation::WALKED, ended).walk_at() == kWalkBegins);  // of the first walk
+  EXPECT(apply(rows::StreamMutation::ADVANCE, dropped).walk_at() == kWalkBegins);
+  EXPECT(apply(rows::StreamMutation::WALKED, ended).walk_at() == kWalkBegins);  // of the first walk
 
   // A drop during a walk lets that walk end, and has another one follow.
   rows::Subscriber& walked = *ended.mutable_subscribers(0);
   walked.set_walk(first.walk() + 1), walked.set_walk_at(kWalkBegins + "half");
-  apply(rows::FeedMutation::WALKED, ended);
+  apply(rows::StreamMutation::WALKED, ended);
   dropped.mutable_subscribers(0)->set_cursor("99");
-  EXPECT(apply(rows::FeedMutation::ADVANCE, dropped).walk_at() == walked.walk_at());
+  EXPECT(apply(rows::StreamMutation::ADVANCE, dropped).walk_at() == walked.walk_at());
   walked.clear_walk_at();
-  EXPECT(apply(rows::FeedMutation::WALKED, ended).walk_at() == kWalkBegins);
+  EXPECT(apply(rows::StreamMutation::WALKED, ended).walk_at() == kWalkBegins);
 
   link.set_passed_over(5);
-  EXPECT(apply(rows::FeedMutation::ADVANCE, wanted).passed_over() == 5);
-  EXPECT(apply(rows::FeedMutation::WALK, ended).passed_over() == 5);  // it names an older walk
+  EXPECT(apply(rows::StreamMutation::ADVANCE, wanted).passed_over() == 5);
+  EXPECT(apply(rows::StreamMutation::WALK, ended).passed_over() == 5);  // it names an older walk
   walked.set_walk(first.walk() + 2);
-  EXPECT(apply(rows::FeedMutation::WALK, ended).passed_over() == 0);
+  EXPECT(apply(rows::StreamMutation::WALK, ended).passed_over() == 0);
 }

@@ -1,0 +1,63 @@
+// Coder: trades this node's copies of a version for its column, and back.
+//
+// A replica first *prepares*: it reads its column, or computes it, and writes a row. It *cuts* the
+// version down when both other replicas say that they have prepared, too. Nobody is told to drop
+// anything: each replica asks for itself. docs/internals/adr/0020-erasure-coding.md has the rules,
+// and what is lost without each.
+//
+// Loop thread only. One call at a time, apart from has_column().
+#pragma once
+
+#include <set>
+
+#include "store/block/block_service.h"
+#include "store/erasure/messages.h"
+#include "store/erasure/pace.h"
+
+namespace covey {
+
+class Coder {
+ public:
+  Coder(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology, BlockService& blocks,
+        ErasurePace& pace)
+      : runtime_(runtime),
+        kv_(kv),
+        peers_(peers),
+        topology_(topology),
+        blocks_(blocks),
+        pace_(pace) {}
+
+  // Errors of all: kCancelled, kStale (the layout has changed, or the version was dropped),
+  // kNotFound (a block is lost), kUnavailable, kNoSpace, kOverloaded, kCorrupt, kIo.
+  Task<Status> prepare(PartitionId home, Coding coding);
+  // Cuts down those of them that all three have prepared, and returns the bytes that this frees.
+  // `tells`: the others hear that it is worth asking.
+  Task<Result<uint64_t>> cut(PartitionId home, std::vector<Coding> codings, bool tells);
+  // Gets both data blocks of each pair back.
+  Task<Status> undo(PartitionId home, Coding coding);
+  Task<Status> move_to_slow(PartitionId home, VersionId version);
+
+  // Has compaction take the segments from which cut() has freed blocks, also those that are mostly
+  // in use. Call it once in a pass: after each cut, a segment would be rewritten again and again.
+  void compact_thinned();
+
+  // This replica's yes.
+  bool has_column(PartitionId home, uint32_t epoch, const Coding& coding) const;
+
+ private:
+  const BlockIndex& index() const { return blocks_.segments().index(); }
+  std::optional<uint8_t> column_at(PartitionId home, uint32_t epoch) const;
+  Task<Status> bring_here(BlockKey key);
+  Task<Result<std::string>> ask(NodeId node, ErasureMessage message);
+  Task<Result<uint64_t>> cut_one(PartitionId home, uint32_t epoch, Coding coding);
+
+  Runtime runtime_;
+  Kv& kv_;
+  Peers& peers_;
+  const Topology& topology_;
+  BlockService& blocks_;
+  ErasurePace& pace_;
+  std::set<uint64_t> thinned_;
+};
+
+}  // namespace covey

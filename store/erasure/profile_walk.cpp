@@ -1,0 +1,101 @@
+#include "store/erasure/profile_walk.h"
+
+#include "proto/rows.pb.h"
+#include "store/merged/row.h"
+#include "store/meta/table_traits.h"
+#include "store/objects/tables/keys.h"
+#include "store/register/entry.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kProfileRowsAtOnce = 256;
+
+VersionId version_or_none(std::string_view bytes) {
+  return VersionId::from_bytes(bytes).value_or(VersionId{});
+}
+
+}  // namespace
+
+void ProfileWalk::add_extent(const rows::Extent& extent, const std::string& storage_class,
+                             StorageProfile profile) {
+  if (!extent.inline_body().empty() || extent.block_bytes() == 0 || extent.size() == 0) return;
+  const VersionId version = version_or_none(extent.version());
+  if (extent.home() != home_) {
+    if (tells_)
+      copies_.add(extent.home(), {version, version_or_none(extent.owner()),
+                                  version_or_none(extent.holder()), storage_class});
+    return;
+  }
+  const auto wanted = profiles_.find(version);
+  const uint64_t last = (extent.offset() + extent.size() - 1) / extent.block_bytes();
+  if (wanted != profiles_.end()) wanted->second.add(profile, static_cast<uint32_t>(last + 1));
+}
+
+Status ProfileWalk::add_object(std::string_view row, bool available) {
+  rows::HeadRow head;
+  if (!head.ParseFromArray(row.data(), static_cast<int>(row.size())))
+    return fail(ErrorCode::kCorrupt, "a head does not decode");
+  if (head.inline_body()) return {};
+  StorageProfile profile = classes_.profile_of(head.storage_class());
+  if (available) profile.coded = false;  // a site that is cut off has to read alone
+  for (const rows::Extent& extent : head.extents())
+    add_extent(extent, head.storage_class(), profile);
+  for (int i = 0; i < head.chunk_offset_size(); ++i) {
+    TRY(const std::optional<KvValue> stored,
+        kv_.get(attachment_store_key(home_, version_or_none(head.version()),
+                                     manifest_suffix(head, static_cast<uint32_t>(i)))));
+    rows::ManifestChunk chunk;
+    if (!stored || !chunk.ParseFromString(stored->bytes)) continue;  // it may still come
+    for (const rows::ManifestPart& part : chunk.parts())
+      for (const rows::Extent& extent : part.extents())
+        add_extent(extent, head.storage_class(), profile);
+  }
+  return {};
+}
+
+// True: there are more.
+Result<bool> ProfileWalk::read_some(TableId table, std::string& from) {
+  std::vector<std::string> objects;
+  auto rows = kv_.scan(from, prefix_end(register_store_prefix(table, home_)));
+  for (size_t seen = 0; rows->valid() && seen < kProfileRowsAtOnce; rows->next(), ++seen) {
+    TRY(const EntryView entry, view_entry(rows->value()));
+    if (entry.tombstone) continue;
+    if (!traits_of(table).joined) {
+      objects.emplace_back(entry.row);
+      continue;
+    }
+    TRY(MergedRow joined, decode_merged(entry.row));
+    for (Sibling& one : joined.siblings)
+      if (!one.tombstone) objects.push_back(std::move(one.row));
+  }
+  TRY_STATUS(rows->status());
+  const bool more = rows->valid();
+  if (more) from = rows->key();
+  rows.reset();
+  for (const std::string& row : objects) {
+    TRY_STATUS(add_object(row, traits_of(table).joined));
+  }
+  return more;
+}
+
+Task<Status> ProfileWalk::run(const Scope& scope) {
+  for (const TableId table : kObjectTables) {
+    std::string from = register_store_prefix(table, home_);
+    for (bool more = true; more;) {
+      if (scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
+      CO_TRY(more, read_some(table, from));
+      if (copies_.is_full()) co_await copies_.tell();
+      if (more) co_await loop_.yield();
+    }
+  }
+  size_t seen = 0;
+  for (auto& [version, wanted] : profiles_) {
+    CO_TRY(const std::vector<std::string> classes, copies_.of(home_, version));
+    for (const std::string& name : classes) wanted.add(classes_.profile_of(name), 0);
+    if (++seen % kProfileRowsAtOnce == 0) co_await loop_.yield();
+  }
+  co_return Status();
+}
+
+}  // namespace covey

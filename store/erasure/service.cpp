@@ -1,0 +1,307 @@
+#include "store/erasure/service.h"
+
+#include <fmt/format.h>
+
+#include "base/core/human.h"
+#include "base/core/log.h"
+#include "base/core/seeded_bug.h"
+#include "store/block/block_rows.h"
+#include "store/quorum/replicas.h"
+
+namespace covey {
+namespace {
+
+constexpr Duration kErasureLookEvery = std::chrono::seconds(2);
+// A count takes a 20th of the time, or a 200th while it only serves `covey status`.
+constexpr int kPausesPerCount = 20, kIdlePausesPerCount = 200;
+constexpr size_t kErasureVersionsAtOnce = 65536;  // about 5 MiB; for more the rows are read again
+constexpr size_t kErasureBlocksAtOnce = 1024;
+constexpr size_t kPreparedMax = 256;
+constexpr uint64_t kPreparedBytesMax = 128 * kMiB;
+constexpr size_t kHintsMax = 1024;
+
+void take_off(uint64_t& bytes, uint64_t some) { bytes -= std::min(bytes, some); }
+
+}  // namespace
+
+ErasureService::ErasureService(Deps deps)
+    : deps_(deps),
+      classes_(deps.tables),
+      copies_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks.segments().index()),
+      pace_(deps.runtime.clock, deps.scope, classes_),
+      coder_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks, pace_) {
+  deps.peers.serve(PeerService::kErasure, *this);
+  classes_.on_change([this] { changed_ = true; });
+}
+
+Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
+  CO_TRY(ErasureMessage message, decode_erasure_message(request.head));
+  PeerMessage reply;
+  switch (message.kind) {
+    case ErasureMessage::Kind::kHasColumn:
+      for (const Coding& one : message.codings)
+        reply.head += coder_.has_column(message.home, message.epoch, one) ? '1' : '0';
+      co_return reply;
+    case ErasureMessage::Kind::kAllHave:
+      if (hints_.size() < kHintsMax) hints_.push_back(std::move(message));
+      co_return reply;
+    case ErasureMessage::Kind::kCopyClasses: {
+      CO_TRY_STATUS(copies_.keep(message.home, message.copies));
+      co_return reply;
+    }
+  }
+  co_return fail(ErrorCode::kInvalid, "an unknown message about forms: upgrade this node");
+}
+
+ErasureFigures ErasureService::figures() const {
+  ErasureFigures sum;
+  for (PartitionId home = 0; home < counted_.size(); ++home) {
+    const ErasureFigures& one = counted_[home];
+    sum.freed_bytes += one.freed_bytes, sum.codable_bytes += one.codable_bytes;
+    sum.to_free_bytes += one.to_free_bytes, sum.to_undo_bytes += one.to_undo_bytes;
+    sum.to_move_bytes += one.to_move_bytes;
+    if (one.freed_bytes == 0) continue;
+    const std::vector<NodeId> replicas = deps_.topology.layout()->current.replicas(home);
+    const auto live = static_cast<size_t>(
+        std::count_if(replicas.begin(), replicas.end(),
+                      [this](const NodeId& node) { return deps_.topology.alive(node); }));
+    sum.coded_bytes += 2 * one.freed_bytes / std::max<size_t>(live, 1);
+    if (live < replicas.size()) sum.at_risk_bytes += 2 * one.freed_bytes;
+  }
+  return sum;
+}
+
+JobProgress ErasureService::progress() const {
+  const ErasureFigures now = figures();
+  JobProgress progress;
+  progress.paused = classes_.is_paused();
+  const std::pair<uint64_t, const char*> parts[] = {{now.freed_bytes, "freed by coding"},
+                                                    {now.to_free_bytes, "left to free"},
+                                                    {now.to_undo_bytes, "of copies to bring back"},
+                                                    {now.to_move_bytes, "to move to slow disks"}};
+  for (const auto& [bytes, what] : parts)
+    if (bytes > 0)
+      progress.doing +=
+          fmt::format("{}{} {}", progress.doing.empty() ? "" : ", ", human_size(bytes), what);
+  if (now.to_free_bytes + now.to_undo_bytes > 0 && !waits_.empty()) progress.doing += "; " + waits_;
+  return progress;
+}
+
+Job ErasureService::job() {
+  Job job;
+  job.name = "classes";
+  job.pass = [this](Scope&) { return pass(); };
+  job.pause = every(kErasureLookEvery);
+  job.due = [this] {
+    return changed_ || deps_.runtime.clock.now() >= next_pass_ ||
+           (!hints_.empty() && !classes_.is_paused());
+  };
+  job.progress = [this] { return progress(); };
+  job.warns = true;
+  return job;
+}
+
+Task<Status> ErasureService::pass() {
+  pace_.begin();
+  const bool is_due = std::exchange(changed_, false) || deps_.runtime.clock.now() >= next_pass_;
+  if (is_due) failed_ = Status(), waits_.clear(), slow_is_full_ = is_full_ = false;
+  Status done = co_await follow_hints();
+  if (done && is_due) done = co_await count_and_work();
+  prepared_.clear(), prepared_bytes_ = 0;
+  if (!done && !done.is(ErrorCode::kCancelled)) co_return done;
+  co_return failed_;
+}
+
+Task<Status> ErasureService::count_and_work() {
+  const TimePoint began = deps_.runtime.clock.now();
+  any_ = classes_.of_any();
+  next_pass_ =
+      began + deps_.pause * (any_ == StorageProfile() ? kIdlePausesPerCount / kPausesPerCount : 1);
+  // The first layout with columns comes a moment after the first class is coded.
+  if (any_.coded && !deps_.blocks.coverage().is_possible()) next_pass_ = began + kErasureLookEvery;
+  counted_.resize(deps_.topology.layout()->current.partitions());
+  for (PartitionId home = 0; home < counted_.size(); ++home) {
+    CO_TRY_STATUS(note(co_await visit(home, false)));
+  }
+  co_await copies_.tell();
+  const int pauses = any_ == StorageProfile() ? kIdlePausesPerCount : kPausesPerCount;
+  next_pass_ = std::max(next_pass_, began + pauses * (deps_.runtime.clock.now() - began));
+  for (PartitionId home = 0; home < counted_.size() && !classes_.is_paused(); ++home) {
+    const ErasureFigures& left = counted_[home];
+    if (left.to_free_bytes + left.to_undo_bytes + left.to_move_bytes == 0) continue;
+    CO_TRY_STATUS(note(co_await visit(home, true)));
+  }
+  coder_.compact_thinned();
+  co_return Status();
+}
+
+// One version or partition must not hold up the others. Errors: kCancelled.
+Status ErasureService::note(Status done) {
+  if (done || done.is(ErrorCode::kCancelled)) return done;
+  log_debug("a body keeps its form for now: {}", to_string(done.error()));
+  const bool needs_operator = done.is(ErrorCode::kNoSpace) || done.is(ErrorCode::kIo);
+  if (needs_operator && failed_) failed_ = std::move(done);
+  return {};
+}
+
+// Those that can have a profile. True: there are more.
+Task<Result<bool>> ErasureService::next_versions(PartitionId home, std::optional<BlockId>& after,
+                                                 WantedProfiles& profiles) {
+  const SegmentStore& segments = deps_.blocks.segments();
+  const bool single_blocks = deps_.blocks.coverage().is_possible() || segments.has_slow_dirs();
+  while (profiles.size() < kErasureVersionsAtOnce) {
+    if (deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    CO_TRY(const std::vector<BlockIndex::Listed> some,
+           segments.index().list(home, after, kErasureBlocksAtOnce));
+    for (const BlockIndex::Listed& one : some)
+      if (one.id.index > 0 || (single_blocks && one.bytes >= kSlowBodyBytesMin))
+        profiles[one.id.version];
+    if (some.size() < kErasureBlocksAtOnce) co_return false;
+    after = some.back().id;
+    if (profiles.contains(after->version)) after->index = UINT32_MAX;
+    co_await deps_.runtime.loop.yield();
+  }
+  co_return true;
+}
+
+Result<ErasureService::Work> ErasureService::look_at(PartitionId home, const VersionId& version,
+                                                     const WantedProfile& wanted) {
+  const SegmentStore& segments = deps_.blocks.segments();
+  const Coverage& coverage = deps_.blocks.coverage();
+  ErasureFacts facts{wanted, {}, std::nullopt, coverage.column(home), any_.coded};
+  TRY(facts.blocks, segments.index().blocks_of(home, version));
+  if (coverage.is_possible()) facts.row = coverage.row(home, version);
+  Work work;
+  work.plan = plan_erasure(facts);
+  work.coding = {version, work.plan.pairs, work.plan.slow};
+  // What is about to be cut down moves then.
+  if (!work.plan.slow || !segments.has_slow_dirs() || work.plan.step == ErasurePlan::Step::kCode)
+    return work;
+  for (const BlockIndex::Listed& one : facts.blocks)
+    if (segments.tier_of(one.dir) == Tier::kFast) work.to_move_bytes += one.bytes;
+  return work;
+}
+
+Task<Status> ErasureService::visit(PartitionId home, bool works) {
+  const Replicas replicas = replicas_of(deps_.topology, home);
+  if (!replicas.self_in) co_return co_await forget_rows_of(home);
+  auto is_live = [this](const NodeId& node) { return deps_.topology.alive(node); };
+  bool tells = !works && *std::find_if(replicas.all.begin(), replicas.all.end(), is_live) ==
+                             deps_.topology.self();
+  ErasureFigures fresh;
+  std::optional<BlockId> after;
+  for (bool more = true; more; tells = false) {
+    WantedProfiles profiles;
+    CO_TRY(more, co_await next_versions(home, after, profiles));
+    ProfileWalk walk(deps_.runtime.loop, deps_.kv, classes_, copies_, home, profiles, tells);
+    if (any_ != StorageProfile() && (tells || !profiles.empty())) {
+      CO_TRY_STATUS(co_await walk.run(deps_.scope));
+    }
+    size_t seen = 0;
+    for (const auto& [version, wanted] : profiles) {
+      if (++seen % kPreparedMax == 0) co_await deps_.runtime.loop.yield();
+      if (changed_ || deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
+      CO_TRY(const Work work, look_at(home, version, wanted));
+      const ErasurePlan& plan = work.plan;
+      (plan.is_cut ? fresh.freed_bytes : fresh.codable_bytes) += plan.half_bytes;
+      // At least a byte, so that the partition is visited.
+      if (plan.step == ErasurePlan::Step::kCode)
+        fresh.to_free_bytes += std::max<uint64_t>(plan.half_bytes, 1);
+      if (plan.step == ErasurePlan::Step::kUndo)
+        fresh.to_undo_bytes += plan.is_cut ? std::max<uint64_t>(plan.half_bytes, 1) : 1;
+      fresh.to_move_bytes += work.to_move_bytes;
+      if (!works) continue;
+      CO_TRY_STATUS(co_await work_on(home, work));
+    }
+  }
+  if (works) co_return co_await cut_prepared(home);
+  if (replicas.sets.current.size() != kColumns) fresh.codable_bytes = 0;
+  counted_[home] = fresh;
+  co_return Status();
+}
+
+std::string ErasureService::why_no_coding(PartitionId home) const {
+  const auto state = deps_.topology.layout();
+  if (state->joint()) return "it waits until the layout has changed";
+  for (const NodeId& node : state->current.replicas(home))
+    if (!deps_.topology.alive(node)) return "it waits for node " + state->current.find(node)->name;
+  return {};
+}
+
+Task<Status> ErasureService::work_on(PartitionId home, Work work) {
+  ErasureFigures& left = counted_[home];
+  const ErasurePlan& plan = work.plan;
+  if (plan.step == ErasurePlan::Step::kUndo && !is_full_ && !deps_.topology.layout()->joint()) {
+    const Status undone = co_await coder_.undo(home, work.coding);
+    is_full_ = undone.is(ErrorCode::kNoSpace);
+    if (undone) take_off(left.to_undo_bytes, plan.is_cut ? plan.half_bytes : 1);
+    if (undone && plan.is_cut)
+      take_off(left.freed_bytes, plan.half_bytes), left.codable_bytes += plan.half_bytes;
+    CO_TRY_STATUS(note(undone));
+  }
+  if (work.to_move_bytes > 0 && !slow_is_full_) {
+    const Status moved = co_await coder_.move_to_slow(home, work.coding.version);
+    slow_is_full_ = moved.is(ErrorCode::kNoSpace) || moved.is(ErrorCode::kIo);  // or missing
+    if (moved) take_off(left.to_move_bytes, work.to_move_bytes);
+    CO_TRY_STATUS(note(moved));
+  }
+  if (plan.step != ErasurePlan::Step::kCode || is_full_) co_return Status();
+  if (std::string why = why_no_coding(home); !why.empty() && !SEEDED_BUG("forms-any-epoch")) {
+    waits_ = std::move(why);
+    co_return Status();
+  }
+  const Status prepared = co_await coder_.prepare(home, work.coding);
+  is_full_ = prepared.is(ErrorCode::kNoSpace);
+  if (!prepared) co_return note(prepared);
+  prepared_.push_back(work.coding), prepared_bytes_ += plan.half_bytes;
+  if (prepared_.size() < kPreparedMax && prepared_bytes_ < kPreparedBytesMax) co_return Status();
+  co_return co_await cut_prepared(home);
+}
+
+void ErasureService::count_freed(PartitionId home, uint64_t bytes) {
+  if (home >= counted_.size()) return;
+  ErasureFigures& figures = counted_[home];
+  figures.freed_bytes += bytes;
+  take_off(figures.codable_bytes, bytes), take_off(figures.to_free_bytes, bytes);
+}
+
+Task<Status> ErasureService::cut_prepared(PartitionId home) {
+  prepared_bytes_ = 0;
+  const Result<uint64_t> freed = co_await coder_.cut(home, std::exchange(prepared_, {}), true);
+  count_freed(home, freed.value_or(0));
+  CO_TRY_STATUS(note(freed.map([](uint64_t) {})));
+  co_return co_await follow_hints();
+}
+
+Task<Status> ErasureService::follow_hints() {
+  while (!hints_.empty() && !classes_.is_paused()) {
+    if (deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    ErasureMessage hint = std::move(hints_.front());
+    hints_.pop_front();
+    const Result<uint64_t> freed = co_await coder_.cut(hint.home, std::move(hint.codings), false);
+    count_freed(hint.home, freed.value_or(0));
+    CO_TRY_STATUS(note(freed.map([](uint64_t) {})));
+  }
+  co_return Status();
+}
+
+// Of a partition that this node has left, once its blocks are handed over.
+Task<Status> ErasureService::forget_rows_of(PartitionId home) {
+  counted_[home] = {};
+  for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
+    while (deps_.blocks.segments().index().bytes_of(home) == 0 &&
+           !replicas_of(deps_.topology, home).self_in) {
+      WriteBatch batch;
+      auto rows = deps_.kv.scan(block_row_prefix(table, home), block_row_prefix(table, home + 1));
+      for (; rows->valid() && batch.ops().size() < kErasureBlocksAtOnce; rows->next())
+        batch.erase(std::string(rows->key()));
+      CO_TRY_STATUS(rows->status());
+      rows.reset();
+      if (batch.empty()) break;
+      CO_TRY_STATUS(co_await deps_.kv.write(std::move(batch)));
+    }
+  }
+  co_return Status();
+}
+
+}  // namespace covey

@@ -1,0 +1,80 @@
+// ErasureService: the job that brings this node's blocks into the profile of their objects'
+// classes.
+//
+// A pass first counts all partitions, and then works on those that need it. All replicas go through
+// the versions in the same order, so copies go soon after the XOR blocks have come.
+//
+// Loop thread only.
+#pragma once
+
+#include <deque>
+
+#include "base/async/jobs.h"
+#include "store/erasure/coder.h"
+#include "store/erasure/figures.h"
+#include "store/erasure/profile_walk.h"
+
+namespace covey {
+
+class ErasureService final : public PeerHandler {
+ public:
+  struct Deps {  // everything outlives it
+    Runtime runtime;
+    Scope& scope;
+    Kv& kv;
+    Peers& peers;
+    const Topology& topology;
+    BlockService& blocks;
+    ControlTables& tables;
+    Duration pause;  // between two passes, at least
+  };
+  // Registers itself as the handler of PeerService::kErasure.
+  explicit ErasureService(Deps deps);
+
+  StorageClasses& classes() { return classes_; }
+  const StorageClasses& classes() const { return classes_; }
+  ErasureFigures figures() const;
+  Job job();
+
+  Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
+
+ private:
+  struct Work {
+    Coding coding;
+    ErasurePlan plan;
+    uint64_t to_move_bytes = 0;
+  };
+  Task<Status> pass();
+  Task<Status> count_and_work();
+  Task<Status> visit(PartitionId home, bool works);
+  Task<Result<bool>> next_versions(PartitionId home, std::optional<BlockId>& after,
+                                   WantedProfiles& profiles);
+  Result<Work> look_at(PartitionId home, const VersionId& version, const WantedProfile& wanted);
+  Task<Status> work_on(PartitionId home, Work work);
+  Task<Status> cut_prepared(PartitionId home);
+  Task<Status> follow_hints();
+  void count_freed(PartitionId home, uint64_t bytes);
+  Status note(Status done);
+  Task<Status> forget_rows_of(PartitionId home);
+  std::string why_no_coding(PartitionId home) const;
+  JobProgress progress() const;
+
+  Deps deps_;
+  StorageClasses classes_;
+  CopyClasses copies_;
+  ErasurePace pace_;
+  Coder coder_;
+  std::vector<ErasureFigures> counted_;  // by partition
+  std::vector<Coding> prepared_;         // of the partition at hand, and not yet asked about
+  uint64_t prepared_bytes_ = 0;
+  std::deque<ErasureMessage> hints_;
+  TimePoint next_pass_;
+  bool changed_ = false;  // a class has, since the pass began
+  StorageProfile any_;    // as the pass began
+  Status failed_;         // the first thing in this pass that an operator should hear of
+  // Found in this pass. Each further try would read a block in vain.
+  bool is_full_ = false, slow_is_full_ = false;
+  std::string waits_;
+};
+
+}  // namespace covey
