@@ -16,7 +16,7 @@ python_tools() { # [suite with a requirements.txt]
 # Prints the pytest expression that selects a form; tests/pytest.ini says what is long.
 marker() { # [short|long]
   case ${1:-} in
-    short) echo 'not long' ;;
+    short) echo 'not long and not slow' ;;
     long) echo 'long and not slow' ;;
   esac
 }
