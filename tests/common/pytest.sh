@@ -2,10 +2,16 @@
 # Runs the tests that are written in Python. Sourced by tests/run, after report.sh.
 
 venv=$PWD/build/venv
+# Each worker and each script imports the same modules. They are compiled once, when they are first used, and not into the tree.
+export PYTHONPYCACHEPREFIX=$PWD/build/pycache
+unset PYTHONDONTWRITEBYTECODE
+
 python_tools() { # [suite with a requirements.txt]
   local wanted=tests/${1:-s3}/requirements.txt ready=$venv/ready${1:+-$1}
   if [[ ! -x $venv/bin/python || ! -f $ready || $wanted -nt $ready ]]; then
-    if ! { python3 -m venv "$venv" && "$venv/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"; }; then
+    # Debian's Python is built with profile-guided optimization; that of pyenv, for example, is not.
+    if ! { [[ -x $venv/bin/pip ]] || /usr/bin/python3 -m venv "$venv"; } ||
+      ! "$venv/bin/pip" install --quiet --disable-pip-version-check --no-compile -r "$wanted"; then
       fail "the Python packages of $wanted could not be installed"
       return 1
     fi
@@ -28,7 +34,7 @@ pytest_suite() { # folder [pytest options]
   local report=build/pytest-report.xml deadline=
   if [[ -n $minutes ]]; then deadline=$(($(date +%s) + $(seconds_left))); fi
   rm -f "$report"
-  PYTHONPATH=$PWD/tests COVEY_TESTS_UNTIL=$deadline \
+  PATH=$venv/bin:$PATH PYTHONPATH=$PWD/tests COVEY_TESTS_UNTIL=$deadline \
     "$venv/bin/python" -m pytest -q -p no:cacheprovider -p deadline --junitxml="$report" "$@" "$folder"
   local status=$?
   local good=0 bad=0 verdict name
