@@ -5,12 +5,15 @@ import subprocess
 import time
 import tomllib
 
+import pytest
+
 from local import TREE
 
 with open(os.path.join(TREE, "tests", "cluster", "releases", "commits.toml"), "rb") as file:
     RELEASES = tomllib.load(file)["release"]
 # Whose data the tests open. `tests/run old-data` sets the variable.
 TRIED = RELEASES if os.environ.get("COVEY_ALL_RELEASES") else RELEASES[:1]
+TIMED_OUT = 124  # the status of timeout(1)
 
 
 def name_of(release):
@@ -20,6 +23,19 @@ def name_of(release):
 def named(name):
     [release] = [one for one in RELEASES if name_of(one) == name]
     return release
+
+
+def build_in_time(commit, folder):
+    """A build takes up to half an hour, so it ends with the time of `tests/run --minutes`. The test is then left out (tests/deadline.py)."""
+    until = os.environ.get("COVEY_TESTS_UNTIL")
+    command = ["tests/cluster/build-release", commit, folder]
+    if not until:
+        subprocess.run(command, cwd=TREE, check=True)
+        return
+    done = subprocess.run(["timeout", str(max(1, int(float(until) - time.time()))), *command], cwd=TREE, check=False)
+    if done.returncode == TIMED_OUT:
+        pytest.skip("no time left")
+    done.check_returncode()
 
 
 def built(commit):
@@ -34,6 +50,6 @@ def built(commit):
         if not os.path.exists(binary):
             began = time.monotonic()
             print(f"building the release {commit[:7]} in {folder}", flush=True)
-            subprocess.run(["tests/cluster/build-release", commit, folder], cwd=TREE, check=True)
+            build_in_time(commit, folder)
             print(f"the release {commit[:7]} is built after {time.monotonic() - began:.0f} s", flush=True)
     return binary

@@ -31,6 +31,10 @@ judge() { # status name
   fi
 }
 
+# With --turn: the suite that the rest begins with.
+turn=''
+say_turn() { if [[ $turn ]]; then echo "It is the turn of $turn. To take the same turn: tests/run --turn $turn all"; fi; }
+
 section() { printf '\n== %s == (after %d s)\n' "$1" "$SECONDS"; }
 
 # Runs the function of a suite, prints its seconds and keeps them for the table.
@@ -49,6 +53,7 @@ list() { # heading item...
 summary() {
   printf '\n%-24s %7s %7s %7s\n' suite seconds passed failed
   printf '%s\n' "${rows[@]}"
+  say_turn
   list skipped "${skipped[@]}"
   list "left out, since the $minutes minutes are over" "${left_out[@]}"
   list failed "${failures[@]}"

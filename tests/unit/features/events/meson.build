@@ -6,5 +6,5 @@ test('events', executable('unit_events', run_command(together, 'unit_events',
 if get_option('b_sanitize') == 'none'
   # The scenarios again, with the bugs that they show.
   test('events_seeded', executable('unit_events_seeded', 'holder_test.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', link_with: register_world_lib, build_by_default: false,
-         dependencies: [register_seeded_dep, events_core_seeded_dep, doctest_main_dep, events_core_dep, sim_runtime_dep], override_options: seldom_run), suite: 'unit')
+         dependencies: [register_seeded_dep, events_core_seeded_dep, doctest_main_dep, events_core_dep, sim_runtime_dep], override_options: seldom_run), suite: ['unit', 'long'])
 endif

@@ -8,5 +8,5 @@ if get_option('b_sanitize') == 'none'
   test('register_seeded', executable('register_seeded_test', run_command(together, 'register_seeded_test', 'companions_test.cpp', 'outcome_test.cpp', check: true).stdout().split(), cpp_args: '-DCOVEY_SEEDED_BUGS',
          include_directories: root_inc, link_with: register_world_lib, build_by_default: false,
          dependencies: [register_seeded_dep, register_dep, ring_dep, meta_dep, sim_runtime_dep, doctest_main_dep], override_options: seldom_run),
-       suite: 'unit')
+       suite: ['unit', 'long'])
 endif
