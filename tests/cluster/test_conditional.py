@@ -88,6 +88,7 @@ def test_exactly_one_creates_the_key(cluster, bucket):
     assert decided > 0
 
 
+@pytest.mark.long
 def test_a_chain_of_if_match_counts_every_success(cluster, bucket):
     clients = cluster.clients(timeout=60)
     clients[0].put_object(Bucket=bucket, Key="counter", Body=b"0")

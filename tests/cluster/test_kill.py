@@ -1,12 +1,15 @@
 """Under steady writes every node is killed in turn, again and again: nothing acknowledged is lost or wrong."""
 import time
 
+import pytest
+
 from load import Load
 from local import LONG, wait_until
 
 ROUNDS = 2 * LONG  # each kills every node once
 
 
+@pytest.mark.long
 def test_kill_each_node_in_turn(cluster, bucket):
     with Load(cluster, bucket) as load:
         for k in cluster.nodes:

@@ -2,6 +2,8 @@
 import concurrent.futures
 
 import botocore.exceptions
+import pytest
+
 from local import LONG, status_of, wait_until
 
 KEYS = 1500 * LONG
@@ -62,6 +64,7 @@ def check(clients, bucket, expected):
         assert [entry["Key"] for page in pages for entry in page.get("Contents", [])] == live
 
 
+@pytest.mark.long
 def test_a_node_that_was_away_replaces_one_that_goes(cluster, bucket):
     clients = cluster.clients()
     expected = {}

@@ -119,6 +119,7 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     old.start(1)
 
 
+@pytest.mark.long
 def test_an_administrator_goes_back_and_cancels(cluster, old, tab):
     owner = User(old)
     notes = Bucket(owner, "notes")
@@ -134,6 +135,7 @@ def test_an_administrator_goes_back_and_cancels(cluster, old, tab):
     tab.shows("Move in from another store")
 
 
+@pytest.mark.long
 def test_a_temporary_key_comes_with_its_token(old, carol, tab):
     owner = User(old)
     Bucket(owner, "borrowed").put("file")

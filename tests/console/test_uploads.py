@@ -50,6 +50,7 @@ def bytes_in_parts(bucket):
     return sum(part["Size"] for part in bucket.call("list_parts", Key=upload["Key"], UploadId=upload["UploadId"]).get("Parts", []))
 
 
+@pytest.mark.long
 def test_a_name_that_xml_cannot_hold_goes_in_parts(tab, bucket):
     body = os.urandom(9 * MIB)
     tab.open("files", bucket=bucket.name)

@@ -163,6 +163,7 @@ def covey(cluster, *words, stdin=""):
     return done.stdout
 
 
+@pytest.mark.long
 def test_every_key_has_the_rights_that_it_had(single, minio):
     versions, keys = fill(minio), everybody_of(minio)
     said = single.begin(minio, "--fast", "--no-way-back")
@@ -210,6 +211,7 @@ def test_no_right_reaches_beyond_the_buckets_from_minio(single, minio):
     minio.url = there
 
 
+@pytest.mark.long
 def test_the_switch_takes_the_last_changes_of_users(cluster, minio):
     bucket = minio.bucket()
     minio.policy("changes", allow("PutObject", "*"))

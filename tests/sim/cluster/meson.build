@@ -19,7 +19,8 @@ executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', bu
   dependencies: [meta_seeded_dep, block_seeded_dep, objects_seeded_dep, erasure_seeded_dep, events_core_seeded_dep, link_seeded_dep, import_seeded_dep, register_seeded_dep,
                  sync_seeded_dep, block_repair_seeded_dep, cluster_seeded_dep] + cluster_sim_deps)
 if get_option('b_sanitize') == 'none'
-  test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '60', '--seed', '5001'], suite: 'sim', timeout: 1200)
+  test('cluster_sim_twice_short', cluster_sim, args: ['--twice', '--seeds', '10', '--seed', '5001'], suite: 'sim', timeout: 300)
+  test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '50', '--seed', '5011'], suite: ['sim', 'long'], timeout: 1200)
 endif
 # Histories that once found a fault: answers of nodes that were cut off, by a definition that was wrong (41140) and too late (50277);
 # repairs that nobody needs (50987, 61473), a replacement that never ended (71121), a block kept for good where it does not belong (84304),
@@ -38,6 +39,6 @@ foreach seed : ['238', '263', '822', '2787', '2873', '3724', '4308', '4439', '61
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach
 # Sanitizers take ten times as long. The suite `long` is what `tests/run` leaves out, and `tests/run all` runs.
-test('cluster_sim_short', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '100' : '10'], suite: 'sim', timeout: 600)
+test('cluster_sim_short', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '30' : '10'], suite: 'sim', timeout: 600)
 test('cluster_sim', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '1000' : '100'],
   suite: ['sim', 'long'], timeout: 2400)
