@@ -17,13 +17,6 @@ endif
 
 root_inc = include_directories('.')
 
-# Writes sources that include several of ours. tests/lint/own_names.py sees to it that their own names differ.
-together = find_program('deploy/together')
-# With -O2 a listing takes a fifth more CPU time than with -O3, which takes a quarter longer to compile. What no S3 request waits for,
-# and the code of unit tests, gets -Og, which compiles in half the time.
-on_requests = get_option('optimization') == '2' ? ['optimization=3'] : []
-seldom_run = get_option('optimization') == '2' ? ['optimization=g'] : []
-
 if get_option('b_sanitize') == 'none'
   # Into the binary: as shared libraries these are most of what an idle node keeps resident. OpenSSL stays shared, for
   # its security fixes.
@@ -48,50 +41,72 @@ else
   jemalloc_dep = declare_dependency()
 endif
 
-fmt_dep = dependency('fmt')
-spdlog_dep = dependency('spdlog')
-uv_dep = dependency('libuv')
-lmdb_dep = dependency('lmdb')
-sodium_dep = dependency('libsodium')
-argon2_dep = dependency('libargon2')  # libsodium's Argon2 has one lane, and MinIO uses four
-crypto_dep = dependency('libcrypto', static: false)
-ssl_dep = dependency('openssl', static: false)
-isal_dep = dependency('libisal')
+cpp = meson.get_compiler('cpp')
 ipsec_dep = declare_dependency()  # store/crypt/wide_gcm.h
 if host_machine.cpu_family() == 'x86_64'
-  ipsec_dep = declare_dependency(compile_args: '-DCOVEY_IPSEC_MB',
-                                 dependencies: meson.get_compiler('cpp').find_library('IPSec_MB', static: true))
+  ipsec_dep = declare_dependency(compile_args: '-DCOVEY_IPSEC_MB', dependencies: cpp.find_library('IPSec_MB', static: true))
 endif
-zlib_dep = dependency('zlib')
-zstd_dep = dependency('libzstd')
-xxhash_dep = dependency('libxxhash')
-expat_dep = dependency('expat')
-json_dep = dependency('nlohmann_json')
-httplib_dep = dependency('cpp-httplib')
-toml_dep = dependency('tomlplusplus')
-doctest_dep = declare_dependency()  # header only: doctest-dev
-meson.get_compiler('cpp').has_header('doctest/doctest.h', required: true)
-meson.get_compiler('cpp').has_header('tl/expected.hpp', required: true)  # libexpected-dev
+# Libraries that are headers alone, and those that are loaded when they are first needed.
+foreach header : ['doctest/doctest.h', 'tl/expected.hpp', 'CLI/CLI.hpp', 'nlohmann/json.hpp', 'toml++/toml.h',
+                  'librdkafka/rdkafka.h', 'mosquitto.h', 'nats/nats.h', 'amqp.h']
+  cpp.has_header(header, required: true)
+endforeach
 llhttp_dep = subproject('llhttp', default_options: ['werror=false', 'warning_level=0']).get_variable('llhttp_dep')
+crypto_dep = dependency('libcrypto', static: false)
 thread_dep = dependency('threads')
 protoc = find_program('protoc')
 
-subdir('base')
+# Nothing of ours throws, and the code that would clean up after an exception takes long to compile. An error of the JSON library
+# still throws, so that a command can report it.
+no_exceptions = ['-fno-exceptions', '-DJSON_THROW_USER(error)=std::__throw_runtime_error((error).what())']
+with_exceptions = ['base', 'cli']  # for spdlog and CLI11
+
 subdir('proto')
-subdir('gossip')
-subdir('store')
-subdir('s3gw')
 subdir('report')
-subdir('peer')
-subdir('config')
-subdir('cluster')
-subdir('box')
-subdir('remote')
-subdir('logs')
-subdir('admin')
-subdir('doctor')
-subdir('cli')
 subdir('console')
-subdir('features')
+
+# What a unit needs beside the units above it in units.txt. The units below it get these too.
+needs = {
+  'base': [dependency('fmt'), dependency('spdlog'), dependency('libisal'), dependency('libuv'), dependency('libsodium'), thread_dep],
+  'gossip': [dependency('libxxhash')],
+  'disks': [proto_dep, dependency('lmdb')],
+  'model': [crypto_dep, ipsec_dep],
+  'gateway': [llhttp_dep, dependency('openssl', static: false), dependency('expat')],
+  'cluster': [grpc_dep],
+  # The shared library of hiredis has another name in each release of Debian.
+  'events': [dependency('cpp-httplib'), cpp.find_library('hiredis', static: true)],
+  'import': [dependency('zlib'), dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
+  'node': [jemalloc_dep],
+}
+generated = {'settings': [version_source], 'admin': [console_files], 'cli': [commit_source]}
+
+unit_source = {}
+unit_options = {}
+up_to = {}   # for a program: this unit and all above it
+seeded = {}  # for link_whole: this unit with its seeded bugs (base/core/seeded_bug.h)
+needed = [declare_dependency(include_directories: root_inc)]
+libraries = []
+optimised = {'3': [], '2': [], 'g': []}
+together = find_program('deploy/together')
+foreach line : import('fs').read('units.txt').split('\n')
+  if line == '' or line.startswith('#')
+    continue
+  endif
+  words = line.split()
+  name = words[0]
+  unit_source += {name: custom_target(output: name + '.cpp', depfile: name + '.d', command: [together, name, '@OUTPUT@', '@DEPFILE@'])}
+  unit_options += {name: get_option('optimization') == '2' ? ['optimization=' + words[1]] : []}
+  if words[2].startswith('tests/')
+    continue
+  endif
+  needed += needs.get(name, [])
+  flags = name in with_exceptions ? [] : no_exceptions
+  how = {'sources': [unit_source[name], generated.get(name, [])], 'dependencies': needed, 'override_options': unit_options[name]}
+  libraries += static_library(name, cpp_args: flags, kwargs: how)
+  optimised += {words[1]: optimised[words[1]] + [libraries[-1]]}
+  seeded += {name: static_library(name + '_seeded', cpp_args: [flags, '-DCOVEY_SEEDED_BUGS'], build_by_default: false, kwargs: how)}
+  up_to += {name: declare_dependency(link_with: libraries, dependencies: needed)}
+endforeach
+
 subdir('node')
 subdir('tests')

@@ -23,7 +23,7 @@ std::vector<std::string> names_of(const Json& body, const char* field) {
   return names;
 }
 
-std::string encode(const PartitionHealth& health) {
+std::string encode_health(const PartitionHealth& health) {
   std::string out;
   Writer w(out);
   w.varint(health.copies_owed);
@@ -223,7 +223,7 @@ std::optional<Problem> LayoutAdmin::change_problem() const {
   return problem;
 }
 
-std::string LayoutAdmin::partitions() const { return encode(health_()); }
+std::string LayoutAdmin::partitions() const { return encode_health(health_()); }
 
 Task<void> LayoutAdmin::ask(NodeId node, std::vector<Asked>& answers) {
   if (node == peers_.self()) {

@@ -9,8 +9,8 @@
 namespace covey {
 namespace {
 
-using Names = std::pair<std::string_view, std::string_view>;  // now, then
-constexpr Names kRenamed[] = {
+using Renaming = std::pair<std::string_view, std::string_view>;  // now, then
+constexpr Renaming kRenamed[] = {
     {"covey_available_clocks_ahead_total", "covey_available_clocks_ahead"},
     {"covey_available_rows_handed_over_total", "covey_available_rows_handed_over"},
     {"covey_available_versions_dropped_total", "covey_available_versions_dropped"},

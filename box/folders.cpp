@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 
 // What deploy/covey.service opens, and what its ProtectHome= hides.
 constexpr std::array<std::string_view, 2> kOpen = {"/var/lib/covey", "/etc/covey"};
-constexpr std::array<std::string_view, 2> kHidden = {"/home", "/root"};
+constexpr std::array<std::string_view, 2> kHiddenFolders = {"/home", "/root"};
 constexpr std::array<std::string_view, 3> kEmptied = {"/tmp", "/var/tmp", "/run"};
 // Names that a node's folders have.
 constexpr std::array<const char*, 4> kOwnFiles = {"owner", "metadata", "identity.key", "meta.mdb"};
@@ -48,7 +48,7 @@ std::vector<std::string> own_folders(const Config& config) {
   return all;
 }
 
-std::string text_of(const fs::path& file) {
+std::string file_text(const fs::path& file) {
   std::ifstream in(file);
   return {std::istreambuf_iterator<char>(in), {}};
 }
@@ -107,7 +107,7 @@ Status run_systemctl() {
 
 Status write_drop_in(const std::string& text) {
   std::error_code error;
-  if (text_of(kUnitDropIn) == text) return {};
+  if (file_text(kUnitDropIn) == text) return {};
   if (text.empty()) {
     fs::remove(kUnitDropIn, error);
   } else {
@@ -150,7 +150,7 @@ bool may(const passwd& user, const std::string& path, int what) {
 
 // The parents of a hidden folder are others in the service's view.
 Status check_way(const passwd& user, const std::string& folder) {
-  if (is_in(folder, kHidden)) return {};
+  if (is_in(folder, kHiddenFolders)) return {};
   fs::path at = "/";
   for (const fs::path& part : fs::path(folder).relative_path()) {
     if (!may(user, at, X_OK))
@@ -229,7 +229,8 @@ Status give_folder_of(const passwd& user, const std::string& file) {
     TRY_STATUS(give_to_service(paths, user.pw_name));
     return check_way(user, folder);
   }
-  if (is_in(folder, kHidden) ? !is_foreign(folder) : may(user, folder, W_OK | X_OK)) return {};
+  if (is_in(folder, kHiddenFolders) ? !is_foreign(folder) : may(user, folder, W_OK | X_OK))
+    return {};
   return fail(
       ErrorCode::kInvalid,
       fmt::format(
@@ -239,13 +240,13 @@ Status give_folder_of(const passwd& user, const std::string& file) {
 
 // Whether /etc/fstab or a mount unit of systemd mounts it.
 bool mounted_at_start(const std::string& point) {
-  if (wanted_mount(text_of("/etc/fstab"), point) == point) return true;
+  if (wanted_mount(file_text("/etc/fstab"), point) == point) return true;
   std::error_code error;
   for (const char* folder : {"/etc/systemd/system", "/run/systemd/generator",
                              "/run/systemd/generator.early", "/run/systemd/generator.late"})
     for (const auto& unit : fs::directory_iterator(folder, error))
       if (unit.path().extension() == ".mount" &&
-          text_of(unit.path()).find("\nWhere=" + point + "\n") != std::string::npos)
+          file_text(unit.path()).find("\nWhere=" + point + "\n") != std::string::npos)
         return true;
   return false;
 }
@@ -272,7 +273,7 @@ std::string missing_at_start(const std::string& folder) {
 std::string unit_drop_in(const Config& config) {
   std::set<std::string> disks, written, bound, shown;
   for (const std::string& folder : own_folders(config)) {
-    const bool hidden = is_in(folder, kHidden);
+    const bool hidden = is_in(folder, kHiddenFolders);
     if (hidden) bound.insert(folder);
     if (!hidden && !is_in(folder, kOpen)) written.insert(folder);
     if (hidden || !is_in(folder, kOpen) || has_own_disk(folder)) disks.insert(folder);
@@ -280,15 +281,15 @@ std::string unit_drop_in(const Config& config) {
   for (const std::string& file : rotated_files(config)) {
     const std::string folder = folder_of(file);
     // With "-" the unit also starts when the folder is gone. Another user's folder stays hidden.
-    if (!is_in(folder, kHidden))
+    if (!is_in(folder, kHiddenFolders))
       written.insert(is_in(folder, kEmptied) ? "-" + folder : folder);
     else if (!is_foreign(folder))
       bound.insert(folder);
   }
   for (const std::string& file : {config.tls_certificate, config.tls_key, config.kms_token_file,
                                   config.kms_certificate, config.kms_key, config.kms_ca})
-    if (is_in(file, kHidden)) shown.insert(file);
-  if (is_in(config.secret_file, kHidden) && !bound.contains(folder_of(config.secret_file)))
+    if (is_in(file, kHiddenFolders)) shown.insert(file);
+  if (is_in(config.secret_file, kHiddenFolders) && !bound.contains(folder_of(config.secret_file)))
     shown.insert(config.secret_file);
   const bool home = !bound.empty() || !shown.empty();
   const std::string unit = setting("RequiresMountsFor", disks);

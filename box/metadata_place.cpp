@@ -18,7 +18,7 @@ namespace {
 // Two more than a store that copies nothing: they wait to be copied.
 constexpr size_t kJournalFilesMax = 8;
 
-bool holds(const std::string& folder, bool (*wanted)(std::string_view)) {
+bool has_file(const std::string& folder, bool (*wanted)(std::string_view)) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder, error))
     if (wanted(entry.path().filename().string())) return true;
@@ -63,8 +63,9 @@ Status metadata_not_lost(const Config& config) {
   if (std::filesystem::exists(config.meta_dir + "/meta.mdb")) return {};
   for (const std::string& dir : config.data_dirs) {
     MetaFolders folders(dir);
-    bool there = holds(folders.journal(), is_journal) || holds(folders.archive(), is_journal) ||
-                 holds(folders.snapshots(), is_snapshot_name);
+    bool there = has_file(folders.journal(), is_journal) ||
+                 has_file(folders.archive(), is_journal) ||
+                 has_file(folders.snapshots(), is_snapshot_name);
     if (!there) continue;
     return fail(
         ErrorCode::kCorrupt,

@@ -58,7 +58,7 @@ struct Plan {
 };
 
 // Lines of a word and its value.
-std::string encode(const Plan& plan) {
+std::string encode_plan(const Plan& plan) {
   std::string text = "aside " + plan.aside + "\nwhy " + plan.why + "\n";
   if (plan.discard) text += "discard it\n";
   for (const Address& seed : plan.seeds) text += "seed " + seed.str() + "\n";
@@ -105,7 +105,7 @@ Status plan_rebirth(const Config& config, const Rebirth& rebirth) {
   while (number < kAsideMax && fs::exists(fmt::format("{}/aside/{}", config.meta_dir, number)))
     ++number;
   plan.aside = std::to_string(number);
-  TRY_STATUS(write_synced(plan_file(config), encode(plan)));
+  TRY_STATUS(write_synced(plan_file(config), encode_plan(plan)));
   return sync_folder(config.meta_dir);
 }
 

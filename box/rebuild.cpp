@@ -189,7 +189,7 @@ RestoreOptions restore_options(const Config& config, const std::string& into, bo
   return options;
 }
 
-void tell(std::vector<std::string>& story, const Restored& restored) {
+void tell_restored(std::vector<std::string>& story, const Restored& restored) {
   for (const std::string& line : restored.tried) story.push_back("not used: " + line);
   story.push_back(restored.snapshot.empty()
                       ? "restored from the journals, which reach back to the start"
@@ -213,7 +213,7 @@ Task<Status> Rebuild::as_it_was() {
                        "\nIf most of the other nodes could be brought back, use --node here. If "
                        "not, --cluster --accept-loss takes what there is.");
   if (!found) co_return tl::unexpected<Error>(found.error());
-  tell(story_, *found);
+  tell_restored(story_, *found);
   if (!found->missing.empty()) {
     story_.push_back("! some of what was acknowledged may be missing: " + found->missing);
     co_await found->kv->close();

@@ -89,7 +89,7 @@ int print_plan(const Json& plan, const CliOptions& options) {
 }
 
 // At a terminal the operator has to type how many boxes are gone: `y` is typed too easily.
-bool confirmed(size_t count) {
+bool count_confirmed(size_t count) {
   if (::isatty(STDIN_FILENO) != 1) return true;
   fmt::print(
       "A box that still runs, at another address perhaps, is not lost: covey status says what "
@@ -148,7 +148,7 @@ int run_recover(const CliOptions& options) {
   }
   size_t count = 0;
   for (const Json& node : plan["nodes"]) count += flag_of(node, "lost");
-  if (!confirmed(count)) {
+  if (!count_confirmed(count)) {
     fmt::print(stderr, "covey: nothing was changed\n");
     return kExitFailed;
   }

@@ -21,7 +21,7 @@ bool all_digits(std::string_view text) {
   return !text.empty() &&
          std::all_of(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c); });
 }
-std::string lower(std::string_view text) {
+std::string lowered(std::string_view text) {
   std::string out(text);
   for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return out;
@@ -100,11 +100,11 @@ std::vector<std::string> quoted_in(std::string_view allowed) {
 void add_units(std::string_view text, const std::vector<std::string>& examples,
                std::vector<std::string>& texts) {
   const size_t digits = std::min(text.find_first_not_of("0123456789."), text.size());
-  const std::string number(text.substr(0, digits)), unit = lower(trimmed(text.substr(digits)));
+  const std::string number(text.substr(0, digits)), unit = lowered(trimmed(text.substr(digits)));
   if (number.empty()) return;
   if (!unit.empty()) {
     for (const char* size : {"KB", "MB", "GB", "TB", "KiB", "MiB", "GiB", "TiB"})
-      if (unit == lower(size)) texts.push_back(number + size);
+      if (unit == lowered(size)) texts.push_back(number + size);
     if (unit != "mb") texts.push_back(number + unit.front());
     return;
   }
@@ -196,7 +196,7 @@ std::vector<Statement> statements_in(std::string_view text) {
 }
 
 std::vector<std::string> likely_values(std::string_view written, std::string_view allowed) {
-  const std::string text(bare(written)), word = lower(text);
+  const std::string text(bare(written)), word = lowered(text);
   const std::vector<std::string> examples = quoted_in(allowed);
   std::vector<std::string> likely = {std::string(trimmed(written, " \t\r\n,;"))}, texts = {text};
   if (word == "true" || word == "yes" || word == "on" || word == "1") likely.push_back("true");

@@ -10,7 +10,7 @@
 namespace covey {
 namespace {
 
-constexpr size_t kPartBytesMin = 5 << 20;
+constexpr size_t kTrialPartBytes = 5 << 20;
 constexpr int kKnownWithin = 20, kKnownPauseMs = 250;  // a fresh key, behind a balancer
 
 std::string unexpected(const std::string& what, const SessionReply& reply) {
@@ -19,7 +19,7 @@ std::string unexpected(const std::string& what, const SessionReply& reply) {
                      reply.code.empty() ? "" : " " + reply.code);
 }
 
-S3Request request(std::string method, std::string key, std::string body = {}) {
+S3Request s3_request(std::string method, std::string key, std::string body = {}) {
   S3Request made;
   made.method = std::move(method), made.key = std::move(key), made.body = std::move(body);
   return made;
@@ -28,20 +28,20 @@ S3Request request(std::string method, std::string key, std::string body = {}) {
 std::string store_and_read(const S3Session& s3) {
   // What URLs and signatures trip over.
   const std::string key = "a folder/ä+b&c=d%20e", body = "some text";
-  SessionReply put = s3.send(request("PUT", key, body));
+  SessionReply put = s3.send(s3_request("PUT", key, body));
   if (put.status != 200) return unexpected("PUT", put);
-  SessionReply got = s3.send(request("GET", key));
+  SessionReply got = s3.send(s3_request("GET", key));
   if (got.status != 200) return unexpected("GET", got);
   return got.body == body ? "" : "something else came back";
 }
 
 std::string conditions(const S3Session& s3) {
-  S3Request create = request("PUT", "once", "1");
+  S3Request create = s3_request("PUT", "once", "1");
   create.headers["if-none-match"] = "*";
   SessionReply first = s3.send(create), second = s3.send(create);
   if (first.status != 200) return unexpected("the first PUT with If-None-Match: *", first);
   if (second.status != 412) return unexpected("the second PUT with If-None-Match: *", second);
-  S3Request replace = request("PUT", "once", "2");
+  S3Request replace = s3_request("PUT", "once", "2");
   replace.headers["if-match"] = first.headers["etag"];
   SessionReply good = s3.send(replace), late = s3.send(replace);
   if (good.status != 200) return unexpected("PUT with If-Match", good);
@@ -49,10 +49,10 @@ std::string conditions(const S3Session& s3) {
 }
 
 std::string ranges(const S3Session& s3) {
-  SessionReply put = s3.send(request("PUT", "digits", "0123456789"));
+  SessionReply put = s3.send(s3_request("PUT", "digits", "0123456789"));
   if (put.status != 200) return unexpected("PUT", put);
   for (auto [range, wanted] : {std::pair("bytes=2-4", "234"), std::pair("bytes=-3", "789")}) {
-    S3Request part = request("GET", "digits");
+    S3Request part = s3_request("GET", "digits");
     part.headers["range"] = range;
     SessionReply got = s3.send(part);
     if (got.status != 206) return unexpected(fmt::format("GET of {}", range), got);
@@ -66,8 +66,8 @@ std::string ranges(const S3Session& s3) {
 std::string trailing_checksum(const S3Session& s3) {
   auto chunked = [](const char* checksum) {
     S3Request put =
-        request("PUT", "chunked",
-                fmt::format("9\r\n123456789\r\n0\r\nx-amz-checksum-crc32:{}\r\n\r\n", checksum));
+        s3_request("PUT", "chunked",
+                   fmt::format("9\r\n123456789\r\n0\r\nx-amz-checksum-crc32:{}\r\n\r\n", checksum));
     put.payload_hash = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";
     put.headers["content-encoding"] = "aws-chunked";
     put.headers["x-amz-decoded-content-length"] = "9";
@@ -78,18 +78,18 @@ std::string trailing_checksum(const S3Session& s3) {
   if (good.status != 200) return unexpected("a PUT in chunks", good);
   SessionReply bad = s3.send(chunked("AAAAAA=="));
   if (bad.status != 400) return unexpected("a PUT with a wrong checksum", bad);
-  SessionReply got = s3.send(request("GET", "chunked"));
+  SessionReply got = s3.send(s3_request("GET", "chunked"));
   return got.body == "123456789" ? "" : "something else came back";
 }
 
 std::string listing(const S3Session& s3) {
   const std::vector<std::string> keys = {"list/A", "list/a", "list/a-b", "list/a/b", "list/ä"};
   for (const std::string& key : keys)
-    if (SessionReply put = s3.send(request("PUT", key)); put.status != 200)
+    if (SessionReply put = s3.send(s3_request("PUT", key)); put.status != 200)
       return unexpected("PUT", put);
   std::vector<std::string> seen;
   for (size_t page = 0; page <= keys.size(); ++page) {
-    S3Request list = request("GET", "");
+    S3Request list = s3_request("GET", "");
     list.query = {{"list-type", "2"}, {"prefix", "list/"}, {"max-keys", "2"}};
     if (!seen.empty()) list.query["start-after"] = seen.back();
     SessionReply got = s3.send(list);
@@ -103,7 +103,7 @@ std::string listing(const S3Session& s3) {
 }
 
 std::string multipart(const S3Session& s3) {
-  S3Request begin = request("POST", "large");
+  S3Request begin = s3_request("POST", "large");
   begin.query["uploads"] = "";
   SessionReply begun = s3.send(begin);
   size_t at = begun.body.find("<UploadId>");
@@ -111,39 +111,40 @@ std::string multipart(const S3Session& s3) {
   std::string upload = begun.body.substr(at + 10, begun.body.find('<', at + 10) - at - 10);
   std::string parts, trouble;
   for (int number : {1, 2}) {
-    S3Request part = request("PUT", "large", std::string(number == 1 ? kPartBytesMin : 1, 'x'));
+    S3Request part =
+        s3_request("PUT", "large", std::string(number == 1 ? kTrialPartBytes : 1, 'x'));
     part.query = {{"partNumber", std::to_string(number)}, {"uploadId", upload}};
     SessionReply put = s3.send(part);
     if (put.status != 200) trouble = unexpected(fmt::format("part {}", number), put);
     parts += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", number,
                          put.headers["etag"]);
   }
-  S3Request end = request(trouble.empty() ? "POST" : "DELETE", "large");
+  S3Request end = s3_request(trouble.empty() ? "POST" : "DELETE", "large");
   end.query["uploadId"] = upload;
   if (trouble.empty())
     end.body = "<CompleteMultipartUpload>" + parts + "</CompleteMultipartUpload>";
   SessionReply ended = s3.send(end);
   if (!trouble.empty()) return trouble;
   if (ended.status != 200) return unexpected("its end", ended);
-  SessionReply head = s3.send(request("HEAD", "large"));
-  return head.headers["content-length"] == std::to_string(kPartBytesMin + 1)
+  SessionReply head = s3.send(s3_request("HEAD", "large"));
+  return head.headers["content-length"] == std::to_string(kTrialPartBytes + 1)
              ? ""
              : "it has another size than its parts";
 }
 
 std::string presigned(const S3Session& s3) {
-  SessionReply put = s3.send(request("PUT", "shared", "x"));
+  SessionReply put = s3.send(s3_request("PUT", "shared", "x"));
   if (put.status != 200) return unexpected("PUT", put);
   SessionReply got = s3.get_presigned("shared");
   return got.status == 200 && got.body == "x" ? "" : unexpected("the URL", got);
 }
 
 std::string host_style(const S3Session& s3) {
-  S3Request put = request("PUT", "by-host", "x");
+  S3Request put = s3_request("PUT", "by-host", "x");
   put.bucket_as_host = true;
   SessionReply done = s3.send(put);
   if (done.status != 200) return unexpected("PUT", done);
-  SessionReply got = s3.send(request("GET", "by-host"));
+  SessionReply got = s3.send(s3_request("GET", "by-host"));
   return got.body == "x" ? "" : unexpected("GET by path", got);
 }
 
@@ -174,7 +175,7 @@ std::string advice(const std::string& trouble) {
 SessionReply make_bucket(const S3Session& s3) {
   SessionReply made;
   for (int i = 0; i < kKnownWithin; ++i) {
-    made = s3.send(request("PUT", ""));
+    made = s3.send(s3_request("PUT", ""));
     if (made.code != "InvalidAccessKeyId") break;
     ::usleep(kKnownPauseMs * 1000);
   }
@@ -182,13 +183,13 @@ SessionReply make_bucket(const S3Session& s3) {
 }
 
 std::string remove_bucket(const S3Session& s3) {
-  SessionReply listed = s3.send(request("GET", ""));
+  SessionReply listed = s3.send(s3_request("GET", ""));
   for (size_t at = 0; (at = listed.body.find("<Key>", at)) != std::string::npos; ++at) {
     std::string key = listed.body.substr(at + 5, listed.body.find('<', at + 5) - at - 5);
     for (size_t amp; (amp = key.find("&amp;")) != std::string::npos;) key.replace(amp, 5, "&");
-    (void)s3.send(request("DELETE", key));
+    (void)s3.send(s3_request("DELETE", key));
   }
-  SessionReply gone = s3.send(request("DELETE", ""));
+  SessionReply gone = s3.send(s3_request("DELETE", ""));
   return gone.status == 204 ? "" : unexpected("its removal", gone);
 }
 

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <map>
 
+#include "base/core/limits.h"
 #include "base/os/in_place.h"
 #include "base/os/mounts.h"
 #include "store/meta/snapshots.h"
@@ -24,7 +25,6 @@ namespace fs = std::filesystem;
 constexpr int kSyncs = 15;
 constexpr uint64_t kSyncsWithinNs = 1'000'000'000;
 constexpr double kSlowSyncMs = 30;
-constexpr uint64_t kGiB = 1 << 30;
 
 struct Unfit {
   const char* type;

@@ -12,7 +12,7 @@
 namespace covey {
 namespace {
 
-constexpr int kAskAgainMs = 400;  // datagrams may be lost
+constexpr int kProbeAgainMs = 400;  // datagrams may be lost
 
 struct Port {
   const Neighbour* neighbour;
@@ -55,13 +55,13 @@ void try_all(std::vector<Port>& ports) {
     std::vector<Port*> who;
     for (Port& port : ports) {
       if (port.fd < 0 || port.answers) continue;
-      if (port.udp && round * kAskAgainMs <= passed + kAskAgainMs)
+      if (port.udp && round * kProbeAgainMs <= passed + kProbeAgainMs)
         (void)::send(port.fd, question.data(), question.size(), MSG_NOSIGNAL);
       waits.push_back({port.fd, static_cast<short>(port.udp ? POLLIN : POLLOUT), 0});
       who.push_back(&port);
     }
     if (waits.empty() || passed >= kReachWithinMs) break;
-    ::poll(waits.data(), waits.size(), std::min(kAskAgainMs, kReachWithinMs - passed));
+    ::poll(waits.data(), waits.size(), std::min(kProbeAgainMs, kReachWithinMs - passed));
     for (size_t i = 0; i < waits.size(); ++i)
       if (waits[i].revents != 0) hear(*who[i]);
   }

@@ -22,7 +22,7 @@ std::string query_text(const Map& query) {
   return text;
 }
 
-std::string names_of(const Map& headers) {
+std::string header_names(const Map& headers) {
   std::string names;
   for (const auto& [name, value] : headers) names += (names.empty() ? "" : ";") + name;
   return names;
@@ -32,8 +32,8 @@ std::string canonical_request(const std::string& method, const std::string& path
                               const Map& headers, const std::string& payload) {
   std::string lines;
   for (const auto& [name, value] : headers) lines += name + ":" + value + "\n";
-  return method + "\n" + path + "\n" + query_text(query) + "\n" + lines + "\n" + names_of(headers) +
-         "\n" + payload;
+  return method + "\n" + path + "\n" + query_text(query) + "\n" + lines + "\n" +
+         header_names(headers) + "\n" + payload;
 }
 
 SessionReply exchange(const std::string& endpoint, const std::string& method,
@@ -108,7 +108,7 @@ SessionReply S3Session::send(const S3Request& request) const {
       canonical_request(request.method, path(request), request.query, headers, payload);
   headers["authorization"] =
       fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", sigv4::kAlgorithm,
-                  access_.access_key, scope(), names_of(headers), signature(canonical));
+                  access_.access_key, scope(), header_names(headers), signature(canonical));
   std::string query = query_text(request.query);
   return exchange(access_.endpoint, request.method,
                   path(request) + (query.empty() ? "" : "?" + query), headers, request.body);

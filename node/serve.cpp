@@ -50,7 +50,7 @@ void tell_failed_start(const Config& config, const Error& error) {
 
 }  // namespace
 
-int serve_node(const Config& settings) {
+int serve_node(const Config& settings) noexcept {
   Config config = settings;
   if (Status ready = serve_as_service_user(config); !ready) {
     fmt::print(stderr, "covey: {}\n", ready.error().message);

@@ -5,6 +5,7 @@
 namespace covey {
 
 // Runs a node until SIGTERM or SIGINT; the exit code of `covey serve`.
-int serve_node(const Config& settings);
+// An exception of a library aborts the node: nothing would clean up after it.
+int serve_node(const Config& settings) noexcept;
 
 }  // namespace covey

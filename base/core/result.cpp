@@ -1,5 +1,7 @@
 #include "base/core/result.h"
 
+#include "base/core/check.h"
+
 namespace covey {
 
 Error::Error() noexcept = default;
@@ -20,6 +22,8 @@ tl::unexpected<Error> fail(ErrorCode code, std::string message) {
 tl::unexpected<Error> fail(ErrorCode code, std::string message, std::string detail) {
   return tl::unexpected<Error>(Error{code, std::move(message), std::move(detail)});
 }
+
+void no_value(const Error& error) { check_failed(to_string(error).c_str(), __FILE__, __LINE__); }
 
 std::string_view error_name(ErrorCode code) {
   switch (code) {

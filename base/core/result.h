@@ -7,9 +7,11 @@
 #pragma once
 
 #include <cstdint>
+#include <new>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <type_traits>
 #include <utility>
 
 namespace covey {
@@ -74,15 +76,92 @@ struct Error {
   std::string detail;   // for the layer above: e.g. the S3 code that answers it; often empty
 };
 
+// Aborts, and prints the error.
+[[noreturn]] void no_value(const Error& error);
+
+// The interface is that of std::expected. A general one has six layers of base classes, which the
+// compiler would instantiate and optimise away for each T.
 template <class T>
-class [[nodiscard]] Result : public tl::expected<T, Error> {
+class [[nodiscard]] Result {
  public:
-  using tl::expected<T, Error>::expected;
-  Result(tl::expected<T, Error> other) : tl::expected<T, Error>(std::move(other)) {}
+  using value_type = T;
+
+  Result() : value_() {}
+  template <class U = T>
+  requires(!std::is_same_v<std::remove_cvref_t<U>, Result> &&
+           std::is_constructible_v<T, U>) explicit(!std::is_convertible_v<U, T>) Result(U&& value)
+      : value_(static_cast<U&&>(value)) {}
+  Result(const tl::unexpected<Error>& failure) : error_(failure.value()), ok_(false) {}
+  Result(tl::unexpected<Error>&& failure) : error_(std::move(failure.value())), ok_(false) {}
+  Result(const Result& other) requires std::is_copy_constructible_v<T> : ok_(other.ok_) {
+    if (ok_)
+      new (&value_) T(other.value_);
+    else
+      new (&error_) Error(other.error_);
+  }
+  Result(Result&& other) noexcept : ok_(other.ok_) {
+    if (ok_)
+      new (&value_) T(static_cast<T&&>(other.value_));
+    else
+      new (&error_) Error(std::move(other.error_));
+  }
+  Result& operator=(Result other) noexcept {
+    this->~Result();
+    return *new (this) Result(static_cast<Result&&>(other));
+  }
+  ~Result() {
+    if (ok_)
+      value_.~T();
+    else
+      error_.~Error();
+  }
+
+  bool has_value() const { return ok_; }
+  explicit operator bool() const { return ok_; }
+  bool is(ErrorCode code) const { return !ok_ && error_.code == code; }
+  T value_or(T other) const& { return ok_ ? value_ : other; }
+  T value_or(T other) && { return std::move(ok_ ? value_ : other); }
+
+  // REQUIRES: has_value(). value() checks it.
+  T* operator->() { return &value_; }
+  const T* operator->() const { return &value_; }
+  T& operator*() & { return value_; }
+  const T& operator*() const& { return value_; }
+  T&& operator*() && { return static_cast<T&&>(value_); }
+  const T& value() const& {
+    if (!ok_) no_value(error_);
+    return value_;
+  }
+  T& value() & {
+    if (!ok_) no_value(error_);
+    return value_;
+  }
+  T&& value() && { return std::move(value()); }
 
   // REQUIRES: !has_value().
-  ErrorCode code() const { return this->error().code; }
-  bool is(ErrorCode code) const { return !this->has_value() && this->error().code == code; }
+  ErrorCode code() const { return error_.code; }
+  Error& error() & { return error_; }
+  const Error& error() const& { return error_; }
+  Error&& error() && { return std::move(error_); }
+
+ private:
+  union {
+    T value_;
+    Error error_;
+  };
+  bool ok_ = true;
+};
+
+struct NoValue {};
+
+template <>
+class [[nodiscard]] Result<void> : public Result<NoValue> {
+ public:
+  using value_type = void;
+
+  Result() {}  // NOLINT(modernize-use-equals-default): that would fill an unused Error with zeros
+  Result(const tl::unexpected<Error>& failure) : Result<NoValue>(failure) {}
+  Result(tl::unexpected<Error>&& failure) : Result<NoValue>(std::move(failure)) {}
 };
 
 using Status = Result<void>;

@@ -4,7 +4,7 @@
 //   if (!SEEDED_BUG("register-relay-skipped")) ...
 //
 // In released programs it is the constant `false`. Only the test variants of the libraries
-// (`*_seeded_lib` in meson.build, built with COVEY_SEEDED_BUGS) contain the bugs. One bug is on at
+// (`seeded` in meson.build, built with COVEY_SEEDED_BUGS) contain the bugs. One bug is on at
 // a time, by its name, which starts with the layer. docs/internals/testing.md lists all of them.
 #pragma once
 

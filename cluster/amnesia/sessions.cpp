@@ -10,7 +10,7 @@
 namespace covey {
 namespace {
 
-void put(Writer& w, const SessionStart& start) {
+void write_start(Writer& w, const SessionStart& start) {
   w.varint(start.boot);
   w.u64(start.session);
   w.varint(start.recovered);
@@ -24,7 +24,7 @@ SessionStart get_start(Reader& r) {
   return start;
 }
 
-void put(Writer& w, const Mark& mark) {
+void write_start(Writer& w, const Mark& mark) {
   w.varint(mark.boot);
   w.u64(mark.session);
   w.varint(mark.sequence);
@@ -71,7 +71,7 @@ std::string encode(const WitnessRequest& request) {
   std::string out;
   Writer w(out);
   w.u8(static_cast<uint8_t>(request.ask));
-  put(w, request.start);
+  write_start(w, request.start);
   w.varint(request.heard.size());
   for (const WitnessRequest::Heard& one : request.heard) {
     w.raw(one.node.view());
@@ -106,7 +106,7 @@ std::string encode(const WitnessReply& reply) {
   std::string out;
   Writer w(out);
   w.u8(static_cast<uint8_t>(reply.verdict));
-  put(w, reply.mark);
+  write_start(w, reply.mark);
   w.u8(reply.cleared);
   return out;
 }
@@ -125,7 +125,7 @@ Result<WitnessReply> decode_witness_reply(std::string_view bytes) {
 std::string encode(const SessionStart& start) {
   std::string out;
   Writer w(out);
-  put(w, start);
+  write_start(w, start);
   return out;
 }
 
@@ -140,7 +140,7 @@ Result<SessionStart> decode_session_start(std::string_view bytes) {
 std::string encode(const Mark& mark) {
   std::string out;
   Writer w(out);
-  put(w, mark);
+  write_start(w, mark);
   return out;
 }
 

@@ -11,7 +11,7 @@
 namespace covey {
 namespace {
 
-std::set<NodeId> members_of(const LayoutState& state) {
+std::set<NodeId> all_members(const LayoutState& state) {
   std::set<NodeId> members;
   for (const Member& member : state.current.members) members.insert(member.id);
   if (state.next)
@@ -39,7 +39,7 @@ Task<void> StartCheck::run() {
     auto layout = topology_->layout();
     TimePoint now = runtime_.clock.now();
     if (layout) {
-      std::set<NodeId> members = members_of(*layout);
+      std::set<NodeId> members = all_members(*layout);
       members.erase(peers_.self());
       std::erase_if(opinions_, [&](const auto& opinion) {
         return !opinion.second.asking && !members.contains(opinion.first);
@@ -120,7 +120,7 @@ bool StartCheck::majority(bool of_cleared) const {
 bool StartCheck::everybody_spoke() const {
   auto layout = topology_->layout();
   Duration waited = runtime_.clock.now() - began_;
-  for (const NodeId& member : members_of(*layout)) {
+  for (const NodeId& member : all_members(*layout)) {
     auto opinion = opinions_.find(member);
     bool said = member == peers_.self() || (opinion != opinions_.end() && opinion->second.answered);
     if (said || waited >= kWitnessesWithinMax) continue;

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kLineBytesMax = 4 * kKiB;
 constexpr size_t kTrailerBytesMax = 16 * kKiB;
-constexpr uint64_t kChunkBytesMax = kPutBytesMax;
+constexpr uint64_t kAwsChunkBytesMax = kPutBytesMax;
 constexpr std::string_view kSignature = ";chunk-signature=";
 
 tl::unexpected<Error> bad(std::string what) {
@@ -76,7 +76,7 @@ Status AwsChunkedDecoder::size_line(std::string_view text, std::string& out,
   left_ = 0;
   for (char c : size)
     left_ = left_ * 16 + static_cast<uint64_t>(c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10);
-  if (left_ > kChunkBytesMax) return s3_error(S3Code::kEntityTooLarge);
+  if (left_ > kAwsChunkBytesMax) return s3_error(S3Code::kEntityTooLarge);
   if (signatures_) {
     bool good = extension.size() == kSignature.size() + 64 &&
                 extension.compare(0, kSignature.size(), kSignature) == 0;

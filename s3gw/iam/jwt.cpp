@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr size_t kTokenBytesMax = 20'000;  // AWS's limit
+constexpr size_t kJwtBytesMax = 20'000;  // AWS's limit
 constexpr size_t kKeysMax = 100;
 constexpr size_t kRsaBytesMin = 256, kRsaBytesMax = 1024;
 constexpr std::string_view kTagsClaim = "https://aws.amazon.com/tags";
@@ -56,7 +56,7 @@ tl::unexpected<Error> wrong_token(std::string message) {
   return fail(ErrorCode::kInvalid, std::move(message));
 }
 
-const unsigned char* bytes(std::string_view text) {
+const unsigned char* octets(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
@@ -139,7 +139,7 @@ void read_tags(const json& claims, Jwt& read) {
   read.transitive_tags = values_of(keys);
 }
 
-struct Free {
+struct FreeWith {
   void operator()(BIGNUM* p) const { BN_free(p); }
   void operator()(OSSL_PARAM_BLD* p) const { OSSL_PARAM_BLD_free(p); }
   void operator()(OSSL_PARAM* p) const { OSSL_PARAM_free(p); }
@@ -149,10 +149,10 @@ struct Free {
   void operator()(ECDSA_SIG* p) const { ECDSA_SIG_free(p); }
 };
 template <class T>
-using Own = std::unique_ptr<T, Free>;
+using Own = std::unique_ptr<T, FreeWith>;
 
 Own<BIGNUM> number(std::string_view raw) {
-  return Own<BIGNUM>(BN_bin2bn(bytes(raw), static_cast<int>(raw.size()), nullptr));
+  return Own<BIGNUM>(BN_bin2bn(octets(raw), static_cast<int>(raw.size()), nullptr));
 }
 
 // Null: it is no key, such as a point that is not on the curve.
@@ -206,7 +206,7 @@ std::string Jwt::claim(const std::string& name) const {
 }
 
 Result<Jwt> read_jwt(std::string_view token) {
-  if (token.size() > kTokenBytesMax) return wrong_token("the token is too long");
+  if (token.size() > kJwtBytesMax) return wrong_token("the token is too long");
   const size_t first = token.find('.');
   const size_t second = first == token.npos ? token.npos : token.find('.', first + 1);
   if (second == token.npos || token.find('.', second + 1) != token.npos)
@@ -257,8 +257,8 @@ bool is_signed_by(const Jwt& token, const WebKey& key) {
   const Own<EVP_MD_CTX> context(EVP_MD_CTX_new());
   return !signature.empty() && public_key && context &&
          EVP_DigestVerifyInit(context.get(), nullptr, digest, nullptr, public_key.get()) == 1 &&
-         EVP_DigestVerify(context.get(), bytes(signature), signature.size(),
-                          bytes(token.signed_part), token.signed_part.size()) == 1;
+         EVP_DigestVerify(context.get(), octets(signature), signature.size(),
+                          octets(token.signed_part), token.signed_part.size()) == 1;
 }
 
 }  // namespace covey

@@ -48,7 +48,7 @@ Status check(const SessionTags& tags) {
   return {};
 }
 
-Result<SessionTags> joined(SessionTags tags, const std::vector<std::string>& transitive) {
+Result<SessionTags> with_transitive(SessionTags tags, const std::vector<std::string>& transitive) {
   for (const std::string& key : transitive) {
     const auto found = std::find_if(tags.begin(), tags.end(), [&key](const SessionTag& tag) {
       return lower_ascii(tag.key) == lower_ascii(key);
@@ -67,7 +67,7 @@ Result<SessionTags> read_session_tags(const IamCall& call) {
   SessionTags tags;
   for (auto& [key, value] : call.pairs("Tags", "Key", "Value"))
     tags.push_back({std::move(key), std::move(value), false});
-  return joined(std::move(tags), call.members("TransitiveTagKeys"));
+  return with_transitive(std::move(tags), call.members("TransitiveTagKeys"));
 }
 
 Result<SessionTags> read_session_tags(const Jwt& token) {
@@ -78,7 +78,7 @@ Result<SessionTags> read_session_tags(const Jwt& token) {
                       "The token's tag " + key + " must have a single value.");
     tags.push_back({key, values.front(), false});
   }
-  return joined(std::move(tags), token.transitive_tags);
+  return with_transitive(std::move(tags), token.transitive_tags);
 }
 
 Result<SessionTags> with_inherited(SessionTags passed, const Session* caller) {

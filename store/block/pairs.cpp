@@ -38,7 +38,7 @@ Result<Blob> xor_block_of(std::string_view even, std::string_view odd) {
   for (const std::string_view data : {even, odd})
     w.u32(static_cast<uint32_t>(data.size())), w.u32(crc32c(data));
   // Copies go for the sake of this block, so it is tried first.
-  TRY_STATUS(data_block_of(0, block, odd).map([](const Blob&) {}));
+  TRY_STATUS(data_block_of(0, block, odd));
   return Blob::own(std::move(block));
 }
 

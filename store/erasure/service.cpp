@@ -18,7 +18,7 @@ constexpr size_t kErasureVersionsAtOnce = 65536;  // about 5 MiB; for more the r
 constexpr size_t kErasureBlocksAtOnce = 1024;
 constexpr size_t kPreparedMax = 256;
 constexpr uint64_t kPreparedBytesMax = 128 * kMiB;
-constexpr size_t kHintsMax = 1024;
+constexpr size_t kCodingHintsMax = 1024;
 
 void take_off(uint64_t& bytes, uint64_t some) { bytes -= std::min(bytes, some); }
 
@@ -43,7 +43,7 @@ Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
         reply.head += coder_.has_column(message.home, message.epoch, one) ? '1' : '0';
       co_return reply;
     case ErasureMessage::Kind::kAllHave:
-      if (hints_.size() < kHintsMax) hints_.push_back(std::move(message));
+      if (hints_.size() < kCodingHintsMax) hints_.push_back(std::move(message));
       co_return reply;
     case ErasureMessage::Kind::kCopyClasses: {
       CO_TRY_STATUS(copies_.keep(message.home, message.copies));
@@ -269,7 +269,7 @@ Task<Status> ErasureService::cut_prepared(PartitionId home) {
   prepared_bytes_ = 0;
   const Result<uint64_t> freed = co_await coder_.cut(home, std::exchange(prepared_, {}), true);
   count_freed(home, freed.value_or(0));
-  CO_TRY_STATUS(note(freed.map([](uint64_t) {})));
+  CO_TRY_STATUS(note(freed ? Status() : tl::unexpected(freed.error())));
   co_return co_await follow_hints();
 }
 
@@ -280,7 +280,7 @@ Task<Status> ErasureService::follow_hints() {
     hints_.pop_front();
     const Result<uint64_t> freed = co_await coder_.cut(hint.home, std::move(hint.codings), false);
     count_freed(hint.home, freed.value_or(0));
-    CO_TRY_STATUS(note(freed.map([](uint64_t) {})));
+    CO_TRY_STATUS(note(freed ? Status() : tl::unexpected(freed.error())));
   }
   co_return Status();
 }

@@ -9,7 +9,7 @@
 namespace covey {
 namespace {
 
-constexpr char kTable[] = "iam";
+constexpr char kIamTable[] = "iam";
 constexpr std::string_view kAwsPolicy = "arn:aws:iam::aws:policy/";
 
 // A row's key begins with one of these words and a space. Only what stands last may have spaces.
@@ -20,14 +20,14 @@ std::string_view word(IamKind kind) { return kKinds[static_cast<size_t>(kind)]; 
 std::string_view word(Iam::Link link) { return kLinks[static_cast<size_t>(link)]; }
 
 // AWS keeps the way a name was written, and lets no two differ in nothing else.
-std::string row_key(IamKind kind, std::string_view name) {
+std::string iam_key(IamKind kind, std::string_view name) {
   const std::string shown = kind == IamKind::kUser ? std::string(name) : lower_ascii(name);
   return std::string(word(kind)) + " " + shown;
 }
 std::string target_of(Iam::Link link, std::string_view to) {
   return link == Iam::Link::kGroup ? lower_ascii(to) : std::string(to);
 }
-std::string row_key(Iam::Link link, std::string_view id, std::string_view to) {
+std::string iam_key(Iam::Link link, std::string_view id, std::string_view to) {
   return std::string(word(link)) + " " + target_of(link, to) + " " + std::string(id);
 }
 
@@ -45,15 +45,15 @@ std::string iam_arn(IamKind kind, const rows::IamRow& row) {
 }
 
 Iam::Iam(ControlTables& tables) : tables_(tables) {
-  tables_.on_change(kTable, [this](std::string_view key) {
+  tables_.on_change(kIamTable, [this](std::string_view key) {
     reload(key);
     for (const auto& watcher : watchers_) watcher();
   });
-  for (const auto& [key, row] : tables_.list(kTable)) reload(key);
+  for (const auto& [key, row] : tables_.list(kIamTable)) reload(key);
 }
 
 void Iam::reload(std::string_view key) {
-  const auto kept = tables_.get(kTable, key);
+  const auto kept = tables_.get(kIamTable, key);
   const std::string_view kind = key.substr(0, key.find(' '));
   if (std::find(std::begin(kLinks), std::end(kLinks), kind) != std::end(kLinks)) {
     if (kept)
@@ -72,13 +72,13 @@ void Iam::reload(std::string_view key) {
 }
 
 IamRef Iam::find(IamKind kind, std::string_view name) const {
-  const auto it = rows_.find(row_key(kind, name));
+  const auto it = rows_.find(iam_key(kind, name));
   return it == rows_.end() ? nullptr : it->second;
 }
 
 std::vector<IamRef> Iam::list(IamKind kind) const {
   std::vector<IamRef> all;
-  const std::string begin = row_key(kind, "");
+  const std::string begin = iam_key(kind, "");
   for (auto it = rows_.lower_bound(begin); it != rows_.end() && it->first.starts_with(begin); ++it)
     all.push_back(it->second);
   return all;
@@ -92,12 +92,12 @@ std::optional<std::string> Iam::name_of(std::string_view id) const {
 }
 
 Task<Status> Iam::put(IamKind kind, rows::IamRow row, TimePoint deadline) {
-  std::string key = row_key(kind, kind == IamKind::kUser ? row.id() : row.name());
-  co_return co_await tables_.put(kTable, std::move(key), row.SerializeAsString(), deadline);
+  std::string key = iam_key(kind, kind == IamKind::kUser ? row.id() : row.name());
+  co_return co_await tables_.put(kIamTable, std::move(key), row.SerializeAsString(), deadline);
 }
 
 Task<Status> Iam::remove(IamKind kind, std::string name, TimePoint deadline) {
-  co_return co_await tables_.remove(kTable, row_key(kind, name), deadline);
+  co_return co_await tables_.remove(kIamTable, iam_key(kind, name), deadline);
 }
 
 std::string Iam::document(std::string_view arn) const {
@@ -122,18 +122,18 @@ std::vector<std::string> Iam::links(Link link, std::string_view id) const {
 
 std::vector<std::string> Iam::linked(Link link, std::string_view to) const {
   std::vector<std::string> found;
-  const std::string begin = row_key(link, "", to);
+  const std::string begin = iam_key(link, "", to);
   for (auto it = links_.lower_bound(begin); it != links_.end() && it->starts_with(begin); ++it)
     found.push_back(it->substr(begin.size()));
   return found;
 }
 
 Task<Status> Iam::add(Link link, std::string id, std::string to, TimePoint deadline) {
-  co_return co_await tables_.put(kTable, row_key(link, id, to), "1", deadline);
+  co_return co_await tables_.put(kIamTable, iam_key(link, id, to), "1", deadline);
 }
 
 Task<Status> Iam::cut(Link link, std::string id, std::string to, TimePoint deadline) {
-  co_return co_await tables_.remove(kTable, row_key(link, id, to), deadline);
+  co_return co_await tables_.remove(kIamTable, iam_key(link, id, to), deadline);
 }
 
 }  // namespace covey

@@ -9,8 +9,8 @@
 namespace covey {
 namespace {
 
-constexpr uint32_t kFileMagic = 0x4a595643;    // "CVYJ"
-constexpr uint32_t kRecordMagic = 0x52595643;  // "CVYR"
+constexpr uint32_t kFileMagic = 0x4a595643;           // "CVYJ"
+constexpr uint32_t kJournalRecordMagic = 0x52595643;  // "CVYR"
 constexpr size_t kHeaderUsedBytes = 32;
 
 uint32_t record_crc(const JournalHeader& file, std::string_view after_crc) {
@@ -61,7 +61,7 @@ void finish_record(std::string& record, const JournalHeader& file, uint64_t firs
   record.replace(8, tail.size(), tail);
   std::string head;
   Writer h(head);
-  h.u32(kRecordMagic);
+  h.u32(kJournalRecordMagic);
   h.u32(record_crc(file, std::string_view(record).substr(8)));
   record.replace(0, head.size(), head);
   record.resize(journal_padded(record.size()), '\0');
@@ -79,7 +79,7 @@ std::optional<JournalRecord> decode_record(std::string_view file_bytes, size_t o
   record.batches = r.u32();
   uint32_t payload_bytes = r.u32();
   bool of_this_use = generation == file.generation || SEEDED_BUG("meta-generation-unchecked");
-  if (!r.ok() || magic != kRecordMagic || !of_this_use) return std::nullopt;
+  if (!r.ok() || magic != kJournalRecordMagic || !of_this_use) return std::nullopt;
   record.payload = r.raw(payload_bytes);
   if (!r.ok()) return std::nullopt;
   size_t used = kRecordHeaderBytes + payload_bytes;
@@ -94,7 +94,7 @@ bool claims_later_generation(std::string_view file_bytes, uint64_t generation) {
   Reader r(file_bytes.substr(kJournalHeaderBytes));
   uint32_t magic = r.u32();
   r.u32();
-  return magic == kRecordMagic && r.u64() > generation;
+  return magic == kJournalRecordMagic && r.u64() > generation;
 }
 
 void encode_batch(std::string& out, const WriteBatch& batch) {

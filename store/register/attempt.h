@@ -17,7 +17,12 @@ struct Setback {
 };
 
 template <class T>
-using Attempt = tl::expected<T, Setback>;
+struct Attempt : tl::expected<T, Setback> {
+  using tl::expected<T, Setback>::expected;
+  Attempt(Result<T> result)  // its error is final
+      : Attempt(result ? Attempt(*std::move(result))
+                       : Attempt(tl::unexpected<Setback>(std::move(result).error()))) {}
+};
 
 // What most operations end with when they do not succeed.
 inline Error no_quorum() {

@@ -1,23 +1,16 @@
 # What a power cut may leave of the real stores on a real file system (README.md).
-crash_sources = files('check.cpp', 'disk_model.cpp', 'expected.cpp', 'explore.cpp', 'load.cpp', 'local_store.cpp',
-  'recorder.cpp')
-crash_deps = [block_dep, meta_dep, base_os_dep, sim_runtime_dep, xxhash_dep]
-crash_lib = static_library('crash', run_command(together, 'crash', crash_sources, check: true).stdout().split(),
-  'syscalls.cpp', # alone: it defines names that libc's headers give to others
-  include_directories: root_inc, dependencies: crash_deps)
+crash_deps = declare_dependency(compile_args: no_exceptions, link_with: sim_runtime_lib, dependencies: up_to['disks'])
+crash_lib = static_library('crash', unit_source['crash'], unit_source['syscalls'], dependencies: crash_deps)
 # link_whole: the definitions of libc's names must be in the program.
-crash_states = executable('crash_states', 'states_main.cpp', include_directories: root_inc, link_whole: crash_lib,
-  dependencies: crash_deps)
+crash_states = executable('crash_states', 'states_main.cpp', link_whole: crash_lib, dependencies: crash_deps)
 # The same with seeded bugs, one at a time (base/core/seeded_bug.h).
 executable('crash_states_seeded', 'states_main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
-  include_directories: root_inc, link_whole: crash_lib, dependencies: [meta_seeded_dep, block_seeded_dep] + crash_deps)
+  link_whole: [crash_lib, seeded['disks']], dependencies: crash_deps)
 # Each file operation fails in turn.
-crash_faults = executable('crash_faults', 'faults_main.cpp', include_directories: root_inc, link_whole: crash_lib,
-  dependencies: crash_deps)
+crash_faults = executable('crash_faults', 'faults_main.cpp', link_whole: crash_lib, dependencies: crash_deps)
 # Damage to a stopped store's files. What it lets through is counted (docs/internals/adr/0001-absence.md); bytes that are served
 # wrong fail it.
-crash_damage = executable('crash_damage', 'damage_main.cpp', include_directories: root_inc, link_whole: crash_lib,
-  dependencies: crash_deps)
+crash_damage = executable('crash_damage', 'damage_main.cpp', link_whole: crash_lib, dependencies: crash_deps)
 # Short forms: every third point and few draws, every ninth call, few flips. Not with sanitizers, which have definitions
 # of libc's names of their own.
 if get_option('b_sanitize') == 'none'

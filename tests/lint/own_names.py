@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Names that a source file keeps to itself differ from those of its neighbours.
 
-Sources of one folder are compiled together (meson.build: `together`). A name in an anonymous namespace, or a static one, is then
+Sources of one line of units.txt are compiled together. A name in an anonymous namespace, or a static one, is then
 seen by the next source, too. A second definition does not compile; a second overload may, and changes which one is called.
 """
 import collections
 import os
 import re
+import subprocess
 
 from common import tree
 
@@ -15,10 +16,6 @@ ALIAS = re.compile(r"using (\w+) =")
 OTHER = re.compile(r"(?:struct|class|enum|using|template|namespace|friend|extern|return|static_assert)\b")
 VALUE_OR_FUNCTION = re.compile(r"[\w:<>,*&\s\[\]]*?[\s*&>](\w+)\s*(?:\(|\[|=|\{|;|$)")
 MORE_VALUES = re.compile(r", (k[A-Z]\w*) =")
-
-
-# Programs of one source.
-ALONE = ("tests/fuzz/", "tests/bench/")
 
 
 def own_names(text):
@@ -39,22 +36,14 @@ def own_names(text):
     return found
 
 
-def compiled_in(path):
-    """The folder whose meson.build compiles the source: subfolders may have none."""
-    folder = os.path.dirname(path)
-    while folder and not os.path.exists(os.path.join(tree.TREE, folder, "meson.build")):
-        folder = os.path.dirname(folder)
-    return folder
-
-
 def main():
-    folders = collections.defaultdict(lambda: collections.defaultdict(list))
-    for path in tree.sources():
-        if path.endswith(".cpp") and not path.endswith("main.cpp") and not path.startswith(ALONE):
-            for name, line in own_names(tree.read(path)).items():
-                folders[compiled_in(path)][name].append(f"{path}:{line}")
+    units = collections.defaultdict(lambda: collections.defaultdict(list))
+    for row in subprocess.check_output([os.path.join(tree.TREE, "deploy", "together"), "--list"], text=True).splitlines():
+        path, unit = row.split()
+        for name, line in own_names(tree.read(path)).items():
+            units[unit][name].append(f"{path}:{line}")
     problems = [f"{' and '.join(places)}: each has a `{name}` of its own; share one, or give them names that say more"
-                for names in folders.values() for name, places in sorted(names.items()) if len(places) > 1]
+                for names in units.values() for name, places in sorted(names.items()) if len(places) > 1]
     tree.finish("own_names", problems)
 
 

@@ -1,7 +1,5 @@
-scenarios = executable('scenarios', run_command(together, 'scenarios',
-  'main.cpp', 'script.cpp', 'register_script.cpp', 'register_words.cpp', 'gossip_script.cpp', check: true).stdout().split(),
-  include_directories: root_inc, link_with: register_world_lib,
-  dependencies: [swim_dep, sync_dep, register_dep, witness_dep, ring_dep, meta_dep, sim_runtime_dep, fmt_dep], override_options: seldom_run)
+scenarios = executable('scenarios', 'main.cpp', unit_source['scenarios'], cpp_args: no_exceptions, link_with: register_world_lib,
+  dependencies: up_to['cluster'], override_options: unit_options['scenarios'])
 test('scenarios', scenarios, suite: 'unit', args: files(
   'gossip/death.txt',
   'gossip/join.txt',

@@ -1,41 +1,41 @@
-# One test program per folder of the tree, so that a change relinks little.
-doctest_main_lib = static_library('doctest_main', 'doctest_main.cpp', override_options: seldom_run)
-doctest_main_dep = declare_dependency(link_with: doctest_main_lib, include_directories: root_inc)
+doctest_main_lib = static_library('doctest_main', 'doctest_main.cpp', override_options: unit_options['unit_base'])
+unit_libs = [doctest_main_lib, sim_runtime_lib]
 
-subdir('base')
-subdir('base/os')
-subdir('gossip/ring')
-subdir('gossip/swim')
-subdir('store/block')
-subdir('store/crypt')
-subdir('store/erasure')
-subdir('store/merged')
-subdir('store/meta')
-subdir('store/objects')
-subdir('store/policy')
-subdir('store/quorum')
-subdir('store/register')
-subdir('store/sync')
-subdir('store/table')
-subdir('s3gw/access')
-subdir('s3gw/auth')
-subdir('s3gw/http')
-subdir('s3gw/iam')
-subdir('s3gw/ops')
-subdir('report')
-subdir('peer')
-subdir('config')
-subdir('cluster/amnesia')
-subdir('cluster/layout')
-subdir('cluster/secrets')
-subdir('box')
-subdir('remote')
-subdir('logs')
-subdir('admin')
-subdir('doctor')
-subdir('cli')
-subdir('features/events')
-subdir('features/import')
-subdir('features/replication')
-subdir('sim/history')
-subdir('sim/runtime')
+programs = {}
+foreach name, uses : {
+  'unit_base': ['gossip', []],
+  'unit_rows': ['cluster', register_world_lib],
+  'unit_objects': ['objects', []],
+  'unit_store': ['repair', []],
+  'unit_s3gw': ['settings', []],
+  'unit_node': ['cli', cluster_world_lib],
+  'unit_features': ['features', register_world_lib],
+}
+  programs += {name: executable(name, unit_source[name], dependencies: up_to[uses[0]], link_with: [unit_libs, uses[1]],
+                                override_options: unit_options[name])}
+endforeach
+
+# Each folder is one test, in a process of its own.
+folders = {}
+foreach line : run_command(together, '--list', check: true).stdout().strip().split('\n')
+  if line.startswith('tests/unit/')
+    folders += {import('fs').parent(line.split()[0]): programs[line.split()[1]]}
+  endif
+endforeach
+foreach folder, program : folders
+  only = [f'--source-file=*@folder@/*', f'--source-file-exclude=*@folder@/*/*']
+  test(folder.replace('tests/unit/', ''), program, args: only, suite: 'unit', timeout: 300)
+endforeach
+test('http_loops', programs['unit_s3gw'], args: '--source-file=*/http/*', env: ['HTTP_LOOPS=1'], suite: 'unit')
+
+if get_option('b_sanitize') == 'none'
+  # These scenarios again, with the bugs that they show.
+  foreach name, sources : {
+    'register_seeded': ['store/register/companions_test.cpp', 'store/register/outcome_test.cpp'],
+    'events_seeded': ['features/events/holder_test.cpp'],
+  }
+    test(name, executable('unit_' + name, sources, cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
+                          link_whole: [seeded['rows'], seeded['events']], link_with: [unit_libs, register_world_lib],
+                          dependencies: up_to['events'], override_options: unit_options['unit_rows']), suite: ['unit', 'long'])
+  endforeach
+endif

@@ -3,6 +3,7 @@
 #pragma once
 
 #define DOCTEST_CONFIG_NO_SHORT_MACRO_NAMES
+#define DOCTEST_CONFIG_SUPER_FAST_ASSERTS  // one call for each assertion, which compiles faster
 #include <doctest/doctest.h>
 
 #define TEST_CASE DOCTEST_TEST_CASE

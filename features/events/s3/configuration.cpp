@@ -22,7 +22,7 @@ namespace {
 constexpr Duration kTestEventWithin = std::chrono::seconds(20);
 
 // A target, and the ARN by which the client named it.
-struct Destination {
+struct RuleDestination {
   TargetRef target;
   std::string arn;
   bool failed = false;  // it did not take the test event
@@ -61,11 +61,12 @@ Result<TargetRef> target_of_rule(Call& call, Events& events, const rows::EventRu
 
 // Sets the `names` of each rule. Returns the targets that are to get a test event: those of AWS's
 // format that the bucket has no rule for yet.
-Result<std::vector<Destination>> bind_rules(Call& call, Events& events, rows::EventRules& rules) {
+Result<std::vector<RuleDestination>> bind_rules(Call& call, Events& events,
+                                                rows::EventRules& rules) {
   std::set<std::string> known;
   const rows::EventRules before = event_rules(*call.bucket);
   for (const auto& rule : before.rules()) known.insert(rule.target());
-  std::vector<Destination> untested;
+  std::vector<RuleDestination> untested;
   for (auto& rule : *rules.mutable_rules()) {
     TRY(TargetRef target, target_of_rule(call, events, rule));
     uint32_t names = 0;
@@ -78,8 +79,8 @@ Result<std::vector<Destination>> bind_rules(Call& call, Events& events, rows::Ev
 }
 
 // The target may have been added or allowed a moment ago, through another node.
-Task<Result<std::vector<Destination>>> bind_rules_surely(Call& call, Events& events,
-                                                         rows::EventRules& rules) {
+Task<Result<std::vector<RuleDestination>>> bind_rules_surely(Call& call, Events& events,
+                                                             rows::EventRules& rules) {
   auto bound = bind_rules(call, events, rules);
   if (bound) co_return bound;
   call.error_elements.clear();
@@ -87,7 +88,7 @@ Task<Result<std::vector<Destination>>> bind_rules_surely(Call& call, Events& eve
   co_return bind_rules(call, events, rules);
 }
 
-Task<void> send_test_event(Call& call, Events& events, Destination& to) {
+Task<void> send_test_event(Call& call, Events& events, RuleDestination& to) {
   rows::Event event = test_event(call.bucket_name, call.request_id, call.wall_now());
   event.set_owner(call.bucket->owner);
   const TimePoint deadline = call.runtime().clock.after(kTestEventWithin);
@@ -99,10 +100,10 @@ Task<void> send_test_event(Call& call, Events& events, Destination& to) {
 }
 
 // To the queues among `all`, or to the others.
-Task<void> send_test_events(Call& call, Events& events, std::vector<Destination>& all,
+Task<void> send_test_events(Call& call, Events& events, std::vector<RuleDestination>& all,
                             bool queues) {
   Scope scope;
-  for (Destination& to : all)
+  for (RuleDestination& to : all)
     if ((to.target->kind() == rows::TargetRow::QUEUE) == queues)
       scope.spawn(send_test_event(call, events, to));
   co_await scope.join();
@@ -119,7 +120,7 @@ ReplyTask get_event_rules(Call& call, Events& events) {
 ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
   CO_TRY(rows::EventRules rules, read_event_rules(call, document));
   std::optional<std::string> stored;
-  std::vector<Destination> untested;
+  std::vector<RuleDestination> untested;
   if (!rules.rules().empty()) {
     CO_TRY_STATUS(check_has_streams(call));
     CO_TRY(untested, co_await bind_rules_surely(call, events, rules));
@@ -132,7 +133,7 @@ ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
   }
   if (lower(call.header_or_empty("x-amz-skip-destination-validation")) == "true") untested.clear();
   co_await send_test_events(call, events, untested, false);
-  for (const Destination& to : untested)
+  for (const RuleDestination& to : untested)
     if (to.failed)
       co_return bad_destination(call, to.arn,
                                 "The target did not take the test event. An operator can see why: "

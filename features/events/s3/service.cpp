@@ -8,9 +8,9 @@
 namespace covey {
 namespace {
 
-class EventService final : public EventApi {
+class EventRoutes final : public EventApi {
  public:
-  explicit EventService(Events& events) : events_(events) {}
+  explicit EventRoutes(Events& events) : events_(events) {}
 
   ReplyTask get_rules(Call& call) override { return get_event_rules(call, events_); }
   ReplyTask put_rules(Call& call, const XmlNode& document) override {
@@ -28,7 +28,7 @@ class EventService final : public EventApi {
 }  // namespace
 
 std::unique_ptr<EventApi> make_event_api(Events& events) {
-  return std::make_unique<EventService>(events);
+  return std::make_unique<EventRoutes>(events);
 }
 
 }  // namespace covey

@@ -32,8 +32,8 @@ Result<Message> parse_mutation(const Mutation& mutation, const char* what) {
   return parse<Message>(std::string_view(mutation.body).substr(1), what);
 }
 
-bool matches(const google::protobuf::RepeatedPtrField<std::string>& etags,
-             const std::string& etag) {
+bool lists_etag(const google::protobuf::RepeatedPtrField<std::string>& etags,
+                const std::string& etag) {
   return std::any_of(etags.begin(), etags.end(),
                      [&](const std::string& e) { return e == "*" || e == etag; });
 }
@@ -60,10 +60,10 @@ Status check_write_conditions(const rows::ConditionsMessage& want, const rows::H
   if (current && current->deletion()) current = nullptr;  // to clients there is nothing
   if (!want.if_match().empty()) {
     if (!current) return fail(ErrorCode::kNoSuchKey, "If-Match on a key that does not exist");
-    if (!matches(want.if_match(), current->etag()) && !SEEDED_BUG("objects-if-match-ignored"))
+    if (!lists_etag(want.if_match(), current->etag()) && !SEEDED_BUG("objects-if-match-ignored"))
       return failed("If-Match");
   }
-  if (!want.if_none_match().empty() && current && matches(want.if_none_match(), current->etag()))
+  if (!want.if_none_match().empty() && current && lists_etag(want.if_none_match(), current->etag()))
     return failed("If-None-Match");
   if (!current) return {};  // unlike If-Match, these two hold where there is nothing to delete
   if (want.if_match_last_modified() != 0 &&

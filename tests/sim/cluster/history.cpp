@@ -12,12 +12,12 @@
 namespace covey::sim {
 
 using Kind = KeyOp::Kind;
-using Answer = KeyOp::Answer;
+using OpAnswer = KeyOp::Answer;
 
 std::string KeyOp::describe() const {
   static const char* kKinds[] = {"put", "create", "replace", "delete", "delete if", "read", "list"};
   static const char* kAnswers[] = {"ok", "refused", "missing", "UNKNOWN"};
-  std::string until = answer == Answer::kUnknown
+  std::string until = answer == OpAnswer::kUnknown
                           ? "?"
                           : fmt::format("{:.4f}", static_cast<double>(returned_ns) / 1e9);
   return fmt::format("{:.4f}..{} {} {} {} {} {}", static_cast<double>(called_ns) / 1e9, until,
@@ -85,11 +85,11 @@ KeySearch::KeySearch(const History& history, std::vector<KeyOp> ops)
       alike_(ops_.size(), Alike::kNone),
       done_(ops_.size(), false) {
   std::stable_sort(ops_.begin(), ops_.end(), [](const KeyOp& a, const KeyOp& b) {
-    bool ua = a.answer == Answer::kUnknown, ub = b.answer == Answer::kUnknown;
+    bool ua = a.answer == OpAnswer::kUnknown, ub = b.answer == OpAnswer::kUnknown;
     return std::pair(ua, ua ? a.called_ns : a.returned_ns) <
            std::pair(ub, ub ? b.called_ns : b.returned_ns);
   });
-  while (known_ < ops_.size() && ops_[known_].answer != Answer::kUnknown) ++known_;
+  while (known_ < ops_.size() && ops_[known_].answer != OpAnswer::kUnknown) ++known_;
   std::set<int> read;
   std::set<std::string> named;
   for (const KeyOp& op : ops_) {
@@ -132,12 +132,12 @@ bool KeySearch::fits(const KeyOp& op, int state) const {
   bool differs = !history_.has_etag(state, op.etag).value_or(false);
   switch (op.kind) {
     case Kind::kPut:
-    case Kind::kDelete: return op.answer == Answer::kOk || op.answer == Answer::kUnknown;
-    case Kind::kCreate: return (op.answer == Answer::kRefused) == there;
+    case Kind::kDelete: return op.answer == OpAnswer::kOk || op.answer == OpAnswer::kUnknown;
+    case Kind::kCreate: return (op.answer == OpAnswer::kRefused) == there;
     case Kind::kReplace:
     case Kind::kDeleteIf:
-      if (op.answer == Answer::kMissing) return !there;
-      return op.answer == Answer::kRefused ? there && differs : there && matches;
+      if (op.answer == OpAnswer::kMissing) return !there;
+      return op.answer == OpAnswer::kRefused ? there && differs : there && matches;
     case Kind::kRead: return op.write == state;
     case Kind::kReadEtag: return matches;
   }
@@ -145,7 +145,7 @@ bool KeySearch::fits(const KeyOp& op, int state) const {
 }
 
 int KeySearch::after(const KeyOp& op, int state) {
-  if (op.answer == Answer::kRefused || op.answer == Answer::kMissing) return state;
+  if (op.answer == OpAnswer::kRefused || op.answer == OpAnswer::kMissing) return state;
   switch (op.kind) {
     case Kind::kPut:
     case Kind::kCreate:
@@ -160,7 +160,7 @@ bool KeySearch::search(int state) {
   int64_t earliest = INT64_MAX;
   bool left = false;
   for (size_t i = 0; i < ops_.size(); ++i) {
-    if (done_[i] || ops_[i].answer == Answer::kUnknown) continue;
+    if (done_[i] || ops_[i].answer == OpAnswer::kUnknown) continue;
     left = true;
     earliest = std::min(earliest, ops_[i].returned_ns);
   }

@@ -1,23 +1,15 @@
-cluster_sim_sources = files('at_rest.cpp', 'available_load.cpp', 'bodies.cpp', 'client.cpp', 'client_copies.cpp', 'disks.cpp', 'endangered.cpp', 'event_log.cpp',
-  'events_load.cpp', 'faults.cpp', 'erasure_load.cpp', 'history.cpp', 'import_clients.cpp', 'import_load.cpp', 'import_log.cpp', 'import_strays.cpp', 'knobs.cpp',
-  'link_clients.cpp', 'link_log.cpp', 'link_wire.cpp', 'links_load.cpp',
-  'old_buckets.cpp', 'old_line.cpp', 'operator.cpp', 'placement.cpp', 'recovery.cpp', 'seeded_sodium.cpp', 'sim_node.cpp', 'sizes.cpp', 'two_dead.cpp', 'versions_load.cpp',
-  'way_back.cpp', 'world.cpp')
-cluster_sim_sources += files('../register/chain_judge.cpp', '../register/chain_table.cpp')
-cluster_sim_deps = [storage_dep, config_dep, cluster_dep, swim_dep, sim_runtime_dep, crypto_dep, sodium_dep, fmt_dep]
-cluster_world_lib = static_library('cluster_world', run_command(together, 'cluster_world', cluster_sim_sources, check: true).stdout().split(),
-  include_directories: root_inc, dependencies: cluster_sim_deps)
-cluster_sim = executable('cluster_sim', 'main.cpp', include_directories: root_inc, link_with: cluster_world_lib,
-  dependencies: cluster_sim_deps)
+cluster_world_lib = static_library('cluster_world', unit_source['cluster_world'], cpp_args: no_exceptions,
+  link_with: register_world_lib, dependencies: up_to['storage'], override_options: unit_options['cluster_world'])
+in_world = {'link_with': cluster_world_lib, 'dependencies': up_to['storage']}
+# The optimised libraries come first, as in node/meson.build.
+cluster_sim = executable('cluster_sim', 'main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 # A box is replaced by an empty one: each block comes once.
-replaced_box = executable('replaced_box', 'replaced_box.cpp', include_directories: root_inc, link_with: cluster_world_lib,
-  dependencies: cluster_sim_deps)
+replaced_box = executable('replaced_box', 'replaced_box_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 300)
 # The same with seeded bugs, one at a time (base/core/seeded_bug.h).
 executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
-  include_directories: root_inc, link_with: cluster_world_lib,
-  dependencies: [meta_seeded_dep, block_seeded_dep, objects_seeded_dep, erasure_seeded_dep, events_core_seeded_dep, link_seeded_dep, import_seeded_dep, register_seeded_dep,
-                 sync_seeded_dep, block_repair_seeded_dep, cluster_seeded_dep] + cluster_sim_deps)
+  link_whole: [seeded['disks'], seeded['rows'], seeded['model'], seeded['objects'], seeded['repair'], seeded['cluster'], seeded['events'],
+               seeded['replication'], seeded['import']], kwargs: in_world)
 if get_option('b_sanitize') == 'none'
   test('cluster_sim_twice_short', cluster_sim, args: ['--twice', '--seeds', '10', '--seed', '5001'], suite: 'sim', timeout: 300)
   test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '50', '--seed', '5011'], suite: ['sim', 'long'], timeout: 1200)

@@ -1,5 +1,5 @@
 # Membership alone: who is taken for dead, and when (scorecard lines 15 and 16).
-swim_sim = executable('swim_sim', 'main.cpp', include_directories: root_inc, dependencies: [swim_dep, fmt_dep])
+swim_sim = executable('swim_sim', 'main.cpp', dependencies: up_to['gossip'])
 # Sanitizers take ten times as long.
 hours = get_option('b_sanitize') == 'none' ? '168' : '12'
 foreach profile, seconds : {'edge': '22', 'lan': '7'}

@@ -1,13 +1,9 @@
-register_world_lib = static_library('register_world', run_command(together, 'register_world',
-  'chain_clients.cpp', 'chain_judge.cpp', 'chain_table.cpp', 'clients.cpp', 'cluster.cpp', 'comparing.cpp', 'faults.cpp', 'layout_change.cpp', 'node.cpp', 'number_table.cpp',
-  'rollback.cpp', check: true).stdout().split(),
-  include_directories: root_inc, dependencies: [sync_dep, register_dep, witness_dep, ring_dep, meta_dep, sim_runtime_dep])
-register_sim = executable('register_sim', 'main.cpp',
-  include_directories: root_inc, link_with: register_world_lib,
-  dependencies: [sync_dep, register_dep, witness_dep, ring_dep, meta_dep, sim_runtime_dep])
-register_sim_seeded = executable('register_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS',
-  include_directories: root_inc, link_with: register_world_lib, build_by_default: false,
-  dependencies: [register_seeded_dep, witness_seeded_dep, sync_dep, register_dep, witness_dep, ring_dep, meta_dep, sim_runtime_dep])
+register_world_lib = static_library('register_world', unit_source['register_world'], cpp_args: no_exceptions,
+  link_with: sim_runtime_lib, dependencies: up_to['cluster'])
+in_world = {'link_with': register_world_lib, 'dependencies': up_to['cluster']}
+register_sim = executable('register_sim', 'main.cpp', cpp_args: no_exceptions, kwargs: in_world)
+register_sim_seeded = executable('register_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
+  link_whole: [seeded['rows'], seeded['cluster']], kwargs: in_world)
 test('register_sim', register_sim, args: ['--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_rollback', register_sim, args: ['--rollback', '--seeds', '100', '--seed', '1'], suite: 'sim', timeout: 600)
 if get_option('b_sanitize') == 'none'

@@ -43,7 +43,8 @@ LayoutState five(const std::vector<PartitionId>& lost) {
 }
 
 // Nodes 4 and 5 are dead, and one more of them if `three`.
-Health judge(const LayoutState& state, const std::vector<BucketRef>* buckets, bool three = false) {
+Health judge_unserved(const LayoutState& state, const std::vector<BucketRef>* buckets,
+                      bool three = false) {
   std::vector<NodeView> nodes;
   for (int n = 1; n <= 5; ++n) {
     NodeView view;
@@ -67,7 +68,7 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
   // All of its shards are in partitions of their own.
   std::vector<PartitionId> lost{partition_of(buckets[1], 0), partition_of(buckets[1], 1),
                                 partition_of(buckets[0], 3), partition_of(buckets[2], 1)};
-  Health health = judge(five(lost), &buckets);
+  Health health = judge_unserved(five(lost), &buckets);
   EXPECT(health.summary ==
          "UNAVAILABLE: 25 % of the keys of bucket photos and 13 % of logs can be neither read nor "
          "written (2 of 5 nodes are down or cut off)");
@@ -81,7 +82,7 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
   EXPECT(json["buckets"] == 2);
   EXPECT(json["named"][0] == Json({{"bucket", "photos"}, {"shares", 2}, {"of", 8}}));
   // Names and settings of buckets are gone, too, but for those that need no quorum.
-  health = judge(five(lost), &buckets, true);
+  health = judge_unserved(five(lost), &buckets, true);
   EXPECT(health.summary.starts_with(
       "UNAVAILABLE: no bucket except the available ones can be read, written or listed (3 of 5"));
   EXPECT(to_json(health.unserved)["all"] == true);
@@ -92,7 +93,7 @@ TEST_CASE("many buckets are counted, and partitions without keys trouble nobody"
   for (int n = 1; n <= 40; ++n) buckets.push_back(bucket("b" + std::to_string(n), n));
   std::vector<PartitionId> most;
   for (PartitionId p = 1; p < kPartitions; ++p) most.push_back(p);
-  Health health = judge(five(most), &buckets);
+  Health health = judge_unserved(five(most), &buckets);
   EXPECT(health.unserved.buckets.size() == 40);
   EXPECT(
       health.unserved.keys() ==
@@ -100,7 +101,7 @@ TEST_CASE("many buckets are counted, and partitions without keys trouble nobody"
       "35 more buckets");
 
   const std::vector<BucketRef> none;
-  health = judge(five({7, 8, 9}), &none);
+  health = judge_unserved(five({7, 8, 9}), &none);
   EXPECT(health.summary ==
          "degraded: 2 of 5 nodes down or cut off; everything is served, but no further node may "
          "fail");
@@ -109,7 +110,7 @@ TEST_CASE("many buckets are counted, and partitions without keys trouble nobody"
          "1 % of the keys of new buckets can be neither read nor written");
   EXPECT_FALSE(no_quorum(health)->refuses_reads);
 
-  health = judge(five({7, 8, 9}), nullptr);  // nobody has looked yet
+  health = judge_unserved(five({7, 8, 9}), nullptr);  // nobody has looked yet
   EXPECT(health.summary.starts_with("UNAVAILABLE: about 1 % of all keys can be neither"));
-  EXPECT(judge(five({}), &buckets).unserved.any() == false);
+  EXPECT(judge_unserved(five({}), &buckets).unserved.any() == false);
 }

@@ -15,21 +15,21 @@ std::vector<std::string> own(const std::string& settings) {
   for (const Address& one : found ? *found : std::vector<Address>()) texts.push_back(one.str());
   return texts;
 }
-using Texts = std::vector<std::string>;
+using AddressTexts = std::vector<std::string>;
 
 }  // namespace
 
 TEST_CASE("what the operator advertises comes first, then where the node listens") {
-  EXPECT(own("gossip_listen = \"127.0.0.1:4901\"") == Texts{"127.0.0.1:4901"});
+  EXPECT(own("gossip_listen = \"127.0.0.1:4901\"") == AddressTexts{"127.0.0.1:4901"});
   EXPECT(own("gossip_listen = \"127.0.0.1:4901\"\nadvertise = \"203.0.113.7\"") ==
-         Texts{"203.0.113.7:4901", "127.0.0.1:4901"});
+         AddressTexts{"203.0.113.7:4901", "127.0.0.1:4901"});
   EXPECT(own("advertise = \"203.0.113.7\"").front() == "203.0.113.7:3901");
 }
 
 TEST_CASE("a node that listens on all addresses tells those that others may reach") {
   auto all = interface_addresses();
   REQUIRE(all);
-  Texts useful = useful_addresses(*all, false, 4);
+  AddressTexts useful = useful_addresses(*all, false, 4);
   for (std::string& host : useful) host += ":3901";
   EXPECT(own("") == useful);
 }

@@ -11,7 +11,7 @@ using namespace covey;
 
 namespace {
 
-constexpr WallTime kNow{1'790'000'000'000};
+constexpr WallTime kArchiveNow{1'790'000'000'000};
 constexpr int64_t kDayMs = 24 * 3600 * 1000;
 constexpr ArchiveLimits kRoomy{64 << 20, 30 * kDayMs, 0};
 
@@ -54,17 +54,17 @@ TEST_CASE("an archive finds lines, the latest of them, also behind a file that w
   std::filesystem::create_directory(folder.path + "/logs");
   LogArchive archive(folder.file("objects"), "changes");
   EXPECT(archive.find("a", 9).lines.empty());
-  REQUIRE(archive.append("first a\nfirst b\n", kRoomy, kNow));
-  REQUIRE(archive.append("second a\n", kRoomy, {kNow.ms + 1}));
+  REQUIRE(archive.append("first a\nfirst b\n", kRoomy, kArchiveNow));
+  REQUIRE(archive.append("second a\n", kRoomy, {kArchiveNow.ms + 1}));
   for (const auto& file : std::filesystem::directory_iterator(folder.file("objects")))
     std::filesystem::resize_file(file.path(), file.file_size() - 3);
   LogArchive later(folder.file("objects"), "changes");
-  REQUIRE(later.append("third a\nthird b\n", kRoomy, {kNow.ms + 2}));
+  REQUIRE(later.append("third a\nthird b\n", kRoomy, {kArchiveNow.ms + 2}));
   const LogArchive::Found all = later.find("a", 9);
   EXPECT(all.lines.front() == "first a");
   EXPECT(all.lines.back() == "third a");
   EXPECT_FALSE(all.more);
-  EXPECT(all.since_ms == kNow.ms);
+  EXPECT(all.since_ms == kArchiveNow.ms);
   const LogArchive::Found last = later.find("first", 1);
   EXPECT(last.lines == std::vector<std::string>{"first b"});
   EXPECT(last.more);
@@ -77,21 +77,21 @@ TEST_CASE("an archive keeps to its size, its age, and to what it may write in an
   const ArchiveLimits small{400'000, 30 * kDayMs, 0};
   for (int i = 0; i < 60; ++i) {
     const std::string line = std::to_string(i) + " line " + noise(20'000) + "\n";
-    REQUIRE(archive.append(line, small, {kNow.ms + i}));
+    REQUIRE(archive.append(line, small, {kArchiveNow.ms + i}));
   }
   EXPECT(bytes_in(folder) <= small.bytes_max);
   EXPECT(bytes_in(folder) > small.bytes_max / 2);
   EXPECT(archive.find("59 line", 1).lines.size() == 1);
   EXPECT(archive.find("10 line", 1).lines.empty());
 
-  archive.remove_old({small.bytes_max, 1000, 0}, {kNow.ms * 2});
+  archive.remove_old({small.bytes_max, 1000, 0}, {kArchiveNow.ms * 2});
   EXPECT(bytes_in(folder) == 0);
 
   LogArchive reads(folder.file("objects"), "reads");
   const ArchiveLimits slow{400'000, 30 * kDayMs, 5000};
-  REQUIRE(reads.append("a\n", slow, kNow));
-  EXPECT(reads.append(noise(20'000), slow, kNow).is(ErrorCode::kOverloaded));
-  EXPECT(reads.append("b\n", slow, kNow).has_value());
+  REQUIRE(reads.append("a\n", slow, kArchiveNow));
+  EXPECT(reads.append(noise(20'000), slow, kArchiveNow).is(ErrorCode::kOverloaded));
+  EXPECT(reads.append("b\n", slow, kArchiveNow).has_value());
   EXPECT(reads.find("b", 9).lines.size() == 1);
 }
 
@@ -106,7 +106,7 @@ TEST_CASE("on a full disk what is new takes the place of what is old") {
     LogArchive archive(folder.file("objects"), "changes");
     for (int i = 0; i < 100; ++i) {
       const std::string line = std::to_string(i) + " line " + noise(10'000) + "\n";
-      REQUIRE(archive.append(line, {320'000, kDayMs, 0}, {kNow.ms + i}));
+      REQUIRE(archive.append(line, {320'000, kDayMs, 0}, {kArchiveNow.ms + i}));
     }
     EXPECT(archive.find("99 line", 1).lines.size() == 1);
   }

@@ -14,7 +14,7 @@ namespace {
 const ClusterSecret kSecret = ClusterSecret::random();
 
 // "echo ..." comes back with its body; "wait" waits for open(); "fail" fails.
-struct Handler final : PeerHandler {
+struct TestHandler final : PeerHandler {
   int tells = 0, served = 0;
   Event gate;
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override {
@@ -28,7 +28,7 @@ struct Handler final : PeerHandler {
 };
 
 struct Node {
-  Handler handler;
+  TestHandler handler;
   std::unique_ptr<GrpcPeers> peers;
   Node(TestLoop& loop, ClusterSecret secret = kSecret, uint32_t protocol = kPeerProtocol) {
     peers = make_grpc_peers({loop, loop, new_identity(), secret, {"127.0.0.1", 0}, protocol});

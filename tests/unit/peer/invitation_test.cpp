@@ -6,12 +6,12 @@ using namespace covey;
 
 namespace {
 
-const std::vector<std::string> kSeeds = {"192.0.2.1:3901", "[fd00::1]:3901"};
+const std::vector<std::string> kSeedAddresses = {"192.0.2.1:3901", "[fd00::1]:3901"};
 const ClusterId kCluster{{1, 2, 3}};
-constexpr WallTime kNow{1'800'000'000'000}, kLater{1'800'003'600'000};
+constexpr WallTime kInvitedAt{1'800'000'000'000}, kLater{1'800'003'600'000};
 
 Invitation invite(const ClusterSecret& secret, WallTime expires = kLater) {
-  auto invitation = read_invitation(make_invitation(secret, expires, kSeeds));
+  auto invitation = read_invitation(make_invitation(secret, expires, kSeedAddresses));
   REQUIRE(invitation);
   return *invitation;
 }
@@ -23,18 +23,19 @@ NameRequest wish() {
 }
 
 // What a node with these secrets sends back; empty: nothing.
-std::string answer(const SecretRing& secrets, std::string_view datagram, WallTime now = kNow) {
+std::string answer(const SecretRing& secrets, std::string_view datagram,
+                   WallTime now = kInvitedAt) {
   AskVerdict verdict = judge_ask(secrets, datagram, now);
   if (!verdict.guest) return verdict.refusal;
   EXPECT((verdict.guest->wish.name == "pi" && verdict.guest->wish.exact));
   GivenName given;
   given.name = "pi-2", given.why = GivenName::Why::kTaken;
-  return welcome_guest(*verdict.guest, {secrets.use, kCluster, given, kSeeds});
+  return welcome_guest(*verdict.guest, {secrets.use, kCluster, given, kSeedAddresses});
 }
 
 // What becomes of it at a node with these secrets: the welcome, or why not.
 Result<std::optional<Welcome>> use(const Invitation& invitation, const SecretRing& secrets,
-                                   WallTime now = kNow) {
+                                   WallTime now = kInvitedAt) {
   JoinRequest request(invitation, wish());
   return request.read(answer(secrets, request.datagram(), now));
 }
@@ -44,13 +45,13 @@ Result<std::optional<Welcome>> use(const Invitation& invitation, const SecretRin
 TEST_CASE("an invitation brings the secret and the seeds, and holds no secret itself") {
   ClusterSecret secret = ClusterSecret::random();
   Invitation invitation = invite(secret);
-  EXPECT(invitation.seeds == kSeeds);
+  EXPECT(invitation.seeds == kSeedAddresses);
   EXPECT(invitation.expires_s == 1'800'003'600);
   EXPECT(invitation.key != raw_secret(secret));
   auto welcome = use(invitation, secret);
   REQUIRE((welcome && *welcome));
   EXPECT((*welcome)->secret.hex() == secret.hex());
-  EXPECT((*welcome)->seeds == kSeeds);
+  EXPECT((*welcome)->seeds == kSeedAddresses);
   EXPECT((*welcome)->cluster == kCluster);
   EXPECT((*welcome)->name.name == "pi-2");
   JoinRequest request(invitation, wish());
@@ -79,14 +80,14 @@ TEST_CASE("expired, foreign, forged and untimely invitations are refused, each w
     auto fresh = use(invite(next), ring);
     EXPECT((fresh && *fresh));
   }
-  Invitation longer = invite(secret, kNow);  // expired; its date is changed by hand
+  Invitation longer = invite(secret, kInvitedAt);  // expired; its date is changed by hand
   longer.expires_s += 1'000'000;
   EXPECT(use(longer, secret).is(ErrorCode::kDenied));
 }
 
 TEST_CASE("whatever is changed in a token or in a datagram is noticed") {
   ClusterSecret secret = ClusterSecret::random();
-  std::string token = make_invitation(secret, kLater, kSeeds);
+  std::string token = make_invitation(secret, kLater, kSeedAddresses);
   for (size_t i = 0; i < token.size(); ++i) {
     std::string bad = token;
     bad[i] = bad[i] == 'A' ? 'B' : 'A';
@@ -121,7 +122,7 @@ TEST_CASE("the fullest welcome is not longer than its question, and an old token
   JoinRequest request(*read, wish());
   GivenName given;
   given.name = std::string(kNodeNameBytesMax, 'n');
-  AskVerdict verdict = judge_ask(secret, request.datagram(), kNow);
+  AskVerdict verdict = judge_ask(secret, request.datagram(), kInvitedAt);
   REQUIRE(verdict.guest);
   EXPECT_FALSE(welcome_guest(*verdict.guest, {secret, kCluster, given, many}).empty());
   auto one = read_invitation(make_invitation(secret, kLater, {"raspberrypi:3901"}));
@@ -133,7 +134,7 @@ TEST_CASE("a node tells whether it has a secret, and nothing else") {
   ClusterSecret old = ClusterSecret::random(), next = ClusterSecret::random();
   SecretRing ring = SecretRing(old).staged(next).activated();
   auto says = [](const SecretRing& secrets, const std::string& question) {
-    return read_secret_answer(judge_ask(secrets, question, kNow).refusal);
+    return read_secret_answer(judge_ask(secrets, question, kInvitedAt).refusal);
   };
   EXPECT(says(ring, secret_question(secret_id(old))) == std::optional(true));
   EXPECT(says(ring, secret_question(secret_id(next))) == std::optional(true));

@@ -8,7 +8,7 @@ using Why = GivenName::Why;
 
 namespace {
 
-NodeId id(int n) {
+NodeId peer_id(int n) {
   NodeId out;
   out.bytes[0] = static_cast<uint8_t>(n);
   return out;
@@ -20,9 +20,9 @@ NameRequest box_wish(std::string box, std::string name, bool exact = false) {
   return out;
 }
 const TimePoint kNamesNow = TimePoint() + 1000s;
-const std::vector<NameHolder> kPis = {{id(1), "raspberrypi", "192.168.1.1", std::nullopt},
-                                      {id(2), "raspberrypi-2", "192.168.1.2", 40s},
-                                      {id(3), "nuc", "192.168.1.3", 3h}};
+const std::vector<NameHolder> kPis = {{peer_id(1), "raspberrypi", "192.168.1.1", std::nullopt},
+                                      {peer_id(2), "raspberrypi-2", "192.168.1.2", 40s},
+                                      {peer_id(3), "nuc", "192.168.1.3", 3h}};
 
 }  // namespace
 
@@ -66,7 +66,7 @@ TEST_CASE("who wants one name only is told the next free one, which is not kept 
 TEST_CASE("a node that is invited again keeps its name") {
   Names names(15min);
   NameRequest back = box_wish("7", "raspberrypi-2");
-  back.node = id(2);
+  back.node = peer_id(2);
   GivenName same = names.give(back, kPis, kNamesNow);
   EXPECT(same.why == Why::kFree);
   EXPECT(same.name == "raspberrypi-2");
@@ -75,7 +75,7 @@ TEST_CASE("a node that is invited again keeps its name") {
 TEST_CASE("a box that was a node elsewhere is the same one when it asks again") {
   Names names(15min);
   NameRequest first = box_wish("7", "attic"), again = box_wish("8", "attic");
-  first.node = again.node = id(9);
+  first.node = again.node = peer_id(9);
   EXPECT(names.give(first, kPis, kNamesNow).name == "attic");
   EXPECT(names.give(again, kPis, kNamesNow).name == "attic");
   again.name = "cellar";
@@ -86,7 +86,7 @@ TEST_CASE("a box that was a node elsewhere is the same one when it asks again") 
 TEST_CASE("names are never longer than they may be, and their messages survive their byte form") {
   Names names(15min);
   std::string longest(kNodeNameBytesMax, 'x');
-  std::vector<NameHolder> holders = {{id(1), longest, "h", std::nullopt}};
+  std::vector<NameHolder> holders = {{peer_id(1), longest, "h", std::nullopt}};
   GivenName given = names.give(box_wish("1", longest), holders, kNamesNow);
   EXPECT(given.name == std::string(kNodeNameBytesMax - 2, 'x') + "-2");
   auto back = decode_given_name(encode(given));
@@ -94,10 +94,11 @@ TEST_CASE("names are never longer than they may be, and their messages survive t
   EXPECT(back->name == given.name);
   EXPECT(back->why == given.why);
   NameRequest asked = box_wish("1", "pi", true);
-  asked.node = id(4);
+  asked.node = peer_id(4);
   auto read = decode_name_request(encode(asked));
   REQUIRE(read);
-  EXPECT((read->name == "pi" && read->exact && read->node == id(4) && read->host == asked.host));
+  EXPECT(
+      (read->name == "pi" && read->exact && read->node == peer_id(4) && read->host == asked.host));
   EXPECT_FALSE(decode_name_request(encode(asked).substr(1)));
   EXPECT_FALSE(decode_given_name("x"));
 }

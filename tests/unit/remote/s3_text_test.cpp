@@ -9,7 +9,7 @@
 namespace covey {
 namespace {
 
-Error answered(int status, std::string_view code, std::string_view more = "") {
+Error s3_answer(int status, std::string_view code, std::string_view more = "") {
   S3Reply reply;
   reply.status = status;
   if (!code.empty()) reply.body = fmt::format("<Error><Code>{}</Code>{}</Error>", code, more);
@@ -71,22 +71,22 @@ TEST_CASE("an answer that is cut off, endless or no HTTP is an error") {
 }
 
 TEST_CASE("the error of another store says what to do, in harmless characters") {
-  const Error region = answered(400, "AuthorizationHeaderMalformed",
-                                "<Message>a\nb</Message><Region>eu-west-1</Region>");
+  const Error region = s3_answer(400, "AuthorizationHeaderMalformed",
+                                 "<Message>a\nb</Message><Region>eu-west-1</Region>");
   EXPECT(region.message ==
          "the other side answers 400 AuthorizationHeaderMalformed: a?b. Check --region and the "
          "access key. Its region is eu-west-1");
   EXPECT(refusal_of(region).status == 400);
   EXPECT(refusal_of(region).code == "AuthorizationHeaderMalformed");
-  EXPECT(answered(404, "NoSuchBucket").code == ErrorCode::kNoSuchBucket);
-  EXPECT(answered(404, "").code == ErrorCode::kNotFound);
+  EXPECT(s3_answer(404, "NoSuchBucket").code == ErrorCode::kNoSuchBucket);
+  EXPECT(s3_answer(404, "").code == ErrorCode::kNotFound);
   EXPECT(refusal_of(Error(ErrorCode::kDenied, "", "AccessDenied")).status == 0);
 }
 
 TEST_CASE("only an answer that is about the object refuses it") {
   using Kind = SendOutcome::Kind;
   const auto kind = [](int status, const char* code) {
-    return plain_outcome(answered(status, code)).kind;
+    return plain_outcome(s3_answer(status, code)).kind;
   };
   EXPECT(kind(400, "InvalidStorageClass") == Kind::kRefused);
   EXPECT(kind(501, "NotImplemented") == Kind::kRefused);
@@ -104,7 +104,7 @@ TEST_CASE("only an answer that is about the object refuses it") {
 TEST_CASE("an error is the object's if the store answers other requests") {
   using Kind = SendOutcome::Kind;
   const auto kind = [](int status, const char* code) {
-    return plain_outcome(answered(status, code), true).kind;
+    return plain_outcome(s3_answer(status, code), true).kind;
   };
   EXPECT(kind(403, "SignatureDoesNotMatch") == Kind::kRefused);
   EXPECT(kind(403, "") == Kind::kFault);

@@ -66,8 +66,8 @@ struct Machine {
   std::vector<std::shared_ptr<Process>> all;
 };
 
-struct Cluster {
-  explicit Cluster(int nodes, uint64_t seed = 1) : rng(seed), net(loop, rng.split("net")) {
+struct WitnessCluster {
+  explicit WitnessCluster(int nodes, uint64_t seed = 1) : rng(seed), net(loop, rng.split("net")) {
     set_log_level("off");
     std::vector<Member> members;
     for (int n = 0; n < nodes; ++n)
@@ -79,7 +79,7 @@ struct Cluster {
     for (int n = 0; n < nodes; ++n)
       machines.push_back(std::make_unique<Machine>(loop, rng, n, layout));
   }
-  ~Cluster() {
+  ~WitnessCluster() {
     for (size_t n = 0; n < machines.size(); ++n) crash(static_cast<int>(n));
     loop.run_for(20s);
     for (auto& machine : machines)
@@ -180,7 +180,7 @@ struct Cluster {
 }  // namespace
 
 TEST_CASE("nodes that lost power all at once clear one another") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start_all();
   for (int i = 0; i < 20; ++i) EXPECT(cluster.keep(i % 3, (i + 1) % 3));
   for (int round = 0; round < 5; ++round) {
@@ -191,7 +191,7 @@ TEST_CASE("nodes that lost power all at once clear one another") {
 }
 
 TEST_CASE("a majority suffices, less does not, and one node needs nobody") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start_all();
   for (int n = 0; n < 3; ++n) cluster.crash(n);
   cluster.start(0);
@@ -201,12 +201,12 @@ TEST_CASE("a majority suffices, less does not, and one node needs nobody") {
   cluster.machines[0]->topology.dead.insert(node_id(2));
   cluster.start(1);
   EXPECT(cluster.loop.run_until([&] { return cluster.cleared(0) && cluster.cleared(1); }, 15s));
-  Cluster single(1);
+  WitnessCluster single(1);
   single.start_all();
 }
 
 TEST_CASE("a new id has promised nothing, so it need not wait") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start(0, true);
   EXPECT(cluster.cleared(0));
   cluster.start(1, true);
@@ -214,7 +214,7 @@ TEST_CASE("a new id has promised nothing, so it need not wait") {
 }
 
 TEST_CASE("a hundred kills amid writes are no amnesia") {
-  Cluster cluster(3, 5);
+  WitnessCluster cluster(3, 5);
   cluster.start_all();
   for (int i = 0; i < 100; ++i) {
     int victim = i % 3, other = (i + 1) % 3;
@@ -239,7 +239,7 @@ TEST_CASE("a hundred kills amid writes are no amnesia") {
 TEST_CASE("a disk that went back is noticed, even by one acknowledged write") {
   for (bool restarted_since : {false, true}) {
     CAPTURE(restarted_since);
-    Cluster cluster(3);
+    WitnessCluster cluster(3);
     cluster.start_all();
     EXPECT(cluster.keep(0, 1));
     Machine::Backup old = cluster.backup(1);
@@ -262,7 +262,7 @@ TEST_CASE("a disk that went back is noticed, even by one acknowledged write") {
 }
 
 TEST_CASE("what others remember survives their own power cut") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start_all();
   Machine::Backup old = cluster.backup(1);
   EXPECT(cluster.keep(0, 1));
@@ -282,7 +282,7 @@ TEST_CASE("what others remember survives their own power cut") {
 }
 
 TEST_CASE("a node that was away when it mattered learns of it when it is back") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start_all();
   cluster.crash(2);
   Machine::Backup old = cluster.backup(1);
@@ -304,7 +304,7 @@ TEST_CASE("a node that was away when it mattered learns of it when it is back") 
 }
 
 TEST_CASE("of two processes with one id only one is heard, and the other told") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start_all();
   EXPECT(cluster.keep(0, 1));
   cluster.loop.run_for(2s);
@@ -327,7 +327,7 @@ TEST_CASE("of two processes with one id only one is heard, and the other told") 
 }
 
 TEST_CASE("nodes with nothing to do do not keep each other writing") {
-  Cluster cluster(3);
+  WitnessCluster cluster(3);
   cluster.start_all();
   EXPECT(cluster.keep(0, 1));
   cluster.loop.run_for(10s);

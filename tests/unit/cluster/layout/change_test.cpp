@@ -14,9 +14,9 @@ namespace {
 constexpr TableId kTables[] = {TableId::kBuckets, TableId::kBlockIndex};
 
 // Writes through random nodes and remembers what was acknowledged.
-class RowWriter {
+class ModelWriter {
  public:
-  explicit RowWriter(World& world) : world_(world) {}
+  explicit ModelWriter(World& world) : world_(world) {}
 
   void write(int count) {
     for (int i = 0; i < count; ++i) {
@@ -75,7 +75,7 @@ size_t leftovers(World& world) {
 
 TEST_CASE("a cluster with data grows 1, 2, 3, 5 and shrinks to 3 while it is written to") {
   World world(31);
-  RowWriter writer(world);
+  ModelWriter writer(world);
   world.start(0, false);
   writer.write(200);
   for (int n = 1; n < 5; ++n) {
@@ -100,7 +100,7 @@ TEST_CASE("a cluster with data grows 1, 2, 3, 5 and shrinks to 3 while it is wri
 
 TEST_CASE("a dead node is removed, and a wiped one takes its old place by itself") {
   World world(32);
-  RowWriter writer(world);
+  ModelWriter writer(world);
   world.start(0, false);
   for (int n = 1; n < 4; ++n) world.start(n, true);
   REQUIRE(world.run_until_settled(4));
@@ -133,7 +133,7 @@ TEST_CASE("a dead node is removed, and a wiped one takes its old place by itself
 
 TEST_CASE("other zones and capacities change the layout") {
   World world(33);
-  RowWriter writer(world);
+  ModelWriter writer(world);
   world.start(0, false);
   for (int n = 1; n < 5; ++n) world.start(n, true);
   REQUIRE(world.run_until_settled(5));
@@ -159,7 +159,7 @@ TEST_CASE("other zones and capacities change the layout") {
 
 TEST_CASE("without auto_layout a plan shows what would move, and apply does it") {
   World world(34);
-  RowWriter writer(world);
+  ModelWriter writer(world);
   world.auto_layout = false;
   world.start(0, false);
   world.start(1, true);
@@ -181,7 +181,7 @@ TEST_CASE("without auto_layout a plan shows what would move, and apply does it")
 
 TEST_CASE("a new node that dies while it joins never stops the cluster") {
   World world(35);
-  RowWriter writer(world);
+  ModelWriter writer(world);
   world.start(0, false);
   writer.write(100);
   world.start(1, true);
@@ -198,7 +198,7 @@ TEST_CASE("a new node that dies while it joins never stops the cluster") {
 
 TEST_CASE("an operator takes a change back") {
   World world(36);
-  RowWriter writer(world);
+  ModelWriter writer(world);
   world.start(0, false);
   for (int n = 1; n < 3; ++n) world.start(n, true);
   REQUIRE(world.run_until_settled(3));
@@ -215,7 +215,7 @@ TEST_CASE("nodes that die and come back at any time of a change lose nothing") {
   for (uint64_t seed = 1; seed <= 25; ++seed) {
     CAPTURE(seed);
     World world(1000 + seed);
-    RowWriter writer(world);
+    ModelWriter writer(world);
     world.loss = 0.03;
     world.start(0, false);
     for (int n = 1; n < 5; ++n) world.start(n, true);

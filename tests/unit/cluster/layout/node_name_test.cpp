@@ -5,12 +5,14 @@ using namespace covey;
 
 namespace {
 
-NodeId id(char first) { return NodeId::from_hex(std::string(NodeId::kSize * 2, first)).value(); }
+NodeId named_id(char first) {
+  return NodeId::from_hex(std::string(NodeId::kSize * 2, first)).value();
+}
 
-const std::vector<NamedNode> kNodes = {{id('a'), "pi1", "192.0.2.1"},
-                                       {id('b'), "Pi2", "pi2.home.arpa"},
-                                       {id('c'), "pi3", "2001:db8::3"},
-                                       {id('d'), "pi3.attic", ""}};
+const std::vector<NamedNode> kNodes = {{named_id('a'), "pi1", "192.0.2.1"},
+                                       {named_id('b'), "Pi2", "pi2.home.arpa"},
+                                       {named_id('c'), "pi3", "2001:db8::3"},
+                                       {named_id('d'), "pi3.attic", ""}};
 
 std::string found(const std::string& wanted) {
   auto node = find_node(kNodes, wanted);

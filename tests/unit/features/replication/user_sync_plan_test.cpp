@@ -8,27 +8,27 @@ using namespace covey;
 
 namespace {
 
-using Row = std::pair<SyncedKey, std::string>;
+using PlanRow = std::pair<SyncedKey, std::string>;
 using Keys = std::vector<std::string>;
 
-Row key(const std::string& access_key, const std::string& id, const std::string& name,
-        const std::string& secret = "secret") {
+PlanRow key(const std::string& access_key, const std::string& id, const std::string& name,
+            const std::string& secret = "secret") {
   rows::SyncedAccessKey row;
   row.set_user_id(id), row.set_name(name), row.set_secret_key(secret);
   return {{kSyncedKeys, access_key}, row.SerializeAsString()};
 }
-Row named(const std::string& kind, const std::string& name, const std::string& id) {
+PlanRow named(const std::string& kind, const std::string& name, const std::string& id) {
   rows::IamRow row;
   row.set_id(id), row.set_name(name);
   return {{kSyncedIam, kind + " " + name}, row.SerializeAsString()};
 }
-Row policy(const std::string& id, const std::string& text = "{}") {
+PlanRow policy(const std::string& id, const std::string& text = "{}") {
   return {{kSyncedPolicies, id + "/p"}, text};
 }
-Row member(const std::string& group, const std::string& id) {
+PlanRow member(const std::string& group, const std::string& id) {
   return {{kSyncedIam, "in " + group + " " + id}, "1"};
 }
-Row attached(const std::string& name, const std::string& id) {
+PlanRow attached(const std::string& name, const std::string& id) {
   return {{kSyncedIam, "has arn:aws:iam::1:policy/" + name + " " + id}, "1"};
 }
 
@@ -40,13 +40,15 @@ struct Follower {
   Keys order;  // of the last writes
   std::string clashes;
 
-  explicit Follower(std::vector<Row> own = {}) {
-    for (const Row& row : own) make(row);
+  explicit Follower(std::vector<PlanRow> own = {}) {
+    for (const PlanRow& row : own) make(row);
   }
-  void make(const Row& row) { rows[row.first] = {row.second, ""}; }
-  void follow(std::vector<Row> all, const std::string& primary = "home", std::string origin = "") {
+  void make(const PlanRow& row) { rows[row.first] = {row.second, ""}; }
+  void follow(std::vector<PlanRow> all, const std::string& primary = "home",
+              std::string origin = "") {
     SyncedRows brought;
-    for (const Row& row : all) brought[row.first] = {row.second, origin.empty() ? primary : origin};
+    for (const PlanRow& row : all)
+      brought[row.first] = {row.second, origin.empty() ? primary : origin};
     const UserSyncPlan plan = plan_user_sync({"self", primary, link_user, rows, marks, brought});
     order.clear(), clashes.clear();
     for (const std::string& clash : plan.clashes) clashes += clash + "\n";
@@ -128,10 +130,10 @@ TEST_CASE("the link's key stays, even if it came from the home") {
 
 TEST_CASE("who would lack a policy is left out") {
   Follower there({named("policy", "limits", "own")});
-  const std::vector<Row> free = {key("A", "1", "ann"), key("B", "2", "bob"),
-                                 named("group", "staff", "g"), member("staff", "1")};
+  const std::vector<PlanRow> free = {key("A", "1", "ann"), key("B", "2", "bob"),
+                                     named("group", "staff", "g"), member("staff", "1")};
   there.follow(free);
-  std::vector<Row> limited = free;
+  std::vector<PlanRow> limited = free;
   limited.insert(limited.end(), {named("policy", "limits", "p"), attached("Limits", "g")});
   there.follow(limited);
   EXPECT(there.order == Keys{"-A", "-group staff", "-in staff 1"});
@@ -171,7 +173,7 @@ TEST_CASE("a deleted row does not come back round a ring of homes") {
 
 TEST_CASE("rows that are not known are not written") {
   Follower there;
-  Row misnamed = named("group", "staff", "g");
+  PlanRow misnamed = named("group", "staff", "g");
   misnamed.first.second = "group other";
   there.follow({{{"links", "x"}, "y"}, {{kSyncedKeys, "K"}, "\xff"}, misnamed});
   EXPECT(there.order.empty());

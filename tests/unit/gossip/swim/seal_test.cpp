@@ -10,7 +10,7 @@ using namespace covey;
 
 namespace {
 
-NodeId node(uint8_t n) {
+NodeId sender_id(uint8_t n) {
   NodeId id;
   id.bytes[0] = n;
   return id;
@@ -20,7 +20,8 @@ NodeId node(uint8_t n) {
 
 TEST_CASE("sealed datagrams open under the same secret only, once, untouched") {
   REQUIRE(sodium_init() >= 0);
-  Sealer a("secret", node(1), 5), b("secret", node(2), 1), stranger("other", node(3), 1);
+  Sealer a("secret", sender_id(1), 5), b("secret", sender_id(2), 1),
+      stranger("other", sender_id(3), 1);
   std::string sealed = a.seal("hello");
   EXPECT(sealed.size() == 5 + kSealOverheadBytes);
   EXPECT(sealed.find("hello") == std::string::npos);
@@ -33,14 +34,15 @@ TEST_CASE("sealed datagrams open under the same secret only, once, untouched") {
   }
   auto opened = b.open(sealed);
   REQUIRE(opened);
-  EXPECT(opened->sender == node(1));
+  EXPECT(opened->sender == sender_id(1));
   EXPECT(opened->plain == "hello");
   EXPECT(b.open(sealed).is(ErrorCode::kStale));
 }
 
 TEST_CASE("a call to everybody is known as one by those who cannot open it") {
   REQUIRE(sodium_init() >= 0);
-  Sealer a("secret", node(1), 5), b("secret", node(2), 1), stranger("other", node(3), 1);
+  Sealer a("secret", sender_id(1), 5), b("secret", sender_id(2), 1),
+      stranger("other", sender_id(3), 1);
   std::string call = a.seal("where are you?", Sealer::To::kEverybody);
   REQUIRE(stranger.open(call).is(ErrorCode::kDenied));
   EXPECT(Sealer::is_call(call));
@@ -53,7 +55,7 @@ TEST_CASE("a call to everybody is known as one by those who cannot open it") {
 
 TEST_CASE("late datagrams are taken once within the window, and never from an older boot") {
   REQUIRE(sodium_init() >= 0);
-  Sealer a("secret", node(1), 5), b("secret", node(2), 1);
+  Sealer a("secret", sender_id(1), 5), b("secret", sender_id(2), 1);
   std::vector<std::string> sealed;
   for (int i = 0; i < 100; ++i) sealed.push_back(a.seal("x"));
   EXPECT(b.open(sealed[50]));
@@ -62,14 +64,14 @@ TEST_CASE("late datagrams are taken once within the window, and never from an ol
   EXPECT(b.open(sealed[99]));
   EXPECT(b.open(sealed[40]));
   EXPECT(b.open(sealed[10]).is(ErrorCode::kStale));  // outside the window
-  Sealer a_again("secret", node(1), 6);
+  Sealer a_again("secret", sender_id(1), 6);
   EXPECT(b.open(a_again.seal("y")));
   EXPECT(b.open(sealed[98]).is(ErrorCode::kStale));
 }
 
 TEST_CASE("while secrets change either is opened, and it shows which one was used") {
   REQUIRE(sodium_init() >= 0);
-  Sealer a("old", node(1), 5), b("old", node(2), 1);
+  Sealer a("old", sender_id(1), 5), b("old", sender_id(2), 1);
   std::string captured = a.seal("under the old one"), replayed = a.seal("twice");
   b.set_secrets({"old", "new"});
   EXPECT(b.open(replayed)->secret == 0);

@@ -8,7 +8,7 @@
 using namespace covey;
 using namespace covey::sim;
 using Kind = KeyOp::Kind;
-using Answer = KeyOp::Answer;
+using OpAnswer = KeyOp::Answer;
 
 namespace {
 
@@ -19,15 +19,15 @@ std::string etag_of(int write) {
 // The state after the operation, -1: its answer cannot have been given in `state`.
 int step(const KeyOp& op, int state) {
   const bool there = state != 0, same = op.etag == etag_of(state);
-  const bool ok = op.answer == Answer::kOk || op.answer == Answer::kUnknown;
+  const bool ok = op.answer == OpAnswer::kOk || op.answer == OpAnswer::kUnknown;
   switch (op.kind) {
     case Kind::kPut: return op.write;
     case Kind::kDelete: return 0;
     case Kind::kCreate: return ok ? (there ? -1 : op.write) : (there ? state : -1);
     case Kind::kReplace:
     case Kind::kDeleteIf:
-      if (op.answer == Answer::kMissing) return there ? -1 : state;
-      if (op.answer == Answer::kRefused) return there && !same ? state : -1;
+      if (op.answer == OpAnswer::kMissing) return there ? -1 : state;
+      if (op.answer == OpAnswer::kRefused) return there && !same ? state : -1;
       if (!there || !same) return -1;
       return op.kind == Kind::kReplace ? op.write : 0;
     case Kind::kRead: return op.write == state ? state : -1;
@@ -41,7 +41,7 @@ bool any_order(const std::vector<KeyOp>& ops, std::vector<bool>& done, int state
   int64_t earliest = INT64_MAX;
   bool left = false;
   for (size_t i = 0; i < ops.size(); ++i) {
-    if (done[i] || ops[i].answer == Answer::kUnknown) continue;
+    if (done[i] || ops[i].answer == OpAnswer::kUnknown) continue;
     left = true;
     earliest = std::min(earliest, ops[i].returned_ns);
   }
@@ -76,9 +76,9 @@ std::vector<KeyOp> draw(SimRng& rng, History& history, const std::string& key) {
     }
     const bool conditional = op.kind == Kind::kReplace || op.kind == Kind::kDeleteIf;
     uint64_t drawn = rng.below(3);
-    if (!reads && drawn == 0) op.answer = Answer::kUnknown;
-    if ((conditional || op.kind == Kind::kCreate) && drawn == 1) op.answer = Answer::kRefused;
-    if (conditional && rng.chance(0.1)) op.answer = Answer::kMissing;
+    if (!reads && drawn == 0) op.answer = OpAnswer::kUnknown;
+    if ((conditional || op.kind == Kind::kCreate) && drawn == 1) op.answer = OpAnswer::kRefused;
+    if (conditional && rng.chance(0.1)) op.answer = OpAnswer::kMissing;
     ops.push_back(op);
   }
   for (KeyOp& op : ops) {

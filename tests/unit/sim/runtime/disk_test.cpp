@@ -11,8 +11,8 @@ using namespace covey;
 
 namespace {
 
-struct Fixture {
-  explicit Fixture(uint64_t seed = 1) : rng(seed), host(loop, rng, "n") {
+struct SimDiskFixture {
+  explicit SimDiskFixture(uint64_t seed = 1) : rng(seed), host(loop, rng, "n") {
     REQUIRE(loop.run(host.disk.make_dir("/d")).has_value());
   }
   std::unique_ptr<File> open(std::string path, Disk::Open mode) {
@@ -37,7 +37,7 @@ struct Fixture {
 TEST_CASE("synced data survives, unsynced sectors are each kept or lost") {
   std::set<std::string> seen;
   for (uint64_t seed = 0; seed < 64; ++seed) {
-    Fixture t(seed);
+    SimDiskFixture t(seed);
     auto file = t.open("/d/f", Disk::Open::kCreate);
     t.sync_dir();
     REQUIRE(t.write(*file, 0, std::string(1024, 'a'), true).has_value());
@@ -56,7 +56,7 @@ TEST_CASE("synced data survives, unsynced sectors are each kept or lost") {
 TEST_CASE("directory changes are sure only after sync_dir") {
   bool kept = false, lost = false;
   for (uint64_t seed = 0; seed < 32; ++seed) {
-    Fixture t(seed);
+    SimDiskFixture t(seed);
     auto old_file = t.open("/d/old", Disk::Open::kCreate);
     REQUIRE(t.write(*old_file, 0, "data", true).has_value());
     t.sync_dir();
@@ -71,7 +71,7 @@ TEST_CASE("directory changes are sure only after sync_dir") {
 }
 
 TEST_CASE("a sync under way when power fails covers nothing for sure") {
-  Fixture t(3);
+  SimDiskFixture t(3);
   auto file = t.open("/d/f", Disk::Open::kCreate);
   REQUIRE(t.write(*file, 0, std::string(512, 'a'), true).has_value());
   t.sync_dir();
@@ -81,7 +81,7 @@ TEST_CASE("a sync under way when power fails covers nothing for sure") {
 }
 
 TEST_CASE("faults: errors, full disk, bit flips, torn and misdirected writes") {
-  Fixture t(5);
+  SimDiskFixture t(5);
   auto file = t.open("/d/f", Disk::Open::kCreate);
   t.host.disk.faults.fail_writes = 1;
   EXPECT(t.write(*file, 0, "x", false).is(ErrorCode::kIo));
@@ -105,7 +105,7 @@ TEST_CASE("faults: errors, full disk, bit flips, torn and misdirected writes") {
 }
 
 TEST_CASE("names: open modes, list, remove, truncate reads as zeros when grown") {
-  Fixture t;
+  SimDiskFixture t;
   auto file = t.open("/d/f", Disk::Open::kCreate);
   EXPECT(t.loop.run(t.host.disk.open("/d/f", Disk::Open::kCreate)).is(ErrorCode::kAlreadyExists));
   EXPECT(t.loop.run(t.host.disk.open("/d/g", Disk::Open::kRead)).is(ErrorCode::kNotFound));

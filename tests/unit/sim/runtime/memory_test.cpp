@@ -24,7 +24,7 @@ struct MemoryFixture {
   void settle() { loop.run_for(Duration::zero()); }
 };
 
-Task<void> take(MemoryFixture& f, size_t bytes, char name) {
+Task<void> take_memory(MemoryFixture& f, size_t bytes, char name) {
   auto lease = co_await f.share.acquire(bytes, f.later());
   f.order.push_back(name);
   if (lease) {
@@ -44,9 +44,9 @@ Task<void> take_as(MemoryFixture& f, MemoryShare::Waiter& waiter) {
 
 TEST_CASE("memory: at most the limit is out, and who waits is served in order") {
   MemoryFixture f;
-  f.scope.spawn(take(f, 60, 'a'));
-  f.scope.spawn(take(f, 60, 'b'));
-  f.scope.spawn(take(f, 10, 'c'));  // would fit, but b came first
+  f.scope.spawn(take_memory(f, 60, 'a'));
+  f.scope.spawn(take_memory(f, 60, 'b'));
+  f.scope.spawn(take_memory(f, 10, 'c'));  // would fit, but b came first
   EXPECT(f.order == "a");
   EXPECT(!f.share.try_acquire(1));
   f.loop.run_for(seconds(3));
@@ -61,9 +61,9 @@ TEST_CASE("memory: at most the limit is out, and who waits is served in order") 
 
 TEST_CASE("memory: what is larger than the limit gets it alone") {
   MemoryFixture f;
-  f.scope.spawn(take(f, 1, 'a'));
-  f.scope.spawn(take(f, 1000, 'b'));
-  f.scope.spawn(take(f, 1, 'c'));
+  f.scope.spawn(take_memory(f, 1, 'a'));
+  f.scope.spawn(take_memory(f, 1000, 'b'));
+  f.scope.spawn(take_memory(f, 1, 'c'));
   EXPECT(f.order == "a");
   f.held.clear();
   f.settle();
@@ -75,10 +75,10 @@ TEST_CASE("memory: what is larger than the limit gets it alone") {
 
 TEST_CASE("memory: a wait ends at its deadline, and others behind it go on") {
   MemoryFixture f;
-  f.scope.spawn(take(f, 60, 'a'));
-  f.scope.spawn(take(f, 60, 'b'));
+  f.scope.spawn(take_memory(f, 60, 'a'));
+  f.scope.spawn(take_memory(f, 60, 'b'));
   f.loop.run_for(seconds(5));
-  f.scope.spawn(take(f, 40, 'c'));
+  f.scope.spawn(take_memory(f, 40, 'c'));
   f.loop.run_for(seconds(5));
   EXPECT((f.order == "ab!c" || f.order == "acb!"));
   EXPECT(f.share.used() == 100);
@@ -87,7 +87,7 @@ TEST_CASE("memory: a wait ends at its deadline, and others behind it go on") {
 
 TEST_CASE("memory: a wait that is given up ends at once, one that was granted does not") {
   MemoryFixture f;
-  f.scope.spawn(take(f, 60, 'a'));
+  f.scope.spawn(take_memory(f, 60, 'a'));
   MemoryShare::Waiter first(60), second(30);
   f.scope.spawn(take_as(f, first));
   f.scope.spawn(take_as(f, second));
@@ -101,8 +101,8 @@ TEST_CASE("memory: a wait that is given up ends at once, one that was granted do
 
 TEST_CASE("memory: another limit holds at once for new leases") {
   MemoryFixture f;
-  f.scope.spawn(take(f, 80, 'a'));
-  f.scope.spawn(take(f, 80, 'b'));
+  f.scope.spawn(take_memory(f, 80, 'a'));
+  f.scope.spawn(take_memory(f, 80, 'b'));
   f.share.set_limit(160);
   EXPECT(f.order == "ab");
   f.share.set_limit(50);
@@ -116,7 +116,7 @@ TEST_CASE("memory: another limit holds at once for new leases") {
 TEST_CASE("memory: only one who waits gets more than the limit") {
   MemoryFixture f;
   EXPECT(!f.share.try_acquire(101));
-  f.scope.spawn(take(f, 101, 'a'));
+  f.scope.spawn(take_memory(f, 101, 'a'));
   EXPECT(f.order == "a");
 }
 

@@ -9,18 +9,18 @@ using namespace covey;
 
 namespace {
 
-struct Model {
+struct BlockModel {
   std::map<BlockId, size_t> stored;
   std::set<uint8_t> dropped;
   std::set<uint8_t> doubtful;  // a drop that was under way at the crash
 };
 
-Task<void> put_some(BlockNode& node, BlockId id, size_t size, Model* model) {
+Task<void> put_some(BlockNode& node, BlockId id, size_t size, BlockModel* model) {
   Status put = co_await BlockNode::put(*node.store, id, BlockNode::payload(id, size));
   if (put) model->stored[id] = size;
 }
 
-Task<void> drop_one(BlockNode& node, uint8_t version, Model* model) {
+Task<void> drop_one(BlockNode& node, uint8_t version, BlockModel* model) {
   model->doubtful.insert(version);
   Status done = co_await node.store->drop(3, block(version, 0).version);
   if (done) model->dropped.insert(version), model->doubtful.erase(version);
@@ -31,7 +31,7 @@ Task<void> compact(BlockNode& node) {
   (void)done;
 }
 
-void check(BlockNode& node, const Model& model) {
+void check(BlockNode& node, const BlockModel& model) {
   for (const auto& [id, size] : model.stored) {
     uint8_t version = id.version.bytes[0];
     Result<Blob> got = node.get_now(id, 0, static_cast<uint32_t>(size));
@@ -56,7 +56,7 @@ void run_seed(uint64_t number) {
   node.fold_bytes = rng.chance(0.5) ? 4 * kKiB : 256 * kKiB;
   node.host.disk.faults.latency_max = std::chrono::milliseconds(2);
   if (rng.chance(0.3)) node.host.disk.faults.capacity_bytes = 12 * kMiB;  // it will be full
-  Model model;
+  BlockModel model;
   uint32_t next = 0;
   for (int life = 0; life < 6; ++life) {
     REQUIRE(node.start());

@@ -13,7 +13,7 @@ using namespace covey;
 
 namespace {
 
-using Rows = std::map<std::string, std::string>;
+using RestoredRows = std::map<std::string, std::string>;
 const MetaFolders kFolders("/data");
 constexpr uint64_t kFast = 1 << 30;
 
@@ -71,14 +71,14 @@ struct Kept : SimKv {
     restored.kv.reset();
   }
 
-  Rows model;
+  RestoredRows model;
   uint64_t snapshots = 0;
   std::unique_ptr<MemoryRows> restored_rows;
   std::unique_ptr<MemoryTarget> restored_target;
 };
 
-Rows rows_of(Kv& kv) {
-  Rows rows;
+RestoredRows rows_of(Kv& kv) {
+  RestoredRows rows;
   auto it = kv.scan(std::string(1, '\0'), std::string(1300, '\xff'));
   for (; it->valid(); it->next()) rows[std::string(it->key())] = it->value();
   REQUIRE(it->status().has_value());

@@ -9,7 +9,7 @@ using namespace covey;
 
 namespace {
 
-using Answer = Policy::Ruling::Answer;
+using PolicyAnswer = Policy::Ruling::Answer;
 
 std::string statement(std::string_view resource) {
   return R"({"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*","Action":"*",)"
@@ -28,7 +28,7 @@ TEST_CASE("a document that cannot be read denies") {
   for (const char* document : {"", "{", "{}", R"({"Statement":[{"Effect":"Maybe"}]})"}) {
     const Policy policy = Policy::stored(document);
     EXPECT_FALSE(policy.readable());
-    EXPECT(ask(policy, "arn:aws:s3:::b/k").answer == Answer::kDeny);
+    EXPECT(ask(policy, "arn:aws:s3:::b/k").answer == PolicyAnswer::kDeny);
   }
 }
 
@@ -69,9 +69,9 @@ TEST_CASE("what takes too long to compare denies") {
   auto policy = Policy::read(statement(slow));
   REQUIRE(policy);
   const Policy::Ruling ruling = ask(*policy, "arn:aws:s3:::b/" + std::string(1024, 'a'));
-  EXPECT(ruling.answer == Answer::kDeny);
+  EXPECT(ruling.answer == PolicyAnswer::kDeny);
   EXPECT(ruling.by == nullptr);
-  EXPECT(ask(*policy, "arn:aws:s3:::b/a").answer == Answer::kNothing);
+  EXPECT(ask(*policy, "arn:aws:s3:::b/a").answer == PolicyAnswer::kNothing);
 }
 
 TEST_CASE("accounts: 12 digits, the same for ever") {
@@ -95,7 +95,7 @@ TEST_CASE("who may take a role") {
     if (web) who.provider = provider;
     const char* action = web ? "sts:AssumeRoleWithWebIdentity" : "sts:AssumeRole";
     return trust->ask({who, action, "arn:aws:iam::2:role/r", "", std::nullopt, context, nullptr})
-               .answer == Answer::kAllow;
+               .answer == PolicyAnswer::kAllow;
   };
   const std::string begin = R"({"Effect":"Allow","Action":"sts:*","Principal":)";
   EXPECT(ask_trust(begin + R"({"AWS":"444455556666"}})", false));

@@ -12,14 +12,14 @@ using nlohmann::json;
 
 namespace {
 
-const std::string_view kCases =
+const std::string_view kPolicyCases =
 #include "tests/unit/store/policy/cases.txt"
     ;
 constexpr const char* kAnn = "111122223333";
 constexpr const char* kBob = "444455556666";
 constexpr WallTime kNow{1'781'524'800'000};
 
-std::vector<std::string> split(std::string_view text, std::string_view by) {
+std::vector<std::string> split_case(std::string_view text, std::string_view by) {
   std::vector<std::string> parts;
   while (true) {
     const size_t end = text.find(by);
@@ -53,7 +53,7 @@ std::string document_of(const std::string& cell) {
   return json{{"Version", "2012-10-17"}, {"Statement", statements}}.dump();
 }
 
-struct Request {
+struct CaseRequest {
   PolicyUser who;
   std::string action, resource = "arn:aws:s3:::b";
   std::optional<std::string> version;
@@ -62,7 +62,7 @@ struct Request {
   bool looked = true;
 };
 
-void say(Request& request, const std::string& word) {
+void say(CaseRequest& request, const std::string& word) {
   const size_t equals = word.find('=');
   const std::string key = word.substr(0, equals), value = word.substr(equals + 1);
   std::string_view tag;
@@ -78,10 +78,10 @@ void say(Request& request, const std::string& word) {
     request.context.set(known->name, value);
 }
 
-Request request_of(const std::string& cell) {
-  Request request;
+CaseRequest request_of(const std::string& cell) {
+  CaseRequest request;
   request.context.now = kNow;
-  const std::vector<std::string> words = split(cell, " ");
+  const std::vector<std::string> words = split_case(cell, " ");
   if (words[0] == "ann") request.who = {false, kAnn, "ann"};
   if (words[0] == "bob") request.who = {false, kBob, "bob"};
   request.action = "s3:" + words.at(1);
@@ -98,7 +98,7 @@ Request request_of(const std::string& cell) {
   return request;
 }
 
-std::string answer_to(const Policy& policy, const Request& request) {
+std::string answer_to(const Policy& policy, const CaseRequest& request) {
   const PolicyQuestion question{request.who,
                                 request.action,
                                 request.resource,
@@ -132,9 +132,9 @@ std::string outcome_of(const std::string& document, const std::string& request, 
 
 TEST_CASE("every case of the table") {
   size_t cases = 0;
-  for (const std::string& line : split(kCases, "\n")) {
+  for (const std::string& line : split_case(kPolicyCases, "\n")) {
     if (line.empty() || line.starts_with('#')) continue;
-    const std::vector<std::string> cells = split(line, " | ");
+    const std::vector<std::string> cells = split_case(line, " | ");
     DOCTEST_REQUIRE_MESSAGE(cells.size() == 4, line);
     std::string why = cells[3];
     const std::string outcome = outcome_of(document_of(cells[0]), cells[1], why);

@@ -1,3 +1,0 @@
-subdir('events')
-subdir('replication')
-subdir('import')

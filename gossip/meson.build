@@ -1,2 +1,0 @@
-subdir('ring')
-subdir('swim')

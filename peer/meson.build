@@ -1,2 +1,0 @@
-subdir('identity')
-subdir('grpc')

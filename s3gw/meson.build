@@ -1,7 +1,0 @@
-subdir('errors')
-subdir('http')
-subdir('auth')
-subdir('access')
-subdir('xml')
-subdir('ops')
-subdir('iam')
