@@ -10,12 +10,12 @@ namespace covey {
 
 namespace {
 
-constexpr int kNodesMax = 6;
+constexpr int kScriptNodesMax = 6;
 
 char letter(int n) { return static_cast<char>('A' + n); }
 int number(const std::string& name) {
-  const int n = name.size() == 1 ? name[0] - 'A' : kNodesMax;
-  return n >= 0 && n < kNodesMax ? n : -1;
+  const int n = name.size() == 1 ? name[0] - 'A' : kScriptNodesMax;
+  return n >= 0 && n < kScriptNodesMax ? n : -1;
 }
 int number(const NodeId& id) { return id.bytes[0] - 1; }
 
@@ -69,7 +69,7 @@ class GossipScript {
   }
   std::string members() {
     std::string text;
-    for (int n = 0; n < kNodesMax; ++n) {
+    for (int n = 0; n < kScriptNodesMax; ++n) {
       if (!net_.runs(n)) continue;
       text += std::string(1, letter(n)) + " sees";
       for (const MemberView& view : net_.at(n).members())

@@ -6,6 +6,8 @@
 #define DOCTEST_CONFIG_SUPER_FAST_ASSERTS  // one call for each assertion, which compiles faster
 #include <doctest/doctest.h>
 
+#include "base/core/result.h"
+
 #define TEST_CASE DOCTEST_TEST_CASE
 #define TEST_CASE_FIXTURE DOCTEST_TEST_CASE_FIXTURE
 #define SUBCASE DOCTEST_SUBCASE
@@ -15,3 +17,13 @@
 #define REQUIRE_FALSE DOCTEST_REQUIRE_FALSE
 #define INFO DOCTEST_INFO
 #define CAPTURE DOCTEST_CAPTURE
+
+namespace covey {
+
+// An error equals no value.
+template <class T, class U>
+bool operator==(const Result<T>& result, const U& value) {
+  return result && *result == value;
+}
+
+}  // namespace covey

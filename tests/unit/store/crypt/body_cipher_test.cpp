@@ -19,7 +19,7 @@ DataKey key_of(unsigned char byte) {
   return key;
 }
 
-std::string sample(size_t size) {
+std::string plain_sample(size_t size) {
   std::string bytes(size, '\0');
   for (size_t i = 0; i < size; ++i) bytes[i] = static_cast<char>((i * 2654435761u) >> 13);
   return bytes;
@@ -34,18 +34,18 @@ TEST_CASE("what is sealed opens again, whatever its length") {
       CAPTURE(cipher_name(kind));
       CAPTURE(size);
       BodyCipher cipher(kind, key_of(7));
-      Blob sealed = cipher.seal(sample(size), 3);
+      Blob sealed = cipher.seal(plain_sample(size), 3);
       EXPECT(sealed.size() == sealed_bytes(size));
       auto plain = cipher.open(sealed.view(), 3);
       REQUIRE(plain.has_value());
-      EXPECT(plain->view() == sample(size));
+      EXPECT(plain->view() == plain_sample(size));
     }
   }
 }
 
 TEST_CASE("a range needs no more than its chunks") {
   const size_t size = 300'000;
-  const std::string bytes = sample(size);
+  const std::string bytes = plain_sample(size);
   BodyCipher cipher(fastest_cipher(), key_of(1));
   Blob sealed = cipher.seal(bytes, 16);
   for (auto [offset, length] : {std::pair<size_t, size_t>{0, 1},
@@ -75,7 +75,7 @@ TEST_CASE("changed and misplaced chunks do not open") {
     std::vector<std::string> bodies;
     for (size_t i = 0; i < kBodies; ++i) {
       ciphers.emplace_back(kind, key_of(static_cast<unsigned char>(i)));
-      bodies.emplace_back(ciphers[i].seal(sample(3 * kCipherChunkBytes + kLast), 0).view());
+      bodies.emplace_back(ciphers[i].seal(plain_sample(3 * kCipherChunkBytes + kLast), 0).view());
     }
     auto chunk = [&](size_t body, size_t number) {
       constexpr size_t kStep = kCipherChunkBytes + kCipherTagBytes;
@@ -99,7 +99,7 @@ TEST_CASE("changed and misplaced chunks do not open") {
 
 TEST_CASE("what is cut off is refused before it is opened") {
   BodyCipher cipher(CipherKind::kAes256Gcm, key_of(1));
-  Blob sealed = cipher.seal(sample(70'000), 0);
+  Blob sealed = cipher.seal(plain_sample(70'000), 0);
   for (size_t size : {1, 15, 16, 65535, 65537, 65552, 70'031}) {
     CAPTURE(size);
     EXPECT_FALSE(cipher.open(sealed.slice(0, size).view(), 0).has_value());
@@ -114,9 +114,9 @@ TEST_CASE(
     CAPTURE(size);
     const uint64_t chunk = 0x0102030405ULL * size;
     std::string theirs(sealed_bytes(size), '\0');
-    openssl->seal(sample(size), chunk, reinterpret_cast<unsigned char*>(theirs.data()));
-    EXPECT(cipher.seal(sample(size), chunk).view() == theirs);
-    EXPECT(cipher.open(theirs, chunk).value_or(Blob()).view() == sample(size));
+    openssl->seal(plain_sample(size), chunk, reinterpret_cast<unsigned char*>(theirs.data()));
+    EXPECT(cipher.seal(plain_sample(size), chunk).view() == theirs);
+    EXPECT(cipher.open(theirs, chunk).value_or(Blob()).view() == plain_sample(size));
     theirs.back() ^= 1;
     EXPECT(cipher.open(theirs, chunk).is(ErrorCode::kCorrupt));
   }

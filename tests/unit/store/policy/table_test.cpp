@@ -16,7 +16,7 @@ const std::string_view kPolicyCases =
 #include "tests/unit/store/policy/cases.txt"
     ;
 constexpr const char* kAnn = "111122223333";
-constexpr const char* kBob = "444455556666";
+constexpr const char* kBobId = "444455556666";
 constexpr WallTime kNow{1'781'524'800'000};
 
 std::vector<std::string> split_case(std::string_view text, std::string_view by) {
@@ -83,7 +83,7 @@ CaseRequest request_of(const std::string& cell) {
   request.context.now = kNow;
   const std::vector<std::string> words = split_case(cell, " ");
   if (words[0] == "ann") request.who = {false, kAnn, "ann"};
-  if (words[0] == "bob") request.who = {false, kBob, "bob"};
+  if (words[0] == "bob") request.who = {false, kBobId, "bob"};
   request.action = "s3:" + words.at(1);
   for (size_t i = 2; i < words.size(); ++i) {
     if (words[i] == "?")
