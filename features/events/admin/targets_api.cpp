@@ -8,6 +8,7 @@
 #include "admin/user_lists.h"
 #include "base/core/nearest.h"
 #include "features/events/s3/format.h"
+#include "features/events/targets/kind.h"
 #include "features/events/targets/sinks.h"
 #include "proto/protocol.h"
 #include "store/objects/model/digest.h"
@@ -54,13 +55,10 @@ Result<TargetRow> target_from(const Json& wish) {
     return fail(ErrorCode::kInvalid,
                 fmt::format("a target's name has 1 to {} letters, digits, '-' and '_'",
                             kTargetNameBytesMax));
-  int kind = TargetRow::Kind_MIN;
-  while (kind <= TargetRow::Kind_MAX &&
-         kind_name(static_cast<TargetRow::Kind>(kind)) != text_of(wish, "kind"))
-    ++kind;
-  if (kind > TargetRow::Kind_MAX)
+  const TargetKind* kind = find_kind(text_of(wish, "kind"));
+  if (!kind)
     return fail(ErrorCode::kInvalid, "the kind of the target is missing, such as --webhook URL");
-  target.set_kind(static_cast<TargetRow::Kind>(kind));
+  target.set_kind(kind->number);
   const std::string format = text_of(wish, "format");
   if (!format.empty() && format != "aws" && format != "minio")
     return fail(ErrorCode::kInvalid, "--format is aws or minio");

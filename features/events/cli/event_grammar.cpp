@@ -1,5 +1,6 @@
 // The options and the help of `covey event` and `covey watch`.
 #include "features/events/cli/event_commands.h"
+#include "features/events/targets/kind.h"
 
 namespace covey {
 namespace {
@@ -61,6 +62,15 @@ class EventGrammar {
         {"--reader", &event_.readers, "this user, or role/NAME, may read the queue (repeatable)"});
     return rows;
   }
+  std::vector<OptionRow> with_kinds(const std::vector<OptionRow>& others) const {
+    std::vector<OptionRow> rows{json(), name()};
+    for (const TargetKind& kind : target_kinds()) {
+      rows.push_back({kind.option, &event_.queue, kind.help});
+      if (kind.dial) rows.back().value = &event_.addresses[kind.name];
+    }
+    rows.insert(rows.end(), others.begin(), others.end());
+    return with_users(std::move(rows));
+  }
 
   CommandRow targets() const {
     CommandRow group{"target", "where events may go: webhooks, brokers, and Covey's own queues"};
@@ -92,23 +102,13 @@ class EventGrammar {
   }
 
   CommandRow add() const {
-    auto& address = event_.addresses;
     return {
         "add", "add a target; a webhook's signing key is shown only once", run(run_target_add),
         "covey event target add kitchen --webhook https://hooks.example.net/s3 --owner alice\n"
         "  covey event target add jobs --queue --owner alice --reader worker\n"
         "  covey event target add bus --mqtt mqtts://mqtt.example.net --topic s3 --user covey "
         "--password-stdin < file",
-        with_users({
-            json(),
-            name(),
-            {"--webhook", &address["webhook"], "POST events to this http:// or https:// URL"},
-            {"--kafka", &address["kafka"], "Kafka's brokers: HOST:PORT[,...]; TLS: kafkas://"},
-            {"--mqtt", &address["mqtt"], "an MQTT broker: mqtt:// or mqtts://"},
-            {"--nats", &address["nats"], "NATS servers, with commas between: nats:// or tls://"},
-            {"--amqp", &address["amqp"], "an AMQP 0-9-1 broker: amqp:// or amqps://"},
-            {"--redis", &address["redis"], "a Redis server: redis:// or rediss://"},
-            {"--queue", &event_.queue, "a queue in this cluster, which clients of SQS read"},
+        with_kinds({
             {"--topic", &event_.topic,
              "Kafka, MQTT: the topic. NATS: the subject. AMQP: the routing key. Redis: the stream"},
             {"--exchange", &event_.exchange, "AMQP: the exchange"},

@@ -4,6 +4,7 @@
 #include "cli/secret_input.h"
 #include "cli/terminal_text.h"
 #include "features/events/cli/event_commands.h"
+#include "features/events/targets/kind.h"
 
 namespace covey {
 namespace {
@@ -25,9 +26,7 @@ Result<Json> target_wish(const EventOptions& event) {
   for (const auto& [kind, address] : event.addresses)
     if (!address.empty()) ++kinds, wish["kind"] = kind, secrets["address"] = address;
   if (kinds != 1)
-    return fail(ErrorCode::kInvalid,
-                "a target needs exactly one of --webhook, --kafka, --mqtt, "
-                "--nats, --amqp, --redis and --queue");
+    return fail(ErrorCode::kInvalid, "a target needs exactly one of " + kind_options());
   wish["format"] = event.format, wish["topic"] = event.topic, wish["exchange"] = event.exchange;
   wish["user"] = event.user, wish["sasl"] = event.sasl;
   if (event.mqtt5) wish["mqtt5"] = true;

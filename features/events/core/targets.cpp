@@ -2,17 +2,15 @@
 
 #include <algorithm>
 
+#include "features/events/core/target_kinds.h"
+
 namespace covey {
 
 std::string_view kind_name(rows::TargetRow::Kind kind) {
-  switch (kind) {
-    case rows::TargetRow::WEBHOOK: return "webhook";
-    case rows::TargetRow::KAFKA: return "kafka";
-    case rows::TargetRow::MQTT: return "mqtt";
-    case rows::TargetRow::NATS: return "nats";
-    case rows::TargetRow::AMQP: return "amqp";
-    case rows::TargetRow::REDIS: return "redis";
-    case rows::TargetRow::QUEUE: return "queue";
+#define COVEY_KIND_NAME(number, name) \
+  case number: return #name;
+  switch (static_cast<int>(kind)) {
+    COVEY_TARGET_KINDS(COVEY_KIND_NAME)
     default: return "unknown";  // of a later release
   }
 }

@@ -9,13 +9,15 @@
 
 #include <algorithm>
 
-#include "features/events/targets/connection.h"
-#include "features/events/targets/shared_library.h"
+#include "features/events/targets/kind.h"
 #include "features/events/targets/wire.h"
+#include "remote/shared_library.h"
+#include "s3gw/auth/auth.h"
 
 namespace covey {
 namespace {
 
+constexpr size_t kVirtualHostBytesMax = 255;
 constexpr amqp_channel_t kAmqpChannel = 1;
 constexpr int kAmqpGoodbyeMs = 200;
 
@@ -200,18 +202,40 @@ class AmqpConnection final : public TargetConnection {
   bool in_order_ = false;  // the last send ended well
 };
 
-}  // namespace
-
-Status check_amqp_library() {
-  TRY_STATUS(load_functions<AmqpFunctions>());
-  return {};
-}
-
 Dialed dial_amqp(const TargetDial& dial, const SendDeadline& deadline) {
   TRY(const AmqpFunctions* amqp, load_functions<AmqpFunctions>());
   auto connection = std::make_unique<AmqpConnection>(*amqp, dial.target);
   TRY_STATUS(connection->connect(dial, deadline));
   return connection;
+}
+
+Result<std::string> parse_virtual_host(std::string_view path) {
+  const auto name = percent_decode(path);
+  if (!name || name->size() > kVirtualHostBytesMax ||
+      std::ranges::any_of(*name, [](unsigned char c) { return c < ' '; }))
+    return wrong_option("the path is not the name of a virtual host");
+  return name->empty() ? "/" : *name;
+}
+
+Status complete_amqp(rows::TargetRow& target) {
+  if (target.exchange().empty()) {
+    TRY_STATUS(require_topic(target, "the queue, or the routing key if there is an --exchange"));
+  }
+  return require_user_and_password_together(target);
+}
+
+}  // namespace
+
+TargetKind amqp_kind() {
+  return {.help = "an AMQP 0-9-1 broker: amqp:// or amqps://",
+          .address = {.plain = {"amqp", 5672},
+                      .secure = {"amqps", 5671},
+                      .example = "amqp://host/vhost",
+                      .parse_path = parse_virtual_host},
+          .options = {"--topic", "--exchange"},
+          .complete = complete_amqp,
+          .check_library = check_functions<AmqpFunctions>,
+          .dial = dial_amqp};
 }
 
 }  // namespace covey

@@ -39,20 +39,6 @@ struct TargetDial {
 };
 using Dialed = Result<std::unique_ptr<TargetConnection>>;
 
-// Each connects and logs in.
-Dialed dial_webhook(const TargetDial& dial, const SendDeadline& deadline);
-Dialed dial_kafka(const TargetDial& dial, const SendDeadline& deadline);
-Dialed dial_mqtt(const TargetDial& dial, const SendDeadline& deadline);
-Dialed dial_nats(const TargetDial& dial, const SendDeadline& deadline);
-Dialed dial_amqp(const TargetDial& dial, const SendDeadline& deadline);
-Dialed dial_redis(const TargetDial& dial, const SendDeadline& deadline);
-
-// As check_library().
-Status check_kafka_library();
-Status check_mqtt_library();
-Status check_nats_library();
-Status check_amqp_library();
-
 // The header webhook-signature of the Standard Webhooks specification: "v1," and base64.
 std::string webhook_signature(std::string_view key, std::string_view id, int64_t time_s,
                               std::string_view body);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "features/events/s3/format.h"
+#include "features/events/targets/kind.h"
 #include "s3gw/auth/sigv4.h"
 
 namespace covey {
@@ -11,19 +12,6 @@ namespace {
 constexpr size_t kSaidBytesMax = 400;
 // A shorter password occurs in ordinary words, and the gaps would give it away.
 constexpr size_t kHiddenBytesMin = 4;
-
-Dialed dial_target(const TargetDial& dial) {
-  const SendDeadline deadline(dial.target.timeout_ms());
-  switch (dial.target.kind()) {
-    case rows::TargetRow::WEBHOOK: return dial_webhook(dial, deadline);
-    case rows::TargetRow::KAFKA: return dial_kafka(dial, deadline);
-    case rows::TargetRow::MQTT: return dial_mqtt(dial, deadline);
-    case rows::TargetRow::NATS: return dial_nats(dial, deadline);
-    case rows::TargetRow::AMQP: return dial_amqp(dial, deadline);
-    case rows::TargetRow::REDIS: return dial_redis(dial, deadline);
-    default: return fail(ErrorCode::kNotImplemented, "this node is too old for the target's kind");
-  }
-}
 
 // A server can say anything, and some repeat the password that they were given.
 void make_showable(std::string& said, const std::string& password) {
@@ -114,7 +102,8 @@ void Courier::exchange(std::span<TargetMessage> messages, const std::atomic<bool
 Status Courier::try_once(std::span<TargetMessage> messages, const std::atomic<bool>& stop) {
   if (!address_) return tl::unexpected(address_.error());
   if (!connection_ && !stop) {
-    TRY(connection_, dial_target({target_, *address_, trust_}));
+    const SendDeadline deadline(target_.timeout_ms());
+    TRY(connection_, find_kind(target_.kind())->dial({target_, *address_, trust_}, deadline));
   }
   if (stop) return fail(ErrorCode::kCancelled, "it was not tried");
   Status sent = connection_->send(messages, SendDeadline(target_.timeout_ms()));

@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <vector>
 
-#include "features/events/targets/connection.h"
-#include "features/events/targets/shared_library.h"
+#include "features/events/targets/kind.h"
+#include "remote/shared_library.h"
 
 namespace covey {
 namespace {
 
+constexpr uint32_t kKafkaTimeoutMsMin = 1000;  // a new producer waits half of that for its id
 // Older releases repeat a nonce in SCRAM, which Kafka 4 takes for a wrong password.
 constexpr int kRightScramSince = 0x02060100;
 
@@ -180,19 +181,49 @@ class KafkaConnection final : public TargetConnection {
   std::string last_error_;
 };
 
-}  // namespace
-
-Status check_kafka_library() {
-  TRY_STATUS(load_functions<KafkaFunctions>());
-  return {};
-}
-
 Dialed dial_kafka(const TargetDial& dial, const SendDeadline& deadline) {
   TRY(const KafkaFunctions* kafka, load_functions<KafkaFunctions>());
   TRY(const KafkaSettings settings, kafka_settings(dial));
   auto connection = std::make_unique<KafkaConnection>(*kafka, dial.target.topic());
   TRY_STATUS(connection->start(settings));
   return connection;
+}
+
+Status complete_kafka(rows::TargetRow& target) {
+  TRY_STATUS(require_topic(target, "the Kafka topic"));
+  const std::string& topic = target.topic();
+  const auto legal = [](unsigned char c) {
+    return std::isalnum(c) || c == '.' || c == '_' || c == '-';
+  };
+  if (!std::ranges::all_of(topic, legal) || topic == "." || topic == "..")
+    return wrong_option("--topic: a Kafka topic has letters, digits, '.', '_' and '-'");
+  if (target.timeout_ms() != 0 && target.timeout_ms() < kKafkaTimeoutMsMin)
+    return wrong_option(
+        fmt::format("--timeout is at least {}s for Kafka", kKafkaTimeoutMsMin / 1000));
+  TRY_STATUS(require_user_and_password_together(target));
+  const bool user = !target.user().empty();
+  if (!user && !target.sasl().empty())
+    return wrong_option("--sasl needs --user and --password-stdin");
+  if (user && target.sasl().empty()) target.set_sasl("plain");
+  const std::string& sasl = target.sasl();
+  if (user && sasl != "plain" && sasl != "scram-sha-256" && sasl != "scram-sha-512")
+    return wrong_option("--sasl is plain, scram-sha-256 or scram-sha-512");
+  return {};
+}
+
+}  // namespace
+
+TargetKind kafka_kind() {
+  return {.help = "Kafka's brokers: HOST:PORT[,...]; TLS: kafkas://",
+          .address = {.plain = {"kafka", 9092},
+                      .secure = {"kafkas", 9093},
+                      .example = "one:9092,two:9092",
+                      .several_servers = true,
+                      .scheme_optional = true},
+          .options = {"--topic", "--sasl"},
+          .complete = complete_kafka,
+          .check_library = check_functions<KafkaFunctions>,
+          .dial = dial_kafka};
 }
 
 }  // namespace covey

@@ -9,9 +9,9 @@
 #include <system_error>
 
 #include "base/os/os_rng.h"
-#include "features/events/targets/connection.h"
-#include "features/events/targets/shared_library.h"
+#include "features/events/targets/kind.h"
 #include "features/events/targets/wire.h"
+#include "remote/shared_library.h"
 
 namespace covey {
 namespace {
@@ -155,13 +155,6 @@ class MqttConnection final : public TargetConnection {
   bool reusable_ = true;
 };
 
-}  // namespace
-
-Status check_mqtt_library() {
-  TRY_STATUS(load_functions<MqttFunctions>());
-  return {};
-}
-
 Dialed dial_mqtt(const TargetDial& dial, const SendDeadline& deadline) {
   TRY(const MqttFunctions* mqtt, load_functions<MqttFunctions>());
   Address server = dial.address.servers.front();
@@ -178,6 +171,26 @@ Dialed dial_mqtt(const TargetDial& dial, const SendDeadline& deadline) {
   auto connection = std::make_unique<MqttConnection>(*mqtt, dial.target);
   TRY_STATUS(connection->connect(server, tls, deadline));
   return connection;
+}
+
+Status complete_mqtt(rows::TargetRow& target) {
+  TRY_STATUS(require_topic(target, "the MQTT topic"));
+  if (target.topic().find_first_of("+#") != std::string::npos)
+    return wrong_option("--topic: '+' and '#' are for subscribers. Name one topic");
+  return require_user_for_password(target);
+}
+
+}  // namespace
+
+TargetKind mqtt_kind() {
+  return {.help = "an MQTT broker: mqtt:// or mqtts://",
+          .address = {.plain = {"mqtt", 1883},
+                      .secure = {"mqtts", 8883},
+                      .example = "mqtt://host:1883"},
+          .options = {"--topic", "--mqtt5"},
+          .complete = complete_mqtt,
+          .check_library = check_functions<MqttFunctions>,
+          .dial = dial_mqtt};
 }
 
 }  // namespace covey

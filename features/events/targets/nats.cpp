@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "features/events/targets/connection.h"
-#include "features/events/targets/shared_library.h"
+#include "features/events/targets/kind.h"
+#include "remote/shared_library.h"
 
 namespace covey {
 namespace {
@@ -217,18 +217,33 @@ class NatsConnection final : public TargetConnection {
   uint64_t published_ = 0;
 };
 
-}  // namespace
-
-Status check_nats_library() {
-  TRY_STATUS(load_functions<NatsFunctions>());
-  return {};
-}
-
 Dialed dial_nats(const TargetDial& dial, const SendDeadline& deadline) {
   TRY(const NatsFunctions* nats, load_functions<NatsFunctions>());
   auto connection = std::make_unique<NatsConnection>(*nats, dial.target);
   TRY_STATUS(connection->connect(dial, deadline));
   return connection;
+}
+
+Status complete_nats(rows::TargetRow& target) {
+  TRY_STATUS(require_topic(target, "the subject, which a JetStream stream must take"));
+  if (target.topic().find_first_of("*> ") != std::string::npos ||
+      ("." + target.topic() + ".").find("..") != std::string::npos)
+    return wrong_option("--topic: a subject is words with dots between, without '*' and '>'");
+  return {};
+}
+
+}  // namespace
+
+TargetKind nats_kind() {
+  return {.help = "NATS servers, with commas between: nats:// or tls://",
+          .address = {.plain = {"nats", 4222},
+                      .secure = {"tls", 4222},
+                      .example = "nats://host:4222",
+                      .several_servers = true},
+          .options = {"--topic"},
+          .complete = complete_nats,
+          .check_library = check_functions<NatsFunctions>,
+          .dial = dial_nats};
 }
 
 }  // namespace covey

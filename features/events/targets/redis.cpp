@@ -5,12 +5,14 @@
 #include <vector>
 
 #include "base/core/check.h"
-#include "features/events/targets/connection.h"
+#include "features/events/targets/kind.h"
 #include "features/events/targets/wire.h"
 
 namespace covey {
 namespace {
 
+constexpr size_t kDatabaseDigitsMax = 5;
+constexpr uint64_t kStreamLengthMax = 1'000'000'000'000;
 constexpr size_t kRedisReplyBytesMax = 64 << 10;
 
 void append_command(std::string& to, const std::vector<std::string_view>& words) {
@@ -105,14 +107,37 @@ class RedisConnection final : public TargetConnection {
   const std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
 };
 
-}  // namespace
-
 Dialed dial_redis(const TargetDial& dial, const SendDeadline& deadline) {
   TRY(auto wire, TargetWire::open(dial.address.servers.front(),
                                   dial.address.tls ? &dial.trust : nullptr, deadline));
   auto connection = std::make_unique<RedisConnection>(dial.target, std::move(wire));
   TRY_STATUS(connection->log_in(dial.address.path, deadline));
   return connection;
+}
+
+Result<std::string> parse_database(std::string_view path) {
+  if (path.size() > kDatabaseDigitsMax || path.find_first_not_of("0123456789") != path.npos)
+    return wrong_option("the path is not the number of a database");
+  return std::string(path);
+}
+
+Status complete_redis(rows::TargetRow& target) {
+  if (target.max_length() > kStreamLengthMax)
+    return wrong_option("--max-length is at most " + std::to_string(kStreamLengthMax));
+  return require_topic(target, "the key of the stream");
+}
+
+}  // namespace
+
+TargetKind redis_kind() {
+  return {.help = "a Redis server: redis:// or rediss://",
+          .address = {.plain = {"redis", 6379},
+                      .secure = {"rediss", 6379},
+                      .example = "redis://host/0",
+                      .parse_path = parse_database},
+          .options = {"--topic", "--max-length"},
+          .complete = complete_redis,
+          .dial = dial_redis};
 }
 
 }  // namespace covey

@@ -1,18 +1,13 @@
 #include "features/events/targets/sinks.h"
 
-#include "features/events/targets/connection.h"
+#include "features/events/targets/kind.h"
 #include "features/events/targets/threaded_sink.h"
 
 namespace covey {
 
 Status check_library(rows::TargetRow::Kind kind) {
-  switch (kind) {
-    case rows::TargetRow::KAFKA: return check_kafka_library();
-    case rows::TargetRow::MQTT: return check_mqtt_library();
-    case rows::TargetRow::NATS: return check_nats_library();
-    case rows::TargetRow::AMQP: return check_amqp_library();
-    default: return {};
-  }
+  const TargetKind* row = find_kind(kind);
+  return row && row->check_library ? row->check_library() : Status();
 }
 
 SinkMaker sink_maker(std::string region) {

@@ -10,6 +10,21 @@
 
 namespace covey {
 
+// How the addresses of one kind of target are written.
+struct AddressForm {
+  struct Scheme {
+    std::string_view name;
+    uint16_t port = 0;
+  };
+  Scheme plain, secure;
+  std::string_view example;
+  bool several_servers = false;
+  bool scheme_optional = false;
+  // What follows the servers and their '/', as TargetAddress::path. Null: nothing may follow.
+  Result<std::string> (*parse_path)(std::string_view path) = nullptr;
+  bool is_url = false;  // instead, any path and query may follow, and they may hold a secret
+};
+
 struct TargetAddress {
   bool tls = false;
   std::string scheme;            // empty: plain Kafka
@@ -19,7 +34,7 @@ struct TargetAddress {
 };
 
 // Errors: kInvalid, which does not repeat the address: it may hold a secret.
-// REQUIRES: the target is no queue.
+// kNotImplemented: this release cannot connect to the kind.
 Result<TargetAddress> parse_target_address(const rows::TargetRow& target);
 
 // "host:port,host:port", each after `prefix`.

@@ -4,7 +4,8 @@
 #include <fmt/format.h>
 #include <llhttp.h>
 
-#include "features/events/targets/connection.h"
+#include <sodium.h>
+#include "features/events/targets/kind.h"
 #include "features/events/targets/wire.h"
 #include "report/version.h"
 #include "s3gw/auth/sigv4.h"
@@ -13,6 +14,8 @@
 namespace covey {
 namespace {
 
+constexpr uint32_t kWebhookConnections = 4, kRecordsMax = 100;
+constexpr size_t kSigningKeyBytes = 32, kSigningKeyBytesMin = 16, kSigningKeyBytesMax = 256;
 constexpr size_t kWebhookAnswerBytesMax = 64 << 10;
 
 // What is the same in every request.
@@ -124,6 +127,29 @@ class WebhookConnection final : public TargetConnection {
   bool reusable_ = true, used_ = false;
 };
 
+Dialed dial_webhook(const TargetDial& dial, const SendDeadline& deadline) {
+  TRY(auto wire, TargetWire::open(dial.address.servers.front(),
+                                  dial.address.tls ? &dial.trust : nullptr, deadline));
+  return std::make_unique<WebhookConnection>(dial, std::move(wire));
+}
+
+Status complete_webhook(rows::TargetRow& target) {
+  if (target.user().find(':') != std::string::npos)
+    return wrong_option("--user: HTTP takes no ':' in the name of a user");
+  if (target.batch() > kRecordsMax)
+    return wrong_option(fmt::format("--batch is from 1 to {}", kRecordsMax));
+  if (target.connections() == 0) target.set_connections(kWebhookConnections);
+  std::string& key = *target.mutable_signing_key();
+  if (key.empty()) {
+    key.resize(kSigningKeyBytes);
+    randombytes_buf(key.data(), key.size());
+  }
+  if (key.size() < kSigningKeyBytesMin || key.size() > kSigningKeyBytesMax)
+    return wrong_option(fmt::format("--signing-key-file: a key has {} to {} bytes, not {}",
+                                    kSigningKeyBytesMin, kSigningKeyBytesMax, key.size()));
+  return {};
+}
+
 }  // namespace
 
 std::string webhook_signature(std::string_view key, std::string_view id, int64_t time_s,
@@ -154,10 +180,15 @@ SendOutcome webhook_outcome(int status) {
   }
 }
 
-Dialed dial_webhook(const TargetDial& dial, const SendDeadline& deadline) {
-  TRY(auto wire, TargetWire::open(dial.address.servers.front(),
-                                  dial.address.tls ? &dial.trust : nullptr, deadline));
-  return std::make_unique<WebhookConnection>(dial, std::move(wire));
+TargetKind webhook_kind() {
+  return {.help = "POST events to this http:// or https:// URL",
+          .address = {.plain = {"http", 80},
+                      .secure = {"https", 443},
+                      .example = "https://host/path",
+                      .is_url = true},
+          .options = {"--signing-key-file", "--batch"},
+          .complete = complete_webhook,
+          .dial = dial_webhook};
 }
 
 }  // namespace covey

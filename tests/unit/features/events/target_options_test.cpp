@@ -1,8 +1,8 @@
 #include <sodium.h>
 
-#include "features/events/targets/shared_library.h"
 #include "features/events/targets/sinks.h"
 #include "features/events/targets/target_address.h"
+#include "remote/shared_library.h"
 #include "tests/unit/test.h"
 
 namespace covey {

@@ -1,5 +1,5 @@
-// SharedLibrary: the client library of a broker, loaded when a target first needs it. So the
-// package installs without these libraries, and a node without such a target does not hold them.
+// SharedLibrary: a client library that is loaded on first use, so that a node which does not need
+// it spends no memory on it.
 #pragma once
 
 #include <dlfcn.h>
@@ -49,6 +49,12 @@ Result<const Functions*> load_functions() {
   TRY_STATUS(functions->library.check(Functions::kPackage));
   if constexpr (requires { functions->start(); }) functions->start();
   return loaded = functions.release();
+}
+
+template <class Functions>
+Status check_functions() {
+  TRY_STATUS(load_functions<Functions>());
+  return {};
 }
 
 }  // namespace covey

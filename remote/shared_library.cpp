@@ -1,4 +1,4 @@
-#include "features/events/targets/shared_library.h"
+#include "remote/shared_library.h"
 
 #include <fmt/format.h>
 
