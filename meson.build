@@ -48,7 +48,7 @@ if host_machine.cpu_family() == 'x86_64'
 endif
 # Libraries that are headers alone, and those that are loaded when they are first needed.
 foreach header : ['doctest/doctest.h', 'tl/expected.hpp', 'CLI/CLI.hpp', 'nlohmann/json.hpp', 'toml++/toml.h',
-                  'librdkafka/rdkafka.h', 'mosquitto.h', 'nats/nats.h', 'amqp.h']
+                  'curl/curl.h', 'librdkafka/rdkafka.h', 'mosquitto.h', 'nats/nats.h', 'amqp.h']
   cpp.has_header(header, required: true)
 endforeach
 llhttp_dep = subproject('llhttp', default_options: ['werror=false', 'warning_level=0']).get_variable('llhttp_dep')
@@ -74,7 +74,7 @@ needs = {
   'gateway': [llhttp_dep, dependency('openssl', static: false), dependency('expat')],
   'cluster': [grpc_dep],
   # The shared library of hiredis has another name in each release of Debian.
-  'events': [dependency('cpp-httplib'), cpp.find_library('hiredis', static: true)],
+  'events': [cpp.find_library('hiredis', static: true)],
   'import': [dependency('zlib'), dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
   'node': [jemalloc_dep],
 }

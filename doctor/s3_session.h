@@ -41,12 +41,6 @@ class S3Session {
   SessionReply get_presigned(const std::string& key) const;
 
  private:
-  std::string host(const S3Request& request) const;
-  std::string path(const S3Request& request) const;
-  std::string signature(const std::string& canonical) const;
-  std::string stamp() const;
-  std::string scope() const;
-
   Access access_;
 };
 

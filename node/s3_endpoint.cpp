@@ -37,7 +37,7 @@ UserSyncDeps user_sync_deps(const S3Endpoint::Deps& deps) {
 
 S3Endpoint::S3Endpoint(Deps deps)
     : deps_(std::move(deps)),
-      web_(std::make_unique<WebFetch>(deps_.loop)),
+      web_(std::make_unique<WebFetch>()),
       oidc_(std::make_unique<OidcKeys>(deps_.loop,
                                        [this](std::string url) { return web_->get(url); })),
       iam_api_(make_iam_api(IamDeps{

@@ -11,7 +11,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kAnswerHeadBytesMax = 128 << 10;
 constexpr size_t kAnswerWordsMax = 300, kAnswerCodeMax = 64;
 // Error::detail of an answer: this, the status, 'c' if Covey answered or else ' ', and the code.
 constexpr std::string_view kAnsweredDetail = "answered ";
@@ -73,89 +72,7 @@ std::string harmless_words(std::string_view text, size_t most) {
   return out;
 }
 
-AnswerParser& parser_of(llhttp_t* parser) { return *static_cast<AnswerParser*>(parser->data); }
-
 }  // namespace
-
-AnswerParser::AnswerParser(bool to_head) : to_head_(to_head) {
-  llhttp_init(&parser_, HTTP_RESPONSE, &settings());
-  parser_.data = this;
-}
-
-const llhttp_settings_t& AnswerParser::settings() {
-  static const llhttp_settings_t made = [] {
-    llhttp_settings_t settings;
-    llhttp_settings_init(&settings);
-    settings.on_header_field = [](llhttp_t* parser, const char* at, size_t size) {
-      AnswerParser& self = parser_of(parser);
-      if (self.has_head()) return 0;  // a trailer
-      if (!std::exchange(self.in_name_, true)) self.reply.headers.emplace_back();
-      self.reply.headers.back().first += lower({at, size});
-      return 0;
-    };
-    settings.on_header_field_complete = [](llhttp_t* parser) {
-      parser_of(parser).in_name_ = false;
-      return 0;
-    };
-    settings.on_header_value = [](llhttp_t* parser, const char* at, size_t size) {
-      AnswerParser& self = parser_of(parser);
-      if (!self.has_head() && !self.reply.headers.empty())
-        self.reply.headers.back().second.append(at, size);
-      return 0;
-    };
-    settings.on_headers_complete = [](llhttp_t* parser) { return parser_of(parser).end_head(); };
-    settings.on_body = [](llhttp_t* parser, const char* at, size_t size) {
-      parser_of(parser).reply.body.append(at, size);
-      parser_of(parser).idle_bytes_ = 0;
-      return 0;
-    };
-    settings.on_message_complete = [](llhttp_t* parser) {
-      AnswerParser& self = parser_of(parser);
-      self.complete_ = self.has_head();
-      return int(self.complete_ ? HPE_PAUSED : HPE_OK);
-    };
-    return settings;
-  }();
-  return made;
-}
-
-// Returns 1 if no body follows.
-int AnswerParser::end_head() {
-  const int status = parser_.status_code;
-  if (status < 200) {  // the real answer follows
-    reply.headers.clear();
-    return 1;
-  }
-  reply.status = status;
-  for (auto& [name, value] : reply.headers) value = std::string(trim_space(value));
-  keeps_open_ = llhttp_should_keep_alive(&parser_) != 0;
-  return to_head_ || status == 204 || status == 304 ? 1 : 0;
-}
-
-Status AnswerParser::feed(std::string_view bytes) {
-  if (bytes.empty()) {
-    if (has_head()) llhttp_finish(&parser_);
-    keeps_open_ = false;
-    if (complete_) return {};
-    return fail(ErrorCode::kUnavailable, "it closed the connection");
-  }
-  begun_ = true;
-  idle_bytes_ += bytes.size();
-  const llhttp_errno error = llhttp_execute(&parser_, bytes.data(), bytes.size());
-  if (error == HPE_PAUSED && llhttp_get_error_pos(&parser_) != bytes.data() + bytes.size())
-    keeps_open_ = false;
-  if (error != HPE_OK && error != HPE_PAUSED)
-    return fail(ErrorCode::kUnavailable, "its answer is not HTTP: check the scheme and the port");
-  if (idle_bytes_ > kAnswerHeadBytesMax)
-    return fail(ErrorCode::kTooLarge, "the headers of its answer are too long");
-  return {};
-}
-
-std::string_view S3Reply::header(std::string_view name) const {
-  for (const auto& [has, value] : headers)
-    if (has == name) return value;
-  return {};
-}
 
 Error error_of_answer(const S3Reply& reply, std::string_view token_advice) {
   const XmlNode document = parse_store_xml(reply.body).value_or(XmlNode());

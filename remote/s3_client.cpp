@@ -2,8 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "remote/http_client.h"
+#include "remote/s3_address.h"
 #include "remote/s3_answer.h"
-#include "remote/s3_connections.h"
 #include "remote/s3_signing.h"
 
 namespace covey {
@@ -45,92 +46,37 @@ class MeasuredStream {
   Blob rest_;
 };
 
-// One request and its answer on one connection. As a reader it gives the answer's body.
-class S3Exchange final : public BodyReader {
+// The stream of a request as it is sent: in signed chunks, unless its hash is known.
+class UploadStream final : public BodyReader {
  public:
-  S3Exchange(Loop& loop, S3Connections& connections, S3Address to, std::unique_ptr<S3Wire> wire,
-             bool head_only)
-      : loop_(loop),
-        connections_(connections),
-        to_(std::move(to)),
-        wire_(std::move(wire)),
-        answer_(head_only) {}
-
-  // Ends when the head of the answer is there.
-  Task<Status> begin(S3Call& call, RequestSigner signer, bool bucket_in_path) {
-    CO_TRY(std::string head, signer.head(call, to_.authority(), bucket_in_path));
-    if (call.stream) {
-      CO_TRY_STATUS(co_await send_stream(call, signer, std::move(head)));
-      call.stream.reset();
-    } else {
-      head += call.body.view();
-      CO_TRY_STATUS(co_await send(std::move(head)));
-    }
-    while (!answer_.has_head()) {
-      CO_TRY_STATUS(co_await receive());
-    }
-    if (!sent_all_ && reply().status / 100 == 2)
-      co_return fail(ErrorCode::kUnavailable, "the other side answered before it had the body");
-    co_return Status();
-  }
-
-  S3Reply& reply() { return answer_.reply; }
-  bool was_answered() const { return answer_.has_begun(); }
+  UploadStream(S3Call& call, RequestSigner signer)
+      : reader_(std::move(call.stream)),
+        stream_(*reader_, call.stream_bytes),
+        signer_(std::move(signer)),
+        in_chunks_(call.stream_sha256.empty()) {}
 
   Task<Result<Blob>> next() override {
-    while (reply().body.empty() && !answer_.is_complete()) {
-      CO_TRY_STATUS(co_await receive());
-    }
-    co_return Blob::own(std::exchange(reply().body, {}));
+    if (!in_chunks_) co_return co_await stream_.some(kSignedChunkBytes);
+    CO_TRY(const std::string chunk, co_await stream_.fill(kSignedChunkBytes));
+    std::string out;
+    signer_.append_chunk(out, chunk);
+    if (stream_.left() == 0) signer_.append_chunk(out, {});
+    co_return Blob::own(std::move(out));
   }
 
  private:
-  Task<Status> send(std::string bytes) {
-    const Result<bool> written = co_await wire_->write(bytes);
-    if (!written) co_return broke(written.error());
-    sent_all_ = *written;
-    co_return Status();
-  }
-
-  // `out` is the head. It leaves with the first bytes of the body.
-  Task<Status> send_stream(S3Call& call, RequestSigner& signer, std::string out) {
-    MeasuredStream stream(*call.stream, call.stream_bytes);
-    while (stream.left() > 0 && sent_all_) {
-      if (call.stream_sha256.empty()) {
-        CO_TRY(const std::string chunk, co_await stream.fill(kSignedChunkBytes));
-        signer.append_chunk(out, chunk);
-        if (stream.left() == 0) signer.append_chunk(out, {});
-      } else {
-        CO_TRY(const Blob piece, co_await stream.some(kSignedChunkBytes));
-        out += piece.view();
-      }
-      CO_TRY_STATUS(co_await send(std::exchange(out, {})));
-      co_await loop_.yield();  // on a fast line nothing else here ever waits
-    }
-    co_return Status();
-  }
-
-  Task<Status> receive() {
-    const Result<std::string> bytes = co_await wire_->read();
-    if (!bytes) co_return broke(bytes.error());
-    if (const Status fed = answer_.feed(*bytes); !fed) co_return broke(fed.error());
-    if (sent_all_ && answer_.leaves_connection_clean()) connections_.keep(to_, std::move(wire_));
-    co_return Status();
-  }
-
-  tl::unexpected<Error> broke(const Error& why) {
-    connections_.close_idle();
-    return fail(why.code,
-                fmt::format("the connection to {} failed: {}", to_.server.str(), why.message));
-  }
-
-  Loop& loop_;
-  S3Connections& connections_;
-  const S3Address to_;
-  std::unique_ptr<S3Wire> wire_;  // null once the answer is complete and the connection is kept
-  AnswerParser answer_;
-  bool sent_all_ = true;
+  const std::unique_ptr<BodyReader> reader_;
+  MeasuredStream stream_;
+  RequestSigner signer_;
+  const bool in_chunks_;
 };
+
+HttpOptions http_options(const S3Remote& remote) {
+  HttpOptions options{.ca = remote.ca, .direct = remote.direct, .stall = remote.stall};
+  if (remote.pinned) options.verify = HttpOptions::Verify::kPinned;
+  options.connect_within = std::min(options.connect_within, remote.stall);
+  return options;
+}
 
 Task<Result<std::string>> read_answer_body(BodyReader& body, size_t most) {
   for (std::string all;;) {
@@ -144,49 +90,6 @@ Task<Result<std::string>> read_answer_body(BodyReader& body, size_t most) {
 }
 
 }  // namespace
-
-class S3Client::Inner {
- public:
-  Inner(Runtime runtime, S3Remote remote)
-      : runtime_(runtime), remote_(std::move(remote)), connections_(runtime.clock, remote_) {}
-
-  Task<Result<std::unique_ptr<S3Exchange>>> begin(S3Call call) {
-    CO_TRY(S3Address to, parse_s3_address(remote_.address));
-    const bool bucket_in_path = !remote_.virtual_hosts || call.bucket.empty();
-    if (!bucket_in_path) {
-      CO_TRY(to, to.of_bucket(call.bucket));
-    }
-    // A short stream needs no chunks, and can be sent again.
-    if (call.stream && call.stream_bytes <= kSignedChunkBytes) {
-      MeasuredStream stream(*call.stream, call.stream_bytes);
-      CO_TRY(std::string all, co_await stream.fill(kSignedChunkBytes));
-      call.body = Blob::own(std::move(all));
-      call.stream.reset();
-    }
-    std::unique_ptr<S3Wire> wire = connections_.take(to);
-    for (bool may_repeat = wire && !call.stream;; may_repeat = false) {
-      if (connections_.interrupted()) co_return fail(ErrorCode::kCancelled, "it was stopped");
-      if (!wire) {
-        CO_TRY(wire, co_await connections_.open(to));
-      }
-      auto exchange = std::make_unique<S3Exchange>(
-          runtime_.loop, connections_, to, std::exchange(wire, nullptr), call.method == "HEAD");
-      const RequestSigner signer(remote_, runtime_.clock.wall_now());
-      const Status begun = co_await exchange->begin(call, signer, bucket_in_path);
-      if (begun) co_return exchange;
-      if (!may_repeat || exchange->was_answered() || !begun.is(ErrorCode::kUnavailable))
-        co_return tl::unexpected(begun.error());
-    }
-  }
-
-  const S3Remote& remote() const { return remote_; }
-  void interrupt() { connections_.interrupt(); }
-
- private:
-  Runtime runtime_;
-  const S3Remote remote_;
-  S3Connections connections_;
-};
 
 std::string_view without_quotes(std::string_view etag) {
   if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"')
@@ -206,25 +109,39 @@ S3Remote remote_of(const rows::LinkRow& link) {
 }
 
 S3Client::S3Client(Runtime runtime, S3Remote remote)
-    : inner_(std::make_unique<Inner>(runtime, std::move(remote))) {}
+    : clock_(runtime.clock),
+      remote_(std::move(remote)),
+      http_(std::make_unique<HttpClient>(clock_, http_options(remote_))) {}
 
 S3Client::~S3Client() = default;
 
-void S3Client::interrupt() { inner_->interrupt(); }
+void S3Client::interrupt() { http_->interrupt(); }
 
 Task<Result<S3Reply>> S3Client::open(S3Call request) {
-  CO_TRY(std::unique_ptr<S3Exchange> exchange, co_await inner_->begin(std::move(request)));
-  S3Reply reply;
-  reply.status = exchange->reply().status;
-  reply.headers = std::move(exchange->reply().headers);
-  if (reply.status / 100 == 2) {
-    reply.stream = std::move(exchange);
-    co_return reply;
+  CO_TRY(S3Address to, parse_s3_address(remote_.address));
+  const bool bucket_in_path = !remote_.virtual_hosts || request.bucket.empty();
+  if (!bucket_in_path) {
+    CO_TRY(to, to.of_bucket(request.bucket));
   }
+  // A short stream needs no chunks, and can be sent again.
+  if (request.stream && request.stream_bytes <= kSignedChunkBytes) {
+    MeasuredStream stream(*request.stream, request.stream_bytes);
+    CO_TRY(std::string all, co_await stream.fill(kSignedChunkBytes));
+    request.body = Blob::own(std::move(all));
+    request.stream.reset();
+    request.stream_sha256.clear();
+  }
+  RequestSigner signer(remote_, clock_.wall_now());
+  CO_TRY(HttpCall call, signer.head(request, to.authority(), bucket_in_path));
+  call.origin = (to.tls ? "https://" : "http://") + to.authority();
+  std::unique_ptr<BodyReader> upload;
+  if (request.stream) upload = std::make_unique<UploadStream>(request, std::move(signer));
+  CO_TRY(S3Reply reply, co_await http_->open(std::move(call), std::move(upload)));
+  if (reply.status / 100 == 2) co_return reply;
   // The status counts even if the words are lost.
-  Result<std::string> words = co_await read_answer_body(*exchange, kErrorBodyBytesMax);
+  Result<std::string> words = co_await read_answer_body(*reply.stream, kErrorBodyBytesMax);
   if (words) reply.body = *std::move(words);
-  co_return tl::unexpected(error_of_answer(reply, inner_->remote().token_advice));
+  co_return tl::unexpected(error_of_answer(reply, remote_.token_advice));
 }
 
 Task<Result<S3Reply>> S3Client::call(S3Call request) {

@@ -13,7 +13,7 @@
 
 #include "base/async/runtime.h"
 #include "proto/link.pb.h"
-#include "store/objects/model/body.h"
+#include "remote/http_call.h"
 
 namespace covey {
 
@@ -29,12 +29,13 @@ struct S3Remote {
   std::string session_token;  // of a temporary key
   bool pinned = false;        // `ca` is the server's own certificate, for whatever host
   std::string token_advice;   // what to do if the store refuses `session_token`
+  bool direct = false;        // never through a proxy
 };
 S3Remote remote_of(const rows::LinkRow& link);
 
 std::string_view without_quotes(std::string_view etag);
 
-using S3Fields = std::vector<std::pair<std::string, std::string>>;
+using S3Fields = HttpFields;
 
 struct S3Call {
   std::string method = "GET";
@@ -49,22 +50,14 @@ struct S3Call {
   // or exactly `stream_bytes` bytes of this.
   std::unique_ptr<BodyReader> stream;
   uint64_t stream_bytes = 0;
-  // Of the stream, in hexadecimal. Empty: it goes in signed chunks, which not every store takes.
+  // Signed as the hash of the body. Empty: a stream goes in signed chunks, which some stores
+  // refuse.
   std::string stream_sha256;
   // Of the answer's body, for S3Client::call().
   size_t answer_bytes_max = 4 << 20;
 };
 
-struct S3Reply {
-  int status = 0;    // 200 to 299
-  S3Fields headers;  // names in lower case
-  std::string body;  // from call()
-  // From open(). It ends before the client does. An unread rest closes the connection.
-  std::unique_ptr<BodyReader> stream;
-
-  // The first value of that name; empty: there is none.
-  std::string_view header(std::string_view name) const;
-};
+using S3Reply = HttpReply;
 
 // What the other store answered to a request that failed.
 struct S3Refusal {
@@ -73,6 +66,8 @@ struct S3Refusal {
   bool covey = false;     // the answer names Covey as its server
 };
 S3Refusal refusal_of(const Error& error);
+
+class HttpClient;
 
 class S3Client {
  public:
@@ -91,15 +86,16 @@ class S3Client {
   // kNotImplemented, kNotModified, kPreconditionFailed, kConflict, kBadDigest, kNoSpace,
   // kOverloaded, kUnavailable (another 5xx), kInvalid (a redirect, another 4xx).
   Task<Result<S3Reply>> call(S3Call request);
-  // Likewise, but it returns after the head of the answer.
+  // Likewise, but it returns after the head of the answer, and the body is S3Reply::stream.
   Task<Result<S3Reply>> open(S3Call request);
 
   // Every request under way ends soon with kCancelled, and so does every later one.
   void interrupt();
 
  private:
-  class Inner;
-  std::unique_ptr<Inner> inner_;
+  Clock& clock_;
+  const S3Remote remote_;
+  const std::unique_ptr<HttpClient> http_;
 };
 
 }  // namespace covey

@@ -88,13 +88,14 @@ RequestSigner::RequestSigner(const S3Remote& remote, WallTime now)
   key_ = sigv4::signing_key(remote.access_key, remote.secret_key, day, region);
 }
 
-Result<std::string> RequestSigner::head(const S3Call& call, std::string_view host,
-                                        bool bucket_in_path) {
+Result<HttpCall> RequestSigner::head(const S3Call& call, std::string_view host,
+                                     bool bucket_in_path) {
   if (std::ranges::any_of(access_key_ + scope_, is_control))
     return fail(ErrorCode::kInvalid, "the access key or the region has a control character");
   S3Fields headers = call.headers;
-  std::string payload = call.stream ? call.stream_sha256 : sigv4::sha256_hex(call.body.view());
-  uint64_t length = call.stream ? call.stream_bytes : call.body.size();
+  std::string payload = call.stream_sha256;
+  if (payload.empty() && !call.stream) payload = sigv4::sha256_hex(call.body.view());
+  uint64_t length = call.stream ? call.stream_bytes : 0;
   if (payload.empty()) {
     payload = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
     headers.emplace_back("x-amz-decoded-content-length", std::to_string(length));
@@ -107,27 +108,41 @@ Result<std::string> RequestSigner::head(const S3Call& call, std::string_view hos
   std::ranges::sort(headers);
 
   const std::string path = path_of_call(call, bucket_in_path), query = query_as_signed(call.query);
-  std::string out =
-      fmt::format("{} {}{}{} HTTP/1.1\r\n", call.method, path, query.empty() ? "" : "?", query);
   std::string lines, names;
   for (const auto& [name, value] : headers) {
     if (!is_header_name(name) || std::ranges::any_of(value, is_control))
       return fail(ErrorCode::kInvalid, "a header has a character that HTTP does not allow");
-    out += fmt::format("{}: {}\r\n", name, value);
     if (name == "accept-encoding") continue;  // proxies rewrite it, Cloudflare's among them
     lines += fmt::format("{}:{}\n", name, value_as_signed(value, call.folds_wide_spaces));
     names += (names.empty() ? "" : ";") + name;
   }
-  const std::string canonical =
-      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", call.method, path, query, lines, names, payload);
-  signature_ = sigv4::hmac_hex(key_, fmt::format("{}\n{}\n{}\n{}", sigv4::kAlgorithm, stamp_,
-                                                 scope_, sigv4::sha256_hex(canonical)));
-  if (length > 0 || call.method == "PUT" || call.method == "POST")
-    out += fmt::format("content-length: {}\r\n", length);
-  return out + fmt::format(
-                   "authorization: {} Credential={}/{}, SignedHeaders={}, Signature={}"
-                   "\r\n\r\n",
-                   sigv4::kAlgorithm, access_key_, scope_, names, signature_);
+  signature_ =
+      sign(fmt::format("{}\n{}\n{}\n{}\n{}\n{}", call.method, path, query, lines, names, payload));
+  headers.emplace_back("authorization",
+                       fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}",
+                                   sigv4::kAlgorithm, access_key_, scope_, names, signature_));
+  return HttpCall{.method = call.method,
+                  .target = query.empty() ? path : path + "?" + query,
+                  .headers = std::move(headers),
+                  .body = call.body,
+                  .stream_bytes = length};
+}
+
+std::string RequestSigner::presigned_target(S3Call call, std::string_view host, int valid_s) const {
+  call.query.emplace_back("X-Amz-Algorithm", sigv4::kAlgorithm);
+  call.query.emplace_back("X-Amz-Credential", access_key_ + "/" + scope_);
+  call.query.emplace_back("X-Amz-Date", stamp_);
+  call.query.emplace_back("X-Amz-Expires", std::to_string(valid_s));
+  call.query.emplace_back("X-Amz-SignedHeaders", "host");
+  const std::string path = path_of_call(call, true), query = query_as_signed(call.query);
+  return path + "?" + query + "&X-Amz-Signature=" +
+         sign(fmt::format("{}\n{}\n{}\nhost:{}\n\nhost\nUNSIGNED-PAYLOAD", call.method, path, query,
+                          host));
+}
+
+std::string RequestSigner::sign(const std::string& canonical_request) const {
+  return sigv4::hmac_hex(key_, fmt::format("{}\n{}\n{}\n{}", sigv4::kAlgorithm, stamp_, scope_,
+                                           sigv4::sha256_hex(canonical_request)));
 }
 
 void RequestSigner::append_chunk(std::string& out, std::string_view data) {

@@ -52,9 +52,7 @@ Status TargetTrust::apply(SSL_CTX* context, const std::string& host) {
     loaded = SSL_CTX_load_verify_file(context, path.c_str()) == 1;
   }
   X509_VERIFY_PARAM* wanted = SSL_CTX_get0_param(context);
-  const bool pinned = pinned_ && !ca_.empty() &&
-                      X509_VERIFY_PARAM_set_flags(wanted, X509_V_FLAG_PARTIAL_CHAIN) == 1;
-  const bool named = pinned || X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1 ||
+  const bool named = X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1 ||
                      X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), host.size()) == 1;
   ERR_clear_error();
   if (!loaded || !named)

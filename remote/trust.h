@@ -17,9 +17,8 @@ bool holds_certificates(std::string_view pem);
 // One thread at a time.
 class TargetTrust {
  public:
-  // `ca`: PEM. Empty: the system's authorities. `pinned`: `ca` is the server's own certificate, and
-  // apply() accepts it for any host.
-  explicit TargetTrust(std::string ca, bool pinned = false) : ca_(std::move(ca)), pinned_(pinned) {}
+  // `ca`: PEM. Empty: the system's authorities.
+  explicit TargetTrust(std::string ca) : ca_(std::move(ca)) {}
   TargetTrust(const TargetTrust&) = delete;
   ~TargetTrust();
 
@@ -32,7 +31,6 @@ class TargetTrust {
 
  private:
   std::string ca_;
-  bool pinned_;
   int file_ = -1;
   SSL_CTX* context_ = nullptr;
 };

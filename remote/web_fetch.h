@@ -4,7 +4,6 @@
 
 #include <string>
 
-#include "base/async/clock.h"
 #include "base/async/task.h"
 #include "base/core/result.h"
 #include "base/os/uv_pool.h"
@@ -27,8 +26,7 @@ struct WebAnswer {
 
 class WebFetch {
  public:
-  // `clock` outlives it.
-  explicit WebFetch(Clock& clock);
+  WebFetch();
 
   // Any answer, within kFetchWithin and not above kFetchBytesMax (s3gw/iam/oidc.h). Follows no
   // redirection. Errors: kUnavailable, kInvalid (a file cannot be used); both say why. Loop thread
@@ -38,7 +36,6 @@ class WebFetch {
   Task<Result<std::string>> get(std::string url);
 
  private:
-  Clock& clock_;
   UvPool pool_;
 };
 

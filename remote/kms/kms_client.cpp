@@ -43,8 +43,7 @@ Result<std::string> redirected(const std::string& url, const std::string& locati
   return location;
 }
 
-KmsClient::KmsClient(const Config& config, Clock& clock)
-    : config_(config), clock_(clock), web_(clock) {
+KmsClient::KmsClient(const Config& config, Clock& clock) : config_(config), clock_(clock) {
   if (is_vault(config.kms_url))
     token_.emplace(clock, config.kms_url, config.kms_token_file,
                    [this](WebQuestion question) { return send(std::move(question)); });

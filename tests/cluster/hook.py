@@ -10,7 +10,7 @@ from local import wait_until
 
 
 class Hook:
-    def __init__(self):
+    def __init__(self, host="127.0.0.1"):
         self.away = False  # every request gets 503
         self.refuses = set()  # keys whose events get 400
         self.requests = []  # (path, headers, body) of those that were taken
@@ -31,8 +31,8 @@ class Hook:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}/in"
+        self.server = http.server.ThreadingHTTPServer((host, 0), Handler)
+        self.url = f"http://{host}:{self.server.server_port}/in"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def close(self):

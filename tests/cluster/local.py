@@ -23,7 +23,8 @@ import local_netns  # noqa: E402
 import local_process  # noqa: E402
 
 LONG = max(1, int(os.environ.get("COVEY_LONG", "1")))  # multiplies the rounds
-PORTS = range(int(os.environ.get("COVEY_PORTS", "26000")), 30000)
+FIRST_PORT = int(os.environ.get("COVEY_PORTS", "26000"))
+PORTS = range(FIRST_PORT, max(30000, FIRST_PORT + 800))
 SETTLES_WITHIN_S = 120  # nothing takes this long: a bound that ends a test that would wait for ever
 UPLOADS_TRIED = 4
 TRIED_BUCKET = "tried-by-the-tests"

@@ -30,12 +30,12 @@ def set_lines(config, **settings):
         f.writelines(f"{name} = {value}\n" for name, value in settings.items())
 
 
-def certificate(folder, name):
+def certificate(folder, name, address="127.0.0.1"):
     """A certificate for this machine, signed by itself, and its key: two PEM files."""
     cert, key = (pathlib.Path(folder) / f"{name}.{kind}" for kind in ("crt", "key"))
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
                     "-keyout", key, "-out", cert, "-days", "2", "-subj", f"/CN={name}",
-                    "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost"], check=True, capture_output=True)
+                    "-addext", f"subjectAltName=IP:127.0.0.1,IP:{address},DNS:localhost"], check=True, capture_output=True)
     return cert, key
 
 

@@ -16,7 +16,7 @@ SECRETS = ("gossip/swim/seal.cpp", "peer/identity/files.cpp", "peer/identity/inv
            "box/folder_keys.cpp", "store/crypt/cluster_sealer.cpp", "store/crypt/encryption_keys.cpp",
            "store/iam/session.cpp", "store/iam/session_keys.cpp", "store/objects/model/encryption.cpp",
            "store/objects/users/key_users.cpp", "console/seal.cpp", "console/zip_downloads.cpp",
-           "features/events/targets/target_options.cpp")
+           "features/events/targets/webhook.cpp")
 OUTSIDE_TIME = ("peer/grpc/", "features/events/targets/")
 CLOCK = re.compile(
     r"\b(steady_clock|system_clock|high_resolution_clock)\s*::\s*now\b"

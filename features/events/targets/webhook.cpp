@@ -1,12 +1,9 @@
-// Webhooks: one signed POST for each message, on a connection that is kept. llhttp reads the
-// answers. cpp-httplib would not do: it limits neither the number of an answer's headers nor the
-// time of a whole answer.
+// Webhooks: one signed POST for each message, on a connection that is kept.
 #include <fmt/format.h>
-#include <llhttp.h>
 
 #include <sodium.h>
 #include "features/events/targets/kind.h"
-#include "features/events/targets/wire.h"
+#include "remote/client_connection.h"
 #include "report/version.h"
 #include "s3gw/auth/sigv4.h"
 #include "store/objects/model/digest.h"
@@ -19,118 +16,59 @@ constexpr size_t kSigningKeyBytes = 32, kSigningKeyBytesMin = 16, kSigningKeyByt
 constexpr size_t kWebhookAnswerBytesMax = 64 << 10;
 
 // What is the same in every request.
-std::string request_head(const TargetDial& dial) {
-  std::string head = fmt::format(
-      "POST {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: Covey/{}\r\nContent-Type: application/json\r\n",
-      dial.address.path, dial.address.authority, kCoveyVersion);
+HttpCall common_call(const TargetDial& dial) {
+  const TargetAddress& to = dial.address;
+  HttpCall call{"POST", to.scheme + "://" + to.servers.front().str(), to.path};
+  call.headers = {{"Host", to.authority},
+                  {"User-Agent", fmt::format("Covey/{}", kCoveyVersion)},
+                  {"Content-Type", "application/json"}};
   const std::string &user = dial.target.user(), &password = dial.target.password();
   if (!user.empty())
-    head += "Authorization: Basic " + base64_encode(user + ":" + password) + "\r\n";
+    call.headers.emplace_back("Authorization", "Basic " + base64_encode(user + ":" + password));
   else if (!password.empty())
-    head += "Authorization: Bearer " + password + "\r\n";
-  return head;
+    call.headers.emplace_back("Authorization", "Bearer " + password);
+  return call;
 }
-
-// Of an answer only the status counts. The rest is read so that the connection can be used again.
-class WebhookAnswer {
- public:
-  WebhookAnswer() {
-    llhttp_init(&parser_, HTTP_RESPONSE, &settings());
-    parser_.data = this;
-  }
-
-  // False: it is not HTTP.
-  bool feed(const char* bytes, size_t size) {
-    const llhttp_errno error = llhttp_execute(&parser_, bytes, size);
-    if (error == HPE_PAUSED && llhttp_get_error_pos(&parser_) != bytes + size) keeps_open_ = false;
-    return error == HPE_OK || error == HPE_PAUSED;
-  }
-  int status() const { return status_; }  // 0: not known yet
-  bool wants_more() const { return status_ == 0 || (keeps_open_ && !complete_); }
-  bool leaves_connection_clean() const { return complete_ && keeps_open_; }
-
- private:
-  static const llhttp_settings_t& settings() {
-    static const llhttp_settings_t made = [] {
-      llhttp_settings_t settings;
-      llhttp_settings_init(&settings);
-      settings.on_headers_complete = [](llhttp_t* parser) {
-        auto& answer = *static_cast<WebhookAnswer*>(parser->data);
-        if (parser->status_code < 200) return 1;  // it has no body, and the real answer follows
-        answer.status_ = parser->status_code;
-        answer.keeps_open_ = llhttp_should_keep_alive(parser) != 0;
-        return answer.status_ == 204 ? 1 : 0;
-      };
-      settings.on_message_complete = [](llhttp_t* parser) {
-        auto& answer = *static_cast<WebhookAnswer*>(parser->data);
-        answer.complete_ = answer.status_ != 0;
-        return int(answer.complete_ ? HPE_PAUSED : HPE_OK);
-      };
-      return settings;
-    }();
-    return made;
-  }
-
-  llhttp_t parser_;
-  int status_ = 0;
-  bool keeps_open_ = false, complete_ = false;
-};
 
 class WebhookConnection final : public TargetConnection {
  public:
-  WebhookConnection(const TargetDial& dial, std::unique_ptr<TargetWire> wire)
-      : key_(dial.target.signing_key()), head_(request_head(dial)), wire_(std::move(wire)) {}
+  WebhookConnection(const TargetDial& dial, Duration timeout)
+      : key_(dial.target.signing_key()),
+        common_(common_call(dial)),
+        http_({.ca = dial.target.ca(), .connect_within = timeout, .answer_within = timeout}) {}
 
   Status send(std::span<TargetMessage> messages, const SendDeadline& deadline) override {
     for (TargetMessage& message : messages) {
       const int64_t now_s = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
-      const std::string request = fmt::format(
-          "{}Content-Length: {}\r\nwebhook-id: {}\r\nwebhook-timestamp: {}\r\n"
-          "webhook-signature: {}\r\n\r\n{}",
-          head_, message.body.size(), message.id, now_s,
-          webhook_signature(key_, message.id, now_s, message.body), message.body);
-      const Status written = wire_->write(request, deadline);
-      // A server may answer and close before it has read a request that it finds too large.
-      WebhookAnswer answer;
-      const Status read = read_answer(answer, deadline);
-      if (answer.status() == 0) return written ? read : written;
-      message.outcome = webhook_outcome(answer.status());
-      reusable_ = written && read && answer.leaves_connection_clean();
+      HttpCall call = common_;
+      call.headers.emplace_back("webhook-id", message.id);
+      call.headers.emplace_back("webhook-timestamp", std::to_string(now_s));
+      call.headers.emplace_back("webhook-signature",
+                                webhook_signature(key_, message.id, now_s, message.body));
+      call.body = Blob::copy(message.body);
+      const auto reply = http_.fetch(std::move(call), kWebhookAnswerBytesMax);
+      // Only the status counts, even if the body is too long or cut off.
+      const int status = reply ? reply->status : http_.reply().status;
+      // Not kUnavailable: the client has tried a new connection already.
+      if (status == 0) return fail(ErrorCode::kIo, reply.error().message);
       // Some servers say this to a connection that was idle, as they close it.
-      if (answer.status() == 408 && used_) {
-        message.outcome.reset();
-        return fail(ErrorCode::kUnavailable, "it answers 408");
-      }
+      if (status == 408 && used_) return fail(ErrorCode::kUnavailable, "it answers 408");
+      message.outcome = webhook_outcome(status);
       used_ = true;
     }
     return {};
   }
 
-  bool reusable() const override { return reusable_; }
-
  private:
-  Status read_answer(WebhookAnswer& answer, const SendDeadline& deadline) {
-    char buffer[4096];
-    for (size_t total = 0; answer.wants_more();) {
-      if (total > kWebhookAnswerBytesMax)
-        return fail(ErrorCode::kTooLarge, "the headers of its answer are too long");
-      TRY(const size_t got, wire_->read(buffer, deadline));
-      if (!answer.feed(buffer, got))
-        return fail(ErrorCode::kUnavailable, "its answer is not HTTP: check the scheme and port");
-      total += got;
-    }
-    return {};
-  }
-
-  const std::string key_, head_;
-  const std::unique_ptr<TargetWire> wire_;
-  bool reusable_ = true, used_ = false;
+  const std::string key_;
+  const HttpCall common_;
+  ClientConnection http_;
+  bool used_ = false;
 };
 
 Dialed dial_webhook(const TargetDial& dial, const SendDeadline& deadline) {
-  TRY(auto wire, TargetWire::open(dial.address.servers.front(),
-                                  dial.address.tls ? &dial.trust : nullptr, deadline));
-  return std::make_unique<WebhookConnection>(dial, std::move(wire));
+  return std::make_unique<WebhookConnection>(dial,
+                                             std::chrono::milliseconds(dial.target.timeout_ms()));
 }
 
 Status complete_webhook(rows::TargetRow& target) {

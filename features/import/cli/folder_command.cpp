@@ -250,6 +250,7 @@ Result<FolderPlan> folder_plan(const CliOptions& options, const ImportOptions& i
   TRY(plan.pace, import_pace(pace));
   TRY(plan.config, load_config(find_config(options.config)));
   plan.remote.address = local_s3_endpoint(plan.config), plan.remote.region = plan.config.region;
+  plan.remote.direct = true;
   if (plan.config.tls_certificate.empty()) return plan;
   TRY(plan.remote.ca, own_certificate(plan.config));
   plan.remote.pinned = true;

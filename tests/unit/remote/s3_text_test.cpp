@@ -40,36 +40,6 @@ TEST_CASE("a header cannot bring a line of its own into a request") {
   EXPECT(RequestSigner({}, WallTime()).head(call, "host", true).is(ErrorCode::kInvalid));
 }
 
-TEST_CASE("an answer is read however it is cut") {
-  const std::string text =
-      "HTTP/1.1 100 Continue\r\nA: 1\r\n\r\n"
-      "HTTP/1.1 200 OK\r\nEmpty:\r\nETag: \"x\" \r\nTransfer-Encoding: chunked\r\n\r\n"
-      "2\r\nab\r\n1\r\nc\r\n0\r\nLate: 1\r\n\r\n";
-  for (size_t step = 1; step <= text.size(); ++step) {
-    AnswerParser answer(false);
-    for (size_t at = 0; at < text.size(); at += step) REQUIRE(answer.feed(text.substr(at, step)));
-    EXPECT(answer.leaves_connection_clean());
-    EXPECT(answer.reply.body == "abc");
-    EXPECT(answer.reply.headers ==
-           S3Fields{{"empty", ""}, {"etag", "\"x\""}, {"transfer-encoding", "chunked"}});
-  }
-}
-
-TEST_CASE("an answer that is cut off, endless or no HTTP is an error") {
-  AnswerParser cut(false), endless(false), other(false), until_close(false), head(true);
-  const char* begin = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n";
-  EXPECT(cut.feed(begin));
-  EXPECT(cut.feed("").is(ErrorCode::kUnavailable));
-  EXPECT(head.feed(begin));
-  EXPECT(head.is_complete());
-  EXPECT(
-      endless.feed("HTTP/1.1 200 OK\r\nA: " + std::string(1 << 20, 'a')).is(ErrorCode::kTooLarge));
-  EXPECT(other.feed("SSH-2.0\r\n").is(ErrorCode::kUnavailable));
-  EXPECT(until_close.feed("HTTP/1.1 200 OK\r\n\r\nab"));
-  EXPECT(until_close.feed(""));
-  EXPECT_FALSE(until_close.leaves_connection_clean());
-}
-
 TEST_CASE("the error of another store says what to do, in harmless characters") {
   const Error region = s3_answer(400, "AuthorizationHeaderMalformed",
                                  "<Message>a\nb</Message><Region>eu-west-1</Region>");
