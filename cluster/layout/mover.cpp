@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 
@@ -186,17 +187,17 @@ Task<Status> Mover::finish(Step step, uint32_t epoch) {
 }
 
 void Mover::failed(const Step& step, const Error& error) {
+  constexpr Backoff kRetry{std::chrono::milliseconds(300), std::chrono::seconds(20)};
   Retry& retry = retries_[step];
   if (error.code == ErrorCode::kTimeout) {  // it got on, and there is more
-    retry.pause = Duration(0);
-    retry.at = runtime_.clock.now();
+    retry = {runtime_.clock.now(), 0};
     return;
   }
-  retry.pause = std::clamp<Duration>(retry.pause * 2, kMoveRetryMin, kMoveRetryMax);
-  retry.at = runtime_.clock.after(retry.pause);
+  const Duration pause = kRetry.pause(retry.failures++);
+  retry.at = runtime_.clock.after(pause);
   std::string what = name_of(static_cast<uint8_t>(step.kind));
   error_ = what + " of partition " + std::to_string(step.partition) + ": " + to_string(error);
-  log_debug("{}; again in {} ms", error_, ms_of(retry.pause));
+  log_debug("{}; again in {} ms", error_, ms_of(pause));
 }
 
 }  // namespace covey

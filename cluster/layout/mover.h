@@ -25,8 +25,6 @@ inline constexpr size_t kMovesAtOnce = 8;
 // One call; what is not done then goes on with the next. Stopping the node waits for calls.
 inline constexpr Duration kRowsWithin = std::chrono::seconds(60);
 inline constexpr Duration kBlocksWithin = std::chrono::seconds(10);
-inline constexpr Duration kMoveRetryMin = std::chrono::milliseconds(300);
-inline constexpr Duration kMoveRetryMax = std::chrono::seconds(20);
 // The next replica in line settles a partition whose holder has not done it for so long.
 inline constexpr Duration kSettlePatience = std::chrono::seconds(60);
 // Reads that began under the layout before may still want blocks from a node that left.
@@ -69,7 +67,7 @@ class Mover {
   };
   struct Retry {
     TimePoint at;
-    Duration pause{0};
+    uint32_t failures = 0;
   };
 
   Task<void> work(Scope& scope);

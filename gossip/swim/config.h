@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/async/backoff.h"
 #include "base/async/clock.h"
 
 namespace covey {
@@ -18,8 +19,7 @@ inline constexpr size_t kGossipSeedsMax = 64;
 // networks. Each call without success doubles the pause before the next.
 inline constexpr Duration kCallAfter = std::chrono::seconds(3);
 inline constexpr int kSilentProbes = 3;  // no sound from anybody for so many probe intervals
-inline constexpr Duration kCallPauseMin = std::chrono::seconds(2);
-inline constexpr Duration kCallPauseMax = std::chrono::seconds(60);
+inline constexpr Backoff kCallBackoff{std::chrono::seconds(2), std::chrono::seconds(60)};
 inline constexpr size_t kCallPortsMax = 4;
 
 struct SwimConfig {

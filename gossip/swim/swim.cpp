@@ -130,11 +130,10 @@ void Swim::call_for_others(TimePoint now, SwimEffects& out) {
   if (!hears_too_few(now)) return next_call_.reset();
   if (!next_call_) {
     next_call_ = now + kCallAfter;
-    call_pause_ = kCallPauseMin;
+    calls_ = 0;
   }
   if (now < *next_call_) return;
-  next_call_ = now + call_pause_;
-  call_pause_ = std::min(call_pause_ * 2, kCallPauseMax);
+  next_call_ = now + kCallBackoff.pause(calls_++);
   members_.say_where_i_am();
   GossipMessage call;
   call.kind = GossipKind::kPushPull;

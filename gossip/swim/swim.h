@@ -118,7 +118,7 @@ class Swim {
   TimePoint next_probe_, next_gossip_, next_push_pull_, next_rejoin_;
   TimePoint last_heard_;                // of anybody
   std::optional<TimePoint> next_call_;  // nullopt: it hears enough
-  Duration call_pause_{0};
+  uint32_t calls_ = 0;                  // since it last heard enough
 };
 
 }  // namespace covey

@@ -122,7 +122,7 @@ void SwimMembers::merge(TimePoint now, const MemberUpdate& update, const Address
   if (meta != known.meta) changed_ = true;
   // Its address is new. Behind a new router this node's is, too.
   if (from && meta.gossip.host != known.meta.gossip.host && now >= next_move_told_) {
-    next_move_told_ = now + kCallPauseMin;
+    next_move_told_ = now + kCallBackoff.min;
     say_where_i_am();
   }
   known.meta = std::move(meta);

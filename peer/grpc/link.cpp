@@ -56,7 +56,7 @@ void Link::set_address(Address address) {
   }
   channels_ = context_.transport.dial(*context_.tls, peer_, address_, context_.protocol);
   ever_failed_ = false;
-  backoff_ = kReconnectMin;
+  reconnects_ = 0;
   last_wanted_ = context_.clock.now();
   if (reconnect_timer_ != 0) context_.clock.cancel(std::exchange(reconnect_timer_, 0));
   connect();
@@ -85,7 +85,7 @@ void Link::connect() {
 void Link::on_up(uint64_t stream) {
   if (stream != stream_number_ || state_ != State::kConnecting) return;
   state_ = State::kUp;
-  backoff_ = kReconnectMin;
+  reconnects_ = 0;
   last_failure_.clear();
   log_debug("connected to node {} at {}", node_name(peer_), address_.str());
   settled_.set();
@@ -146,8 +146,7 @@ void Link::fail_calls(const std::string& why, uint64_t sent_through) {
 
 void Link::schedule_reconnect() {
   if (reconnect_timer_ != 0) return;
-  Duration wait = backoff_;
-  backoff_ = std::min(backoff_ * 2, kReconnectMax);
+  const Duration wait = kReconnect.pause(reconnects_++);
   reconnect_timer_ = context_.clock.schedule(context_.clock.after(wait), [this] {
     reconnect_timer_ = 0;
     if (state_ != State::kDown) return;

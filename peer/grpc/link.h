@@ -9,6 +9,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "base/async/backoff.h"
 #include "base/async/clock.h"
 #include "base/async/event.h"
 #include "base/async/scope.h"
@@ -19,9 +20,7 @@ namespace covey {
 
 // How long a call waits for the first connection to a peer before it fails.
 inline constexpr Duration kFirstConnectWait = std::chrono::milliseconds(1000);
-// Between attempts; doubles up to the second.
-inline constexpr Duration kReconnectMin = std::chrono::milliseconds(50);
-inline constexpr Duration kReconnectMax = std::chrono::milliseconds(1000);
+inline constexpr Backoff kReconnect{std::chrono::milliseconds(50), std::chrono::seconds(1)};
 // A peer nobody called for this long is not dialled again until somebody does.
 inline constexpr Duration kLinkWanted = std::chrono::seconds(60);
 // A hint waits at most this long for a frame to ride with.
@@ -84,7 +83,7 @@ class Link {
   std::shared_ptr<FrameStream> stream_;
   uint64_t stream_number_ = 0;  // which stream an event belongs to
   size_t streams_open_ = 0;
-  Duration backoff_ = kReconnectMin;
+  uint32_t reconnects_ = 0;  // since it was last up
   TimePoint connecting_since_, last_wanted_, last_logged_;
   std::string last_failure_;
   bool ever_failed_ = false;

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 
+#include "base/async/backoff.h"
+
 namespace covey {
 
 namespace {
 
 constexpr Duration kTellWithin = std::chrono::seconds(4);
 constexpr Duration kBusyPause = std::chrono::milliseconds(20);
-constexpr Duration kPauseMin = std::chrono::seconds(1);
-constexpr Duration kPauseMax = std::chrono::seconds(30);
+constexpr Backoff kTellAgain{std::chrono::seconds(1), std::chrono::seconds(30)};
 // Who was away for longer compares all its rows, and fences with them, when it is back.
 constexpr Duration kTellFor = std::chrono::hours(1);
 
@@ -42,16 +43,14 @@ Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadlin
 
 Task<void> Fences::tell_rest(Replies replies, ReplicasRef at, Request request) {
   const TimePoint end = calls_.clock().after(kTellFor);
-  Duration pause = kPauseMin;
-  while (true) {
+  for (uint32_t tries = 0;; ++tries) {
     co_await replies.rest();
     std::vector<NodeId> told = replies.who(said_yes);
     // A change of the layout settles the fences itself.
     if (told.size() == replies.asked() || calls_.epoch() != at->epoch || !calls_.in_time(end))
       break;
-    const bool goes_on = co_await scope_.sleep(calls_.clock(), pause);
+    const bool goes_on = co_await scope_.sleep(calls_.clock(), kTellAgain.pause(tries));
     if (!goes_on) break;
-    pause = std::min(2 * pause, kPauseMax);
     const std::string head = encode_request(request);
     Replies again;
     for (const Replies::Answer& one : replies.answers())

@@ -1,9 +1,9 @@
 // Breaker: whether a subscriber is in trouble, and when it may be probed again. The pauses grow.
 #pragma once
 
-#include <algorithm>
 #include <string>
 
+#include "base/async/backoff.h"
 #include "base/async/runtime.h"
 
 namespace covey {
@@ -19,11 +19,9 @@ class Breaker {
 
   void worked() { in_a_row_ = 0, error_.clear(); }
   void failed(const std::string& why) {
-    constexpr Duration kPauseMin = std::chrono::milliseconds(250);
-    constexpr Duration kPauseMax = std::chrono::seconds(30);
+    constexpr Backoff kProbes{std::chrono::milliseconds(250), std::chrono::seconds(30)};
     if (in_a_row_ == 0) failing_since_ = runtime_.clock.wall_now();
-    const auto doublings = std::min<uint32_t>(in_a_row_, 16);
-    const Duration pause = std::min<Duration>(kPauseMin * (1 << doublings), kPauseMax);
+    const Duration pause = kProbes.pause(in_a_row_);
     // The nodes of a cluster do not all come back at the same moment.
     const auto early = runtime_.rng.below(static_cast<uint64_t>(pause.count() / 4));
     not_before_ = runtime_.clock.after(pause - Duration(static_cast<int64_t>(early)));

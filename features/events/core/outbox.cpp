@@ -4,14 +4,14 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/async/backoff.h"
 #include "base/core/seeded_bug.h"
 
 namespace covey {
 namespace {
 
 constexpr uint32_t kFaultsMax = 5;  // then the fault is taken for the event's own
-constexpr Duration kRefusedPauseMin = std::chrono::seconds(5);
-constexpr Duration kRefusedPauseMax = std::chrono::hours(1);
+constexpr Backoff kAfterRefusal{std::chrono::seconds(5), std::chrono::hours(1)};
 // Most readers delete a message sooner, and it then costs no write.
 constexpr Duration kSetAsideAfter = std::chrono::seconds(10);
 // An outbox from which nothing is taken keeps few events: a node may have thousands of outboxes.
@@ -212,8 +212,7 @@ bool Outbox::sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at)
   item.count_try(at);
   if (patient_) item.first_ms = 0;
   item.error = outcome.said.empty() ? "refused" : outcome.said;
-  const auto doublings = std::min<uint32_t>(item.tries - 1, 16);
-  item.due = at.now + std::min<Duration>(kRefusedPauseMin * (1 << doublings), kRefusedPauseMax);
+  item.due = at.now + kAfterRefusal.pause(item.tries - 1);
   if (item.superseded) erase(known->second);
   return true;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "features/events/core/tables.h"
 #include "store/objects/buckets/step.h"
@@ -16,8 +17,7 @@ constexpr Duration kConfirmedFor = std::chrono::seconds(2);
 // An idle holder would never hear that it was replaced by a node that has died since.
 constexpr Duration kConfirmIdleEvery = std::chrono::seconds(30);
 // Two nodes may each believe that they are the first. Each take-over disturbs the other's writes.
-constexpr Duration kPatienceMin = std::chrono::milliseconds(500);
-constexpr Duration kPatienceMax = std::chrono::seconds(16);
+constexpr Backoff kPatience{std::chrono::milliseconds(500), std::chrono::seconds(16)};
 constexpr Duration kHeldLongAfter = std::chrono::seconds(10);
 constexpr size_t kCountedMax = 1000;  // positions, for a report
 
@@ -118,10 +118,10 @@ Task<Result<bool>> StreamWorker::hold() {
     ended_ = !holder.first(state_.name().partition);
     if (!lost_since_) {
       const bool contested = taken_at_ && now - *taken_at_ < kHeldLongAfter;
-      patience_ = contested ? std::min(2 * patience_, kPatienceMax) : kPatienceMin;
+      contests_ = contested ? contests_ + 1 : 0;
       lost_since_ = now;
     }
-    if (ended_ || now - *lost_since_ < patience_) co_return false;
+    if (ended_ || now - *lost_since_ < kPatience.pause(contests_)) co_return false;
     CO_TRY(Ballot taken, co_await holder.hold(state_.name().partition, soon()));
     (void)taken;
     taken_at_ = deps_.runtime.clock.now();

@@ -83,7 +83,7 @@ class StreamWorker {
   bool ended_ = false, stopping_ = false, confirm_wanted_ = false;
   bool idle_ = false;  // nothing to hand out or to save, until a step or an outbox changes that
   std::optional<TimePoint> lost_since_, taken_at_, confirmed_;
-  Duration patience_{0};  // before this node takes the partition over
+  uint32_t contests_ = 0;  // take-overs in a row that this node soon lost again
 };
 
 }  // namespace covey

@@ -5,6 +5,7 @@
 #include <list>
 #include <sstream>
 
+#include "base/async/backoff.h"
 #include "base/core/limits.h"
 #include "base/core/utf8.h"
 #include "base/os/os_disk.h"
@@ -24,7 +25,8 @@ namespace {
 
 constexpr size_t kFolderFilesAtOnce = 16, kFolderThreads = 4;
 constexpr size_t kFolderSkipsKept = 10000;  // for --json
-constexpr int kFolderTries = 7;             // with pauses of 1 to 32 s
+constexpr int kFolderTries = 7;
+constexpr Backoff kFolderRetry{std::chrono::seconds(1), std::chrono::seconds(32)};
 constexpr int kChangingFileTries = 2;
 
 // The node's own certificate, without those that have signed it.
@@ -176,7 +178,7 @@ class FolderImport {
       const int most = passes_with_time(sent.error()) ? kFolderTries : 1;
       if (tries >= (sent.is(ErrorCode::kStale) ? kChangingFileTries : most)) co_return sent;
       trouble_ = sent.error().message;
-      co_await runtime_.clock.sleep(std::chrono::seconds(1 << (tries - 1)));
+      co_await runtime_.clock.sleep(kFolderRetry.pause(tries - 1));
       trouble_.clear();
     }
   }

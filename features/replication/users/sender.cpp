@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "features/replication/core/rules.h"
 #include "features/replication/s3/service.h"
@@ -20,9 +21,8 @@ constexpr Duration kUserSyncLookEvery = std::chrono::seconds(3);
 // One command often changes several rows.
 constexpr Duration kGatherChanges = std::chrono::milliseconds(200);
 constexpr Duration kUserSyncStall = std::chrono::seconds(30);
-constexpr Duration kUserSyncRetryMin = std::chrono::seconds(1);
-constexpr Duration kAfterFailureMax = std::chrono::seconds(30);
-constexpr Duration kAfterClashMax = std::chrono::minutes(10);
+constexpr Backoff kUserSyncRetry{std::chrono::seconds(1), std::chrono::seconds(30)};
+constexpr Backoff kAfterClash{std::chrono::seconds(1), std::chrono::minutes(10)};
 constexpr size_t kClashBytesMax = 400;
 
 // `covey link accept` calls its user link-NAME, and that user's policy "link". Such a key lets
@@ -115,12 +115,11 @@ class UserSyncSender::Line {
     std::string error = answer ? clashes_text(*answer) : answer.error().message;
     if (error != error_ && !error.empty() && !sender_.interrupted_)
       log_warn("link {}: users and settings do not all arrive: {}", link_->name(), error);
-    if (error_.empty() || failing_ != !answer) pause_ = Duration::zero();
+    if (error_.empty() || failing_ != !answer) retries_ = 0;
     failing_ = !answer;
     error_ = std::move(error);
-    pause_ =
-        std::clamp(2 * pause_, kUserSyncRetryMin, failing_ ? kAfterFailureMax : kAfterClashMax);
-    retry_at_ = deps_.runtime.clock.after(pause_);
+    const Backoff& backoff = failing_ ? kUserSyncRetry : kAfterClash;
+    retry_at_ = deps_.runtime.clock.after(backoff.pause(retries_++));
   }
 
   Task<Result<rows::UserSyncAnswer>> send() {
@@ -212,7 +211,7 @@ class UserSyncSender::Line {
   SyncedRows sent_buckets_;
   std::string error_;     // a failure, or what the other side has left out
   bool failing_ = false;  // the first
-  Duration pause_{0};
+  uint32_t retries_ = 0;
   TimePoint retry_at_;
 };
 
