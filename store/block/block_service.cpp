@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/async/work_budget.h"
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
 #include "base/core/human.h"
@@ -209,27 +210,26 @@ std::vector<Job> BlockService::jobs() {
 // It goes on while there is garbage, with rests: a coded terabyte leaves thousands of segments.
 // While blocks wait for their repair, it also searches the garbage for them.
 Task<Status> BlockService::compact() {
-  for (bool more = true; more;) {
-    const TimePoint began = runtime_.clock.now();
+  WorkBudget budget(runtime_.clock, &scope_, {.rest_min = kShortestRest, .rest_max = kRound});
+  for (bool more = true; more && !scope_.stop_requested();) {
     for (size_t i = 0; i < kCompactionsPerRound && more && !scope_.stop_requested(); ++i) {
       CO_TRY(more, co_await segments_.compact_one());
       if (more || repairs_.size() == 0) continue;
       CO_TRY(more, co_await segments_.compaction().search_one());
     }
-    const Duration rest = std::min(kRound, runtime_.clock.now() - began);
-    if (more) more = co_await scope_.sleep(runtime_.clock, rest);
+    if (more) (void)co_await budget.rest();
   }
   co_return Status();
 }
 
 // At the pace of the slow disk, which has half of its time for clients.
 Task<Status> BlockService::evict() {
-  for (bool more = true; more;) {
-    const TimePoint began = runtime_.clock.now();
-    CO_TRY(more, co_await segments_.evict_one());
-    if (!more) break;
+  WorkBudget budget(runtime_.clock, &scope_, {.rest_min = kShortestRest});
+  while (!scope_.stop_requested()) {
+    CO_TRY(const bool evicted, co_await segments_.evict_one());
+    if (!evicted) break;
     CO_TRY_STATUS(co_await outcome_of(segments_.compact_one()));
-    more = co_await scope_.sleep(runtime_.clock, runtime_.clock.now() - began);
+    (void)co_await budget.rest();
   }
   co_return Status();
 }

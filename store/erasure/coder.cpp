@@ -55,7 +55,7 @@ Task<Status> Coder::prepare(PartitionId home, Coding coding) {
       if (read.is(ErrorCode::kIo)) co_return tl::unexpected(read.error());
     }
     CO_TRY_STATUS(co_await bring_here(key));
-    CO_TRY_STATUS(co_await pace_.rest());
+    CO_TRY_STATUS(co_await budget_.rest());
   }
   if (!column_at(home, epoch)) co_return layout_has_changed();
   CO_TRY_STATUS(index().may_be_named(coding.version));
@@ -134,7 +134,7 @@ Task<Result<uint64_t>> Coder::cut_one(PartitionId home, uint32_t epoch, Coding c
     const Tier tier = coding.slow ? Tier::kSlow : blocks_.segments().tier_of(one.dir);
     const Status moved = co_await blocks_.segments().relocate(key, tier);
     if (!moved) break;  // a full disk compacts for smaller gains
-    CO_TRY_STATUS(co_await pace_.rest());
+    CO_TRY_STATUS(co_await budget_.rest());
   }
   co_return freed;
 }
@@ -148,7 +148,7 @@ Task<Status> Coder::undo(PartitionId home, Coding coding) {
   for (uint32_t index = 0; index < 2 * coding.pairs; ++index) {
     const BlockKey key{home, {coding.version, index}};
     CO_TRY_STATUS(co_await bring_here(key));
-    CO_TRY_STATUS(co_await pace_.rest());
+    CO_TRY_STATUS(co_await budget_.rest());
   }
   // Without the XOR blocks this node is covered only by both data blocks, and one may have gone.
   for (const uint8_t column : {0, 1})
@@ -168,7 +168,7 @@ Task<Status> Coder::move_to_slow(PartitionId home, VersionId version) {
     if (blocks_.segments().tier_of(one.dir) == Tier::kSlow) continue;
     const BlockKey key{home, one.id};
     CO_TRY_STATUS(co_await blocks_.segments().relocate(key, Tier::kSlow));
-    CO_TRY_STATUS(co_await pace_.rest());
+    CO_TRY_STATUS(co_await budget_.rest());
   }
   co_return Status();
 }

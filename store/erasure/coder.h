@@ -10,22 +10,22 @@
 
 #include <set>
 
+#include "base/async/work_budget.h"
 #include "store/block/block_service.h"
 #include "store/erasure/messages.h"
-#include "store/erasure/pace.h"
 
 namespace covey {
 
 class Coder {
  public:
   Coder(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology, BlockService& blocks,
-        ErasurePace& pace)
+        WorkBudget& budget)
       : runtime_(runtime),
         kv_(kv),
         peers_(peers),
         topology_(topology),
         blocks_(blocks),
-        pace_(pace) {}
+        budget_(budget) {}
 
   // Errors of all: kCancelled, kStale (the layout has changed, or the version was dropped),
   // kNotFound (a block is lost), kUnavailable, kNoSpace, kOverloaded, kCorrupt, kIo.
@@ -56,7 +56,7 @@ class Coder {
   Peers& peers_;
   const Topology& topology_;
   BlockService& blocks_;
-  ErasurePace& pace_;
+  WorkBudget& budget_;
   std::set<uint64_t> thinned_;
 };
 

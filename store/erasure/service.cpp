@@ -12,6 +12,8 @@ namespace covey {
 namespace {
 
 constexpr Duration kErasureLookEvery = std::chrono::seconds(2);
+constexpr WorkLimits kErasureLimits{.rest_max = std::chrono::seconds(2),
+                                    .gather = std::chrono::milliseconds(50)};
 // A count takes a 20th of the time, or a 200th while it only serves `covey status`.
 constexpr int kPausesPerCount = 20, kIdlePausesPerCount = 200;
 constexpr size_t kErasureVersionsAtOnce = 65536;  // about 5 MiB; for more the rows are read again
@@ -28,10 +30,10 @@ ErasureService::ErasureService(Deps deps)
     : deps_(deps),
       classes_(deps.tables),
       copies_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks.segments().index()),
-      pace_(deps.runtime.clock, deps.scope, classes_),
-      coder_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks, pace_) {
+      budget_(deps.runtime.clock, &deps.scope, kErasureLimits),
+      coder_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks, budget_) {
   deps.peers.serve(PeerService::kErasure, *this);
-  classes_.on_change([this] { changed_ = true; });
+  classes_.on_change([this] { changed_ = true, budget_.set_open(!classes_.is_paused()); });
 }
 
 Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
@@ -102,7 +104,8 @@ Job ErasureService::job() {
 }
 
 Task<Status> ErasureService::pass() {
-  pace_.begin();
+  budget_.begin();
+  budget_.set_open(!classes_.is_paused());
   const bool is_due = std::exchange(changed_, false) || deps_.runtime.clock.now() >= next_pass_;
   if (is_due) failed_ = Status(), waits_.clear(), slow_is_full_ = is_full_ = false;
   Status done = co_await follow_hints();

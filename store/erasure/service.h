@@ -10,6 +10,7 @@
 #include <deque>
 
 #include "base/async/jobs.h"
+#include "store/erasure/classes.h"
 #include "store/erasure/coder.h"
 #include "store/erasure/figures.h"
 #include "store/erasure/profile_walk.h"
@@ -62,7 +63,7 @@ class ErasureService final : public PeerHandler {
   Deps deps_;
   StorageClasses classes_;
   CopyClasses copies_;
-  ErasurePace pace_;
+  WorkBudget budget_;
   Coder coder_;
   std::vector<ErasureFigures> counted_;  // by partition
   std::vector<Coding> prepared_;         // of the partition at hand, and not yet asked about

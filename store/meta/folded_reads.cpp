@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/work_budget.h"
 #include "store/meta/snapshot_file.h"
 
 namespace covey {
@@ -52,16 +53,15 @@ Task<Status> FoldedReads::verify_now(uint64_t bytes_per_second) {
   co_await rows_.folds_ended();
   CO_TRY(std::unique_ptr<FoldCheck> check, target_.check());
   const uint64_t bytes = std::max(kVerifyStepBytesMin, bytes_per_second / kVerifyStepsPerSecond);
-  const Duration pause = std::chrono::nanoseconds(std::chrono::seconds(1)) *
-                         static_cast<int64_t>(bytes) /
-                         static_cast<int64_t>(std::max<uint64_t>(bytes_per_second, 1));
+  WorkBudget budget(runtime_.clock, nullptr, {.bytes_per_second = bytes_per_second});
+  budget.limits.rest_max = Duration(std::chrono::seconds(1)) / kVerifyStepsPerSecond;
   while (check) {
     Result<bool> done = false;
     std::function<void()> step = [&check, &done, bytes] { done = check->step(bytes); };
     co_await target_.aside(std::move(step));
     if (!done) co_return tl::unexpected<Error>(done.error());
     if (*done) break;
-    co_await runtime_.clock.sleep(pause);
+    CO_TRY_STATUS(co_await budget.rest(bytes));
     if (closing_ || durability_.failed() || target_.wants_cursors_back())
       co_return fail(ErrorCode::kOverloaded, "the check of the metadata was interrupted");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/work_budget.h"
 #include "base/core/limits.h"
 
 namespace covey {
@@ -37,7 +38,7 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
   FoldTarget& target = source.target;
   FoldCursor& cursor = *source.cursor;
   const std::string header = encode_snapshot_header(snapshot);
-  const TimePoint began = clock.now();
+  WorkBudget budget(clock, nullptr, {.rest_per_work = 0, .bytes_per_second = bytes_per_second});
   uint64_t at = header.size(), synced = 0;
   CO_TRY_STATUS(co_await file->write(0, one_piece(header)));
   bool first = true;
@@ -65,9 +66,7 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
       synced = at;
     }
     if (last) break;
-    TimePoint due = began + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(
-                                static_cast<double>(at) / static_cast<double>(bytes_per_second)));
-    if (due > clock.now()) co_await clock.sleep(due - clock.now());
+    CO_TRY_STATUS(co_await budget.rest(bytes));
   }
   snapshot.bytes = at;
   co_return Status();

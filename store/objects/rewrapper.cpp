@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/async/together.h"
+#include "base/async/work_budget.h"
 #include "base/core/log.h"
 #include "proto/protocol.h"
 
@@ -21,7 +22,6 @@ constexpr Duration kSaveEvery = std::chrono::seconds(5);
 // By then every node has heard of the key's new version, and what was sealed by the old one has
 // been written or given up.
 constexpr Duration kSettle = std::chrono::seconds(15);
-constexpr Duration kRewrapBreath = std::chrono::milliseconds(1);
 constexpr size_t kPage = 1000;
 constexpr size_t kAtOnce = 32;
 constexpr int kWhyMax = 10;
@@ -243,8 +243,8 @@ Task<Status> Rewrapper::walk_bucket(Scope& scope, Walk& walk, BucketRef bucket) 
   if (walk.row.key().empty()) {  // first: what is completed meanwhile is listed behind it
     CO_TRY_STATUS(co_await count_uploads(walk, bucket));
   }
+  WorkBudget budget(runtime_.clock, &scope, {.rest_min = kShortestRest});
   for (bool more = true; more && !scope.stop_requested();) {
-    const TimePoint began = runtime_.clock.now();
     ListVersionsRequest request;
     request.bucket = OpenBucket(bucket);
     request.key_marker = walk.row.key(), request.version_marker = walk.row.version();
@@ -259,9 +259,7 @@ Task<Status> Rewrapper::walk_bucket(Scope& scope, Walk& walk, BucketRef bucket) 
       CO_TRY_STATUS(co_await save(walk));
       walk.save_at = runtime_.clock.after(kSaveEvery);
     }
-    // Clients come first: at least half of the time is theirs.
-    const Duration rest = std::max(kRewrapBreath, runtime_.clock.now() - began);
-    (void)co_await scope.sleep(runtime_.clock, rest);
+    (void)co_await budget.rest();
   }
   co_return Status();
 }

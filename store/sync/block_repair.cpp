@@ -309,8 +309,7 @@ Task<void> BlockRepair::wait_for_slot() {
   }
   ++held_;
   ++on_wire_;
-  Duration pause = pace_.pause();
-  if (pause > Duration::zero()) co_await runtime_.clock.sleep(pause);
+  (void)co_await budget_.rest_after(pace_.pause());
 }
 
 Task<Result<FetchedBlock>> BlockRepair::copy_from(NodeId node, BlockKey key, TimePoint deadline) {

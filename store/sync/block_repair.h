@@ -24,6 +24,7 @@
 
 #include "base/async/runtime.h"
 #include "base/async/turns.h"
+#include "base/async/work_budget.h"
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
 #include "store/quorum/replicas.h"
@@ -148,6 +149,7 @@ class BlockRepair {
   BlockService& blocks_;
   Turns<PartitionId> turns_;  // to catch up
   Pace pace_;
+  WorkBudget budget_{runtime_.clock};
   HandOver hand_over_;
   BlockChecks checks_;
   std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time

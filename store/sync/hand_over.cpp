@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/work_budget.h"
 #include "base/core/seeded_bug.h"
 #include "store/quorum/replicas.h"
 
@@ -27,6 +28,7 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
   if (!so_far.whole && !so_far.last) {  // a file that is open can be read after it has gone
     CO_TRY_STATUS(co_await outcome_of(blocks_.segments().watch().look()));
   }
+  WorkBudget budget(runtime_.clock);
   while (!so_far.whole) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
            blocks_.segments().index().list(partition, so_far.last, kHandedAtOnce));
@@ -35,13 +37,12 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
         co_return fail(ErrorCode::kStale, "the layout changed: look at the partition again");
       if (runtime_.clock.now() >= deadline)
         co_return fail(ErrorCode::kTimeout, "there was more to read than the time allowed");
-      TimePoint start = runtime_.clock.now();
+      budget.begin();
       auto record = co_await blocks_.segments().read_record({partition, one.id});
       if (record.is(ErrorCode::kIo)) co_return tl::unexpected<Error>(std::move(record).error());
       so_far.last = one.id;
       verified_[partition] = so_far;
-      Duration took = runtime_.clock.now() - start;
-      if (took > Duration::zero()) co_await runtime_.clock.sleep(took);
+      CO_TRY_STATUS(co_await budget.rest());
     }
     so_far.whole = found.size() < kHandedAtOnce;
     verified_[partition] = so_far;

@@ -147,7 +147,7 @@ Task<Status> RowCatchUp::compare_with(Session& session, NodeId node) {
     if (!page.incomplete.empty()) {
       CO_TRY_STATUS(co_await repair_attachments(session, std::move(page.incomplete)));
     }
-    co_await session.rests.after(took);
+    (void)co_await session.budget.rest_after(took);
   }
   co_return Status();
 }
@@ -196,7 +196,7 @@ Task<Status> RowCatchUp::bring_range(Session& session, NodeId node, std::string 
     }
     for (RowMark& mark : compare_rows(theirs.marks, mine.rows).lacking)
       if (is_fence(mark.place)) co_await tell_fence(session, std::move(mark));
-    if (more) co_await session.rests.after(took);
+    if (more) (void)co_await session.budget.rest_after(took);
   }
   co_return Status();
 }
@@ -229,7 +229,7 @@ Task<Status> RowCatchUp::pull(Session& session, NodeId node, std::vector<std::st
       co_return fail(ErrorCode::kInvalid, "an answer about other rows than asked for");
     at += reply.looked_at;
     CO_TRY_STATUS(co_await take(session, std::move(reply.rows)));
-    co_await session.rests.after(took);
+    (void)co_await session.budget.rest_after(took);
   }
   co_return Status();
 }

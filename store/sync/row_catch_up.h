@@ -74,14 +74,14 @@ class RowCatchUp {
   // What a catch-up of one partition has met.
   struct Session {
     Session(Clock& clock, PartitionId home, TimePoint until)
-        : partition(home), deadline(until), rests(clock) {}
+        : partition(home), deadline(until), budget(clock, nullptr, kSyncLimits) {}
     PartitionId partition;
     Replicas at;
     TimePoint deadline;
     RowSyncReport report;
     std::map<std::string, Unsettled> unsettled;  // by place
     uint64_t beyond = 0;                         // rows in doubt that did not fit in there
-    SyncRests rests;
+    WorkBudget budget;
     bool check_attachments = false;
   };
 

@@ -25,8 +25,6 @@ constexpr double kBytesPerSecondMin = 1.0 * kMiB, kBytesPerSecondMax = 64.0 * kM
 // busy disk answers slowly and so gets more rest.
 constexpr int kRest = 3, kRestFast = 1;
 
-Duration seconds_of(double seconds) { return Duration(static_cast<int64_t>(seconds * 1e9)); }
-
 }  // namespace
 
 Scrub::Scrub(Runtime runtime, Kv& kv, const Topology& topology, BlockService& blocks,
@@ -107,7 +105,6 @@ void Scrub::begin(bool fast) {
   state_.checked_blocks = state_.checked_bytes = state_.bad_blocks = 0;
   state_.started_ms = runtime_.clock.wall_now().ms;
   state_.home = 0, state_.done.reset();
-  owed_ = Duration::zero();
   keep();
 }
 
@@ -148,13 +145,14 @@ Job Scrub::job() {
 // From where the last one was, until all is verified or it is paused.
 Task<Status> Scrub::pass(Scope& scope) {
   if (!state_.running) begin(false);
+  WorkBudget budget(runtime_.clock, &scope, {.gather = kSleepMin});
   while (!state_.paused && state_.home < topology_.layout()->current.partitions()) {
     if (scope.stop_requested()) {
       keep();
       co_return Status();
     }
     if (state_.home == 0 && !state_.done) co_await check_files();
-    co_await check_partition(scope);
+    co_await check_partition(scope, budget);
   }
   if (state_.paused) co_return Status();
   state_.running = false;
@@ -173,7 +171,7 @@ Task<void> Scrub::check_files() {
 }
 
 // One partition from where it was, unless it is stopped, paused or begun again.
-Task<void> Scrub::check_partition(Scope& scope) {
+Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
   const uint64_t mine = begun_;
   PartitionId home = state_.home;
   for (bool more = true; more;) {
@@ -184,11 +182,14 @@ Task<void> Scrub::check_partition(Scope& scope) {
     }
     more = found->size() == kScrubbedAtOnce;
     for (const BlockIndex::Listed& one : *found) {
-      TimePoint start = runtime_.clock.now();
+      budget.begin();
       co_await check_block({home, one.id}, one.bytes);
       if (begun_ != mine) co_return;
       state_.done = one.id;
-      co_await wait(scope, one.bytes, runtime_.clock.now() - start);
+      budget.limits.rest_per_work = state_.fast ? kRestFast : kRest;
+      budget.limits.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
+      (void)co_await budget.rest(one.bytes);
+      co_await runtime_.loop.yield();
       if (begun_ != mine || state_.paused || scope.stop_requested()) co_return;
       if (runtime_.clock.now() - kept_ > kKeepEvery) keep();
     }
@@ -211,17 +212,6 @@ double Scrub::bytes_per_second() const {
   double total = static_cast<double>(blocks_.segments().index().live_bytes());
   double interval = std::chrono::duration<double>(settings_.interval).count();
   return std::max(kBytesPerSecondMin, total / (interval * kPartOfInterval));
-}
-
-Task<void> Scrub::wait(Scope& scope, uint64_t bytes, Duration took) {
-  Duration by_rate = seconds_of(static_cast<double>(bytes) / bytes_per_second()) - took;
-  owed_ += std::max(by_rate, took * (state_.fast ? kRestFast : kRest));
-  if (owed_ < kSleepMin) {
-    co_await runtime_.loop.yield();
-    co_return;
-  }
-  Duration sleep = std::exchange(owed_, Duration::zero());
-  (void)co_await scope.sleep(runtime_.clock, sleep);
 }
 
 // What a reading of what is here cannot find: blocks that are not here and should be, such that

@@ -11,6 +11,7 @@
 
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
+#include "base/async/work_budget.h"
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
 #include "store/sync/block_repair.h"
@@ -62,9 +63,8 @@ class Scrub {
   Task<Status> pass(Scope& scope);
   double bytes_per_second() const;
   Task<void> check_files();
-  Task<void> check_partition(Scope& scope);
+  Task<void> check_partition(Scope& scope, WorkBudget& budget);
   Task<void> check_block(BlockKey key, uint32_t bytes);
-  Task<void> wait(Scope& scope, uint64_t bytes, Duration took);
   Task<void> tidy(PartitionId home);
 
   Runtime runtime_;
@@ -75,7 +75,6 @@ class Scrub {
   ScrubSettings settings_;
   State state_;
   uint64_t begun_ = 0;  // counts begin(): what was under way before ends itself
-  Duration owed_{0};    // of sleep
   TimePoint kept_;
 };
 

@@ -29,7 +29,7 @@ Settler::Settler(Clock& clock, Kv& kv, RegisterService& registers, SyncPeers& pe
 Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint deadline) {
   Session session{partition, {}, deadline};
   CO_TRY(session.at, peers_.place(partition));
-  SyncRests rests(clock_);
+  WorkBudget budget(clock_, nullptr, kSyncLimits);
   SettleReport report;
   report.partition = partition;
   report.epoch = session.at.epoch;
@@ -65,7 +65,7 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
       }
       behind = page.ranges[i].end;
     }
-    co_await rests.after(took);
+    (void)co_await budget.rest_after(took);
   }
   report.done = report.left == 0 && peers_.current(session.at);
   settled_ += report.settled;

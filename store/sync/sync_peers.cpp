@@ -1,17 +1,8 @@
 #include "store/sync/sync_peers.h"
 
-#include <algorithm>
-
 #include "store/quorum/gather.h"
 
 namespace covey {
-
-namespace {
-
-constexpr Duration kPauseMax = std::chrono::milliseconds(500);
-constexpr Duration kBusy = std::chrono::milliseconds(5);
-
-}  // namespace
 
 Result<Replicas> SyncPeers::place(PartitionId partition) const {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
@@ -49,13 +40,6 @@ Task<std::vector<SyncPeers::Answer>> SyncPeers::ask_others(Replicas at, SyncRequ
   for (auto& one : replies.answers())
     if (one.reply) told.push_back({one.from, std::move(*one.reply)});
   co_return told;
-}
-
-Task<void> SyncRests::after(Duration took) {
-  if (fastest_.count() == 0 || took < fastest_) fastest_ = took;
-  bool busy = took > 4 * fastest_ + kBusy;
-  Duration pause = std::min(busy ? 4 * took : took / 2, kPauseMax);
-  if (pause.count() > 0) co_await clock_.sleep(pause);
 }
 
 }  // namespace covey

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/async/runtime.h"
+#include "base/async/work_budget.h"
 #include "gossip/ring/topology.h"
 #include "proto/peers.h"
 #include "store/quorum/replicas.h"
@@ -55,16 +56,8 @@ class SyncPeers {
   bool stopped_ = false;
 };
 
-// The rests between the messages of one comparison: half of the time at most is spent on
-// comparing, and less when the other side is busy.
-class SyncRests {
- public:
-  explicit SyncRests(Clock& clock) : clock_(clock) {}
-  Task<void> after(Duration took);
-
- private:
-  Clock& clock_;
-  Duration fastest_{};  // of the answers so far
-};
+// For the messages of one comparison, which slows down when the other side is busy.
+inline constexpr WorkLimits kSyncLimits{
+    .rest_per_work = 0.5, .busy_rest_per_work = 4, .rest_max = std::chrono::milliseconds(500)};
 
 }  // namespace covey

@@ -12,6 +12,34 @@ constexpr int kBodyTriesMax = 3;
 constexpr int kPausesPerCount = 10;  // a count walks over all versions
 
 uint64_t less(uint64_t from, uint64_t taken) { return from - std::min(from, taken); }
+constexpr Duration kStreamWorksFor = std::chrono::milliseconds(20);
+
+// The same bytes at the import's pace. Errors: kCancelled (the import rests), those of `stream`.
+class RestingStream final : public BodyReader {
+ public:
+  RestingStream(const ImportTerm& term, std::unique_ptr<BodyReader> stream, uint64_t& bytes,
+                TimePoint& worked_from)
+      : term_(term), stream_(std::move(stream)), bytes_(bytes), worked_from_(worked_from) {}
+
+  Task<Result<Blob>> next() override {
+    if (term_.now() - worked_from_ > kStreamWorksFor) {
+      co_await term_.pacer.rest(worked_from_);
+      worked_from_ = term_.now();
+    }
+    CO_TRY(Blob piece, co_await stream_->next());
+    const TimePoint before = term_.now();
+    CO_TRY_STATUS(co_await term_.pacer.budget.take(piece.size()));
+    worked_from_ = worked_from_ + (term_.now() - before);  // waiting is no work
+    bytes_ += piece.size();
+    co_return piece;
+  }
+
+ private:
+  const ImportTerm& term_;
+  const std::unique_ptr<BodyReader> stream_;
+  uint64_t& bytes_;
+  TimePoint& worked_from_;
+};
 
 }  // namespace
 
@@ -115,8 +143,7 @@ Task<Result<Fetched>> BodyJob::try_once(OpenBucket bucket, const ListedVersion& 
   if (!now.version || !now.version->far()) co_return fail(ErrorCode::kNoSuchVersion);
   BodyFetcher::Order order{bucket, version.object.key, std::move(*now.version), term_.old, {}};
   order.filter = [this, &worked_from](std::unique_ptr<BodyReader> stream) {
-    return term_.pacer.paced(
-        std::move(stream), [this](size_t bytes) { bytes_ += bytes; }, worked_from);
+    return std::make_unique<RestingStream>(term_, std::move(stream), bytes_, worked_from);
   };
   Result<Fetched> fetched = co_await term_.store.far().fetch(std::move(order));
   co_await term_.pacer.rest(worked_from);

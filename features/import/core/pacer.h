@@ -6,11 +6,10 @@
 
 #include <cstddef>
 #include <functional>
-#include <memory>
 
-#include "base/async/scope.h"
+#include "base/async/runtime.h"
+#include "base/async/work_budget.h"
 #include "features/import/core/settings.h"
-#include "features/replication/core/throttle.h"
 #include "proto/import.pb.h"
 
 namespace covey {
@@ -19,11 +18,14 @@ class ImportPacer {
  public:
   // Everything outlives it. `scope` ends its rests.
   ImportPacer(Runtime runtime, Scope& scope, const ImportSettings& settings)
-      : runtime_(runtime), scope_(scope), settings_(settings), throttle_(runtime) {}
+      : budget(runtime.clock, &scope, kGentle),
+        clock_(runtime.clock),
+        scope_(scope),
+        settings_(settings) {}
 
   // Call it every second or so.
   void follow(const rows::ImportRow& import);
-  void stop() { throttle_.set_open(false); }
+  void stop() { budget.set_open(false); }
 
   // The operator has paused the import, or its hours are over.
   bool is_resting() const { return resting_; }
@@ -34,18 +36,16 @@ class ImportPacer {
   size_t bodies_at_once() const;
   // After work that has begun at `began`, and has read so many bytes.
   Task<void> rest(TimePoint began, uint64_t bytes = 0);
-  // The same bytes at the pace. Errors of next(): kCancelled (the import rests), those of `stream`.
-  std::unique_ptr<BodyReader> paced(std::unique_ptr<BodyReader> stream,
-                                    std::function<void(size_t bytes)> count,
-                                    TimePoint& worked_from);
+  // Closed while the import rests.
+  WorkBudget budget;
 
  private:
-  class RestingStream;
+  // A gentle import works for a quarter of the time (docs/reference/performance.md).
+  static constexpr WorkLimits kGentle{.rest_per_work = 3, .rest_max = std::chrono::seconds(2)};
 
-  Runtime runtime_;
+  Clock& clock_;
   Scope& scope_;
   const ImportSettings& settings_;
-  Throttle throttle_;
   bool resting_ = false, fast_ = false;
 };
 

@@ -10,36 +10,32 @@ namespace {
 constexpr uint64_t kWindowMin = 256 * kKiB, kWindowMax = 8 * kMiB;
 constexpr Duration kQuickRequest = std::chrono::seconds(1), kSlowRequest = std::chrono::seconds(2);
 constexpr size_t kPacedBytes = 16 * kKiB;
-constexpr Duration kPaceAhead = std::chrono::milliseconds(50);  // timers are late
 
-tl::unexpected<Error> throttle_closed() {
-  return fail(ErrorCode::kCancelled, "the link does not send now");
-}
-
-}  // namespace
-
-class Throttle::PacedReader final : public BodyReader {
+class PacedReader final : public BodyReader {
  public:
-  PacedReader(Throttle& throttle, std::unique_ptr<BodyReader> body)
-      : throttle_(throttle), body_(std::move(body)) {}
+  PacedReader(WorkBudget& budget, std::unique_ptr<BodyReader> body)
+      : budget_(budget), body_(std::move(body)) {}
 
   Task<Result<Blob>> next() override {
     if (rest_.empty()) {
       CO_TRY(rest_, co_await body_->next());
     }
     if (rest_.empty()) co_return Blob();
-    const size_t bytes = throttle_.rate_ == 0 ? rest_.size() : std::min(rest_.size(), kPacedBytes);
-    CO_TRY_STATUS(co_await throttle_.pace(bytes));
+    const size_t bytes =
+        budget_.limits.bytes_per_second == 0 ? rest_.size() : std::min(rest_.size(), kPacedBytes);
+    CO_TRY_STATUS(co_await budget_.take(bytes));
     Blob piece = rest_.slice(0, bytes);
     rest_ = bytes == rest_.size() ? Blob() : rest_.slice(bytes, rest_.size() - bytes);
     co_return piece;
   }
 
  private:
-  Throttle& throttle_;
+  WorkBudget& budget_;
   std::unique_ptr<BodyReader> body_;
   Blob rest_;
 };
+
+}  // namespace
 
 Throttle::Turn::Turn(Throttle& throttle, uint64_t bytes)
     : throttle_(throttle), bytes_(bytes), began_(throttle.runtime_.clock.now()) {
@@ -63,41 +59,28 @@ void Throttle::notify() { std::exchange(changed_, std::make_shared<Event>())->se
 
 Task<Result<std::unique_ptr<Throttle::Turn>>> Throttle::turn(uint64_t bytes) {
   const uint64_t ticket = next_ticket_++;
-  while (ticket != serving_ || (open_ && under_way_ > 0 && under_way_ + bytes > window_)) {
+  while (ticket != serving_ ||
+         (budget_.is_open() && under_way_ > 0 && under_way_ + bytes > window_)) {
     const std::shared_ptr<Event> changed = changed_;
     co_await changed->wait();
     co_await runtime_.loop.yield();  // who woke it may be in the middle of something
   }
   ++serving_;
   std::unique_ptr<Turn> turn;
-  if (open_) turn = std::make_unique<Turn>(*this, bytes);
+  if (budget_.is_open()) turn = std::make_unique<Turn>(*this, bytes);
   notify();
-  if (!turn) co_return throttle_closed();
+  if (!turn) co_return fail(ErrorCode::kCancelled, "the link does not send now");
   co_return turn;
 }
 
 std::unique_ptr<BodyReader> Throttle::paced(std::unique_ptr<BodyReader> body) {
-  return std::make_unique<PacedReader>(*this, std::move(body));
-}
-
-Task<Status> Throttle::pace(uint64_t bytes) {
-  Clock& clock = runtime_.clock;
-  TimePoint until;
-  if (rate_ != 0) {
-    until = std::max(free_at_, clock.now() - kPaceAhead);
-    free_at_ = until + std::chrono::microseconds(bytes * 1'000'000 / rate_);
-  }
-  while (open_ && rate_ != 0 && clock.now() < until) {
-    const std::shared_ptr<Event> changed = changed_;
-    co_await changed->wait_until(clock, until);
-    co_await runtime_.loop.yield();
-  }
-  if (!open_) co_return throttle_closed();
-  co_return Status();
+  return std::make_unique<PacedReader>(budget_, std::move(body));
 }
 
 void Throttle::set_open(bool open) {
-  if (std::exchange(open_, open) != open) notify();
+  if (open == budget_.is_open()) return;
+  budget_.set_open(open);
+  notify();
 }
 
 }  // namespace covey

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "base/async/runtime.h"
+#include "base/async/work_budget.h"
 #include "store/objects/model/body.h"
 
 namespace covey {
@@ -38,22 +39,16 @@ class Throttle {
   // those of `body`. The throttle outlives the reader.
   std::unique_ptr<BodyReader> paced(std::unique_ptr<BodyReader> body);
 
-  // Waits until so many bytes have had their time. Errors: kCancelled.
-  Task<Status> pace(uint64_t bytes);
-
   // 0: no limit.
-  void set_rate(uint64_t bytes_per_second) { rate_ = bytes_per_second; }
+  void set_rate(uint64_t bytes_per_second) { budget_.limits.bytes_per_second = bytes_per_second; }
   // While it is closed, all who wait get kCancelled.
   void set_open(bool open);
 
  private:
-  class PacedReader;
   void notify();
 
   Runtime runtime_;
-  uint64_t rate_ = 0;
-  bool open_ = true;
-  TimePoint free_at_;  // when all that was paced so far has had its time
+  WorkBudget budget_{runtime_.clock};
   uint64_t under_way_ = 0, window_ = 1 << 20;
   uint64_t next_ticket_ = 0, serving_ = 0;  // turns are given in the order of their asking
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();

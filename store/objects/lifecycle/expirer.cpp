@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/async/together.h"
+#include "base/async/work_budget.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/entry.h"
 
@@ -13,7 +14,6 @@ namespace {
 constexpr Duration kExpiryLook = std::chrono::minutes(1);
 constexpr Duration kShortLook = std::chrono::seconds(1);
 constexpr Duration kExpiryStep = std::chrono::seconds(10);  // one object, or all buckets
-constexpr Duration kExpiryBreath = std::chrono::milliseconds(1);
 
 std::string_view rules_of(const BucketState& bucket) {
   auto stored = bucket.settings.find("lifecycle");
@@ -133,16 +133,14 @@ Task<Result<uint64_t>> Expirer::work(Scope& scope, Shard at) {
   DueWalk walk(kv_, at.bucket.state(), {at.number, at.partition, at.now, day_});
   const uint64_t refused = progress_.refused;
   uint64_t due = 0;
+  WorkBudget budget(runtime_.clock, &scope, {.rest_min = kShortestRest});
   while (!walk.done() && !scope.stop_requested()) {
-    const TimePoint began = runtime_.clock.now();
     CO_TRY(std::vector<DueVersion> page, walk.page());
     std::vector<Task<Status>> acts;
     for (DueVersion& one : page) acts.push_back(act(at.bucket, std::move(one)));
     due += acts.size();
     CO_TRY_STATUS(co_await together(std::move(acts)));
-    // Clients come first: at least half of the time is theirs.
-    const Duration rest = std::max(kExpiryBreath, runtime_.clock.now() - began);
-    (void)co_await scope.sleep(runtime_.clock, rest);
+    (void)co_await budget.rest();
   }
   progress_.seen += walk.seen();
   CO_TRY(uint64_t uploads, co_await abort_uploads(scope, at));

@@ -2,7 +2,6 @@
 #include "store/erasure/coder.h"
 
 #include "store/meta/refused.h"
-#include "tests/fake/memory_tables.h"
 #include "tests/unit/store/block/block_cluster.h"
 
 using namespace covey;
@@ -18,7 +17,7 @@ class CodingCluster : public BlockCluster {
  public:
   explicit CodingCluster(uint64_t number) : BlockCluster(number) {
     adopt_everywhere(with_columns(1));
-    for (BlockMember& member : nodes) coders_.emplace_back(member, classes_);
+    for (BlockMember& member : nodes) coders_.emplace_back(member);
     for (uint32_t i = 0; i < 4; ++i) REQUIRE(put(0, block(1, i), kCodedSizes[i]));
     loop.run_for(1s);
   }
@@ -68,10 +67,10 @@ class CodingCluster : public BlockCluster {
 
  private:
   struct Answerer : PeerHandler {
-    Answerer(BlockMember& member, const StorageClasses& classes)
-        : pace(member.node.host.loop, *member.scope, classes),
+    explicit Answerer(BlockMember& member)
+        : budget(member.node.host.loop, &*member.scope, {.rest_max = 2s, .gather = 50ms}),
           coder(member.node.host.runtime(), *member.node.kv, *member.peers.back(), member.topology,
-                *member.service, pace) {
+                *member.service, budget) {
       member.peers.back()->serve(PeerService::kErasure, *this);
     }
     Task<Result<PeerMessage>> serve(NodeId, PeerMessage request) override {
@@ -82,12 +81,10 @@ class CodingCluster : public BlockCluster {
       if (on_question) on_question();
       co_return reply;
     }
-    ErasurePace pace;
+    WorkBudget budget;
     Coder coder;
     std::function<void()> on_question;
   };
-  MemoryTables tables_;
-  StorageClasses classes_{tables_};
   std::deque<Answerer> coders_;
 };
 
