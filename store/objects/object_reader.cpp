@@ -48,10 +48,7 @@ Task<Status> ObjectReader::apply_part_range(HeadAt& head, uint32_t part, GetResu
     result.partial = head.row.size() > 0;
     co_return Status();
   }
-  CO_TRY(rows::ManifestChunk chunk,
-         co_await data_.chunk(head, chunk_of_part(head.row, part), deadline));
-  // The old store may not tell the parts of a far body. Then there is one.
-  if (head.row.far()) result.info.parts = static_cast<uint32_t>(chunk.parts_size());
+  CO_TRY(rows::ManifestChunk chunk, co_await data_.chunk_with(head, part, result.info, deadline));
   result.first = chunk.offset();
   for (const auto& row : chunk.parts()) {
     if (row.number() != part) {

@@ -195,24 +195,6 @@ Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId part
   co_return attachments;
 }
 
-// Rows in doubt may be from before the link, or may have lost their change row to a cursor. Their
-// client never got an answer, but both clusters have to agree on them.
-void RowWriter::note_for_links(const RegisterKey& key, const Rank& rank, KeyState& state) const {
-  if ((state.chosen && state.companions.empty()) || SEEDED_BUG("link-bare")) return;
-  const HeldEventStreams::Stream* stream =
-      holdings_.streams.find(stream_of(key.partition, key.key));
-  const RegisterTable* table = tables_.find(key.table);
-  if (!stream || !stream->linked || !table || state.companions.size() >= kCompanionsMax) return;
-  for (const Companion& one : state.companions)
-    if (one.name.table == TableId::kChanges) return;
-  auto change = table->change_of_settled(key.key, rank, calls_.clock().wall_now());
-  if (!change) return;
-  Companion added;
-  added.name = {change->table, std::move(change->key)};
-  added.entry.row = std::move(change->row);
-  state.companions.push_back(std::move(added));
-}
-
 Task<SendResult> RowWriter::recommit(RegisterKey key, KeyState state, Ballot ballot, Fence fence,
                                      TimePoint deadline) {
   SendResult result;
@@ -226,7 +208,8 @@ Task<SendResult> RowWriter::recommit(RegisterKey key, KeyState state, Ballot bal
     result.sending = Sending::kRefused;
     co_return result;
   }
-  note_for_links(key, *rank, state);
+  holdings_.streams.record_recommit(tables_.find(key.table), key, *rank, calls_.clock().wall_now(),
+                                    state);
   Request accept;
   accept.entry = std::move(state.entry);
   if (!state.present) accept.entry.tombstone = true;

@@ -67,7 +67,6 @@ class RowWriter {
   Task<Result<std::vector<Attachment>>> attachments_of(PartitionId partition, const KeyState& state,
                                                        TimePoint deadline);
 
-  void note_for_links(const RegisterKey& key, const Rank& rank, KeyState& state) const;
   Task<void> raise_fence(PartitionId partition, Fence missed);
 
   ReplicaCalls& calls_;

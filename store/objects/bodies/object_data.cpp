@@ -94,11 +94,15 @@ Task<Result<std::unique_ptr<BodyReader>>> ObjectData::open(HeadAt head, uint64_t
   co_return std::make_unique<SourceReader>(*this, std::move(source), std::move(reader));
 }
 
-Task<Result<rows::ManifestChunk>> ObjectData::chunk(HeadAt& head, uint32_t index,
-                                                    TimePoint deadline) {
-  if (head.row.far()) co_return co_await far_manifest(head);
-  auto read = co_await read_chunk(rows_.of(head.at), head.partition, head.row, index,
-                                  step(runtime_.clock, deadline));
+Task<Result<rows::ManifestChunk>> ObjectData::chunk_with(HeadAt& head, uint32_t part,
+                                                         ObjectInfo& info, TimePoint deadline) {
+  if (head.row.far()) {  // the old store may not tell the parts. Then there is one
+    CO_TRY(rows::ManifestChunk all, co_await far_manifest(head));
+    info.parts = static_cast<uint32_t>(all.parts_size());
+    co_return all;
+  }
+  auto read = co_await read_chunk(rows_.of(head.at), head.partition, head.row,
+                                  chunk_of_part(head.row, part), step(runtime_.clock, deadline));
   if (read) co_return read;
   Error why = co_await why_missing(source_of(head), std::move(read).error(),
                                    step(runtime_.clock, deadline));

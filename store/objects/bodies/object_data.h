@@ -56,8 +56,9 @@ class ObjectData {
   // When it completes head.inline_body is there. REQUIRES: head.row.inline_body().
   Task<Status> load_inline_body(HeadAt& head, TimePoint deadline);
   Task<Result<std::vector<rows::ManifestPart>>> parts(HeadAt& head, TimePoint deadline);
-  // One chunk of the manifest.
-  Task<Result<rows::ManifestChunk>> chunk(HeadAt& head, uint32_t index, TimePoint deadline);
+  // The chunk of the manifest that has this part, if any has. Corrects `info.parts` if necessary.
+  Task<Result<rows::ManifestChunk>> chunk_with(HeadAt& head, uint32_t part, ObjectInfo& info,
+                                               TimePoint deadline);
 
   // kCorrupt when a block that `parts` name is known to be lost. A replica that has not answered
   // by `ask_until` may have the block.
@@ -68,7 +69,7 @@ class ObjectData {
   Task<Status> check(ObjectName object, TimePoint deadline);
   // Told of each object of which data turned out to be lost, every time.
   std::function<void(ObjectName object)> on_lost;
-  // As open() and chunk(), for a body that is still in an old store. Set before the first call.
+  // The bytes and parts of a body that is still in an old store. Set before the first call.
   std::function<Task<Result<std::unique_ptr<BodyReader>>>(HeadAt, uint64_t, uint64_t)> open_far;
   std::function<Task<Result<rows::ManifestChunk>>(HeadAt&)> far_manifest;
 
