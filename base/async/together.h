@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/async/loop.h"
 #include "base/async/scope.h"
 #include "base/core/result.h"
 
@@ -28,6 +29,15 @@ Task<std::vector<std::optional<Result<T>>>> run_all(std::vector<Task<Result<T>>>
   for (size_t i = 0; i < tasks.size(); ++i) scope.spawn(run_into(std::move(tasks[i]), results[i]));
   co_await scope.join();
   co_return results;
+}
+
+inline Task<void> work_off(Loop& loop, size_t& next, size_t count,
+                           const std::function<Task<Status>(size_t)>& work, Status& outcome) {
+  while (next < count && outcome) {
+    Status done = co_await work(next++);
+    if (!done && outcome) outcome = std::move(done);
+    co_await loop.yield();
+  }
 }
 
 }  // namespace detail
@@ -65,6 +75,19 @@ inline Task<Status> together(std::vector<Task<Status>> tasks) {
   for (auto& result : results)
     if (!*result) co_return std::move(*result);
   co_return Status();
+}
+
+// Runs `work` for each number below `count`, so many at once. No more is begun after an error,
+// which is the result. `work` returns a coroutine, and is none itself.
+inline Task<Status> for_each_at_once(Loop& loop, size_t count, size_t at_once,
+                                     std::function<Task<Status>(size_t)> work) {
+  size_t next = 0;
+  Status outcome;
+  Scope workers;
+  for (size_t i = 0; i < at_once && i < count; ++i)
+    workers.spawn(detail::work_off(loop, next, count, work, outcome));
+  co_await workers.join();
+  co_return outcome;
 }
 
 }  // namespace covey

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/async/together.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "store/block/block_rows.h"
@@ -105,18 +106,8 @@ Task<Status> RepairQueue::repair_round() {
   size_ = count;
   cursor_ = keys.size() == kPerRound ? keys.back() : BlockKey();
   if (keys.size() == kPerRound) fresh_ = true;  // go on with the rest
-  Scope scope;
-  Semaphore slots(kAtOnce);
-  for (const BlockKey& key : keys) {
-    co_await slots.acquire();
-    if (scope_.stop_requested()) {
-      slots.release();
-      break;
-    }
-    scope.spawn(repair_one(key, slots));
-  }
-  co_await scope.join();
-  co_return Status();
+  auto repair = [&](size_t i) { return repair_one(keys[i]); };
+  co_return co_await for_each_at_once(runtime_.loop, keys.size(), kAtOnce, repair);
 }
 
 // What is needed in its place joins the queue.
@@ -149,10 +140,11 @@ Task<Status> RepairQueue::restore(BlockKey key) {
 // that joined since know nothing of it, so one such answer is enough; but only where all others
 // lack the block, so that nobody could bring it anyway. Should a chosen row lift a refusal yet
 // nothing is lost: the comparison looks for what rows name, in the queue or not.
-Task<void> RepairQueue::repair_one(BlockKey key, Semaphore& slots) {
+Task<Status> RepairQueue::repair_one(BlockKey key) {
+  if (scope_.stop_requested()) co_return Status();
   std::optional<Arrivals::Turn> turn =
       co_await transfer_.arrivals().take_turn(key, runtime_.clock.after(kFetchTimeout));
-  if (!turn) co_return slots.release();  // it stays in the queue
+  if (!turn) co_return Status();  // it stays in the queue
   const Replicas replicas = replicas_of(topology_, key.home);
   auto given_back = [&] {
     return segments_.index().refused_for_good(key.id.version).value_or(false);
@@ -206,8 +198,7 @@ Task<void> RepairQueue::repair_one(BlockKey key, Semaphore& slots) {
     if (!erased) log_debug("a repair is kept for later: {}", to_string(erased.error()));
     if (size_ > 0) --size_;
   }
-  turn.reset();
-  slots.release();
+  co_return Status();
 }
 
 }  // namespace covey

@@ -45,7 +45,7 @@ class RepairQueue {
 
  private:
   Task<Status> repair_round();
-  Task<void> repair_one(BlockKey key, Semaphore& slots);
+  Task<Status> repair_one(BlockKey key);
   bool is_needed(const BlockKey& key);
   Task<Status> restore(BlockKey key);
 

@@ -265,15 +265,11 @@ Task<Status> Rewrapper::walk_bucket(Scope& scope, Walk& walk, BucketRef bucket) 
 }
 
 Task<Status> Rewrapper::rewrap_page(Walk& walk, BucketRef bucket, const ListVersionsResult& page) {
-  std::vector<Task<Status>> acts;
-  for (const ListedVersion& one : page.versions) {
-    if (walk.needs(keys_, one)) acts.push_back(rewrap_one(walk, bucket, one));
-    if (acts.size() < kAtOnce) continue;
-    std::vector<Task<Status>> some;
-    some.swap(acts);
-    CO_TRY_STATUS(co_await together(std::move(some)));
-  }
-  co_return co_await together(std::move(acts));
+  std::vector<const ListedVersion*> due;
+  for (const ListedVersion& one : page.versions)
+    if (walk.needs(keys_, one)) due.push_back(&one);
+  auto rewrap = [&](size_t i) { return rewrap_one(walk, bucket, *due[i]); };
+  co_return co_await for_each_at_once(runtime_.loop, due.size(), kAtOnce, rewrap);
 }
 
 // Errors: those that another try may mend.

@@ -1,7 +1,5 @@
 #include "features/import/core/pacer.h"
 
-#include <algorithm>
-
 #include "features/replication/core/link_table.h"
 
 namespace covey {
@@ -9,30 +7,7 @@ namespace {
 
 constexpr size_t kGentleKeys = 4, kFastKeys = 32, kGentleBodies = 2, kFastBodies = 8;
 
-struct SharedWork {
-  size_t next = 0, count = 0;
-  std::function<Task<Status>(size_t)> work;
-  Status outcome;
-};
-
-Task<void> do_shared_work(Loop& loop, SharedWork& shared) {
-  while (shared.next < shared.count && shared.outcome) {
-    Status done = co_await shared.work(shared.next++);
-    if (!done && shared.outcome) shared.outcome = std::move(done);
-    co_await loop.yield();
-  }
-}
-
 }  // namespace
-
-Task<Status> for_each_at_once(Loop& loop, size_t count, size_t at_once,
-                              std::function<Task<Status>(size_t)> work) {
-  SharedWork shared{0, count, std::move(work), {}};
-  Scope workers;
-  for (size_t i = 0; i < std::min(count, at_once); ++i) workers.spawn(do_shared_work(loop, shared));
-  co_await workers.join();
-  co_return std::move(shared.outcome);
-}
 
 void ImportPacer::follow(const rows::ImportRow& import) {
   const rows::LinkRow& old = import.old();

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 
 #include "base/async/runtime.h"
 #include "base/async/work_budget.h"
@@ -48,10 +47,5 @@ class ImportPacer {
   const ImportSettings& settings_;
   bool resting_ = false, fast_ = false;
 };
-
-// Runs `work` for each number below `count`, so many at once. No more is begun after an error,
-// which is the result. `work` returns a coroutine, and is none itself.
-Task<Status> for_each_at_once(Loop& loop, size_t count, size_t at_once,
-                              std::function<Task<Status>(size_t)> work);
 
 }  // namespace covey

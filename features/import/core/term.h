@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include "base/async/together.h"
 #include "features/import/core/import_table.h"
 #include "features/import/core/ledger.h"
 #include "features/import/core/pacer.h"

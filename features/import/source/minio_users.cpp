@@ -1,6 +1,7 @@
 #include "features/import/source/minio_users.h"
 
 #include "base/async/scope.h"
+#include "base/async/together.h"
 #include "features/import/source/minio_plan.h"
 #include "store/objects/users/accounts.h"
 
@@ -104,20 +105,9 @@ class ImportedUserWriter {
     co_return co_await tables.remove(kBroughtTable, mark, soon());
   }
 
-  Task<void> write_noting(Change change, Status& failure) {
-    Status done = co_await write_one(std::move(change));
-    if (!done) failure = std::move(done);
-  }
-
   Task<Status> write_all(std::vector<Change> changes) {
-    Status done;
-    for (size_t at = 0; at < changes.size() && done; at += kUserWritesAtOnce) {
-      Scope writes;
-      for (size_t i = at; i < std::min(at + kUserWritesAtOnce, changes.size()); ++i)
-        writes.spawn(write_noting(std::move(changes[i]), done));
-      co_await writes.join();
-    }
-    co_return done;
+    auto one = [&](size_t i) { return write_one(std::move(changes[i])); };
+    co_return co_await for_each_at_once(runtime_.loop, changes.size(), kUserWritesAtOnce, one);
   }
 
   Runtime runtime_;

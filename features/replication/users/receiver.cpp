@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/async/scope.h"
+#include "base/async/together.h"
 #include "features/replication/core/rules.h"
 #include "features/replication/users/buckets.h"
 #include "features/replication/users/plan.h"
@@ -137,21 +138,15 @@ class Following {
     co_return co_await unmark(one.key);
   }
 
-  Task<void> write_noting(UserSyncWrite one, Status& failure) {
-    Status done = co_await write(std::move(one));
-    if (!done) failure = std::move(done);
-  }
-
   // `step` outlives the task.
   Task<Status> write_all(const std::vector<UserSyncWrite>& step) {
-    Status done;
-    for (size_t at = 0; at < step.size() && done && goes_on(); at += kWritesAtOnce) {
-      Scope writes;
+    for (size_t at = 0; at < step.size() && goes_on(); at += kWritesAtOnce) {
+      std::vector<Task<Status>> writes;
       for (size_t i = at; i < std::min(at + kWritesAtOnce, step.size()); ++i)
-        writes.spawn(write_noting(step[i], done));
-      co_await writes.join();
+        writes.push_back(write(step[i]));
+      CO_TRY_STATUS(co_await together(std::move(writes)));
     }
-    co_return done;
+    co_return Status();
   }
 
   // ---- buckets
