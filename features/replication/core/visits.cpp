@@ -112,11 +112,11 @@ class Visits::Visit {
         carrier_(
             visits.make_carrier_(std::move(link), {visits.runtime_, visits.store_, throttle_})),
         late_(visits.runtime_.clock.schedule(deadline, [this] { timed_out_ = true, end(); })) {
-    visits_.under_way_.insert(this);
+    visits_.under_way_.push_back(this);
   }
   ~Visit() {
     visits_.runtime_.clock.cancel(late_);
-    visits_.under_way_.erase(this);
+    std::erase(visits_.under_way_, this);
   }
   Visit(const Visit&) = delete;
   Visit& operator=(const Visit&) = delete;
@@ -139,8 +139,8 @@ class Visits::Visit {
 
 void Visits::stop() {
   stopping_ = true;
-  for (Visit* visit : std::set<Visit*>(under_way_))
-    if (under_way_.contains(visit)) visit->end();
+  for (Visit* visit : std::vector<Visit*>(under_way_))
+    if (std::ranges::count(under_way_, visit) > 0) visit->end();
 }
 
 Status Visits::admit() const {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -51,7 +50,7 @@ class Visits {
   LinkTable& links_;
   Store& store_;
   CarrierMaker make_carrier_;
-  std::set<Visit*> under_way_;
+  std::vector<Visit*> under_way_;  // oldest first, so that a seed replays in every build
   bool stopping_ = false;
 };
 
