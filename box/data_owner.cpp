@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <optional>
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "base/os/blocking_files.h"
 #include "base/os/mounts.h"
 #include "box/mount_points.h"
 #include "store/meta/node_rows.h"
@@ -22,21 +22,16 @@ constexpr std::string_view kOwnerLine = "covey node ";
 
 std::string owner_file(const std::string& dir) { return dir + "/owner"; }
 
-tl::unexpected<Error> owner_file_failed(const std::string& what, const std::string& path) {
-  ErrorCode code = errno == ENOSPC ? ErrorCode::kNoSpace : ErrorCode::kIo;
-  return fail(code, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno)));
-}
-
 // nullopt: nobody's.
 Result<std::optional<NodeId>> read_owner(const std::string& dir) {
   std::string path = owner_file(dir);
   int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::optional<NodeId>();
-  if (fd < 0) return owner_file_failed("open", path);
+  if (fd < 0) return file_error("open", path);
   char text[kOwnerBytesMax];
   ssize_t n = ::read(fd, text, sizeof text);
   ::close(fd);
-  if (n < 0) return owner_file_failed("read", path);
+  if (n < 0) return file_error("read", path);
   std::string_view line(text, static_cast<size_t>(n));
   line = line.substr(0, line.find('\n'));
   std::optional<NodeId> owner;
@@ -49,21 +44,8 @@ Result<std::optional<NodeId>> read_owner(const std::string& dir) {
 }
 
 Status write_owner(const std::string& dir, const NodeId& node) {
-  std::string path = owner_file(dir), fresh = path + ".new";
-  std::string text = std::string(kOwnerLine) + node.hex() + "\n";
-  int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return owner_file_failed("create", fresh);
-  bool written = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                 ::fsync(fd) == 0;
-  ::close(fd);
-  if (!written) return owner_file_failed("write", fresh);
-  if (::rename(fresh.c_str(), path.c_str()) != 0) return owner_file_failed("rename", fresh);
-  int folder = ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) return owner_file_failed("open", dir);
-  bool synced = ::fsync(folder) == 0;
-  ::close(folder);
-  if (!synced) return owner_file_failed("sync", dir);
-  return {};
+  TRY_STATUS(write_synced(owner_file(dir), std::string(kOwnerLine) + node.hex() + "\n"));
+  return sync_folder(dir);
 }
 
 std::string row_of(const std::string& dir) { return node_row_key("data-dir/") + dir; }
@@ -112,7 +94,7 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
 
 Status release_data_dir(const std::string& dir) {
   std::string path = owner_file(dir);
-  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return owner_file_failed("remove", path);
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return file_error("remove", path);
   return {};
 }
 

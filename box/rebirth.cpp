@@ -7,10 +7,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 
 #include "base/core/log.h"
+#include "base/os/blocking_files.h"
 #include "box/data_owner.h"
 #include "store/meta/snapshots.h"
 
@@ -24,32 +24,6 @@ constexpr size_t kPlanBytesMax = 64 * 1024;
 
 std::string plan_file(const Config& config) { return config.meta_dir + "/rebirth"; }
 std::string reborn_file(const Config& config) { return config.meta_dir + "/reborn"; }
-
-tl::unexpected<Error> failed(const std::string& what, const std::string& path) {
-  ErrorCode code = errno == ENOSPC ? ErrorCode::kNoSpace : ErrorCode::kIo;
-  return fail(code, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno)));
-}
-
-Status sync_folder(const std::string& path) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return failed("open", path);
-  bool synced = ::fsync(fd) == 0;
-  ::close(fd);
-  if (!synced) return failed("sync", path);
-  return {};
-}
-
-Status write_synced(const std::string& path, const std::string& text) {
-  std::string fresh = path + ".new";
-  int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return failed("create", fresh);
-  bool written = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                 ::fsync(fd) == 0;
-  ::close(fd);
-  if (!written) return failed("write", fresh);
-  if (::rename(fresh.c_str(), path.c_str()) != 0) return failed("rename", fresh);
-  return {};
-}
 
 struct Plan {
   std::string why, aside;
@@ -68,11 +42,11 @@ std::string encode_plan(const Plan& plan) {
 Result<std::optional<Plan>> read_plan(const std::string& path) {
   int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::optional<Plan>();
-  if (fd < 0) return failed("open", path);
+  if (fd < 0) return file_error("open", path);
   std::string text(kPlanBytesMax, '\0');
   ssize_t n = ::read(fd, text.data(), text.size());
   ::close(fd);
-  if (n < 0) return failed("read", path);
+  if (n < 0) return file_error("read", path);
   text.resize(static_cast<size_t>(n));
   Plan plan;
   for (size_t at = 0; at < text.size();) {
@@ -125,14 +99,15 @@ Status finish_rebirth(const Config& config) {
   for (const std::string& name : names) {
     if (!belongs_to_identity(name)) continue;
     std::string from = config.meta_dir + "/" + name;
-    if (::rename(from.c_str(), (to + "/" + name).c_str()) != 0) return failed("move away", from);
+    if (::rename(from.c_str(), (to + "/" + name).c_str()) != 0)
+      return file_error("move away", from);
   }
   for (const std::string& dir : config.data_dirs) {
     TRY_STATUS(release_data_dir(dir));
     // The journal and what a rebuild would need are the old identity's, too.
     std::string top = MetaFolders(dir).top, away = dir + "/metadata.aside." + plan->aside;
     if (!fs::exists(top, error)) continue;
-    if (::rename(top.c_str(), away.c_str()) != 0) return failed("move away", top);
+    if (::rename(top.c_str(), away.c_str()) != 0) return file_error("move away", top);
     TRY_STATUS(sync_folder(dir));
     if (plan->discard) fs::remove_all(away, error);
   }
@@ -140,7 +115,7 @@ Status finish_rebirth(const Config& config) {
   TRY_STATUS(sync_folder(aside));
   TRY_STATUS(sync_folder(config.meta_dir));
   std::string from = plan_file(config), done = reborn_file(config);
-  if (::rename(from.c_str(), done.c_str()) != 0) return failed("rename", from);
+  if (::rename(from.c_str(), done.c_str()) != 0) return file_error("rename", from);
   TRY_STATUS(sync_folder(config.meta_dir));
   if (plan->discard) {
     fs::remove_all(to, error);
@@ -174,7 +149,7 @@ Result<size_t> damages_of_today(const Config& config, WallTime now) {
     std::string text(kDamagedWhy.size(), '\0');
     bool read = fd >= 0 && ::fstat(fd, &about) == 0 && ::read(fd, text.data(), text.size()) >= 0;
     if (fd >= 0) ::close(fd);
-    if (!read) return failed("read", path);
+    if (!read) return file_error("read", path);
     count += text == kDamagedWhy && now.ms / 1000 - about.st_mtime < kDaySeconds;
   }
   return count;

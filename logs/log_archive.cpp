@@ -10,10 +10,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
-#include <cstring>
 #include <memory>
 
 #include "base/core/check.h"
+#include "base/os/blocking_files.h"
 
 namespace covey {
 namespace {
@@ -26,11 +26,6 @@ constexpr std::string_view kSuffix = ".gz";
 struct CloseDir {
   void operator()(DIR* dir) const { ::closedir(dir); }
 };
-
-tl::unexpected<Error> archive_failed(const char* what, const std::string& path) {
-  const ErrorCode code = errno == ENOSPC || errno == EDQUOT ? ErrorCode::kNoSpace : ErrorCode::kIo;
-  return fail(code, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno)));
-}
 
 std::string read_file(const std::string& path) {
   std::string text;
@@ -193,16 +188,15 @@ Status LogArchive::write(std::string_view packed) {
   const std::string path = path_of(current_);
   // Nothing above: where a disk is missing, what it is mounted on is not for logs.
   for (const std::string& folder : {folder_.substr(0, folder_.rfind('/')), folder_})
-    if (::mkdir(folder.c_str(), 0750) != 0 && errno != EEXIST)
-      return archive_failed("make", folder);
+    if (::mkdir(folder.c_str(), 0750) != 0 && errno != EEXIST) return file_error("make", folder);
   const int fd = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
-  if (fd < 0) return archive_failed("open", path);
+  if (fd < 0) return file_error("open", path);
   Status written;
   for (size_t done = 0; written && done < packed.size();) {
     const ssize_t n = ::write(fd, packed.data() + done, packed.size() - done);
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0)
-      written = archive_failed("write to", path);
+      written = file_error("write to", path);
     else
       done += static_cast<size_t>(n);
   }

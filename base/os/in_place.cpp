@@ -11,11 +11,11 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 #include <vector>
 
 #include "base/core/limits.h"
+#include "base/os/blocking_files.h"
 
 namespace covey {
 namespace {
@@ -25,21 +25,6 @@ namespace fs = std::filesystem;
 constexpr uint64_t kZfsMagic = 0x2fc12fc1, kBcachefsMagic = 0xca451a4e;
 constexpr uint64_t kSpaceLeftMin = 64 * kMiB;  // beside what is written anew
 constexpr size_t kCopyBytes = 1 * kMiB;
-
-tl::unexpected<Error> failed(const char* verb, const std::string& path) {
-  const ErrorCode code = errno == ENOSPC || errno == EDQUOT ? ErrorCode::kNoSpace : ErrorCode::kIo;
-  return fail(code, fmt::format("cannot {} {}: {}", verb, path, std::strerror(errno)));
-}
-
-struct Fd {
-  explicit Fd(int fd) : value(fd) {}
-  ~Fd() {
-    if (value >= 0) ::close(value);
-  }
-  Fd(const Fd&) = delete;
-  Fd& operator=(const Fd&) = delete;
-  int value;
-};
 
 bool is_exempt(int fd) {
   int flags = 0;
@@ -59,10 +44,10 @@ Status copy_bytes(int from, int to, const std::string& path) {
   for (;;) {
     const ssize_t n = ::read(from, buffer.data(), buffer.size());
     if (n == 0) return {};
-    if (n < 0) return failed("read", path);
+    if (n < 0) return file_error("read", path);
     for (ssize_t done = 0; done < n;) {
       const ssize_t written = ::write(to, buffer.data() + done, static_cast<size_t>(n - done));
-      if (written < 0) return failed("write", path);
+      if (written < 0) return file_error("write", path);
       done += written;
     }
   }
@@ -74,14 +59,14 @@ Status write_anew(const std::string& path) {
   ::unlink(fresh.c_str());
   Fd from(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat info {};
-  if (from.value < 0 || ::fstat(from.value, &info) != 0) return failed("open", path);
+  if (from.value < 0 || ::fstat(from.value, &info) != 0) return file_error("open", path);
   Fd to(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & 0777));
-  if (to.value < 0) return failed("create", fresh);
+  if (to.value < 0) return file_error("create", fresh);
   Status done;
   if (exempt(to.value)) {
     done = copy_bytes(from.value, to.value, fresh);
-    if (done && ::fsync(to.value) != 0) done = failed("sync", fresh);
-    if (done && ::rename(fresh.c_str(), path.c_str()) != 0) done = failed("rename", fresh);
+    if (done && ::fsync(to.value) != 0) done = file_error("sync", fresh);
+    if (done && ::rename(fresh.c_str(), path.c_str()) != 0) done = file_error("rename", fresh);
     if (done) return done;
   }
   ::unlink(fresh.c_str());
@@ -118,7 +103,7 @@ bool copied_on_write(const std::string& path) {
 Status keep_in_place(const std::string& folder, std::string_view prefix) {
   if (copy_on_write_at(folder) != CopyOnWrite::kUnlessAsked) return {};
   Fd dir(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (dir.value < 0) return failed("open", folder);
+  if (dir.value < 0) return file_error("open", folder);
   if (!exempt(dir.value)) return {};
   std::error_code error;
   bool changed = false;
@@ -136,7 +121,7 @@ Status keep_in_place(const std::string& folder, std::string_view prefix) {
     TRY_STATUS(write_anew(path));
     changed = true;
   }
-  if (changed && ::fsync(dir.value) != 0) return failed("sync", folder);
+  if (changed && ::fsync(dir.value) != 0) return file_error("sync", folder);
   return {};
 }
 

@@ -9,10 +9,7 @@ std::vector<MemberStatus> Roster::members() const {
   auto state = layouts_.state();
   if (!state) return list;
   auto add = [&](const Member& member) {
-    MemberStatus status{member,
-                        state->current.find(member.id) != nullptr,
-                        state->next && state->next->find(member.id),
-                        {}};
+    MemberStatus status{member, {}};
     if (const MemberView* known = gossip_.find(member.id)) status.gossip = *known;
     list.push_back(std::move(status));
   };

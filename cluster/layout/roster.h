@@ -14,8 +14,6 @@ namespace covey {
 
 struct MemberStatus {
   Member member;
-  bool in_current = false;
-  bool in_next = false;
   std::optional<MemberView> gossip;  // nullopt: never heard of since this node started
 };
 

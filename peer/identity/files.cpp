@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/core/check.h"
+#include "base/os/blocking_files.h"
 #include "base/os/saved_text.h"
 #include "peer/identity/identity.h"
 #include "peer/identity/private_file.h"
@@ -20,13 +21,6 @@ namespace covey {
 namespace {
 
 constexpr size_t kKeyFileBytesMax = 4096;
-
-struct Fd {
-  int value = -1;
-  ~Fd() {
-    if (value >= 0) ::close(value);
-  }
-};
 
 std::string errno_text() { return std::strerror(errno); }
 

@@ -94,6 +94,8 @@ Result<QueryParams> parse_query(std::string_view query);
 const std::string* find_param(const QueryParams& params, std::string_view name);
 // %XX decoding; kInvalid for a malformed escape.
 Result<std::string> percent_decode(std::string_view text);
+// Likewise for a query string, where "+" is a space.
+Result<std::string> form_decode(std::string_view text);
 // AWS's UriEncode: everything but A-Z a-z 0-9 - . _ ~ (and "/" when `keep_slash`).
 std::string aws_uri_encode(std::string_view text, bool keep_slash);
 

@@ -1,18 +1,12 @@
 #include "base/core/limits.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/errors/errors.h"
+#include "s3gw/http/header_text.h"
 
 namespace covey {
 namespace {
 
 constexpr size_t kQueryParamsMax = 256;
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 Result<std::string> decode(std::string_view text, bool plus_is_space) {
   std::string out;
@@ -41,6 +35,7 @@ bool unreserved(char c) {
 }  // namespace
 
 Result<std::string> percent_decode(std::string_view text) { return decode(text, false); }
+Result<std::string> form_decode(std::string_view text) { return decode(text, true); }
 
 const std::string* find_param(const QueryParams& params, std::string_view name) {
   for (const auto& [key, value] : params)

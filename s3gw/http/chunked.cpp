@@ -3,19 +3,13 @@
 #include <algorithm>
 
 #include "base/core/check.h"
+#include "s3gw/http/header_text.h"
 
 namespace covey {
 
 namespace {
 
 constexpr uint64_t kChunkBytesMax = uint64_t{1} << 60;
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 bool is_text(char c) {
   auto u = static_cast<unsigned char>(c);
@@ -48,7 +42,7 @@ bool ChunkedDecoder::count(size_t limit) {
 }
 
 void ChunkedDecoder::size_digit(char c) {
-  int digit = hex_value(c);
+  int digit = hex_digit(c);
   if (digit >= 0 && left_ < kChunkBytesMax / 16) {
     left_ = left_ * 16 + static_cast<uint64_t>(digit);
     at_ = At::kSize;

@@ -29,6 +29,14 @@ inline bool is_header_name(std::string_view name) {
   });
 }
 
+// -1: no hexadecimal digit.
+constexpr int hex_digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
+  return -1;
+}
+
 // ASCII letters only: header names compare so.
 inline std::string lower(std::string_view text) {
   std::string out(text);

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/core/limits.h"
+#include "s3gw/auth/auth.h"
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/encryption.h"
 #include "s3gw/ops/text.h"
@@ -105,30 +106,6 @@ std::optional<RangeSpec> read_range(std::string_view header) {
   if (!to.empty()) range.last = parse_number(to);
   bool good = range.first && (to.empty() || (range.last && *range.last >= *range.first));
   return good ? std::optional(range) : std::nullopt;
-}
-
-static int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-// Form decoding: x-amz-tagging is a query string, where "+" is a space.
-static std::optional<std::string> form_decode(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out.push_back(text[i] == '+' ? ' ' : text[i]);
-      continue;
-    }
-    if (i + 2 >= text.size()) return std::nullopt;
-    int high = hex_digit(text[i + 1]), low = hex_digit(text[i + 2]);
-    if (high < 0 || low < 0) return std::nullopt;
-    out.push_back(static_cast<char>(high * 16 + low));
-    i += 2;
-  }
-  return out;
 }
 
 // Letters, digits, spaces and + - = . _ : / @. Of other alphabets every character is taken.

@@ -176,7 +176,7 @@ Result<std::vector<MergedItem>> LocalRows::rows_here(const RegisterKey& begin,
   std::map<std::string, MergedRow> found;
   std::optional<std::string> last;  // of a source that was cut
   auto collect = [&](const std::string& prefix, bool hints) -> Status {
-    auto it = kv_.scan(prefix + begin.key, end.empty() ? behind_prefix(prefix) : prefix + end);
+    auto it = kv_.scan(prefix + begin.key, end.empty() ? prefix_end(prefix) : prefix + end);
     size_t bytes = 0, count = 0;
     std::string key;
     for (; it->valid() && count < limit && bytes < kPageBytes; it->next(), ++count) {
@@ -221,7 +221,7 @@ Task<Result<bool>> LocalRows::live_here(BucketId bucket) {
   uint32_t partitions = topology_.layout()->current.partitions();
   for (PartitionId partition = 0; partition < partitions; ++partition) {
     RegisterKey begin{TableId::kAvailableHeads, partition, std::string(bucket.view())};
-    std::string end = behind_prefix(begin.key);
+    std::string end = prefix_end(begin.key);
     bool cut = true;
     while (cut) {
       CO_TRY(std::vector<MergedItem> items, rows_here(begin, end, kListKeysMax, cut));

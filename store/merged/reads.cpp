@@ -111,7 +111,7 @@ Task<Result<RangePage>> MergedRows::range(RangeQuery query, TimePoint deadline) 
     if (!found.truncated) co_return page;
     begin = std::move(found.next);
     // What a common prefix stands for is not walked.
-    if (!prefix.empty() && begin.starts_with(prefix)) begin = behind_prefix(prefix);
+    if (!prefix.empty() && begin.starts_with(prefix)) begin = prefix_end(prefix);
     if (begin.empty() || (!query.end.empty() && begin >= query.end)) co_return page;
   }
 }

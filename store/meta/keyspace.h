@@ -53,6 +53,13 @@ enum class TableId : uint8_t {
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };
 
+// The smallest key above every key that starts with `prefix`; empty: there is none.
+inline std::string prefix_end(std::string prefix) {
+  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
+  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
+  return prefix;
+}
+
 // The keys of a table are in [table_begin, table_end).
 inline std::string table_begin(TableId table) { return std::string(1, static_cast<char>(table)); }
 inline std::string table_end(TableId table) {

@@ -14,8 +14,6 @@ enum class RowNames : uint8_t { kNothing, kOfHead, kOfUpload, kOfPart };
 
 struct TableTraits {
   bool exists = false;
-  // Rows that the replicas of a partition agree on.
-  bool of_registers = false;
   // Rows of available buckets, which are joined: there may be several of one key.
   bool joined = false;
   RowNames names = RowNames::kNothing;
@@ -29,12 +27,9 @@ struct TableTraits {
 constexpr TableTraits traits_of(TableId table) {
   switch (table) {
     case TableId::kHeads:
-    case TableId::kVersions:
-      return {.exists = true, .of_registers = true, .names = RowNames::kOfHead, .purged = true};
-    case TableId::kUploads:
-      return {.exists = true, .of_registers = true, .names = RowNames::kOfUpload, .purged = true};
-    case TableId::kParts:
-      return {.exists = true, .of_registers = true, .names = RowNames::kOfPart, .purged = true};
+    case TableId::kVersions: return {.exists = true, .names = RowNames::kOfHead, .purged = true};
+    case TableId::kUploads: return {.exists = true, .names = RowNames::kOfUpload, .purged = true};
+    case TableId::kParts: return {.exists = true, .names = RowNames::kOfPart, .purged = true};
     // A reference names versions, not blocks: store/sync/named_versions.h reads it.
     case TableId::kBuckets:
     case TableId::kEventStreams:
@@ -43,26 +38,14 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kGraves:
     case TableId::kAliases:
     case TableId::kImports:
-    case TableId::kBlockRefs: return {.exists = true, .of_registers = true, .purged = true};
+    case TableId::kBlockRefs: return {.exists = true, .purged = true};
 
     case TableId::kAvailableHeads:
-      return {.exists = true,
-              .of_registers = true,
-              .joined = true,
-              .names = RowNames::kOfHead,
-              .purged = true};
+      return {.exists = true, .joined = true, .names = RowNames::kOfHead, .purged = true};
     case TableId::kAvailableUploads:
-      return {.exists = true,
-              .of_registers = true,
-              .joined = true,
-              .names = RowNames::kOfUpload,
-              .purged = true};
+      return {.exists = true, .joined = true, .names = RowNames::kOfUpload, .purged = true};
     case TableId::kAvailableParts:
-      return {.exists = true,
-              .of_registers = true,
-              .joined = true,
-              .names = RowNames::kOfPart,
-              .purged = true};
+      return {.exists = true, .joined = true, .names = RowNames::kOfPart, .purged = true};
 
     case TableId::kAttachments:
     case TableId::kPartitions:

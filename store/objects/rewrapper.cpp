@@ -8,6 +8,7 @@
 #include "base/async/work_budget.h"
 #include "base/core/log.h"
 #include "proto/protocol.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
@@ -135,19 +136,11 @@ std::string Rewrapper::doing() const {
   return text;
 }
 
-bool Rewrapper::mine() const {
-  const auto layout = topology_.layout();
-  std::optional<NodeId> first;
-  for (const Member& member : layout->current.members)
-    if (topology_.alive(member.id) && (!first || member.id < *first)) first = member.id;
-  return first == topology_.self();
-}
-
 Job Rewrapper::job() {
   Job job;
   job.name = "rewrap";
   job.pass = [this](Scope& scope) { return pass(scope); };
-  job.due = [this] { return !wished().empty() && mine(); };
+  job.due = [this] { return !wished().empty() && is_first_live_member(topology_); };
   job.pause = every(kRewrapLook);
   job.progress = [this] {
     JobProgress progress;
@@ -161,7 +154,7 @@ Task<Status> Rewrapper::pass(Scope& scope) {
   const std::vector<std::string> names = wished();
   Status worst;
   for (const std::string& name : names) {
-    if (scope.stop_requested() || !mine()) break;
+    if (scope.stop_requested() || !is_first_live_member(topology_)) break;
     Status done = co_await work(scope, name);
     if (!done && !done.is(ErrorCode::kConflict)) worst = std::move(done);
   }

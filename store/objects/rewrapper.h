@@ -52,7 +52,6 @@ class Rewrapper {
 
  private:
   struct Walk;
-  bool mine() const;
   std::vector<std::string> wished() const;  // what has not ended
   rows::RewrapRow row_of(std::string_view name) const;
   Task<Status> save(const Walk& walk);

@@ -33,7 +33,7 @@ Store::Store(Runtime runtime, Scope& scope, MemoryBudget& memory, Registers& reg
       linked_(runtime, rows_, heads_, locks_, data_, encryption_, admission_, bodies_),
       transfers_(runtime, rows_, heads_, upload_rows_, encryption_, admission_, bodies_),
       imported_(runtime, rows_, heads_, encryption_, bodies_),
-      fetcher_(runtime, heads_, encryption_, bodies_, transfers_),
+      fetcher_(runtime, heads_, bodies_, transfers_),
       far_(runtime, scope, heads_, data_, fetcher_) {
   data_.open_far = std::bind_front(&FarBodies::open, &far_);
   data_.far_manifest = std::bind_front(&FarBodies::manifest, &far_);

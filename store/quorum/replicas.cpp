@@ -54,4 +54,11 @@ std::vector<NodeId> nearest_first(const Topology& topology, std::vector<NodeId> 
                        [&topology](const NodeId& node) { return topology.alive(node); });
 }
 
+bool is_first_live_member(const Topology& topology) {
+  std::optional<NodeId> first;
+  for (const NodeId& node : members_of(topology.layout()->current))
+    if (topology.alive(node) && (!first || node < *first)) first = node;
+  return first == topology.self();
+}
+
 }  // namespace covey

@@ -29,6 +29,8 @@ Replicas replicas_of(const Topology& topology, PartitionId partition);
 Replicas all_members(const Topology& topology);
 // The members of one layout alone, for a decision about the layout itself.
 std::vector<NodeId> members_of(const Layout& layout);
+// Whether this node does the work that one member does for all. For a moment two may think so.
+bool is_first_live_member(const Topology& topology);
 
 // Sorts nodes by how early they should be asked: this node first, then nodes that are alive, in the
 // same zone, and quick to answer. `alive` may know more than gossip.

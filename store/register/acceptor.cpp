@@ -103,7 +103,7 @@ Acceptor::Outcome Acceptor::prepare(PartitionId id, const Ballot& ballot) {
   out.reply.promised = ballot;
   {
     const std::string streams = register_store_prefix(TableId::kEventStreams, id);
-    auto it = kv_.scan(streams, behind_prefix(streams));
+    auto it = kv_.scan(streams, prefix_end(streams));
     if (it->valid() || !it->status()) out.reply.text.emplace();
   }
   if (ballot == state->promised) return out;

@@ -77,7 +77,7 @@ size_t Positions::count(const StreamName& stream, const Rank& after, size_t most
   if (none_follows(stream, after)) return 0;
   size_t found = 0;
   auto it =
-      kv_.scan(position_store_key(stream, after) + '\0', behind_prefix(positions_prefix(stream)));
+      kv_.scan(position_store_key(stream, after) + '\0', prefix_end(positions_prefix(stream)));
   for (; found < most && it->valid(); it->next()) ++found;
   if (found > 0 || it->valid() || !it->status()) return found;
   if (ends_.size() == kEndsMax) ends_.clear();

@@ -66,7 +66,7 @@ class PageMaker {
     if (!page.items.empty() && page.items.back().is_prefix &&
         last.starts_with(page.items.back().key))
       fold = page.items.back().key.size();
-    page.next = fold > 0 ? behind_prefix(last.substr(0, fold)) : last + '\0';
+    page.next = fold > 0 ? prefix_end(last.substr(0, fold)) : last + '\0';
     if (page.next.empty() || (!query_.end.empty() && page.next >= query_.end)) {
       page.truncated = false;
       page.next.clear();

@@ -127,7 +127,7 @@ Result<std::map<BucketId, Usage>> UsageRows::of(PartitionId partition) {
     return fail(ErrorCode::kUnavailable, "what its buckets hold is being counted");
   std::map<BucketId, Usage> found;
   const std::string begin = counted_store_key(partition);
-  auto rows = kv_.scan(begin + '\0', behind_prefix(begin));
+  auto rows = kv_.scan(begin + '\0', prefix_end(begin));
   for (; rows->valid(); rows->next()) {
     auto bucket = BucketId::from_bytes(rows->key().substr(begin.size()));
     if (!bucket) return fail(ErrorCode::kCorrupt, "what a bucket holds stands under a bad key");
@@ -142,7 +142,7 @@ Result<std::map<BucketId, Usage>> UsageRows::of(PartitionId partition) {
 Status UsageRows::walk(PartitionId partition, State& state, size_t& left, WriteBatch& batch) {
   if (state.walked.empty()) {
     const std::string begin = counted_store_key(partition);
-    auto rows = kv_.scan(begin, behind_prefix(begin));
+    auto rows = kv_.scan(begin, prefix_end(begin));
     for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));
     TRY_STATUS(rows->status());
   }
@@ -150,7 +150,7 @@ Status UsageRows::walk(PartitionId partition, State& state, size_t& left, WriteB
   bool whole = true;
   for (const RegisterTable* table : tables_.counted()) {
     const std::string begin = register_store_prefix(table->id(), partition);
-    const std::string end = behind_prefix(begin);
+    const std::string end = prefix_end(begin);
     if (state.walked >= end) continue;
     auto rows = kv_.scan(std::max(begin, state.walked), end);
     for (; rows->valid() && left > 0; rows->next(), --left) {

@@ -15,19 +15,13 @@ size_t folded_prefix(std::string_view key, std::string_view delimiter, size_t fr
   return at == std::string_view::npos ? 0 : at + delimiter.size();
 }
 
-std::string behind_prefix(std::string prefix) {
-  while (!prefix.empty() && static_cast<uint8_t>(prefix.back()) == 0xff) prefix.pop_back();
-  if (!prefix.empty()) prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
-  return prefix;
-}
-
 RangeWalk::RangeWalk(Kv& kv, DeadRuns& runs, const WalkLimits& limits, const Request& query)
     : kv_(kv),
       runs_(runs),
       limits_(limits),
       query_(query),
       base_(register_store_prefix(query.key.table, query.key.partition)),
-      end_(query.end.empty() ? behind_prefix(base_) : base_ + query.end),
+      end_(query.end.empty() ? prefix_end(base_) : base_ + query.end),
       next_(base_ + query.key.key) {
   if (query.range_want != RangeWant::kDigest)
     walk_.visits.reserve(std::min<size_t>(query.limit, kListKeysMax + 1));
@@ -91,7 +85,7 @@ inline void RangeWalk::visit(KvIterator& it, const EntryView& row) {
   } else if (fold == 0) {
     it.next();
   } else {
-    it.seek(behind_prefix(base_ + walk_.last.substr(0, fold)));
+    it.seek(prefix_end(base_ + walk_.last.substr(0, fold)));
   }
 }
 

@@ -61,7 +61,5 @@ class RangeWalk {
 
 // The length of the common prefix that `key` folds into, 0 if into none.
 size_t folded_prefix(std::string_view key, std::string_view delimiter, size_t from);
-// The smallest key above every key that starts with `prefix`; empty: there is none.
-std::string behind_prefix(std::string prefix);
 
 }  // namespace covey

@@ -49,7 +49,7 @@ void PartitionWalk::open(size_t table, std::string key) {
   it_.reset();
   if (table_ == order_.size()) return;
   std::string base = register_store_prefix(order_[table_], partition_);
-  std::string end = behind_prefix(base);
+  std::string end = prefix_end(base);
   it_ = kv_.scan(base + key, std::move(end));
 }
 

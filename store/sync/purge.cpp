@@ -37,7 +37,7 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
                                                 std::function<bool()> go_on) {
   std::set<VersionId> owners;
   for (TableId table : kJoinedTables) {
-    std::string behind = hint_prefix(table, partition), end = behind_prefix(behind);
+    std::string behind = hint_prefix(table, partition), end = prefix_end(behind);
     {
       auto hints = kv.scan(behind, end);
       for (; hints->valid(); hints->next()) {
@@ -52,7 +52,7 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
       WriteBatch batch;
       std::vector<std::pair<std::string, std::string>> found;
       {
-        auto rows = kv.scan(begin, behind_prefix(begin));
+        auto rows = kv.scan(begin, prefix_end(begin));
         for (; rows->valid() && found.size() < kPurgeBatchRows; rows->next())
           found.emplace_back(rows->key(), rows->value());
         CO_TRY_STATUS(rows->status());
@@ -84,22 +84,18 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
   co_return owners;
 }
 
-Task<Status> purge_garbage(Kv& kv, PartitionId partition, std::function<bool()> go_on) {
-  std::string behind = table_begin(TableId::kGarbage);
-  const std::string end = behind_prefix(behind);
-  bool more = true;
-  while (more) {
+Task<Status> erase_rows(Kv& kv, std::string prefix, std::function<bool(const KvIterator&)> goes,
+                        std::function<bool()> go_on) {
+  std::string behind = prefix;
+  const std::string end = prefix_end(prefix);
+  for (bool more = true; more;) {
     WriteBatch batch;
     {
       auto rows = kv.scan(behind, end);
       size_t seen = 0;
       for (; rows->valid() && seen < kPurgeBatchRows; rows->next(), ++seen) {
-        rows::GarbageRow garbage;
-        std::string_view value = rows->value();
         behind = std::string(rows->key()) + '\0';
-        if (garbage.ParseFromArray(value.data(), static_cast<int>(value.size())) &&
-            garbage.partition() == partition)
-          batch.erase(std::string(rows->key()));
+        if (goes(*rows)) batch.erase(std::string(rows->key()));
       }
       CO_TRY_STATUS(rows->status());
       more = rows->valid();
@@ -126,38 +122,25 @@ Task<Status> purge_partition(Kv& kv, PartitionId partition, std::function<bool()
   }
   CO_TRY(std::set<VersionId> kept, co_await keep_as_hints(kv, partition, go_on));
   for (TableId table : kPurgedTables) {
-    std::string begin = register_store_prefix(table, partition);
-    const size_t skip = begin.size();
-    const std::string end = behind_prefix(begin);
-    bool more = true;
-    while (more) {
-      WriteBatch batch;
-      {
-        auto rows = kv.scan(begin, end);
-        size_t seen = 0;
-        for (; rows->valid() && seen < kPurgeBatchRows; rows->next(), ++seen) {
-          begin = std::string(rows->key()) + '\0';
-          auto owner = VersionId::from_bytes(rows->key().substr(skip).substr(0, VersionId::kSize));
-          bool stays = table == TableId::kAttachments && owner && kept.contains(*owner);
-          if (!stays) batch.erase(std::string(rows->key()));
-        }
-        CO_TRY_STATUS(rows->status());
-        more = rows->valid();
-      }
-      if (go_on && !go_on())
-        co_return fail(ErrorCode::kCancelled, "this node is a replica of the partition again");
-      if (!batch.empty()) {
-        CO_TRY_STATUS(co_await kv.write(std::move(batch)));
-      }
-    }
+    const std::string prefix = register_store_prefix(table, partition);
+    auto goes = [&](const KvIterator& row) {
+      auto owner = VersionId::from_bytes(row.key().substr(prefix.size(), VersionId::kSize));
+      return table != TableId::kAttachments || !owner || !kept.contains(*owner);
+    };
+    CO_TRY_STATUS(co_await erase_rows(kv, prefix, goes, go_on));
   }
-  co_return co_await purge_garbage(kv, partition, std::move(go_on));
+  auto is_its_garbage = [partition](const KvIterator& row) {
+    rows::GarbageRow garbage;
+    return garbage.ParseFromArray(row.value().data(), static_cast<int>(row.value().size())) &&
+           garbage.partition() == partition;
+  };
+  co_return co_await erase_rows(kv, table_begin(TableId::kGarbage), is_its_garbage, go_on);
 }
 
 Result<bool> partition_is_empty(Kv& kv, PartitionId partition) {
   for (TableId table : kPurgedTables) {
     const std::string begin = register_store_prefix(table, partition);
-    auto rows = kv.scan(begin, behind_prefix(begin));
+    auto rows = kv.scan(begin, prefix_end(begin));
     if (rows->valid()) return false;
     TRY_STATUS(rows->status());
   }

@@ -102,7 +102,7 @@ Task<Status> Backlog::find_streams() {
         for (size_t n = 0; it->valid() && n < kStreamsFoundAtOnce; ++n, it->seek(begin)) {
           const std::string_view key = it->key().substr(0, kStorePrefixBytes + BucketId::kSize);
           streams_[stream_of(Reader(key.substr(1)).u16_be(), key.substr(kStorePrefixBytes))];
-          begin = behind_prefix(std::string(key));
+          begin = prefix_end(std::string(key));
         }
         CO_TRY_STATUS(it->status());
         more = it->valid();
@@ -217,7 +217,7 @@ Status Backlog::look_at(const StreamName& name, Stream& stream) const {
   stream.left_behind = registers_.acceptor().positions().count(name, facts.floor, 1) > 0;
   const std::string begin =
       register_store_prefix(TableId::kWaiting, name.partition).append(name.bucket.view());
-  auto it = kv_.scan(begin, behind_prefix(begin));
+  auto it = kv_.scan(begin, prefix_end(begin));
   for (; it->valid() && !stream.left_behind; it->next()) {
     TRY(EntryView view, view_entry(it->value()));
     stream.left_behind = !view.tombstone;

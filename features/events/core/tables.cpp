@@ -145,11 +145,6 @@ Result<RegisterTable::Write> EventStreamTable::apply(const std::optional<std::st
   return write;
 }
 
-Result<RegisterTable::Write> ChangeTable::apply(const std::optional<std::string>&,
-                                                const Mutation&) const {
-  return fail(ErrorCode::kInvalid, "a change row is written with its head");
-}
-
 std::optional<std::pair<TableId, std::string>> ChangeTable::head_of(std::string_view key) const {
   return std::pair(TableId::kHeads, thing_of(key).value_or(Thing()).head);
 }

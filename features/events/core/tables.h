@@ -45,11 +45,9 @@ class EventStreamTable final : public PlainTable {
                       const Mutation& mutation) const override;
 };
 
-class ChangeTable final : public PlainTable {
+class ChangeTable final : public CompanionTable {
  public:
   TableId id() const override { return TableId::kChanges; }
-  Result<Write> apply(const std::optional<std::string>& current,
-                      const Mutation& mutation) const override;
   std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
 };
 

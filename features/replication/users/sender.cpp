@@ -12,6 +12,7 @@
 #include "features/replication/users/buckets.h"
 #include "proto/user_sync.pb.h"
 #include "remote/s3_client.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
@@ -250,17 +251,9 @@ void UserSyncSender::interrupt() {
   for (const auto& [name, line] : lines_) line->interrupt();
 }
 
-bool UserSyncSender::leads() const {
-  const auto layout = deps_.topology.layout();
-  std::optional<NodeId> first;
-  for (const Member& member : layout->current.members)
-    if (deps_.topology.alive(member.id) && (!first || member.id < *first)) first = member.id;
-  return first == deps_.topology.self();
-}
-
 // A node that leads again begins anew: another one may have sent something else meanwhile.
 void UserSyncSender::choose_lines() {
-  const bool works = !interrupted_ && leads();
+  const bool works = !interrupted_ && is_first_live_member(deps_.topology);
   std::erase_if(lines_, [&](const auto& one) {
     return !works || deps_.links.find(one.first) != one.second->link();
   });
@@ -299,7 +292,7 @@ JobProgress UserSyncSender::progress() const {
   JobProgress progress;
   progress.paused = paused && names.empty();
   if (!names.empty())
-    progress.doing = leads()
+    progress.doing = is_first_live_member(deps_.topology)
                          ? fmt::format("brings users and settings to {}", fmt::join(names, ", "))
                          : "another node brings users and settings";
   return progress;

@@ -30,7 +30,6 @@ class UserSyncSender {
  private:
   class Line;
 
-  bool leads() const;
   // The links to work on now.
   void choose_lines();
   Task<Status> pass();

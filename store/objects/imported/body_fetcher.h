@@ -27,13 +27,8 @@ enum class Fetched : uint8_t {
 class BodyFetcher {
  public:
   // Everything outlives it.
-  BodyFetcher(Runtime runtime, Heads& heads, ObjectEncryption& encryption, BodyWriter& bodies,
-              Transfers& transfers)
-      : runtime_(runtime),
-        heads_(heads),
-        encryption_(encryption),
-        bodies_(bodies),
-        transfers_(transfers) {}
+  BodyFetcher(Runtime runtime, Heads& heads, BodyWriter& bodies, Transfers& transfers)
+      : runtime_(runtime), heads_(heads), bodies_(bodies), transfers_(transfers) {}
 
   struct Order {
     OpenBucket at;
@@ -59,7 +54,6 @@ class BodyFetcher {
 
   Runtime runtime_;
   Heads& heads_;
-  ObjectEncryption& encryption_;
   BodyWriter& bodies_;
   Transfers& transfers_;
 };

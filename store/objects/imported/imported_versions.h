@@ -18,8 +18,7 @@ class BodyWriter;
 
 // The random part of the version's id here. It changes with the body, and with nothing else.
 VersionId imported_id(const OldVersion& version);
-// The two halves of HeadRow::imported.
-inline constexpr size_t kImportedHashBytes = 8;
+// The two halves of HeadRow::imported, 8 bytes each.
 std::string listing_hash(const OldVersion& version);
 std::string details_hash(const rows::HeadRow& version);
 // How the old store knows the version.

@@ -97,11 +97,6 @@ Result<RegisterTable::Write> import_without_versions(std::optional<rows::HeadRow
 
 // ---- the table of aliases
 
-Result<RegisterTable::Write> AliasTable::apply(const std::optional<std::string>&,
-                                               const Mutation&) const {
-  return fail(ErrorCode::kInvalid, "an alias is written with its head");
-}
-
 std::optional<std::pair<TableId, std::string>> AliasTable::head_of(std::string_view key) const {
   return std::pair(TableId::kHeads, head_key_of_alias(key));
 }

@@ -109,10 +109,4 @@ std::string manifest_suffix(const rows::HeadRow& head, uint32_t index) {
   return manifest_suffix(head.first_chunk() + index);
 }
 
-std::string prefix_end(std::string prefix) {
-  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
-  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
-  return prefix;
-}
-
 }  // namespace covey

@@ -55,8 +55,4 @@ std::string manifest_suffix(uint32_t chunk);
 // The suffix of the head's manifest chunk with this index.
 std::string manifest_suffix(const rows::HeadRow& head, uint32_t index);
 
-// The first key after every key that starts with `prefix`; empty when there is none (all bytes
-// 0xff).
-std::string prefix_end(std::string prefix);
-
 }  // namespace covey

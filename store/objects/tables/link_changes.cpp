@@ -208,11 +208,6 @@ Result<RegisterTable::Write> apply_of_link(std::string_view key, std::optional<r
 
 // ---- the table of graves
 
-Result<RegisterTable::Write> GraveTable::apply(const std::optional<std::string>&,
-                                               const Mutation&) const {
-  return fail(ErrorCode::kInvalid, "a grave is written with its head");
-}
-
 std::optional<std::pair<TableId, std::string>> GraveTable::head_of(std::string_view key) const {
   return std::pair(TableId::kHeads, head_key_of(key));
 }

@@ -150,22 +150,25 @@ class PlainTable : public RegisterTable {
                   WriteBatch&) const override {}
 };
 
+class CompanionTable : public PlainTable {
+ public:
+  Result<Write> apply(const std::optional<std::string>&, const Mutation&) const final {
+    return fail(ErrorCode::kInvalid, "a row of this table is written with its head");
+  }
+};
+
 // What is left of removed versions in linked buckets: companions of the heads. link_changes.cpp
-class GraveTable final : public PlainTable {
+class GraveTable final : public CompanionTable {
  public:
   TableId id() const override { return TableId::kGraves; }
-  Result<Write> apply(const std::optional<std::string>& current,
-                      const Mutation& mutation) const override;
   std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
 };
 
 // Leads from the id that a version had in another store to its order: companions of the heads.
 // import_changes.cpp
-class AliasTable final : public PlainTable {
+class AliasTable final : public CompanionTable {
  public:
   TableId id() const override { return TableId::kAliases; }
-  Result<Write> apply(const std::optional<std::string>& current,
-                      const Mutation& mutation) const override;
   std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
 };
 

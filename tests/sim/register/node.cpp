@@ -118,7 +118,7 @@ Task<void> RegisterNode::purge(Kv& kv) {
   for (PartitionId p : leaving) {
     for (TableId table : all) {
       std::string begin = register_store_prefix(table, p);
-      auto it = kv.scan(begin, behind_prefix(begin));
+      auto it = kv.scan(begin, prefix_end(begin));
       for (; it->valid(); it->next()) batch.erase(std::string(it->key()));
     }
   }

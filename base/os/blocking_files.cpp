@@ -1,0 +1,34 @@
+#include "base/os/blocking_files.h"
+
+#include <fcntl.h>
+#include <fmt/core.h>
+
+#include <cerrno>
+#include <system_error>
+
+namespace covey {
+
+tl::unexpected<Error> file_error(std::string_view verb, const std::string& path) {
+  const ErrorCode code = errno == ENOSPC || errno == EDQUOT ? ErrorCode::kNoSpace : ErrorCode::kIo;
+  const std::string why = std::generic_category().message(errno);
+  return fail(code, fmt::format("cannot {} {}: {}", verb, path, why));
+}
+
+Status sync_folder(const std::string& path) {
+  const Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (fd.value < 0) return file_error("open", path);
+  if (::fsync(fd.value) != 0) return file_error("sync", path);
+  return {};
+}
+
+Status write_synced(const std::string& path, const std::string& text) {
+  const std::string fresh = path + ".new";
+  const Fd fd(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (fd.value < 0) return file_error("create", fresh);
+  if (::write(fd.value, text.data(), text.size()) != std::ssize(text) || ::fsync(fd.value) != 0)
+    return file_error("write", fresh);
+  if (::rename(fresh.c_str(), path.c_str()) != 0) return file_error("rename", fresh);
+  return {};
+}
+
+}  // namespace covey

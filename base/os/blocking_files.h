@@ -1,0 +1,29 @@
+// Calls on files that block their thread: for a node's start, for commands and for pool work.
+#pragma once
+
+#include <unistd.h>
+
+#include <string>
+
+#include "base/core/result.h"
+
+namespace covey {
+
+// Owns a file descriptor. Negative: none.
+struct Fd {
+  explicit Fd(int fd) : value(fd) {}
+  ~Fd() {
+    if (value >= 0) ::close(value);
+  }
+  Fd(const Fd&) = delete;
+  Fd& operator=(const Fd&) = delete;
+  int value;
+};
+
+// "cannot VERB PATH" with the reason in errno. The errors of all three: kNoSpace, kIo.
+tl::unexpected<Error> file_error(std::string_view verb, const std::string& path);
+Status sync_folder(const std::string& path);
+// Replaces the file atomically, with mode 0600. The new name is durable after sync_folder().
+Status write_synced(const std::string& path, const std::string& text);
+
+}  // namespace covey
