@@ -10,6 +10,7 @@ fail() {
 }
 
 # Runs a command in a root. The tree is /covey there, and ccache's folder the one outside; the mounts end with the command.
+# If HEADERS names a folder, that is /usr/include there.
 in_root() { # root command...
   # shellcheck disable=SC2016
   TREE=$PWD CCACHE=${CCACHE_DIR:-$HOME/.cache/ccache} unshare --mount --propagation private bash -c '
@@ -20,6 +21,7 @@ in_root() { # root command...
     mount --rbind /dev "$root/dev"
     mount --bind "$TREE" "$root/covey"
     mount --bind "$CCACHE" "$root/ccache"
+    if [[ ${HEADERS:-} ]]; then mount --bind -o ro "$HEADERS" "$root/usr/include"; fi
     cp -L /etc/resolv.conf "$root/etc/resolv.conf"
     exec chroot "$root" env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
       DEBIAN_FRONTEND=noninteractive CCACHE_DIR=/ccache CCACHE_COMPILERCHECK=content CCACHE_NOHASHDIR=1 "$@"' in_root "$@"
