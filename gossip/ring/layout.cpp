@@ -1,11 +1,15 @@
 #include "gossip/ring/layout.h"
 
 #include <algorithm>
+#include <cstring>
 
 namespace covey {
 
 bool has_node(const std::vector<NodeId>& nodes, const NodeId& node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+  // Each quorum is counted with this. GCC inlines this memcmp, but not the one in operator==.
+  for (const NodeId& one : nodes)
+    if (std::memcmp(one.bytes.data(), node.bytes.data(), NodeId::kSize) == 0) return true;
+  return false;
 }
 
 bool is_majority(const std::vector<NodeId>& set, const std::vector<NodeId>& yes) {

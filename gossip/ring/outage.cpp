@@ -6,11 +6,12 @@ namespace {
 // `gone` may be null.
 Outage judge_outage(const LayoutState& layout, const ServingNodes& serving, const NodeId* gone) {
   Outage outage;
+  std::vector<NodeId> voting, with_room, with_blocks;  // out here, they allocate only once
   for (PartitionId p = 0; p < layout.current.partitions(); ++p) {
     const ReplicaSets sets = replica_sets(layout, p);
     const std::vector<NodeId> replicas = sets.all();
     if (gone != nullptr && !has_node(replicas, *gone)) continue;
-    std::vector<NodeId> voting, with_room, with_blocks;
+    for (auto* nodes : {&voting, &with_room, &with_blocks}) nodes->clear();
     for (const NodeId& id : replicas) {
       const auto node = serving.find(id);
       if (node == serving.end() || (gone != nullptr && id == *gone)) continue;

@@ -48,7 +48,9 @@ std::vector<std::string> split(std::string_view text, char separator) {
 }
 
 std::string trimmed(std::string_view value) {
-  if (value.find_first_of(" \t") == value.npos) return std::string(value);  // nearly always
+  while (value.starts_with(' ')) value.remove_prefix(1);
+  // Nearly always. find_first_of would look at each byte by itself.
+  if (value.find(' ') == value.npos && value.find('\t') == value.npos) return std::string(value);
   std::string out;
   bool space = false;
   for (char c : value) {
