@@ -1,5 +1,5 @@
 project('covey', 'cpp', 'c',
-  version: '0.2.0',
+  version: '1.0.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['cpp_std=c++20', 'c_std=c11', 'warning_level=2', 'werror=true', 'buildtype=release', 'optimization=2',

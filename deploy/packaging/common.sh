@@ -76,13 +76,13 @@ stage() { # folder binary root command that runs it...
     cat "$file"
   done >"$at/libraries.copyright"
   cp deploy/packaging/secret-key.conf "$at"
-  cp -r README.md docs "$at"
+  cp -r README.md CHANGELOG.md docs "$at"
   rm -r "$at/docs/internals/spec" # programs, not pages
   version=$(version_now)
   cat >"$at/debian/changelog" <<EOF
 covey ($version) unstable; urgency=medium
 
-  * The history of the source tells what has changed.
+  * CHANGELOG.md tells what has changed.
 
  -- $(sed -n 's/^Maintainer: //p' "$at/debian/control")  $(git log -1 --format=%cD 2>/dev/null || date -R)
 EOF
