@@ -76,9 +76,10 @@ needs = {
   # The shared library of hiredis has another name in each release of Debian.
   'events': [cpp.find_library('hiredis', static: true)],
   'import': [dependency('zlib'), dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
+  'admin': [declare_dependency(sources: admin_api[0])],
   'node': [jemalloc_dep],
 }
-generated = {'settings': [version_source], 'admin': [console_files], 'cli': [commit_source]}
+generated = {'settings': [version_source], 'admin': [console_files, admin_api[1]], 'cli': [commit_source]}
 
 unit_source = {}
 unit_options = {}

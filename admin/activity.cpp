@@ -9,30 +9,30 @@ static bool is_busy(const Jobs::View& job) {
   return !job.error.empty() || job.progress.paused || (job.running && job.progress.total > 0);
 }
 
+Activity::Activity(AdminRegistry& admin, const Clock& clock, Sources sources)
+    : clock_(clock), started_(clock.now()), sources_(sources) {
+  admin.questions[kActivityAsked] = [this](const std::string& rest) {
+    return peer_answer("", api::write_json(now(rest == kWithRestingJobs)));
+  };
+}
+
 void Activity::sample() {
   if (requests_) hour_.sample(LastHour::totals_of(*requests_), clock_.wall_now());
 }
 
-std::string Activity::text(bool all_jobs) {
+api::Activity Activity::now(bool all_jobs) {
   sample();
-  Json json;
-  json["uptime_ms"] = ms_of(clock_.now() - started_);
-  json["console_port"] = sources_.console_port();
-  json["disks"] = sources_.disks();
-  json["hour"] = hour_.json(clock_.wall_now());
-  json["jobs"] = Json::array();
+  api::Activity own{.uptime_ms = ms_of(clock_.now() - started_), .console_port = console_port_};
+  for (const DiskWatch::One& disk : sources_.disks.disks())
+    own.disks.push_back({disk.folders.front(), disk.slow ? "slow" : "fast", disk.space.total_bytes,
+                         disk.space.free_bytes});
+  own.hour = hour_.until(clock_.wall_now());
   for (const Jobs::View& job : sources_.jobs.list())
-    if (all_jobs || is_busy(job)) json["jobs"].push_back(job_json(job));
-  json["errors"] = Json::array();
-  for (const RecentErrors::Group& group : sources_.errors.list(clock_.now()))
-    json["errors"].push_back({{"error", group.error},
-                              {"user", group.user},
-                              {"action", group.action},
-                              {"bucket", group.bucket},
-                              {"key", group.key},
-                              {"reason", group.reason},
-                              {"count", group.count}});
-  return dump(json);
+    if (all_jobs || is_busy(job)) own.jobs.push_back(to_api(job));
+  for (const RecentErrors::Group& one : sources_.errors.list(clock_.now()))
+    own.errors.push_back(
+        {one.error, one.user, one.action, one.bucket, one.key, one.reason, one.count});
+  return own;
 }
 
 }  // namespace covey

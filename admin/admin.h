@@ -3,76 +3,32 @@
 // also answer on the admin port when one is configured. The console passes signed requests on to
 // answer().
 //
-// Each group of requests has a class of its own, which names what it uses. The table in admin.cpp
-// says which request goes where. Features bring their own routes (feature.h).
+// proto/admin.proto declares the calls, and the parts in registry() answer them.
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
-#include "admin/box_api.h"
-#include "admin/buckets_api.h"
-#include "admin/classes_api.h"
-#include "admin/encryption_api.h"
-#include "admin/layout_api.h"
-#include "admin/metrics.h"
-#include "admin/peer_questions.h"
-#include "admin/policies_api.h"
-#include "admin/secret_api.h"
-#include "admin/status_api.h"
-#include "admin/trace_api.h"
-#include "admin/users_api.h"
+#include "admin/health_watch.h"
+#include "admin/registry.h"
+#include "logs/audit_log.h"
 
 namespace covey {
 
 inline constexpr size_t kAdminBodyBytesMax = 64 * 1024;
 
-// What is there from the start, and what each group gets of the node.
-struct AdminSources {
-  ClusterClock& clock;
-  Pool& cpu;
-  Peers& peers;
-  const Topology& topology;
-  StorageClasses& classes;
-  std::function<std::vector<NodeView>()> nodes;   // what gossip knows
-  std::function<std::string()> retired;           // why this node serves nothing any more
-  std::function<void(MetricText&)> metrics;       // adds what is not known here
-  std::string name;                               // this node's
-  std::function<void(const std::string&)> audit;  // takes a line of the audit log
-  OwnNumbers::Sources own;
-  UpkeepApi::Sources upkeep;
-  StatusApi::Sources status;
-  LayoutApi::Sources layout;
-  SecretApi::Sources secret;
-  BoxApi::Sources box;
-  PeerQuestions::Sources questions;
-  Activity::Sources activity;
-};
-
-// What is there once this node serves S3.
-struct ServedStore {
-  ObjectStore& objects;
-  Accounts& accounts;
-  Rewrapper& rewrapper;
-  SizeBook& sizes;
-  Quotas& quotas;
-  const ConflictLog& conflicts;
-  const Losses& losses;
-  std::function<Levels()> levels;
-  const RequestCounters& requests;
-  std::string region;
-  bool closed_buckets = false;  // how new ones begin: GatewaySettings
-};
-
 class Admin final : public HttpHandler {
  public:
-  // Everything outlives it.
-  Admin(AdminSources sources, std::vector<std::unique_ptr<Feature>> features);
+  // Everything outlives it. `name`: this node's. `gossip`: as for ClusterView. `retired`: as for
+  // HealthWatch.
+  Admin(ClusterClock& clock, Peers& peers, const Topology& topology, AuditLog& audit_log,
+        std::string name, std::function<std::vector<NodeView>()> gossip,
+        std::function<std::string()> retired);
 
-  // This node serves S3 from now on. Until then requests that need the store get 503.
-  void serve(const ServedStore& store);
+  AdminRegistry& registry() { return registry_; }
+  ClusterView& view() { return view_; }
+  HealthWatch& health() { return health_; }
 
   Task<HttpResponse> handle(HttpRequest& request) override;
   HttpResponse refuse(HttpRequest& request, int status, std::string_view why) override;
@@ -80,15 +36,7 @@ class Admin final : public HttpHandler {
   Task<HttpResponse> answer(const HttpRequest& request, Result<std::string> body);
   // Writes the request to the audit log, unless it is a question.
   void audit(const HttpRequest& request, std::string_view body, const HttpResponse& response);
-  // For PeerService::kAdmin.
-  PeerHandler& questions() { return questions_; }
-  // As HealthWatch.
-  HttpResponse health(std::string_view what, bool in_detail) const {
-    return health_.answer(what, in_detail);
-  }
-  std::string info_for_mc() const { return health_.info_for_mc(); }
-  HealthWatch::Verdict last_health() const { return health_.last(); }
-  Task<Departure> departure_of(NodeId box) { return health_.departure_of(box); }
+  // Call it every few seconds.
   Task<Status> look();
 
   // Only what may be open to others: /metrics and /health.
@@ -105,39 +53,16 @@ class Admin final : public HttpHandler {
   };
 
  private:
-  struct Route;
-  static const Route kRoutes[];
-  // The groups that need the store.
-  struct StoreApis {
-    StoreApis(const Clock& clock, const Topology& topology, const ServedStore& store);
-    UserNames names;
-    UsersApi users;
-    BucketsApi buckets;
-    PoliciesApi policies;
-    EncryptionApi encryption;
-  };
-
-  Task<HttpResponse> dispatch(std::string method, std::string target, Result<std::string> body);
+  // nullopt: the request is neither for /metrics nor for /health.
+  std::optional<HttpResponse> public_answer(const HttpRequest& request) const;
+  Task<Result<std::string>> dispatch(const HttpRequest& request, Result<std::string> body);
 
   const Clock& clock_;
-  const Topology& topology_;
+  AuditLog& audit_log_;
   std::string name_;
-  std::function<void(const std::string&)> audit_;
   ClusterView view_;
   HealthWatch health_;
-  OwnNumbers numbers_;
-  Activity activity_;
-  PeerQuestions questions_;
-  UpkeepApi upkeep_;
-  Metrics metrics_;
-  StatusApi status_;
-  LayoutApi layout_;
-  SecretApi secret_;
-  BoxApi box_;
-  TraceApi trace_;
-  ClassesApi classes_;
-  std::unique_ptr<StoreApis> store_;  // null until this node serves S3
-  std::vector<std::unique_ptr<Feature>> features_;
+  AdminRegistry registry_;
 };
 
 }  // namespace covey

@@ -1,33 +1,21 @@
 #include "admin/audit.h"
 
-#include <algorithm>
-#include <array>
-
-#include "s3gw/http/header_text.h"
+#include "admin/routes.h"
 #include "s3gw/ops/text.h"
 
 namespace covey {
 namespace {
 
-// What POST asks without changing anything.
-constexpr std::array<std::string_view, 2> kQuestions = {"/v1/layout/plan", "/v1/layout/recovery"};
-constexpr std::array<std::string_view, 3> kHidden = {"secret", "token", "password"};
 constexpr size_t kTextBytesMax = 1024;
 
-bool is_hidden(const std::string& name) {
-  return std::any_of(kHidden.begin(), kHidden.end(), [&name](std::string_view word) {
-    return lower(name).find(word) != std::string::npos;
-  });
-}
-
 // What was said, without secrets and without what was left open.
-Json told(const Json& body) {
+Json told(const api::Route& route, const Json& body) {
   Json kept;
-  if (!body.is_object()) return kept;
   for (const auto& [name, value] : body.items()) {
     bool open = value.is_null() || (value.is_string() && value.get<std::string>().empty()) ||
                 (value.is_structured() && value.empty());
-    if (!open && !is_hidden(name) && dump(value).size() <= kTextBytesMax) kept[name] = value;
+    if (!open && lists_field(route.audited_request, name) && dump(value).size() <= kTextBytesMax)
+      kept[name] = value;
   }
   return kept;
 }
@@ -35,8 +23,10 @@ Json told(const Json& body) {
 }  // namespace
 
 bool is_act(std::string_view method, std::string_view target) {
-  bool asks = std::find(kQuestions.begin(), kQuestions.end(), target) != kQuestions.end();
-  return method != "GET" && method != "HEAD" && !asks;
+  if (method == "GET" || method == "HEAD") return false;
+  Json fields;
+  const api::Route* route = match_route(method, target, fields);
+  return !route || route->changes;
 }
 
 std::string audit_line(const HttpRequest& request, std::string_view body,
@@ -50,18 +40,16 @@ std::string audit_line(const HttpRequest& request, std::string_view body,
   std::string target = request.target;
   if (target.starts_with("/v1/")) target.erase(0, 4);
   line["operation"] = request.method + " " + target.substr(0, kTextBytesMax);
-  if (Json with = told(parse_json(body)); !with.is_null()) line["with"] = std::move(with);
+  const Json sent = request_fields(body).value_or(Json::object());
+  Json fields = sent;
+  const api::Route* route = match_route(request.method, request.target, fields);
+  if (Json with = route ? told(*route, sent) : Json(); !with.is_null())
+    line["with"] = std::move(with);
   line["status"] = response.status;
   const Json answer = parse_json(response.body.view());
-  if (response.status >= 400)
-    line["reason"] = text_of(answer, "message");
-  else if (std::string made = text_of(answer, "access_key"); !made.empty())
-    line["access_key"] = made;
-  // As lists show it: what was sent may hold a token.
-  const bool has_address = target == "targets/add" || target == "links/add" ||
-                           target == "links/set" || target == "import/survey" ||
-                           target == "import/start" || target == "import/set";
-  if (has_address && response.status < 400) line["address"] = text_of(answer, "address");
+  if (response.status >= 400) line["reason"] = text_of(answer, "message");
+  for (const auto& [name, value] : answer.items())
+    if (route && lists_field(route->audited_answer, name) && value != "") line[name] = value;
   return dump(line);
 }
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/async/clock.h"
-#include "report/json.h"
+#include "s3gw/http/http.h"
 
 namespace covey {
 
@@ -16,7 +16,7 @@ inline constexpr std::string_view kSignerHeader = "x-covey-signer";
 
 // Everything is an act of administration but what only reads.
 bool is_act(std::string_view method, std::string_view target);
-// One JSON object. `body`: what was sent; what names a secret or a token stays out.
+// One JSON object. `body`: what was sent; only declared fields that hold no secret are kept.
 std::string audit_line(const HttpRequest& request, std::string_view body,
                        const HttpResponse& response, WallTime now, std::string_view node);
 

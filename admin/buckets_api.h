@@ -3,10 +3,11 @@
 
 #include <string>
 
+#include "admin/registry.h"
 #include "admin/user_names.h"
 #include "gossip/ring/topology.h"
 #include "store/merged/conflict_log.h"
-#include "store/objects/objects.h"
+#include "store/objects/buckets/buckets.h"
 #include "store/objects/quotas/size_book.h"
 
 namespace covey {
@@ -14,7 +15,7 @@ namespace covey {
 class BucketsApi {
  public:
   struct Sources {
-    ObjectStore& objects;
+    Buckets& buckets;
     Users& users;
     SizeBook& sizes;
     const ConflictLog& conflicts;
@@ -23,20 +24,23 @@ class BucketsApi {
     bool closed_buckets = false;  // how new ones begin: GatewaySettings
   };
   // Everything outlives it.
-  BucketsApi(const Clock& clock, UserNames& names, Sources sources)
-      : clock_(clock), names_(names), sources_(std::move(sources)) {}
-
-  // `rest`: "conflicts", "quota", "owner" or "grants"; empty: the bucket itself.
-  Task<HttpResponse> answer(std::string method, std::string name, std::string rest, Json wish);
+  BucketsApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources);
 
  private:
-  Task<HttpResponse> list();
-  // Whom a request concerns: an access key of theirs, or their name or id.
-  Task<Result<std::string>> find_user(Json wish);
-  // `wish`: as for changed_quota().
-  Task<Result<BucketRef>> change_quota(std::string bucket, Json wish);
-  Task<Result<BucketRef>> change_class(std::string bucket, Json wish);
-  HttpResponse conflicts(const BucketState& bucket) const;
+  Task<Result<std::vector<api::Bucket>>> list();
+  Task<Result<api::Bucket>> show(api::ByBucket request);
+  Task<Result<api::Bucket>> create(api::NewBucket request);
+  Task<Result<api::ByName>> remove(api::ByName request);
+  Task<Result<api::Bucket>> give(api::OwnerChange request);
+  Task<Result<api::Bucket>> grant(api::GrantChange request);
+  Task<Result<api::Bucket>> set_quota(api::BucketQuota request);
+  Task<Result<api::Bucket>> set_class(api::BucketClass request);
+  Task<Result<std::vector<api::Conflict>>> conflicts(api::ByBucket request);
+
+  Task<Result<BucketRef>> find(std::string name);
+  Task<Result<std::string>> find_user(api::UserChoice choice);
+  Result<api::Bucket> shown(const std::string& name, Result<BucketRef> bucket) const;
+  Task<api::Bucket> in_detail(BucketRef bucket);
 
   const Clock& clock_;
   UserNames& names_;

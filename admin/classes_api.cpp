@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "admin/reply.h"
 #include "proto/protocol.h"
 #include "store/objects/model/storage_class.h"
 
@@ -23,34 +22,38 @@ Status check_erasure_level(const Topology& topology) {
               "this needs every node to have run this release for 10 minutes: see covey status");
 }
 
-Task<Status> ClassesApi::change(std::string verb, Json wanted) {
-  CO_TRY_STATUS(check_erasure_level(topology_));
-  if (verb == "pause" || verb == "resume")
-    co_return co_await classes_.pause(verb == "pause", call_deadline(clock_));
-  if (verb != "set") co_return fail(ErrorCode::kInvalid, "classes take set, pause and resume");
-  CO_TRY(std::string name, storage_class_named(text_of(wanted, "name")));
-  StorageProfile profile = classes_.profile_of(name);
-  if (wanted.contains("coded")) profile.coded = flag_of(wanted, "coded");
-  if (wanted.contains("slow")) profile.slow = flag_of(wanted, "slow");
-  co_return co_await classes_.set(std::move(name), profile, call_deadline(clock_));
+ClassesApi::ClassesApi(AdminRegistry& admin, const Clock& clock, const Topology& topology,
+                       StorageClasses& classes)
+    : clock_(clock), topology_(topology), classes_(classes) {
+  admin.on(api::kListClasses, &ClassesApi::list, this);
+  admin.on(api::kSetClass, &ClassesApi::set, this);
+  admin.on(api::kPauseClasses, &ClassesApi::pause, this, true);
+  admin.on(api::kResumeClasses, &ClassesApi::pause, this, false);
 }
 
-Task<HttpResponse> ClassesApi::answer(std::string method, std::string verb, Json wanted) {
-  if (method != "GET" && method != "POST")
-    co_return error_reply(ErrorCode::kInvalid, "classes take GET and POST");
-  if (method == "POST") {
-    const Status changed = co_await change(std::move(verb), std::move(wanted));
-    if (!changed) co_return error_reply(changed.error());
-  }
-  Json json;
-  json["paused"] = classes_.is_paused();
-  json["copies"] = topology_.layout()->current.copies;
+api::ClassList ClassesApi::list() const {
+  api::ClassList all{.paused = classes_.is_paused(), .copies = topology_.layout()->current.copies};
   for (const std::string_view name : kStorageClasses) {
     const StorageProfile profile = classes_.profile_of(name);
-    Json& one = json["classes"].emplace_back();
-    one["name"] = name, one["coded"] = profile.coded, one["slow"] = profile.slow;
+    all.classes.push_back({std::string(name), profile.coded, profile.slow});
   }
-  co_return reply(200, json);
+  return all;
+}
+
+Task<Result<api::ClassList>> ClassesApi::set(api::ClassChange request) {
+  CO_TRY_STATUS(check_erasure_level(topology_));
+  CO_TRY(std::string name, storage_class_named(request.name));
+  StorageProfile profile = classes_.profile_of(name);
+  profile.coded = request.coded.value_or(profile.coded);
+  profile.slow = request.slow.value_or(profile.slow);
+  CO_TRY_STATUS(co_await classes_.set(std::move(name), profile, call_deadline(clock_)));
+  co_return list();
+}
+
+Task<Result<api::ClassList>> ClassesApi::pause(bool paused) {
+  CO_TRY_STATUS(check_erasure_level(topology_));
+  CO_TRY_STATUS(co_await classes_.pause(paused, call_deadline(clock_)));
+  co_return list();
 }
 
 }  // namespace covey

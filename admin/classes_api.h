@@ -1,9 +1,8 @@
 // ClassesApi: /v1/classes: the profiles of storage classes.
 #pragma once
 
+#include "admin/registry.h"
 #include "gossip/ring/topology.h"
-#include "report/json.h"
-#include "s3gw/http/http.h"
 #include "store/erasure/classes.h"
 
 namespace covey {
@@ -11,15 +10,13 @@ namespace covey {
 class ClassesApi {
  public:
   // Everything outlives it.
-  ClassesApi(const Clock& clock, const Topology& topology, StorageClasses& classes)
-      : clock_(clock), topology_(topology), classes_(classes) {}
-
-  // GET: all. POST "set" with {"name"} and "coded" or "slow", of which the missing one stays;
-  // "pause"; "resume".
-  Task<HttpResponse> answer(std::string method, std::string verb, Json wanted);
+  ClassesApi(AdminRegistry& admin, const Clock& clock, const Topology& topology,
+             StorageClasses& classes);
 
  private:
-  Task<Status> change(std::string verb, Json wanted);
+  api::ClassList list() const;
+  Task<Result<api::ClassList>> set(api::ClassChange request);
+  Task<Result<api::ClassList>> pause(bool paused);
 
   const Clock& clock_;
   const Topology& topology_;

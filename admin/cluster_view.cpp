@@ -35,11 +35,12 @@ Task<void> ClusterView::ask(NodeView& node, TimePoint deadline) {
   auto answer = co_await peers_.call(node.id, PeerService::kAdmin, std::move(request), deadline);
   node.silent = !answer;
   if (!answer) co_return;
-  const Json said = parse_json(answer->head);
+  api::NodeNumbers said;
+  (void)api::read_json(answer->head, said);  // of another release, what can be read counts
   take_numbers(said, node);
-  if (uint64_t wall_ms = number_of(said, "clock_ms"); wall_ms > 0) {
+  if (said.clock_ms > 0) {
     const Duration half = (clock_.now() - asked) / 2;
-    const std::chrono::milliseconds apart(static_cast<int64_t>(wall_ms) - own.ms);
+    const std::chrono::milliseconds apart(said.clock_ms - own.ms);
     node.clock = ClockSample{node.id, apart - half, half};
   }
   for (Problem& problem : node.problems) problem.elsewhere = node.id != peers_.self();

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "admin/registry.h"
 #include "gossip/ring/topology.h"
-#include "report/json.h"
 #include "store/crypt/encryption_keys.h"
 #include "store/objects/objects.h"
 #include "store/objects/rewrapper.h"
@@ -22,17 +22,16 @@ class EncryptionApi {
     const Topology& topology;
   };
   // Everything outlives it.
-  EncryptionApi(const Clock& clock, Sources sources) : clock_(clock), sources_(sources) {}
-
-  // GET: all. POST {"name", "verb"}: "create" (with a "secret" in base64: import; with "external":
-  // the name of a key of the key management service), "rotate", "disable", "enable", "delete".
-  // "rotate" with {"rewrap": true} takes what there is along.
-  Task<HttpResponse> answer(std::string method, std::string verb, Json wish);
+  EncryptionApi(AdminRegistry& admin, const Clock& clock, Sources sources);
 
  private:
-  // {"name"}, and where to go on: what an earlier answer had in "next". Counts for a second.
-  Task<HttpResponse> count(Json wish);
-  Task<Status> create_external(Json wish);
+  using Keys = std::vector<api::KmsKey>;
+  Task<Result<Keys>> create(api::NewKmsKey request);
+  Task<Status> create_external(std::string name, std::string service_key);
+  Task<Result<Keys>> rotate(api::KmsRotation request);
+  Task<Result<api::Count>> count(api::CountRequest request);
+  // Once `step` has succeeded: the key `only`, or all.
+  Task<Result<Keys>> keys_after(Task<Status> step, std::optional<std::string> only);
 
   const Clock& clock_;
   Sources sources_;

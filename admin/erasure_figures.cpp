@@ -5,29 +5,15 @@
 #include "base/core/human.h"
 
 namespace covey {
-namespace {
 
-constexpr std::pair<const char*, uint64_t ErasureFigures::*> kFormFields[] = {
-    {"coded_bytes", &ErasureFigures::coded_bytes},
-    {"freed_bytes", &ErasureFigures::freed_bytes},
-    {"codable_bytes", &ErasureFigures::codable_bytes},
-    {"to_free_bytes", &ErasureFigures::to_free_bytes},
-    {"to_undo_bytes", &ErasureFigures::to_undo_bytes},
-    {"to_move_bytes", &ErasureFigures::to_move_bytes},
-    {"at_risk_bytes", &ErasureFigures::at_risk_bytes}};
-
-}  // namespace
-
-Json to_json(const ErasureFigures& figures) {
-  Json json;
-  for (const auto& [name, field] : kFormFields) json[name] = figures.*field;
-  return json;
-}
-
-ErasureFigures erasure_figures_from(const Json& json) {
-  ErasureFigures figures;
-  for (const auto& [name, field] : kFormFields) figures.*field = number_of(json, name);
-  return figures;
+api::ErasureFigures to_api(const ErasureFigures& figures) {
+  return {.coded_bytes = figures.coded_bytes,
+          .freed_bytes = figures.freed_bytes,
+          .codable_bytes = figures.codable_bytes,
+          .to_free_bytes = figures.to_free_bytes,
+          .to_undo_bytes = figures.to_undo_bytes,
+          .to_move_bytes = figures.to_move_bytes,
+          .at_risk_bytes = figures.at_risk_bytes};
 }
 
 void tell_erasure(MetricText& out, const ErasureFigures& figures) {
@@ -40,23 +26,23 @@ void tell_erasure(MetricText& out, const ErasureFigures& figures) {
           figures.at_risk_bytes);
 }
 
-Json coding_json(const std::vector<NodeView>& nodes) {
-  ErasureFigures sum;
-  uint64_t at_risk = 0, now = 0, then = 0;
+api::Coding coding_of(const std::vector<NodeView>& nodes) {
+  api::ErasureFigures sum;
+  uint64_t now = 0, then = 0;
   for (const NodeView& node : nodes) {
-    for (const auto& [name, field] : kFormFields) sum.*field += node.forms.*field;
-    at_risk = std::max(at_risk, node.forms.at_risk_bytes);
-    now = std::max(now, 2 * node.forms.freed_bytes);
-    then = std::max(then, 2 * (node.forms.freed_bytes + node.forms.codable_bytes));
+    const api::ErasureFigures& one = node.erasure;
+    sum.coded_bytes += one.coded_bytes, sum.freed_bytes += one.freed_bytes;
+    sum.codable_bytes += one.codable_bytes, sum.to_free_bytes += one.to_free_bytes;
+    sum.to_undo_bytes += one.to_undo_bytes, sum.to_move_bytes += one.to_move_bytes;
+    sum.at_risk_bytes = std::max(sum.at_risk_bytes, one.at_risk_bytes);
+    now = std::max(now, 2 * one.freed_bytes);
+    then = std::max(then, 2 * (one.freed_bytes + one.codable_bytes));
   }
-  sum.at_risk_bytes = at_risk;
-  Json json = to_json(sum);
-  json["two_boxes_bytes"] = now, json["two_boxes_then_bytes"] = then;
-  return json;
+  return {.sums = sum, .two_boxes_bytes = now, .two_boxes_then_bytes = then};
 }
 
 std::optional<Problem> coded_at_risk(const std::vector<NodeView>& nodes) {
-  const uint64_t bytes = number_of(coding_json(nodes), "at_risk_bytes");
+  const uint64_t bytes = coding_of(nodes).sums.at_risk_bytes;
   if (bytes == 0) return std::nullopt;
   Problem problem;
   problem.kind = "coded-at-risk", problem.severity = Severity::kWarning;

@@ -36,7 +36,7 @@ LostObjects lost_objects(const std::vector<NodeView>& nodes) {
   LostObjects all;
   for (const NodeView& node : nodes) {
     all.count = std::max(all.count, node.lost.count);
-    for (const LostObjects::One& one : node.lost.named) {
+    for (const api::LostObject& one : node.lost.named) {
       auto [at, fresh] = since.try_emplace({one.bucket, one.key}, one.since_ms);
       at->second = std::min(at->second, one.since_ms);
     }
@@ -62,7 +62,7 @@ void tell_losses(const LostObjects& lost, Health& health) {
   if (lost.count == 0) return;
   std::map<std::string, Problem> buckets;
   std::map<std::string, uint64_t> counts;
-  for (const LostObjects::One& one : lost.named) {
+  for (const api::LostObject& one : lost.named) {
     Problem& problem = buckets[one.bucket];
     const uint64_t n = ++counts[one.bucket];
     if (n <= kLossesShown) problem.what += (n > 1 ? ", " : "") + one.key;

@@ -13,17 +13,12 @@
 #include "gossip/ring/outage.h"
 #include "report/box_space.h"
 #include "report/problems.h"
-#include "store/erasure/figures.h"
 
 namespace covey {
 
 // Objects of which some data are on no node.
 struct LostObjects {
-  struct One {
-    std::string bucket, key;  // the key as in a URL
-    int64_t since_ms = 0;     // when it was noticed
-  };
-  std::vector<One> named;
+  std::vector<api::LostObject> named;
   uint64_t count = 0;  // with those that are not named
 };
 
@@ -35,8 +30,8 @@ struct NodeView {
   Duration since_seen{};
   uint64_t capacity_bytes = 0, used_bytes = 0, free_bytes = 0;
   std::optional<uint64_t> room_bytes;  // what it can still take, when it says so
-  std::optional<SlowSpace> slow;       // if it has slow disks
-  ErasureFigures forms;
+  std::optional<api::SlowDisks> slow;  // if it has slow disks
+  api::ErasureFigures erasure;
   uint64_t copies_owed = 0, quarantined = 0, to_repair = 0;
   uint64_t partitions_behind = 0, rows_behind = 0;  // of its metadata, since it was away
   std::string behind_because;  // why it did not catch up when it last tried; empty: it did not fail

@@ -1,30 +1,29 @@
 // UpkeepApi: what the background jobs of this node do.
-#include "admin/reply.h"
 #include "admin/upkeep_api.h"
 
 namespace covey {
 
-Json job_json(const Jobs::View& job) {
-  Json json;
-  json["name"] = job.name;
-  json["running"] = job.running, json["paused"] = job.progress.paused;
-  json["doing"] = job.progress.doing;
-  json["done_bytes"] = job.progress.done, json["total_bytes"] = job.progress.total;
-  json["bytes_per_second"] = job.progress.bytes_per_second;
-  json["pause_ms"] = ms_of(job.pause);
-  json["passes"] = job.passes, json["failures"] = job.failures;
-  json["began_ms"] = job.began.ms, json["ended_ms"] = job.ended.ms;
-  json["took_ms"] = ms_of(job.took);
-  json["error"] = job.error;
-  return json;
+api::Job to_api(const Jobs::View& job) {
+  return {.name = job.name,
+          .running = job.running,
+          .paused = job.progress.paused,
+          .doing = job.progress.doing,
+          .done_bytes = job.progress.done,
+          .total_bytes = job.progress.total,
+          .bytes_per_second = job.progress.bytes_per_second,
+          .pause_ms = ms_of(job.pause),
+          .passes = job.passes,
+          .failures = job.failures,
+          .began_ms = job.began.ms,
+          .ended_ms = job.ended.ms,
+          .took_ms = ms_of(job.took),
+          .error = job.error};
 }
 
-Task<HttpResponse> UpkeepApi::jobs() {
-  Json json;
-  json["now_ms"] = clock_.wall_now().ms;
-  json["jobs"] = Json::array();
-  for (const Jobs::View& job : sources_.jobs.list()) json["jobs"].push_back(job_json(job));
-  co_return reply(200, json);
+api::JobList UpkeepApi::jobs() const {
+  api::JobList all{.now_ms = clock_.wall_now().ms};
+  for (const Jobs::View& job : sources_.jobs.list()) all.jobs.push_back(to_api(job));
+  return all;
 }
 
 void UpkeepApi::tell_jobs(MetricText& out) const {

@@ -30,16 +30,16 @@ void LastHour::sample(const Counts& totals, WallTime now) {
   totals_ = totals;
 }
 
-Json LastHour::json(WallTime now) const {
-  Json json;
+api::RequestsByMinute LastHour::until(WallTime now) const {
+  api::RequestsByMinute hour;
   for (int64_t age = kMinutes - 1; age >= 0; --age) {
     const auto known = minutes_.find(wall_minute(now) - age);
     const Counts counts = known == minutes_.end() ? Counts() : known->second;
-    json["requests"].push_back(counts.requests);
-    json["denied"].push_back(counts.denied);
-    json["failed"].push_back(counts.failed);
+    hour.requests.push_back(counts.requests);
+    hour.denied.push_back(counts.denied);
+    hour.failed.push_back(counts.failed);
   }
-  return json;
+  return hour;
 }
 
 }  // namespace covey

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <map>
 
-#include "report/json.h"
+#include "proto/admin.api.h"
 #include "s3gw/ops/request_counters.h"
 
 namespace covey {
@@ -20,9 +20,7 @@ class LastHour {
 
   // The growth of `totals` since the last call counts for the minute of `now`.
   void sample(const Counts& totals, WallTime now);
-  // {"requests": [...], "denied": [...], "failed": [...]}: 60 numbers each, the current minute
-  // last.
-  Json json(WallTime now) const;
+  api::RequestsByMinute until(WallTime now) const;
 
  private:
   Counts totals_;

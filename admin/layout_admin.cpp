@@ -14,13 +14,21 @@ constexpr Duration kCheckWithin = std::chrono::seconds(2);
 constexpr Duration kNewsTravel = std::chrono::seconds(2);  // until gossip has told everybody
 constexpr Duration kLooksAgain = std::chrono::milliseconds(100);
 constexpr uint64_t kHealthPartitionsMax = 65536;
+constexpr const char* kPartitionsAsked = "partitions";
 
-std::vector<std::string> names_of(const Json& body, const char* field) {
-  std::vector<std::string> names;
-  if (!body.is_object() || !body.contains(field) || !body[field].is_array()) return names;
-  for (const Json& name : body[field])
-    if (name.is_string()) names.push_back(name.get<std::string>());
-  return names;
+api::Layout describe_layout(const Layout& layout) {
+  api::Layout shown{.version = layout.version,
+                    .copies = layout.copies,
+                    .bucket_copies = layout.replicas(buckets_partition(layout.partitions())).size(),
+                    .partitions = layout.partitions()};
+  for (const Member& member : layout.members)
+    shown.members.push_back({member.id.hex(), member.name, member.zone, member.capacity_bytes});
+  for (const auto& replicas : layout.assignment)
+    for (size_t i = 0; i < replicas.size(); ++i) {
+      api::Member& member = shown.members[replicas[i]];
+      ++member.partitions, member.first_in += i == 0;
+    }
+  return shown;
 }
 
 std::string encode_health(const PartitionHealth& health) {
@@ -50,36 +58,56 @@ const Member* member_in(const LayoutState& state, const NodeId& node) {
   return member || !state.next ? member : state.next->find(node);
 }
 
-// What would be left of each partition without the node.
-struct Without {
-  uint32_t held = 0;        // partitions it holds
-  uint32_t no_spare = 0;    // that one more failure would leave without a quorum
-  uint32_t unverified = 0;  // with a copy elsewhere that was not compared since its node started
-  uint64_t oldest_s = 0;    // the longest time since another copy was compared
-};
-
 }  // namespace
 
-Task<Result<Json>> LayoutAdmin::handle(std::string verb, Json body) {
-  if (verb == "check") co_return co_await check(text_of(body, "node"));
-  if (verb == "recovery") co_return co_await recovery(names_of(body, "lost"));
-  Json done;
-  LayoutEdit wish{names_of(body, "remove"), names_of(body, "add"), flag_of(body, "accepted")};
-  if (verb == "plan") co_return co_await plan(std::move(wish));
-  if (verb == "apply") {
-    CO_TRY_STATUS(co_await cluster_.planner().apply(std::move(wish)));
-    done["started"] = true;
-    co_return done;
-  }
-  if (verb == "recover") {
-    CO_TRY_STATUS(co_await cluster_.recovery().recover(names_of(body, "lost")));
-    done["cluster"] = cluster_.layout()->cluster.hex();
-    co_return done;
-  }
-  if (verb != "revert") co_return fail(ErrorCode::kInvalid, "there is no layout/" + verb);
+LayoutAdmin::LayoutAdmin(AdminRegistry& admin, Runtime runtime, Cluster& cluster, Peers& peers,
+                         HealthWatch& watch, std::function<PartitionHealth()> health)
+    : runtime_(runtime),
+      cluster_(cluster),
+      peers_(peers),
+      watch_(watch),
+      health_(std::move(health)) {
+  admin.on(api::kGetLayout, &LayoutAdmin::show, this);
+  admin.on(api::kPlanLayout, &LayoutAdmin::plan, this);
+  admin.on(api::kApplyLayout, &LayoutAdmin::apply, this);
+  admin.on(api::kRevertLayout, &LayoutAdmin::revert, this);
+  admin.on(api::kRemoveNode, [this](api::ByNode one) { return apply({.remove = {one.node}}); });
+  admin.on(api::kCheckNode, &LayoutAdmin::check, this);
+  admin.on(api::kPlanRecovery, &LayoutAdmin::plan_recovery, this);
+  admin.on(api::kRecover, &LayoutAdmin::recover, this);
+  admin.questions[kPartitionsAsked] = [this](auto) {
+    return peer_answer(encode_health(health_()));
+  };
+  admin.status.emplace_back([this](api::ClusterStatus& status) { status.change = change(); });
+  admin.problems.emplace_back([this] { return change_problems(); });
+}
+
+Result<api::LayoutState> LayoutAdmin::show() const {
+  const auto state = cluster_.layout();
+  if (!state)
+    return fail(ErrorCode::kUnavailable, "the cluster has not started yet; try again in a moment");
+  api::LayoutState shown{state->cluster.hex(), state->epoch, state->level,
+                         describe_layout(state->current)};
+  if (state->next) shown.next = describe_layout(*state->next);
+  shown.change = change();
+  for (const NodeId& node : state->departed) shown.taken_out.push_back(node.hex());
+  return shown;
+}
+
+Task<Result<api::LayoutApplied>> LayoutAdmin::apply(api::LayoutEdit request) {
+  LayoutEdit edit{request.remove, request.add, request.accepted};
+  CO_TRY_STATUS(co_await cluster_.planner().apply(std::move(edit)));
+  co_return api::LayoutApplied{.started = true};
+}
+
+Task<Result<api::LayoutReverted>> LayoutAdmin::revert() {
   CO_TRY_STATUS(co_await cluster_.leader().revert());
-  done["taken_back"] = true;
-  co_return done;
+  co_return api::LayoutReverted{.taken_back = true};
+}
+
+Task<Result<api::Recovered>> LayoutAdmin::recover(api::LostNodes request) {
+  CO_TRY_STATUS(co_await cluster_.recovery().recover(std::move(request.lost)));
+  co_return api::Recovered{cluster_.layout()->cluster.hex()};
 }
 
 Task<Result<NamedNode>> LayoutAdmin::find_patiently(std::string name, Meant meant) {
@@ -92,90 +120,68 @@ Task<Result<NamedNode>> LayoutAdmin::find_patiently(std::string name, Meant mean
   co_return found;
 }
 
-Task<Result<Json>> LayoutAdmin::plan(LayoutEdit wish) {
-  Json remove = Json::array(), add = Json::array();  // who is meant
-  for (const std::string& name : wish.remove) {
+Task<Result<api::LayoutPlan>> LayoutAdmin::plan(api::LayoutEdit request) {
+  api::LayoutPlan shown;
+  for (const std::string& name : request.remove) {
     CO_TRY(NamedNode node, co_await find_patiently(name, Meant::kMember));
-    remove.push_back({{"id", node.id.hex()}, {"name", node.name}});
+    shown.remove.push_back({node.id.hex(), node.name});
   }
-  for (const std::string& name : wish.add) {
+  for (const std::string& name : request.add) {
     CO_TRY(NamedNode node, co_await find_patiently(name, Meant::kNoMember));
-    add.push_back({{"id", node.id.hex()}, {"name", node.name}});
+    shown.add.push_back({node.id.hex(), node.name});
   }
-  CO_TRY(LayoutPlan plan, co_await cluster_.planner().plan(std::move(wish)));
-  Json json;
-  json["what"] = plan.what;
-  json["problems"] = plan.problems;
-  json["dangers"] = plan.dangers;
-  json["remove"] = remove, json["add"] = add;
-  json["copies"] = plan.next.copies;
-  json["partition_copies_to_move"] = plan.moves;
-  json["bytes_to_move"] = plan.bytes;
-  json["nodes"] = Json::array();
+  LayoutEdit edit{request.remove, request.add, request.accepted};
+  CO_TRY(const LayoutPlan plan, co_await cluster_.planner().plan(std::move(edit)));
+  shown.what = plan.what, shown.problems = plan.problems, shown.dangers = plan.dangers;
+  shown.copies = plan.next.copies;
+  shown.partition_copies_to_move = plan.moves, shown.bytes_to_move = plan.bytes;
   for (const LayoutPlan::Node& node : plan.nodes)
-    json["nodes"].push_back({{"name", node.name},
-                             {"partitions_in", node.in},
-                             {"partitions_out", node.out},
-                             {"bytes_in", node.in_bytes},
-                             {"bytes_out", node.out_bytes}});
-  co_return json;
+    shown.nodes.push_back({node.name, node.in, node.out, node.in_bytes, node.out_bytes});
+  co_return shown;
 }
 
 // What the operator has to know before members are given up.
-Task<Result<Json>> LayoutAdmin::recovery(std::vector<std::string> lost) {
-  CO_TRY(RecoveryPlan plan, co_await cluster_.recovery().plan(std::move(lost)));
+Task<Result<api::RecoveryPlan>> LayoutAdmin::plan_recovery(api::LostNodes request) {
+  CO_TRY(RecoveryPlan plan, co_await cluster_.recovery().plan(std::move(request.lost)));
   std::vector<Asked> answers;
   Scope scope;
   for (const RecoveryPlan::Node& node : plan.nodes)
     if (node.answers && !node.lost) scope.spawn(ask(node.id, answers));
   co_await scope.join();
-  Json json;
-  json["nodes"] = Json::array();
-  for (const RecoveryPlan::Node& node : plan.nodes) {
-    Json one{
-        {"id", node.id.hex()}, {"name", node.name}, {"lost", node.lost}, {"answers", node.answers}};
-    if (node.silent) one["silent_ms"] = ms_of(*node.silent);
-    for (const Asked& asked : answers)
-      if (asked.node == node.id && asked.health) one["partitions_behind"] = asked.health->behind;
-    json["nodes"].push_back(std::move(one));
-  }
-  json["problems"] = plan.problems;
-  json["partitions"] = plan.partitions;
-  json["partitions_gone"] = plan.remains.gone;
-  json["partitions_without_quorum"] = plan.remains.no_quorum;
   const auto state = cluster_.layout();
-  json["coded"] = state && state->current.has_columns();
-  co_return json;
+  api::RecoveryPlan shown{.problems = plan.problems,
+                          .remains = {plan.partitions, plan.remains.gone, plan.remains.no_quorum},
+                          .coded = state && state->current.has_columns()};
+  for (const RecoveryPlan::Node& node : plan.nodes) {
+    api::RecoveryNode one{node.id.hex(), node.name, node.lost, node.answers};
+    if (node.silent) one.silent_ms = ms_of(*node.silent);
+    for (const Asked& asked : answers)
+      if (asked.node == node.id && asked.health) one.partitions_behind = asked.health->behind;
+    shown.nodes.push_back(std::move(one));
+  }
+  co_return shown;
 }
 
-Json LayoutAdmin::change() const {
+std::optional<api::LayoutChange> LayoutAdmin::change() const {
   auto state = cluster_.layout();
   if (!state || !state->joint()) return {};
-  Json json;
-  json["epoch"] = state->epoch;
   const ChangeView* view = cluster_.mover().view();
-  if (!view) return json;
-  json["partition_copies_to_move"] = view->moves();
-  json["partition_copies_moved"] = view->moves_done();
-  json["bytes_to_move"] = view->bytes();
-  json["bytes_moved"] = view->bytes_done();
-  json["partitions_to_settle"] = view->to_settle;
-  json["partitions_settled"] = view->settled;
-  json["elapsed_ms"] = view->elapsed_ms;
-  json["left_ms"] = view->left_ms;
-  json["waits"] = view->waits;
-  json["nodes"] = Json::array();
+  if (!view) return api::LayoutChange{state->epoch};
+  api::ChangeProgress progress{.partition_copies_to_move = view->moves(),
+                               .partition_copies_moved = view->moves_done(),
+                               .bytes_to_move = view->bytes(),
+                               .bytes_moved = view->bytes_done(),
+                               .partitions_to_settle = view->to_settle,
+                               .partitions_settled = view->settled,
+                               .elapsed_ms = view->elapsed_ms,
+                               .left_ms = view->left_ms,
+                               .waits = view->waits};
   for (const ChangeView::Node& node : view->nodes) {
     const Member* member = state->next->find(node.id);
-    json["nodes"].push_back({{"name", member ? member->name : node.id.hex()},
-                             {"away", node.away},
-                             {"partitions", node.moves},
-                             {"partitions_done", node.moves_done},
-                             {"bytes", node.bytes},
-                             {"bytes_done", node.bytes_done},
-                             {"error", node.error}});
+    progress.nodes.push_back({member ? member->name : node.id.hex(), node.away, node.moves,
+                              node.moves_done, node.bytes, node.bytes_done, node.error});
   }
-  return json;
+  return api::LayoutChange{state->epoch, std::move(progress)};
 }
 
 std::string LayoutAdmin::change_line() const {
@@ -197,14 +203,14 @@ std::string LayoutAdmin::change_line() const {
   return line;
 }
 
-std::optional<Problem> LayoutAdmin::change_problem() const {
+std::vector<Problem> LayoutAdmin::change_problems() const {
   Problem problem;
   problem.what = change_line();
-  if (problem.what.empty()) return std::nullopt;
+  if (problem.what.empty()) return {};
   problem.kind = "layout-change", problem.severity = Severity::kNote;
   problem.over = "the change of the layout has ended";
   const ChangeView* view = cluster_.mover().view();
-  if (!view) return problem;
+  if (!view) return {problem};
   problem.since.ms = runtime_.clock.wall_now().ms - static_cast<int64_t>(view->elapsed_ms);
   if (!view->waits.empty()) problem.severity = Severity::kWarning;
   auto state = cluster_.layout();
@@ -214,16 +220,14 @@ std::optional<Problem> LayoutAdmin::change_problem() const {
     if (member && node.error.find(error_name(ErrorCode::kNoSpace)) != std::string::npos)
       full += (full.empty() ? "" : ", ") + member->name;
   }
-  if (full.empty()) return problem;
+  if (full.empty()) return {problem};
   problem.severity = Severity::kBroken;
   problem.what =
       fmt::format("the change of the layout waits for room on {}: {}", full, problem.what);
   problem.means = "nothing is lost; it goes on when there is room";
   problem.next = {"free or add space there, or revert the change: covey layout revert"};
-  return problem;
+  return {problem};
 }
-
-std::string LayoutAdmin::partitions() const { return encode_health(health_()); }
 
 Task<void> LayoutAdmin::ask(NodeId node, std::vector<Asked>& answers) {
   if (node == peers_.self()) {
@@ -231,7 +235,7 @@ Task<void> LayoutAdmin::ask(NodeId node, std::vector<Asked>& answers) {
     co_return;
   }
   PeerMessage request;
-  request.head = "partitions";
+  request.head = kPartitionsAsked;
   auto answer = co_await peers_.call(node, PeerService::kAdmin, std::move(request),
                                      runtime_.clock.after(kCheckWithin));
   if (answer)
@@ -242,29 +246,29 @@ Task<void> LayoutAdmin::ask(NodeId node, std::vector<Asked>& answers) {
 
 namespace {
 
-Without without(const LayoutState& state, const NodeId& node,
-                const std::map<NodeId, PartitionHealth>& up) {
-  Without out;
+api::WithoutMember without(const LayoutState& state, const NodeId& node,
+                           const std::map<NodeId, PartitionHealth>& up) {
+  api::WithoutMember out;
   for (PartitionId p = 0; p < state.current.partitions(); ++p) {
     ReplicaSets sets = replica_sets(state, p);
     std::vector<NodeId> left;
     for (const NodeId& replica : sets.all())
       if (replica != node && up.contains(replica)) left.push_back(replica);
     if (!has_node(sets.all(), node)) continue;
-    ++out.held;
+    ++out.partitions, ++out.one_copy_short;
     bool spare = !left.empty();
     for (size_t i = 0; i < left.size() && spare; ++i) {
       std::vector<NodeId> fewer = left;
       fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
       spare = sets.quorum(fewer);
     }
-    if (!spare) ++out.no_spare;
+    if (!spare) ++out.no_further_failure;
     bool verified = true;
     for (const NodeId& replica : left) {
       const auto& ages = up.at(replica).verified_ago;
       uint64_t age = p < ages.size() ? ages[p] : 0;
       if (age == 0) verified = false;
-      out.oldest_s = std::max(out.oldest_s, age == 0 ? 0 : age - 1);
+      out.verified_within_s = std::max(out.verified_within_s, age == 0 ? 0 : age - 1);
     }
     if (!verified) ++out.unverified;
   }
@@ -274,11 +278,11 @@ Without without(const LayoutState& state, const NodeId& node,
 }  // namespace
 
 // Is it safe to unplug this box?
-Task<Result<Json>> LayoutAdmin::check(std::string name) {
+Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
   auto layout = cluster_.layout();
   if (!layout) co_return fail(ErrorCode::kUnavailable, "this node has not joined a cluster yet");
   const LayoutState state = *layout;
-  CO_TRY(NamedNode node, co_await find_patiently(name, Meant::kAny));
+  CO_TRY(NamedNode node, co_await find_patiently(request.node, Meant::kAny));
   const Member* member = member_in(state, node.id);
   std::vector<Asked> answers;
   Scope scope;
@@ -292,28 +296,19 @@ Task<Result<Json>> LayoutAdmin::check(std::string name) {
     owed += one.health->copies_owed;
     up[one.node] = std::move(*one.health);
   }
-  Departure departure = co_await departure_of_(node.id);
+  Departure departure = co_await watch_.departure_of(node.id);
   std::vector<std::string>& reasons = departure.reasons;
   if (member && state.joint()) reasons.push_back(change_line());
-  Json json;
-  json["node"] = node.name;
-  json["safe"] = reasons.empty();
-  if (!member && reasons.empty())
-    reasons.push_back(node.name + " is no member and holds no data that counts");
-  json["reasons"] = reasons;
-  if (!member) co_return json;
-  Without left = without(state, member->id, up);
-  json["partitions"] = left.held;
-  json["without_quorum"] = departure.outage.no_quorum.size();
-  json["without_blocks"] = departure.outage.no_blocks.size();
-  json["without_uploads"] = departure.outage.no_uploads.size();
-  json["one_copy_short"] = left.held;
-  json["no_further_failure"] = left.no_spare;
-  json["unverified"] = left.unverified;
-  json["verified_within_s"] = left.oldest_s;
-  json["copies_owed"] = owed;
-  json["changing"] = state.joint();
-  co_return json;
+  api::NodeCheck shown{.node = node.name, .safe = reasons.empty(), .reasons = reasons};
+  if (!member && shown.safe)
+    shown.reasons.push_back(node.name + " is no member and holds no data that counts");
+  if (!member) co_return shown;
+  api::WithoutMember& left = shown.member.emplace(without(state, member->id, up));
+  left.without_quorum = departure.outage.no_quorum.size();
+  left.without_blocks = departure.outage.no_blocks.size();
+  left.without_uploads = departure.outage.no_uploads.size();
+  left.copies_owed = owed, left.changing = state.joint();
+  co_return shown;
 }
 
 }  // namespace covey

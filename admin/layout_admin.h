@@ -1,4 +1,4 @@
-// LayoutAdmin: what operators ask of the layout, as JSON for the admin API: plans, changes, their
+// LayoutAdmin: what operators ask of the layout: plans, changes, their
 // progress, and whether a box may be unplugged.
 #pragma once
 
@@ -8,11 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "admin/verdict.h"
+#include "admin/health_watch.h"
+#include "admin/registry.h"
 #include "base/async/runtime.h"
 #include "cluster/layout/cluster.h"
-#include "proto/peers.h"
-#include "report/problems.h"
 
 namespace covey {
 
@@ -26,27 +25,8 @@ struct PartitionHealth {
 class LayoutAdmin {
  public:
   // Everything outlives it. `health`: of this node.
-  LayoutAdmin(Runtime runtime, Cluster& cluster, Peers& peers,
-              std::function<PartitionHealth()> health,
-              std::function<Task<Departure>(NodeId)> departure_of)
-      : runtime_(runtime),
-        cluster_(cluster),
-        peers_(peers),
-        health_(std::move(health)),
-        departure_of_(std::move(departure_of)) {}
-
-  // "plan", "apply" or "revert", with {"remove": [names], "add": [names]}; "check" with
-  // {"node": name}; "recovery" (what would be left) or "recover" with {"lost": [names]}. Errors: as
-  // LayoutPlanner::plan and Recovery::recover; kInvalid.
-  Task<Result<Json>> handle(std::string verb, Json body);
-  // The change under way; null: none.
-  Json change() const;
-  // One line for people; empty: no change is under way.
-  std::string change_line() const;
-  // For `covey status`; nullopt: none is under way.
-  std::optional<Problem> change_problem() const;
-  // What another node's "check" asks this one.
-  std::string partitions() const;
+  LayoutAdmin(AdminRegistry& admin, Runtime runtime, Cluster& cluster, Peers& peers,
+              HealthWatch& watch, std::function<PartitionHealth()> health);
 
  private:
   struct Asked {
@@ -55,16 +35,24 @@ class LayoutAdmin {
   };
   // Roster::find(), with patience: `covey status` also shows whom only other nodes have seen yet.
   Task<Result<NamedNode>> find_patiently(std::string name, Meant meant);
-  Task<Result<Json>> plan(LayoutEdit wish);
-  Task<Result<Json>> check(std::string name);
-  Task<Result<Json>> recovery(std::vector<std::string> lost);
+  Result<api::LayoutState> show() const;
+  Task<Result<api::LayoutPlan>> plan(api::LayoutEdit request);
+  Task<Result<api::LayoutApplied>> apply(api::LayoutEdit request);
+  Task<Result<api::LayoutReverted>> revert();
+  Task<Result<api::NodeCheck>> check(api::ByNode request);
+  Task<Result<api::RecoveryPlan>> plan_recovery(api::LostNodes request);
+  Task<Result<api::Recovered>> recover(api::LostNodes request);
+  // These are empty while no change is under way.
+  std::optional<api::LayoutChange> change() const;
+  std::string change_line() const;
+  std::vector<Problem> change_problems() const;
   Task<void> ask(NodeId node, std::vector<Asked>& answers);
 
   Runtime runtime_;
   Cluster& cluster_;
   Peers& peers_;
+  HealthWatch& watch_;
   std::function<PartitionHealth()> health_;
-  std::function<Task<Departure>(NodeId)> departure_of_;
 };
 
 }  // namespace covey

@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "admin/erasure_figures.h"
+#include "admin/problem_messages.h"
 #include "report/version.h"
 #include "s3gw/ops/text.h"
 
@@ -11,108 +12,79 @@ namespace {
 
 constexpr size_t kLossesTold = 100;  // by name, of each node
 
-LostObjects lost_from(const Json& json) {
-  LostObjects lost;
-  lost.count = number_of(json, "lost_objects");
-  auto named = json.find("lost");
-  if (named == json.end() || !named->is_array()) return lost;
-  for (const Json& one : *named)
-    lost.named.push_back({text_of(one, "bucket"), text_of(one, "key"),
-                          static_cast<int64_t>(number_of(one, "since_ms"))});
-  return lost;
-}
-
-std::set<PartitionId> partitions_from(const Json& list) {
-  std::set<PartitionId> partitions;
-  if (!list.is_array()) return partitions;
-  for (const Json& one : list)
-    if (one.is_number_unsigned()) partitions.insert(one.get<PartitionId>());
-  return partitions;
+template <class To, class From>
+To copy_gaps(const From& gaps) {
+  return {{gaps.unchecked.begin(), gaps.unchecked.end()},
+          {gaps.lacking.begin(), gaps.lacking.end()},
+          gaps.error};
 }
 
 }  // namespace
 
-Json to_json(const LostObjects& lost) {
-  Json json = Json::array();
-  for (const LostObjects::One& one : lost.named)
-    json.push_back({{"bucket", one.bucket}, {"key", one.key}, {"since_ms", one.since_ms}});
-  return json;
+OwnNumbers::OwnNumbers(AdminRegistry& admin, const ClusterClock& clock, HealthWatch& health,
+                       Sources sources)
+    : admin_(admin), clock_(clock), health_(health), sources_(std::move(sources)) {
+  // Also the answer to a question that this release does not know.
+  admin.questions[""] = [this](auto) { return peer_answer(api::write_json(numbers())); };
+  admin.metrics.emplace_back([this](MetricText& out) { tell(out); });
 }
 
-std::string OwnNumbers::text() {
-  Json json;
-  json["version"] = kCoveyVersion;
-  json["clock_ms"] = clock_.own_wall().ms;
+api::NodeNumbers OwnNumbers::numbers() {
   const Blocks::Usage usage = sources_.blocks.usage();
-  json["copies_owed"] = usage.copies_owed;
-  json["quarantined"] = usage.quarantined;
-  json["to_repair"] = usage.to_repair;
   const BoxSpace space = sources_.space();
-  json["used_bytes"] = space.used_bytes();
-  json["free_bytes"] = std::accumulate(space.free_bytes.begin(), space.free_bytes.end(), 0ull);
-  json["room_bytes"] = room_on(space);
-  if (space.slow)
-    json["slow_used_bytes"] = space.slow->used_bytes,
-    json["slow_free_bytes"] = space.slow->free_bytes;
-  json["forms"] = to_json(sources_.forms());
   const Behind behind = sources_.behind();
-  json["partitions_behind"] = behind.partitions;
-  json["rows_behind"] = behind.rows;
-  json["behind_because"] = behind.why;
-  json["gaps"] = {{"unchecked", behind.gaps.unchecked},
-                  {"lacking", behind.gaps.lacking},
-                  {"error", behind.gaps.error}};
-  json["leaving"] = sources_.leaving();
-  json["no_room"] = sources_.no_room();
-  std::vector<Problem> problems = sources_.problems();
-  if (store_problems_)
-    for (Problem& problem : store_problems_()) problems.push_back(std::move(problem));
+  api::NodeNumbers own{
+      .version = kCoveyVersion,
+      .clock_ms = clock_.own_wall().ms,
+      .copies_owed = usage.copies_owed,
+      .quarantined = usage.quarantined,
+      .to_repair = usage.to_repair,
+      .used_bytes = space.used_bytes(),
+      .free_bytes = std::accumulate(space.free_bytes.begin(), space.free_bytes.end(), 0ull),
+      .room_bytes = room_on(space),
+      .forms = to_api(sources_.erasure()),
+      .partitions_behind = behind.partitions,
+      .rows_behind = behind.rows,
+      .behind_because = behind.why,
+      .gaps = copy_gaps<api::BlockGaps>(behind.gaps),
+      .leaving = sources_.leaving(),
+      .no_room = sources_.no_room()};
+  if (space.slow) own.slow = {space.slow->used_bytes, space.slow->free_bytes};
+  std::vector<Problem> problems;
+  for (const auto& find : admin_.problems) std::ranges::move(find(), std::back_inserter(problems));
   health_.date(problems);
-  json["problems"] = to_json(problems);
-  if (losses_) {
-    LostObjects lost;
-    for (const Losses::Lost& one : losses_->list(kLossesTold)) {
-      std::string key;  // keys may hold any bytes
-      append_url_encoded(key, one.object.key);
-      if (!one.object.version.empty()) key += " (version " + one.object.version + ")";
-      lost.named.push_back({one.object.bucket, std::move(key), one.since.ms});
-    }
-    json["lost_objects"] = losses_->count();
-    json["lost"] = to_json(lost);
+  own.problems = to_api(problems);
+  if (!losses_) return own;
+  for (const Losses::Lost& one : losses_->list(kLossesTold)) {
+    std::string key;  // keys may hold any bytes
+    append_url_encoded(key, one.object.key);
+    if (!one.object.version.empty()) key += " (version " + one.object.version + ")";
+    own.lost.push_back({one.object.bucket, std::move(key), one.since.ms});
   }
-  return dump(json);
+  own.lost_objects = losses_->count();
+  return own;
 }
 
-void take_numbers(const Json& said, NodeView& node) {
-  node.version = text_of(said, "version", node.version);
-  node.used_bytes = number_of(said, "used_bytes");
-  node.free_bytes = number_of(said, "free_bytes", node.free_bytes);
-  if (said.contains("room_bytes")) node.room_bytes = number_of(said, "room_bytes");
-  node.copies_owed = number_of(said, "copies_owed");
-  node.partitions_behind = number_of(said, "partitions_behind");
-  node.rows_behind = number_of(said, "rows_behind");
-  node.behind_because = text_of(said, "behind_because");
-  node.quarantined = number_of(said, "quarantined");
-  node.to_repair = number_of(said, "to_repair");
-  node.leaving = number_of(said, "leaving");
-  if (!said.is_object()) return;
-  if (said.contains("slow_free_bytes"))
-    node.slow = {number_of(said, "slow_used_bytes"), number_of(said, "slow_free_bytes")};
-  node.forms = erasure_figures_from(part_of(said, "forms"));
-  const Json gaps = part_of(said, "gaps");
-  node.gaps = {partitions_from(part_of(gaps, "unchecked")),
-               partitions_from(part_of(gaps, "lacking")), text_of(gaps, "error")};
-  node.tells_gaps = said.contains("gaps");
-  node.lost = lost_from(said);
-  node.no_room = flag_of(said, "no_room");
-  node.problems = problems_from(part_of(said, "problems"));
+void take_numbers(const api::NodeNumbers& said, NodeView& node) {
+  node.version = said.version.value_or(node.version);
+  node.used_bytes = said.used_bytes, node.free_bytes = said.free_bytes.value_or(node.free_bytes);
+  node.room_bytes = said.room_bytes, node.no_room = said.no_room;
+  node.slow = said.slow, node.erasure = said.forms;
+  node.copies_owed = said.copies_owed, node.leaving = said.leaving;
+  node.partitions_behind = said.partitions_behind, node.rows_behind = said.rows_behind;
+  node.behind_because = said.behind_because;
+  node.quarantined = said.quarantined, node.to_repair = said.to_repair;
+  if (said.gaps) node.gaps = copy_gaps<BlockGaps>(*said.gaps);
+  node.tells_gaps = said.gaps.has_value();
+  node.lost = {said.lost, said.lost_objects};
+  node.problems = problems_from(said.problems);
 }
 
 void OwnNumbers::tell(MetricText& out) const {
   const Blocks::Usage usage = sources_.blocks.usage();
   out.add("covey_block_used_bytes", "Blocks of objects on this node.", usage.used_bytes);
   out.add("covey_block_slow_bytes", "Of those, the blocks on slow disks.", usage.slow_bytes);
-  tell_erasure(out, sources_.forms());
+  tell_erasure(out, sources_.erasure());
   out.add("covey_block_reclaimable_bytes", "Deleted blocks whose space is not free yet.",
           usage.reclaimable_bytes);
   out.add("covey_copies_owed", "Copies of blocks that some replica still has to get.",

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "admin/health_watch.h"
+#include "admin/registry.h"
 #include "admin/room.h"
 #include "store/block/blocks.h"
+#include "store/erasure/figures.h"
 #include "store/sync/losses.h"
 
 namespace covey {
@@ -24,36 +26,29 @@ class OwnNumbers {
   struct Sources {
     const Blocks& blocks;
     std::function<BoxSpace()> space;  // what this node's disks hold and have left
-    std::function<ErasureFigures()> forms;
-    std::function<bool()> no_room;                   // its data disks take no more blocks
-    std::function<Behind()> behind;                  // of its rows and blocks
-    std::function<size_t()> leaving;                 // partitions to be handed over and purged
-    std::function<std::vector<Problem>()> problems;  // what this node knows of itself
+    std::function<ErasureFigures()> erasure;
+    std::function<bool()> no_room;    // its data disks take no more blocks
+    std::function<Behind()> behind;   // of its rows and blocks
+    std::function<size_t()> leaving;  // partitions to be handed over and purged
   };
   // Everything outlives it. `health` remembers since when each problem is there.
-  OwnNumbers(const ClusterClock& clock, HealthWatch& health, Sources sources)
-      : clock_(clock), health_(health), sources_(std::move(sources)) {}
+  OwnNumbers(AdminRegistry& admin, const ClusterClock& clock, HealthWatch& health, Sources sources);
 
   // This node serves S3 now: from here on its store has more to say.
-  void serve(const Losses& losses, std::function<std::vector<Problem>()> store_problems) {
-    losses_ = &losses, store_problems_ = std::move(store_problems);
-  }
-
-  // One JSON object, for the node that asks.
-  std::string text();
-  void tell(MetricText& out) const;
+  void serve(const Losses& losses) { losses_ = &losses; }
 
  private:
+  api::NodeNumbers numbers();
+  void tell(MetricText& out) const;
+
+  const AdminRegistry& admin_;
   const ClusterClock& clock_;
   HealthWatch& health_;
   Sources sources_;
   const Losses* losses_ = nullptr;
-  std::function<std::vector<Problem>()> store_problems_;
 };
 
-// Adds to `node` what its text() said.
-void take_numbers(const Json& said, NodeView& node);
-// [{"bucket", "key", "since_ms"}]
-Json to_json(const LostObjects& lost);
+// Adds to `node` what it said of itself.
+void take_numbers(const api::NodeNumbers& said, NodeView& node);
 
 }  // namespace covey

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "admin/reply.h"
 #include "proto/protocol.h"
 #include "s3gw/access/authorize.h"
 #include "s3gw/ops/text.h"
@@ -12,15 +11,6 @@ namespace {
 
 constexpr std::string_view kExistingTag = "s3:ExistingObjectTag/",
                            kGivenTag = "s3:RequestObjectTag/";
-
-Json policy_json(const std::string& name, const Policy& policy, const std::string& document) {
-  Json json;
-  json["name"] = name;
-  json["ready_made"] = document == ready_made_policy(name);
-  json["readable"] = policy.readable();
-  json["statements"] = policy.statements().size();
-  return json;
-}
 
 // What somebody wants to know: may this user do that there?
 struct Doubt {
@@ -58,10 +48,8 @@ void read_resource(std::string_view resource, Doubt& doubt) {
 }
 
 // What the request would say, by condition keys: {"aws:SourceIp": "192.0.2.7"}.
-Status read_context(const Json& with, Doubt& doubt) {
-  if (!with.is_object()) return {};
-  for (const auto& [key, value] : with.items()) {
-    const std::string text = text_of(with, key.c_str());
+Status read_context(const std::map<std::string, std::string>& with, Doubt& doubt) {
+  for (const auto& [key, text] : with) {
     std::string_view tag;
     const PolicyKey* known = find_policy_key(key, tag);
     if (!known)
@@ -79,16 +67,16 @@ Status read_context(const Json& with, Doubt& doubt) {
   return {};
 }
 
-Json decision_json(const Decision& decision) {
-  Json json;
-  json["allowed"] = decision.allowed();
-  json["reason"] = full_reason(decision);
-  if (!decision.policy.empty()) json["policy"] = std::string(decision.policy);
-  if (decision.statement) {
-    json["statement"] = decision.statement->number;
-    json["sid"] = decision.statement->sid;
-  }
-  return json;
+api::AccessDecision describe_decision(const Decision& decision) {
+  api::AccessDecision shown{decision.allowed(), full_reason(decision),
+                            std::string(decision.policy)};
+  if (decision.statement)
+    shown.statement = decision.statement->number, shown.sid = decision.statement->sid;
+  return shown;
+}
+
+std::string policy_name(const api::PolicyRequest& request) {
+  return request.end_sessions ? "AWSRevokeOlderSessions" : request.name;
 }
 
 }  // namespace
@@ -96,113 +84,113 @@ Json decision_json(const Decision& decision) {
 // What AWS's console gives somebody whose sessions are to end: all that was issued before is
 // denied.
 static std::string revocation(WallTime now) {
-  Json statement;
-  statement["Effect"] = "Deny";
-  statement["Action"] = "*";
-  statement["Resource"] = "*";
-  statement["Condition"]["DateLessThan"]["aws:TokenIssueTime"] = iso8601({now.ms + 1000});
-  Json document;
-  document["Version"] = "2012-10-17";
-  document["Statement"] = Json::array({std::move(statement)});
-  return dump(document);
+  return R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*",)"
+         R"("Condition":{"DateLessThan":{"aws:TokenIssueTime":")" +
+         iso8601({now.ms + 1000}) + R"("}}}]})";
 }
 
-Task<HttpResponse> PoliciesApi::policies(std::string method, Json wish) {
-  UserPolicies& policies = sources_.policies;
-  auto user = co_await names_.find(text_of(wish, "user"), call_deadline(clock_));
-  if (!user) co_return error_reply(user.error());
-  std::string name = text_of(wish, "name"), document = text_of(wish, "document");
-  if (flag_of(wish, "end_sessions")) {
-    name = "AWSRevokeOlderSessions";
-    document = revocation(clock_.wall_now());
-  }
-  if (method == "POST") {
-    if (sources_.topology.layout()->level < kPolicyLevel)
-      co_return error_reply(ErrorCode::kUnavailable,
-                            "some nodes run a release that does not know policies: covey status "
-                            "shows when all have been upgraded");
-    const std::string ready(ready_made_policy(name));
-    // Earlier releases let users give the name covey-admin to a document of their own.
-    if (!ready.empty() && !document.empty() && name != "covey-admin")
-      co_return error_reply(ErrorCode::kInvalid, name + " is ready-made: give yours another name");
-    if (document.empty()) document = ready;
-    if (document.empty())
-      co_return error_reply(ErrorCode::kInvalid,
-                            "ready-made are readonly, readwrite, writeonly, admin and covey-admin; "
-                            "any other policy needs its document");
-    Status done = co_await policies.put(*user, name, std::move(document), call_deadline(clock_));
-    if (!done) co_return error_reply(done.error());
-  } else if (method == "DELETE") {
-    Status done = co_await policies.remove(*user, name, call_deadline(clock_));
-    if (!done) co_return error_reply(done.error());
-  } else {
-    Status sure = co_await sources_.users.confirm(call_deadline(clock_));
-    if (!sure) co_return error_reply(sure.error());
-  }
-  Json json;
-  json["user"] = sources_.users.display_name(*user).value_or("");
-  json["user_id"] = *user;
-  const auto known = policies.of(*user);
-  if (method == "GET" && !name.empty()) {
-    auto kept = policies.document(*user, name);
-    if (!kept) co_return error_reply(ErrorCode::kNotFound, "the user has no policy " + name);
-    json["document"] = *kept;
-    co_return reply(200, json);
-  }
-  json["policies"] = Json::array();
-  if (known)
-    for (const auto& [one, policy] : *known) {
-      const std::string text = policies.document(*user, one).value_or("");
-      json["policies"].push_back(policy_json(one, policy, text));
-    }
-  const Asker asker{{}, known, {}};
-  json["bound"] = is_bound(asker);
-  co_return reply(200, json);
+PoliciesApi::PoliciesApi(AdminRegistry& admin, const Clock& clock, UserNames& names,
+                         Sources sources)
+    : clock_(clock), names_(names), sources_(sources) {
+  admin.on(api::kListPolicies, &PoliciesApi::list, this);
+  admin.on(api::kGetPolicy, &PoliciesApi::get, this);
+  admin.on(api::kPutPolicy, &PoliciesApi::put, this);
+  admin.on(api::kDeletePolicy, &PoliciesApi::remove, this);
+  admin.on(api::kExplainAccess, &PoliciesApi::explain, this);
 }
 
-Task<HttpResponse> PoliciesApi::explain(Json wish) {
+api::PolicyList PoliciesApi::policies_of(const std::string& user) const {
+  const auto known = sources_.policies.of(user);
+  api::PolicyList all{.user = sources_.users.display_name(user).value_or(""), .user_id = user};
+  all.bound = is_bound(Asker{{}, known, {}});
+  if (!known) return all;
+  for (const auto& [name, policy] : *known) {
+    const bool ready_made =
+        sources_.policies.document(user, name).value_or("") == ready_made_policy(name);
+    all.policies.push_back({name, ready_made, policy.readable(), policy.statements().size()});
+  }
+  return all;
+}
+
+Task<Result<api::PolicyList>> PoliciesApi::list(api::PolicyRequest request) {
+  CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
+  CO_TRY_STATUS(co_await sources_.users.confirm(call_deadline(clock_)));
+  co_return policies_of(user);
+}
+
+Task<Result<api::PolicyDocument>> PoliciesApi::get(api::PolicyRequest request) {
+  CO_TRY(const api::PolicyList all, co_await list(request));
+  const auto kept = sources_.policies.document(all.user_id, request.name);
+  if (!kept) co_return fail(ErrorCode::kNotFound, "the user has no policy " + request.name);
+  co_return api::PolicyDocument{all.user, all.user_id, *kept};
+}
+
+Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
+  CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
+  if (sources_.topology.layout()->level < kPolicyLevel)
+    co_return fail(ErrorCode::kUnavailable,
+                   "some nodes run a release that does not know policies: covey status "
+                   "shows when all have been upgraded");
+  const std::string name = policy_name(request), ready(ready_made_policy(name));
+  std::string document = request.end_sessions ? revocation(clock_.wall_now()) : request.document;
+  // Earlier releases let users give the name covey-admin to a document of their own.
+  if (!ready.empty() && !document.empty() && name != "covey-admin")
+    co_return fail(ErrorCode::kInvalid, name + " is ready-made: give yours another name");
+  if (document.empty()) document = ready;
+  if (document.empty())
+    co_return fail(ErrorCode::kInvalid,
+                   "ready-made are readonly, readwrite, writeonly, admin and covey-admin; "
+                   "any other policy needs its document");
+  CO_TRY_STATUS(co_await sources_.policies.put(user, name, document, call_deadline(clock_)));
+  co_return policies_of(user);
+}
+
+Task<Result<api::PolicyList>> PoliciesApi::remove(api::PolicyRequest request) {
+  CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
+  CO_TRY_STATUS(
+      co_await sources_.policies.remove(user, policy_name(request), call_deadline(clock_)));
+  co_return policies_of(user);
+}
+
+Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion request) {
   Doubt doubt;
   doubt.asker.context.now = clock_.wall_now();
-  if (std::string named = text_of(wish, "user"); !named.empty()) {
-    auto user = co_await names_.find(std::move(named), call_deadline(clock_));
-    if (!user) co_return error_reply(user.error());
-    doubt.asker.who = {false, {}, *user, sources_.users.display_name(*user).value_or(""), true};
-    doubt.asker.policies = sources_.policies.of(*user);
+  if (!request.user.empty()) {
+    CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
+    doubt.asker.who = {false, {}, user, sources_.users.display_name(user).value_or(""), true};
+    doubt.asker.policies = sources_.policies.of(user);
     for (const AccessKey& key : sources_.users.list())  // all keys of a user have the same rules
-      if (key.user_id == *user) doubt.asker.who.terms = key.terms;
+      if (key.user_id == user) doubt.asker.who.terms = key.terms;
   }
-  const std::string wanted = text_of(wish, "action");
+  const std::string& wanted = request.action;
   const bool of_service = wanted.starts_with("covey:") || wanted.starts_with("iam:");
-  Status read = of_service ? Status() : read_action(wanted, doubt.what);
-  if (read) read = read_context(part_of(wish, "with"), doubt);
-  if (read && of_service)
-    co_return reply(200, decision_json(decide_service(doubt.asker, wanted, "*")));
-  if (!read) co_return error_reply(read.error());
-  read_resource(text_of(wish, "resource"), doubt);
+  CO_TRY_STATUS(of_service ? Status() : read_action(wanted, doubt.what));
+  CO_TRY_STATUS(read_context(request.with, doubt));
+  if (of_service) co_return describe_decision(decide_service(doubt.asker, wanted, "*"));
+  read_resource(request.resource, doubt);
   const std::string_view action = doubt.what.action->name;
   if (action == "s3:ListAllMyBuckets" || action == "s3:CreateBucket" ||
       action == "s3:ListenNotification")
-    co_return reply(200,
-                    decision_json(decide_alone(doubt.asker, *doubt.what.action, doubt.bucket)));
+    co_return describe_decision(decide_alone(doubt.asker, *doubt.what.action, doubt.bucket));
   auto bucket = co_await sources_.objects.buckets().find(doubt.bucket, call_deadline(clock_),
                                                          Freshness::kNow);
   if (!bucket)
-    co_return error_reply(bucket.code(),
-                          fmt::format("bucket {}: {}", doubt.bucket, bucket.error().message));
+    co_return fail(bucket.code(),
+                   fmt::format("bucket {}: {}", doubt.bucket, bucket.error().message));
   Decision decision = decide(doubt.asker, doubt.what, **bucket, nullptr);
   if (decision.verdict != Decision::Verdict::kByObject || doubt.what.key.empty())
-    co_return reply(200, decision_json(decision));
+    co_return describe_decision(decision);
   GetRequest look;
   look.bucket = OpenBucket(*bucket);
   look.key = doubt.what.key;
   auto there = co_await sources_.objects.head(std::move(look), call_deadline(clock_));
-  if (!there && !there.is(ErrorCode::kNoSuchKey)) co_return error_reply(there.error());
+  if (!there && !there.is(ErrorCode::kNoSuchKey)) co_return tl::unexpected(there.error());
   ObjectFacts object{(*bucket)->owner, {}, {}};
   if (there) object = {there->info.owner, there->info.acl, there->info.tags};
   if (!doubt.tags.empty()) object.tags = doubt.tags;
-  Json json = decision_json(decide(doubt.asker, doubt.what, **bucket, &object));
-  if (!there) json["reason"] = text_of(json, "reason") + "; there is no such object now";
-  co_return reply(200, json);
+  api::AccessDecision shown = describe_decision(decide(doubt.asker, doubt.what, **bucket, &object));
+  if (!there) shown.reason += "; there is no such object now";
+  co_return shown;
 }
 
 }  // namespace covey

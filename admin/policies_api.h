@@ -4,9 +4,9 @@
 
 #include <string>
 
+#include "admin/registry.h"
 #include "admin/user_names.h"
 #include "gossip/ring/topology.h"
-#include "report/json.h"
 #include "store/objects/objects.h"
 #include "store/objects/users/user_policies.h"
 
@@ -21,18 +21,16 @@ class PoliciesApi {
     const Topology& topology;
   };
   // Everything outlives it.
-  PoliciesApi(const Clock& clock, UserNames& names, Sources sources)
-      : clock_(clock), names_(names), sources_(sources) {}
-
-  // GET: {"user"} all policies of the user, {"user", "name"} one with its document. POST: {"user",
-  // "name", "document"}; without a document the ready-made one of that name; {"user",
-  // "end_sessions": true}. DELETE: {"user", "name"}.
-  Task<HttpResponse> policies(std::string method, Json wish);
-  // {"user": name or id, none for who does not sign, "action", "resource", "with": {condition key:
-  // value}}
-  Task<HttpResponse> explain(Json wish);
+  PoliciesApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources);
 
  private:
+  Task<Result<api::PolicyList>> list(api::PolicyRequest request);
+  Task<Result<api::PolicyDocument>> get(api::PolicyRequest request);
+  Task<Result<api::PolicyList>> put(api::PolicyRequest request);
+  Task<Result<api::PolicyList>> remove(api::PolicyRequest request);
+  Task<Result<api::AccessDecision>> explain(api::AccessQuestion request);
+  api::PolicyList policies_of(const std::string& user) const;
+
   const Clock& clock_;
   UserNames& names_;
   Sources sources_;

@@ -1,14 +1,12 @@
 #include "admin/reply.h"
 
-#include <fmt/format.h>
-
 namespace covey {
 
-HttpResponse reply(int status, const Json& json) {
+HttpResponse json_reply(int status, std::string json) {
   HttpResponse response;
   response.status = status;
   response.set("Content-Type", "application/json");
-  response.body = Blob::own(dump(json) + "\n");
+  response.body = Blob::own(std::move(json) + "\n");
   return response;
 }
 
@@ -33,19 +31,12 @@ HttpResponse error_reply(const Error& error) {
     case ErrorCode::kNoSpace: status = 507; break;
     default: break;
   }
-  Json json;
-  json["error"] = std::string(error_name(error.code));
-  json["message"] = error.message.empty() ? std::string(error_name(error.code)) : error.message;
-  return reply(status, json);
+  const std::string name(error_name(error.code));
+  return reply(status, api::Failure{name, error.message.empty() ? name : error.message});
 }
 
 HttpResponse error_reply(ErrorCode code, std::string message) {
   return error_reply(Error{code, std::move(message), {}});
-}
-
-HttpResponse not_started(std::string_view what) {
-  return error_reply(ErrorCode::kUnavailable,
-                     fmt::format("{} has not started yet; try again in a moment", what));
 }
 
 HttpResponse text_reply(int status, std::string text) {

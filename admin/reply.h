@@ -4,21 +4,20 @@
 #include <string>
 #include <string_view>
 
-#include "base/async/clock.h"
-#include "report/json.h"
+#include "proto/admin.api.h"
+#include "s3gw/http/http.h"
 
 namespace covey {
 
-HttpResponse reply(int status, const Json& json);
-// {"error": its name, "message": what to tell}, with the status that fits.
+HttpResponse json_reply(int status, std::string json);
+template <class Message>
+HttpResponse reply(int status, const Message& message) {
+  return json_reply(status, api::write_json(message));
+}
+// An api::Failure, with the status that fits.
 HttpResponse error_reply(const Error& error);
 HttpResponse error_reply(ErrorCode code, std::string message);
-// `what` is not there yet.
-HttpResponse not_started(std::string_view what);
 // Plain text, for /metrics and /health.
 HttpResponse text_reply(int status, std::string text);
-
-// Until when an answer waits for other nodes.
-inline TimePoint call_deadline(const Clock& clock) { return clock.after(std::chrono::seconds(5)); }
 
 }  // namespace covey

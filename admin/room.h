@@ -15,10 +15,8 @@ uint64_t room_on(const BoxSpace& box);
 // How much each member can still take; of those that do not answer what they said last.
 std::vector<uint64_t> free_bytes(const Layout& layout, const std::vector<NodeView>& nodes);
 
-// "bytes": of objects, each counted once, when everything is empty; "free_bytes": what can still
-// come; "full_first": the node that ends it before the others would; "one_more_box": what that
-// would make of "bytes". Null while no member holds anything.
-Json room_json(const Layout& layout, const std::vector<NodeView>& nodes,
-               const std::optional<Growth>& growth);
+// nullopt while no member holds anything.
+std::optional<api::Room> cluster_room(const Layout& layout, const std::vector<NodeView>& nodes,
+                                      const std::optional<Growth>& growth);
 
 }  // namespace covey

@@ -9,17 +9,14 @@
 namespace covey {
 namespace {
 
-Json limit_json(const std::optional<uint64_t>& limit) { return limit ? Json(*limit) : Json(); }
+api::Quota describe_quota(const Quota& quota) {
+  return {std::make_optional(quota.bytes), std::make_optional(quota.objects)};
+}
 
-void tell(Json& json, const Quota& quota, const Sizes* sizes, const Usage& held, bool exact,
-          WallTime now) {
-  json["quota"] = {{"bytes", limit_json(quota.bytes)}, {"objects", limit_json(quota.objects)}};
-  if (!sizes) return;
-  json["objects"] = held.objects, json["bytes"] = held.bytes;
-  json["unfinished_uploads"] = held.uploads;
-  json["exact"] = exact;
-  json["age_ms"] = std::max<int64_t>(0, now.ms - sizes->at.ms);
-  if (quota) json["quota_used_percent"] = percent_used(quota, held);
+api::Usage usage_of(const Quota& quota, const Usage& held, bool exact, int64_t age_ms) {
+  api::Usage usage{held.objects, held.bytes, held.uploads, exact, std::max<int64_t>(0, age_ms)};
+  if (quota) usage.quota_used_percent = percent_used(quota, held);
+  return usage;
 }
 
 // "9.1 GiB of 10.0 GiB and 5 of 10 objects".
@@ -51,38 +48,30 @@ std::optional<Problem> quota_problem(const Quota& quota, const Usage& held,
 
 }  // namespace
 
-void tell_bucket(Json& json, const Sizes* sizes, const BucketState& bucket, WallTime now) {
-  const Usage held = sizes ? sizes->of(bucket.id) : Usage();
-  tell(json, bucket.quota, sizes, held, sizes && sizes->exact(bucket), now);
+void tell_bucket(api::Bucket& shown, const Sizes* sizes, const BucketState& bucket, WallTime now) {
+  shown.quota = describe_quota(bucket.quota);
+  if (!sizes) return;
+  shown.usage =
+      usage_of(bucket.quota, sizes->of(bucket.id), sizes->exact(bucket), now.ms - sizes->at.ms);
 }
 
-void tell_user(Json& json, const Sizes* sizes, const UserSizes& user, WallTime now) {
+void tell_user(api::User& shown, const Sizes* sizes, const UserSizes& user, WallTime now) {
+  shown.quota = describe_quota(user.quota);
+  if (!sizes) return;
   bool exact = true;
-  size_t buckets = 0;
-  for (size_t i = 0; sizes && i < sizes->buckets.size(); ++i) {
-    const BucketState& bucket = *sizes->buckets[i];
-    if (bucket.owner != user.id) continue;
-    ++buckets;
-    exact = exact && sizes->exact(bucket);
+  shown.buckets = 0;
+  for (const BucketRef& bucket : sizes->buckets) {
+    if (bucket->owner != user.id) continue;
+    ++*shown.buckets;
+    exact = exact && sizes->exact(*bucket);
   }
-  if (sizes) json["buckets"] = buckets;
-  tell(json, user.quota, sizes, sizes ? sizes->of_user(user.id) : Usage(), exact, now);
+  shown.usage = usage_of(user.quota, sizes->of_user(user.id), exact, now.ms - sizes->at.ms);
 }
 
-Result<Quota> changed_quota(Quota quota, const Json& wish) {
-  bool changes = false;
-  for (auto& [name, limit] :
-       {std::pair("bytes", &quota.bytes), std::pair("objects", &quota.objects)}) {
-    auto value = wish.is_object() ? wish.find(name) : wish.end();
-    if (value == wish.end()) continue;
-    changes = true;
-    if (!value->is_null() && !value->is_number_unsigned())
-      return fail(ErrorCode::kInvalid,
-                  fmt::format("the {} of a quota are a whole number, or null for none", name));
-    *limit = value->is_null() ? std::nullopt : std::optional(value->get<uint64_t>());
-  }
-  if (!changes) return fail(ErrorCode::kInvalid, "a quota has bytes, objects or both");
-  return quota;
+Result<Quota> changed_quota(const Quota& quota, const api::Quota& change) {
+  if (!change.bytes && !change.objects)
+    return fail(ErrorCode::kInvalid, "a quota has bytes, objects or both");
+  return Quota{change.bytes.value_or(quota.bytes), change.objects.value_or(quota.objects)};
 }
 
 void tell_sizes(MetricText& out, const Sizes& sizes) {

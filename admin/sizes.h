@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "report/json.h"
+#include "proto/admin.api.h"
 #include "report/metric_text.h"
 #include "report/problems.h"
 #include "store/objects/model/quota.h"
@@ -23,15 +23,12 @@ struct UserSizes {
   Quota quota;
 };
 
-// Adds "objects", "bytes", "unfinished_uploads", "exact" (false: some nodes were not heard) and
-// "age_ms" of these figures. `sizes` null: nobody knows, and nothing is added.
-void tell_bucket(Json& json, const Sizes* sizes, const BucketState& bucket, WallTime now);
-// The same of a user, with "buckets".
-void tell_user(Json& json, const Sizes* sizes, const UserSizes& user, WallTime now);
+// Add the quota and the usage. `sizes` null: nobody knows the usage.
+void tell_bucket(api::Bucket& shown, const Sizes* sizes, const BucketState& bucket, WallTime now);
+void tell_user(api::User& shown, const Sizes* sizes, const UserSizes& user, WallTime now);
 
-// What {"bytes": 1000, "objects": null} changes: null takes a limit away, what is not named stays.
-// Errors: kInvalid.
-Result<Quota> changed_quota(Quota quota, const Json& wish);
+// Errors: kInvalid (the change names no limit).
+Result<Quota> changed_quota(const Quota& quota, const api::Quota& change);
 
 void tell_sizes(MetricText& out, const Sizes& sizes);
 // Quotas that are nearly or wholly used.

@@ -1,12 +1,12 @@
 // StatusApi: `covey status`: all nodes, what is wrong, and how much room is left.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "admin/feature.h"
+#include "admin/health_watch.h"
+#include "admin/registry.h"
 #include "base/async/loop.h"
 #include "gossip/ring/room.h"
 
@@ -14,36 +14,30 @@ namespace covey {
 
 class StatusApi {
  public:
-  struct Sources {
-    std::function<Json()> rotation;  // of the secret
-    std::function<Json()> change;    // the layout change under way; null: none
-    std::string region;
-  };
   // Everything outlives it.
-  StatusApi(const Clock& clock, Pool& cpu, const Topology& topology, ClusterView& view,
-            HealthWatch& health, Sources sources)
-      : clock_(clock),
+  StatusApi(AdminRegistry& admin, const Clock& clock, Pool& cpu, const Topology& topology,
+            ClusterView& view, HealthWatch& health, std::string region)
+      : admin_(admin),
+        clock_(clock),
         cpu_(cpu),
         topology_(topology),
         view_(view),
         health_(health),
-        sources_(std::move(sources)) {}
-
-  // This node serves S3 now.
-  void serve(Features features) { features_ = features; }
-
-  Task<HttpResponse> show();
+        region_(std::move(region)) {
+    admin.on(api::kGetStatus, &StatusApi::show, this);
+  }
 
  private:
+  Task<Result<api::ClusterStatus>> show();
   Task<std::optional<Growth>> growth(std::shared_ptr<const LayoutState> layout);
 
+  const AdminRegistry& admin_;
   const Clock& clock_;
   Pool& cpu_;
   const Topology& topology_;
   ClusterView& view_;
   HealthWatch& health_;
-  Sources sources_;
-  Features features_;
+  std::string region_;
   std::optional<Growth> growth_;
   uint32_t growth_of_ = 0;  // the layout's epoch
 };

@@ -1,7 +1,6 @@
 #include "admin/trace_api.h"
 
-#include "admin/peer_questions.h"
-#include "admin/reply.h"
+#include "admin/activity.h"
 #include "base/async/scope.h"
 
 namespace covey {
@@ -11,57 +10,72 @@ namespace covey {
 static constexpr Duration kAnswersWithin = std::chrono::seconds(4);
 static constexpr Duration kFoundWithin = std::chrono::seconds(25);
 static constexpr Duration kActivityWithin = std::chrono::milliseconds(1500);
+static constexpr size_t kRecordsOfObjectMax = 1000;  // that one node tells `covey who`
+static constexpr const char* kTraceAsked = "trace ";
 
-Task<HttpResponse> TraceApi::ask(std::string node, Json wish) {
-  auto id = NodeId::from_hex(node);
-  if (!id) co_return error_reply(ErrorCode::kInvalid, "trace wants the id of a node");
-  PeerMessage request;
-  request.head = std::string(kTraceAsked) + dump(wish);
-  request.body_back = true;
-  const bool looks = flag_of(wish, "who");
-  auto answer = co_await peers_.call(*id, PeerService::kAdmin, std::move(request),
-                                     clock_.after(looks ? kFoundWithin : kAnswersWithin));
-  if (!answer) co_return error_reply(answer.error());
-  HttpResponse response;
-  response.set("Content-Type", "application/json");
-  response.body = std::move(answer->body);
-  co_return response;
+static Task<Result<PeerMessage>> own_records(RequestLog& log, std::string json) {
+  api::TraceRequest request;
+  CO_TRY_STATUS(api::read_json(json, request));
+  std::string records;
+  if (request.who) {
+    const size_t most = std::clamp<size_t>(request.most, 1, kRecordsOfObjectMax);
+    ObjectQuestion question{request.bucket, request.key, request.below, most};
+    records = co_await log.objects().find(std::move(question));
+  } else {
+    TraceFilter filter{request.errors, request.bucket, request.key};
+    CO_TRY(records, co_await log.trace().next(request.number, std::move(filter)));
+  }
+  co_return co_await peer_answer("", std::move(records));
 }
 
-Task<HttpResponse> TraceApi::traces(const Json& wish) {
-  auto question = [text = std::string(kTraceAsked) + dump(wish)](const NodeId&) { return text; };
-  return ask_all(std::move(question), kAnswersWithin);
+TraceApi::TraceApi(AdminRegistry& admin, const Clock& clock, Peers& peers, const ClusterView& view,
+                   RequestLog& log)
+    : clock_(clock), peers_(peers), view_(view) {
+  admin.questions[kTraceAsked] = [&log](const std::string& json) { return own_records(log, json); };
+  admin.on(api::kTrace, &TraceApi::trace, this);
+  admin.on(api::kTraceAll, [this](const api::TraceRequest& request) {
+    const std::string question = kTraceAsked + api::write_json(request);
+    return ask_all([question](const NodeId&) { return question; }, kAnswersWithin);
+  });
+  admin.on(api::kGetActivity, [this](const api::ByNode& request) {
+    auto question = [request](const NodeId& id) {
+      return kActivityAsked + std::string(id.hex() == request.node ? kWithRestingJobs : "");
+    };
+    return ask_all(question, kActivityWithin);
+  });
 }
 
-Task<HttpResponse> TraceApi::activity(std::string node) {
-  auto question = [node = std::move(node)](const NodeId& id) {
-    return std::string(id.hex() == node ? kAllActivityAsked : kActivityAsked);
-  };
-  return ask_all(std::move(question), kActivityWithin);
+Task<Result<api::RawJson>> TraceApi::trace(api::TraceRequest request) {
+  const auto id = NodeId::from_hex(request.node);
+  if (!id) co_return fail(ErrorCode::kInvalid, "trace wants the id of a node");
+  const Duration within = request.who ? kFoundWithin : kAnswersWithin;
+  co_return co_await ask(*id, kTraceAsked + api::write_json(request), within);
 }
 
 // The answers are JSON already. To parse those of a busy cluster would hold up the loop.
-Task<void> TraceApi::add_answer(NodeId node, std::string question, Duration within,
-                                std::string& answers) {
+Task<Result<api::RawJson>> TraceApi::ask(NodeId node, std::string question, Duration within) {
   PeerMessage request;
   request.head = std::move(question);
   request.body_back = true;
-  auto answer =
-      co_await peers_.call(node, PeerService::kAdmin, std::move(request), clock_.after(within));
-  answers.append(answers.empty() ? "\"" : ",\"").append(node.hex()).append("\":");
-  answers.append(answer && !answer->body.empty() ? answer->body.view() : "null");
+  CO_TRY(const PeerMessage answer,
+         co_await peers_.call(node, PeerService::kAdmin, std::move(request), clock_.after(within)));
+  co_return api::RawJson{std::string(answer.body.empty() ? "null" : answer.body.view())};
 }
 
-Task<HttpResponse> TraceApi::ask_all(QuestionFor question, Duration within) {
+Task<void> TraceApi::add_answer(NodeId node, std::string question, Duration within,
+                                std::string& answers) {
+  const auto answer = co_await ask(node, std::move(question), within);
+  answers.append(answers.empty() ? "\"" : ",\"").append(node.hex()).append("\":");
+  answers.append(answer ? answer->text : "null");
+}
+
+Task<Result<api::RawJson>> TraceApi::ask_all(QuestionFor question, Duration within) {
   std::string answers;
   Scope scope;
   for (const NodeView& node : view_.gossip())
     if (node.reachable()) scope.spawn(add_answer(node.id, question(node.id), within, answers));
   co_await scope.join();
-  HttpResponse response;
-  response.set("Content-Type", "application/json");
-  response.body = Blob::own("{" + answers + "}\n");
-  co_return response;
+  co_return api::RawJson{"{" + answers + "}"};
 }
 
 }  // namespace covey

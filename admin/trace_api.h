@@ -7,26 +7,23 @@
 #include <string>
 
 #include "admin/cluster_view.h"
-#include "proto/peers.h"
+#include "admin/registry.h"
+#include "logs/request_log.h"
 
 namespace covey {
 
 class TraceApi {
  public:
   // Everything outlives it.
-  TraceApi(const Clock& clock, Peers& peers, const ClusterView& view)
-      : clock_(clock), peers_(peers), view_(view) {}
-
-  // `node`: its id.
-  Task<HttpResponse> ask(std::string node, Json wish);
-  // Both answer {NODE_ID: its answer}. Null: the node is silent, or too old for the question.
-  Task<HttpResponse> traces(const Json& wish);
-  // `node`: the id of the node that also lists its resting jobs; may be empty.
-  Task<HttpResponse> activity(std::string node);
+  TraceApi(AdminRegistry& admin, const Clock& clock, Peers& peers, const ClusterView& view,
+           RequestLog& log);
 
  private:
   using QuestionFor = std::function<std::string(const NodeId&)>;
-  Task<HttpResponse> ask_all(QuestionFor question, Duration within);
+  Task<Result<api::RawJson>> trace(api::TraceRequest request);
+  Task<Result<api::RawJson>> ask(NodeId node, std::string question, Duration within);
+  // {NODE_ID: its answer}. Null: the node is silent, or too old for the question.
+  Task<Result<api::RawJson>> ask_all(QuestionFor question, Duration within);
   Task<void> add_answer(NodeId node, std::string question, Duration within, std::string& answers);
 
   const Clock& clock_;

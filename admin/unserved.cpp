@@ -72,17 +72,13 @@ std::string Unserved::what() const {
                      some_available ? " except the available ones" : "");
 }
 
-Json to_json(const Unserved& unserved) {
-  Json json;
-  json["all"] = unserved.no_requests;
-  json["partitions"] = unserved.partitions;
-  json["buckets"] = unserved.buckets.size();
-  json["named"] = Json::array();
+api::Unserved to_api(const Unserved& unserved) {
+  api::Unserved shown{unserved.no_requests, unserved.partitions, unserved.buckets.size()};
   for (size_t i = 0; i < std::min(unserved.buckets.size(), kNamedInJson); ++i) {
     const Unserved::Bucket& one = unserved.buckets[i];
-    json["named"].push_back({{"bucket", one.name}, {"shares", one.shares}, {"of", one.of}});
+    shown.named.push_back({one.name, one.shares, one.of});
   }
-  return json;
+  return shown;
 }
 
 }  // namespace covey

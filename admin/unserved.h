@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "gossip/ring/layout.h"
-#include "report/json.h"
+#include "proto/admin.api.h"
 #include "store/objects/model/bucket_state.h"
 
 namespace covey {
@@ -35,8 +35,6 @@ struct Unserved {
 // `lost`: those partitions. `buckets`: all there are; null: nobody could tell.
 Unserved unserved_of(const Layout& layout, const std::vector<PartitionId>& lost,
                      const std::vector<BucketRef>* buckets);
-// "all", "partitions", "buckets" (how many lack keys) and "named", the first of them, each with
-// "bucket", "shares" and "of".
-Json to_json(const Unserved& unserved);
+api::Unserved to_api(const Unserved& unserved);
 
 }  // namespace covey

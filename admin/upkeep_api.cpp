@@ -2,77 +2,69 @@
 
 #include <algorithm>
 
-#include "admin/own_numbers.h"
-#include "admin/reply.h"
-
 namespace covey {
-namespace {
 
-Json metadata_check_json(const Verifier::Progress& check) {
-  using std::chrono::milliseconds;
-  Json json;
-  json["running"] = check.running;
-  json["passes"] = check.passes;
-  json["verified_ms"] = check.verified.ms;
-  json["took_ms"] = std::chrono::duration_cast<milliseconds>(check.took).count();
-  json["trouble"] = check.trouble;
-  return json;
+UpkeepApi::UpkeepApi(AdminRegistry& admin, const Clock& clock, ClusterView& view, Sources sources)
+    : clock_(clock), view_(view), sources_(sources) {
+  admin.on(api::kListJobs, &UpkeepApi::jobs, this);
+  admin.on(api::kGetSnapshots, &UpkeepApi::snapshots, this);
+  admin.on(api::kTakeSnapshot, [this] {
+    sources_.snapshots.ask();
+    return snapshots();
+  });
+  admin.on(api::kGetRepair, &UpkeepApi::repair, this);
+  admin.on(api::kStartScrub, [this] {
+    sources_.scrub.start();
+    sources_.verifier.ask();
+    return repair();
+  });
+  auto pause = [this](bool paused) {
+    sources_.scrub.pause(paused);
+    return repair();
+  };
+  admin.on(api::kPauseScrub, pause, true);
+  admin.on(api::kResumeScrub, pause, false);
+  admin.metrics.emplace_back([this](MetricText& out) { tell_metadata(out); });
+  admin.metrics.emplace_back([this](MetricText& out) { tell_jobs(out); });
 }
 
-}  // namespace
-
-Task<HttpResponse> UpkeepApi::snapshots(std::string method) {
-  if (method == "POST") sources_.snapshots.ask();
-  Snapshots::Progress progress = sources_.snapshots.progress();
-  Json json;
-  json["covered"] = progress.covered, json["running"] = progress.running;
-  json["journal_bytes"] = progress.journal_bytes;
-  json["attempts"] = progress.attempts;
-  json["trouble"] = progress.trouble;
-  json["snapshots"] = Json::array();
-  const int64_t now = clock_.wall_now().ms;
-  for (const SnapshotFile& file : progress.kept)
-    json["snapshots"].push_back({{"name", file.name},
-                                 {"made_ms", file.covers.made_ms},
-                                 {"age_ms", std::max<int64_t>(0, now - file.covers.made_ms)},
-                                 {"bytes", file.covers.bytes},
-                                 {"sequence", file.covers.sequence}});
-  co_return reply(200, json);
-}
-
-Task<HttpResponse> UpkeepApi::repair(std::string method, std::string action) {
-  if (method == "POST") {
-    if (action == "start") {
-      sources_.scrub.start();
-      sources_.verifier.ask();
-    } else if (action == "pause" || action == "resume") {
-      sources_.scrub.pause(action == "pause");
-    } else {
-      co_return error_reply(ErrorCode::kInvalid, "repair takes start, pause and resume");
-    }
+api::SnapshotList UpkeepApi::snapshots() const {
+  const Snapshots::Progress now = sources_.snapshots.progress();
+  api::SnapshotList all{now.covered, now.running, now.journal_bytes, now.attempts, now.trouble};
+  for (const SnapshotFile& file : now.kept) {
+    const int64_t age_ms = std::max<int64_t>(0, clock_.wall_now().ms - file.covers.made_ms);
+    all.snapshots.push_back(
+        {file.name, file.covers.made_ms, age_ms, file.covers.bytes, file.covers.sequence});
   }
-  Scrub::Progress scrub = sources_.scrub.progress();
-  BlockRepair::Progress catch_up = sources_.block_repair.progress();
-  Blocks::Usage usage = sources_.blocks.usage();
-  Json json;
-  json["running"] = scrub.running, json["paused"] = scrub.paused;
-  json["passes"] = scrub.passes;
-  json["checked_blocks"] = scrub.checked_blocks, json["checked_bytes"] = scrub.checked_bytes;
-  json["total_bytes"] = scrub.total_bytes;
-  json["bad_blocks"] = scrub.bad_blocks;
-  json["started_ms"] = scrub.started.ms, json["finished_ms"] = scrub.finished.ms;
-  json["quarantined"] = usage.quarantined;
-  json["to_repair"] = usage.to_repair, json["repaired"] = usage.repaired;
-  json["copies_owed"] = usage.copies_owed;
-  json["metadata"] = metadata_check_json(sources_.verifier.progress());
-  json["catching_up"] = {
-      {"partitions", catch_up.partitions},       {"blocks_missing", catch_up.blocks_missing},
-      {"bytes_missing", catch_up.bytes_missing}, {"blocks_fetched", catch_up.blocks_fetched},
-      {"bytes_fetched", catch_up.bytes_fetched}, {"blocks_lost", catch_up.blocks_lost}};
+  return all;
+}
+
+Task<Result<api::Repair>> UpkeepApi::repair() {
+  const Scrub::Progress scrub = sources_.scrub.progress();
+  const Verifier::Progress check = sources_.verifier.progress();
+  const BlockRepair::Progress catch_up = sources_.block_repair.progress();
+  const Blocks::Usage usage = sources_.blocks.usage();
   const LostObjects lost = lost_objects(co_await view_.collect());
-  json["lost_objects"] = lost.count;
-  json["lost"] = to_json(lost);
-  co_return reply(200, json);
+  co_return api::Repair{
+      .running = scrub.running,
+      .paused = scrub.paused,
+      .passes = scrub.passes,
+      .checked_blocks = scrub.checked_blocks,
+      .checked_bytes = scrub.checked_bytes,
+      .total_bytes = scrub.total_bytes,
+      .bad_blocks = scrub.bad_blocks,
+      .started_ms = scrub.started.ms,
+      .finished_ms = scrub.finished.ms,
+      .quarantined = usage.quarantined,
+      .to_repair = usage.to_repair,
+      .repaired = usage.repaired,
+      .copies_owed = usage.copies_owed,
+      .metadata = {check.running, check.passes, check.verified.ms, ms_of(check.took),
+                   check.trouble},
+      .catching_up = {catch_up.partitions, catch_up.blocks_missing, catch_up.bytes_missing,
+                      catch_up.blocks_fetched, catch_up.bytes_fetched, catch_up.blocks_lost},
+      .lost_objects = lost.count,
+      .lost = lost.named};
 }
 
 void UpkeepApi::tell_metadata(MetricText& out) const {

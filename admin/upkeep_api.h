@@ -4,6 +4,7 @@
 #include <string>
 
 #include "admin/cluster_view.h"
+#include "admin/registry.h"
 #include "base/async/jobs.h"
 #include "report/metric_text.h"
 #include "store/block/blocks.h"
@@ -13,7 +14,7 @@
 
 namespace covey {
 
-Json job_json(const Jobs::View& job);
+api::Job to_api(const Jobs::View& job);
 
 class UpkeepApi {
  public:
@@ -26,19 +27,15 @@ class UpkeepApi {
     const Jobs& jobs;
   };
   // Everything outlives it.
-  UpkeepApi(const Clock& clock, ClusterView& view, Sources sources)
-      : clock_(clock), view_(view), sources_(sources) {}
+  UpkeepApi(AdminRegistry& admin, const Clock& clock, ClusterView& view, Sources sources);
 
-  // What this node keeps for a rebuild of its metadata; POST begins a snapshot.
-  Task<HttpResponse> snapshots(std::string method);
-  // This node's own scrub and repairs, and what all nodes know to be lost.
-  Task<HttpResponse> repair(std::string method, std::string action);
-  Task<HttpResponse> jobs();
-
+ private:
+  api::SnapshotList snapshots() const;
+  Task<Result<api::Repair>> repair();
+  api::JobList jobs() const;
   void tell_metadata(MetricText& out) const;
   void tell_jobs(MetricText& out) const;
 
- private:
   const Clock& clock_;
   ClusterView& view_;
   Sources sources_;

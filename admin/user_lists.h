@@ -6,16 +6,16 @@
 #include <vector>
 
 #include "admin/user_names.h"
-#include "report/json.h"
+#include "proto/admin.api.h"
 
 namespace covey {
 
 inline constexpr size_t kListedUsersMax = 256;
 
 template <class Ids>
-Json users_json(const Ids& ids, const UserNames& names) {
-  Json list = Json::array();
-  for (const std::string& id : ids) list.push_back({{"id", id}, {"name", names.name_of(id)}});
+std::vector<api::Named> named_users(const Ids& ids, const UserNames& names) {
+  std::vector<api::Named> list;
+  for (const std::string& id : ids) list.push_back({id, names.name_of(id)});
   return list;
 }
 
@@ -33,7 +33,7 @@ Status change_users(Ids& list, const std::vector<std::string>& ids, bool revoke)
 }
 
 // The ids of the users and roles that `given` names. An id in `known` may be of a deleted user.
-Task<Result<std::vector<std::string>>> user_ids(UserNames& names, Json given,
+Task<Result<std::vector<std::string>>> user_ids(UserNames& names, std::vector<std::string> given,
                                                 std::vector<std::string> known, TimePoint deadline);
 
 }  // namespace covey

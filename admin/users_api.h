@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "admin/registry.h"
 #include "admin/user_names.h"
-#include "report/problems.h"
 #include "store/objects/objects.h"
 #include "store/objects/quotas/quotas.h"
 #include "store/objects/users/user_policies.h"
@@ -22,21 +22,18 @@ class UsersApi {
     Quotas& quotas;
   };
   // Everything outlives it.
-  UsersApi(const Clock& clock, UserNames& names, Sources sources)
-      : clock_(clock), names_(names), sources_(sources) {}
-
-  Task<HttpResponse> keys(std::string method, std::string id, Json wish);
-  // GET: everybody, or {"user": name or id}. POST: {"user": name or id} with "create_buckets", for
-  // all keys of the user, or with "quota".
-  Task<HttpResponse> users(std::string method, Json wish);
+  UsersApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources);
 
  private:
-  Task<HttpResponse> make_key(Json wish);
-  // The buckets that nobody could change any more without this key: their owner has no other.
-  Task<Result<std::vector<std::string>>> needs_key(AccessKey key);
-  // One user, or everybody where `only` is empty.
-  Task<HttpResponse> show(std::string only);
-  Task<Status> change_quota(std::string id, Json wish);
+  std::vector<api::Key> list_keys() const;
+  Task<Result<api::KeyPair>> create_key(api::NewKey request);
+  Task<Result<api::KeyDetails>> show_key(api::KeyRequest request);
+  Task<Result<api::Key>> delete_key(api::KeyRequest request);
+  // One user by id, or everybody where `only` is empty.
+  Task<Result<std::vector<api::User>>> list_users(std::string only);
+  Task<Result<api::User>> show_user(api::ByUser request);
+  Task<Result<api::User>> change_user(api::UserChange request);
+  Task<Result<std::string>> find_user(std::string name);
 
   const Clock& clock_;
   UserNames& names_;

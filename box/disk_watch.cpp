@@ -160,16 +160,6 @@ Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
   return problem;
 }
 
-Json DiskWatch::json() const {
-  Json all = Json::array();
-  for (const One& disk : disks_)
-    all.push_back({{"folder", disk.folders.front()},
-                   {"tier", disk.slow ? "slow" : "fast"},
-                   {"size_bytes", disk.space.total_bytes},
-                   {"free_bytes", disk.space.free_bytes}});
-  return all;
-}
-
 int64_t written_ms(const std::string& path) {
   struct stat info;
   return ::stat(path.c_str(), &info) == 0 ? int64_t{info.st_mtime} * 1000 : 0;

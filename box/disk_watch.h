@@ -41,7 +41,6 @@ class DiskWatch {
   std::optional<Problem> smaller_than_set() const;
   std::vector<Problem> problems() const;
   const std::vector<One>& disks() const { return disks_; }  // as last measured
-  Json json() const;                                        // the same, for Activity
 
  private:
   void add(const std::string& folder, bool One::*what);

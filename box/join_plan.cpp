@@ -14,32 +14,15 @@ std::string list(const std::vector<std::string>& names) {
   return names.size() > kNamesShownMax ? text + ", ..." : text;
 }
 
-std::vector<std::string> texts_of(const Json& json, const char* name) {
-  std::vector<std::string> texts;
-  auto found = json.is_object() ? json.find(name) : json.end();
-  if (found == json.end() || !found->is_array()) return texts;
-  for (const Json& one : *found)
-    if (one.is_string()) texts.push_back(one.get<std::string>());
-  return texts;
-}
-
 }  // namespace
 
-Json to_json(const Box& box) {
-  Json json;
-  json["node"] = box.node.hex();
-  if (box.cluster) json["cluster"] = box.cluster->hex();
-  json["others"] = box.others;
-  json["buckets"] = box.buckets;
-  return json;
+api::Box to_api(const Box& box) {
+  return {box.node.hex(), box.cluster ? box.cluster->hex() : "", box.others, box.buckets};
 }
 
-Box box_from(const Json& json) {
-  Box box;
-  if (auto node = NodeId::from_hex(text_of(json, "node"))) box.node = NodeId{*node};
-  if (auto cluster = ClusterId::from_hex(text_of(json, "cluster"))) box.cluster = *cluster;
-  box.others = texts_of(json, "others"), box.buckets = texts_of(json, "buckets");
-  return box;
+Box box_from(const api::Box& told) {
+  return {NodeId::from_hex(told.node).value_or(NodeId()), ClusterId::from_hex(told.cluster),
+          told.others, told.buckets};
 }
 
 Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
@@ -59,29 +42,18 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
   return JoinWay::kDiscard;
 }
 
-Json to_json(const Joining& joining) {
-  Json json;
-  json["secret"] = joining.secret.hex();
-  json["cluster"] = joining.cluster.hex();
-  json["name"] = joining.name, json["zone"] = joining.zone;
-  json["advertise"] = joining.advertise;
-  json["seeds"] = joining.seeds;
-  json["accepted"] = joining.accepted;
-  return json;
+api::JoinRequest to_api(const Joining& joining) {
+  return {joining.secret.hex(), joining.cluster.hex(), joining.name,    joining.zone,
+          joining.advertise,    joining.seeds,         joining.accepted};
 }
 
-Result<Joining> joining_from(const Json& json) {
-  auto secret = ClusterSecret::parse(text_of(json, "secret"));
-  auto cluster = ClusterId::from_hex(text_of(json, "cluster"));
+Result<Joining> joining_from(const api::JoinRequest& request) {
+  auto secret = ClusterSecret::parse(request.secret);
+  auto cluster = ClusterId::from_hex(request.cluster);
   if (!secret || !cluster)
     return fail(ErrorCode::kInvalid, "a join needs a secret and a cluster: use covey join TOKEN");
-  Joining joining;
-  joining.secret = *secret, joining.cluster = *cluster;
-  joining.name = text_of(json, "name"), joining.zone = text_of(json, "zone");
-  joining.advertise = text_of(json, "advertise");
-  joining.seeds = texts_of(json, "seeds");
-  joining.accepted = flag_of(json, "accepted");
-  return joining;
+  return Joining{*secret,           *cluster,      request.name,    request.zone,
+                 request.advertise, request.seeds, request.accepted};
 }
 
 }  // namespace covey

@@ -1,4 +1,4 @@
-// What `covey join` does with a box on which a node has been set up before. Pure but for Json.
+// What `covey join` does with a box on which a node has been set up before. Pure.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 #include "base/core/ids.h"
 #include "base/core/result.h"
 #include "peer/identity/identity.h"
-#include "report/json.h"
+#include "proto/admin.api.h"
 
 namespace covey {
 
@@ -19,8 +19,8 @@ struct Box {
   std::vector<std::string> others;   // the other members of that
   std::vector<std::string> buckets;  // of which this box has a copy
 };
-Json to_json(const Box& box);
-Box box_from(const Json& json);
+api::Box to_api(const Box& box);
+Box box_from(const api::Box& told);
 
 enum class JoinWay {
   kFresh,   // there is nothing to be lost
@@ -38,8 +38,8 @@ struct Joining {
   std::vector<std::string> seeds;
   bool accepted = false;  // the operator agrees that the box's own cluster goes
 };
-Json to_json(const Joining& joining);
+api::JoinRequest to_api(const Joining& joining);
 // Errors: kInvalid.
-Result<Joining> joining_from(const Json& json);
+Result<Joining> joining_from(const api::JoinRequest& request);
 
 }  // namespace covey

@@ -1,150 +1,139 @@
-#include "cli/class_commands.h"
-
-#include <fmt/format.h>
+// class: how the objects of each storage class are kept.
+#include <algorithm>
 
 #include "base/core/limits.h"
+#include "cli/commands.h"
+#include "cli/print.h"
 
 namespace covey {
 namespace {
 
 constexpr uint64_t kWorthCodingBytes = 64 * kMiB;  // less is not worth a line
 
-int ask_classes(const CliOptions& options, const std::string& verb, const Json& wish) {
-  int code = kExitOk;
-  const Json all =
-      request(options, verb.empty() ? "GET" : "POST", "/v1/classes/" + verb, wish, code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(all), code;
+struct ClassOptions {
+  std::string name;
+  bool coded = false, copies = false, slow = false, fast = false;
+};
+
+void print_classes(const api::ClassList& all) {
   TextTable table({"CLASS", "KEPT AS", "DISKS"});
   bool any_coded = false;
-  for (const Json& one : all["classes"]) {
-    any_coded = any_coded || flag_of(one, "coded");
-    table.add({text_of(one, "name"), flag_of(one, "coded") ? "coded" : "copies",
-               flag_of(one, "slow") ? "slow" : "fast"});
+  for (const api::StorageClass& one : all.classes) {
+    any_coded = any_coded || one.coded;
+    table.add({one.name, one.coded ? "coded" : "copies", one.slow ? "slow" : "fast"});
   }
   fmt::print("{}", table.str());
-  if (any_coded && number_of(all, "copies") < kCopiesMax)
+  if (any_coded && all.copies < kCopiesMax)
     fmt::print("\nCoding needs three nodes. Until then all objects are kept as copies.\n");
-  if (flag_of(all, "paused"))
+  if (all.paused)
     fmt::print("\nThe work is paused: objects keep their form until covey class resume.\n");
-  else if (!verb.empty())
-    fmt::print("\nObjects follow in the background: covey status shows how far they are.\n");
-  return code;
 }
 
-int run_class_set(const CliOptions& options, const ClassOptions& wanted) {
+void print_changed_classes(const api::ClassList& all) {
+  print_classes(all);
+  if (!all.paused)
+    fmt::print("\nObjects follow in the background: covey status shows how far they are.\n");
+}
+
+Exit run_class_set(const Cli& cli, const ClassOptions& wanted) {
   if (wanted.coded && wanted.copies) return usage_error("give --coded or --copies, not both");
   if (wanted.slow && wanted.fast) return usage_error("give --slow or --fast, not both");
-  Json wish;
-  if (wanted.coded || wanted.copies) wish["coded"] = wanted.coded;
-  if (wanted.slow || wanted.fast) wish["slow"] = wanted.slow;
-  if (wish.is_null()) return usage_error("--coded, --copies, --slow or --fast is missing");
-  wish["name"] = wanted.name;
-  if (wanted.coded && !options.json)
+  api::ClassChange request{.name = wanted.name};
+  if (wanted.coded || wanted.copies) request.coded = wanted.coded;
+  if (wanted.slow || wanted.fast) request.slow = wanted.slow;
+  if (!request.coded.has_value() && !request.slow.has_value())
+    return usage_error("--coded, --copies, --slow or --fast is missing");
+  if (wanted.coded && !cli.json)
     fmt::print(
         stderr,
         "! Coded objects survive the loss of any one box. They are lost when a second box is lost\n"
         "  for good before the first was refilled. Copies would survive that. To undo: "
         "--copies\n\n");
-  int code = ask_classes(options, "set", wish);
-  if (code != kExitOk || !wanted.slow || options.json) return code;
-  const Json nodes = part_of(request(options, "GET", "/v1/status", {}, code), "nodes");
-  if (std::none_of(nodes.begin(), nodes.end(),
-                   [](const Json& node) { return node.contains("slow_free_bytes"); }))
+  TRY_STATUS(cli.show(api::kSetClass, request, print_changed_classes));
+  if (!wanted.slow || cli.json) return kExitOk;
+  const auto status = cli.ask(api::kGetStatus);
+  if (!status) return report_error(status.error()), kExitOk;  // the class is set all the same
+  if (std::ranges::none_of(status->nodes, [](const auto& node) { return node.slow.has_value(); }))
     fmt::print(
         "No node has a slow disk yet. Add one to data_dirs: {{ path = \"/mnt/usb\", tier = "
         "\"slow\" }}\n");
   return kExitOk;
 }
 
-int run_class_default(const CliOptions& options, const ClassOptions& wanted) {
-  if (!plain(options.bucket)) return not_plain(options.bucket);
-  int code = kExitOk;
-  Json wish;
-  wish["storage_class"] = wanted.name;
-  const Json bucket =
-      request(options, "POST", "/v1/buckets/" + options.bucket + "/class", wish, code);
-  if (code != kExitOk) return code;
-  options.json ? print_json(bucket) : print_bucket(bucket);
-  return code;
-}
-
-std::string coding_text(const Json& coding) {
-  auto size = [&coding](const char* field) { return human_size(number_of(coding, field)); };
+std::string coding_text(const api::Coding& coding) {
+  const api::ErasureFigures& sums = coding.sums;
   std::string text;
-  if (number_of(coding, "coded_bytes") > 0)
+  if (sums.coded_bytes > 0)
     text += fmt::format(
         "coded: {} of objects, which has freed {}; the loss of two boxes would take up to {}\n",
-        size("coded_bytes"), size("freed_bytes"), size("two_boxes_bytes"));
-  const std::pair<const char*, const char*> work[] = {
-      {"to_free_bytes", "coding is still to free"},
-      {"to_undo_bytes", "copies that are still to come back take"},
-      {"to_move_bytes", "still to move to slow disks:"}};
-  for (const auto& [field, words] : work)
-    if (number_of(coding, field) > 0) text += fmt::format("{} {}\n", words, size(field));
-  const uint64_t codable = number_of(coding, "codable_bytes");
-  const uint64_t more = codable - std::min(codable, number_of(coding, "to_free_bytes"));
+        human_size(sums.coded_bytes), human_size(sums.freed_bytes),
+        human_size(coding.two_boxes_bytes));
+  const std::pair<uint64_t, const char*> work[] = {
+      {sums.to_free_bytes, "coding is still to free"},
+      {sums.to_undo_bytes, "copies that are still to come back take"},
+      {sums.to_move_bytes, "still to move to slow disks:"}};
+  for (const auto& [bytes, words] : work)
+    if (bytes > 0) text += fmt::format("{} {}\n", words, human_size(bytes));
+  const uint64_t more = sums.codable_bytes - std::min(sums.codable_bytes, sums.to_free_bytes);
   if (more >= kWorthCodingBytes)
     text += fmt::format(
         "coding all classes would free {}; the loss of two boxes would then take up to {}: covey "
         "class --help\n",
-        human_size(more), size("two_boxes_then_bytes"));
+        human_size(more), human_size(coding.two_boxes_then_bytes));
   return text;
 }
 
 }  // namespace
 
-std::string forms_text(const Json& status) {
-  std::string text = coding_text(part_of(status, "coding"));
-  for (const Json& node : status["nodes"]) {
-    if (!node.contains("slow_free_bytes")) continue;
-    const uint64_t used = number_of(node, "slow_used_bytes"),
-                   free = number_of(node, "slow_free_bytes");
-    auto rest = [&node](const char* field, uint64_t slow) {
-      return human_size(number_of(node, field) - std::min(number_of(node, field), slow));
-    };
-    text += fmt::format("{}: fast disks {} used, {} free; slow disks {} used, {} free\n",
-                        text_of(node, "name"), rest("used_bytes", used), rest("free_bytes", free),
-                        human_size(used), human_size(free));
+std::string forms_text(const api::ClusterStatus& status) {
+  std::string text = coding_text(status.coding);
+  auto rest = [](uint64_t all, uint64_t slow) { return human_size(all - std::min(all, slow)); };
+  for (const api::Node& node : status.nodes) {
+    if (!node.slow) continue;
+    const uint64_t used = node.slow->slow_used_bytes, free = node.slow->slow_free_bytes;
+    text += fmt::format("{}: fast disks {} used, {} free; slow disks {} used, {} free\n", node.name,
+                        rest(node.used_bytes, used), rest(node.free_bytes, free), human_size(used),
+                        human_size(free));
   }
   return text;
 }
 
-CommandRow class_grammar(CliOptions& options, ClassOptions& wanted) {
-  const OptionRow json{"--json", &options.json, "print JSON, for scripts"};
-  const OptionRow name{"class", &wanted.name, "a storage class, such as STANDARD_IA", true};
-  auto ask = [&options](const char* verb) {
-    return [&options, verb] { return ask_classes(options, verb, {}); };
+void add_class_commands(Command root) {
+  constexpr const char* kClassHelp = "a storage class, such as STANDARD_IA";
+  Command group = root.group(
+      "class", "keep the objects of a storage class in half the space, or on slow disks");
+  auto add = [&group](const char* name, const char* help, auto run, auto&... values) {
+    return group.add(name, help, run, values...).json();
   };
-  CommandRow group{"class",
-                   "keep the objects of a storage class in half the space, or on slow disks"};
-  group.commands = {
-      {"list", "show how the objects of each class are kept", ask(""), "covey class list", {json}},
-      {"set",
-       "change how the objects of a class are kept, old ones too; what you do not give stays",
-       [&] { return run_class_set(options, wanted); },
-       "covey class set STANDARD_IA --coded\n  aws s3 cp backup.tar s3://archive/ --storage-class "
-       "STANDARD_IA",
-       {json,
-        name,
-        {"--coded", &wanted.coded,
-         "two halves and their XOR: 1.5 times the size, and any one box may die"},
-        {"--copies", &wanted.copies, "three copies, as at first"},
-        {"--slow", &wanted.slow, "on the slow disks of each box that has any"},
-        {"--fast", &wanted.fast, "the opposite of --slow; what has moved stays where it is"}}},
-      {"default",
-       "set the class of a bucket's new objects, where the client names none",
-       [&] { return run_class_default(options, wanted); },
-       "covey class default archive STANDARD_IA",
-       {json, {"bucket", &options.bucket, "the bucket's name", true}, name}},
-      {"pause",
-       "stop this work on all nodes; a fast disk that fills up still moves bodies",
-       ask("pause"),
-       "covey class pause",
-       {json}},
-      {"resume", "go on after a pause", ask("resume"), "covey class resume", {json}},
-  };
-  return group;
+  add("list", "show how the objects of each class are kept",
+      showing(api::kListClasses, print_classes))
+      .example("covey class list");
+  auto& set = root.arguments<ClassOptions>();
+  add("set", "change how the objects of a class are kept, old ones too; what you do not give stays",
+      run_class_set, set)
+      .example(
+          "covey class set STANDARD_IA --coded\n"
+          "  aws s3 cp backup.tar s3://archive/ --storage-class STANDARD_IA")
+      .option("class", set.name, kClassHelp)
+      .required()
+      .option("--coded", set.coded,
+              "two halves and their XOR: 1.5 times the size, and any one box may die")
+      .option("--copies", set.copies, "three copies, as at first")
+      .option("--slow", set.slow, "on the slow disks of each box that has any")
+      .option("--fast", set.fast, "the opposite of --slow; what has moved stays where it is");
+  auto& request = root.arguments<api::BucketClass>();
+  add("default", "set the class of a bucket's new objects, where the client names none",
+      showing(api::kSetBucketClass, print_bucket), request)
+      .example("covey class default archive STANDARD_IA")
+      .option("bucket", request.bucket, "the bucket's name")
+      .required()
+      .option("class", request.storage_class, kClassHelp)
+      .required();
+  add("pause", "stop this work on all nodes; a fast disk that fills up still moves bodies",
+      showing(api::kPauseClasses, print_changed_classes))
+      .example("covey class pause");
+  add("resume", "go on after a pause", showing(api::kResumeClasses, print_changed_classes))
+      .example("covey class resume");
 }
 
 }  // namespace covey

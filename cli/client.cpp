@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "admin/audit.h"
+#include "admin/routes.h"
 #include "box/folders.h"
 #include "box/service.h"
 #include "peer/identity/private_file.h"
@@ -18,6 +19,10 @@
 
 namespace covey {
 namespace {
+
+constexpr size_t kAdminReplyBytesMax = 64 << 20;
+// Error::detail says what an error means for the command. That of a refusal is its HTTP status.
+constexpr const char *kWrongUsage = "usage", *kWrongSettings = "settings", *kNoNode = "no node";
 
 std::string how_to_start(const Config& config) {
   if (!is_service(config.file))
@@ -28,16 +33,13 @@ std::string how_to_start(const Config& config) {
                      error.empty() ? "" : ". Its last error: " + error);
 }
 
-tl::unexpected<Error> no_node(const Config& config, int connect_errno) {
+std::string why_no_node(const Config& config, int connect_errno) {
   if (connect_errno == EACCES)
-    return fail(
-        ErrorCode::kUnavailable,
-        "no permission to talk to the node: run this as root or as the user that runs the node");
+    return "no permission to talk to the node: run this as root or as the user that runs the node";
   // A node that found damage and stopped has left a note that says why.
-  if (auto why = read_private(config.damage_note())) return fail(ErrorCode::kUnavailable, *why);
-  return fail(ErrorCode::kUnavailable,
-              fmt::format("no node answers on {} ({}){}", config.admin_socket(),
-                          std::strerror(connect_errno), how_to_start(config)));
+  if (auto why = read_private(config.damage_note())) return *why;
+  return fmt::format("no node answers on {} ({}){}", config.admin_socket(),
+                     std::strerror(connect_errno), how_to_start(config));
 }
 
 }  // namespace
@@ -51,25 +53,81 @@ static std::string operator_name() {
   return name;
 }
 
-Result<AdminReply> ask_admin(const Config& config, const std::string& method,
-                             const std::string& target, const Json& body, int within_s) {
+static Error refusal_of(int status, std::string_view body) {
+  api::Failure failure{.message = fmt::format("the node answered with status {}", status)};
+  (void)api::read_json(body, failure);
+  Error error{ErrorCode::kIo, failure.message, std::to_string(status)};
+  for (uint8_t code = 1; error_name(ErrorCode{code}) != "unknown"; ++code)
+    if (error_name(ErrorCode{code}) == failure.error) error.code = ErrorCode{code};
+  return error;
+}
+
+static Result<std::string> send_call(const Config& config, HttpCall call, int within_s) {
   const std::string path = config.admin_socket();
   if (path.size() >= sizeof(sockaddr_un::sun_path))
     return fail(ErrorCode::kInvalid, "the path of the admin socket is too long: " + path +
                                          "; choose a shorter meta_dir");
   ClientConnection node(
       {.unix_socket = path, .ends_on_signal = true, .stall = std::chrono::seconds(within_s)});
-  HttpCall call{method, "http://covey", target};
   call.headers.emplace_back("Content-Type", "application/json");
   call.headers.emplace_back(kOperatorHeader, operator_name());
-  if (!body.is_null()) call.body = Blob::own(dump(body));
   const auto reply = node.fetch(std::move(call), kAdminReplyBytesMax);
-  if (reply) return AdminReply{reply->status, parse_json(reply->body)};
-  if (node.connect_errno() != 0) return no_node(config, node.connect_errno());
+  if (reply && reply->status == 200) return reply->body;
+  if (reply) return tl::unexpected(refusal_of(reply->status, reply->body));
+  if (node.connect_errno() != 0)
+    return fail(ErrorCode::kUnavailable, why_no_node(config, node.connect_errno()), kNoNode);
   if (reply.is(ErrorCode::kTimeout))
     return fail(ErrorCode::kIo,
                 fmt::format("the node did not answer within {} s; see its log", within_s));
   return fail(ErrorCode::kIo, reply.error().message);
+}
+
+bool is_bare_name(std::string_view name) {
+  auto fits = [](unsigned char c) { return std::isalnum(c) || (c && std::strchr(".-_+=@", c)); };
+  return !name.empty() && name.size() <= 128 && std::ranges::all_of(name, fits);
+}
+
+static bool fits_path(const std::string& field, const std::string& value) {
+  if (field != "node") return is_bare_name(value);  // a node may also be named by its address
+  auto ends_segment = [](unsigned char c) { return c <= ' ' || c == '/' || c == '?' || c == '#'; };
+  return !value.empty() && std::ranges::none_of(value, ends_segment);
+}
+
+Result<std::string> ask_admin(const Config& config, const api::Route& route,
+                              std::string_view json) {
+  Json fields = parse_json(json);
+  // Without this field the node would answer another call.
+  if (const std::string when(route.when); !when.empty() && fields.value(when, Json("")) == "")
+    return usage_error("the " + when + " is empty");
+  std::string path(route.path);
+  if (const std::string field = path_field(route); !field.empty()) {
+    const std::string value = text_of(fields, field.c_str());
+    if (!fits_path(field, value)) return usage_error(value + " is not a valid name");
+    path = path_with(route, value);
+    fields.erase(field);
+  }
+  HttpCall call{std::string(route.method), "http://covey", path};
+  call.body = Blob::own(dump(fields));
+  return send_call(config, std::move(call), route.within_s);
+}
+
+Result<Config> Cli::config() const {
+  Result<Config> config = load_config(find_config(config_file));
+  if (!config) config.error().detail = kWrongSettings;
+  return config;
+}
+
+tl::unexpected<Error> usage_error(std::string what) {
+  return fail(ErrorCode::kInvalid, std::move(what), kWrongUsage);
+}
+
+int refusal_status(const Error& error) { return std::atoi(error.detail.c_str()); }
+
+int report_error(const Error& error) {
+  const bool in_settings = error.detail == kWrongSettings;  // the message begins with their file
+  fmt::print(stderr, "{}{}\n", in_settings ? "" : "covey: ", error.message);
+  if (in_settings || error.detail == kWrongUsage || refusal_status(error) == 404) return kExitUsage;
+  return error.detail == kNoNode ? kExitNoNode : kExitFailed;
 }
 
 }  // namespace covey

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "report/json.h"
+#include "proto/admin/json.h"
 
 namespace covey {
 namespace {
@@ -32,7 +32,7 @@ bool is_ssh_key(const std::string& line) {
 }
 
 // YAML reads JSON's strings.
-std::string yaml_quoted(const std::string& text) { return Json(text).dump(); }
+std::string yaml_quoted(const std::string& text) { return api::write_json(text); }
 
 template <class Each>
 void each_line(const std::string& text, Each each) {

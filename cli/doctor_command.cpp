@@ -1,12 +1,11 @@
 // covey doctor: what this box, the others and the S3 endpoint say of themselves, in one table.
-#include <fmt/format.h>
 #include <unistd.h>
-
 #include <csignal>
 
 #include "base/core/ids.h"
 #include "box/service.h"
 #include "cli/commands.h"
+#include "cli/print.h"
 #include "doctor/box.h"
 #include "doctor/clients.h"
 
@@ -16,26 +15,24 @@ namespace {
 constexpr const char* kDoctorName = "covey doctor";  // whose key it makes
 
 // With a key that is made for it and taken back.
-Findings examine_s3(const CliOptions& options, const Config& config, WallTime now) {
+Findings examine_s3(const std::string& endpoint, const Config& config, WallTime now) {
   Findings findings;
-  auto made = ask_admin(config, "POST", "/v1/keys", {{"name", kDoctorName}});
-  if (!made || made->status != 200) {
-    std::string why = made ? text_of(made->json, "message") : made.error().message;
+  auto made = ask_node(config, api::kCreateKey, {.name = kDoctorName});
+  if (!made) {
     Notes("S3", findings)
-        .bad("cannot create an access key: " + why, "covey status says what is missing");
+        .bad("cannot create an access key: " + made.error().message,
+             "covey status says what is missing");
     return findings;
   }
   // The bucket and the key are removed even when somebody loses patience.
   auto interrupted = std::signal(SIGINT, SIG_IGN);
   S3Session::Access access;
-  access.endpoint = options.endpoint.empty() ? local_s3_endpoint(config) : options.endpoint;
-  access.access_key = text_of(made->json, "access_key");
-  access.secret_key = text_of(made->json, "secret_key");
+  access.endpoint = endpoint.empty() ? local_s3_endpoint(config) : endpoint;
+  access.access_key = made->access_key, access.secret_key = made->secret_key;
   access.region = config.region, access.domain = config.s3_domain, access.now = now;
   access.bucket = fmt::format("covey-doctor-{}-{}", now.ms, ::getpid());
   findings = try_clients(S3Session(access));
-  auto gone = ask_admin(config, "DELETE", "/v1/keys/" + access.access_key);
-  if (!gone || gone->status != 200)
+  if (!ask_node(config, api::kDeleteKey, {access.access_key}))
     Notes("S3", findings)
         .warning("the key " + access.access_key + " could not be deleted",
                  "covey key delete " + access.access_key);
@@ -44,10 +41,10 @@ Findings examine_s3(const CliOptions& options, const Config& config, WallTime no
 }
 
 // Without settings or a running node it says what it can see.
-Findings examine_all(const CliOptions& options) {
+Findings examine_all(const Cli& cli, const std::string& endpoint) {
   Findings findings;
   Notes settings("settings", findings);
-  const std::string file = find_config(options.config);
+  const std::string file = find_config(cli.config_file);
   auto config = load_config(file);
   if (!config) {
     settings.bad(config.error().message,
@@ -56,54 +53,52 @@ Findings examine_all(const CliOptions& options) {
   }
   if (config->warnings.empty()) settings.fine(file);
   for (const SettingWarning& one : config->warnings) settings.warning(one.message, "edit it");
-  auto reply = ask_admin(*config, "GET", "/v1/doctor");
-  if (!reply || reply->status != 200) {
-    Notes("node", findings)
-        .bad(reply ? text_of(reply->json, "message") : reply.error().message,
-             start_command(config->file));
+  auto reply = ask_node(*config, api::kExamine);
+  if (!reply) {
+    Notes("node", findings).bad(reply.error().message, start_command(config->file));
     Findings box = examine_box(*config, false);
     findings.insert(findings.end(), box.begin(), box.end());
     return findings;
   }
-  Findings nodes = findings_from(reply->json["findings"]);
+  Findings nodes = findings_from(reply->findings);
   findings.insert(findings.end(), nodes.begin(), nodes.end());
-  WallTime now{static_cast<int64_t>(number_of(reply->json, "now_ms"))};
-  Findings s3 = examine_s3(options, *config, now);
+  Findings s3 = examine_s3(endpoint, *config, WallTime{reply->now_ms});
   findings.insert(findings.end(), s3.begin(), s3.end());
   return findings;
 }
 
-void print(const Findings& findings) {
-  for (const Finding& one : findings) {
-    bool fine = one.verdict == Finding::Verdict::kFine, bad = one.verdict == Finding::Verdict::kBad;
-    fmt::print("{:<8} {:<22} {}{}{}\n",
-               fine  ? "fine"
-               : bad ? "BAD"
-                     : "warning",
-               one.check, one.node, one.node.empty() ? "" : ": ", one.what);
+void print_checkup(const api::DoctorReport& report) {
+  for (const api::Finding& one : report.findings) {
+    fmt::print("{:<8} {:<22} {}{}{}\n", one.verdict == "bad" ? "BAD" : one.verdict, one.check,
+               one.node, one.node.empty() ? "" : ": ", one.what);
     if (!one.mend.empty()) fmt::print("         -> {}\n", one.mend);
   }
+  fmt::print("\n{} checks: {} bad, {} warnings\n", report.findings.size(), report.bad,
+             report.warnings);
+}
+
+Exit run_doctor(const Cli& cli, const std::string& endpoint) {
+  const Findings findings = examine_all(cli, endpoint);
+  api::DoctorReport report{.findings = to_api(findings)};
+  for (const Finding& one : findings) {
+    report.bad += one.verdict == Finding::Verdict::kBad;
+    report.warnings += one.verdict == Finding::Verdict::kWarning;
+  }
+  report.fine = report.bad == 0;
+  cli.json ? print_json(report) : print_checkup(report);
+  return report.fine ? kExitOk : kExitFailed;
 }
 
 }  // namespace
 
-int run_doctor(const CliOptions& options) {
-  Findings findings = examine_all(options);
-  size_t bad = 0, warnings = 0;
-  for (const Finding& one : findings) {
-    bad += one.verdict == Finding::Verdict::kBad;
-    warnings += one.verdict == Finding::Verdict::kWarning;
-  }
-  if (options.json) {
-    Json json;
-    json["fine"] = bad == 0, json["bad"] = bad, json["warnings"] = warnings;
-    json["findings"] = to_json(findings);
-    fmt::print("{}\n", json.dump(2, ' ', false, Json::error_handler_t::replace));
-  } else {
-    print(findings);
-    fmt::print("\n{} checks: {} bad, {} warnings\n", findings.size(), bad, warnings);
-  }
-  return bad == 0 ? kExitOk : kExitFailed;
+void add_doctor_command(Command root) {
+  auto& endpoint = root.arguments<std::string>();
+  root.add("doctor", "check all boxes and what S3 clients need, and show how to fix each fault",
+           run_doctor, endpoint)
+      .example("covey doctor --endpoint https://s3.example.net")
+      .json()
+      .option("--endpoint", endpoint,
+              "the S3 endpoint to check, such as a load balancer (default: this node)");
 }
 
 }  // namespace covey

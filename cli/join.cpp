@@ -1,16 +1,15 @@
 // covey join: from an invitation to a node of the cluster, on a new box and on one that was set up
 // before.
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
 
-#include "base/core/human.h"
 #include "base/os/interfaces.h"
 #include "box/join_box.h"
 #include "box/service.h"
 #include "cli/ask_cluster.h"
+#include "cli/print.h"
 #include "cli/setup.h"
 
 namespace covey {
@@ -30,52 +29,50 @@ std::vector<std::string> seeds_of(const Invitation& invitation, const LetIn& let
   return seeds;
 }
 
-// Prints the name that this box gets, and why it is not the requested one. False: the requested
-// name
-// was given with --name and is taken.
-bool tell_name(const GivenName& given, const NameRequest& wish) {
+// Prints the name that this box gets, and why it is not the requested one. Errors: kAlreadyExists
+// (the name was given with --name and is taken).
+Status tell_name(const GivenName& given, const NameRequest& request) {
   const std::string silent = human_span(int64_t{given.silent_s} * 1000);
   if (given.why == GivenName::Why::kHeir) {
     fmt::print("this box takes the place of {}, which has been silent for {}\n", given.name,
                silent);
-  } else if (given.why == GivenName::Why::kTaken && wish.exact) {
-    std::string who = given.silent_s == 0 ? "another box of the cluster is called " + wish.name
+  } else if (given.why == GivenName::Why::kTaken && request.exact) {
+    std::string who = given.silent_s == 0 ? "another box of the cluster is called " + request.name
                                           : fmt::format(
                                                 "{} is a box of the cluster that has been "
                                                 "silent for {} and may come back",
-                                                wish.name, silent);
-    failed(fmt::format("{}; a free name: --name {}", who, given.name));
-    return false;
+                                                request.name, silent);
+    return fail(ErrorCode::kAlreadyExists,
+                fmt::format("{}; a free name: --name {}", who, given.name));
   } else if (given.why == GivenName::Why::kTaken) {
     fmt::print("this box is called {} in the cluster, because another box is called {}\n",
-               given.name, wish.name);
+               given.name, request.name);
   }
-  return true;
+  return {};
 }
 
-int join_new_box(const CliOptions& options, const Invitation& invitation, ServeNode serve) {
-  const Places places = places_for(options);
-  NameRequest wish;
+Exit join_new_box(const Places& places, SetupOptions options, const Invitation& invitation,
+                  ServeNode serve) {
+  NameRequest request;
   auto defaults = parse_config("", places.config);
-  wish.name = options.name.empty() ? defaults->name : options.name;
-  wish.exact = !options.name.empty();
-  auto valid = with_settings("", "--name", {{"name", toml_text(wish.name)}});
-  if (!valid) return failed(valid.error().message, kExitUsage);
+  request.name = options.name.empty() ? defaults->name : options.name;
+  request.exact = !options.name.empty();
+  auto valid = with_settings("", "--name", {{"name", toml_text(request.name)}});
+  if (!valid) return usage_error(valid.error().message);
   std::error_code error;
   if (std::filesystem::exists(places.secret, error))
-    return failed(places.secret +
-                  " exists from an earlier setup: move it away, or delete it if no other box has "
-                  "that secret; then run this command again");
-  auto let_in = ask_cluster(invitation, wish);
-  if (!let_in) return failed(let_in.error().message);
-  if (!tell_name(let_in->welcome.name, wish)) return kExitFailed;
-  CliOptions chosen = options;
-  chosen.name = let_in->welcome.name.name;
-  int code = write_setup(chosen, &let_in->welcome.secret, seeds_of(invitation, *let_in));
-  if (code != kExitOk) return code;
+    return fail(ErrorCode::kAlreadyExists,
+                places.secret +
+                    " exists from an earlier setup: move it away, or delete it if no other box has "
+                    "that secret; then run this command again");
+  TRY(const LetIn let_in, ask_cluster(invitation, request));
+  TRY_STATUS(tell_name(let_in.welcome.name, request));
+  options.name = let_in.welcome.name.name;
+  options.seeds = seeds_of(invitation, let_in);
+  TRY_STATUS(write_setup(places, options, &let_in.welcome.secret));
   if (options.serve) return serve_from(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
-  return code;
+  return kExitOk;
 }
 
 // A box that has settings; a running node answers for it.
@@ -88,14 +85,14 @@ struct OldBox {
 Result<OldBox> look_at(const Places& places) {
   OldBox old;
   TRY(old.config, load_config(places.config));
-  auto reply = ask_admin(old.config, "GET", "/v1/box");
-  old.runs = reply.has_value();
+  auto reply = ask_node(old.config, api::kGetBox);
+  old.runs = reply || refusal_status(reply.error()) != 0;
   if (!old.runs) {
     TRY(old.box, look_at_stopped_box(old.config));
     return old;
   }
-  if (reply->status != 200) return fail(ErrorCode::kUnavailable, text_of(reply->json, "message"));
-  old.box = box_from(reply->json);
+  if (!reply) return fail(ErrorCode::kUnavailable, reply.error().message);
+  old.box = box_from(*reply);
   return old;
 }
 
@@ -103,66 +100,61 @@ bool has_secret(const Config& config, const ClusterSecret& secret) {
   auto secrets = load_secrets(config.secrets());
   if (secrets) return secrets->use.bytes == secret.bytes;
   // The secret may be sealed with a key that only the node has.
-  auto reply = ask_admin(config, "GET", "/v1/secret");
-  return reply && text_of(reply->json, "secret_id") == hex_encode(secret_id(secret));
+  auto reply = ask_node(config, api::kGetRotation);
+  return reply && reply->secret_id == hex_encode(secret_id(secret));
 }
 
 // The node restarts by itself. Waits until it is in the cluster.
-int join_running_node(const OldBox& old, const Joining& joining) {
-  auto begun = ask_admin(old.config, "POST", "/v1/join", to_json(joining));
-  if (!begun) return failed(begun.error().message);
-  if (begun->status != 200) return failed(text_of(begun->json, "message"));
+Exit join_running_node(const OldBox& old, const Joining& joining) {
+  auto begun = ask_node(old.config, api::kJoin, to_api(joining));
+  if (!begun) return fail(begun.code(), begun.error().message);  // always kExitFailed
   for (int i = 0; i < kRestartPolls; ++i) {
     ::usleep(kJoinPollMicros);
     // The secret changes while the node is down, so a node that has it has restarted.
     if (!has_secret(old.config, joining.secret)) continue;
-    auto reply = ask_admin(old.config, "GET", "/v1/box");
-    if (!reply || reply->status != 200) continue;
-    if (box_from(reply->json).cluster != joining.cluster) continue;
+    auto reply = ask_node(old.config, api::kGetBox);
+    if (!reply || box_from(*reply).cluster != joining.cluster) continue;
     fmt::print("the node on this box has restarted and is in the cluster; see covey status\n");
     return kExitOk;
   }
-  return failed(
+  return fail(
+      ErrorCode::kTimeout,
       "the node on this box has restarted, but is not in the cluster yet; covey status says why");
 }
 
-int join_old_box(const CliOptions& options, const Invitation& invitation, ServeNode serve) {
-  const Places places = places_for(options);
+Exit join_old_box(const Places& places, const SetupOptions& options, const Invitation& invitation,
+                  ServeNode serve) {
   if (!options.data_dirs.empty())
-    return failed("this box was set up before: its folders are `data_dirs` in " + places.config,
-                  kExitUsage);
-  auto old = look_at(places);
-  if (!old) return failed(old.error().message);
-  NameRequest wish;
-  wish.name = options.name.empty() ? old->config.name : options.name;
-  wish.exact = !options.name.empty(), wish.node = old->box.node;
-  auto let_in = ask_cluster(invitation, wish);
-  if (!let_in) return failed(let_in.error().message);
-  const Welcome& welcome = let_in->welcome;
-  auto way = way_to_join(old->box, welcome.cluster);
-  if (!way) return failed(way.error().message);
-  if (*way == JoinWay::kBack && has_secret(old->config, welcome.secret)) {
+    return usage_error("this box was set up before: its folders are `data_dirs` in " +
+                       places.config);
+  TRY(const OldBox old, look_at(places));
+  NameRequest request;
+  request.name = options.name.empty() ? old.config.name : options.name;
+  request.exact = !options.name.empty(), request.node = old.box.node;
+  TRY(const LetIn let_in, ask_cluster(invitation, request));
+  const Welcome& welcome = let_in.welcome;
+  TRY(const JoinWay way, way_to_join(old.box, welcome.cluster));
+  if (way == JoinWay::kBack && has_secret(old.config, welcome.secret)) {
     fmt::print("nothing to do: this box is in that cluster already{}\n",
-               old->runs ? "" : "; " + first_start_command(places.config) + " starts it");
-    return !old->runs && options.serve ? serve_from(places, serve) : kExitOk;
+               old.runs ? "" : "; " + first_start_command(places.config) + " starts it");
+    return !old.runs && options.serve ? serve_from(places, serve) : kExitOk;
   }
-  if (*way == JoinWay::kDiscard)
+  if (way == JoinWay::kDiscard)
     fmt::print(
         stderr,
         "this box has an empty cluster of its own, which will be discarded with its access keys\n");
-  if (*way == JoinWay::kDiscard && !options.yes && !confirmed()) return kExitFailed;
-  if (!tell_name(welcome.name, wish)) return kExitFailed;
+  if (way == JoinWay::kDiscard && !options.yes && !confirmed()) return kExitFailed;
+  TRY_STATUS(tell_name(welcome.name, request));
   Joining joining{welcome.secret,
                   welcome.cluster,
                   welcome.name.name,
                   options.zone,
                   options.advertise,
-                  seeds_of(invitation, *let_in),
+                  seeds_of(invitation, let_in),
                   true};
-  if (old->runs) return join_running_node(*old, joining);
-  Status joined = join_stopped_box(old->config, joining);
-  if (!joined) return failed(joined.error().message);
-  fmt::print("{}\n", *way == JoinWay::kBack
+  if (old.runs) return join_running_node(old, joining);
+  TRY_STATUS(join_stopped_box(old.config, joining));
+  fmt::print("{}\n", way == JoinWay::kBack
                          ? "this box has the cluster's new secret, and keeps its data and its id"
                          : "this box has the cluster's secret");
   if (options.serve) return serve_from(places, serve);
@@ -172,13 +164,14 @@ int join_old_box(const CliOptions& options, const Invitation& invitation, ServeN
 
 }  // namespace
 
-int run_join(const CliOptions& options, ServeNode serve) {
+Exit run_join(const Cli& cli, const SetupOptions& options, ServeNode serve) {
   auto invitation = read_invitation(options.token);
-  if (!invitation) return failed(invitation.error().message, kExitUsage);
+  if (!invitation) return usage_error(invitation.error().message);
   std::error_code error;
-  return std::filesystem::exists(places_for(options).config, error)
-             ? join_old_box(options, *invitation, serve)
-             : join_new_box(options, *invitation, serve);
+  const Places places = places_for(cli, options);
+  return std::filesystem::exists(places.config, error)
+             ? join_old_box(places, options, *invitation, serve)
+             : join_new_box(places, options, *invitation, serve);
 }
 
 }  // namespace covey

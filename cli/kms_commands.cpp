@@ -1,127 +1,137 @@
 // kms: the keys of SSE-KMS.
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include "cli/commands.h"
+#include "cli/print.h"
 #include "cli/secret_input.h"
-#include "config/config.h"
 
 namespace covey {
 namespace {
 
-int change_key(const CliOptions& options, const std::string& verb, Json body,
-               std::string_view told) {
-  int code = kExitOk;
-  body["name"] = options.name;
-  Json keys = request(options, "POST", "/v1/kms/" + verb, body, code);
-  if (code != kExitOk) return code;
-  if (options.json)
-    print_json(keys);
-  else
-    fmt::print("{} {}\n", told, options.name);
-  return code;
+template <class Call>
+Exit change_key(const Cli& cli, Call call, const typename Call::Request& request,
+                const char* done) {
+  return cli.show(call, request, [&](const auto&) { fmt::print("{} {}\n", done, request.name); });
 }
 
-// The objects that need the key. Null after an error, which was printed.
-Json count_encrypted(const CliOptions& options, int& code) {
-  uint64_t objects = 0, bytes = 0;
-  Json body{{"name", options.name}}, answer;
+// The objects that need the key.
+Result<api::Count> count_encrypted(const Cli& cli, const std::string& name) {
   const bool watched = ::isatty(STDERR_FILENO) == 1;
-  do {
-    answer = request(options, "GET", "/v1/kms/count", body, code);
-    if (code != kExitOk) return {};
-    objects += number_of(answer, "objects"), bytes += number_of(answer, "bytes");
-    if (!flag_of(answer, "done") && watched)
-      fmt::print(stderr, "\rcounting the objects encrypted with {}: {} so far, at bucket {} ",
-                 options.name, objects, text_of(answer["next"], "bucket"));
-    body["next"] = answer.value("next", Json());
-  } while (!flag_of(answer, "done"));
+  api::Count all;
+  while (!all.done) {
+    TRY(const api::Count more, cli.ask(api::kCountEncrypted, {name, all.next}));
+    all = {all.objects + more.objects, all.bytes + more.bytes, more.done, more.next};
+    if (all.next && watched)
+      fmt::print(stderr, "\rcounting the objects encrypted with {}: {} so far, at bucket {} ", name,
+                 all.objects, all.next->bucket);
+  }
   if (watched) fmt::print(stderr, "\r\033[K");
-  return Json{{"objects", objects}, {"bytes", bytes}};
+  return all;
 }
 
 // Whether objects still need the older versions of a key.
-std::string older_of(const Json& key) {
-  if (number_of(key, "versions") < 2) return "";
-  const Json rewrap = key.value("rewrap", Json::object());
-  if (flag_of(rewrap, "running"))
-    return fmt::format("being replaced, {} objects so far", number_of(rewrap, "done"));
-  if (flag_of(rewrap, "unused_since"))
-    return "unused since " + human_time(number_of(rewrap, "ended_ms"));
+std::string older_of(const api::KmsKey& key) {
+  if (key.versions < 2) return "";
+  const api::Rewrap rewrap = key.rewrap.value_or(api::Rewrap{});
+  if (rewrap.running) return fmt::format("being replaced, {} objects so far", rewrap.done);
+  if (rewrap.unused_since) return "unused since " + human_time(rewrap.ended_ms);
   return "in use";
+}
+
+void print_kms_keys(const std::vector<api::KmsKey>& keys) {
+  std::string left;
+  TextTable table({"KEY", "STATE", "VERSIONS", "MADE", "LAST ROTATED", "OLDER VERSIONS"});
+  for (const api::KmsKey& key : keys) {
+    std::string state = key.own ? "the cluster's" : "enabled";
+    if (key.disabled) state = "disabled";
+    if (!key.external.empty())
+      state += key.external == key.name ? ", external" : ", external: " + key.external;
+    table.add({key.name, state, std::to_string(key.versions), human_time(key.created_ms),
+               key.versions > 1 ? human_time(key.rotated_ms) : "never", older_of(key)});
+    if (key.rewrap && key.rewrap->left > 0) {
+      left += fmt::format("\n{} objects still need older versions of {}, such as\n",
+                          key.rewrap->left, key.name);
+      for (const std::string& why : key.rewrap->why) left += "  " + why + "\n";
+    }
+  }
+  fmt::print("{}{}", table.str(), left);
+}
+
+Exit run_kms_create(const Cli& cli, const std::string& name, const std::string& external) {
+  api::NewKmsKey request{.name = name};
+  if (!external.empty()) request.external = external == Command::kNoValue ? name : external;
+  return change_key(cli, api::kCreateKmsKey, request, "created");
+}
+
+Exit run_kms_import(const Cli& cli, const std::string& name) {
+  const Result<std::string> key = secret_from_stdin("key");
+  if (!key) return usage_error(key.error().message + ": openssl rand -base64 32 makes one");
+  return change_key(cli, api::kCreateKmsKey, {.secret = *key, .name = name}, "imported");
+}
+
+Exit run_kms_rotate(const Cli& cli, const std::string& name, bool rewrap) {
+  return cli.show(api::kRotateKmsKey, {rewrap, name}, [&](const auto&) {
+    fmt::print("new objects are encrypted with a new version of {}\n", name);
+    if (rewrap)
+      fmt::print("existing objects follow in the background; covey kms list shows the progress\n");
+  });
+}
+
+Exit run_kms_disable(const Cli& cli, const std::string& name) {
+  return change_key(cli, api::kDisableKmsKey, {name},
+                    "reads and writes are now refused for objects under");
+}
+
+Exit run_kms_enable(const Cli& cli, const std::string& name) {
+  return change_key(cli, api::kEnableKmsKey, {name}, "enabled");
+}
+
+Exit run_kms_delete(const Cli& cli, const std::string& name, bool yes) {
+  TRY(const api::Count lost, count_encrypted(cli, name));
+  if (lost.objects > 0) {
+    fmt::print(stderr, "! {} object{} ({}) can never be read again without {}\n", lost.objects,
+               lost.objects == 1 ? "" : "s", human_size(lost.bytes), name);
+    if (!yes && !confirmed()) return kExitFailed;
+  }
+  return change_key(cli, api::kDeleteKmsKey, {name}, "deleted");
 }
 
 }  // namespace
 
-int run_kms_create(const CliOptions& options) {
-  Json body;
-  if (!options.external.empty())
-    body["external"] = options.external == kSameName ? options.name : options.external;
-  return change_key(options, "create", std::move(body), "created");
-}
-
-int run_kms_import(const CliOptions& options) {
-  const Result<std::string> key = secret_from_stdin("key");
-  if (!key) return usage_error(key.error().message + ": openssl rand -base64 32 makes one");
-  return change_key(options, "create", Json{{"secret", *key}}, "imported");
-}
-
-int run_kms_list(const CliOptions& options) {
-  int code = kExitOk;
-  Json keys = request(options, "GET", "/v1/kms", {}, code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(keys), code;
-  std::string left;
-  TextTable table({"KEY", "STATE", "VERSIONS", "MADE", "LAST ROTATED", "OLDER VERSIONS"});
-  for (const Json& key : keys) {
-    std::string state = flag_of(key, "own") ? "the cluster's" : "enabled";
-    if (flag_of(key, "disabled")) state = "disabled";
-    if (std::string external = text_of(key, "external"); !external.empty())
-      state += external == text_of(key, "name") ? ", external" : ", external: " + external;
-    table.add({text_of(key, "name"), state, std::to_string(number_of(key, "versions")),
-               human_time(number_of(key, "created_ms")),
-               number_of(key, "versions") > 1 ? human_time(number_of(key, "rotated_ms")) : "never",
-               older_of(key)});
-    const Json rewrap = key.value("rewrap", Json::object());
-    if (const uint64_t objects = number_of(rewrap, "left"); objects > 0) {
-      left += fmt::format("\n{} objects still need older versions of {}, such as\n", objects,
-                          text_of(key, "name"));
-      for (const Json& why : rewrap["why"]) left += "  " + why.get<std::string>() + "\n";
-    }
-  }
-  fmt::print("{}{}", table.str(), left);
-  return code;
-}
-
-int run_kms_rotate(const CliOptions& options) {
-  Json wish;
-  wish["rewrap"] = options.rewrap;
-  const int code = change_key(options, "rotate", std::move(wish),
-                              "new objects are encrypted with a new version of");
-  if (code == kExitOk && options.rewrap && !options.json)
-    fmt::print("existing objects follow in the background; covey kms list shows the progress\n");
-  return code;
-}
-
-int run_kms_disable(const CliOptions& options) {
-  return change_key(options, "disable", {}, "reads and writes are now refused for objects under");
-}
-
-int run_kms_enable(const CliOptions& options) {
-  return change_key(options, "enable", {}, "enabled");
-}
-
-int run_kms_delete(const CliOptions& options) {
-  int code = kExitOk;
-  const Json lost = count_encrypted(options, code);
-  if (code != kExitOk) return code;
-  const uint64_t objects = number_of(lost, "objects");
-  if (objects > 0) {
-    fmt::print(stderr, "! {} object{} ({}) can never be read again without {}\n", objects,
-               objects == 1 ? "" : "s", human_size(number_of(lost, "bytes")), options.name);
-    if (!options.yes && !confirmed()) return kExitFailed;
-  }
-  return change_key(options, "delete", {}, "deleted");
+void add_kms_commands(Command root) {
+  Command kms = root.group("kms", "the keys that encrypt objects (SSE-KMS)");
+  auto &key = root.arguments<std::string>(), &external = root.arguments<std::string>();
+  bool &rewrap = root.arguments<bool>(), &yes = root.arguments<bool>();
+  auto add = [&](const char* name, const char* help, auto run, auto&... values) {
+    return kms.add(name, help, run, key, values...).option("key", key, "the key's name").required();
+  };
+  add("create", "create a key", run_kms_create, external)
+      .example(
+          "covey kms create photos\n"
+          "  aws s3 cp cat.jpg s3://pets/ --sse aws:kms --sse-kms-key-id photos")
+      .flag_with_value("--external", external,
+                       "only the key service at kms_url can open the key, with its own key of the "
+                       "same name or of --external=NAME")
+      .json();
+  add("import", "import a key from standard input: 32 bytes in base64", run_kms_import)
+      .example("openssl rand -base64 32 | tee safe/photos.key | covey kms import photos")
+      .json();
+  kms.add("list", "list all keys, including the cluster's own",
+          showing(api::kListKmsKeys, print_kms_keys))
+      .json();
+  add("rotate", "encrypt new objects with a new version of a key; existing objects stay readable",
+      run_kms_rotate, rewrap)
+      .option("--rewrap", rewrap,
+              "also move existing objects to the new version, without rewriting their data")
+      .json();
+  add("disable", "refuse reads and writes of objects under a key, until it is enabled again",
+      run_kms_disable)
+      .json();
+  add("enable", "enable a disabled key", run_kms_enable).json();
+  add("delete", "destroy a key, and with it every object under it; shows first how many there are",
+      run_kms_delete, yes)
+      .option("--yes", yes, "do not ask, even if objects are encrypted with the key")
+      .json();
 }
 
 }  // namespace covey

@@ -1,44 +1,28 @@
-// node remove, drain, add and check; layout plan, apply and revert.
-#include <fmt/format.h>
+// node and layout: which nodes hold the data, and changes of that.
 #include <unistd.h>
+#include <algorithm>
 
 #include "cli/commands.h"
+#include "cli/print.h"
 
 namespace covey {
 namespace {
 
 constexpr int kPollMs = 500;
 
-Json wish_of(const CliOptions& options) {
-  Json wish;
-  wish["remove"] = options.remove;
-  wish["add"] = options.add;
-  wish["accepted"] = options.yes;
-  return wish;
-}
-
-// Prints the dangers of the change. At a terminal it asks, and sets `options.yes` after a yes.
-int ask_about_dangers(CliOptions& options, Json& plan) {
-  int code = kExitOk;
-  plan = request(options, "POST", "/v1/layout/plan", wish_of(options), code);
-  if (code != kExitOk) return code;
-  if (options.yes || plan["dangers"].empty()) return code;
-  for (const Json& line : plan["what"]) fmt::print(stderr, "{}\n", line.get<std::string>());
-  for (const Json& line : plan["dangers"]) fmt::print(stderr, "! {}\n", line.get<std::string>());
-  options.yes = confirmed();
-  return options.yes ? kExitOk : kExitFailed;
-}
+struct LayoutOptions {
+  api::LayoutEdit edit;
+  bool no_wait = false;
+};
 
 // Shows the progress of the change until it ends.
-int watch_change(const CliOptions& options) {
+Status watch_change(const Cli& cli) {
   const bool terminal = ::isatty(STDERR_FILENO) == 1;
   std::string last;
   for (;;) {
-    int code = kExitOk;
-    Json layout = request(options, "GET", "/v1/layout", {}, code);
-    if (code != kExitOk) return code;
-    if (!layout.contains("next")) break;
-    const std::string line = change_progress(layout.value("change", Json::object()));
+    TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
+    if (!layout.next) break;
+    const std::string line = change_progress(layout.change.value_or(api::LayoutChange{}));
     if (line != last && terminal) fmt::print(stderr, "\r\033[K{}", line);
     if (line != last && !terminal) fmt::print(stderr, "{}\n", line);
     std::fflush(stderr);
@@ -46,154 +30,191 @@ int watch_change(const CliOptions& options) {
     ::usleep(kPollMs * 1000);
   }
   if (terminal && !last.empty()) fmt::print(stderr, "\n");
-  return kExitOk;
+  return {};
 }
 
-// Begins a change, after waiting for one that is under way. `plan` receives the node's plan.
-int begin_change(CliOptions options, Json& plan) {
-  int code = kExitOk;
-  const Json layout = request(options, "GET", "/v1/layout", {}, code);
-  if (code == kExitOk && layout.contains("next")) {
+// Makes a change, after waiting for one that is under way. `report` says what became of its nodes.
+Exit change_layout(const Cli& cli, LayoutOptions options,
+                   Exit (*report)(const Cli&, const api::LayoutPlan&)) {
+  TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
+  if (layout.next) {
     fmt::print(stderr, "waiting until another change has ended:\n");
-    code = watch_change(options);
+    TRY_STATUS(watch_change(cli));
   }
-  if (code == kExitOk) code = ask_about_dangers(options, plan);
-  if (code != kExitOk) return code;
-  (void)request(options, "POST", "/v1/layout/apply", wish_of(options), code);
-  if (code != kExitOk || options.no_wait) return code;
-  return watch_change(options);
+  TRY(const api::LayoutPlan plan, cli.ask(api::kPlanLayout, options.edit));
+  if (!options.edit.accepted && !plan.dangers.empty()) {
+    for (const std::string& line : plan.what) fmt::print(stderr, "{}\n", line);
+    for (const std::string& line : plan.dangers) fmt::print(stderr, "! {}\n", line);
+    if (!confirmed()) return kExitFailed;
+    options.edit.accepted = true;
+  }
+  TRY_STATUS(cli.ask(api::kApplyLayout, options.edit));
+  if (options.no_wait) return kExitOk;
+  TRY_STATUS(watch_change(cli));
+  return report ? report(cli, plan) : kExitOk;
 }
 
-// Compares ids, since two nodes may have the same name.
-bool has_member(const Json& layout, const Json& node) {
-  for (const Json& member : layout["current"]["members"])
-    if (text_of(member, "id") == text_of(node, "id")) return true;
-  return false;
-}
-
-// Checks that each of `nodes` is a member now, or is none, as `wanted` says.
-int confirm(const CliOptions& options, const Json& nodes, bool wanted) {
+// REQUIRES: the plan adds nodes or removes nodes, not both.
+Exit report_members(const Cli& cli, const api::LayoutPlan& plan) {
+  TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
+  const bool adds = !plan.add.empty();
   int code = kExitOk;
-  Json layout = request(options, "GET", "/v1/layout", {}, code);
-  if (code != kExitOk) return code;
-  for (const Json& node : nodes) {
-    const std::string name = text_of(node, "name");
-    if (has_member(layout, node) == wanted) {
-      fmt::print("{} {}\n", name, wanted ? "is a member now" : "was removed");
+  for (const api::Named& node : adds ? plan.add : plan.remove) {
+    // By id, since two nodes may have the same name.
+    const bool is_member =
+        std::ranges::count(layout.current.members, node.id, &api::Member::id) > 0;
+    if (is_member == adds) {
+      fmt::print("{} {}\n", node.name, adds ? "is a member now" : "was removed");
       continue;
     }
-    fmt::print(stderr, "covey: {}: the change was reverted; see covey status\n", name);
+    fmt::print(stderr, "covey: {}: the change was reverted; see covey status\n", node.name);
     code = kExitFailed;
   }
-  return code;
-}
-
-}  // namespace
-
-std::string change_progress(const Json& change) {
-  if (!change.contains("partitions_to_settle"))
-    return "waits for the node that leads the change; covey status shows which nodes are up";
-  const uint64_t left = number_of(change, "left_ms");
-  std::string line = fmt::format(
-      "{} of {} partition copies moved, {} of {}, {} of {} partitions settled{}",
-      number_of(change, "partition_copies_moved"), number_of(change, "partition_copies_to_move"),
-      human_size(number_of(change, "bytes_moved")), human_size(number_of(change, "bytes_to_move")),
-      number_of(change, "partitions_settled"), number_of(change, "partitions_to_settle"),
-      left > 0 ? fmt::format(", about {} s left", left / 1000 + 1) : "");
-  std::string nodes;
-  for (const Json& node : change.value("nodes", Json::array())) {
-    const uint64_t copies = number_of(node, "partitions") - number_of(node, "partitions_done");
-    std::string why = text_of(node, "error");
-    if (flag_of(node, "away")) why = "does not answer";
-    if (copies == 0 && why.empty()) continue;
-    nodes += fmt::format("{}{} ({}{}{})", nodes.empty() ? "" : ", ", text_of(node, "name"),
-                         copies > 0 ? fmt::format("{} copies to take", copies) : "",
-                         copies > 0 && !why.empty() ? "; " : "", why);
-  }
-  if (!nodes.empty()) line += "; waits for " + nodes;
-  if (const std::string waits = text_of(change, "waits"); !waits.empty()) line += "; " + waits;
-  return line;
-}
-
-int run_node_remove(const CliOptions& options) {
-  Json plan;
-  int code = begin_change(options, plan);
-  if (code != kExitOk || options.no_wait) return code;
-  code = confirm(options, plan["remove"], false);
-  if (code == kExitOk)
+  if (code == kExitOk && !adds)
     fmt::print(
         "the other nodes have its data; switch it off when covey status no longer shows that it "
         "hands over partitions\n");
   return code;
 }
 
-int run_node_add(const CliOptions& options) {
-  Json plan;
-  int code = begin_change(options, plan);
-  if (code != kExitOk || options.no_wait) return code;
-  return confirm(options, plan["add"], true);
+Exit run_node_list(const Cli& cli) {
+  TRY(const api::ClusterStatus status, cli.ask(api::kGetStatus));
+  cli.json ? print_json(status.nodes) : print_nodes(status.nodes);
+  return kExitOk;
 }
 
-int run_layout_apply(const CliOptions& options) {
-  Json plan;
-  return begin_change(options, plan);
-}
-
-int run_layout_revert(const CliOptions& options) {
-  int code = kExitOk;
-  (void)request(options, "POST", "/v1/layout/revert", Json::object(), code);
-  if (code == kExitOk) fmt::print("the change is reverted\n");
-  return code;
-}
-
-int run_layout_plan(const CliOptions& options) {
-  int code = kExitOk;
-  Json plan = request(options, "POST", "/v1/layout/plan", wish_of(options), code);
-  if (code != kExitOk) return code;
-  if (options.json) {
-    fmt::print("{}\n", plan.dump(2, ' ', false, Json::error_handler_t::replace));
-    return code;
-  }
-  for (const Json& line : plan["what"]) fmt::print("{}\n", line.get<std::string>());
-  fmt::print("{} copies of partitions move, about {}\n\n",
-             number_of(plan, "partition_copies_to_move"),
-             human_size(number_of(plan, "bytes_to_move")));
-  TextTable table({"NODE", "PARTITIONS IN", "OUT", "BYTES IN", "OUT"});
-  for (const Json& node : plan["nodes"])
-    table.add({text_of(node, "name"), std::to_string(number_of(node, "partitions_in")),
-               std::to_string(number_of(node, "partitions_out")),
-               human_size(number_of(node, "bytes_in")), human_size(number_of(node, "bytes_out"))});
-  fmt::print("{}", table.str());
-  for (const char* kind : {"problems", "dangers"})
-    for (const Json& line : plan[kind]) fmt::print("! {}\n", line.get<std::string>());
-  return plan["problems"].empty() ? kExitOk : kExitFailed;
-}
-
-int run_node_check(const CliOptions& options) {
-  int code = kExitOk;
-  Json check = request(options, "GET", "/v1/nodes/" + options.node + "/check", {}, code);
-  if (code != kExitOk) return code;
-  bool safe = flag_of(check, "safe");
-  if (options.json) {
-    fmt::print("{}\n", check.dump(2, ' ', false, Json::error_handler_t::replace));
-    return safe ? kExitOk : kExitFailed;
-  }
-  fmt::print("{}: {}\n", text_of(check, "node", options.node),
-             safe ? "may be unplugged" : "DO NOT unplug it now");
-  for (const Json& reason : check["reasons"])
-    if (reason.is_string()) fmt::print("  {}\n", reason.get<std::string>());
-  uint64_t held = number_of(check, "partitions"), unverified = number_of(check, "unverified");
+void print_node_check(const api::NodeCheck& check) {
+  fmt::print("{}: {}\n", check.node, check.safe ? "may be unplugged" : "DO NOT unplug it now");
+  for (const std::string& reason : check.reasons) fmt::print("  {}\n", reason);
+  if (!check.member) return;
+  const uint64_t held = check.member->partitions, unverified = check.member->unverified;
   if (held > 0)
     fmt::print(
         "without it, {} partitions lack one copy, and {} of them cannot tolerate another failure\n",
-        held, number_of(check, "no_further_failure"));
+        held, check.member->no_further_failure);
   if (held > unverified)
     fmt::print("the other copies of {} partitions were compared within the last {} s\n",
-               held - unverified, number_of(check, "verified_within_s"));
+               held - unverified, check.member->verified_within_s);
   if (unverified > 0)
     fmt::print("{} partitions have a copy elsewhere that was not compared since its node started\n",
                unverified);
-  return safe ? kExitOk : kExitFailed;
+}
+
+Exit run_node_check(const Cli& cli, const api::ByNode& request) {
+  TRY(const auto check, cli.ask_and_print(api::kCheckNode, request, print_node_check));
+  return check.safe ? kExitOk : kExitFailed;
+}
+
+void print_layout(const char* which, const api::Layout& layout) {
+  fmt::print("{} layout, version {}: {} copies of {} partitions\n", which, layout.version,
+             layout.copies, layout.partitions);
+  TextTable table({"NODE", "ID", "ZONE", "CAPACITY", "PARTITIONS", "FIRST IN"});
+  for (const api::Member& member : layout.members)
+    table.add({member.name, member.id.substr(0, 8), member.zone, human_size(member.capacity_bytes),
+               std::to_string(member.partitions), std::to_string(member.first_in)});
+  fmt::print("{}", table.str());
+}
+
+void print_layouts(const api::LayoutState& state) {
+  print_layout("current", state.current);
+  if (state.next) print_layout("next", *state.next);
+}
+
+Exit run_layout_plan(const Cli& cli, const api::LayoutEdit& request) {
+  TRY(const api::LayoutPlan plan, cli.ask(api::kPlanLayout, request));
+  if (cli.json) return print_json(plan), kExitOk;
+  for (const std::string& line : plan.what) fmt::print("{}\n", line);
+  fmt::print("{} copies of partitions move, about {}\n\n", plan.partition_copies_to_move,
+             human_size(plan.bytes_to_move));
+  TextTable table({"NODE", "PARTITIONS IN", "OUT", "BYTES IN", "OUT"});
+  for (const api::PlannedMoves& node : plan.nodes)
+    table.add({node.name, std::to_string(node.partitions_in), std::to_string(node.partitions_out),
+               human_size(node.bytes_in), human_size(node.bytes_out)});
+  fmt::print("{}", table.str());
+  for (const std::string& line : plan.problems) fmt::print("! {}\n", line);
+  for (const std::string& line : plan.dangers) fmt::print("! {}\n", line);
+  return plan.problems.empty() ? kExitOk : kExitFailed;
+}
+
+Exit run_layout_revert(const Cli& cli) {
+  TRY_STATUS(cli.ask(api::kRevertLayout));
+  fmt::print("the change is reverted\n");
+  return kExitOk;
+}
+
+void add_change_options(Command command, LayoutOptions& options) {
+  command.option("--no-wait", options.no_wait, "do not wait until the change is complete")
+      .option("--yes", options.edit.accepted,
+              "do not ask, even if fewer copies remain or a disk nearly fills up");
+}
+
+}  // namespace
+
+std::string change_progress(const api::LayoutChange& change) {
+  if (!change.progress)
+    return "waits for the node that leads the change; covey status shows which nodes are up";
+  const api::ChangeProgress& progress = *change.progress;
+  const uint64_t left = progress.left_ms;
+  std::string line =
+      fmt::format("{} of {} partition copies moved, {} of {}, {} of {} partitions settled{}",
+                  progress.partition_copies_moved, progress.partition_copies_to_move,
+                  human_size(progress.bytes_moved), human_size(progress.bytes_to_move),
+                  progress.partitions_settled, progress.partitions_to_settle,
+                  left > 0 ? fmt::format(", about {} s left", left / 1000 + 1) : "");
+  std::string nodes;
+  for (const api::NodeProgress& node : progress.nodes) {
+    const uint64_t copies = node.partitions - node.partitions_done;
+    const std::string why = node.away ? "does not answer" : node.error;
+    if (copies == 0 && why.empty()) continue;
+    nodes += fmt::format("{}{} ({}{}{})", nodes.empty() ? "" : ", ", node.name,
+                         copies > 0 ? fmt::format("{} copies to take", copies) : "",
+                         copies > 0 && !why.empty() ? "; " : "", why);
+  }
+  if (!nodes.empty()) line += "; waits for " + nodes;
+  if (!progress.waits.empty()) line += "; " + progress.waits;
+  return line;
+}
+
+void add_node_commands(Command root) {
+  Command node = root.group("node", "the nodes of the cluster");
+  node.add("list", "list the nodes that gossip knows", run_node_list).json();
+  auto& options = root.arguments<LayoutOptions>();
+  auto add_change = [&](const char* name, const char* help, std::vector<std::string>& nodes) {
+    Command command = node.add(name, help, change_layout, options, report_members);
+    command.option("node", nodes, "the nodes, by name, address or id").required();
+    add_change_options(command, options);
+    return command;
+  };
+  add_change("remove", "remove nodes, running or dead; the other nodes get their data first",
+             options.edit.remove)
+      .example("covey node remove node4 node5");
+  add_change("drain", "remove running nodes, as `covey node remove` does", options.edit.remove)
+      .example("covey node drain node4");
+  add_change("add", "add nodes that were removed before", options.edit.add);
+  auto& check = root.arguments<api::ByNode>();
+  node.add("check", "show whether a box can be unplugged safely; exits with 0 if it can",
+           run_node_check, check)
+      .json()
+      .option("node", check.node, "the node, by name, address or id")
+      .required();
+}
+
+void add_layout_commands(Command root) {
+  Command layout = root.group("layout", "which node holds which data");
+  layout.add("show", "show members, zones and partitions", showing(api::kGetLayout, print_layouts))
+      .json();
+  auto& options = root.arguments<LayoutOptions>();
+  Command plan = layout.add("plan", "show what a change would move, without beginning it",
+                            run_layout_plan, options.edit);
+  plan.example("covey layout plan --remove node4").json();
+  Command apply = layout.add(
+      "apply", "begin the change that `plan` shows: new nodes, changed zones and capacities",
+      [&options](const Cli& cli) { return change_layout(cli, options, nullptr); });
+  for (Command command : {plan, apply})
+    command.option("--remove", options.edit.remove, "remove this node (repeatable)")
+        .option("--add", options.edit.add, "add this node, which was removed before (repeatable)");
+  add_change_options(apply, options);
+  layout.add("revert", "revert the change that is under way", run_layout_revert);
 }
 
 }  // namespace covey

@@ -43,7 +43,8 @@ std::string options_of(const CommandText& command) {
   std::string out;
   for (const OptionText& option : command.options)
     if (!asks_for_help(option))
-      out += fmt::format(".TP\n{}\n{}\n", option_names(option), roff(option.help));
+      out += fmt::format(".TP\n{}\n{}{}\n", option_names(option), roff(option.help),
+                         option.required ? " (required)" : "");
   return out;
 }
 
@@ -82,8 +83,7 @@ std::string man_page(const CommandText& root, std::string_view version) {
 std::string settings_page(std::string_view settings, std::string_view version) {
   std::string out = title("COVEY.TOML", 5, version);
   out += ".SH NAME\ncovey.toml \\- settings of a node of Covey\n";
-  out +=
-      ".SH DESCRIPTION\nWhat \\fBcovey init\\fR writes.\n";
+  out += ".SH DESCRIPTION\nWhat \\fBcovey init\\fR writes.\n";
   return out + verbatim(settings) + ".SH SEE ALSO\n.BR covey (1)\n";
 }
 

@@ -11,6 +11,7 @@ struct OptionText {
   std::vector<std::string> names;  // with their dashes; empty: a positional argument
   std::string value;               // its name in a usage line; empty: a flag
   std::string help;
+  bool required = false;
 };
 
 struct CommandText {

@@ -1,66 +1,85 @@
 // meta: what the asked node keeps for a rebuild of its metadata.
-#include <fmt/format.h>
-
 #include <chrono>
 #include <thread>
 
 #include "box/offline.h"
+#include "box/rebuild.h"
 #include "cli/commands.h"
+#include "cli/print.h"
 
 namespace covey {
 namespace {
 
 constexpr auto kPoll = std::chrono::milliseconds(300);
 
-void print_kept(const Json& kept) {
+void print_kept(const api::SnapshotList& kept) {
   TextTable table({"SNAPSHOT", "MADE", "", "SIZE"});
-  for (const Json& file : kept.value("snapshots", Json::array())) {
-    table.add({text_of(file, "name"), human_time(number_of(file, "made_ms")),
-               ago_of(file, "age_ms"), human_size(number_of(file, "bytes"))});
+  for (const api::Snapshot& file : kept.snapshots) {
+    table.add(
+        {file.name, human_time(file.made_ms), human_ago(file.age_ms), human_size(file.bytes)});
   }
-  fmt::print("{}closed journals kept: {}\n", table.str(),
-             human_size(number_of(kept, "journal_bytes")));
-  if (flag_of(kept, "covered"))
+  fmt::print("{}closed journals kept: {}\n", table.str(), human_size(kept.journal_bytes));
+  if (kept.covered)
     fmt::print("the metadata of this node can be rebuilt from its data directories\n");
   else
     fmt::print("! the metadata of this node cannot be rebuilt yet: covey meta snapshot\n");
-  if (std::string trouble = text_of(kept, "trouble"); !trouble.empty())
-    fmt::print("! {}\n", trouble);
+  if (!kept.trouble.empty()) fmt::print("! {}\n", kept.trouble);
 }
 
-}  // namespace
-
-int run_meta_snapshot(const CliOptions& options) {
-  int code = kExitOk;
-  Json kept = request(options, "GET", "/v1/snapshots", {}, code);
-  if (code == kExitOk && !options.list) {
-    uint64_t before = number_of(kept, "attempts");
-    kept = request(options, "POST", "/v1/snapshots", {}, code);
-    while (code == kExitOk && number_of(kept, "attempts") == before) {
+Exit run_meta_snapshot(const Cli& cli, bool only_list) {
+  TRY(api::SnapshotList kept, cli.ask(api::kGetSnapshots));
+  if (!only_list) {
+    const uint64_t before = kept.attempts;
+    TRY(kept, cli.ask(api::kTakeSnapshot));
+    while (kept.attempts == before) {
       std::this_thread::sleep_for(kPoll);
-      kept = request(options, "GET", "/v1/snapshots", {}, code);
+      TRY(kept, cli.ask(api::kGetSnapshots));
     }
   }
-  if (code != kExitOk) return code;
-  if (options.json)
-    fmt::print("{}\n", dump(kept));
-  else
-    print_kept(kept);
-  bool failed = !options.list && !text_of(kept, "trouble").empty();
-  return failed || !flag_of(kept, "covered") ? kExitFailed : kExitOk;
+  cli.json ? print_json_line(kept) : print_kept(kept);
+  return kept.covered && (only_list || kept.trouble.empty()) ? kExitOk : kExitFailed;
 }
 
-int rebuild_command(const Config& config, const RebuildOptions& wish) {
+Exit run_meta_rebuild(const Cli& cli, const RebuildOptions& options) {
+  if (options.node == options.cluster) {
+    fmt::print(stderr, "--node or --cluster is missing; see covey meta rebuild --help\n");
+    return kExitUsage;
+  }
+  TRY(const Config config, cli.config());
   std::optional<Rebuild> rebuild;
   Status done = offline(config, config.log_level, [&](Runtime runtime) {
-    rebuild.emplace(runtime, config, wish);
+    rebuild.emplace(runtime, config, options);
     return rebuild->run();
   });
   if (rebuild)
     for (const std::string& line : rebuild->story()) fmt::print("{}\n", line);
-  if (done) return kExitOk;
-  fmt::print(stderr, "covey: {}\n", done.error().message);
-  return kExitFailed;
+  TRY_STATUS(done);
+  return kExitOk;
+}
+
+}  // namespace
+
+void add_meta_commands(Command root) {
+  Command meta = root.group("meta", "take snapshots of this node's metadata, or rebuild it");
+  bool& only_list = root.arguments<bool>();
+  meta.add("snapshot",
+           "write a verified snapshot to the first data directory now; exits with 0 if that worked",
+           run_meta_snapshot, only_list)
+      .json()
+      .option("--list", only_list,
+              "only list the snapshots; exits with 0 if the metadata can be rebuilt from them");
+  auto& rebuild = root.arguments<RebuildOptions>();
+  meta.add("rebuild", "rebuild the metadata from the data directories; the node must not run",
+           run_meta_rebuild, rebuild)
+      .example("covey meta rebuild --node && covey serve")
+      .option("--node", rebuild.node,
+              "the other nodes are healthy: this node takes its old place under a new id")
+      .option("--cluster", rebuild.cluster,
+              "most nodes lost their metadata: restore this node's as it was")
+      .excludes("--node")
+      .option("--replace", rebuild.replace, "move existing metadata aside")
+      .option("--accept-loss", rebuild.accept_loss,
+              "with --cluster: go on even if acknowledged writes may be missing");
 }
 
 }  // namespace covey

@@ -1,134 +1,119 @@
 // user policy and access explain.
-#include <fmt/format.h>
 #include <unistd.h>
-
 #include <fstream>
 #include <iostream>
 #include <iterator>
 
 #include "base/os/saved_text.h"
 #include "cli/commands.h"
+#include "cli/print.h"
 #include "store/objects/users/user_policies.h"
 
 namespace covey {
 namespace {
 
 // What the user's policies mean in the user's own buckets.
-void print_bound(const Json& user) {
-  const std::string name = text_of(user, "user");
-  if (flag_of(user, "bound"))
-    fmt::print("{0} may do only what is granted to {0}, even in buckets that {0} owns\n", name);
+void print_bound(const api::PolicyList& list) {
+  if (list.bound)
+    fmt::print("{0} may do only what is granted to {0}, even in buckets that {0} owns\n",
+               list.user);
   else
-    fmt::print("{0} may do everything in buckets that {0} owns{1}\n", name,
-               user["policies"].empty() ? "" : ", except what a policy denies");
+    fmt::print("{0} may do everything in buckets that {0} owns{1}\n", list.user,
+               list.policies.empty() ? "" : ", except what a policy denies");
 }
 
-// nullopt after an error, which was printed.
-std::optional<std::string> read_document(const CliOptions& options) {
-  if (options.file.empty() && !ready_made_policy(options.policy).empty()) return std::string();
-  if (options.file.empty()) {
+void print_policies(const api::PolicyList& list) {
+  TextTable table({"POLICY", "STATEMENTS", ""});
+  for (const api::Policy& policy : list.policies)
+    table.add({policy.name, std::to_string(policy.statements),
+               !policy.readable    ? "cannot be read: denies everything"
+               : policy.ready_made ? "ready-made"
+                                   : ""});
+  if (!list.policies.empty()) fmt::print("{}", table.str());
+  print_bound(list);
+}
+
+void print_document(const api::PolicyDocument& policy) {
+  fmt::print("{}{}", policy.document, policy.document.ends_with('\n') ? "" : "\n");
+}
+
+Result<std::string> read_document(const std::string& policy, const std::string& path) {
+  if (path.empty() && !ready_made_policy(policy).empty()) return std::string();
+  if (path.empty()) {
     if (::isatty(0)) fmt::print(stderr, "type the policy, then Ctrl-D:\n");
     return decode_saved_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
   }
-  std::ifstream file(options.file, std::ios::binary);
+  std::ifstream file(path, std::ios::binary);
   std::string document(std::istreambuf_iterator<char>(file), {});
   if (file.good() || file.eof()) return decode_saved_text(document);
-  fmt::print(stderr, "covey: cannot read {}\n", options.file);
-  return std::nullopt;
+  return usage_error("cannot read " + path);
 }
 
-Json about(const CliOptions& options) {
-  Json body;
-  body["user"] = options.user;
-  body["name"] = options.policy;
-  return body;
+Exit run_policy_put(const Cli& cli, api::PolicyRequest request, const std::string& file) {
+  TRY(request.document, read_document(request.name, file));
+  return cli.show(api::kPutPolicy, request, print_bound);
+}
+
+Exit run_access_explain(const Cli& cli, api::AccessQuestion request,
+                        const std::vector<std::string>& with) {
+  for (const std::string& pair : with) {
+    const size_t equals = pair.find('=');
+    if (equals == std::string::npos)
+      return usage_error("--with takes KEY=VALUE: aws:SourceIp=192.0.2.7");
+    request.with[pair.substr(0, equals)] = pair.substr(equals + 1);
+  }
+  TRY(const api::AccessDecision answer, cli.ask(api::kExplainAccess, request));
+  cli.json ? print_json(answer)
+           : fmt::print("{}: {}\n", answer.allowed ? "allowed" : "denied", answer.reason);
+  return answer.allowed ? kExitOk : kExitFailed;
 }
 
 }  // namespace
 
-int run_user_policy_list(const CliOptions& options) {
-  int code = kExitOk;
-  Json user = request(options, "GET", "/v1/policies", about(options), code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(user), code;
-  if (!user["policies"].empty()) {
-    TextTable table({"POLICY", "STATEMENTS", ""});
-    for (const Json& policy : user["policies"])
-      table.add({text_of(policy, "name"), std::to_string(number_of(policy, "statements")),
-                 !flag_of(policy, "readable")    ? "cannot be read: denies everything"
-                 : flag_of(policy, "ready_made") ? "ready-made"
-                                                 : ""});
-    fmt::print("{}", table.str());
-  }
-  print_bound(user);
-  return code;
+void add_policy_commands(Command user) {
+  Command policy = user.group("policy", "a user's policies, in AWS's policy language");
+  auto& request = user.arguments<api::PolicyRequest>();
+  auto& file = user.arguments<std::string>();
+  Command list = policy.add("list", "list a user's policies",
+                            showing(api::kListPolicies, print_policies), request);
+  Command get = policy.add("get", "print a policy as it was given",
+                           showing(api::kGetPolicy, print_document), request);
+  Command put = policy.add(
+      "put",
+      "give a user a policy: readonly, readwrite, writeonly, admin, covey-admin (admin, and "
+      "administration in the console), or a document from standard input. Once a policy allows a "
+      "user something, everything else must be granted, too, even in buckets that the user owns",
+      run_policy_put, request, file);
+  Command drop = policy.add("delete", "remove a policy from a user",
+                            showing(api::kDeletePolicy, print_bound), request);
+  for (Command command : {list, get, put, drop})
+    command.json().option("user", request.user, "the user, by name or id").required();
+  for (Command command : {get, put, drop})
+    command.option("policy", request.name, "the policy's name").required();
+  put.option("--file", file, "read the document from this file")
+      .example(
+          "covey user policy put alice readonly\n"
+          "  covey user policy put alice holidays --file holidays.json");
 }
 
-int run_user_policy_get(const CliOptions& options) {
-  int code = kExitOk;
-  Json policy = request(options, "GET", "/v1/policies", about(options), code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(policy), code;
-  std::string document = text_of(policy, "document");
-  if (!document.ends_with('\n')) document.push_back('\n');
-  fmt::print("{}", document);
-  return code;
-}
-
-int run_user_policy_put(const CliOptions& options) {
-  const auto document = read_document(options);
-  if (!document) return kExitUsage;
-  int code = kExitOk;
-  Json body = about(options);
-  body["document"] = *document;
-  Json user = request(options, "POST", "/v1/policies", body, code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(user), code;
-  print_bound(user);
-  return code;
-}
-
-int run_user_end_sessions(const CliOptions& options) {
-  int code = kExitOk;
-  Json body;
-  body["user"] = options.user;
-  body["end_sessions"] = true;
-  Json user = request(options, "POST", "/v1/policies", body, code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(user), code;
-  fmt::print("{}: all sessions that began before now have ended\n", options.user);
-  return code;
-}
-
-int run_user_policy_delete(const CliOptions& options) {
-  int code = kExitOk;
-  Json user = request(options, "DELETE", "/v1/policies", about(options), code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(user), code;
-  print_bound(user);
-  return code;
-}
-
-int run_access_explain(const CliOptions& options) {
-  Json body;
-  body["user"] = options.user;
-  body["action"] = options.action;
-  body["resource"] = options.resource;
-  for (const std::string& pair : options.with) {
-    const size_t equals = pair.find('=');
-    if (equals == std::string::npos)
-      return usage_error("--with takes KEY=VALUE: aws:SourceIp=192.0.2.7");
-    body["with"][pair.substr(0, equals)] = pair.substr(equals + 1);
-  }
-  int code = kExitOk;
-  Json answer = request(options, "GET", "/v1/access", body, code);
-  if (code != kExitOk) return code;
-  const bool allowed = flag_of(answer, "allowed");
-  if (options.json)
-    print_json(answer);
-  else
-    fmt::print("{}: {}\n", allowed ? "allowed" : "denied", text_of(answer, "reason"));
-  return allowed ? kExitOk : kExitFailed;
+void add_access_commands(Command root) {
+  auto& request = root.arguments<api::AccessQuestion>();
+  auto& with = root.arguments<std::vector<std::string>>();
+  root.group("access", "who may do what, and why")
+      .add("explain",
+           "show whether a user may do something, and which statement, grant or ACL decides; exits "
+           "with 0 if allowed, 1 if denied",
+           run_access_explain, request, with)
+      .example(
+          "covey access explain --user alice s3:GetObject photos/cat --with aws:SourceIp=192.0.2.7")
+      .json()
+      .option("--user", request.user, "the user, by name or id (default: an unsigned request)")
+      .option("--with", with,
+              "the value of a condition key in the request, as KEY=VALUE (repeatable)")
+      .option("action", request.action, "the action as in policies, such as s3:GetObject")
+      .required()
+      .option("resource", request.resource, "BUCKET or BUCKET/KEY")
+      .required();
 }
 
 }  // namespace covey

@@ -1,11 +1,10 @@
-#include <fmt/format.h>
+#include "cli/print.h"
+
 #include <unistd.h>
 
 #include <algorithm>
 #include <ctime>
 
-#include "base/core/human.h"
-#include "cli/commands.h"
 #include "cli/terminal_text.h"
 
 namespace covey {
@@ -49,27 +48,22 @@ std::string human_time(uint64_t ms_since_1970) {
   return std::string(text, n);
 }
 
-std::string ago_of(const Json& json, const char* ms_field) {
-  return human_ago(static_cast<int64_t>(number_of(json, ms_field)));
-}
-
-int usage_error(const std::string& what) {
-  fmt::print(stderr, "covey: {}\n", what);
-  return kExitUsage;
-}
-
-std::string names_in(const Json& list) {
+std::string names_in(const std::vector<std::string>& names) {
   std::string all;
-  for (const Json& one : list)
-    all += (all.empty() ? "" : ", ") +
-           (one.is_string() ? one.get<std::string>() : text_of(one, "name"));
+  for (const std::string& name : names) all += (all.empty() ? "" : ", ") + name;
   return terminal_text(std::move(all));
 }
 
-std::string owners_of(const Json& shown) {
-  if (flag_of(shown, "all_owners")) return "all users";
-  const std::string owners = names_in(part_of(shown, "owners"));
-  return owners.empty() ? "nobody" : owners;
+std::string names_in(const std::vector<api::Named>& list) {
+  std::vector<std::string> names;
+  for (const api::Named& one : list) names.push_back(one.name);
+  return names_in(names);
+}
+
+std::string owners_of(bool all_owners, const std::vector<api::Named>& owners) {
+  if (all_owners) return "all users";
+  const std::string names = names_in(owners);
+  return names.empty() ? "nobody" : names;
 }
 
 std::string local_s3_endpoint(const Config& config) {
@@ -78,8 +72,8 @@ std::string local_s3_endpoint(const Config& config) {
   return (config.tls_certificate.empty() ? "http://" : "https://") + address.str();
 }
 
-std::string own_s3_endpoint(const CliOptions& options) {
-  const auto config = load_config(find_config(options.config));
+std::string own_s3_endpoint(const Cli& cli) {
+  const auto config = cli.config();
   const auto listen = config ? parse_listen(config->listen_s3) : std::nullopt;
   if (!listen) return "ENDPOINT";
   std::string host = unspecified(listen->host) ? config->advertise : listen->host;

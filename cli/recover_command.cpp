@@ -1,53 +1,52 @@
 // recover: going on without nodes that are lost for good.
-#include <fmt/format.h>
 #include <unistd.h>
-
+#include <algorithm>
 #include <cstdio>
 
 #include "cli/commands.h"
+#include "cli/print.h"
 
 namespace covey {
 namespace {
 
-Json body_of(const CliOptions& options) {
-  Json body;
-  body["lost"] = options.lost;
-  return body;
-}
+struct RecoverOptions {
+  api::LostNodes nodes;
+  bool read_only = false, accept_loss = false;
+};
 
-std::string answer_state(const Json& node) {
-  if (flag_of(node, "answers")) return "answers";
-  if (!node.contains("silent_ms")) return "not heard of since this node started";
-  return "silent; last heard of " + ago_of(node, "silent_ms");
+std::string answer_state(const api::RecoveryNode& node) {
+  if (node.answers) return "answers";
+  if (!node.silent_ms) return "not heard of since this node started";
+  return "silent; last heard of " + human_ago(*node.silent_ms);
 }
 
 // The names of the nodes whose `flag` has this value, as arguments of a command.
-std::string names_of(const Json& plan, const char* flag, bool value) {
+std::string names_of(const api::RecoveryPlan& plan, bool api::RecoveryNode::*flag, bool value) {
   std::string names;
-  for (const Json& node : plan["nodes"])
-    if (flag_of(node, flag) == value) names += (names.empty() ? "" : " ") + text_of(node, "name");
+  for (const api::RecoveryNode& node : plan.nodes)
+    if (node.*flag == value) names += (names.empty() ? "" : " ") + node.name;
   return names;
 }
 
-void print_recovery_nodes(const Json& plan) {
+void print_recovery_nodes(const api::RecoveryPlan& plan) {
   TextTable table({"NODE", "ID", "STATE", ""});
-  for (const Json& node : plan["nodes"])
-    table.add({text_of(node, "name"), text_of(node, "id").substr(0, 8), answer_state(node),
-               flag_of(node, "lost") ? "to be given up" : ""});
+  for (const api::RecoveryNode& node : plan.nodes)
+    table.add(
+        {node.name, node.id.substr(0, 8), answer_state(node), node.lost ? "to be given up" : ""});
   fmt::print("{}\n", table.str());
 }
 
-void print_recovery_losses(const Json& plan) {
-  const std::string lost = names_of(plan, "lost", true);
-  const uint64_t all = number_of(plan, "partitions"), gone = number_of(plan, "partitions_gone");
+void print_recovery_losses(const api::RecoveryPlan& plan) {
+  const std::string lost = names_of(plan, &api::RecoveryNode::lost, true);
+  const uint64_t all = plan.remains.partitions, gone = plan.remains.partitions_gone;
   fmt::print("What is lost if the cluster goes on without {}:\n", lost);
   if (gone > 0)
     fmt::print(
         "! everything in {} of {} partitions, about {} % of all objects: no other node has a "
         "copy\n",
         gone, all, (gone * 100 + all - 1) / all);
-  const uint64_t some = number_of(plan, "partitions_without_quorum");
-  if (some > 0 && flag_of(plan, "coded"))
+  const uint64_t some = plan.remains.partitions_without_quorum;
+  if (some > 0 && plan.coded)
     fmt::print("! all coded objects in {} of {} partitions: one box has only half of each\n", some,
                all);
   if (some > 0)
@@ -55,21 +54,21 @@ void print_recovery_losses(const Json& plan) {
         "- in {} of {} partitions: the writes that only the lost nodes had, normally those of "
         "their last moments\n",
         some, all);
-  for (const Json& node : plan["nodes"])
-    if (uint64_t behind = number_of(node, "partitions_behind"); behind > 0)
+  for (const api::RecoveryNode& node : plan.nodes)
+    if (uint64_t behind = node.partitions_behind.value_or(0); behind > 0)
       fmt::print(
           "- also older writes, where {} had not caught up: it has not compared {} partitions "
           "since another node was away\n",
-          text_of(node, "name"), behind);
+          node.name, behind);
   fmt::print(
       "Everything else is served again. If a box that was given up comes back, it is refused and "
       "keeps its data.\n\n");
 }
 
-int print_plan(const Json& plan, const CliOptions& options) {
+int print_plan(const api::RecoveryPlan& plan, const api::LostNodes& nodes) {
   print_recovery_nodes(plan);
-  if (options.lost.empty()) {
-    const std::string silent = names_of(plan, "answers", false);
+  if (nodes.lost.empty()) {
+    const std::string silent = names_of(plan, &api::RecoveryNode::answers, false);
     if (silent.empty()) {
       fmt::print("every node answers: nothing has to be given up\n");
       return kExitOk;
@@ -81,9 +80,8 @@ int print_plan(const Json& plan, const CliOptions& options) {
         silent);
     return kExitOk;
   }
-  for (const Json& problem : plan["problems"])
-    fmt::print(stderr, "! {}\n", problem.get<std::string>());
-  if (!plan["problems"].empty()) return kExitFailed;
+  for (const std::string& problem : plan.problems) fmt::print(stderr, "! {}\n", problem);
+  if (!plan.problems.empty()) return kExitFailed;
   print_recovery_losses(plan);
   return kExitOk;
 }
@@ -103,62 +101,65 @@ bool count_confirmed(size_t count) {
   return answer == std::to_string(count);
 }
 
-int read_only(const CliOptions& options) {
-  int code = kExitOk;
-  Json begun = request(options, "POST", "/v1/layout/read-only", Json::object(), code);
-  if (code != kExitOk) return code;
-  if (options.json) {
-    fmt::print("{}\n", begun.dump(2));
-    return code;
-  }
+void print_read_only(const api::Remains& begun) {
   fmt::print(
       "this node answers reads from the remaining copies, and refuses writes, until enough other "
       "nodes are back\n");
-  if (uint64_t gone = number_of(begun, "partitions_gone"); gone > 0)
+  if (uint64_t gone = begun.partitions_gone; gone > 0)
     fmt::print("! {} of {} partitions have no copy here or on a node that answers\n", gone,
-               number_of(begun, "partitions"));
+               begun.partitions);
   fmt::print(
       "the last writes before the other nodes fell silent may be missing\nnext: run this on every "
       "other node that clients use, and start the silent nodes\n");
-  return code;
 }
 
-}  // namespace
-
-int run_recover(const CliOptions& options) {
-  if (options.read_only) return read_only(options);
-  int code = kExitOk;
-  Json plan = request(options, "POST", "/v1/layout/recovery", body_of(options), code);
-  if (code != kExitOk) return code;
-  if (options.json && !options.accept_loss) {
-    fmt::print("{}\n", plan.dump(2, ' ', false, Json::error_handler_t::replace));
-    return options.lost.empty() || plan["problems"].empty() ? kExitOk : kExitFailed;
+Exit run_recover(const Cli& cli, const RecoverOptions& options) {
+  if (options.read_only) return cli.show(api::kBeginReadOnly, {}, print_read_only);
+  const api::LostNodes& nodes = options.nodes;
+  TRY(const api::RecoveryPlan plan, cli.ask(api::kPlanRecovery, nodes));
+  if (cli.json && !options.accept_loss) {
+    print_json(plan);
+    return nodes.lost.empty() || plan.problems.empty() ? kExitOk : kExitFailed;
   }
-  code = print_plan(plan, options);
-  if (code != kExitOk || options.lost.empty()) return code;
+  if (const int shown = print_plan(plan, nodes); shown != kExitOk || nodes.lost.empty())
+    return shown;
   if (!options.accept_loss) {
     std::string named;
-    for (const std::string& name : options.lost) named += name + " ";
+    for (const std::string& name : nodes.lost) named += name + " ";
     fmt::print(
         "Does any of these boxes still run, at another address perhaps? Then nothing has to be "
         "lost: see `next` in covey status.\n"
         "Only if they are gone for good: covey recover {}--accept-loss\n",
         named);
-    return code;
+    return kExitOk;
   }
-  size_t count = 0;
-  for (const Json& node : plan["nodes"]) count += flag_of(node, "lost");
-  if (!count_confirmed(count)) {
-    fmt::print(stderr, "covey: nothing was changed\n");
-    return kExitFailed;
-  }
-  Json done = request(options, "POST", "/v1/layout/recover", body_of(options), code);
-  if (code != kExitOk) return code;
+  if (!count_confirmed(std::ranges::count_if(plan.nodes, &api::RecoveryNode::lost)))
+    return fail(ErrorCode::kCancelled, "nothing was changed");
+  TRY(const api::Recovered done, cli.ask(api::kRecover, nodes));
   fmt::print(
       "the cluster goes on without {}, as {}\n"
       "next: covey status; then covey invite, to add boxes for new copies\n",
-      names_of(plan, "lost", true), text_of(done, "cluster"));
-  return code;
+      names_of(plan, &api::RecoveryNode::lost, true), done.cluster);
+  return kExitOk;
+}
+
+}  // namespace
+
+void add_recover_command(Command root) {
+  auto& options = root.arguments<RecoverOptions>();
+  root.add("recover",
+           "the last resort when most nodes are lost for good: go on with the remaining ones. "
+           "Without --accept-loss it only shows what would be lost",
+           run_recover, options)
+      .example("covey recover --read-only\n  covey recover node2 node3")
+      .json()
+      .option("node", options.nodes.lost, "the lost nodes, by name, address or id")
+      .option("--read-only", options.read_only,
+              "give up nothing: this node answers reads from the remaining copies until enough "
+              "other nodes are back")
+      .excludes("node")
+      .option("--accept-loss", options.accept_loss,
+              "go on without the lost nodes, and give up the data that only they had");
 }
 
 }  // namespace covey

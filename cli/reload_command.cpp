@@ -1,39 +1,32 @@
 // reload: the node takes over its settings, as far as it can while it runs.
-// `covey reload`.
-#include <fmt/format.h>
-
 #include "box/service.h"
 #include "cli/commands.h"
+#include "cli/print.h"
 
 namespace covey {
 namespace {
 
-std::string names_in(const Json& reply, const char* field) {
-  std::string names;
-  for (const Json& name : reply.value(field, Json::array()))
-    if (name.is_string()) names += (names.empty() ? "" : ", ") + name.get<std::string>();
-  return names;
+Exit run_reload(const Cli& cli) {
+  TRY(const api::Reloaded done, cli.ask(api::kReload));
+  if (cli.json) return print_json_line(done), kExitOk;
+  const std::string taken = names_in(done.taken), restart = names_in(done.restart);
+  if (!taken.empty()) fmt::print("in use now: {}\n", taken);
+  if (!restart.empty())
+    fmt::print("only after a restart: {}; {}\n", restart,
+               is_service(find_config(cli.config_file))
+                   ? "systemctl restart covey"
+                   : "stop the node, and start it again with covey serve");
+  if (taken.empty() && restart.empty()) fmt::print("nothing has changed\n");
+  return kExitOk;
 }
 
 }  // namespace
 
-int run_reload(const CliOptions& options) {
-  int code = kExitOk;
-  const Json done = request(options, "POST", "/v1/reload", {}, code);
-  if (code != kExitOk) return code;
-  if (options.json) {
-    fmt::print("{}\n", dump(done));
-    return code;
-  }
-  const std::string taken = names_in(done, "taken"), restart = names_in(done, "restart");
-  if (!taken.empty()) fmt::print("in use now: {}\n", taken);
-  if (!restart.empty())
-    fmt::print("only after a restart: {}; {}\n", restart,
-               is_service(find_config(options.config))
-                   ? "systemctl restart covey"
-                   : "stop the node, and start it again with covey serve");
-  if (taken.empty() && restart.empty()) fmt::print("nothing has changed\n");
-  return code;
+void add_reload_command(Command root) {
+  root.add("reload",
+           "read covey.toml and the TLS certificate again, and show which changes need a restart",
+           run_reload)
+      .json();
 }
 
 }  // namespace covey

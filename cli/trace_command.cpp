@@ -1,16 +1,16 @@
-// trace: asks every node for its requests, through the node of this box. Each node has a thread\n//
+// trace: asks every node for its requests, through the node of this box. Each node has a thread
 // here, so that a silent node does not delay the others.
-#include <fmt/format.h>
 #include <unistd.h>
-
-#include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 
 #include "base/os/os_rng.h"
 #include "cli/commands.h"
+#include "cli/print.h"
 #include "cli/terminal_text.h"
 #include "cluster/layout/node_name.h"
+#include "report/json.h"
 
 namespace covey {
 namespace {
@@ -43,38 +43,32 @@ std::string trace_line(const Json& record) {
 
 class Watch {
  public:
-  Watch(Config config, const CliOptions& options)
-      : config_(std::move(config)), json_(options.json) {
-    wish_["number"] = OsRng().next();
-    wish_["errors"] = options.errors;
-    wish_["bucket"] = options.bucket, wish_["key"] = options.key;
+  Watch(Config config, bool json, api::TraceRequest request)
+      : config_(std::move(config)), json_(json), request_(std::move(request)) {
+    request_.number = OsRng().next();
   }
 
   // Watches the node from now on.
   void add(const std::string& id, const std::string& name) {
-    if (!known_.emplace(id, name).second) return;
+    if (!known_.insert(id).second) return;
     std::thread([this, id, name] { follow(id, name); }).detach();
   }
 
  private:
   void follow(const std::string& id, const std::string& name) {
+    api::TraceRequest request = request_;
+    request.node = id;
     bool silent = false;
     for (;;) {
-      auto reply = ask_admin(config_, "GET", "/v1/trace/" + id, wish_);
-      const bool answers = reply && reply->status == 200;
-      if (!answers && !silent) say(name, why(reply));
-      if (answers && silent) say(name, "answers again");
-      silent = !answers;
-      if (answers)
-        print(name, reply->json);
+      const auto reply = ask_node(config_, api::kTrace, request);
+      if (!reply && !silent) say(name, "does not answer: " + reply.error().message);
+      if (reply && silent) say(name, "answers again");
+      silent = !reply;
+      if (reply)
+        print(name, parse_json(reply->text));
       else
         ::sleep(kAskAgainSeconds);
     }
-  }
-
-  static std::string why(const Result<AdminReply>& reply) {
-    return "does not answer: " +
-           (reply ? text_of(reply->json, "message", "no reason given") : reply.error().message);
   }
 
   void say(const std::string& name, const std::string& what) {
@@ -94,52 +88,56 @@ class Watch {
 
   const Config config_;
   const bool json_;
-  Json wish_;
-  std::map<std::string, std::string> known_;  // used by the thread that calls add()
+  api::TraceRequest request_;
+  std::set<std::string> known_;  // used by the thread that calls add()
   std::mutex printing_;
 };
 
 // The id of the node that `wanted` names. Errors: as find_node().
-Result<NodeId> id_of(const Json& nodes, const std::string& wanted) {
+Result<NodeId> id_of(const std::vector<api::Node>& nodes, const std::string& wanted) {
   std::vector<NamedNode> named;
-  for (const Json& node : nodes) {
-    const std::string address = text_of(node, "address");
-    if (auto id = NodeId::from_hex(text_of(node, "id")))
-      named.push_back({*id, text_of(node, "name"), address.substr(0, address.rfind(':'))});
-  }
+  for (const api::Node& node : nodes)
+    if (auto id = NodeId::from_hex(node.id))
+      named.push_back({*id, node.name, node.address.substr(0, node.address.rfind(':'))});
   TRY(NamedNode found, find_node(named, wanted));
   return found.id;
 }
 
-}  // namespace
-
-int run_trace(const CliOptions& options) {
-  auto config = load_config(find_config(options.config));
-  if (!config) {
-    fmt::print(stderr, "{}\n", config.error().message);
-    return kExitUsage;
-  }
-  static Watch* watch = new Watch(*config, options);  // its threads end with the process
+Exit run_trace(const Cli& cli, const api::TraceRequest& request, const std::string& named) {
+  TRY(const Config config, cli.config());
+  static Watch* watch = new Watch(config, cli.json, request);  // its threads end with the process
   std::string only;  // the id of the only node to show; empty: all nodes
   for (bool first = true;; first = false) {
-    int code = kExitOk;
-    Json status = request(options, "GET", "/v1/status", {}, code);
-    if (code != kExitOk) return code;
-    const Json& nodes = status["nodes"];
-    if (first && !options.node.empty()) {
-      auto id = id_of(nodes, options.node);
+    TRY(const api::ClusterStatus status, cli.ask(api::kGetStatus));
+    if (first && !named.empty()) {
+      auto id = id_of(status.nodes, named);
       if (!id) return usage_error(id.error().message);
       only = id->hex();
     }
-    if (first && !options.json)
+    if (first && !cli.json)
       fmt::print("{:<12}  {:<{}}  {:>3}  {:>8}  {:>9}  {:<{}}  {}\n", "TIME (UTC)", "NODE",
                  kNodeWidth, "", "MS", "BYTES", "USER", kUserWidth, "REQUEST");
     std::fflush(stdout);
-    for (const Json& node : nodes)
-      if ((only.empty() || only == text_of(node, "id")) && (first || flag_of(node, "answers")))
-        watch->add(text_of(node, "id"), text_of(node, "name"));
+    for (const api::Node& node : status.nodes)
+      if ((only.empty() || only == node.id) && (first || node.answers))
+        watch->add(node.id, node.name);
     ::sleep(kLookAgainSeconds);
   }
+}
+
+}  // namespace
+
+void add_trace_command(Command root) {
+  auto& request = root.arguments<api::TraceRequest>();
+  auto& node = root.arguments<std::string>();
+  root.add("trace", "show S3 requests to all nodes as they arrive, until Ctrl-C", run_trace,
+           request, node)
+      .example("covey trace --errors --bucket photos")
+      .option("--errors", request.errors, "only failed requests")
+      .option("--bucket", request.bucket, "only requests for this bucket")
+      .option("--key", request.key, "only requests for keys with this prefix")
+      .option("--node", node, "only requests to this node, by name, address or id")
+      .json("print each request as a line of the access log");
 }
 
 }  // namespace covey

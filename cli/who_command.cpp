@@ -1,12 +1,12 @@
 // who: what was done to an object, by whom and from where, as the nodes' object logs have it.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <future>
-#include <vector>
+#include <map>
 
 #include "cli/commands.h"
+#include "cli/print.h"
 #include "cli/terminal_text.h"
+#include "report/json.h"
 
 namespace covey {
 namespace {
@@ -52,101 +52,70 @@ std::string deed_of(const Json& record) {
   return deed;
 }
 
-void print_records(const Json& records) {
+void print_records(const std::vector<api::RawJson>& records) {
   TextTable table({"TIME (UTC)", "NODE", "WHO", "FROM", "WHAT"});
-  for (const Json& record : records)
+  for (const api::RawJson& line : records) {
+    const Json record = parse_json(line.text);
     table.add({second_of(record, "time"), text_of(record, "node"), terminal_text(who_of(record)),
                text_of(record, "remote", "-"), terminal_text(deed_of(record))});
+  }
   fmt::print("{}", table.str());
 }
 
-// What one node's log has, or why it is missing.
-struct Told {
-  std::string node;
-  Json said;
-  std::string why;
-};
-
-Told ask_one(const Config& config, const std::string& id, std::string name, const Json& wish) {
-  Told told;
-  told.node = std::move(name);
-  auto reply = ask_admin(config, "GET", "/v1/who/" + id, wish);
-  if (!reply)
-    told.why = "does not answer: " + reply.error().message;
-  else if (reply->status != 200)
-    told.why = "does not answer: " + text_of(reply->json, "message", "no reason given");
-  else if (!reply->json.contains("on"))
-    told.why = "runs an older release, which has no such log";
-  else
-    told.said = std::move(reply->json);
-  return told;
+// Errors: why the node's records are missing.
+Result<api::ObjectRecords> ask_one(const Config& config, const api::TraceRequest& request) {
+  const auto reply = ask_node(config, api::kTrace, request);
+  if (!reply) return fail(reply.code(), "does not answer: " + reply.error().message);
+  api::ObjectRecords found;
+  if (!api::read_json(reply->text, found) || !found.log.on.has_value())
+    return fail(ErrorCode::kNotImplemented, "runs an older release, which has no such log");
+  return found;
 }
 
 // Asks all nodes at once, so that a silent node does not delay the others.
-std::vector<Told> ask_all(const Config& config, const Json& nodes, const Json& wish) {
-  std::vector<std::future<Told>> asked;
-  for (const Json& node : nodes)
-    asked.push_back(std::async(std::launch::async, ask_one, config, text_of(node, "id"),
-                               text_of(node, "name"), wish));
-  std::vector<Told> all;
-  for (std::future<Told>& one : asked) all.push_back(one.get());
-  return all;
-}
-
-// {"records", "more", "nodes": what each says of its log, "missing"}.
-Json merged(std::vector<Told> told, size_t most) {
-  std::vector<Json> records;
-  Json answer{{"records", Json::array()},
-              {"more", false},
-              {"nodes", Json::array()},
-              {"missing", Json::array()}};
-  bool more = false;
-  for (Told& one : told) {
-    if (!one.why.empty()) {
-      answer["missing"].push_back({{"node", one.node}, {"why", one.why}});
+api::WhoReport ask_all(const Config& config, const std::vector<api::Node>& nodes,
+                       api::TraceRequest request) {
+  std::vector<std::future<Result<api::ObjectRecords>>> asked;
+  for (const api::Node& node : nodes) {
+    request.node = node.id;
+    asked.push_back(std::async(std::launch::async, ask_one, config, request));
+  }
+  api::WhoReport report;
+  std::multimap<std::string, api::RawJson> by_time;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    const Result<api::ObjectRecords> found = asked[i].get();
+    if (!found) {
+      report.missing.push_back({nodes[i].name, found.error().message});
       continue;
     }
-    more |= flag_of(one.said, "more");
-    for (Json& record : one.said["records"]) {
-      record["node"] = one.node;
-      records.push_back(std::move(record));
+    report.more |= found->log.more;
+    report.nodes.emplace_back(found->log).node = nodes[i].name;
+    for (const api::RawJson& line : found->records) {
+      Json record = parse_json(line.text);
+      record["node"] = nodes[i].name;
+      by_time.emplace(text_of(record, "time"), api::RawJson{dump(record)});
     }
-    one.said.erase("records");
-    one.said["node"] = one.node;
-    answer["nodes"].push_back(std::move(one.said));
   }
-  std::stable_sort(records.begin(), records.end(), [](const Json& a, const Json& b) {
-    return text_of(a, "time") < text_of(b, "time");
-  });
-  answer["more"] = more || records.size() > most;
-  if (records.size() > most)
-    records.erase(records.begin(), records.end() - static_cast<std::ptrdiff_t>(most));
-  answer["records"] = std::move(records);
-  return answer;
-}
-
-// Since when the logs of all nodes are complete; 0: not known.
-uint64_t known_since(const Json& nodes, const char* name) {
-  uint64_t since = 0;
-  for (const Json& node : nodes) since = std::max(since, number_of(node, name));
-  return since;
+  report.more |= by_time.size() > request.most;
+  while (by_time.size() > request.most) by_time.erase(by_time.begin());
+  for (const auto& [time, record] : by_time) report.records.push_back(record);
+  return report;
 }
 
 // What may be missing from the answer.
-void print_gaps(const Json& answer) {
-  for (const Json& node : answer["missing"])
-    fmt::print(stderr, "! {} {}: requests through it are missing here\n", text_of(node, "node"),
-               text_of(node, "why"));
-  for (const Json& node : answer["nodes"]) {
-    const std::string name = text_of(node, "node");
-    if (!flag_of(node, "on"))
-      fmt::print(stderr, "! {} keeps no such log: audit_log = false\n", name);
-    if (uint64_t dropped = number_of(node, "dropped"); dropped > 0)
-      fmt::print(stderr, "! {} has failed to log {} requests since it started\n", name, dropped);
+void print_gaps(const api::WhoReport& answer) {
+  for (const api::MissingLog& node : answer.missing)
+    fmt::print(stderr, "! {} {}: requests through it are missing here\n", node.node, node.why);
+  int64_t changes = 0, reads = 0;  // since when the logs of all nodes are complete; 0: not known
+  for (const api::ObjectLogState& log : answer.nodes) {
+    changes = std::max(changes, log.changes_since_ms), reads = std::max(reads, log.reads_since_ms);
+    if (log.on == false)
+      fmt::print(stderr, "! {} keeps no such log: audit_log = false\n", log.node);
+    if (log.dropped > 0)
+      fmt::print(stderr, "! {} has failed to log {} requests since it started\n", log.node,
+                 log.dropped);
   }
-  if (flag_of(answer, "more")) fmt::print(stderr, "there are older records: --last shows more\n");
-  const uint64_t changes = known_since(answer["nodes"], "changes_since_ms"),
-                 reads = known_since(answer["nodes"], "reads_since_ms");
+  if (answer.more) fmt::print(stderr, "there are older records: --last shows more\n");
   if (changes > 0) fmt::print(stderr, "changes are known since {}", human_time(changes));
   if (reads > 0)
     fmt::print(stderr, "{}reads {}since {}", changes > 0 ? ", " : "",
@@ -154,38 +123,37 @@ void print_gaps(const Json& answer) {
   if (changes + reads > 0) fmt::print(stderr, "\n");
 }
 
-}  // namespace
-
-int run_who(const CliOptions& options, uint64_t last) {
-  auto config = load_config(find_config(options.config));
-  if (!config) {
-    fmt::print(stderr, "{}\n", config.error().message);
-    return kExitUsage;
-  }
-  int code = kExitOk;
-  Json status = request(options, "GET", "/v1/status", {}, code);
-  if (code != kExitOk) return code;
-  const std::string& object = options.resource;
+Exit run_who(const Cli& cli, const std::string& object, uint64_t last) {
+  TRY(const Config config, cli.config());
+  TRY(const api::ClusterStatus status, ask_node(config, api::kGetStatus));
   const size_t slash = object.find('/');
-  const std::string key = slash == std::string::npos ? "" : object.substr(slash + 1);
-  const Json wish{{"who", true},
-                  {"bucket", object.substr(0, slash)},
-                  {"key", key},
-                  {"below", key.empty() || key.ends_with('/')},
-                  {"most", last}};
-  const Json answer = merged(ask_all(*config, status["nodes"], wish), last);
-  const int exit_code = answer["missing"].empty() ? kExitOk : kExitFailed;
-  if (options.json) {
-    print_json(answer);
-    return exit_code;
-  }
-  if (answer["records"].empty())
+  api::TraceRequest request{.bucket = object.substr(0, slash), .who = true, .most = last};
+  if (slash != std::string::npos) request.key = object.substr(slash + 1);
+  request.below = request.key.empty() || request.key.ends_with('/');
+  const api::WhoReport report = ask_all(config, status.nodes, request);
+  const int code = report.missing.empty() ? kExitOk : kExitFailed;
+  if (cli.json) return print_json(report), code;
+  if (report.records.empty())
     fmt::print("nobody, as far as the logs reach back\n");
   else
-    print_records(answer["records"]);
+    print_records(report.records);
   std::fflush(stdout);
-  print_gaps(answer);
-  return exit_code;
+  print_gaps(report);
+  return code;
+}
+
+}  // namespace
+
+void add_who_command(Command root) {
+  auto& object = root.arguments<std::string>();
+  auto& last = root.arguments<uint64_t>() = 100;
+  root.add("who", "show who read, wrote, copied or deleted an object, through any node", run_who,
+           object, last)
+      .example("covey who photos/2026/cat.jpg\n  covey who photos/2026/")
+      .json()
+      .option("--last", last, "how many records to show, the latest ones (default: 100)", 1000)
+      .option("object", object, "BUCKET/KEY, or BUCKET/PREFIX/ for all objects below the prefix")
+      .required();
 }
 
 }  // namespace covey

@@ -1,5 +1,5 @@
 // ConsoleApi: /-/api/NAME. It checks the signature and the covey: action, then asks the admin API
-// that the command line uses. docs/guide/console.md lists the requests.
+// that the command line uses. proto/admin.proto says which calls it offers.
 #pragma once
 
 #include <string>
@@ -9,8 +9,6 @@
 #include "s3gw/ops/gateway.h"
 
 namespace covey {
-
-struct ConsoleRoute;
 
 class ConsoleApi {
  public:
@@ -22,7 +20,7 @@ class ConsoleApi {
 
  private:
   Task<Result<HttpResponse>> answer_signed(Call& call, std::string name);
-  Task<Result<HttpResponse>> administer(Call& call, const ConsoleRoute& route);
+  Task<Result<HttpResponse>> administer(Call& call, const api::Route& route);
   Task<Result<HttpResponse>> prepare_zip(Call& call);
   Task<HttpResponse> usable_targets(const Call& call);
   HttpResponse session(const Call& call) const;

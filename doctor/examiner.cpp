@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "admin/peer_questions.h"
 #include "base/os/uv_pool.h"
 #include "doctor/box.h"
 #include "report/version.h"
@@ -11,6 +10,7 @@ namespace covey {
 namespace {
 
 constexpr Duration kExamineWithin = std::chrono::seconds(10);
+constexpr const char* kExamine = "examine";
 // Behind kExamine, so that v0.2.0 does not know the request and answers with its numbers alone: its
 // service kills a node that examines itself.
 constexpr const char* kSparesOldNodes = " 2";
@@ -24,7 +24,13 @@ Findings examine(const Config& config, const std::vector<Neighbour>& neighbours)
 
 }  // namespace
 
-Task<std::string> Examiner::report() {
+Examiner::Examiner(AdminRegistry& admin, Runtime runtime, Peers& peers, Sources sources)
+    : runtime_(runtime), peers_(peers), sources_(std::move(sources)) {
+  admin.on(api::kExamine, &Examiner::collect, this);
+  admin.questions[kExamine] = [this](auto) { return report(); };
+}
+
+Task<Result<PeerMessage>> Examiner::report() {
   // A thread of its own: it waits for disks and networks.
   UvPool thread("doctor", 1);
   Config config = sources_.config();
@@ -33,11 +39,9 @@ Task<std::string> Examiner::report() {
     return examine(config, neighbours);
   };
   Findings findings = co_await thread.run(std::move(work));
-  Json json;
-  json["version"] = kCoveyVersion;
-  json["now_ms"] = sources_.own_clock().ms;
-  json["findings"] = to_json(findings);
-  co_return dump(json);
+  const api::BoxReport own{
+      .version = kCoveyVersion, .now_ms = sources_.own_clock().ms, .findings = to_api(findings)};
+  co_return co_await peer_answer(api::write_json(own));
 }
 
 Task<void> Examiner::ask(NodeId node, BoxReport& report, TimePoint deadline) {
@@ -45,18 +49,17 @@ Task<void> Examiner::ask(NodeId node, BoxReport& report, TimePoint deadline) {
   request.head = std::string(kExamine) + kSparesOldNodes;
   auto answer = co_await peers_.call(node, PeerService::kAdmin, std::move(request), deadline);
   if (!answer) co_return;
-  Json json = parse_json(answer->head);
+  api::BoxReport said;
+  (void)api::read_json(answer->head, said);  // of another release, what can be read counts
   report.answered = true;
-  report.version = text_of(json, "version");
+  report.version = said.version;
   int64_t now = sources_.own_clock().ms;
-  // Among the numbers of an older release the time has another name, or is missing.
-  uint64_t theirs = number_of(json, "clock_ms", static_cast<uint64_t>(now));
-  report.ahead_ms = static_cast<int64_t>(number_of(json, "now_ms", theirs)) - now;
-  report.findings = findings_from(json["findings"]);
+  report.ahead_ms = said.now_ms.value_or(said.clock_ms.value_or(now)) - now;
+  report.findings = findings_from(said.findings);
   for (Finding& one : report.findings) one.node = report.node;
 }
 
-Task<Json> Examiner::collect() {
+Task<Result<api::Examination>> Examiner::collect() {
   std::vector<NodeView> nodes = sources_.nodes();
   std::sort(nodes.begin(), nodes.end(),
             [](const NodeView& a, const NodeView& b) { return a.name < b.name; });
@@ -74,10 +77,7 @@ Task<Json> Examiner::collect() {
   for (BoxReport& one : reports)
     all.insert(all.end(), std::make_move_iterator(one.findings.begin()),
                std::make_move_iterator(one.findings.end()));
-  Json json;
-  json["now_ms"] = runtime_.clock.wall_now().ms;
-  json["findings"] = to_json(all);
-  co_return json;
+  co_return api::Examination{.now_ms = runtime_.clock.wall_now().ms, .findings = to_api(all)};
 }
 
 }  // namespace covey

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "admin/health.h"
+#include "admin/registry.h"
 #include "base/async/runtime.h"
 #include "config/config.h"
 #include "doctor/compare.h"
 #include "doctor/reach.h"
-#include "proto/peers.h"
 
 namespace covey {
 
@@ -25,15 +25,12 @@ class Examiner {
     std::function<WallTime()> own_clock;
   };
   // `peers` outlives it.
-  Examiner(Runtime runtime, Peers& peers, Sources sources)
-      : runtime_(runtime), peers_(peers), sources_(std::move(sources)) {}
+  Examiner(AdminRegistry& admin, Runtime runtime, Peers& peers, Sources sources);
 
-  // This box, as JSON for the node that asked.
-  Task<std::string> report();
-  // All boxes: {"now_ms": ..., "findings": [...]}.
-  Task<Json> collect();
+  Task<Result<api::Examination>> collect();  // of all boxes
 
  private:
+  Task<Result<PeerMessage>> report();  // of this box, for the node that asked
   Task<void> ask(NodeId node, BoxReport& report, TimePoint deadline);
 
   Runtime runtime_;

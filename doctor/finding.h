@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "report/json.h"
+#include "proto/admin.api.h"
 
 namespace covey {
 
@@ -46,28 +46,20 @@ inline const char* verdict_name(Finding::Verdict verdict) {
                                              : "warning";
 }
 
-inline Json to_json(const Findings& findings) {
-  Json json = Json::array();
+inline std::vector<api::Finding> to_api(const Findings& findings) {
+  std::vector<api::Finding> list;
   for (const Finding& one : findings)
-    json.push_back({{"node", one.node},
-                    {"check", one.check},
-                    {"verdict", verdict_name(one.verdict)},
-                    {"what", one.what},
-                    {"mend", one.mend}});
-  return json;
+    list.push_back({one.node, one.check, verdict_name(one.verdict), one.what, one.mend});
+  return list;
 }
 
-inline Findings findings_from(const Json& json) {
+inline Findings findings_from(const std::vector<api::Finding>& list) {
   Findings findings;
-  if (!json.is_array()) return findings;
-  for (const Json& one : json) {
-    std::string verdict = text_of(one, "verdict");
-    findings.push_back({verdict == "fine"  ? Finding::Verdict::kFine
-                        : verdict == "bad" ? Finding::Verdict::kBad
-                                           : Finding::Verdict::kWarning,
-                        text_of(one, "check"), text_of(one, "what"), text_of(one, "mend"),
-                        text_of(one, "node")});
-  }
+  for (const api::Finding& one : list)
+    findings.push_back({one.verdict == "fine"  ? Finding::Verdict::kFine
+                        : one.verdict == "bad" ? Finding::Verdict::kBad
+                                               : Finding::Verdict::kWarning,
+                        one.check, one.what, one.mend, one.node});
   return findings;
 }
 

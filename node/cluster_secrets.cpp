@@ -9,6 +9,19 @@ namespace covey {
 namespace {
 
 constexpr char kAccessKeysTable[] = "keys";  // store/objects/users/key_users.h
+constexpr uint64_t kInvitationSecondsMax = 30 * 24 * 3600;
+
+Result<api::Invitation> invite(const Invitations& invitations, api::InviteRequest request) {
+  if (request.expires_s < 1 || request.expires_s > kInvitationSecondsMax)
+    return fail(ErrorCode::kInvalid, "an invitation is good for 1s to 30d: --expires 1h");
+  TRY(std::string token, invitations.invite(std::chrono::seconds(request.expires_s)));
+  return api::Invitation{std::move(token), request.expires_s};
+}
+
+Task<Result<PeerMessage>> give_name(Invitations& invitations, std::string question) {
+  CO_TRY(const NameRequest request, decode_name_request(question));
+  co_return co_await peer_answer(encode(invitations.give_name(request)));
+}
 
 }  // namespace
 
@@ -51,27 +64,41 @@ void ClusterSecrets::keep_identity() const {
   if (!kept) log_warn("{}: a rebuild could not give this node its id back", kept.error().message);
 }
 
-Json ClusterSecrets::json() const {
-  SecretRotation::Progress progress = rotation_.progress();
-  Json json;
-  json["rotating"] = progress.phase != SecretRing::Phase::kSettled;
-  json["phase"] = progress.phase == SecretRing::Phase::kSettled  ? "settled"
-                  : progress.phase == SecretRing::Phase::kStaged ? "staged"
-                                                                 : "active";
-  json["forced"] = progress.forced;
-  json["waits"] = progress.waits;
-  json["away"] = progress.away;
-  json["secret_id"] = progress.id;
+void ClusterSecrets::add_to(AdminRegistry& admin, Invitations& invitations) {
+  admin.on(api::kInvite, invite, std::cref(invitations));
+  admin.on(api::kGetRotation, &ClusterSecrets::rotation, this);
+  admin.on(api::kRotateSecret, &ClusterSecrets::rotate, this);
+  admin.on(api::kShowSecret, [this](api::SecretRequest) { return api::Secret{ring_.use.hex()}; });
+  admin.questions.emplace(kNameAsked, std::bind_front(give_name, std::ref(invitations)));
+  admin.problems.emplace_back([this] { return problems(); });
+  admin.status.emplace_back([this](api::ClusterStatus& status) {
+    if (api::Rotation now = rotation(); now.rotating) status.secret_rotation = std::move(now);
+  });
+}
+
+Task<Result<api::Rotation>> ClusterSecrets::rotate(api::RotateRequest request) {
+  CO_TRY_STATUS(co_await rotation_.rotate(request.force));
+  co_return rotation();
+}
+
+api::Rotation ClusterSecrets::rotation() const {
+  const SecretRotation::Progress progress = rotation_.progress();
+  api::Rotation now{.rotating = progress.phase != SecretRing::Phase::kSettled,
+                    .phase = progress.phase == SecretRing::Phase::kSettled  ? "settled"
+                             : progress.phase == SecretRing::Phase::kStaged ? "staged"
+                                                                            : "active",
+                    .forced = progress.forced,
+                    .waits = progress.waits,
+                    .away = progress.away,
+                    .secret_id = progress.id};
   // They are told nothing, so they will have to be invited again.
-  json["not_members"] = Json::array();
   auto layout = deps_.topology.layout();
   for (const MemberView& node : *deps_.gossip.members()) {
     bool member =
         layout && (layout->current.find(node.id) || (layout->next && layout->next->find(node.id)));
-    if (!member && node.state <= MemberState::kSuspect)
-      json["not_members"].push_back(node.meta.name);
+    if (!member && node.state <= MemberState::kSuspect) now.not_members.push_back(node.meta.name);
   }
-  return json;
+  return now;
 }
 
 std::vector<Problem> ClusterSecrets::problems() const {

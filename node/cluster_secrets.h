@@ -5,13 +5,13 @@
 #include <string>
 #include <vector>
 
+#include "admin/registry.h"
 #include "cluster/members/gossip_thread.h"
+#include "cluster/secrets/invitations.h"
 #include "cluster/secrets/secret_rotation.h"
 #include "config/config.h"
 #include "node/storage.h"
 #include "peer/grpc/grpc_peers.h"
-#include "report/json.h"
-#include "report/problems.h"
 
 namespace covey {
 
@@ -35,16 +35,16 @@ class ClusterSecrets {
   void keep_identity() const;
 
   // As SecretRotation.
-  Task<Status> rotate(bool force) { return rotation_.rotate(force); }
   bool under_way() const { return rotation_.under_way(); }
   void in_use_elsewhere(const std::string& raw) { rotation_.in_use_elsewhere(raw); }
   Job job() { return rotation_.job(); }
 
-  // How the rotation stands.
-  Json json() const;
-  std::vector<Problem> problems() const;
+  void add_to(AdminRegistry& admin, Invitations& invitations);
 
  private:
+  Task<Result<api::Rotation>> rotate(api::RotateRequest request);
+  api::Rotation rotation() const;
+  std::vector<Problem> problems() const;
   Status use(const SecretRing& secrets);
 
   Deps deps_;

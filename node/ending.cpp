@@ -53,11 +53,11 @@ void Ending::give_up_identity(const std::string& why, std::vector<Address> other
 }
 
 // Nothing is changed while anything runs: the process does it between this start and the next.
-Status Ending::join(const Json& wish) {
-  TRY(joining_, joining_from(wish));
+Result<api::Empty> Ending::join(const api::JoinRequest& request) {
+  TRY(joining_, joining_from(request));
   log_info("this node starts again, to join the cluster {}", joining_->cluster.hex());
   stop_this_process();
-  return {};
+  return api::Empty();
 }
 
 std::vector<Problem> Ending::problems() const {

@@ -10,7 +10,6 @@
 #include "base/async/net.h"
 #include "box/join_plan.h"
 #include "config/config.h"
-#include "report/json.h"
 #include "report/problems.h"
 
 namespace covey {
@@ -28,7 +27,7 @@ class Ending {
   // the node under a new id.
   void give_up_identity(const std::string& why, std::vector<Address> others);
   // The node is to go to another cluster, as `covey join` asks. Errors: kInvalid.
-  Status join(const Json& wish);
+  Result<api::Empty> join(const api::JoinRequest& request);
 
   // kClone: make_way() was called. To start this node again would only disturb the other process.
   enum class Why { kAsked, kFailed, kClone };

@@ -1,5 +1,7 @@
 #include "node/node_metrics.h"
 
+#include "admin/room.h"
+
 namespace covey {
 
 void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes,

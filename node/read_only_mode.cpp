@@ -11,7 +11,7 @@ bool lacks_quorum(const Remains& remains) { return remains.gone > 0 || remains.n
 
 }  // namespace
 
-Task<Result<Json>> ReadOnlyMode::begin() {
+Task<Result<api::Remains>> ReadOnlyMode::begin() {
   if (!allowed_)
     co_return fail(ErrorCode::kUnavailable,
                    "this node does not serve S3 yet: try again in half a minute");
@@ -20,11 +20,7 @@ Task<Result<Json>> ReadOnlyMode::begin() {
     co_return fail(ErrorCode::kConflict, "every partition has a quorum: reads and writes work");
   if (!registers_.on()) log_warn("reads are answered from the remaining copies, without a quorum");
   registers_.set(true);
-  Json begun;
-  begun["partitions"] = cluster_.layout()->current.partitions();
-  begun["partitions_gone"] = remains.gone;
-  begun["partitions_without_quorum"] = remains.no_quorum;
-  co_return begun;
+  co_return api::Remains{cluster_.layout()->current.partitions(), remains.gone, remains.no_quorum};
 }
 
 Task<void> ReadOnlyMode::look() {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cluster/layout/cluster.h"
-#include "report/json.h"
+#include "proto/admin.api.h"
 #include "report/problems.h"
 #include "s3gw/http/http.h"
 #include "store/register/read_only.h"
@@ -23,7 +23,7 @@ class ReadOnlyMode {
   void allow() { allowed_ = true; }
   // The answer says how many partitions lack a quorum. Errors: kUnavailable (not allowed yet),
   // kConflict (a quorum answers).
-  Task<Result<Json>> begin();
+  Task<Result<api::Remains>> begin();
   // Ends the mode if a quorum answers again. Call it every few seconds.
   Task<void> look();
   // Why this node does not serve that S3 request, also because it serves none any more; empty: it

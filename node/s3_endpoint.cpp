@@ -66,9 +66,7 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.minio_info = deps_.minio_info;
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";
-  settings.policies = &deps_.storage.accounts().policies();
-  settings.session_keys = &deps_.storage.accounts().session_keys();
-  settings.iam = &deps_.storage.accounts().iam();
+  settings.accounts = &deps_.storage.accounts();
   settings.services = iam_api_.get();
   settings.events = event_api_.get();
   settings.links = link_api_.get();

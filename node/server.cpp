@@ -7,19 +7,22 @@
 #include <iterator>
 
 #include "admin/own_problems.h"
+#include "admin/request_metrics.h"
+#include "admin/status_api.h"
+#include "admin/trace_api.h"
+#include "admin/upkeep_api.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 #include "base/os/interfaces.h"
 #include "box/join_box.h"
 #include "box/metadata_place.h"
-#include "features/events/admin/events_feature.h"
+#include "doctor/examiner.h"
 #include "features/events/targets/sinks.h"
-#include "features/import/admin/import_feature.h"
 #include "features/import/source/old_stores.h"
-#include "features/replication/admin/replication_feature.h"
 #include "features/replication/carriers/carriers.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
+#include "node/store_admin.h"
 #include "store/erasure/service.h"
 
 namespace covey {
@@ -27,7 +30,6 @@ namespace {
 
 using namespace std::chrono_literals;
 constexpr Duration kSpaceEvery = 30s, kLookEvery = 5s;
-constexpr size_t kDeedsMax = 1000;  // that one node tells `covey who`
 constexpr Duration kFallbackTimeout = 1s;
 constexpr Duration kPeersWithin = 5s;
 
@@ -37,30 +39,6 @@ constexpr Duration kPeersWithin = 5s;
       "the disk failed, this node stops: {}. Check the disk (dmesg), then start the node again",
       to_string(error));
   std::_Exit(74);  // EX_IOERR
-}
-
-// For `covey trace` and `covey who`.
-Task<Result<std::string>> answer_trace(RequestLog& log, Json wish) {
-  std::string bucket = text_of(wish, "bucket"), key = text_of(wish, "key");
-  if (flag_of(wish, "who")) {
-    const size_t most = std::clamp<size_t>(number_of(wish, "most"), 1, kDeedsMax);
-    ObjectQuestion question{std::move(bucket), std::move(key), flag_of(wish, "below"), most};
-    co_return co_await log.objects().find(std::move(question));
-  }
-  TraceFilter filter{flag_of(wish, "errors"), std::move(bucket), std::move(key)};
-  co_return co_await log.trace().next(number_of(wish, "number"), std::move(filter));
-}
-
-std::vector<std::unique_ptr<Feature>> features(Runtime runtime, const Config& config,
-                                               Storage& storage) {
-  auto imports = [&storage]() -> Imports& { return storage.imports(); };
-  auto is_importing = [imports] { return imports().current() != nullptr; };
-  std::vector<std::unique_ptr<Feature>> all;
-  all.push_back(std::make_unique<EventsFeature>(storage.events(), config.event_backlog_bytes));
-  all.push_back(
-      std::make_unique<ReplicationFeature>(storage.links(), storage.events(), is_importing));
-  all.push_back(std::make_unique<ImportFeature>(runtime, storage.links(), imports));
-  return all;
 }
 
 }  // namespace
@@ -100,6 +78,7 @@ Task<Status> Server::start() {
   CO_TRY_STATUS(start_gossip());
   open_cluster();
   CO_TRY_STATUS(co_await open_storage());
+  open_admin();
   CO_TRY_STATUS(start_admin());
   // From here on other nodes are answered, and this one takes part.
   CO_TRY_STATUS(peers_->start());
@@ -254,78 +233,50 @@ Task<Status> Server::open_storage() {
   co_return Status{};
 }
 
-Status Server::start_admin() {
-  layout_admin_ = std::make_unique<LayoutAdmin>(
-      runtime_, *cluster_, *witness_,
-      [this] { return partition_health(*storage_, *cluster_, loop_.now()); },
-      [this](NodeId box) { return admin_->departure_of(box); });
+// What answers before S3 is served.
+void Server::open_admin() {
   auto nodes = [this] { return node_views(gossip_.members(), *cluster_, own_meta_, loop_.now()); };
-  Examiner::Sources sources{[this] { return config_; }, nodes,
-                            [this] { return neighbours(gossip_.members(), cluster_->self()); },
-                            [this] { return clock_.own_wall(); }};
-  examiner_ = std::make_unique<Examiner>(runtime_, *witness_, std::move(sources));
-  auto change = [this] { return layout_admin_->change(); };
-  auto rotation = [this] { return cluster_secrets_->json(); };
-  AdminSources parts{
-      .clock = clock_,
-      .cpu = runtime_.cpu,
-      .peers = *witness_,
-      .topology = *cluster_,
-      .classes = storage_->erasure().classes(),
-      .nodes = nodes,
-      .retired = [this] { return cluster_->standing().retired(); },
-      .metrics = [this](MetricText& out) { tell_metrics(out); },
-      .name = config_.name,
-      .audit = [this](const std::string& line) { audit_log_->add(line); },
-      .own = {.blocks = storage_->blocks().service(),
-              .space = [this] { return disks_->space(storage_->blocks().service().usage()); },
-              .forms = [this] { return storage_->erasure().figures(); },
-              .no_room =
-                  [this] {
-                    return disks_->no_room() || storage_->blocks().watch().lacks_fast_dirs();
-                  },
-              .behind = [this] { return behind(*storage_, *cluster_); },
-              .leaving = [this] { return cluster_->mover().leaving(); },
-              .problems = [this] { return problems(); }},
-      .upkeep = {.snapshots = local_.snapshots(),
-                 .verifier = local_.verifier(),
-                 .scrub = storage_->blocks().scrub(),
-                 .blocks = storage_->blocks().service(),
-                 .block_repair = storage_->blocks().repair(),
-                 .jobs = jobs_},
-      .status = {.rotation = rotation, .change = change, .region = config_.region},
-      .layout = {.act =
-                     [this](std::string verb, Json body) {
-                       if (verb == "read-only") return read_only_->begin();
-                       return layout_admin_->handle(std::move(verb), std::move(body));
-                     },
-                 .change = change},
-      .secret = {.invitation =
-                     [this](std::chrono::seconds valid) { return invitations_->invite(valid); },
-                 .rotation = rotation,
-                 .show = [this] { return secrets_.use.hex(); },
-                 .rotate = [this](bool force) { return cluster_secrets_->rotate(force); }},
-      .box = {.box = [this]() -> Result<Json> {
-                TRY(Box box, box_of(local_.identity().id, local_.kv()));
-                return to_json(box);
-              },
-              .join = [this](const Json& wish) { return ending_.join(wish); },
-              .reload = [this]() -> Result<Json> {
-                TRY(Reloaded done, reload());
-                return Json{{"taken", done.taken}, {"restart", done.restart}};
-              },
-              .examine = [this] { return examiner_->collect(); }},
-      .questions =
-          {.trace = [this](Json wish) { return answer_trace(*request_log_, std::move(wish)); },
-           .give_name = [this](const NameRequest& wish) { return invitations_->give_name(wish); },
-           .partitions = [this] { return layout_admin_->partitions(); },
-           .examine = [this] { return examiner_->report(); }},
-      .activity = {.jobs = jobs_,
-                   .errors = request_log_->errors(),
-                   .disks = [this] { return disks_->json(); },
-                   .console_port = [this] { return console_ ? console_->port() : uint16_t{0}; }}};
-  admin_ = std::make_unique<Admin>(std::move(parts), features(runtime_, config_, *storage_));
-  witness_->serve(PeerService::kAdmin, admin_->questions());
+  admin_ = std::make_unique<Admin>(clock_, *witness_, *cluster_, *audit_log_, config_.name, nodes,
+                                   [this] { return cluster_->standing().retired(); });
+  AdminRegistry& parts = admin_->registry();
+  BlockLayer& blocks = storage_->blocks();
+  parts.problems.emplace_back([this] { return problems(); });
+  parts.metrics.emplace_back([this](MetricText& out) { tell_metrics(out); });
+  const OwnNumbers::Sources own{
+      .blocks = blocks.service(),
+      .space = [this, &blocks] { return disks_->space(blocks.service().usage()); },
+      .erasure = [this] { return storage_->erasure().figures(); },
+      .no_room = [this, &blocks] { return disks_->no_room() || blocks.watch().lacks_fast_dirs(); },
+      .behind = [this] { return behind(*storage_, *cluster_); },
+      .leaving = [this] { return cluster_->mover().leaving(); }};
+  numbers_.emplace(parts, clock_, admin_->health(), own);
+  activity_.emplace(parts, clock_, Activity::Sources{jobs_, request_log_->errors(), *disks_});
+  cluster_secrets_->add_to(parts, *invitations_);
+  parts.make<StatusApi>(clock_, runtime_.cpu, *cluster_, admin_->view(), admin_->health(),
+                        config_.region);
+  parts.make<LayoutAdmin>(runtime_, *cluster_, *witness_, admin_->health(),
+                          [this] { return partition_health(*storage_, *cluster_, loop_.now()); });
+  parts.make<UpkeepApi>(clock_, admin_->view(),
+                        UpkeepApi::Sources{local_.snapshots(), local_.verifier(), blocks.scrub(),
+                                           blocks.service(), blocks.repair(), jobs_});
+  parts.make<TraceApi>(clock_, *witness_, admin_->view(), *request_log_);
+  const Examiner::Sources box{[this] { return config_; }, nodes,
+                              [this] { return neighbours(gossip_.members(), cluster_->self()); },
+                              [this] { return clock_.own_wall(); }};
+  parts.make<Examiner>(runtime_, *witness_, box);
+  parts.on(api::kBeginReadOnly, &ReadOnlyMode::begin, read_only_.get());
+  parts.on(api::kJoin, &Ending::join, &ending_);
+  parts.on(api::kGetBox, [this]() -> Result<api::Box> {
+    TRY(const Box stored, box_of(local_.identity().id, local_.kv()));
+    return to_api(stored);
+  });
+  parts.on(api::kReload, [this]() -> Result<api::Reloaded> {
+    TRY(const Reloaded done, reload());
+    return api::Reloaded{done.taken, done.restart};
+  });
+}
+
+Status Server::start_admin() {
   admin_http_ = std::make_unique<HttpServer>(loop_, *admin_);
   TRY_STATUS(admin_http_->listen_unix(config_.admin_socket()));
   if (config_.listen_admin.empty()) return {};
@@ -379,29 +330,22 @@ Status Server::serve_s3() {
   storage_->objects().expirer().on_done = [this](const LifecycleDeed& deed) {
     request_log_->took(deed);
   };
-  auto health = [this](std::string_view what) { return admin_->health(what, false); };
-  auto info = [this] { return admin_->info_for_mc(); };
+  auto health = [this](std::string_view what) { return admin_->health().answer(what, false); };
+  auto info = [this] { return admin_->health().info_for_mc(); };
   s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
       loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
   read_only_->allow();
   TRY_STATUS(s3_->listen());
-  admin_->serve({.objects = storage_->objects().store(),
-                 .accounts = storage_->accounts(),
-                 .rewrapper = storage_->objects().rewrapper(),
-                 .sizes = storage_->objects().sizes(),
-                 .quotas = storage_->objects().quotas(),
-                 .conflicts = storage_->rows().conflicts(),
-                 .losses = storage_->objects().losses(),
-                 .levels = [this] { return storage_->levels(); },
-                 .requests = s3_->counters(),
-                 .region = config_.region,
-                 .closed_buckets = config_.new_buckets == "closed"});
+  user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
+  add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_);
+  numbers_->serve(storage_->objects().losses());
   jobs_.start(scope_, storage_->objects().sizes().job());
   jobs_.start(scope_, bucket_logs_->job());
   s3_->start_jobs(jobs_, scope_);
   jobs_.start(scope_, request_log_->objects().job());
   if (external_keys_->has_service()) jobs_.start(scope_, external_keys_->job());
   console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_);
+  activity_->serve(s3_->counters(), console_->port());
   log_info("serving S3 on {}", config_.listen_s3);
   return {};
 }
@@ -450,6 +394,7 @@ Task<Status> Server::look() {
   auto is_up = [this](const MemberStatus& one) { return cluster_->alive(one.member.id); };
   failing_jobs_.look(jobs_.list(), std::all_of(members.begin(), members.end(), is_up), loop_.now());
   Status measured = co_await disks_->measure();
+  activity_->sample();
   Status looked = co_await admin_->look();
   co_return measured ? std::move(looked) : std::move(measured);
 }
@@ -469,8 +414,6 @@ std::vector<Problem> Server::problems() const {
   add(secret_inquiry_->problems(node));
   add(member_problems(node, *cluster_));
   add(release_problems(*cluster_));
-  add(cluster_secrets_->problems());
-  if (auto change = layout_admin_->change_problem()) all.push_back(std::move(*change));
   add(candidate_problems(*cluster_));
   add(clock_problems(node, clock_.state()));
   add(read_only_->problems());
@@ -489,6 +432,7 @@ void Server::tell_metrics(MetricText& out) {
   out.add("covey_gossip_refused_datagrams_total", "Datagrams that were not sealed by a member.",
           gossip_.gossip().refused_datagrams());
   tell_logs(out, *request_log_, bucket_logs_.get());
+  if (s3_) tell_requests(out, s3_->counters());
   if (s3_) s3_->tell_metrics(out);
   tell_rows(out, *storage_);
 }

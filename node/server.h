@@ -4,9 +4,11 @@
 #include <memory>
 #include <optional>
 
+#include "admin/activity.h"
 #include "admin/admin.h"
 #include "admin/failing_jobs.h"
-#include "admin/layout_admin.h"
+#include "admin/own_numbers.h"
+#include "admin/user_names.h"
 #include "base/async/runtime.h"
 #include "box/disk_watch.h"
 #include "box/node_folders.h"
@@ -20,7 +22,6 @@
 #include "cluster/secrets/secret_inquiry.h"
 #include "config/config.h"
 #include "config/live_config.h"
-#include "doctor/examiner.h"
 #include "logs/request_log.h"
 #include "node/cluster_secrets.h"
 #include "node/console_endpoint.h"
@@ -61,6 +62,7 @@ class Server {
   Status start_gossip();
   void open_cluster();
   Task<Status> open_storage();
+  void open_admin();
   Status start_admin();
   // Serves S3 as soon as this node has a layout.
   Task<void> serve_when_ready();
@@ -110,9 +112,10 @@ class Server {
   std::unique_ptr<ReadOnlyMode> read_only_;
   std::unique_ptr<ClusterSecrets> cluster_secrets_;
   std::unique_ptr<ReadyGate> register_gate_, control_gate_, block_gate_, merged_gate_;
-  std::unique_ptr<LayoutAdmin> layout_admin_;
-  std::unique_ptr<Examiner> examiner_;
+  std::optional<UserNames> user_names_;
   std::unique_ptr<Admin> admin_;
+  std::optional<OwnNumbers> numbers_;
+  std::optional<Activity> activity_;
   std::unique_ptr<Admin::Public> public_admin_;
   std::unique_ptr<AuditLog> audit_log_;
   std::unique_ptr<RequestLog> request_log_;

@@ -13,3 +13,6 @@ proto_lib = static_library('proto', proto_sources, cpp_args: no_exceptions,
 # Depending on the headers orders the generated ones before their users.
 proto_dep = declare_dependency(link_with: proto_lib, sources: proto_headers, include_directories: root_inc,
   dependencies: [protobuf_dep])
+
+admin_api = custom_target(output: ['admin.api.h', 'admin.api.cpp'], depfile: 'admin.api.d',
+  command: [find_program('admin/generate'), '--cpp', '@OUTDIR@'])

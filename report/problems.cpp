@@ -33,61 +33,6 @@ const char* severity_name(Severity severity) {
   return kNames[static_cast<uint8_t>(severity)];
 }
 
-namespace {
-Json problem_json(const Problem& problem) {
-  Json json;
-  json["kind"] = problem.kind;
-  json["severity"] = severity_name(problem.severity);
-  for (const auto& [name, value] :
-       {std::pair("node", &problem.node), std::pair("disk", &problem.disk),
-        std::pair("bucket", &problem.bucket), std::pair("user", &problem.user),
-        std::pair("target", &problem.target), std::pair("link", &problem.link)})
-    if (!value->empty()) json[name] = *value;
-  json["since_ms"] = static_cast<uint64_t>(std::max<int64_t>(0, problem.since.ms));
-  json["what"] = problem.what;
-  json["means"] = problem.means;
-  json["next"] = problem.next;
-  json["refuses_reads"] = problem.refuses_reads;
-  json["refuses_writes"] = problem.refuses_writes;
-  return json;
-}
-}  // namespace
-
-Json to_json(const std::vector<Problem>& problems) {
-  Json list = Json::array();
-  for (const Problem& problem : problems) {
-    if (list.size() == kProblemsTold) break;
-    list.push_back(problem_json(problem));
-  }
-  return list;
-}
-
-std::vector<Problem> problems_from(const Json& list) {
-  std::vector<Problem> problems;
-  if (!list.is_array()) return problems;
-  for (const Json& json : list) {
-    if (problems.size() == kProblemsTold) break;
-    Problem one;
-    one.kind = text_of(json, "kind"), one.what = text_of(json, "what");
-    if (one.kind.empty() || one.what.empty()) continue;
-    const std::string severity = text_of(json, "severity");
-    for (Severity known : {Severity::kNote, Severity::kWarning, Severity::kBroken})
-      if (severity == severity_name(known)) one.severity = known;
-    one.node = text_of(json, "node"), one.disk = text_of(json, "disk");
-    one.bucket = text_of(json, "bucket"), one.user = text_of(json, "user");
-    one.target = text_of(json, "target"), one.link = text_of(json, "link");
-    one.means = text_of(json, "means");
-    if (auto next = json.find("next"); next != json.end() && next->is_array())
-      for (const Json& step : *next)
-        if (step.is_string()) one.next.push_back(step.get<std::string>());
-    one.refuses_reads = flag_of(json, "refuses_reads");
-    one.refuses_writes = flag_of(json, "refuses_writes");
-    one.since.ms = static_cast<int64_t>(number_of(json, "since_ms"));
-    problems.push_back(std::move(one));
-  }
-  return problems;
-}
-
 std::vector<Problem> merged(std::vector<Problem> problems) {
   std::vector<Problem> out;
   std::map<std::string, size_t> at;

@@ -1,7 +1,7 @@
 // Problem: one thing that is wrong or needs a decision. `covey status` and its exit code, /health,
 // /metrics and the log all show the same list. Add a new Problem in one of two places:
 //
-//   - a problem that a single node can detect: Server::problems();
+//   - a problem that a single node can detect: AdminRegistry::problems;
 //   - a problem that follows from the state of all nodes: judge_health() (health.cpp).
 //
 // Every node shows the problems of all nodes. docs/reference/problems.md lists the kinds.
@@ -14,7 +14,6 @@
 
 #include "base/async/clock.h"
 #include "base/core/log.h"
-#include "report/json.h"
 
 namespace covey {
 
@@ -52,9 +51,6 @@ struct Problem {
            link;
   }
 };
-
-Json to_json(const std::vector<Problem>& problems);
-std::vector<Problem> problems_from(const Json& list);  // skips what is malformed
 
 // Sorts the problems: the worst first, then the oldest. Of several with the same id() it keeps the
 // first, with the earliest `since` among them.

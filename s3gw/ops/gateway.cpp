@@ -92,8 +92,8 @@ AuthSettings auth_settings(const Call& call) {
   AuthSettings settings;
   settings.region = call.for_minio_admin ? std::string() : gateway.region;
   settings.host_bucket = bucket_of_host(call.http.header("host").value_or(""), gateway);
-  settings.session_keys = gateway.session_keys;
-  settings.iam = gateway.iam;
+  if (gateway.accounts) settings.session_keys = &gateway.accounts->session_keys();
+  settings.iam = call.gateway.iam();
   return settings;
 }
 

@@ -14,7 +14,7 @@
 #include "s3gw/ops/request_counters.h"
 #include "s3gw/ops/request_record.h"
 #include "store/objects/objects.h"
-#include "store/objects/users/user_policies.h"
+#include "store/objects/users/accounts.h"
 #include "store/objects/users/users.h"
 
 namespace covey {
@@ -79,11 +79,9 @@ struct GatewaySettings {
   std::function<std::string()> minio_info;
   // New buckets take no ACL, and nothing in them can be made public, until their owner says so.
   bool closed_buckets = false;
-  bool encrypts_always = false;            // objects are encrypted also where nobody asks for it
-  const UserPolicies* policies = nullptr;  // outlives the gateway; null: no user has any
-  // Likewise. Null: there are no sessions, no roles and no other services.
-  const SessionKeys* session_keys = nullptr;
-  const Iam* iam = nullptr;
+  bool encrypts_always = false;  // objects are encrypted also where nobody asks for it
+  // Both outlive the gateway. Null: there are no policies, sessions, roles or other services.
+  Accounts* accounts = nullptr;
   ServiceApi* services = nullptr;
   EventApi* events = nullptr;  // outlives the answers under way; null: there are no events
   LinkApi* links = nullptr;    // likewise
@@ -108,6 +106,7 @@ class Gateway : public HttpHandler {
   Md5Queue& hashing() { return hashing_; }
   ObjectStore& store() { return store_; }
   Users& users() { return users_; }
+  const Iam* iam() const { return settings_.accounts ? &settings_.accounts->iam() : nullptr; }
   const GatewaySettings& settings() const { return settings_; }
   const RequestCounters& counters() const { return counters_; }
 

@@ -58,7 +58,7 @@ static Status check_principals(const std::vector<AccessKey>& keys, const Iam* ia
 
 static Task<Status> check_users(Call& call, const Policy& policy) {
   Users& users = call.gateway.users();
-  const Iam* iam = call.gateway.settings().iam;
+  const Iam* iam = call.gateway.iam();
   if (check_principals(users.list(), iam, policy)) co_return Status();
   CO_TRY_STATUS(co_await users.confirm(call.soon()));  // one may have been made a moment ago
   co_return check_principals(users.list(), iam, policy);

@@ -145,15 +145,15 @@ void tell_creation(const Call& call, RequestContext& context) {
 }  // namespace
 
 std::shared_ptr<const PolicySet> policies_of(const Call& call) {
-  const UserPolicies* all = call.gateway.settings().policies;
+  Accounts* all = call.gateway.settings().accounts;
   const Identity& who = call.who.identity;
-  return all && !who.anonymous ? all->of(who.user_id) : nullptr;
+  return all && !who.anonymous ? all->policies().of(who.user_id) : nullptr;
 }
 
 // What the session was made with, or the key. A session of a key has no policies of its own.
 static std::shared_ptr<const PolicySet> limits_of(const Call& call) {
   const auto& session = call.who.identity.session;
-  const Iam* iam = call.gateway.settings().iam;
+  const Iam* iam = call.gateway.iam();
   if (!session || !session->limited() || !iam) {
     const auto& terms = call.who.identity.terms;
     return terms ? terms->limits : nullptr;
@@ -182,7 +182,7 @@ static std::shared_ptr<Asker> ask_for(const Call& call, std::string_view operati
   RequestContext& context = asker->context;
   const auto& session = asker->who.session;
   if (session) tell_session(*session, context);
-  if (const Iam* iam = call.gateway.settings().iam; iam && !asker->who.anonymous)
+  if (const Iam* iam = call.gateway.iam(); iam && !asker->who.anonymous)
     for (auto& [key, value] : principal_tags(*iam, asker->who.user_id, session.get()))
       context.claims["aws:principaltag/" + key] = {value};
   context.now = call.gateway.runtime().clock.wall_now();

@@ -28,11 +28,12 @@ def test_the_pages_are_up_to_date():
 
 def test_a_page_that_lacks_a_line_is_out_of_date(tmp_path):
     pages = shutil.copytree(PAGES, tmp_path / "pages")
-    for page, line in (("commands.md", "`--mirror`"), ("settings.md", "`memory_cap`"), ("metrics.md", "`covey_healthy`")):
+    for page, line in (("commands.md", "`--mirror`"), ("settings.md", "`memory_cap`"), ("metrics.md", "`covey_healthy`"),
+                       ("admin-api.md", "`GET /v1/jobs`")):
         (pages / page).write_text(re.sub(rf"^\| {line} .*\n", "", (pages / page).read_text(), flags=re.MULTILINE))
     done = check("--dir", pages)
     assert done.returncode == 1 and "run deploy/reference" in done.stdout
-    assert all(f"\n+| `{name}` |" in done.stdout for name in ("--mirror", "memory_cap", "covey_healthy"))
+    assert all(f"\n+| `{name}` |" in done.stdout for name in ("--mirror", "memory_cap", "covey_healthy", "GET /v1/jobs"))
 
 
 def test_every_option_of_the_help_is_on_the_page():

@@ -20,6 +20,8 @@ from process import OwnNode, set_lines
 # The manual's table, so that it cannot differ from the program.
 ACTIONS = {name: action for action, names in re.findall(r"^\| `(covey:\w+)` \|([^|]*)\|", pathlib.Path(TREE, "docs/guide/console.md").read_text(), re.M)
            for name in re.findall(r"`([a-z-]+)`", names)}
+DECLARED = [call for file in sorted(pathlib.Path(TREE, "proto/admin").glob("*.proto"))
+            for call in re.findall(r'console: "([a-z-]+)"\s+action: "(covey:\w+)"(?:\s+console_fields: "([a-z_ ]+)")?', file.read_text())]
 
 
 @pytest.fixture
@@ -34,8 +36,7 @@ def presigned(url, user, bucket, key, **params):
 
 
 def test_each_request_needs_its_own_action(cluster):
-    source = pathlib.Path(TREE, "console/console_api.cpp").read_text()
-    assert dict(re.findall(r'\{"([a-z-]+)", "(covey:\w+)"', source)) == ACTIONS
+    assert {name: action for name, action, _ in DECLARED} == ACTIONS
     for action in set(ACTIONS.values()):
         user = User(cluster, policy(allow(action)))
         assert user.api("session").json()["actions"] == [action]
@@ -92,8 +93,7 @@ def test_bad_input_gets_an_error(url, carol, bucket):
         assert signed(url + "/-/api/explain", carol.key, body).status_code == 400
     assert carol.api("bucket-quota", bucket=bucket.name + "/owner", bytes=1).status_code == 400
     assert carol.api("secret", show=True).status_code == 404
-    source = pathlib.Path(TREE, "console/console_api.cpp").read_text()
-    for name, fields in re.findall(r'\{"([a-z-]+)", "covey:\w+", "\w+", "\S+",\s+"([a-z_ ]+)"', source):
+    for name, _, fields in filter(all, DECLARED):
         for wrong in [[[1]]] if name == "trace" else [None, -1.5, [[1]], {"bytes": "x"}]:
             assert carol.api(name, **dict.fromkeys(fields.split(), wrong)).status_code < 500, (name, wrong)
 

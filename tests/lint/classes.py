@@ -4,7 +4,9 @@
 The figures are read from the text of the headers. Methods: declared member functions, each overload by itself, without
 constructors, destructors and operators. Dependencies: what the class uses and does not own, so members that are references,
 pointers or callbacks (std::function), and references that a constructor takes. A struct of dependencies counts like a class.
+A struct without methods is a bag: what holds one, or derives from one, has its dependencies too, at any depth. Runtime counts as one.
 """
+import collections
 import re
 
 from common import tree
@@ -12,12 +14,13 @@ from common import tree
 METHODS_MAX = 25
 DEPENDENCIES_MAX = 12
 
-HEAD = re.compile(r"(?<!enum )\b(?:class|struct)\s+(?:\[\[\w+\]\]\s*)?(?P<name>[\w:]+)(?:\s+final)?\s*(?::[^;{()]*)?\{")
+HEAD = re.compile(r"(?<!enum )\b(?P<kind>class|struct)\s+(?:\[\[\w+\]\]\s*)?(?P<name>[\w:]+)(?:\s+final)?\s*(?P<bases>:[^;{()]*)?\{")
 ACCESS = re.compile(r"\b(?:public|private|protected)\s*:")
 NO_MEMBER = re.compile(r"(?:using|friend|typedef|static_assert|enum|struct|class|union)\b")
 FUNCTION = re.compile(r"^[^=(]*?(?P<name>~?\w+)\s*\(")
 # Data that is handed over by reference, not a part of the system that is used.
 DATA = re.compile(r"const\s+std::|&&|initializer_list|string_view")
+Class = collections.namedtuple("Class", "path line name is_struct methods dependencies held")
 
 
 def closing(text, start):
@@ -66,8 +69,8 @@ def parameters(text):
 
 
 def measure(name, body):
-    """The numbers of methods and of dependencies."""
-    methods, dependencies = 0, set()
+    """The number of methods, the names of dependencies, and the types of the other members."""
+    methods, dependencies, held = 0, set(), []
     for declaration in members(ACCESS.sub("", body)):
         text = " ".join(without_templates(declaration).split())
         if not text or NO_MEMBER.match(text) or re.search(r"\boperator\b", text):
@@ -80,20 +83,32 @@ def measure(name, body):
             methods += 1
         elif not text.startswith("static"):
             kind = text.split("=")[0]
-            if re.search(r"[&*]|std::function\b", kind):
+            if re.search(r"[&*]|std::function\b|^Runtime ", kind):
                 dependencies.update(re.findall(r"\w+", part)[-1].rstrip("_") for part in kind.split(","))
-    return methods, len(dependencies)
+            else:
+                held.append(kind.removeprefix("const ").split()[0])
+    return methods, dependencies, held
 
 
-def classes():
-    """(path, line, name, methods, dependencies) of each class in a header."""
-    for path in tree.sources():
-        if path.endswith(".h"):
-            code = tree.blank(tree.read(path))
-            for found in HEAD.finditer(code):
-                name = found["name"].split("::")[-1]
-                body = code[found.end():closing(code, found.end() - 1)]
-                yield path, code.count("\n", 0, found.start()) + 1, name, *measure(name, body)
+def classes(path, code):
+    """Each class of a header. Its name begins with those of the classes around it."""
+    around = []
+    for found in HEAD.finditer(code):
+        end = closing(code, found.end() - 1)
+        around = [one for one in around if one[1] > end] + [(found["name"], end)]
+        methods, dependencies, held = measure(found["name"].split("::")[-1], code[found.end():end])
+        yield Class(path, code.count("\n", 0, found.start()) + 1, "::".join(name for name, _ in around), found["kind"] == "struct",
+                    methods, dependencies, held + re.findall(r"\w[\w:]*", found["bases"] or ""))
+
+
+def all_dependencies(one, bags):
+    """Those of the class and of its bags. Two of one name are taken for the same."""
+    found, scopes = set(one.dependencies), one.name.split("::")
+    for kind in one.held:
+        names = ("::".join([*scopes[:depth], kind]) for depth in range(len(scopes), -1, -1))
+        if bag := next((bags[name] for name in names if name in bags and name != one.name), None):
+            found |= all_dependencies(bag, bags)
+    return found
 
 
 def judge(found, what, limit):
@@ -104,9 +119,10 @@ def judge(found, what, limit):
 
 
 def main():
-    found = list(classes())
-    methods = [(f"{path}:{line}", name, number) for path, line, name, number, _ in found]
-    dependencies = [(f"{path}:{line}", name, number) for path, line, name, _, number in found]
+    found = [one for path in tree.sources() if path.endswith(".h") for one in classes(path, tree.blank(tree.read(path)))]
+    bags = {one.name: one for one in found if one.is_struct and not one.methods}
+    methods = [(f"{one.path}:{one.line}", one.name, one.methods) for one in found]
+    dependencies = [(f"{one.path}:{one.line}", one.name, len(all_dependencies(one, bags))) for one in found]
     tree.finish("classes", [*judge(methods, "methods", METHODS_MAX),
                             *judge(dependencies, "dependencies", DEPENDENCIES_MAX)])
 

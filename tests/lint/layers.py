@@ -106,7 +106,7 @@ def main():
             name = found.group(2)
             place = f'{path}:{line}: includes "{name}"'
             reason = wrong(path, name)
-            if not reason and found.group(1) == '"' and name not in known and not name.endswith((".pb.h", "_gen.h")):
+            if not reason and found.group(1) == '"' and name not in known and not name.endswith((".pb.h", ".api.h", "_gen.h")):
                 if not re.match(r"(doctest|grpc)", name):
                     reason = "no such file: includes are named from the root of the tree"
             if reason:

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "admin/member_name.h"
-#include "admin/reply.h"
 #include "features/events/s3/format.h"
 
 namespace covey {
@@ -13,40 +12,47 @@ namespace {
 
 constexpr Duration kWatchWaits = std::chrono::seconds(2);
 
-Json aside_json(const rows::AsideEvent& event, rows::TargetRow::Format format) {
-  Json json;
-  json["bucket"] = event.bucket(), json["key"] = event.key();
-  json["event"] = event_name(event.name(), format);
-  json["time_ms"] = event.time_ms();
-  json["tries"] = event.tries();
-  json["error"] = event.error();
-  json["given_up"] = event.given_up();
-  return json;
-}
-
-void tell_report(Json& json, const rows::TargetReport& report, const Topology& topology) {
-  json["waiting"] = report.waiting(), json["oldest_ms"] = report.oldest_ms();
-  json["in_flight"] = report.in_flight();
-  json["refused"] = report.refused(), json["given_up"] = report.given_up();
-  json["dropped"] = report.dropped(), json["dropped_ms"] = report.dropped_ms();
-  json["error"] = report.error(), json["failing_since_ms"] = report.failing_since_ms();
+api::TargetState state_of(const rows::TargetReport& report, const Topology& topology) {
   const auto node = NodeId::from_bytes(report.error_node());
-  json["error_node"] =
-      node && !report.error().empty() ? member_name(topology, *node) : std::string();
-  json["sent"] = report.sent(), json["failures"] = report.failures();
+  return {.waiting = report.waiting(),
+          .oldest_ms = report.oldest_ms(),
+          .in_flight = report.in_flight(),
+          .refused = report.refused(),
+          .given_up = report.given_up(),
+          .dropped = report.dropped(),
+          .dropped_ms = report.dropped_ms(),
+          .error = report.error(),
+          .failing_since_ms = report.failing_since_ms(),
+          .error_node = node && !report.error().empty() ? member_name(topology, *node) : "",
+          .sent = report.sent(),
+          .failures = report.failures()};
 }
 
-Json watched_json(const WatchedEvent& watched) {
+api::TargetDetails details_of(const rows::TargetRow& target, const rows::TargetReport& report,
+                              const Result<std::vector<BucketRef>>& buckets) {
+  api::TargetDetails details;
+  for (const rows::AsideEvent& event : report.aside())
+    details.aside.push_back({event.bucket(), event.key(),
+                             std::string(event_name(event.name(), target.format())),
+                             event.time_ms(), event.tries(), event.error(), event.given_up()});
+  if (!buckets) return details;
+  std::vector<std::string> feeding;
+  for (const BucketRef& bucket : *buckets)
+    if (feeds(*bucket, target.name())) feeding.push_back(bucket->name);
+  details.buckets = std::move(feeding);
+  return details;
+}
+
+api::WatchEvent shown_event(const WatchedEvent& watched) {
   const rows::ChangeRow& change = watched.event.change();
-  Json json;
-  json["position"] = watched.position;
-  json["time_ms"] = change.time_ms();
-  json["event"] = event_name(change.name(), rows::TargetRow::AWS);
-  json["bucket"] = watched.event.bucket(), json["key"] = watched.event.key();
-  if (std::string version = version_id_of(change); !version.empty()) json["version"] = version;
-  if (!change.etag().empty()) json["size"] = change.size();
-  if (!change.origin().user().empty()) json["user"] = change.origin().user();
-  return json;
+  return {.position = watched.position,
+          .time_ms = change.time_ms(),
+          .event = std::string(event_name(change.name(), rows::TargetRow::AWS)),
+          .bucket = watched.event.bucket(),
+          .key = watched.event.key(),
+          .version = version_id_of(change),
+          .size = change.etag().empty() ? std::nullopt : std::optional(change.size()),
+          .user = change.origin().user()};
 }
 
 Error watch_error(const std::string& bucket, Error error) {
@@ -64,109 +70,91 @@ Error watch_error(const std::string& bucket, Error error) {
 
 }  // namespace
 
-Task<HttpResponse> EventsApi::answer(std::string method, std::string verb, Json wish) {
-  if (method == "GET" && verb.empty()) {
-    const auto all = co_await list(std::move(wish));
-    co_return all ? reply(200, *all) : error_reply(all.error());
-  }
-  if (method == "GET" && verb == "watch") {
-    const auto seen = co_await watch(wish);
-    if (!seen) co_return error_reply(watch_error(text_of(wish, "bucket"), seen.error()));
-    co_return reply(200, *seen);
-  }
-  if (method != "POST" || (verb != "retry" && verb != "forget"))
-    co_return error_reply(ErrorCode::kNotFound,
-                          fmt::format("the admin API has no {} /v1/events/{}", method, verb));
-  const std::string name = text_of(wish, "name");
-  const auto target =
-      co_await find_target(sources_.events.targets(), name, call_deadline(sources_.clock));
-  if (!target) co_return error_reply(target.error());
-  Status done;
-  if (verb == "retry")
-    done = co_await sources_.events.retry(name, call_deadline(sources_.clock));
-  else
-    done = co_await sources_.events.forget(name, call_deadline(sources_.clock));
-  if (!done) co_return error_reply(done.error());
-  co_return reply(200, Json{{"name", name}});
+EventsApi::EventsApi(AdminRegistry& admin, const FeatureCore& core, Events& events)
+    : core_(core), events_(events) {
+  admin.on(api::kListTargets, &EventsApi::list, this);
+  admin.on(api::kRetryEvents, &EventsApi::change_aside, this, &Events::retry);
+  admin.on(api::kForgetEvents, &EventsApi::change_aside, this, &Events::forget);
+  admin.on(api::kWatchBucket, &EventsApi::watch, this);
+}
+
+Task<Result<api::ByName>> EventsApi::change_aside(AsideChange change, api::ByName request) {
+  CO_TRY(const TargetRef target,
+         co_await find_target(events_.targets(), request.name, call_deadline(core_.clock)));
+  CO_TRY_STATUS(co_await std::invoke(change, events_, request.name, call_deadline(core_.clock)));
+  co_return request;
 }
 
 // A node that is cut off still says what it knows, and names the nodes that it could not ask.
-Task<Result<Json>> EventsApi::list(Json wish) {
-  EventTargets& targets = sources_.events.targets();
-  const std::string only = text_of(wish, "name");
-  const bool details = flag_of(wish, "details");
-  const auto found = co_await find_target(targets, only, call_deadline(sources_.clock));
+Task<Result<std::vector<api::TargetState>>> EventsApi::list(api::TargetQuery request) {
+  EventTargets& targets = events_.targets();
+  const std::string& only = request.name;
+  const auto found = co_await find_target(targets, only, call_deadline(core_.clock));
   if (!only.empty() && !targets.find(only) && !found)
     co_return fail(found.code(), found.error().message);
-  Json shown = Json::array();
+  std::vector<api::TargetState> shown;
   if (targets.list().empty()) co_return shown;
   Result<std::vector<BucketRef>> buckets = fail(ErrorCode::kUnavailable);
-  if (details) buckets = co_await sources_.buckets.all(call_deadline(sources_.clock));
-  const Events::Reports reports = co_await sources_.events.reports(call_deadline(sources_.clock));
+  if (request.details) buckets = co_await core_.buckets.all(call_deadline(core_.clock));
+  const Events::Reports reports = co_await events_.reports(call_deadline(core_.clock));
   for (const TargetRef& target : targets.list()) {
     const std::string& name = target->name();
     if (!only.empty() && name != only) continue;
     const auto at = std::find_if(reports.targets.begin(), reports.targets.end(),
                                  [&name](const auto& one) { return one.name() == name; });
     const rows::TargetReport report = at == reports.targets.end() ? rows::TargetReport() : *at;
-    Json json = target_json(*target, sources_.names);
-    tell_report(json, report, sources_.topology);
-    json["now_ms"] = sources_.clock.wall_now().ms;
-    json["silent"] = Json::array();
+    api::TargetState& state = shown.emplace_back(state_of(report, core_.topology));
+    state.target = shown_target(*target, core_.names);
+    state.now_ms = core_.clock.wall_now().ms;
     for (const NodeId& node : reports.silent)
-      json["silent"].push_back(member_name(sources_.topology, node));
-    if (details) {
-      json["buckets"] = buckets ? Json::array() : Json();  // null: they could not be read
-      for (size_t i = 0; buckets && i < buckets->size(); ++i)
-        if (feeds(*(*buckets)[i], name)) json["buckets"].push_back((*buckets)[i]->name);
-      json["aside"] = Json::array();
-      for (const auto& event : report.aside())
-        json["aside"].push_back(aside_json(event, target->format()));
-    }
-    shown.push_back(std::move(json));
+      state.silent.push_back(member_name(core_.topology, node));
+    if (request.details) state.details = details_of(*target, report, buckets);
   }
   co_return shown;
 }
 
-Task<Result<Json>> EventsApi::watch(Json wish) {
-  CO_TRY_STATUS(check_events_level(sources_.topology));
+Task<Result<api::WatchPage>> EventsApi::watch(api::WatchRequest request) {
+  auto page = co_await next_page(request);
+  if (!page) page.error() = watch_error(request.bucket, page.error());
+  co_return page;
+}
+
+Task<Result<api::WatchPage>> EventsApi::next_page(api::WatchRequest request) {
+  CO_TRY_STATUS(check_events_level(core_.topology));
   std::optional<WatchPosition> from;
-  if (const std::string given = text_of(wish, "from"); !given.empty()) {
-    from = WatchPosition::parse(given);
+  if (!request.from.empty()) {
+    from = WatchPosition::parse(request.from);
     if (!from)
       co_return fail(ErrorCode::kInvalid, "--from takes a position that covey watch has printed");
   }
-  const bool waits = flag_of(wish, "wait");
-  const Freshness freshness = waits ? Freshness::kCached : Freshness::kNow;
-  CO_TRY(BucketRef bucket, co_await sources_.buckets.find(
-                               text_of(wish, "bucket"), call_deadline(sources_.clock), freshness));
+  const Freshness freshness = request.wait ? Freshness::kCached : Freshness::kNow;
+  CO_TRY(BucketRef bucket,
+         co_await core_.buckets.find(request.bucket, call_deadline(core_.clock), freshness));
   if (bucket->consistency != Consistency::kStrong)
     co_return fail(ErrorCode::kInvalid, "bucket " + bucket->name +
                                             " has the consistency `available`, and so no events; "
                                             "covey trace --bucket shows its requests");
-  CO_TRY(Watched one, co_await sources_.events.watch(std::move(bucket), std::move(from),
-                                                     call_deadline(sources_.clock)));
+  CO_TRY(Watched one,
+         co_await events_.watch(std::move(bucket), std::move(from), call_deadline(core_.clock)));
   std::vector<Watched> watched;
   watched.push_back(std::move(one));
   std::vector<WatchedEvent> events;
-  if (waits) {
-    CO_TRY(events, co_await sources_.events.next(watched, sources_.clock.after(kWatchWaits)));
+  if (request.wait) {
+    CO_TRY(events, co_await events_.next(watched, core_.clock.after(kWatchWaits)));
   }
   rows::EventRules::Rule rule;
-  rule.set_prefix(text_of(wish, "prefix")), rule.set_suffix(text_of(wish, "suffix"));
-  rule.set_names(static_cast<uint32_t>(number_of(wish, "names", UINT32_MAX)));
-  Json json;
-  json["position"] = watched.front().position.text();
-  json["events"] = Json::array();
+  rule.set_prefix(request.prefix), rule.set_suffix(request.suffix);
+  rule.set_names(static_cast<uint32_t>(request.names.value_or(UINT32_MAX)));
+  api::WatchPage page{.position = watched.front().position.text()};
   for (const WatchedEvent& seen : events) {
     if (!wants(rule, seen.event.key(), seen.event.change().name())) continue;
-    json["events"].push_back(watched_json(seen));
+    page.events.push_back(shown_event(seen));
     // As text: to parse it here would hold up the loop.
-    if (flag_of(wish, "records"))
-      json["events"].back()["message"] =
-          event_message({&seen.event, 1}, rows::TargetRow::AWS, sources_.region);
+    if (request.records)
+      page.events.back().message =
+          event_message({&seen.event, 1}, rows::TargetRow::AWS, core_.config.region);
   }
-  co_return json;
+  co_return page;
 }
 
 }  // namespace covey

@@ -14,34 +14,26 @@ Status check_events_level(const Topology& topology);
 // Asks the other nodes first, so that the target is the newest. Errors: kNotFound, kUnavailable.
 Task<Result<TargetRef>> find_target(EventTargets& targets, std::string name, TimePoint deadline);
 // Without its secrets.
-Json target_json(const rows::TargetRow& target, const UserNames& names);
+api::Target shown_target(const rows::TargetRow& target, const UserNames& names);
 // Whether one of the bucket's rules names the target.
 bool feeds(const BucketState& bucket, std::string_view target);
 
 class TargetsApi {
  public:
-  struct Sources : Feature::Core {
-    Events& events;
-  };
-  // Everything outlives it.
-  explicit TargetsApi(Sources sources) : sources_(std::move(sources)) {}
-
-  // GET usable {"user"}: names and ARNs of the targets that this user's buckets may use.
-  // POST add, allow, test, remove: {"name", ...}. Address, password and signing key of `add` stand
-  // in "secrets", which the audit log leaves out.
-  Task<HttpResponse> answer(std::string method, std::string verb, Json wish);
+  TargetsApi(AdminRegistry& admin, const FeatureCore& core, Events& events);
 
  private:
-  Json usable(const std::string& user) const;
-  Task<Result<Json>> add(Json wish);
-  Task<Result<Json>> allow(Json wish);
-  Task<Result<Json>> test(Json wish);
-  // Answers with "removed": false and the "buckets" that still have rules for the target. With
-  // "rules" it takes these rules out for some seconds, and the command asks again.
-  Task<Result<Json>> remove(Json wish);
+  std::vector<api::UsableTarget> usable(const api::ByUser& request) const;
+  Task<Result<api::AddedTarget>> add(api::NewTarget request);
+  Task<Result<api::Target>> allow(api::TargetGrant request);
+  Task<Result<api::TargetTest>> test(api::ByName request);
+  Task<Result<api::RemovedTarget>> remove(api::TargetRemoval request);
+  Task<Result<rows::TargetRow>> with_users(rows::TargetRow target, api::TargetUsers users,
+                                           bool revoke);
   Task<Status> remove_rules(std::string bucket, std::string target);
 
-  Sources sources_;
+  FeatureCore core_;
+  Events& events_;
 };
 
 }  // namespace covey

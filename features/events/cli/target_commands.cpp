@@ -1,6 +1,5 @@
 // event target: add, allow, test and remove.
-#include <fmt/format.h>
-
+#include "cli/print.h"
 #include "cli/secret_input.h"
 #include "cli/terminal_text.h"
 #include "features/events/cli/event_commands.h"
@@ -11,68 +10,56 @@ namespace {
 
 constexpr uint64_t kTimeoutMsAskedMax = 3'600'000;  // the node has the exact limit
 
-Json users_wish(const EventOptions& event) {
-  Json wish;
-  wish["name"] = event.target;
-  wish["owners"] = event.owners, wish["readers"] = event.readers;
-  if (event.all_owners) wish["all_owners"] = true;
-  return wish;
-}
+// The options of `add` that do not go into the request as they are.
+struct TargetInput {
+  std::map<std::string, std::string> addresses;  // by kind; empty: not given
+  std::string timeout, ca_file, signing_key_file;
+  bool queue = false, password_on_stdin = false;
+};
 
-Result<Json> target_wish(const EventOptions& event) {
-  Json wish = users_wish(event), secrets = Json::object();
-  size_t kinds = event.queue ? 1 : 0;
-  if (event.queue) wish["kind"] = "queue";
-  for (const auto& [kind, address] : event.addresses)
-    if (!address.empty()) ++kinds, wish["kind"] = kind, secrets["address"] = address;
+Status read_target_input(const TargetInput& input, api::NewTarget& request) {
+  size_t kinds = input.queue ? 1 : 0;
+  if (input.queue) request.kind = "queue";
+  for (const auto& [kind, address] : input.addresses)
+    if (!address.empty()) ++kinds, request.kind = kind, request.secrets.address = address;
   if (kinds != 1)
     return fail(ErrorCode::kInvalid, "a target needs exactly one of " + kind_options());
-  wish["format"] = event.format, wish["topic"] = event.topic, wish["exchange"] = event.exchange;
-  wish["user"] = event.user, wish["sasl"] = event.sasl;
-  if (event.mqtt5) wish["mqtt5"] = true;
-  if (event.replace) wish["replace"] = true;
-  if (event.connections > 0) wish["connections"] = event.connections;
-  if (event.batch > 0) wish["batch"] = event.batch;
-  if (event.max_length > 0) wish["max_length"] = event.max_length;
-  if (!event.timeout.empty()) {
-    const auto timeout = parse_milliseconds(event.timeout);
+  if (!input.timeout.empty()) {
+    const auto timeout = parse_milliseconds(input.timeout);
     if (!timeout || timeout->count() <= 0)
       return fail(ErrorCode::kInvalid, "--timeout takes a time such as 500ms or 10s");
-    wish["timeout_ms"] = std::min(static_cast<uint64_t>(timeout->count()), kTimeoutMsAskedMax);
+    request.timeout_ms = std::min(static_cast<uint64_t>(timeout->count()), kTimeoutMsAskedMax);
   }
-  if (!event.ca.empty()) {
-    TRY(wish["ca"], certificates_file(event.ca));
+  if (!input.ca_file.empty()) {
+    TRY(request.ca, certificates_file(input.ca_file));
   }
-  if (!event.signing_key_file.empty()) {
-    TRY(secrets["signing_key"], secret_file("--signing-key-file", event.signing_key_file));
+  if (!input.signing_key_file.empty()) {
+    TRY(request.secrets.signing_key, secret_file("--signing-key-file", input.signing_key_file));
   }
-  if (event.password_on_stdin) {
-    TRY(const std::string password, secret_from_stdin("password", Blanks::kKept));
-    warn_of_blanks("password", password);
-    secrets["password"] = password;
+  if (input.password_on_stdin) {
+    TRY(request.secrets.password, secret_from_stdin("password", Blanks::kKept));
+    warn_of_blanks("password", request.secrets.password);
   }
-  wish["secrets"] = std::move(secrets);
-  return wish;
+  return {};
 }
 
-void print_new_target(const Json& target) {
-  const std::string name = text_of(target, "name"), arn = text_of(target, "arn");
-  const std::string key = text_of(target, "signing_key"), url = text_of(target, "queue_url");
-  const bool replaced = flag_of(target, "replaced");
-  fmt::print("{} {}\nARN          {}\n", replaced ? "replaced" : "added", name, arn);
+void print_new_target(const api::AddedTarget& added) {
+  const api::Target& target = added.target;
+  const std::string &name = target.name, &key = added.signing_key, &url = added.queue_url;
+  fmt::print("{} {}\nARN          {}\n", added.replaced ? "replaced" : "added", name, target.arn);
   if (!url.empty()) fmt::print("queue URL    {}\n", url);
-  fmt::print("owners       {}\n", owners_of(target));
+  fmt::print("owners       {}\n", owners_of(target.all_owners, target.owners));
   if (!key.empty()) fmt::print("signing key  {}\n\nThe signing key is not shown again.\n", key);
   fmt::print("\nNext:\n");
-  if (!flag_of(target, "all_owners") && part_of(target, "owners").empty())
+  if (!target.all_owners && target.owners.empty())
     fmt::print("  let a user's buckets use it:  covey event target allow {} --owner USER\n", name);
   if (url.empty())
     fmt::print("  try it:                       covey event target test {}\n", name);
-  else if (part_of(target, "readers").empty())
+  else if (target.readers.empty())
     fmt::print("  let a user read it:           covey event target allow {} --reader USER\n", name);
   if (!url.empty())
     fmt::print("  read it:                      aws sqs receive-message --queue-url {}\n", url);
-  if (replaced) return;
+  if (added.replaced) return;
   fmt::print(
       "  give a bucket a rule, as its owner:\n"
       "    mc event add ALIAS/BUCKET {0} --event put,delete\n"
@@ -80,79 +67,140 @@ void print_new_target(const Json& target) {
       "--notification-configuration \\\n"
       "      '{{\"QueueConfigurations\": [{{\"QueueArn\": \"{0}\", \"Events\": "
       "[\"s3:ObjectCreated:*\"]}}]}}'\n",
-      arn);
+      target.arn);
+}
+
+Exit run_target_add(const Cli& cli, api::NewTarget request, const TargetInput& input) {
+  if (const Status read = read_target_input(input, request); !read)
+    return usage_error(read.error().message);
+  TRY(api::AddedTarget added, cli.ask(api::kAddTarget, request));
+  if (input.queue) added.queue_url = own_s3_endpoint(cli) + "/000000000000/" + request.name;
+  for (const std::string& warning : added.warnings) fmt::print(stderr, "! {}\n", warning);
+  cli.json ? print_json(added) : print_new_target(added);
+  return kExitOk;
+}
+
+Exit run_target_allow(const Cli& cli, const api::TargetGrant& request) {
+  if (request.users.owners.empty() && request.users.readers.empty() && !request.users.all_owners)
+    return usage_error("say who: --owner USER, --all-owners or --reader USER");
+  TRY(const api::Target target, cli.ask(api::kAllowTarget, request));
+  if (request.revoke && !request.users.owners.empty() && target.all_owners)
+    fmt::print(stderr, "! all users may still use it: --all-owners --revoke ends that\n");
+  if (cli.json) return print_json(target), kExitOk;
+  fmt::print("{} takes events from the buckets of {}\n", request.name,
+             owners_of(target.all_owners, target.owners));
+  if (const std::string readers = names_in(target.readers); !readers.empty())
+    fmt::print("it may be read by {}\n", readers);
+  return kExitOk;
+}
+
+Exit run_target_test(const Cli& cli, const api::ByName& request) {
+  TRY(const api::TargetTest test, cli.ask(api::kTestTarget, request));
+  std::string what = "did not take the test event";
+  if (test.outcome == "refused") what = "refused the test event";
+  if (test.outcome == "taken") what = "took the test event in " + human_span(test.took_ms);
+  if (!test.said.empty()) what += ": " + terminal_text(test.said);
+  cli.json ? print_json(test) : fmt::print("{} {}\n", request.name, what);
+  return test.outcome == "taken" ? kExitOk : kExitFailed;
+}
+
+Exit run_target_remove(const Cli& cli, const api::TargetRemoval& request) {
+  for (size_t left_before = SIZE_MAX;;) {
+    TRY(const api::RemovedTarget done, cli.ask(api::kRemoveTarget, request));
+    if (done.removed) {
+      cli.json ? print_json(done) : fmt::print("removed {}\n", request.name);
+      return kExitOk;
+    }
+    const size_t left = done.buckets.size();
+    if (request.rules && left < std::exchange(left_before, left)) continue;
+    fmt::print(stderr,
+               "covey: these buckets have rules for {}: {}\nWith --yes the rules are taken out, "
+               "and the events that wait are lost.\n",
+               request.name, names_in(done.buckets));
+    return kExitFailed;
+  }
+}
+
+void add_user_options(Command command, api::TargetUsers& users) {
+  command
+      .repeatable("--owner", users.owners,
+                  "the buckets of this user may send events to the target (repeatable)")
+      .option("--all-owners", users.all_owners, "the buckets of all users may")
+      .repeatable("--reader", users.readers,
+                  "this user, or role/NAME, may read the queue (repeatable)");
+}
+
+void add_new_target_command(Command group) {
+  auto& request = group.arguments<api::NewTarget>();
+  auto& input = group.arguments<TargetInput>();
+  Command add = group.add("add", "add a target; a webhook's signing key is shown only once",
+                          run_target_add, request, input);
+  add.example(
+      "covey event target add kitchen --webhook https://hooks.example.net/s3 --owner alice\n"
+      "  covey event target add jobs --queue --owner alice --reader worker\n"
+      "  covey event target add bus --mqtt mqtts://mqtt.example.net --topic s3 --user covey "
+      "--password-stdin < file");
+  with_target(add, request.name);
+  for (const TargetKind& kind : target_kinds()) {
+    if (kind.dial)
+      add.option(kind.option, input.addresses[kind.name], kind.help);
+    else
+      add.option(kind.option, input.queue, kind.help);
+  }
+  add.option("--topic", request.topic,
+             "Kafka, MQTT: the topic. NATS: the subject. AMQP: the routing key. Redis: the stream")
+      .option("--exchange", request.exchange, "AMQP: the exchange")
+      .option("--format", request.format, "the form of the messages: aws (default) or minio")
+      .option("--user", request.user, "the name with which Covey signs in at the target")
+      .option("--password-stdin", input.password_on_stdin,
+              "read the password from standard input; without --user it is a token")
+      .option("--ca", input.ca_file,
+              "a PEM file with whom to trust for TLS (default: the system's)")
+      .option("--sasl", request.sasl, "Kafka: plain, scram-sha-256 or scram-sha-512")
+      .option("--mqtt5", request.mqtt5, "speak MQTT 5 instead of 3.1.1")
+      .option("--connections", request.connections, "the most connections of each node")
+      .option("--timeout", input.timeout, "how long to wait for the target's answer, such as 10s")
+      .option("--batch", request.batch, "a webhook: the most records in one request")
+      .option("--max-length", request.max_length, "Redis: trim the stream to about so many entries")
+      .option("--signing-key-file", input.signing_key_file,
+              "a webhook: sign with the key in this file, whsec_... (default: a new key)")
+      .option("--replace", request.replace,
+              "replace the target of this name; its events stay, and so do its signing key, owners "
+              "and readers unless you give new ones");
+  add_user_options(add, request.users);
 }
 
 }  // namespace
 
-int run_target_add(const CliOptions& options, const EventOptions& event) {
-  const auto wish = target_wish(event);
-  if (!wish) return usage_error(wish.error().message);
-  int code = kExitOk;
-  Json target = request(options, "POST", "/v1/targets/add", *wish, code);
-  if (code != kExitOk) return code;
-  if (event.queue) target["queue_url"] = own_s3_endpoint(options) + "/000000000000/" + event.target;
-  for (const Json& warning : part_of(target, "warnings"))
-    fmt::print(stderr, "! {}\n", warning.get<std::string>());
-  if (options.json)
-    print_json(target);
-  else
-    print_new_target(target);
-  return code;
-}
-
-int run_target_allow(const CliOptions& options, const EventOptions& event) {
-  if (event.owners.empty() && event.readers.empty() && !event.all_owners)
-    return usage_error("say who: --owner USER, --all-owners or --reader USER");
-  Json wish = users_wish(event);
-  if (event.revoke) wish["revoke"] = true;
-  int code = kExitOk;
-  const Json target = request(options, "POST", "/v1/targets/allow", wish, code);
-  if (code != kExitOk) return code;
-  if (event.revoke && !event.owners.empty() && flag_of(target, "all_owners"))
-    fmt::print(stderr, "! all users may still use it: --all-owners --revoke ends that\n");
-  if (options.json) return print_json(target), code;
-  fmt::print("{} takes events from the buckets of {}\n", event.target, owners_of(target));
-  if (const std::string readers = names_in(part_of(target, "readers")); !readers.empty())
-    fmt::print("it may be read by {}\n", readers);
-  return code;
-}
-
-int run_target_test(const CliOptions& options, const EventOptions& event) {
-  int code = kExitOk;
-  const Json test = request(options, "POST", "/v1/targets/test", {{"name", event.target}}, code);
-  if (code != kExitOk) return code;
-  const std::string outcome = text_of(test, "outcome"), said = terminal_text(text_of(test, "said"));
-  std::string what = "did not take the test event";
-  if (outcome == "refused") what = "refused the test event";
-  if (outcome == "taken")
-    what = "took the test event in " + human_span(static_cast<int64_t>(number_of(test, "took_ms")));
-  if (options.json)
-    print_json(test);
-  else
-    fmt::print("{} {}{}\n", event.target, what, said.empty() ? "" : ": " + said);
-  return outcome == "taken" ? kExitOk : kExitFailed;
-}
-
-int run_target_remove(const CliOptions& options, const EventOptions& event) {
-  const Json wish{{"name", event.target}, {"rules", options.yes}};
-  for (size_t left_before = SIZE_MAX;;) {
-    int code = kExitOk;
-    const Json done = request(options, "POST", "/v1/targets/remove", wish, code);
-    if (code != kExitOk) return code;
-    if (flag_of(done, "removed")) {
-      if (options.json) return print_json(done), code;
-      fmt::print("removed {}\n", event.target);
-      return code;
-    }
-    const Json left = part_of(done, "buckets");
-    if (options.yes && left.size() < std::exchange(left_before, left.size())) continue;
-    fmt::print(stderr,
-               "covey: these buckets have rules for {}: {}\nWith --yes the rules are taken out, "
-               "and the events that wait are lost.\n",
-               event.target, names_in(left));
-    return kExitFailed;
-  }
+void add_target_commands(Command event) {
+  const Command group =
+      event.group("target", "where events may go: webhooks, brokers, and Covey's own queues");
+  add_new_target_command(group);
+  auto& all = group.arguments<api::TargetQuery>();
+  group
+      .add("list", "list the targets, with how many events wait and the last error",
+           run_target_list, all)
+      .json();
+  auto& grant = group.arguments<api::TargetGrant>();
+  const Command allow =
+      group.add("allow", "say whose buckets may use a target, and who may read a queue",
+                run_target_allow, grant);
+  with_target(allow, grant.name)
+      .example("covey event target allow kitchen --owner alice")
+      .option("--revoke", grant.revoke, "take these rights away");
+  add_user_options(allow, grant.users);
+  auto& target = group.arguments<api::ByName>();
+  const Command test =
+      group.add("test", "send a test event from this node; exits with 0 if the target took it",
+                run_target_test, target);
+  with_target(test, target.name).example("covey event target test kitchen");
+  auto& removal = group.arguments<api::TargetRemoval>();
+  const Command remove = group.add("remove", "remove a target for which no bucket has rules",
+                                   run_target_remove, removal);
+  with_target(remove, removal.name)
+      .example("covey event target remove kitchen")
+      .option("--yes", removal.rules,
+              "also take its rules out of the buckets; the events that wait are lost");
 }
 
 }  // namespace covey

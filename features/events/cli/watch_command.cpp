@@ -1,10 +1,11 @@
 // watch: asks the node of this box again and again for what has changed in a bucket. The position
 // is kept here, so the node may restart.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 
+#include "cli/print.h"
 #include "cli/terminal_text.h"
 #include "features/events/cli/event_commands.h"
 #include "features/events/core/rules.h"
@@ -28,6 +29,10 @@ constexpr std::pair<std::string_view, uint32_t> kEventWords[] = {
     {"legal-hold", bit_of(ChangeRow::LEGAL_HOLD)},
 };
 
+struct WatchOptions {
+  std::string place, suffix, events, from;
+};
+
 volatile std::sig_atomic_t watch_ends = 0;
 
 // "put,delete" as Rule::names.
@@ -44,91 +49,80 @@ Result<uint32_t> event_bits(std::string_view words) {
       known.append(known.empty() ? "" : ", ").append(name);
     }
     if (found == 0)
-      return fail(ErrorCode::kInvalid,
-                  fmt::format("--events: there is no event `{}`; there are {}", word, known));
+      return usage_error(
+          fmt::format("--events: there is no event `{}`; there are {}", word, known));
     bits |= found;
   }
   return bits;
 }
 
-std::string watch_line(Json event, bool json) {
+std::string watch_line(api::WatchEvent event, bool json) {
   if (json) {
-    const Json records = part_of(parse_json(text_of(event, "message")), "Records");
-    event.erase("message");
-    if (records.is_array() && !records.empty()) event["record"] = records[0];
-    return dump(event);
+    api::EventMessage message;
+    (void)api::read_json(std::exchange(event.message, {}), message);
+    if (!message.Records.empty()) event.record = message.Records[0];
+    return api::write_json(event);
   }
-  std::string what = text_of(event, "bucket") + "/" + text_of(event, "key");
-  if (event.contains("version")) what += "  version " + text_of(event, "version");
-  if (event.contains("user")) what += "  by " + text_of(event, "user");
-  return fmt::format(
-      "{}  {:<26}  {:>9}  {}", human_time(number_of(event, "time_ms")), text_of(event, "event"),
-      event.contains("size") ? human_size(number_of(event, "size")) : "", terminal_text(what));
+  std::string what = event.bucket + "/" + event.key;
+  if (!event.version.empty()) what += "  version " + event.version;
+  if (!event.user.empty()) what += "  by " + event.user;
+  return fmt::format("{}  {:<26}  {:>9}  {}", human_time(event.time_ms), event.event,
+                     event.size ? human_size(*event.size) : "", terminal_text(what));
 }
 
 std::string shell_word(const std::string& text) {
   std::string bare = text;
   std::erase_if(bare, [](char c) { return c == '/' || c == ',' || c == ':'; });
-  if (plain(bare)) return text;
+  if (is_bare_name(bare)) return text;
   std::string quoted = "'";
   for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
 }
 
-void print_way_on(const CliOptions& options, const EventOptions& event, const std::string& from) {
-  std::string command = "covey watch " + shell_word(event.place);
-  if (!options.config.empty()) command += " --config " + shell_word(options.config);
-  if (!event.suffix.empty()) command += " --suffix=" + shell_word(event.suffix);
-  if (!event.events.empty()) command += " --events " + event.events;
-  if (options.json) command += " --json";
+void print_way_on(const Cli& cli, const WatchOptions& options, const std::string& from) {
+  std::string command = "covey watch " + shell_word(options.place);
+  if (!cli.config_file.empty()) command += " --config " + shell_word(cli.config_file);
+  if (!options.suffix.empty()) command += " --suffix=" + shell_word(options.suffix);
+  if (!options.events.empty()) command += " --events " + options.events;
+  if (cli.json) command += " --json";
   fmt::print(stderr, "\nTo go on from here:\n  {} --from={}\n", command, from);
 }
 
-// Moves wish["from"] past what was printed. Returns the exit code.
-int follow_bucket(const Config& config, Json& wish, bool json) {
+// Moves request.from past what was printed.
+Exit follow_bucket(const Config& config, api::WatchRequest& request) {
   for (bool silent = false; watch_ends == 0;) {
-    const auto reply = ask_admin(config, "GET", "/v1/events/watch", wish);
+    const auto page = ask_node(config, api::kWatchBucket, request);
     if (watch_ends != 0) break;
-    const bool answers = reply && reply->json.is_object();
-    const std::string why =
-        reply ? text_of(reply->json, "message", "its answer was cut off") : reply.error().message;
-    if (!answers || reply->status == 503) {
+    if (!page) {
+      const std::string& why = page.error().message;
+      // A new error, since a bucket that is deleted meanwhile is no mistake in the command line.
+      if (const int status = refusal_status(page.error()); status != 0 && status != 503)
+        return fail(page.code(), why);
       if (!std::exchange(silent, true)) fmt::print(stderr, "! waiting for the node: {}\n", why);
       ::sleep(kWatchAgainSeconds);
       continue;
     }
-    if (reply->status != 200) {
-      fmt::print(stderr, "covey: {}\n", why);
-      return kExitFailed;
-    }
     if (std::exchange(silent, false)) fmt::print(stderr, "! the node answers again\n");
-    for (const Json& event : part_of(reply->json, "events"))
-      fmt::print("{}\n", watch_line(event, json));
+    for (const api::WatchEvent& event : page->events)
+      fmt::print("{}\n", watch_line(event, request.records));
     if (std::fflush(stdout) != 0) return kExitFailed;  // nobody reads any more
-    wish["from"] = text_of(reply->json, "position");
+    request.from = page->position;
   }
   return kExitOk;
 }
 
-}  // namespace
-
-int run_watch(const CliOptions& options, const EventOptions& event) {
-  const auto names = event_bits(event.events);
-  if (!names) return usage_error(names.error().message);
-  const auto config = load_config(find_config(options.config));
+Exit run_watch(const Cli& cli, const WatchOptions& options) {
+  api::WatchRequest request{.suffix = options.suffix, .records = cli.json, .from = options.from};
+  TRY(request.names, event_bits(options.events));
+  const auto config = cli.config();
   if (!config) return usage_error(config.error().message);
-  const std::string place = event.place.substr(event.place.starts_with("s3://") ? 5 : 0);
+  const std::string place = options.place.substr(options.place.starts_with("s3://") ? 5 : 0);
   const size_t slash = place.find('/');
-  Json wish;
-  wish["bucket"] = place.substr(0, slash);
-  if (!plain(text_of(wish, "bucket"))) return not_plain(place);
-  if (slash != std::string::npos) wish["prefix"] = place.substr(slash + 1);
-  wish["suffix"] = event.suffix, wish["names"] = *names;
-  wish["records"] = options.json, wish["from"] = event.from;
-  int code = kExitOk;
-  const Json first = request(options, "GET", "/v1/events/watch", wish, code);
-  if (code != kExitOk) return code;
-  wish["from"] = text_of(first, "position"), wish["wait"] = true;
+  request.bucket = place.substr(0, slash);
+  if (!is_bare_name(request.bucket)) return usage_error(place + " is not a valid name");
+  if (slash != std::string::npos) request.prefix = place.substr(slash + 1);
+  TRY(const api::WatchPage first, ask_node(*config, api::kWatchBucket, request));
+  request.from = first.position, request.wait = true;
 
   // A write to a slow reader goes on. The wait for the node ends, since its socket has a timeout.
   struct sigaction ending {};
@@ -136,9 +130,27 @@ int run_watch(const CliOptions& options, const EventOptions& event) {
   ending.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &ending, nullptr);
   fmt::print(stderr, "watching {}; Ctrl-C ends it\n", place);
-  code = follow_bucket(*config, wish, options.json);
-  if (code == kExitOk) print_way_on(options, event, text_of(wish, "from"));
+  TRY(const int code, follow_bucket(*config, request));
+  if (code == kExitOk) print_way_on(cli, options, request.from);
   return code;
+}
+
+}  // namespace
+
+void add_watch_command(Command root) {
+  auto& options = root.arguments<WatchOptions>();
+  root.add("watch", "show the changes of a bucket's objects as they happen, until Ctrl-C",
+           run_watch, options)
+      .example("covey watch photos/2026/ --suffix .jpg --events put,delete")
+      .option("bucket", options.place, "BUCKET, or BUCKET/PREFIX")
+      .required()
+      .option("--suffix", options.suffix, "only keys that end with this")
+      .option("--events", options.events,
+              "only these, with commas between: put, delete, expire, transition, tags, acl, "
+              "retention, legal-hold")
+      .option("--from", options.from,
+              "go on after this position, which is at most 15 minutes old (default: now)")
+      .json("print a line of JSON for each event, with its record and its position");
 }
 
 }  // namespace covey

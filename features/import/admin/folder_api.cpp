@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "admin/reply.h"
+#include "report/json.h"
 #include "s3gw/ops/names.h"
 #include "s3gw/ops/new_bucket.h"
 #include "store/iam/session.h"
@@ -27,9 +27,8 @@ std::string folder_policy(const std::string& bucket) {
 
 }  // namespace
 
-Task<HttpResponse> FolderApi::answer(Json wish) {
-  const Result<Json> done = co_await admit(std::move(wish));
-  co_return done ? reply(200, *done) : error_reply(done.error());
+FolderApi::FolderApi(AdminRegistry& admin, const FeatureCore& sources) : sources_(sources) {
+  admin.on(api::kCreateFolderSession, &FolderApi::admit, this);
 }
 
 // A session rests on a key of its user.
@@ -55,25 +54,26 @@ Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string own
   }
   CO_TRY_STATUS(key_of(owner));
   NewBucket wanted;
-  wanted.name = std::move(name), wanted.owner = std::move(owner), wanted.region = sources_.region;
-  if (sources_.closed_buckets) close_settings(wanted.settings);
+  wanted.name = std::move(name), wanted.owner = std::move(owner),
+  wanted.region = sources_.config.region;
+  if (sources_.config.new_buckets == "closed") close_settings(wanted.settings);
   co_return co_await sources_.buckets.create(std::move(wanted), call_deadline(sources_.clock));
 }
 
-Task<Result<Json>> FolderApi::admit(Json wish) {
+Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
   const Clock& clock = sources_.clock;
-  const std::string name = text_of(wish, "bucket"), named = text_of(wish, "owner");
+  const std::string& name = request.bucket;
   if (!valid_bucket_name(name))
     co_return fail(ErrorCode::kInvalid,
                    "--bucket: a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-'; --prefix names "
                    "a folder in it");
   CO_TRY_STATUS(co_await sources_.accounts.users().confirm(call_deadline(clock)));
   std::string owner;
-  if (!named.empty()) {
-    CO_TRY(owner, co_await sources_.names.find(named, call_deadline(clock)));
+  if (!request.owner.empty()) {
+    CO_TRY(owner, co_await sources_.names.find(request.owner, call_deadline(clock)));
   }
   auto found = co_await sources_.buckets.find(name, call_deadline(clock), Freshness::kNow);
-  const bool makes = found.is(ErrorCode::kNoSuchBucket) && flag_of(wish, "make");
+  const bool makes = found.is(ErrorCode::kNoSuchBucket) && request.make;
   if (makes) found = co_await make_bucket(name, owner);
   CO_TRY(const BucketRef bucket, std::move(found));
   if (!owner.empty() && owner != bucket->owner)
@@ -89,11 +89,9 @@ Task<Result<Json>> FolderApi::admit(Json wish) {
   session.ends = {session.issued.ms + kFolderSessionSeconds * 1000};
   session.policy = folder_policy(name);
   const SessionCredentials made = seal_session(session, sealer);
-  Json json;
-  json["bucket"] = name, json["made"] = makes, json["owner"] = key.display_name;
-  json["access_key"] = made.access_key, json["secret_key"] = made.secret_key;
-  json["token"] = made.token, json["valid_s"] = kFolderSessionSeconds;
-  co_return json;
+  const api::FolderBucket target{name, makes, key.display_name};
+  co_return api::FolderSession{target, made.access_key, made.secret_key, made.token,
+                               kFolderSessionSeconds};
 }
 
 }  // namespace covey

@@ -10,20 +10,16 @@ namespace covey {
 class FolderApi {
  public:
   // Everything outlives it.
-  explicit FolderApi(Feature::Core sources) : sources_(std::move(sources)) {}
-
-  // POST {"bucket", "owner", "make"}: with "make" it makes the bucket if that is missing. Answers
-  // a session of the bucket's owner that may only fill this bucket. A session is stored nowhere,
-  // so a command that is killed leaves no key behind.
-  Task<HttpResponse> answer(Json wish);
+  FolderApi(AdminRegistry& admin, const FeatureCore& sources);
 
  private:
-  Task<Result<Json>> admit(Json wish);
+  // A session is stored nowhere, so a command that is killed leaves no key behind.
+  Task<Result<api::FolderSession>> admit(api::FolderRequest request);
   // `owner`: an id; empty: the only user.
   Task<Result<BucketRef>> make_bucket(std::string name, std::string owner);
   Result<AccessKey> key_of(const std::string& user) const;
 
-  Feature::Core sources_;
+  FeatureCore sources_;
 };
 
 }  // namespace covey

@@ -6,6 +6,7 @@
 
 #include "base/core/human.h"
 #include "features/replication/admin/link_health.h"
+#include "features/replication/admin/link_request.h"
 #include "s3gw/http/header_text.h"
 
 namespace covey {
@@ -44,24 +45,24 @@ int64_t import_failing_ms(const ImportFigures& figures) {
   return std::max<int64_t>(figures.now.ms - state.failing_since_ms(), 0);
 }
 
-Json failures_json(const google::protobuf::RepeatedPtrField<rows::ImportFailure>& some) {
-  Json list = Json::array();
+std::vector<api::ImportFailure> describe_failures(
+    const google::protobuf::RepeatedPtrField<rows::ImportFailure>& some) {
+  std::vector<api::ImportFailure> list;
   for (const rows::ImportFailure& one : some)
-    list.push_back({{"bucket", one.bucket()}, {"key", one.key()}, {"error", one.error()}});
+    list.push_back({one.bucket(), one.key(), one.error()});
   return list;
 }
 
-void add_import_settings(Json& json, const rows::ImportRow& import, WallTime now) {
+void add_import_settings(api::ImportProgress& shown, const rows::ImportRow& import, WallTime now) {
   const rows::LinkRow& old = import.old();
-  json["id"] = import.id(), json["created_ms"] = import.created_ms();
-  json["minio"] = import.minio(), json["users"] = import.users();
-  json["key"] = old.access_key(), json["no_way_back"] = import.no_way_back();
-  json["paused"] = old.paused(), json["fast"] = import.fast();
-  json["bytes_per_second"] = old.bytes_per_second();
-  json["from_minute"] = old.from_minute(), json["until_minute"] = old.until_minute();
-  json["outside_hours"] = outside_hours(old, now);
-  json["wish"] = lower(rows::ImportRow::Action_Name(import.action()));
-  json["attempt"] = import.attempt();
+  shown.id = import.id(), shown.created_ms = import.created_ms();
+  shown.minio = import.minio(), shown.users = import.users();
+  shown.key = old.access_key(), shown.no_way_back = import.no_way_back();
+  shown.paused = old.paused(), shown.fast = import.fast();
+  shown.pace = pace_of(old);
+  shown.outside_hours = outside_hours(old, now);
+  shown.wish = lower(rows::ImportRow::Action_Name(import.action()));
+  shown.attempt = import.attempt();
 }
 
 Problem import_problem(const char* kind, std::string what, const char* over) {
@@ -129,34 +130,32 @@ std::optional<uint64_t> import_seconds_left(const ImportFigures& figures) {
   return std::max<uint64_t>(seconds, 1);
 }
 
-Json import_json(const ImportFigures& figures) {
-  if (!figures.import) return {{"phase", "none"}};
+api::ImportState describe_import(const ImportFigures& figures) {
+  if (!figures.import) return {.phase = "none"};
   const ImportState& state = figures.state;
-  Json json;
-  json["address"] = figures.import->old().address(), json["phase"] = phase_name(state.phase());
-  add_import_settings(json, *figures.import, figures.now);
-  json["answered"] = state.answered(), json["refusal"] = state.refusal();
-  json["following"] = state.following(), json["pass_ms"] = state.pass_ms();
-  json["buckets"] = state.buckets();
-  json["versions"] = state.names().versions(), json["bytes"] = state.names().bytes();
-  json["versions_per_second"] = state.names_per_second();
-  json["counted"] = state.counted();
-  json["far_versions"] = state.far().versions(), json["far_bytes"] = state.far().bytes();
-  json["fetched_versions"] = state.fetched().versions();
-  json["fetched_bytes"] = state.fetched().bytes();
-  json["fetched_bytes_per_second"] = state.bytes_per_second();
-  const std::optional<uint64_t> left = import_seconds_left(figures);
-  json["seconds_left"] = left ? Json(*left) : Json();
-  json["failed"] = state.failed(), json["some_failed"] = failures_json(state.some_failed());
-  json["failed_bodies"] = state.failed_bodies();
-  json["some_failed_bodies"] = failures_json(state.some_failed_bodies());
-  json["unproven"] = state.unproven(), json["some_unproven"] = failures_json(state.some_unproven());
-  json["error"] = state.error(), json["failing_ms"] = import_failing_ms(figures);
-  json["room_bytes"] = figures.room_bytes ? Json(*figures.room_bytes) : Json();
-  json["fits"] = bodies_fit(figures);
-  json["opened_ms"] = state.opened_ms(), json["updated_ms"] = state.updated_ms();
-  json["now_ms"] = figures.now.ms;
-  return json;
+  api::ImportProgress shown;
+  add_import_settings(shown, *figures.import, figures.now);
+  shown.answered = state.answered(), shown.refusal = state.refusal();
+  shown.following = state.following(), shown.pass_ms = state.pass_ms();
+  shown.buckets = state.buckets();
+  shown.versions = state.names().versions(), shown.bytes = state.names().bytes();
+  shown.versions_per_second = state.names_per_second();
+  shown.counted = state.counted();
+  shown.far_versions = state.far().versions(), shown.far_bytes = state.far().bytes();
+  shown.fetched_versions = state.fetched().versions();
+  shown.fetched_bytes = state.fetched().bytes();
+  shown.fetched_bytes_per_second = state.bytes_per_second();
+  shown.seconds_left = import_seconds_left(figures);
+  shown.failed = state.failed(), shown.some_failed = describe_failures(state.some_failed());
+  shown.failed_bodies = state.failed_bodies();
+  shown.some_failed_bodies = describe_failures(state.some_failed_bodies());
+  shown.unproven = state.unproven(), shown.some_unproven = describe_failures(state.some_unproven());
+  shown.error = state.error(), shown.failing_ms = import_failing_ms(figures);
+  shown.room_bytes = figures.room_bytes;
+  shown.fits = bodies_fit(figures);
+  shown.opened_ms = state.opened_ms(), shown.updated_ms = state.updated_ms();
+  shown.now_ms = figures.now.ms;
+  return {figures.import->old().address(), phase_name(state.phase()), std::move(shown)};
 }
 
 std::vector<Problem> import_problems(const ImportFigures& figures) {

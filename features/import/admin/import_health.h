@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "features/import/core/imports.h"
+#include "proto/admin.api.h"
 #include "report/metric_text.h"
 #include "report/problems.h"
 
@@ -19,8 +20,7 @@ struct ImportFigures {
 
 // For the bodies that are still to come, at the recent pace. nullopt: nobody knows.
 std::optional<uint64_t> import_seconds_left(const ImportFigures& figures);
-// Without the secret key. docs/guide/migration.md has the fields.
-Json import_json(const ImportFigures& figures);
+api::ImportState describe_import(const ImportFigures& figures);
 // They have no node, so that those of all nodes merge into one.
 std::vector<Problem> import_problems(const ImportFigures& figures);
 // Every node tells the same, for the whole cluster.

@@ -4,7 +4,7 @@
 
 #include "features/import/admin/import_api.h"
 #include "features/import/source/minio_users.h"
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 
 namespace covey {
 namespace {
@@ -12,20 +12,19 @@ namespace {
 constexpr std::chrono::seconds kOldStoreAnswersWithin{30};
 constexpr size_t kImportBucketsMax = 256, kOldBucketNameBytesMax = 255;  // of --bucket
 
-Result<rows::ImportRow> import_of(const Json& wish) {
+Result<rows::ImportRow> import_of(const api::NewImport& request) {
   rows::ImportRow import;
-  TRY(*import.mutable_old(), changed_old_store({}, wish));
-  import.set_minio(flag_of(wish, "minio"));
-  import.set_users(import.minio() && flag_of(wish, "users", true));
+  TRY(*import.mutable_old(), changed_old_store({}, request.remote));
+  import.set_minio(request.minio);
+  import.set_users(import.minio() && request.users.value_or(true));
   // It would come as the key of the root, and never expire.
   if (import.users() && !import.old().session_token().empty())
     return fail(ErrorCode::kInvalid,
                 "MinIO's users come only with the key of its root (MINIO_ROOT_USER), which has no "
                 "session token. Give that key, or add --no-users --owner USER");
-  import.set_no_way_back(!flag_of(wish, "way_back", true));
-  import.set_fast(flag_of(wish, "fast"));
-  for (const Json& one : part_of(wish, "buckets")) {
-    const std::string name = one.is_string() ? one.get<std::string>() : std::string();
+  import.set_no_way_back(!request.way_back.value_or(true));
+  import.set_fast(request.fast);
+  for (const std::string& name : request.buckets) {
     if (name.empty() || name.size() > kOldBucketNameBytesMax || name.find('/') != std::string::npos)
       return fail(ErrorCode::kInvalid, "--bucket takes the name of a bucket, without a path");
     if (std::count(import.buckets().begin(), import.buckets().end(), name) == 0)
@@ -38,31 +37,20 @@ Result<rows::ImportRow> import_of(const Json& wish) {
   return import;
 }
 
-Json survey_json(const Survey& found, std::optional<uint64_t> room_bytes) {
-  Json json;
-  json["buckets"] = Json::array();
+api::ImportSurvey describe_survey(const Survey& found, std::optional<uint64_t> room_bytes) {
+  api::ImportSurvey shown;
   for (const Survey::Bucket& one : found.buckets)
-    json["buckets"].push_back({{"name", one.name},
-                               {"versioning", one.versioning},
-                               {"lock", one.lock},
-                               {"versions", one.versions},
-                               {"bytes", one.bytes},
-                               {"exact", one.exact},
-                               {"open_uploads", one.open_uploads}});
-  json["versions"] = found.versions, json["bytes"] = found.bytes, json["exact"] = found.exact;
-  json["open_uploads"] = found.open_uploads;
-  json["users"] = nullptr;
-  if (found.users)
-    json["users"] = {{"users", found.users->users},
-                     {"groups", found.users->groups},
-                     {"policies", found.users->policies},
-                     {"service_accounts", found.users->service_accounts},
-                     {"clashes", found.users->clashes}};
-  json["notes"] = found.notes;
-  json["names_seconds"] = found.names_seconds, json["bodies_seconds"] = found.bodies_seconds;
-  json["room_bytes"] = room_bytes ? Json(*room_bytes) : Json();
-  json["fits"] = !room_bytes || found.bytes <= *room_bytes;
-  return json;
+    shown.buckets.push_back(
+        {one.name, one.versioning, one.lock, one.versions, one.bytes, one.exact, one.open_uploads});
+  shown.versions = found.versions, shown.bytes = found.bytes, shown.exact = found.exact;
+  shown.open_uploads = found.open_uploads;
+  if (const auto& all = found.users)
+    shown.users = {all->users, all->groups, all->policies, all->service_accounts, all->clashes};
+  shown.notes = found.notes;
+  shown.names_seconds = found.names_seconds, shown.bodies_seconds = found.bodies_seconds;
+  shown.room_bytes = room_bytes;
+  shown.fits = !room_bytes || found.bytes <= *room_bytes;
+  return shown;
 }
 
 }  // namespace
@@ -116,27 +104,38 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
                                             stored.error().message));
 }
 
-Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
-  CO_TRY(rows::ImportRow import, import_of(wish));
+Task<Result<rows::ImportRow>> ImportApi::checked_import(const api::NewImport& request) {
+  CO_TRY(rows::ImportRow import, import_of(request));
   CO_TRY_STATUS(co_await sources_.accounts.users().confirm(soon()));
-  Imports& imports = sources_.imports;
   CO_TRY(const std::string id,
-         co_await imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
+         co_await sources_.imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
   import.set_id(id);  // the users are marked with it
-  CO_TRY(std::string owner, co_await known_owner(import, text_of(wish, "owner")));
-  Json json;
-  if (!starts) {
-    CO_TRY(const Survey found,
-           co_await survey(sources_.runtime, sources_.accounts, sources_.region, import));
-    json = survey_json(found, figures().room_bytes);
-  }
-  json["address"] = import.old().address(), json["minio"] = import.minio();
-  json["way_back"] = !import.no_way_back();
-  json["owner"] = owner.empty() ? import.old().access_key() : sources_.names.name_of(owner);
-  json["new_owner"] = owner.empty();
-  json["started"] = starts;
-  if (!starts) co_return json;
+  co_return import;
+}
 
+api::ImportPlan ImportApi::plan_of(const rows::ImportRow& import, const std::string& owner,
+                                   bool started) const {
+  const bool is_new = owner.empty();
+  const std::string name = is_new ? import.old().access_key() : sources_.names.name_of(owner);
+  return {import.old().address(), import.minio(), !import.no_way_back(), name, is_new, started};
+}
+
+Task<Result<api::ImportSurvey>> ImportApi::preview(api::NewImport request) {
+  CO_TRY(const rows::ImportRow import, co_await checked_import(request));
+  CO_TRY(const std::string owner, co_await known_owner(import, request.owner));
+  CO_TRY(const Survey found,
+         co_await survey(sources_.runtime, sources_.accounts, sources_.config.region, import));
+  api::ImportSurvey answer = describe_survey(found, figures().room_bytes);
+  answer.plan = plan_of(import, owner, false);
+  co_return answer;
+}
+
+Task<Result<api::ImportPlan>> ImportApi::start(api::NewImport request) {
+  CO_TRY(rows::ImportRow import, co_await checked_import(request));
+  CO_TRY(std::string owner, co_await known_owner(import, request.owner));
+  api::ImportPlan answer = plan_of(import, owner, true);
+  const std::string id = import.id();
+  Imports& imports = sources_.imports;
   if (import.users()) {
     S3Client client(sources_.runtime, remote_of(import.old()));
     MinioUsers users(sources_.runtime, client, sources_.accounts, import);
@@ -152,7 +151,7 @@ Task<Result<Json>> ImportApi::begin(Json wish, bool starts) {
   const bool left_behind = !started && (!now || now->id() != id);
   if (left_behind) (void)co_await remove_minio_users(sources_.runtime, sources_.accounts, id);
   CO_TRY_STATUS(std::move(started));
-  co_return json;
+  co_return answer;
 }
 
 }  // namespace covey

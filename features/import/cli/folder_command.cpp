@@ -13,12 +13,13 @@
 #include "base/os/saved_text.h"
 #include "base/os/signals.h"
 #include "base/os/uv_pool.h"
+#include "cli/print.h"
 #include "cli/progress_line.h"
 #include "cli/terminal_text.h"
 #include "features/import/cli/folder_sender.h"
 #include "features/import/cli/import_commands.h"
 #include "features/replication/admin/link_health.h"
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 
 namespace covey {
 namespace {
@@ -82,8 +83,8 @@ class FolderImport {
   void count(FolderWalk walk) {
     while (const std::optional<FolderEntry> entry = walk.next()) {
       if (!entry->skipped.empty()) continue;
-      all_bytes_ += entry->size;
-      if (++all_files_ % 1000 == 0) line_.show(fmt::format("counting: {} files", all_files_));
+      report_.bytes += entry->size;
+      if (++report_.files % 1000 == 0) line_.show(fmt::format("counting: {} files", report_.files));
     }
   }
 
@@ -99,31 +100,23 @@ class FolderImport {
     client_.reset();
   }
 
-  int conclude(bool json, const Json& admitted) const {
+  int conclude(bool json, const api::FolderBucket& target) {
+    report_.target = target;
+    report_.sent_bytes = sender_.sent_bytes();
+    if (stopped_) report_.error = stopped_->message;
     if (json)
-      print_json({{"bucket", plan_.bucket},
-                  {"made", flag_of(admitted, "made")},
-                  {"owner", text_of(admitted, "owner")},
-                  {"files", all_files_},
-                  {"bytes", all_bytes_},
-                  {"sent", sent_},
-                  {"sent_bytes", sender_.sent_bytes()},
-                  {"were_there", were_there_},
-                  {"skipped", skipped_},
-                  {"lost", lost_},
-                  {"some_skipped", some_skipped_},
-                  {"error", stopped_ ? stopped_->message : ""}});
+      print_json(report_);
     else
       fmt::print("{}: {} with {} sent, {} there already, {} skipped\n", plan_.bucket,
-                 human_count(sent_, "file"), human_size(sender_.sent_bytes()), were_there_,
-                 skipped_);
+                 human_count(report_.sent, "file"), human_size(sender_.sent_bytes()),
+                 report_.were_there, report_.skipped);
     std::fflush(stdout);
     if (stopped_) fmt::print(stderr, "covey: {}\n", terminal_text(stopped_->message));
-    if (stopped_ || lost_ > 0)
+    if (stopped_ || report_.lost > 0)
       fmt::print(stderr,
                  "Not everything has come. When the cause is gone, run the same command "
                  "again: it sends only what is missing.\n");
-    return stopped_ || lost_ > 0 ? kExitFailed : kExitOk;
+    return stopped_ || report_.lost > 0 ? kExitFailed : kExitOk;
   }
 
  private:
@@ -135,21 +128,21 @@ class FolderImport {
     if (stopped_) co_return fail(ErrorCode::kCancelled);
     // By the wall clock, which goes on while the box sleeps.
     if (client_ && clock.wall_now() < renew_at_) co_return client_;
-    CO_TRY(const AdminReply reply, ask_session());
-    if (reply.status != 200)
-      co_return fail(reply.status == 503 ? ErrorCode::kUnavailable : ErrorCode::kDenied,
-                     text_of(reply.json, "message"));
+    CO_TRY(const api::FolderSession session, ask_session());
     S3Remote remote = plan_.remote;
-    remote.access_key = text_of(reply.json, "access_key");
-    remote.secret_key = text_of(reply.json, "secret_key");
-    remote.session_token = text_of(reply.json, "token");
+    remote.access_key = session.access_key;
+    remote.secret_key = session.secret_key;
+    remote.session_token = session.token;
     client_ = std::make_shared<S3Client>(runtime_, std::move(remote));
-    renew_at_.ms =
-        clock.wall_now().ms + static_cast<int64_t>(number_of(reply.json, "valid_s")) * 500;
+    renew_at_.ms = clock.wall_now().ms + session.valid_s * 500;
     co_return client_;
   }
-  Result<AdminReply> ask_session() const {
-    return ask_admin(plan_.config, "POST", "/v1/folder", {{"bucket", plan_.bucket}});
+  Result<api::FolderSession> ask_session() const {
+    auto session = ask_node(plan_.config, api::kCreateFolderSession, {plan_.bucket});
+    // The code decides whether the file is tried again.
+    if (const int status = session ? 0 : refusal_status(session.error()); status != 0)
+      session.error().code = status == 503 ? ErrorCode::kUnavailable : ErrorCode::kDenied;
+    return session;
   }
 
   Task<void> work(FolderWalk& walk) {
@@ -167,7 +160,7 @@ class FolderImport {
       if (!entry->skipped.empty())
         skip(*entry);
       else if (sent)
-        ++(progress.was_there ? were_there_ : sent_);
+        ++(progress.was_there ? report_.were_there : report_.sent);
     }
   }
 
@@ -184,15 +177,15 @@ class FolderImport {
   }
 
   void skip(const FolderEntry& entry) {
-    ++skipped_, lost_ += entry.lost ? 1 : 0;
+    ++report_.skipped, report_.lost += entry.lost ? 1 : 0;
     std::string path = terminal_text(entry.path);
     if (!is_utf8(path))
       std::ranges::replace_if(
           path, [](unsigned char c) { return c > '~'; }, '?');
     line_.clear();
     fmt::print(stderr, "skipped {}: {}\n", path, terminal_text(entry.skipped));
-    if (some_skipped_.size() < kFolderSkipsKept)
-      some_skipped_.push_back({{"path", entry.path}, {"why", entry.skipped}, {"lost", entry.lost}});
+    if (report_.some_skipped.size() < kFolderSkipsKept)
+      report_.some_skipped.push_back({entry.path, entry.skipped, entry.lost});
   }
 
   Task<void> show_progress(Scope& scope) {
@@ -205,8 +198,9 @@ class FolderImport {
   std::string progress_text() {
     uint64_t done = done_bytes_;
     for (const FolderSender::Progress& one : under_way_) done += one.done_bytes;
-    const std::string text = fmt::format("{} of {} files, {} of {}", sent_ + were_there_,
-                                         all_files_, human_size(done), human_size(all_bytes_));
+    const std::string text =
+        fmt::format("{} of {} files, {} of {}", report_.sent + report_.were_there, report_.files,
+                    human_size(done), human_size(report_.bytes));
     const TimePoint now = runtime_.clock.now();
     const bool rests = outside_hours(plan_.pace, runtime_.clock.wall_now());
     // The pace counts from the last moment at which nothing was to send.
@@ -216,9 +210,9 @@ class FolderImport {
     if (!trouble_.empty()) return text + "; trying again: " + terminal_text(trouble_);
     const auto ms = static_cast<double>(ms_of(now - began_));
     const auto sent = static_cast<double>(sender_.sent_bytes() - sent_before_);
-    if (ms < 1000 || sent == 0 || done >= all_bytes_) return text;
+    if (ms < 1000 || sent == 0 || done >= report_.bytes) return text;
     const double left_ms =
-        std::clamp(static_cast<double>(all_bytes_ - done) / sent * ms, 1e3, 1e12);
+        std::clamp(static_cast<double>(report_.bytes - done) / sent * ms, 1e3, 1e12);
     return fmt::format("{}, {}/s, about {} left", text,
                        human_size(static_cast<uint64_t>(sent / ms * 1000)),
                        human_span(static_cast<int64_t>(left_ms)));
@@ -230,10 +224,7 @@ class FolderImport {
   std::shared_ptr<S3Client> client_;
   WallTime renew_at_;
   std::optional<Error> stopped_;  // why no further file is begun
-
-  uint64_t all_files_ = 0, all_bytes_ = 0;
-  uint64_t sent_ = 0, were_there_ = 0, skipped_ = 0, lost_ = 0;
-  Json some_skipped_ = Json::array();
+  api::FolderReport report_;
 
   ProgressLine line_{runtime_.clock};
   std::list<FolderSender::Progress> under_way_;  // one for each worker
@@ -243,14 +234,18 @@ class FolderImport {
   std::string trouble_;
 };
 
-Result<FolderPlan> folder_plan(const CliOptions& options, const ImportOptions& import) {
+struct FolderOptions : WayOptions {
+  std::string path, bucket, prefix, owner;
+};
+
+Result<FolderPlan> folder_plan(const Cli& cli, const FolderOptions& given) {
   FolderPlan plan;
-  plan.folder = import.path, plan.bucket = import.bucket;
-  TRY(plan.prefix, folder_prefix(import.prefix));
-  Json pace = Json::object();
-  TRY_STATUS(put_pace(pace, import));
+  plan.folder = given.path, plan.bucket = given.bucket;
+  TRY(plan.prefix, folder_prefix(given.prefix));
+  api::RemoteChange pace;
+  TRY_STATUS(put_pace(pace, given));
   TRY(plan.pace, import_pace(pace));
-  TRY(plan.config, load_config(find_config(options.config)));
+  TRY(plan.config, cli.config());
   plan.remote.address = local_s3_endpoint(plan.config), plan.remote.region = plan.config.region;
   plan.remote.direct = true;
   if (plan.config.tls_certificate.empty()) return plan;
@@ -259,34 +254,49 @@ Result<FolderPlan> folder_plan(const CliOptions& options, const ImportOptions& i
   return plan;
 }
 
-}  // namespace
-
-int run_import_folder(const CliOptions& options, const ImportOptions& import) {
-  const Result<FolderPlan> plan = folder_plan(options, import);
+Exit run_import_folder(const Cli& cli, const FolderOptions& given) {
+  const Result<FolderPlan> plan = folder_plan(cli, given);
   if (!plan) return usage_error(plan.error().message);
   Result<FolderWalk> counted = plan->walk(), copied = plan->walk();
   if (!counted || !copied) return usage_error((counted ? copied : counted).error().message);
-  int code = kExitOk;
-  const Json wish{{"bucket", import.bucket}, {"owner", import.owner}, {"make", true}};
-  const Json admitted = request(options, "POST", "/v1/folder", wish, code);
-  if (code != kExitOk) return code;
-  if (flag_of(admitted, "made") && !options.json)
-    fmt::print("made the bucket {} of {}\n", import.bucket,
-               terminal_text(text_of(admitted, "owner")));
+  TRY(const api::FolderSession session,
+      cli.ask(api::kCreateFolderSession, {given.bucket, given.owner, true}));
+  if (session.target.made && !cli.json)
+    fmt::print("made the bucket {} of {}\n", given.bucket, terminal_text(session.target.owner));
   std::fflush(stdout);
 
   ignore_sigpipe();
   CHECK(sodium_init() >= 0);
   UvLoop loop("covey");
   if (outside_hours(plan->pace, loop.wall_now()))
-    fmt::print(stderr, "waiting for the hours {}\n", import.hours);
+    fmt::print(stderr, "waiting for the hours {}\n", given.hours);
   UvPool pool("files", kFolderThreads);
   OsDisk disk(pool);
   OsRng rng;
   FolderImport folder(Runtime{loop, loop, rng, pool, disk}, *plan);
   folder.count(std::move(*counted));
   run_task(loop, folder.copy(std::move(*copied)));
-  return folder.conclude(options.json, admitted);
+  return folder.conclude(cli.json, session.target);
+}
+
+}  // namespace
+
+void add_import_folder(Command group) {
+  auto& given = group.arguments<FolderOptions>();
+  Command folder = group.add(
+      "folder", "copy the files of a folder into a bucket; run it again to go on after a break",
+      run_import_folder, given);
+  folder.json()
+      .example(
+          "covey import folder /mnt/usb/photos --bucket photos\n"
+          "  covey import folder /srv/scans --bucket archive --prefix scans --owner alice")
+      .option("path", given.path, "a folder on this box")
+      .required()
+      .option("--bucket", given.bucket, "the bucket; it is made if it is missing")
+      .required()
+      .option("--prefix", given.prefix, "put the files below this folder of the bucket")
+      .option("--owner", given.owner, "the user who owns a new bucket (default: the only user)");
+  with_import_pace(folder, given);
 }
 
 }  // namespace covey

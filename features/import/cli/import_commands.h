@@ -1,44 +1,31 @@
 // `covey import`.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "features/replication/cli/way_options.h"
 
 namespace covey {
 
-struct ImportOptions : WayOptions {
-  std::vector<std::string> buckets;
-  std::string owner, run, session_token_file;
-  bool session_token_stdin = false;
-  bool no_users = false, no_way_back = false, virtual_hosts = false;
-  bool fast = false, gentle = false, dry_run = false, wait = false, all = false;
-  // folder
-  std::string path, bucket, prefix;
+void add_import_commands(Command root);
+
+// Its parts, in the order of --help.
+void add_import_start(Command group);
+void add_import_folder(Command group);
+void add_import_status(Command group);
+void add_import_changes(Command group);
+void add_import_switch(Command group);
+void add_import_check(Command group);
+void add_import_back(Command group);
+void add_import_end(Command group);
+
+// Of switch, back, finish and cancel.
+struct ImportStepOptions {
+  std::string run;
+  bool force = false, yes = false;
 };
-
-struct ImportCommands final : FeatureCommands {
-  std::vector<CommandRow> grammar(CliOptions& options) override;
-  void print_status(const Json& status) const override;
-  ImportOptions import;
-};
-
-int run_import_minio(const CliOptions& options, const ImportOptions& import);
-int run_import_s3(const CliOptions& options, const ImportOptions& import);
-int run_import_folder(const CliOptions& options, const ImportOptions& import);
-int run_import_status(const CliOptions& options, const ImportOptions& import);
-int run_import_pause(const CliOptions& options, const ImportOptions& import);
-int run_import_resume(const CliOptions& options, const ImportOptions& import);
-int run_import_set(const CliOptions& options, const ImportOptions& import);
-int run_import_switch(const CliOptions& options, const ImportOptions& import);
-int run_import_check(const CliOptions& options, const ImportOptions& import);
-int run_import_back(const CliOptions& options, const ImportOptions& import);
-int run_import_finish(const CliOptions& options, const ImportOptions& import);
-int run_import_cancel(const CliOptions& options, const ImportOptions& import);
-
-// The state of the import, as request(). That there is no import is an error.
-Json request_import(const CliOptions& options, int& exit_code);
+// Adds --bandwidth and --hours.
+Command with_import_pace(Command command, WayOptions& way);
+// That there is no import is an error.
+Result<api::ImportState> ask_import(const Cli& cli);
 
 }  // namespace covey

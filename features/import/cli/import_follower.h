@@ -1,4 +1,4 @@
-// ImportFollower: gives the import a wish, and shows progress until it is answered. It prints no
+// ImportFollower: gives the import a request, and shows progress until it is answered. It prints no
 // errors, so that a command can undo its steps first.
 #pragma once
 
@@ -6,34 +6,35 @@
 #include <string>
 
 #include "base/os/uv_loop.h"
-#include "cli/commands.h"
+#include "cli/client.h"
 #include "features/import/cli/interruption.h"
 
 namespace covey {
+
+using ImportStepCall = api::Call<api::ImportStep, api::ImportAttempt>;
 
 // Errors of all: kCancelled (Ctrl-C), kUnavailable (this node does not answer), kOverloaded (too
 // few others do), and kInvalid for the rest.
 class ImportFollower {
  public:
-  explicit ImportFollower(const CliOptions& options) : options_(options) {}
+  explicit ImportFollower(const Cli& cli) : cli_(cli) {}
 
-  // Stores the wish, and returns the answer of the node.
-  Result<Json> wish(const std::string& verb, bool force) const;
-  // Until that wish was carried out. Returns the state then. Errors: also kDenied (it was refused).
-  Result<Json> await(const Json& stored);
-  Result<Json> carry_out(const std::string& verb, bool force);
+  // Stores the request, and returns the answer of the node.
+  Result<api::ImportAttempt> request(ImportStepCall step, bool force) const;
+  // Until that request was carried out. Returns the state then. Errors: also kDenied (it was
+  // refused).
+  Result<api::ImportState> await(const api::ImportAttempt& stored);
+  Result<api::ImportState> carry_out(ImportStepCall step, bool force);
   // Until `reached` is true of the state, or the import has ended. It outlasts a restart of the
   // node or of the old store, but gives up when either fails for minutes.
-  Result<Json> until(const std::function<bool(const Json&)>& reached,
-                     std::chrono::milliseconds every);
+  Result<api::ImportState> until(const std::function<bool(const api::ImportState&)>& reached,
+                                 std::chrono::milliseconds every);
 
   TimePoint now() const { return clock_.now(); }
   Interruption& interruption() { return interruption_; }
 
  private:
-  Result<Json> ask(const std::string& method, const std::string& target, const Json& body) const;
-
-  const CliOptions& options_;
+  const Cli& cli_;
   UvLoop clock_{"covey"};
   Interruption interruption_;
 };

@@ -1,16 +1,27 @@
 // import: minio, s3, set, pause and resume.
-#include <fmt/format.h>
-
 #include <cstdlib>
 
 #include "base/os/saved_text.h"
-#include "cli/client.h"
+#include "cli/print.h"
 #include "cli/secret_input.h"
 #include "features/import/cli/import_commands.h"
 #include "features/import/cli/import_text.h"
 
 namespace covey {
 namespace {
+
+constexpr const char* kImportCaHelp = "a PEM file with whom to trust for TLS (default: system)";
+constexpr const char* kImportFastHelp = "do not rest between steps for the sake of applications";
+
+struct OldStoreOptions : WayOptions {
+  std::string session_token_file;
+  bool session_token_stdin = false;
+};
+
+struct ImportStartOptions : OldStoreOptions {
+  api::NewImport request;
+  bool no_users = false, no_way_back = false, virtual_hosts = false, dry_run = false, yes = false;
+};
 
 // Empty if the environment has none, or has the credentials of another key.
 std::string token_in_environment(const std::string& key) {
@@ -19,108 +30,156 @@ std::string token_in_environment(const std::string& key) {
 }
 
 // As put_way(), with the session token. A key that is given without a token has none.
-Status put_old_store(Json& wish, const ImportOptions& import) {
-  if (import.session_token_stdin && !import.session_token_file.empty())
+Status put_old_store(api::RemoteChange& request, const OldStoreOptions& given) {
+  if (given.session_token_stdin && !given.session_token_file.empty())
     return fail(ErrorCode::kInvalid,
                 "give --session-token-file or --session-token-stdin, not both");
-  TRY_STATUS(put_way(wish, import, Blanks::kKept));
-  Json& secrets = wish["secrets"];
-  if (!import.session_token_file.empty()) {
-    TRY(secrets["session_token"], secret_file("--session-token-file", import.session_token_file));
-  } else if (import.session_token_stdin) {
-    TRY(secrets["session_token"], secret_from_stdin("session token"));
-  } else if (!import.key.empty()) {
-    secrets["session_token"] = token_in_environment(import.key);
+  TRY_STATUS(put_way(request, given, Blanks::kKept));
+  std::optional<std::string>& token = request.secrets.session_token;
+  if (!given.session_token_file.empty()) {
+    TRY(token, secret_file("--session-token-file", given.session_token_file));
+  } else if (given.session_token_stdin) {
+    TRY(token, secret_from_stdin("session token"));
+  } else if (!given.key.empty()) {
+    token = token_in_environment(given.key);
   }
   return {};
 }
 
 // Blanks around the secret are mostly a slip, but they may be a part of a password. So the old
-// store decides: the node tries a secret there before it takes `wish`.
-void drop_refused_blanks(const CliOptions& options, const std::string& target, Json& wish) {
-  const std::string given = text_of(part_of(wish, "secrets"), "secret_key");
-  const auto config = load_config(find_config(options.config));
-  if (trim_blanks(given) == given || !config) return;
-  const auto ask = [&] {
-    return ask_admin(*config, "POST", target, wish, options.answer_within_s).value_or(AdminReply());
-  };
-  if (ask().status == 200) return;
-  wish["secrets"]["secret_key"] = trim_blanks(given);
+// store decides: the node tries a secret there before it takes `request`.
+template <class Call>
+void drop_refused_blanks(const Cli& cli, Call call, typename Call::Request& request) {
+  std::optional<std::string>& secret = request.remote.secrets.secret_key;
+  const std::string given = secret.value_or("");
+  if (trim_blanks(given) == given || cli.ask(call, request)) return;
+  secret = trim_blanks(given);
   // The first try may have failed for another reason, which the operator has to see.
-  if (text_of(ask().json, "message").find("SignatureDoesNotMatch") != std::string::npos)
-    wish["secrets"]["secret_key"] = given;
+  const auto trimmed = cli.ask(call, request);
+  if (!trimmed && trimmed.error().message.find("SignatureDoesNotMatch") != std::string::npos)
+    secret = given;
 }
 
-int start_import(const CliOptions& options, const ImportOptions& import, bool minio) {
-  Json wish{{"minio", minio},
-            {"users", minio && !import.no_users},
-            {"buckets", import.buckets},
-            {"owner", import.owner},
-            {"way_back", !import.no_way_back},
-            {"fast", import.fast},
-            {"virtual_hosts", import.virtual_hosts}};
-  if (const Status put = put_old_store(wish, import); !put) return usage_error(put.error().message);
-  drop_refused_blanks(options, "/v1/import/survey", wish);
-  int code = kExitOk;
-  Json survey = request(options, "POST", "/v1/import/survey", wish, code);
-  if (code != kExitOk) return code;
-  const bool asks = !import.dry_run && !options.yes;
-  if (!options.json || asks) fmt::print(options.json ? stderr : stdout, "{}", survey_text(survey));
+Exit run_import_start(const Cli& cli, const ImportStartOptions& given) {
+  api::NewImport request = given.request;
+  request.users = request.minio && !given.no_users;
+  request.way_back = !given.no_way_back;
+  request.remote.virtual_hosts = given.virtual_hosts;
+  if (const Status put = put_old_store(request.remote, given); !put)
+    return usage_error(put.error().message);
+  drop_refused_blanks(cli, api::kSurveyImport, request);
+  TRY(api::ImportSurvey survey, cli.ask(api::kSurveyImport, request));
+  const bool asks = !given.dry_run && !given.yes;
+  if (!cli.json || asks) fmt::print(cli.json ? stderr : stdout, "{}", survey_text(survey));
   std::fflush(stdout);
   if (asks && !confirmed()) return kExitFailed;
-  if (!import.dry_run) {
-    request(options, "POST", "/v1/import/start", wish, code);
-    if (code != kExitOk) return code;
-    survey["started"] = true;
+  if (!given.dry_run) {
+    TRY_STATUS(cli.ask(api::kStartImport, request));
+    survey.plan.started = true;
   }
-  if (options.json)
-    print_json(survey);
-  else
-    fmt::print("\n{}\n", import.dry_run ? "Nothing was changed."
-                                        : "The import has begun. Next: covey import status --wait");
-  return code;
+  if (cli.json) return print_json(survey), kExitOk;
+  fmt::print("\n{}\n", given.dry_run ? "Nothing was changed."
+                                     : "The import has begun. Next: covey import status --wait");
+  return kExitOk;
 }
 
-int adjust_import(const CliOptions& options, const std::string& verb, const Json& wish) {
-  int code = kExitOk;
-  const Json state = request(options, "POST", "/v1/import/" + verb, wish, code);
-  if (code != kExitOk) return code;
-  if (options.json)
-    print_json(state);
-  else if (verb == "set")
-    fmt::print("{}", import_details(state));
+Exit run_import_pause(const Cli& cli) {
+  return cli.show(api::kPauseImport, {},
+                  [](const auto&) { fmt::print("paused; covey import resume goes on\n"); });
+}
+
+Exit run_import_resume(const Cli& cli) {
+  return cli.show(api::kResumeImport, {}, [](const auto&) { fmt::print("resumed\n"); });
+}
+
+Exit run_import_set(const Cli& cli, const OldStoreOptions& given, FlagPair fast) {
+  api::ImportChange request;
+  TRY(request.fast, fast.value("--fast and --gentle"));
+  if (const Status put = put_old_store(request.remote, given); !put)
+    return usage_error(put.error().message);
+  if (api::write_json(request) == api::write_json(api::ImportChange()))
+    return usage_error("say what to change; covey import set --help lists it");
+  drop_refused_blanks(cli, api::kSetImport, request);
+  return cli.show(api::kSetImport, request,
+                  [](const auto& state) { fmt::print("{}", import_details(state)); });
+}
+
+Command with_old_secrets(Command command, OldStoreOptions& given) {
+  return command.option("--secret-file", given.secret_file, "read the secret from this file")
+      .option("--session-token-file", given.session_token_file,
+              "read the token of a temporary key from this file (default: $AWS_SESSION_TOKEN)")
+      .option("--session-token-stdin", given.session_token_stdin,
+              "read that token from standard input, after the secret");
+}
+
+Command add_import_from(Command group, bool minio, const char* help) {
+  auto& given = group.arguments<ImportStartOptions>();
+  api::NewImport& request = given.request;
+  request.minio = minio;
+  Command command = group.add(minio ? "minio" : "s3", help, run_import_start, given).json();
+  command.option("address", given.address, "the S3 address of the old store: http://HOST:PORT")
+      .required()
+      .option("--key", given.key,
+              minio ? "the name of MinIO's root user; the command asks for the password"
+                    : "the access key there; the command asks for its secret")
+      .required();
+  with_old_secrets(command, given)
+      .repeatable("--bucket", request.buckets, "bring only this bucket (repeatable; default: all)");
+  if (minio)
+    command.option("--no-users", given.no_users, "bring no users, groups and policies");
   else
-    fmt::print("{}\n", verb == "pause" ? "paused; covey import resume goes on" : "resumed");
-  return code;
+    command.option("--virtual-hosts", given.virtual_hosts, "put the bucket into the host's name");
+  command.option(
+      "--owner", request.owner,
+      "if no users come: who owns the buckets here (default: a new user with the same key)");
+  command.option("--no-way-back", given.no_way_back, "never write to the old store");
+  return with_import_pace(command, given)
+      .option("--fast", request.fast, kImportFastHelp)
+      .option("--region", given.region, "the region there (default: us-east-1)")
+      .option("--ca", given.ca, kImportCaHelp)
+      .option("--dry-run", given.dry_run, "only show what would come, and what would not")
+      .option("--yes", given.yes, "do not ask");
 }
 
 }  // namespace
 
-int run_import_minio(const CliOptions& options, const ImportOptions& import) {
-  return start_import(options, import, true);
+void add_import_start(Command group) {
+  add_import_from(group, true,
+                  "start an import of MinIO's buckets and users, while applications go on there")
+      .example(
+          "covey import minio http://old:9000 --key ROOT --dry-run\n"
+          "  covey import minio http://old:9000 --key ROOT --bandwidth 200Mbit");
+  add_import_from(group, false, "start an import of the buckets of any S3 store, without its users")
+      .example(
+          "covey import s3 https://s3.example.net --key AK... --region eu-central-1 --bucket "
+          "photos");
 }
 
-int run_import_s3(const CliOptions& options, const ImportOptions& import) {
-  return start_import(options, import, false);
-}
-
-int run_import_pause(const CliOptions& options, const ImportOptions& import) {
-  return adjust_import(options, "pause", {});
-}
-
-int run_import_resume(const CliOptions& options, const ImportOptions& import) {
-  return adjust_import(options, "resume", {});
-}
-
-int run_import_set(const CliOptions& options, const ImportOptions& import) {
-  Json wish = Json::object();
-  Status put = put_switch(wish, "fast", import.fast, import.gentle, "--fast and --gentle");
-  if (put) put = put_old_store(wish, import);
-  if (!put) return usage_error(put.error().message);
-  if (wish.size() == 1 && part_of(wish, "secrets").empty())
-    return usage_error("say what to change; covey import set --help lists it");
-  drop_refused_blanks(options, "/v1/import/set", wish);
-  return adjust_import(options, "set", wish);
+void add_import_changes(Command group) {
+  group
+      .add("pause", "stop the work in the background; clients still get every object",
+           run_import_pause)
+      .example("covey import pause")
+      .json();
+  group.add("resume", "go on after a pause", run_import_resume)
+      .example("covey import resume")
+      .json();
+  auto& given = group.arguments<OldStoreOptions>();
+  auto& fast = group.arguments<FlagPair>();
+  Command set =
+      group.add("set", "change the pace, or the way to the old store; what you do not give stays",
+                run_import_set, given, fast);
+  set.json().example(
+      "covey import set --bandwidth 20Mbit --hours 22:00-06:00\n"
+      "  covey import set --bandwidth unlimited --hours all --fast");
+  with_import_pace(set, given)
+      .option("--fast", fast.on, kImportFastHelp)
+      .option("--gentle", fast.off, "the opposite of --fast")
+      .option("--key", given.key, "another key there; the command asks for its secret");
+  with_old_secrets(set, given)
+      .option("--address", given.address,
+              "another address of the same store, if this cluster takes over the first one")
+      .option("--ca", given.ca, kImportCaHelp);
 }
 
 }  // namespace covey

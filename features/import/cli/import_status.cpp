@@ -14,85 +14,100 @@ constexpr const char* kNoImport =
     "there is no import; covey import minio --help says how to start one";
 
 // Only failed bodies are left: they may never come.
-bool bodies_are_stuck(const Json& import) {
-  const uint64_t far = number_of(import, "far_versions");
-  return text_of(import, "phase") == "open" && flag_of(import, "counted") && far > 0 &&
-         far <= number_of(import, "failed_bodies");
+bool bodies_are_stuck(const api::ImportState& import) {
+  const uint64_t far = progress_of(import).far_versions;
+  return import.phase == "open" && progress_of(import).counted && far > 0 &&
+         far <= progress_of(import).failed_bodies;
 }
 
-bool import_has_arrived(const Json& import) {
-  const std::string phase = text_of(import, "phase");
+bool import_has_arrived(const api::ImportState& import) {
+  const std::string& phase = import.phase;
   if (phase == "open") return has_all_bodies(import) || bodies_are_stuck(import);
   return phase == "following" || phase == "closed" || phase == "none";
 }
 
-}  // namespace
-
-Json request_import(const CliOptions& options, int& exit_code) {
-  Json state = request(options, "GET", "/v1/import", {}, exit_code);
-  if (exit_code == kExitOk && text_of(state, "phase") == "none") exit_code = usage_error(kNoImport);
-  return state;
-}
-
-int run_import_status(const CliOptions& options, const ImportOptions& import) {
-  int code = kExitOk;
-  Json state = request(options, "GET", "/v1/import", {}, code);
-  if (code == kExitOk && import.wait && !import_has_arrived(state)) {
-    auto ends = [](const Json& now) { return import_has_arrived(now) || flag_of(now, "paused"); };
-    const Result<Json> reached = ImportFollower(options).until(ends, kImportAskedEvery);
+Exit run_import_status(const Cli& cli, bool wait) {
+  TRY(api::ImportState state, cli.ask(api::kGetImport));
+  if (wait && !import_has_arrived(state)) {
+    auto ends = [](const auto& now) { return import_has_arrived(now) || progress_of(now).paused; };
+    const auto reached = ImportFollower(cli).until(ends, kImportAskedEvery);
     if (!reached) return import_failed(reached.error(), "The import itself keeps trying.");
-    state = request(options, "GET", "/v1/import", {}, code);
+    TRY(state, cli.ask(api::kGetImport));
   }
-  if (code != kExitOk) return code;
-  if (options.json)
+  if (cli.json)
     print_json(state);
-  else if (text_of(state, "phase") == "none")
+  else if (state.phase == "none")
     fmt::print("{}\n", kNoImport);
   else
     fmt::print("{}", import_details(state));
   const bool in_vain =
-      bodies_are_stuck(state) || (flag_of(state, "paused") && !import_has_arrived(state));
-  return import.wait && in_vain ? kExitFailed : kExitOk;
+      bodies_are_stuck(state) || (progress_of(state).paused && !import_has_arrived(state));
+  return wait && in_vain ? kExitFailed : kExitOk;
 }
 
-int run_import_check(const CliOptions& options, const ImportOptions& import) {
-  int code = kExitOk;
-  const Json state = request_import(options, code);
+Exit run_import_check(const Cli& cli, const api::ImportCheckRequest& request) {
+  TRY(const api::ImportState state, ask_import(cli));
+  const bool before_switch = progress_of(state).opened_ms == 0;
+  const bool waits = state.way_back && state.way_back->waiting > 0;
+  api::ImportCheckReport report;
+  Comparison check(cli, report);
+  const int code = check.compare(api::kCheckImport, request, "", [&report](const auto& step) {
+    report.bodies += step.bodies;
+    if (step.details) report.details = report.details.value_or(0) + *step.details;
+    if (step.unsampled) report.unsampled = report.unsampled.value_or(0) + *step.unsampled;
+  });
   if (code != kExitOk) return code;
-  const bool before_switch = number_of(state, "opened_ms") == 0;
-  const bool waits = number_of(part_of(state, "way_back"), "waiting") > 0;
-  Comparison check(options, "/v1/import/check");
-  if (code = check.compare({{"all", import.all}}); code != kExitOk) return code;
-  if (import.all && !check.sums.contains("unsampled"))
+  if (request.all && !report.unsampled)
     return import_failed({ErrorCode::kNotImplemented,
                           "this node runs an older release, which has only compared a sample"},
                          "Restart the node with this release, and check again.");
-  if (options.json) {
-    print_json({{"compared", check.compared},
-                {"details", part_of(check.sums, "details")},
-                {"bodies", number_of(check.sums, "bodies")},
-                {"unsampled", part_of(check.sums, "unsampled")},
-                {"differing", check.differing},
-                {"differences", check.differences}});
-    return check.exit_code();
-  }
-  fmt::print("{} in what was compared:\n{}", check.conclude(), check_extent_text(check.sums));
-  if (check.differing > 0 && (before_switch || waits))
+  if (cli.json) return print_json(report), check.exit_code();
+  fmt::print("{} in what was compared:\n{}", check.conclude(), check_extent_text(report));
+  if (report.differing > 0 && (before_switch || waits))
     fmt::print("What applications have written just now may still be on its way: check again.\n");
-  const auto is_at_risk = [](const Json& one) { return flag_of(one, "at_risk"); };
-  if (!before_switch && std::ranges::any_of(check.differences, is_at_risk))
+  if (!before_switch && std::ranges::any_of(report.differences, &api::ImportDifference::at_risk))
     fmt::print(
         "The old store may have data that is not here. Copy such objects here with an S3 client, "
         "or delete them there.\n");
-  if (flag_of(state, "minio")) fmt::print(stderr, "! {}\n", kMinioHidesObjects);
-  if (check.differing == 0 && text_of(state, "phase") == "open" && has_all_bodies(state))
+  if (progress_of(state).minio) fmt::print(stderr, "! {}\n", kMinioHidesObjects);
+  if (report.differing == 0 && state.phase == "open" && has_all_bodies(state))
     fmt::print("Next: covey import finish\n");
   return check.exit_code();
 }
 
-void ImportCommands::print_status(const Json& status) const {
-  if (auto import = status.find("import"); import != status.end())
-    fmt::print("import from {}: {}\n", text_of(*import, "address"), import_text(*import));
+void print_import_line(const api::ClusterStatus& status) {
+  if (status.import)
+    fmt::print("import from {}: {}\n", status.import->address, import_text(*status.import));
+}
+
+}  // namespace
+
+Result<api::ImportState> ask_import(const Cli& cli) {
+  TRY(api::ImportState state, cli.ask(api::kGetImport));
+  if (state.phase == "none") return usage_error(kNoImport);
+  return state;
+}
+
+void add_import_status(Command group) {
+  group.cli().status_lines.push_back(print_import_line);
+  bool& wait = group.arguments<bool>();
+  group.add("status", "show how far the import is, and what to do next", run_import_status, wait)
+      .example("covey import status --wait")
+      .json()
+      .option("--wait", wait,
+              "show progress until the names are here; after the switch, until all bodies are");
+}
+
+void add_import_check(Command group) {
+  auto& request = group.arguments<api::ImportCheckRequest>();
+  group
+      .add("check", "compare both stores; exits with 0 if it finds no difference", run_import_check,
+           request)
+      .example("covey import check\n  covey import check --all")
+      .json()
+      .option("--all", request.all,
+              "compare metadata, tags, retention, legal holds and up to 256 KiB of every version, "
+              "not of a sample");
 }
 
 }  // namespace covey

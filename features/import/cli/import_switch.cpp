@@ -1,7 +1,7 @@
 // import: switch and back, which move the applications.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include "cli/print.h"
 #include "features/import/cli/import_commands.h"
 #include "features/import/cli/import_follower.h"
 #include "features/import/cli/import_text.h"
@@ -11,16 +11,16 @@ namespace {
 
 class ImportSwitch {
  public:
-  ImportSwitch(const CliOptions& options, const ImportOptions& import, Json before)
-      : options_(options), import_(import), before_(std::move(before)), follower_(options) {}
+  ImportSwitch(const Cli& cli, const ImportStepOptions& given, std::string old_address)
+      : cli_(cli), given_(given), old_address_(std::move(old_address)), follower_(cli) {}
 
   int run() {
     tell_open_uploads();
-    const Result<Json> prepared = follower_.wish("prepare", false);
+    const auto prepared = follower_.request(api::kPrepareImport, false);
     if (!prepared) return import_failed(prepared.error());
     if (const Status pointed = point_applications(*prepared); !pointed)
       return give_up(pointed.error());
-    const Result<Json> open = follower_.carry_out("switch", options_.force);
+    const auto open = follower_.carry_out(api::kSwitchImport, given_.force);
     if (open.is(ErrorCode::kDenied)) return give_up(open.error());
     if (!open)
       return import_failed(open.error(),
@@ -31,22 +31,19 @@ class ImportSwitch {
  private:
   // It is no reason to stop that the old store does not tell.
   void tell_open_uploads() {
-    const auto config = load_config(find_config(options_.config));
-    if (!config) return;
-    const auto reply = ask_admin(*config, "GET", "/v1/import/uploads");
-    if (!reply || reply->status != 200) return;
-    open_uploads_ = number_of(reply->json, "open_uploads");
+    const auto open = cli_.ask(api::kGetImportUploads);
+    if (!open) return;
+    open_uploads_ = open->open_uploads;
     if (*open_uploads_ > 0)
       fmt::print(stderr,
                  "! open in the old store: {} ({}). An upload that is still open at the switch "
                  "does not come, and its client has to begin again\n",
-                 human_count(*open_uploads_, "multipart upload"),
-                 names_in(part_of(reply->json, "buckets")));
+                 human_count(*open_uploads_, "multipart upload"), names_in(open->buckets));
   }
 
-  Status point_applications(const Json& prepared) {
-    TRY(const Json state, follower_.await(prepared));
-    if (const uint64_t failed = number_of(state, "failed"); failed > 0 && !options_.force)
+  Status point_applications(const api::ImportAttempt& prepared) {
+    TRY(const api::ImportState state, follower_.await(prepared));
+    if (const uint64_t failed = progress_of(state).failed; failed > 0 && !given_.force)
       return fail(ErrorCode::kInvalid,
                   fmt::format("{} did not come, and would be missing here. covey import status "
                               "says why; --force switches all the same",
@@ -54,109 +51,126 @@ class ImportSwitch {
     Interruption& interruption = follower_.interruption();
     TRY_STATUS(interruption.sleep({}));
     maybe_pointed_ = true;
-    if (import_.run.empty() && !options_.yes) {
+    if (given_.run.empty() && !given_.yes) {
       TRY_STATUS(interruption.wait_for_enter(fmt::format(
           "This cluster has caught up. Now point the applications to {}, or stop them.\n"
           "Their requests wait here for up to 20 s. Press Enter at once when that is done; "
           "Ctrl-C gives up. ",
-          own_s3_endpoint(options_))));
+          own_s3_endpoint(cli_))));
     }
     paused_at_ = follower_.now();
-    return import_.run.empty() ? Status() : interruption.run(import_.run);
+    return given_.run.empty() ? Status() : interruption.run(given_.run);
   }
 
-  // The wish comes first: a terminal that was closed takes no text.
+  // The request comes first: a terminal that was closed takes no text.
   int give_up(const Error& why) {
-    const Result<Json> undone = follower_.wish("copy", false);
+    const auto undone = follower_.request(api::kCopyImport, false);
     std::string then = "The switch has not happened, and the old store is still the one in use.";
     if (maybe_pointed_)
       then += fmt::format(
           " Applications that point here get 503: point them back to {}, or run "
           "covey import switch again.",
-          text_of(before_, "address"));
+          old_address_);
     if (!undone) then += "\nThe switch could not be called off: " + undone.error().message;
     return import_failed(why, then);
   }
 
-  int tell_done(const Json& state) const {
+  int tell_done(const api::ImportState& state) const {
     const int64_t paused_ms = ms_of(follower_.now() - paused_at_);
-    if (options_.json) {
-      Json json = state;
-      json["paused_ms"] = paused_ms;
-      json["open_uploads"] = open_uploads_ ? Json(*open_uploads_) : Json();
-      return print_json(json), kExitOk;
-    }
+    if (cli_.json)
+      return print_json(api::ImportSwitchReport{state, paused_ms, open_uploads_}), kExitOk;
     fmt::print("The buckets are open. Writes were paused for {}{}.\n", human_span(paused_ms),
-               import_.run.empty() ? ", from when the applications were ready" : "");
+               given_.run.empty() ? ", from when the applications were ready" : "");
     if (!has_all_bodies(state))
       fmt::print("Keep the old store running: bodies that have not come yet are read there.\n");
-    if (!flag_of(state, "no_way_back"))
+    if (!progress_of(state).no_way_back)
       fmt::print("What is written here also goes to the old store; covey import back returns.\n");
     fmt::print("Next: {}\n", import_next(state));
     return kExitOk;
   }
 
-  const CliOptions& options_;
-  const ImportOptions& import_;
-  const Json before_;
+  const Cli& cli_;
+  const ImportStepOptions& given_;
+  const std::string old_address_;
   ImportFollower follower_;
   std::optional<uint64_t> open_uploads_;
   bool maybe_pointed_ = false;
   TimePoint paused_at_;
 };
 
-}  // namespace
-
-int run_import_switch(const CliOptions& options, const ImportOptions& import) {
-  int code = kExitOk;
-  const Json state = request_import(options, code);
-  if (code != kExitOk) return code;
-  if (text_of(state, "phase") != "following") {
+Exit run_import_switch(const Cli& cli, const ImportStepOptions& given) {
+  TRY(const api::ImportState state, ask_import(cli));
+  if (state.phase != "following") {
     const std::string next = import_next(state);
     return import_failed({ErrorCode::kInvalid, "no switch is possible now: " + import_text(state)},
                          next.empty() ? next : "Next: " + next);
   }
-  if (import.run.empty() && !options.yes && ::isatty(STDIN_FILENO) != 1) {
+  if (given.run.empty() && !given.yes && ::isatty(STDIN_FILENO) != 1) {
     fmt::print(stderr,
                "nothing was changed; add --run COMMAND, which points the applications here, or "
                "--yes if they are stopped\n");
     return kExitFailed;
   }
-  return ImportSwitch(options, import, state).run();
+  return ImportSwitch(cli, given, state.address).run();
 }
 
-int run_import_back(const CliOptions& options, const ImportOptions& import) {
-  int code = kExitOk;
-  Json state = request_import(options, code);
-  if (code != kExitOk) return code;
-  const std::string address = text_of(state, "address"), phase = text_of(state, "phase");
-  const bool loses = options.force || flag_of(state, "no_way_back");
-  if (!options.yes && (phase == "open" || (phase == "closing" && options.force))) {
+Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
+  TRY(const api::ImportState state, ask_import(cli));
+  const std::string address = state.address, phase = state.phase;
+  const bool loses = given.force || progress_of(state).no_way_back;
+  if (!given.yes && (phase == "open" || (phase == "closing" && given.force))) {
     fmt::print(stderr,
                "! The buckets close here for good. Applications get 503 until they point to {}.\n",
                address);
     if (loses) fmt::print(stderr, "! What was written here and is not there will be missing.\n");
     if (!confirmed()) return kExitFailed;
   }
-  ImportFollower follower(options);
-  const Result<Json> done = follower.carry_out("back", options.force);
+  ImportFollower follower(cli);
+  const auto done = follower.carry_out(api::kSwitchImportBack, given.force);
   if (!done)
     return import_failed(done.error(), done.is(ErrorCode::kCancelled)
                                            ? "It goes on. To wait for it: covey import back"
                                            : "");
   const std::string hint = fmt::format("Point the applications to {} now.", address);
-  if (!import.run.empty())
-    if (const Status ran = follower.interruption().run(import.run); !ran)
+  if (!given.run.empty())
+    if (const Status ran = follower.interruption().run(given.run); !ran)
       return import_failed(ran.error(), "The buckets are closed here. " + hint);
-  if (options.json) return print_json(*done), kExitOk;
-  const std::string left_out = names_in(part_of(part_of(state, "way_back"), "left_out"));
+  if (cli.json) return print_json(*done), kExitOk;
+  const std::string left_out = state.way_back ? names_in(state.way_back->left_out) : "";
   if (!left_out.empty())
     fmt::print("! The old store does not take these, so objects went without them: {}\n", left_out);
   fmt::print(
       "The buckets are closed here{}.{}\n"
       "Next: covey import cancel removes what was imported\n",
-      loses ? "" : ", and the old store has the last writes", import.run.empty() ? " " + hint : "");
+      loses ? "" : ", and the old store has the last writes", given.run.empty() ? " " + hint : "");
   return kExitOk;
+}
+
+}  // namespace
+
+void add_import_switch(Command group) {
+  auto& given = group.arguments<ImportStepOptions>();
+  group
+      .add("switch", "move the applications here: take the last changes, and open the buckets",
+           run_import_switch, given)
+      .example("covey import switch\n  covey import switch --run ./point-to-covey")
+      .json()
+      .option("--run", given.run, "a shell command that points the applications here")
+      .option("--force", given.force, "also if keys have failed: they will be missing here")
+      .option("--yes", given.yes,
+              "do not wait for Enter: the applications are stopped, or point here already");
+}
+
+void add_import_back(Command group) {
+  auto& given = group.arguments<ImportStepOptions>();
+  group
+      .add("back", "return to the old store: close the buckets here, and send it the last writes",
+           run_import_back, given)
+      .example("covey import back --run ./point-to-minio")
+      .json()
+      .option("--run", given.run, "then run this shell command, which points the applications back")
+      .option("--force", given.force, "also if the old store lacks writes that were made here")
+      .option("--yes", given.yes, "do not ask");
 }
 
 }  // namespace covey

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "report/json.h"
+#include "proto/admin.api.h"
 
 namespace covey {
 
@@ -12,20 +12,20 @@ inline constexpr const char* kMinioHidesObjects =
     "MinIO does not list a/b while there is a key a, and its count may miss it, too: see "
     "\"Hidden objects\" in docs/guide/migration.md";
 
-// Of POST /v1/import/survey: several lines.
-std::string survey_text(const Json& survey);
+// Several lines.
+std::string survey_text(const api::ImportSurvey& survey);
 
-// What a check has compared: several lines. `sums`: of the answers to GET /v1/import/check.
-std::string check_extent_text(const Json& sums);
+// What a check has compared: several lines.
+std::string check_extent_text(const api::ImportCheckReport& report);
 
-// All below take the answer to GET /v1/import.
-
-bool has_all_bodies(const Json& import);
+// All zero if there is no import.
+const api::ImportProgress& progress_of(const api::ImportState& state);
+bool has_all_bodies(const api::ImportState& state);
 // One line: "applications use this cluster; 62 % of the bodies are here, about 3 h left".
-std::string import_text(const Json& import);
+std::string import_text(const api::ImportState& state);
 // What the operator does next.
-std::string import_next(const Json& import);
+std::string import_next(const api::ImportState& state);
 // All of `covey import status`.
-std::string import_details(const Json& import);
+std::string import_details(const api::ImportState& state);
 
 }  // namespace covey

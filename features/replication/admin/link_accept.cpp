@@ -3,8 +3,9 @@
 
 #include <set>
 
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 #include "features/replication/admin/links_api.h"
+#include "report/json.h"
 #include "s3gw/ops/new_bucket.h"
 #include "store/objects/users/key_users.h"
 
@@ -74,8 +75,9 @@ Result<AccessKey> sender_key(const std::string& name, const LinksApi::Sources& s
 }
 
 // The buckets that the command names, or else those that were accepted before.
-Result<std::vector<std::string>> accepted_now(const Json& wish, AcceptedSender& accepted) {
-  TRY(const auto pairs, bucket_pairs(wish));
+Result<std::vector<std::string>> accepted_now(const api::LinkAcceptRequest& request,
+                                              AcceptedSender& accepted) {
+  TRY(const auto pairs, bucket_pairs(request.buckets));
   std::vector<std::string> names;
   for (const NamedBucket& pair : pairs) {
     if (!pair.there.empty())
@@ -85,10 +87,10 @@ Result<std::vector<std::string>> accepted_now(const Json& wish, AcceptedSender& 
   }
   if (names.empty()) names.assign(accepted.buckets.begin(), accepted.buckets.end());
   accepted.buckets.insert(names.begin(), names.end());
-  accepted.users = flag_of(wish, "users", accepted.users);
+  accepted.users = request.users.value_or(accepted.users);
   if (accepted.buckets.empty() && !accepted.users)
     return fail(ErrorCode::kInvalid, "say which bucket the other cluster may fill: --bucket NAME");
-  if (number_of(wish, "keep_removed_ms") > kKeepRemovedMsMax)
+  if (request.keep_removed_ms.value_or(0) > kKeepRemovedMsMax)
     return fail(ErrorCode::kInvalid, "--keep-removed takes at most 3650d");
   return names;
 }
@@ -113,59 +115,55 @@ Task<Result<std::string>> LinksApi::owner_for_new_buckets(std::string named) {
 }
 
 // Null `bucket`: it is missing.
-Task<Result<Json>> LinksApi::ready_bucket(std::string name, BucketRef bucket, std::string owner,
-                                          Json wish) {
+Task<Result<api::LinkAcceptedBucket>> LinksApi::ready_bucket(
+    std::string name, BucketRef bucket, std::string owner, const api::LinkAcceptRequest& request) {
   std::map<std::string, std::string> settings;
   if (!bucket || bucket->versioning != Versioning::kEnabled)
     settings["versioning"] = versioning_name(Versioning::kEnabled);
-  if (flag_of(wish, "lock") && !(bucket && bucket->lock.enabled))
+  if (request.lock && !(bucket && bucket->lock.enabled))
     settings["object-lock"] = to_string(BucketLock{.enabled = true});
-  const uint64_t keep_ms = number_of(wish, "keep_removed_ms");
+  const uint64_t keep_ms = request.keep_removed_ms.value_or(0);
   if (keep_ms > 0) settings[kKeepRemovedSetting] = std::to_string(keep_ms);
 
   const bool made = !bucket;
   if (made) {
     NewBucket wanted;
-    wanted.name = name, wanted.owner = std::move(owner), wanted.region = sources_.region;
+    wanted.name = name, wanted.owner = std::move(owner), wanted.region = sources_.config.region;
     wanted.settings = std::exchange(settings, {});
-    if (sources_.closed_buckets) close_settings(wanted.settings);
+    if (sources_.config.new_buckets == "closed") close_settings(wanted.settings);
     CO_TRY(bucket, co_await sources_.buckets.create(std::move(wanted), soon()));
   }
   for (const auto& setting : settings) {
     CO_TRY(bucket, co_await sources_.buckets.set(name, setting.first, setting.second, soon()));
   }
-  if (keep_ms == 0 && wish.contains("keep_removed_ms") && bucket->keep_removed.count() > 0) {
+  if (request.keep_removed_ms == 0U && bucket->keep_removed.count() > 0) {
     CO_TRY(bucket, co_await sources_.buckets.set(name, kKeepRemovedSetting, std::nullopt, soon()));
   }
-  Json json;
-  json["bucket"] = name, json["made"] = made;
-  json["owner"] = sources_.names.name_of(bucket->owner);
-  json["lock"] = bucket->lock.enabled;
-  json["keep_removed_ms"] = ms_of(bucket->keep_removed);
-  co_return json;
+  co_return api::LinkAcceptedBucket{name, made, sources_.names.name_of(bucket->owner),
+                                    bucket->lock.enabled, ms_of(bucket->keep_removed)};
 }
 
-Task<Result<Json>> LinksApi::accept(Json wish) {
+Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request) {
   CO_TRY_STATUS(check_level());
   CO_TRY_STATUS(co_await sources_.accounts.users().confirm(soon()));
-  CO_TRY(const AccessKey key, sender_key(text_of(wish, "name"), sources_));
+  CO_TRY(const AccessKey key, sender_key(request.name, sources_));
   AcceptedSender accepted =
       accepted_by(sources_.accounts.policies().document(key.user_id, kLinkPolicy).value_or(""));
-  CO_TRY(const auto names, accepted_now(wish, accepted));
+  CO_TRY(const auto names, accepted_now(request, accepted));
 
   std::map<std::string, BucketRef> buckets;
   std::string owner;
-  Json json, unversioned = Json::array();
+  std::vector<std::string> unversioned;
   for (const std::string& name : names) {
     const auto bucket = co_await find_bucket(name);
     if (!bucket && !bucket.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected(bucket.error());
     // A bucket that was deleted is made again only if the command names it.
-    if (!bucket && part_of(wish, "buckets").empty()) {
+    if (!bucket && request.buckets.empty()) {
       accepted.buckets.erase(name);
       continue;
     }
     if (!bucket && owner.empty()) {
-      CO_TRY(owner, co_await owner_for_new_buckets(text_of(wish, "owner")));
+      CO_TRY(owner, co_await owner_for_new_buckets(request.owner));
     }
     if (bucket && (*bucket)->consistency != Consistency::kStrong)
       co_return fail(ErrorCode::kInvalid, "bucket " + name +
@@ -176,30 +174,31 @@ Task<Result<Json>> LinksApi::accept(Json wish) {
   }
   if (accepted.buckets.empty() && !accepted.users)
     co_return fail(ErrorCode::kInvalid, "the link's buckets are gone: name one with --bucket");
-  json["name"] = text_of(wish, "name");
-  if (!unversioned.empty() && !flag_of(wish, "versions")) {
-    json["needs_versions"] = std::move(unversioned);
-    co_return json;
+  api::LinkAccepted answer{request.name};
+  if (!unversioned.empty() && !request.versions) {
+    answer.needs_versions = std::move(unversioned);
+    co_return answer;
   }
 
-  json["buckets"] = Json::array();
+  api::LinkGrant& grant = answer.grant.emplace();
   for (const auto& named : buckets) {
-    auto ready = co_await ready_bucket(named.first, named.second, owner, wish);
+    auto ready = co_await ready_bucket(named.first, named.second, owner, request);
     if (!ready) co_return tl::unexpected(of_bucket(named.first, ready.error()));
-    json["buckets"].push_back(std::move(*ready));
+    grant.buckets.push_back(std::move(*ready));
   }
   // The policy comes first: a key without it would have the rights of any user.
   CO_TRY_STATUS(co_await sources_.accounts.policies().put(key.user_id, kLinkPolicy,
                                                           policy_for(accepted), soon()));
   if (!key.secret_key.empty()) {
     CO_TRY_STATUS(co_await sources_.accounts.users().put(key, soon()));
-    json["secret_key"] = key.secret_key;
+    grant.secret_key = key.secret_key;
   }
-  json["access_key"] = key.access_key, json["user"] = key.display_name;
-  json["accepted"] = accepted.buckets, json["users"] = accepted.users;
-  json["region"] = sources_.region;
-  json["versions_enabled"] = std::move(unversioned);
-  co_return json;
+  grant.access_key = key.access_key, grant.user = key.display_name;
+  grant.accepted.assign(accepted.buckets.begin(), accepted.buckets.end());
+  grant.users = accepted.users;
+  grant.region = sources_.config.region;
+  grant.versions_enabled = std::move(unversioned);
+  co_return answer;
 }
 
 }  // namespace covey

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "admin/user_lists.h"
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 #include "features/replication/admin/links_api.h"
 
 namespace covey {
@@ -23,15 +23,19 @@ tl::unexpected<Error> out_of_time() {
 
 }  // namespace
 
-Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(std::string link, Json wish, bool adds,
+Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(const api::LinkChange& request, bool adds,
                                                          bool all_buckets) {
-  CO_TRY(std::vector<NamedBucket> pairs, bucket_pairs(wish));
-  CO_TRY(const RuleWish rules, rule_wish(wish));
-  if (adds && pairs.empty() && !rules.empty())
+  CO_TRY(std::vector<NamedBucket> pairs, bucket_pairs(request.buckets));
+  const std::string& link = request.name;
+  api::LinkRuleChange rules = request.rules;
+  CO_TRY(rules.prefixes, link_prefixes(rules.prefixes, "--prefix"));
+  const bool changes_rules =
+      rules.mirror.has_value() || rules.existing.has_value() || !rules.prefixes.empty();
+  if (adds && pairs.empty() && changes_rules)
     co_return fail(ErrorCode::kInvalid, "--prefix, --mirror and --only-new need a --bucket");
   const bool none_named = pairs.empty();
-  const size_t wished = none_named ? SIZE_MAX : pairs.size();  // the first so many get `rules`
-  if (all_buckets || (none_named && !rules.empty())) {
+  const size_t named = none_named ? SIZE_MAX : pairs.size();  // the first so many get `rules`
+  if (all_buckets || (none_named && changes_rules)) {
     CO_TRY(const auto linked, co_await buckets_of(link, std::string()));
     for (const BucketRef& bucket : linked)
       if (std::ranges::find(pairs, bucket->name, &NamedBucket::here) == pairs.end())
@@ -47,44 +51,43 @@ Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(std::string link, Json 
                                               "strong bucket can be linked");
     const rows::LinkRules all = link_rules(*one.bucket);
     const auto before = rules_for(all, link);
-    one.there = pair.there;
-    if (one.there.empty()) one.there = before.empty() ? pair.here : before.front().bucket();
-    one.rules = rules_with(all, link, one.there, plans.size() < wished ? rules : RuleWish());
+    std::string there = pair.there;
+    if (there.empty()) there = before.empty() ? pair.here : before.front().bucket();
+    one.rules = rules_with(all, link, there, plans.size() < named ? rules : api::LinkRuleChange());
+    one.greeting = {one.bucket->name, there};
     plans.push_back(std::move(one));
   }
   co_return plans;
 }
 
-Task<Status> LinksApi::change_owners(rows::LinkRow& link, Json wish) {
+Task<Status> LinksApi::change_owners(rows::LinkRow& link, const api::LinkChange& request) {
   std::vector<std::string> known(link.owners().begin(), link.owners().end());
   CO_TRY(const auto owners,
-         co_await user_ids(sources_.names, part_of(wish, "owners"), std::move(known), soon()));
-  const bool revoke = flag_of(wish, "revoke");
-  if (flag_of(wish, "all_owners")) link.set_all_owners(!revoke);
-  co_return change_users(*link.mutable_owners(), owners, revoke);
+         co_await user_ids(sources_.names, request.owners, std::move(known), soon()));
+  if (request.all_owners) link.set_all_owners(!request.revoke);
+  co_return change_users(*link.mutable_owners(), owners, request.revoke);
 }
 
-// By bucket: what the other side said. `link` gets what a plain store has refused.
-Task<Result<Json>> LinksApi::greet_all(rows::LinkRow& link, const std::vector<Plan>& plans,
-                                       TimePoint until) {
-  Json said = Json::object();
+// `plans` get what the other side said. `link` gets what a plain store has refused.
+Task<Status> LinksApi::greet_all(rows::LinkRow& link, std::vector<Plan>& plans, TimePoint until) {
   const LinkRef asked = std::make_shared<const rows::LinkRow>(link);
-  for (const Plan& one : plans) {
+  for (Plan& one : plans) {
     if (sources_.clock.now() >= until) co_return out_of_time();
-    const auto greeting =
-        co_await sources_.links.greet(asked, one.there, sources_.clock.after(kGreetedWithin));
+    const auto greeting = co_await sources_.links.greet(asked, one.greeting.there,
+                                                        sources_.clock.after(kGreetedWithin));
     // With one code: what the other side lacks is not a wrong name in this cluster.
     if (!greeting)
-      co_return fail(ErrorCode::kInvalid,
-                     link.address() + ", " + of_bucket(one.there, greeting.error()).message);
-    said[one.bucket->name]["said"] = greeting->said;
-    said[one.bucket->name]["warning"] = greeting->warning;
+      co_return fail(
+          ErrorCode::kInvalid,
+          link.address() + ", " + of_bucket(one.greeting.there, greeting.error()).message);
+    one.greeting.said = greeting->said;
+    one.greeting.warning = greeting->warning;
     if (const auto& refused = greeting->refused_headers) {
       link.set_tried_address(link.address());
       link.mutable_refused_headers()->Assign(refused->begin(), refused->end());
     }
   }
-  co_return said;
+  co_return Status();
 }
 
 Task<Status> LinksApi::prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves,
@@ -138,17 +141,17 @@ Task<Status> LinksApi::store_all(LinkRef link, const std::vector<Plan>& plans) {
   co_return Status();
 }
 
-Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
+Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange request) {
   CO_TRY_STATUS(check_level());
   const TimePoint until = sources_.clock.after(kLinkRequestWithin);
-  const std::string name = text_of(wish, "name");
+  const std::string& name = request.name;
   const auto found = co_await find(name);
   if (!found && !(adds && found.is(ErrorCode::kNotFound))) co_return tl::unexpected(found.error());
   CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), name));
   const LinkRef old = found ? *found : nullptr;
   rows::LinkRow row;
   row.set_name(name), row.set_created_ms(sources_.clock.wall_now().ms);
-  CO_TRY(row, changed_link(old ? *old : row, wish));
+  CO_TRY(row, changed_link(old ? *old : row, request));
   const bool moves = old && old->address() != row.address();
   if (adds && moves)
     co_return fail(ErrorCode::kAlreadyExists,
@@ -156,10 +159,9 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
                                "it the new address: covey link set {0} {2}",
                                name, old->address(), row.address()));
   const bool new_way = old && !same_way(*old, row);
-  CO_TRY(std::vector<Plan> plans, co_await plan(name, wish, adds, new_way));
-  CO_TRY_STATUS(co_await change_owners(row, wish));
-  std::vector<std::string> owners;
-  Json unversioned = Json::array();
+  CO_TRY(std::vector<Plan> plans, co_await plan(request, adds, new_way));
+  CO_TRY_STATUS(co_await change_owners(row, request));
+  std::vector<std::string> owners, unversioned;
   for (const Plan& one : plans) {
     if (!may_link(row, one.bucket->owner)) owners.push_back(one.bucket->owner);
     if (lacks_versions(row, *one.bucket)) unversioned.push_back(one.bucket->name);
@@ -167,15 +169,14 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
   CO_TRY_STATUS(change_users(*row.mutable_owners(), owners, false));
 
   // Other rules alone need no line: prepare() greets a destination that is new.
-  Json said = Json::object();
   if (adds || new_way) {
-    CO_TRY(said, co_await greet_all(row, plans, until));
+    CO_TRY_STATUS(co_await greet_all(row, plans, until));
   }
   const LinkRef link = std::make_shared<const rows::LinkRow>(std::move(row));
-  Json json = link_json(*link);
-  if (!unversioned.empty() && !flag_of(wish, "versions")) {
-    json["needs_versions"] = std::move(unversioned);
-    co_return json;
+  api::LinkChanged answer{describe(*link)};
+  if (!unversioned.empty() && !request.versions) {
+    answer.needs_versions = std::move(unversioned);
+    co_return answer;
   }
 
   LinkTable& table = sources_.links.table();
@@ -195,17 +196,9 @@ Task<Result<Json>> LinksApi::change(Json wish, bool adds) {
   }
   CO_TRY_STATUS(std::move(done));
 
-  json["existed"] = old != nullptr;
-  json["versions_enabled"] = std::move(unversioned);
-  json["buckets"] = Json::array();
-  for (const Plan& one : plans) {
-    const Json greeted = part_of(said, one.bucket->name.c_str());
-    json["buckets"].push_back({{"bucket", one.bucket->name},
-                               {"there", one.there},
-                               {"said", text_of(greeted, "said")},
-                               {"warning", text_of(greeted, "warning")}});
-  }
-  co_return json;
+  answer.stored = api::LinkStored{old != nullptr, std::move(unversioned)};
+  for (const Plan& one : plans) answer.stored->buckets.push_back(one.greeting);
+  co_return answer;
 }
 
 }  // namespace covey

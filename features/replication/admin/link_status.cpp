@@ -4,7 +4,7 @@
 #include "admin/member_name.h"
 #include "admin/user_lists.h"
 #include "features/replication/admin/link_health.h"
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 #include "features/replication/admin/links_api.h"
 #include "features/replication/carriers/plain_refusals.h"
 
@@ -18,64 +18,62 @@ using LinkedByBucket = std::map<std::string, LinkedHere>;
 
 namespace {
 
-Json link_rule_json(const rows::LinkRules::Rule& rule) {
-  Json json;
-  json["id"] = rule.id(), json["enabled"] = !rule.disabled(), json["prefix"] = rule.prefix();
-  json["tags"] = Json::object();
-  for (const auto& tag : rule.tags()) json["tags"][tag.key()] = tag.value();
-  json["existing"] = rule.existing(), json["markers"] = rule.markers();
-  json["removals"] = rule.removals(), json["replicas"] = rule.replicas();
-  return json;
+api::LinkRule describe_rule(const rows::LinkRules::Rule& rule) {
+  api::LinkRule shown;
+  shown.id = rule.id(), shown.enabled = !rule.disabled(), shown.prefix = rule.prefix();
+  for (const auto& tag : rule.tags()) shown.tags[tag.key()] = tag.value();
+  shown.existing = rule.existing(), shown.markers = rule.markers();
+  shown.removals = rule.removals(), shown.replicas = rule.replicas();
+  return shown;
 }
 
-Json linked_json(const std::string& bucket, const LinkedHere& linked, const Topology& topology) {
+api::LinkProgress describe_bucket(const std::string& bucket, const LinkedHere& linked,
+                                  const Topology& topology) {
   const rows::LinkReport& report = linked.report;
-  Json json;
-  json["bucket"] = bucket;
-  json["there"] = linked.rules.empty() ? "" : linked.rules.front().bucket();
-  json["waiting"] = report.waiting(), json["waiting_bytes"] = report.waiting_bytes();
-  json["oldest_ms"] = report.oldest_ms();
-  json["walking"] = report.walking(), json["walked"] = report.walked();
-  json["failed"] = report.failed(), json["some_failed"] = Json::array();
+  api::LinkProgress shown;
+  shown.bucket = bucket;
+  shown.there = linked.rules.empty() ? "" : linked.rules.front().bucket();
+  shown.waiting = report.waiting(), shown.waiting_bytes = report.waiting_bytes();
+  shown.oldest_ms = report.oldest_ms();
+  shown.walking = report.walking(), shown.walked = report.walked();
+  shown.failed = report.failed();
   for (const rows::FailedObject& one : report.some_failed())
-    json["some_failed"].push_back(
-        {{"key", one.key()}, {"error", one.error()}, {"tries", one.tries()}});
-  json["error"] = report.error(), json["failing_since_ms"] = report.failing_since_ms();
+    shown.some_failed.push_back({one.key(), one.error(), one.tries()});
+  shown.error = report.error(), shown.failing_since_ms = report.failing_since_ms();
   const auto node = NodeId::from_bytes(report.error_node());
-  json["error_node"] = node && !report.error().empty() ? member_name(topology, *node) : "";
-  json["sent"] = report.sent(), json["sent_bytes"] = report.sent_bytes();
-  json["failures"] = report.failures();
-  json["rules"] = Json::array();
-  for (const auto& rule : linked.rules) json["rules"].push_back(link_rule_json(rule));
-  return json;
+  shown.error_node = node && !report.error().empty() ? member_name(topology, *node) : "";
+  shown.sent = report.sent(), shown.sent_bytes = report.sent_bytes();
+  shown.failures = report.failures();
+  for (const auto& rule : linked.rules) shown.rules.push_back(describe_rule(rule));
+  return shown;
 }
 
 }  // namespace
 
-Json LinksApi::link_json(const rows::LinkRow& link) const {
-  Json json;
-  json["name"] = link.name(), json["address"] = link.address();
-  json["plain"] = link.plain(), json["paused"] = link.paused();
-  json["outside_hours"] = outside_hours(link, sources_.clock.wall_now());
-  json["key"] = link.access_key(), json["region"] = link.region();
-  json["own_ca"] = !link.ca().empty(), json["virtual_hosts"] = link.virtual_hosts();
-  json["bytes_per_second"] = link.bytes_per_second();
-  json["from_minute"] = link.from_minute(), json["until_minute"] = link.until_minute();
-  json["first"] = std::vector<std::string>(link.first().begin(), link.first().end());
-  json["users"] = link.users();
-  json["left_out"] = left_out_by(remembered_refusals(link).value_or(RefusedHeaders()));
-  json["all_owners"] = link.all_owners();
-  json["owners"] = users_json(link.owners(), sources_.names);
-  json["created_ms"] = link.created_ms();
-  return json;
+api::Link LinksApi::describe(const rows::LinkRow& link) const {
+  api::Link shown;
+  shown.name = link.name(), shown.address = link.address();
+  shown.plain = link.plain(), shown.paused = link.paused();
+  shown.outside_hours = outside_hours(link, sources_.clock.wall_now());
+  shown.key = link.access_key(), shown.region = link.region();
+  shown.own_ca = !link.ca().empty(), shown.virtual_hosts = link.virtual_hosts();
+  shown.pace = pace_of(link);
+  shown.first.assign(link.first().begin(), link.first().end());
+  shown.users = link.users();
+  shown.left_out = left_out_by(remembered_refusals(link).value_or(RefusedHeaders()));
+  shown.all_owners = link.all_owners();
+  shown.owners = named_users(link.owners(), sources_.names);
+  shown.created_ms = link.created_ms();
+  return shown;
 }
 
 // A node that is cut off still says what it knows, and names the nodes that it could not ask.
-Task<Result<Json>> LinksApi::status(std::string only) {
+Task<Result<std::vector<api::LinkStatus>>> LinksApi::status(api::ByName request) {
+  const std::string& only = request.name;
   LinkTable& table = sources_.links.table();
   const auto found = co_await find(only);
   if (!only.empty() && !table.find(only) && !found) co_return tl::unexpected(found.error());
-  Json shown = Json::array();
+  std::vector<api::LinkStatus> shown;
   if (table.list().empty()) co_return shown;
   const auto buckets = co_await sources_.buckets.all(soon());
   const Links::Reports reports = co_await sources_.links.reports(soon());
@@ -93,20 +91,18 @@ Task<Result<Json>> LinksApi::status(std::string only) {
   }
   for (const LinkRef& link : table.list()) {
     if (!only.empty() && link->name() != only) continue;
-    Json json = link_json(*link);
-    json["buckets"] = Json::array();
+    api::LinkStatus& one = shown.emplace_back();
+    one.link = describe(*link);
     for (const auto& [bucket, linked] : by_link[link->name()]) {
-      json["buckets"].push_back(linked_json(bucket, linked, sources_.topology));
+      one.buckets.push_back(describe_bucket(bucket, linked, sources_.topology));
       // Of a link that remembers nothing, only the nodes that send know it.
-      if (json["left_out"].empty())
-        for (const std::string& what : linked.report.left_out()) json["left_out"].push_back(what);
+      if (one.link.left_out.empty())
+        one.link.left_out.assign(linked.report.left_out().begin(), linked.report.left_out().end());
     }
-    json["buckets_known"] = static_cast<bool>(buckets);
-    json["now_ms"] = sources_.clock.wall_now().ms;
-    json["silent"] = Json::array();
+    one.buckets_known = buckets.has_value();
+    one.now_ms = sources_.clock.wall_now().ms;
     for (const NodeId& node : reports.silent)
-      json["silent"].push_back(member_name(sources_.topology, node));
-    shown.push_back(std::move(json));
+      one.silent.push_back(member_name(sources_.topology, node));
   }
   co_return shown;
 }

@@ -2,12 +2,25 @@
 
 #include <fmt/format.h>
 
-#include "admin/reply.h"
 #include "base/core/nearest.h"
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 #include "proto/protocol.h"
 
 namespace covey {
+
+LinksApi::LinksApi(AdminRegistry& admin, Sources sources) : sources_(std::move(sources)) {
+  admin.on(api::kListLinks, &LinksApi::status, this);
+  admin.on(api::kCheckLink, &LinksApi::check, this);
+  admin.on(api::kAcceptLink, &LinksApi::accept, this);
+  admin.on(api::kAddLink, &LinksApi::change, this, true);
+  admin.on(api::kSetLink, &LinksApi::change, this, false);
+  admin.on(api::kPauseLink, &LinksApi::pause, this, true);
+  admin.on(api::kResumeLink, &LinksApi::pause, this, false);
+  admin.on(api::kRetryLink, &LinksApi::retry, this);
+  admin.on(api::kForgetLinkFailures, &LinksApi::forget, this);
+  admin.on(api::kResyncLink, &LinksApi::resync, this);
+  admin.on(api::kRemoveLink, &LinksApi::remove, this);
+}
 
 TimePoint LinksApi::soon() const { return call_deadline(sources_.clock); }
 
@@ -30,37 +43,6 @@ Status check_not_way_back(bool is_importing, const std::string& link) {
   return fail(ErrorCode::kConflict,
               "the link import is the import's way back: without it the old store would miss what "
               "is written here. covey import finish ends it, and covey import set changes its key");
-}
-
-Task<HttpResponse> LinksApi::answer(std::string method, std::string verb, Json wish) {
-  Result<Json> done =
-      fail(ErrorCode::kNotFound, fmt::format("the admin API has no {} /v1/links/{}", method, verb));
-  if (method == "GET" && verb.empty())
-    done = co_await status(text_of(wish, "name"));
-  else if (method == "GET" && verb == "check")
-    done = co_await check(std::move(wish));
-  else if (method == "POST" && verb == "accept")
-    done = co_await accept(std::move(wish));
-  else if (method == "POST" && (verb == "add" || verb == "set"))
-    done = co_await change(std::move(wish), verb == "add");
-  else if (method == "POST")
-    done = co_await act(std::move(verb), std::move(wish));
-  co_return done ? reply(200, *done) : error_reply(done.error());
-}
-
-Task<Result<Json>> LinksApi::act(std::string verb, Json wish) {
-  CO_TRY(const LinkRef link, co_await find(text_of(wish, "name")));
-  if (verb == "pause" || verb == "remove") {
-    CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), link->name()));
-  }
-  if (verb == "pause" || verb == "resume") co_return co_await pause(link, verb == "pause");
-  if (verb == "resync") co_return co_await resync(link, text_of(wish, "bucket"));
-  if (verb == "remove") co_return co_await remove(link, text_of(wish, "bucket"));
-  Status done = fail(ErrorCode::kNotFound, "the admin API has no POST /v1/links/" + verb);
-  if (verb == "retry") done = co_await sources_.links.retry(link->name(), soon());
-  if (verb == "forget") done = co_await sources_.links.forget(link->name(), soon());
-  CO_TRY_STATUS(std::move(done));
-  co_return link_json(*link);
 }
 
 Task<Result<LinkRef>> LinksApi::find(std::string name) {
@@ -109,20 +91,36 @@ Task<Status> LinksApi::store_rules(std::string bucket, std::string setting) {
   co_return co_await sources_.events.follow(std::move(now), soon());
 }
 
-Task<Result<Json>> LinksApi::pause(LinkRef link, bool paused) {
+Task<Result<api::Link>> LinksApi::pause(bool paused, api::ByName request) {
+  CO_TRY(const LinkRef link, co_await find(request.name));
+  if (paused) {
+    CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), link->name()));
+  }
   rows::LinkRow changed = *link;
   changed.set_paused(paused);
   if (paused != link->paused()) {
     CO_TRY_STATUS(co_await sources_.links.table().put(changed, soon()));
   }
-  co_return link_json(changed);
+  co_return describe(changed);
 }
 
-Task<Result<Json>> LinksApi::resync(LinkRef link, std::string only) {
-  CO_TRY(const auto buckets, co_await buckets_of(link->name(), std::move(only)));
+Task<Result<api::Link>> LinksApi::retry(api::ByName request) {
+  CO_TRY(const LinkRef link, co_await find(request.name));
+  CO_TRY_STATUS(co_await sources_.links.retry(link->name(), soon()));
+  co_return describe(*link);
+}
+
+Task<Result<api::Link>> LinksApi::forget(api::ByName request) {
+  CO_TRY(const LinkRef link, co_await find(request.name));
+  CO_TRY_STATUS(co_await sources_.links.forget(link->name(), soon()));
+  co_return describe(*link);
+}
+
+Task<Result<api::LinkBuckets>> LinksApi::resync(api::LinkRequest request) {
+  CO_TRY(const LinkRef link, co_await find(request.name));
+  CO_TRY(const auto buckets, co_await buckets_of(link->name(), request.bucket));
   const TimePoint until = sources_.clock.after(kLinkRequestWithin);
-  Json json = link_json(*link);
-  json["buckets"] = Json::array();
+  api::LinkBuckets answer{describe(*link)};
   for (const BucketRef& listed : buckets) {
     if (sources_.clock.now() >= until)
       co_return fail(ErrorCode::kTimeout, "the time ran out before bucket " + listed->name +
@@ -133,9 +131,9 @@ Task<Result<Json>> LinksApi::resync(LinkRef link, std::string only) {
     if (!setting) co_return tl::unexpected(of_bucket(bucket->name, setting.error()));
     const Status stored = co_await store_rules(bucket->name, *setting);
     if (!stored) co_return tl::unexpected(of_bucket(bucket->name, stored.error()));
-    json["buckets"].push_back(bucket->name);
+    answer.buckets.push_back(bucket->name);
   }
-  co_return json;
+  co_return answer;
 }
 
 // Not through Links::prepare(): the other rules stay as it made them, and a fault of another link
@@ -147,40 +145,36 @@ Task<Status> LinksApi::take_rules_out(std::string bucket, std::string link) {
   co_return co_await store_rules(std::move(bucket), std::move(setting));
 }
 
-Task<Result<Json>> LinksApi::remove(LinkRef link, std::string only) {
-  CO_TRY(const auto buckets, co_await buckets_of(link->name(), only));
+Task<Result<api::LinkBuckets>> LinksApi::remove(api::LinkRequest request) {
+  CO_TRY(const LinkRef link, co_await find(request.name));
+  CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), link->name()));
+  CO_TRY(const auto buckets, co_await buckets_of(link->name(), request.bucket));
   const TimePoint until = sources_.clock.after(kLinkRequestWithin);
-  Json json = link_json(*link);
-  json["buckets"] = Json::array();
+  api::LinkBuckets answer{describe(*link)};
   for (const BucketRef& bucket : buckets) {
     Status done = fail(ErrorCode::kTimeout, "the time ran out");
     if (sources_.clock.now() < until) done = co_await take_rules_out(bucket->name, link->name());
     if (!done && !done.is(ErrorCode::kNoSuchBucket))
       co_return fail(done.code(), of_bucket(bucket->name, done.error()).message +
                                       "; the link is still there: run the command again");
-    json["buckets"].push_back(bucket->name);
+    answer.buckets.push_back(bucket->name);
   }
-  if (only.empty()) {
+  if (request.bucket.empty()) {
     CO_TRY_STATUS(co_await sources_.links.table().remove(link->name(), soon()));
   }
-  json["removed"] = only.empty();
-  co_return json;
+  answer.removed = request.bucket.empty();
+  co_return answer;
 }
 
-Task<Result<Json>> LinksApi::check(Json wish) {
-  CO_TRY(const BucketRef bucket, co_await find_bucket(text_of(wish, "bucket")));
-  const auto page =
-      co_await sources_.links.check(bucket, text_of(wish, "name"), text_of(wish, "from"),
-                                    sources_.clock.after(kLinkRequestWithin));
+Task<Result<api::LinkCheckStep>> LinksApi::check(api::LinkCheckRequest request) {
+  CO_TRY(const BucketRef bucket, co_await find_bucket(request.bucket));
+  const auto page = co_await sources_.links.check(bucket, request.name, request.from,
+                                                  sources_.clock.after(kLinkRequestWithin));
   if (!page) co_return tl::unexpected(of_bucket(bucket->name, page.error()));
-  Json json;
-  json["compared"] = page->compared, json["only_there"] = page->only_there;
-  json["next"] = page->next;
-  json["differences"] = Json::array();
+  api::LinkCheckStep answer{page->compared, page->only_there, page->next};
   for (const CheckPage::Difference& one : page->differences)
-    json["differences"].push_back(
-        {{"key", one.key}, {"version_id", one.version_id}, {"what", one.what}});
-  co_return json;
+    answer.differences.push_back({one.key, one.version_id, one.what});
+  co_return answer;
 }
 
 }  // namespace covey

@@ -22,35 +22,30 @@ Status check_not_way_back(bool is_importing, const std::string& link);
 
 class LinksApi {
  public:
-  struct Sources : Feature::Core {
+  struct Sources : FeatureCore {
     Links& links;
     Events& events;
     std::function<bool()> is_importing;
   };
   // Everything outlives it.
-  explicit LinksApi(Sources sources) : sources_(std::move(sources)) {}
-
-  // GET {"name"}: the state of one link, or of all. GET check {"name", "bucket", "from"}: one step.
-  // POST accept, add, set, pause, resume, retry, forget, resync, remove: {"name", ...}. Address and
-  // secret key stand in "secrets", which the audit log leaves out. Without "versions": true,
-  // accept, add and set change nothing if a bucket lacks versions, and answer "needs_versions".
-  Task<HttpResponse> answer(std::string method, std::string verb, Json wish);
+  LinksApi(AdminRegistry& admin, Sources sources);
 
  private:
   // One bucket of a change.
   struct Plan {
     BucketRef bucket;  // as it was
     rows::LinkRules rules;
-    std::string there;
+    api::LinkGreeting greeting;
     std::string setting;  // from Links::prepare()
   };
 
   // links_api.cpp
-  Task<Result<Json>> act(std::string verb, Json wish);
-  Task<Result<Json>> pause(LinkRef link, bool paused);
-  Task<Result<Json>> resync(LinkRef link, std::string only);
-  Task<Result<Json>> remove(LinkRef link, std::string only);
-  Task<Result<Json>> check(Json wish);
+  Task<Result<api::Link>> pause(bool paused, api::ByName request);
+  Task<Result<api::Link>> retry(api::ByName request);
+  Task<Result<api::Link>> forget(api::ByName request);
+  Task<Result<api::LinkBuckets>> resync(api::LinkRequest request);
+  Task<Result<api::LinkBuckets>> remove(api::LinkRequest request);
+  Task<Result<api::LinkCheckStep>> check(api::LinkCheckRequest request);
   Task<Status> take_rules_out(std::string bucket, std::string link);
   // Asks the other nodes first, so that the link is the newest. Errors: kNotFound, kUnavailable.
   Task<Result<LinkRef>> find(std::string name);
@@ -64,23 +59,23 @@ class LinksApi {
   static Error of_bucket(const std::string& bucket, const Error& error);
 
   // link_status.cpp
-  Task<Result<Json>> status(std::string only);
-  // Without its secret.
-  Json link_json(const rows::LinkRow& link) const;
+  Task<Result<std::vector<api::LinkStatus>>> status(api::ByName request);
+  api::Link describe(const rows::LinkRow& link) const;
 
   // link_change.cpp
-  Task<Result<Json>> change(Json wish, bool adds);
-  Task<Result<std::vector<Plan>>> plan(std::string link, Json wish, bool adds, bool all_buckets);
-  Task<Status> change_owners(rows::LinkRow& link, Json wish);
-  Task<Result<Json>> greet_all(rows::LinkRow& link, const std::vector<Plan>& plans,
-                               TimePoint until);
+  Task<Result<api::LinkChanged>> change(bool adds, api::LinkChange request);
+  Task<Result<std::vector<Plan>>> plan(const api::LinkChange& request, bool adds, bool all_buckets);
+  Task<Status> change_owners(rows::LinkRow& link, const api::LinkChange& request);
+  Task<Status> greet_all(rows::LinkRow& link, std::vector<Plan>& plans, TimePoint until);
   Task<Status> prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves, TimePoint until);
   Task<Status> store_all(LinkRef link, const std::vector<Plan>& plans);
 
   // link_accept.cpp
-  Task<Result<Json>> accept(Json wish);
+  Task<Result<api::LinkAccepted>> accept(api::LinkAcceptRequest request);
   Task<Result<std::string>> owner_for_new_buckets(std::string named);
-  Task<Result<Json>> ready_bucket(std::string name, BucketRef bucket, std::string owner, Json wish);
+  Task<Result<api::LinkAcceptedBucket>> ready_bucket(std::string name, BucketRef bucket,
+                                                     std::string owner,
+                                                     const api::LinkAcceptRequest& request);
 
   Sources sources_;
 };

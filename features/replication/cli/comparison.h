@@ -5,33 +5,71 @@
 #include <string>
 
 #include "base/os/uv_loop.h"
-#include "cli/commands.h"
+#include "cli/print.h"
 #include "cli/progress_line.h"
+#include "cli/terminal_text.h"
 
 namespace covey {
 
+template <class Report>
 class Comparison {
  public:
-  // `target`: of the admin API.
-  Comparison(const CliOptions& options, std::string target)
-      : options_(options), target_(std::move(target)) {}
+  Comparison(const Cli& cli, Report& report) : cli_(cli), report_(report) {}
 
-  // All steps for `wish`. Returns the exit code of the step that failed, or kExitOk.
-  int compare(Json wish);
+  // Takes all steps, and passes each to `count`. `bucket`: empty if the steps name their own.
+  // Prints errors. Returns the exit code of the step that failed, or kExitOk.
+  template <class Call, class Count>
+  int compare(Call call, typename Call::Request request, const std::string& bucket, Count count) {
+    for (int failures = 0;;) {
+      progress_.show(fmt::format("{}{} compared, {} differ", bucket.empty() ? "" : bucket + ": ",
+                                 report_.compared, report_.differing));
+      auto step = cli_.ask(call, request);
+      progress_.clear();
+      if (!step) {
+        // A check may take hours, so one broken connection does not end it once it has begun.
+        const int code = report_error(step.error());
+        if (code != kExitFailed || report_.compared == 0 || ++failures == kStepTries) return code;
+        fmt::print(stderr, "trying again in {} s\n", kPauseSeconds);
+        ::sleep(kPauseSeconds);
+        continue;
+      }
+      count(*step);
+      take(*step, bucket);
+      if (step->next.empty()) return kExitOk;
+      request.from = step->next;
+      failures = 0;
+    }
+  }
+
   // "12 compared, nothing differs". Prints first how many differences were left out.
-  std::string conclude() const;
-  int exit_code() const { return differing == 0 ? kExitOk : kExitFailed; }
-
-  uint64_t compared = 0, differing = 0;
-  Json sums = Json::object();  // of each number that the steps have answered
-  Json differences = Json::array();
+  std::string conclude() const {
+    const uint64_t differing = report_.differing;
+    if (differing > kPrinted)
+      fmt::print("and {} more; --json lists up to {}\n", differing - kPrinted, kKept);
+    return fmt::format("{} compared, {}", report_.compared,
+                       differing == 0 ? "nothing differs" : human_count(differing, "difference"));
+  }
+  int exit_code() const { return report_.differing == 0 ? kExitOk : kExitFailed; }
 
  private:
-  Json step(const Json& wish, int& code);
-  void take(const Json& wish, const Json& page);
+  static constexpr size_t kPrinted = 50, kKept = 10000;  // differences
+  static constexpr int kStepTries = 5;
+  static constexpr unsigned kPauseSeconds = 5;
 
-  const CliOptions& options_;
-  const std::string target_;
+  template <class Step>
+  void take(Step& step, const std::string& bucket) {
+    report_.compared += step.compared;
+    for (auto& one : step.differences) {
+      if (one.bucket.empty()) one.bucket = bucket;
+      const std::string version = one.version_id.empty() ? "" : " (" + one.version_id + ")";
+      if (++report_.differing <= kPrinted && !cli_.json)
+        fmt::print("{}\n", terminal_text(one.bucket + "/" + one.key + version + ": " + one.what));
+      if (report_.differences.size() < kKept) report_.differences.push_back(std::move(one));
+    }
+  }
+
+  const Cli& cli_;
+  Report& report_;
   UvLoop clock_{"covey"};
   ProgressLine progress_{clock_};
 };

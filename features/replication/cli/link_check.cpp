@@ -1,5 +1,5 @@
 // link check: compares both sides, one step of the node after the other.
-#include <fmt/format.h>
+#include <algorithm>
 
 #include "features/replication/cli/comparison.h"
 #include "features/replication/cli/link_commands.h"
@@ -8,50 +8,43 @@
 namespace covey {
 namespace {
 
-void print_link_check(const CliOptions& options, const std::string& link, const Comparison& check,
-                      bool unfinished) {
-  const uint64_t only_there = number_of(check.sums, "only_there");
-  if (options.json) {
-    print_json({{"name", link},
-                {"compared", check.compared},
-                {"differing", check.differing},
-                {"only_there", only_there},
-                {"changes_wait", unfinished},
-                {"differences", check.differences}});
-    return;
+Exit run_link_check(const Cli& cli, const api::LinkRequest& request) {
+  TRY(const api::LinkStatus status, ask_link(cli, request));
+  const std::string& name = request.name;
+  // A check of nothing must not look like a good one.
+  if (std::ranges::none_of(status.buckets, has_enabled_rule))
+    return fail(ErrorCode::kInvalid, "nothing to compare: " + name + ": " + link_text(status));
+  const api::LinkProgress total = link_total(status.buckets);
+  api::LinkCheckReport report{.name = name, .changes_wait = total.waiting + total.walking > 0};
+  if (report.changes_wait)
+    fmt::print(stderr, "! changes still wait, and will show as differences: {}\n",
+               link_text(status));
+  Comparison check(cli, report);
+  auto count = [&report](const api::LinkCheckStep& step) { report.only_there += step.only_there; };
+  for (const api::LinkProgress& one : status.buckets) {
+    if (!has_enabled_rule(one)) continue;
+    const int code = check.compare(api::kCheckLink, {name, one.bucket}, one.bucket, count);
+    if (code != kExitOk) return code;
   }
-  fmt::print("{}: {}\n", link, check.conclude());
-  if (only_there > 0)
+  if (cli.json) return print_json(report), check.exit_code();
+  fmt::print("{}: {}\n", name, check.conclude());
+  if (report.only_there > 0)
     fmt::print("{} more only there, which is no fault: removed versions stay on that side\n",
-               only_there);
-  if (check.differing > 0 && !unfinished)
-    fmt::print("To send what the other side lacks: covey link resync {}\n", link);
+               report.only_there);
+  if (report.differing > 0 && !report.changes_wait)
+    fmt::print("To send what the other side lacks: covey link resync {}\n", name);
+  return check.exit_code();
 }
 
 }  // namespace
 
-int run_link_check(const CliOptions& options, const LinkOptions& link) {
-  int code = kExitOk;
-  const Json state = request_link(options, link, code);
-  if (code != kExitOk) return code;
-  std::vector<std::string> buckets;
-  for (const Json& bucket : part_of(state, "buckets"))
-    if (has_enabled_rule(bucket)) buckets.push_back(text_of(bucket, "bucket"));
-  // A check of nothing must not look like a good one.
-  if (buckets.empty()) {
-    fmt::print(stderr, "covey: nothing to compare: {}: {}\n", link.name, link_text(state));
-    return kExitFailed;
-  }
-  const bool unfinished = link_total(state, "waiting") + link_total(state, "walking") > 0;
-  if (unfinished)
-    fmt::print(stderr, "! changes still wait, and will show as differences: {}\n",
-               link_text(state));
-  Comparison check(options, "/v1/links/check");
-  for (const std::string& bucket : buckets)
-    if (code = check.compare({{"name", link.name}, {"bucket", bucket}}); code != kExitOk)
-      return code;
-  print_link_check(options, link.name, check, unfinished);
-  return check.exit_code();
+void add_link_check(Command link) {
+  auto& request = link.arguments<api::LinkRequest>();
+  const Command check = link.add("check", "compare both sides; exits with 0 if nothing differs",
+                                 run_link_check, request);
+  with_link_name(check, request.name)
+      .example("covey link check core --bucket cameras")
+      .option("--bucket", request.bucket, "only this bucket");
 }
 
 }  // namespace covey

@@ -1,96 +1,127 @@
 // link: pause, resume, retry, forget, resync and remove.
 #include "features/replication/cli/link_commands.h"
 
-#include <fmt/format.h>
-
+#include "cli/print.h"
 #include "features/replication/cli/link_text.h"
 
 namespace covey {
 namespace {
 
-int act_on_link(const CliOptions& options, const LinkOptions& link, const std::string& verb,
-                const std::string& told) {
-  int code = kExitOk;
-  const Json wish{{"name", link.name}, {"bucket", link.bucket}};
-  const Json done = request(options, "POST", "/v1/links/" + verb, wish, code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(done), code;
-  const std::string buckets = names_in(part_of(done, "buckets"));
-  fmt::print("{}: {}{}\n", link.name, told, buckets.empty() ? "" : " (" + buckets + ")");
-  if (verb == "pause" || verb == "forget" || verb == "remove") return code;
-  if (flag_of(done, "paused"))
+struct LinkAction : api::LinkRequest {
+  bool yes = false;
+};
+
+void print_link_action(const api::Link& link, const std::string& done,
+                       const std::vector<std::string>& buckets = {}) {
+  fmt::print("{}: {}{}\n", link.name, done, buckets.empty() ? "" : " (" + names_in(buckets) + ")");
+}
+
+void warn_if_resting(const api::Link& link) {
+  if (link.paused)
     fmt::print(stderr, "! the link is paused: covey link resume {}\n", link.name);
-  else if (flag_of(done, "outside_hours"))
-    fmt::print(stderr, "! the link sends only at {}\n", hours_text(done));
-  return code;
+  else if (link.outside_hours)
+    fmt::print(stderr, "! the link sends only at {}\n", hours_text(link.pace));
+}
+
+Exit run_link_pause(const Cli& cli, const LinkAction& given) {
+  return cli.show(api::kPauseLink, {given.name}, [](const api::Link& link) {
+    print_link_action(link, "paused; its changes wait for covey link resume " + link.name);
+  });
+}
+
+Exit run_link_resume(const Cli& cli, const LinkAction& given) {
+  return cli.show(api::kResumeLink, {given.name}, [](const api::Link& link) {
+    print_link_action(link, "resumed");
+    warn_if_resting(link);
+  });
+}
+
+Exit run_link_retry(const Cli& cli, const LinkAction& given) {
+  return cli.show(api::kRetryLink, {given.name}, [](const api::Link& link) {
+    print_link_action(link, "the line and the objects that failed are tried again");
+    warn_if_resting(link);
+  });
+}
+
+Exit run_link_resync(const Cli& cli, const LinkAction& given) {
+  return cli.show(api::kResyncLink, given, [](const api::LinkBuckets& done) {
+    print_link_action(done.link, "looks at all objects again", done.buckets);
+    warn_if_resting(done.link);
+  });
+}
+
+Exit run_link_forget(const Cli& cli, const LinkAction& given) {
+  if (!given.yes) {
+    TRY(const api::LinkStatus status, ask_link(cli, given));
+    fmt::print(stderr, "! {} will not send the objects that failed until they change; now: {}\n",
+               given.name, link_total(status.buckets).failed);
+    if (!confirmed()) return kExitFailed;
+  }
+  return cli.show(api::kForgetLinkFailures, {given.name}, [](const api::Link& link) {
+    print_link_action(link, "the objects that failed are forgotten");
+  });
+}
+
+Exit run_link_remove(const Cli& cli, const LinkAction& given) {
+  if (!given.yes) {
+    TRY(const api::LinkStatus status, ask_link(cli, given));
+    const api::LinkProgress total = link_total(status.buckets);
+    if (total.waiting + total.walking + total.failed > 0 || !status.silent.empty()) {
+      fmt::print(stderr, "! the other side will never get what still waits. {}: {}\n", given.name,
+                 link_text(status));
+      if (!confirmed()) return kExitFailed;
+    }
+  }
+  const char* text =
+      given.bucket.empty() ? "removed, with its rules" : "the bucket's rules are removed";
+  return cli.show(api::kRemoveLink, given, [text](const api::LinkBuckets& done) {
+    print_link_action(done.link, text, done.buckets);
+  });
 }
 
 }  // namespace
 
-Json request_link(const CliOptions& options, const LinkOptions& link, int& exit_code) {
-  if (link.name.empty()) return exit_code = usage_error("the link's name is missing"), Json();
-  const Json links = request(options, "GET", "/v1/links", {{"name", link.name}}, exit_code);
-  if (exit_code != kExitOk) return {};
-  if (links.empty()) return exit_code = usage_error("no link is called " + link.name), Json();
-  Json state = links[0];
-  if (link.bucket.empty()) return state;
-  for (const Json& bucket : part_of(state, "buckets")) {
-    if (text_of(bucket, "bucket") != link.bucket) continue;
-    state["buckets"] = Json::array({bucket});
-    return state;
-  }
-  exit_code = usage_error(fmt::format(
+Result<api::LinkStatus> ask_link(const Cli& cli, const api::LinkRequest& request) {
+  if (request.name.empty()) return usage_error("the link's name is missing");
+  TRY(auto links, cli.ask(api::kListLinks, {request.name}));
+  if (links.empty()) return usage_error("no link is called " + request.name);
+  api::LinkStatus& status = links.front();
+  if (request.bucket.empty()) return status;
+  std::erase_if(status.buckets, [&](const auto& one) { return one.bucket != request.bucket; });
+  if (!status.buckets.empty()) return status;
+  return usage_error(fmt::format(
       "bucket {0} has no rule for the link {1}; covey link status {1} shows its buckets",
-      link.bucket, link.name));
-  return {};
+      request.bucket, request.name));
 }
 
-int run_link_pause(const CliOptions& options, const LinkOptions& link) {
-  return act_on_link(options, link, "pause",
-                     "paused; its changes wait for covey link resume " + link.name);
+Command with_link_name(Command command, std::string& name) {
+  return command.json().option("link", name, "the link's name").required();
 }
 
-int run_link_resume(const CliOptions& options, const LinkOptions& link) {
-  return act_on_link(options, link, "resume", "resumed");
-}
-
-int run_link_retry(const CliOptions& options, const LinkOptions& link) {
-  return act_on_link(options, link, "retry",
-                     "the line and the objects that failed are tried again");
-}
-
-int run_link_resync(const CliOptions& options, const LinkOptions& link) {
-  return act_on_link(options, link, "resync", "looks at all objects again");
-}
-
-int run_link_forget(const CliOptions& options, const LinkOptions& link) {
-  if (!options.yes) {
-    int code = kExitOk;
-    const Json state = request_link(options, link, code);
-    if (code != kExitOk) return code;
-    fmt::print(stderr, "! {} will not send the objects that failed until they change; now: {}\n",
-               link.name, link_total(state, "failed"));
-    if (!confirmed()) return kExitFailed;
-  }
-  return act_on_link(options, link, "forget", "the objects that failed are forgotten");
-}
-
-int run_link_remove(const CliOptions& options, const LinkOptions& link) {
-  if (!options.yes) {
-    int code = kExitOk;
-    const Json state = request_link(options, link, code);
-    if (code != kExitOk) return code;
-    const uint64_t unsent =
-        link_total(state, "waiting") + link_total(state, "walking") + link_total(state, "failed");
-    if (unsent > 0 || !part_of(state, "silent").empty()) {
-      fmt::print(stderr, "! the other side will never get what still waits. {}: {}\n", link.name,
-                 link_text(state));
-      if (!confirmed()) return kExitFailed;
-    }
-  }
-  return act_on_link(
-      options, link, "remove",
-      link.bucket.empty() ? "removed, with its rules" : "the bucket's rules are removed");
+void add_link_commands(Command root) {
+  const Command link =
+      root.group("link", "keep a copy of buckets in another cluster, or in any S3 store");
+  add_link_setup(link);
+  add_link_status(link);
+  add_link_check(link);
+  auto& given = link.arguments<LinkAction>();
+  auto add = [&](const char* name, const char* help, auto run) {
+    return with_link_name(link.add(name, help, run, given), given.name);
+  };
+  add("pause", "stop sending; the changes wait", run_link_pause).example("covey link pause core");
+  add("resume", "go on after a pause", run_link_resume).example("covey link resume core");
+  add("retry", "try the line and the objects that failed again, at once", run_link_retry)
+      .example("covey link retry core");
+  add("forget", "stop trying the objects that failed, until they change", run_link_forget)
+      .example("covey link forget core")
+      .option("--yes", given.yes, "do not ask");
+  add("resync", "look at all objects again, and send what the other side lacks", run_link_resync)
+      .example("covey link resync core --bucket cameras")
+      .option("--bucket", given.bucket, "only this bucket");
+  add("remove", "remove a link and its rules; the other side keeps what it has", run_link_remove)
+      .example("covey link remove core")
+      .option("--bucket", given.bucket, "keep the link, and take only this bucket's rules out")
+      .option("--yes", given.yes, "do not ask, even if changes still wait");
 }
 
 }  // namespace covey

@@ -1,44 +1,20 @@
 // `covey link`.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "cli/commands.h"
-#include "features/replication/cli/way_options.h"
+#include "cli/command.h"
 
 namespace covey {
 
-struct LinkOptions : WayOptions {
-  std::string name, bucket;
-  std::vector<std::string> buckets, prefixes, first, owners;
-  bool plain = false, all_owners = false, revoke = false;
-  // Each with its opposite, for `set`.
-  bool mirror = false, no_mirror = false, only_new = false, existing = false;
-  bool users = false, no_users = false, virtual_hosts = false, no_virtual_hosts = false;
-  // accept
-  std::string owner, keep_removed;
-  bool lock = false;
-};
+void add_link_commands(Command root);
 
-struct LinkCommands final : FeatureCommands {
-  std::vector<CommandRow> grammar(CliOptions& options) override;
-  LinkOptions link;
-};
+// Its parts.
+void add_link_setup(Command link);
+void add_link_status(Command link);
+void add_link_check(Command link);
 
-int run_link_accept(const CliOptions& options, const LinkOptions& link);
-int run_link_add(const CliOptions& options, const LinkOptions& link);
-int run_link_set(const CliOptions& options, const LinkOptions& link);
-int run_link_status(const CliOptions& options, const LinkOptions& link);
-int run_link_check(const CliOptions& options, const LinkOptions& link);
-int run_link_pause(const CliOptions& options, const LinkOptions& link);
-int run_link_resume(const CliOptions& options, const LinkOptions& link);
-int run_link_retry(const CliOptions& options, const LinkOptions& link);
-int run_link_forget(const CliOptions& options, const LinkOptions& link);
-int run_link_resync(const CliOptions& options, const LinkOptions& link);
-int run_link_remove(const CliOptions& options, const LinkOptions& link);
-
-// The state of the link, as request(); with `link.bucket`, its "buckets" has only that one.
-Json request_link(const CliOptions& options, const LinkOptions& link, int& exit_code);
+// Adds --json and the link's name.
+Command with_link_name(Command command, std::string& name);
+// With `request.bucket`, the status has only that bucket.
+Result<api::LinkStatus> ask_link(const Cli& cli, const api::LinkRequest& request);
 
 }  // namespace covey

@@ -1,54 +1,64 @@
 // link: accept, add and set.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include "cli/print.h"
 #include "cli/terminal_text.h"
 #include "features/replication/cli/link_commands.h"
-#include "features/replication/cli/link_text.h"
+#include "features/replication/cli/way_options.h"
 
 namespace covey {
 namespace {
 
 constexpr int64_t kKeepSecondsMax = int64_t{100} * 365 * 86400;  // the node has the exact limit
 
-Result<Json> link_wish(const LinkOptions& link) {
-  Json wish{{"name", link.name}};
-  wish["buckets"] = link.buckets, wish["prefixes"] = link.prefixes, wish["owners"] = link.owners;
-  if (link.plain) wish["plain"] = true;
-  if (link.all_owners) wish["all_owners"] = true;
-  if (link.revoke && link.owners.empty() && !link.all_owners)
-    return fail(ErrorCode::kInvalid, "--revoke needs --owner USER or --all-owners");
-  if (link.revoke) wish["revoke"] = true;
-  TRY_STATUS(put_switch(wish, "mirror", link.mirror, link.no_mirror, "--mirror and --no-mirror"));
-  TRY_STATUS(
-      put_switch(wish, "existing", link.existing, link.only_new, "--existing and --only-new"));
-  TRY_STATUS(put_switch(wish, "users", link.users, link.no_users, "--users and --no-users"));
-  TRY_STATUS(put_switch(wish, "virtual_hosts", link.virtual_hosts, link.no_virtual_hosts,
-                        "--virtual-hosts and --no-virtual-hosts"));
-  if (!link.first.empty()) wish["first"] = link.first;
-  TRY_STATUS(put_way(wish, link));
-  return wish;
+struct LinkAcceptOptions {
+  api::LinkAcceptRequest request;
+  std::string keep_removed;
+  FlagPair users;
+};
+
+struct LinkChangeOptions : WayOptions {
+  api::LinkChange request;
+  std::vector<std::string> first;
+  bool plain = false;
+  FlagPair mirror, existing, users, virtual_hosts;
+};
+
+Result<api::LinkChange> link_change_of(const LinkChangeOptions& given) {
+  api::LinkChange request = given.request;
+  if (given.plain) request.plain = true;
+  if (request.revoke && request.owners.empty() && !request.all_owners)
+    return usage_error("--revoke needs --owner USER or --all-owners");
+  TRY(request.rules.mirror, given.mirror.value("--mirror and --no-mirror"));
+  TRY(request.rules.existing, given.existing.value("--existing and --only-new"));
+  TRY(request.users, given.users.value("--users and --no-users"));
+  TRY(request.remote.virtual_hosts,
+      given.virtual_hosts.value("--virtual-hosts and --no-virtual-hosts"));
+  if (!given.first.empty()) request.remote.priority = api::LinkPriority{given.first};
+  if (const Status put = put_way(request.remote, given); !put)
+    return usage_error(put.error().message);
+  return request;
 }
 
-// As request(). Where a bucket lacks versions it asks the operator, and then sends the wish again.
-Json request_with_versions(const CliOptions& options, const std::string& verb, Json wish,
-                           int& code) {
-  if (options.yes) wish["versions"] = true;
-  const Json answer = request(options, "POST", "/v1/links/" + verb, wish, code);
-  if (!answer.contains("needs_versions")) return answer;
+// Where a bucket lacks versions it asks the operator, and then sends the request again. If the
+// operator declines, the answer is the first one.
+template <class Request, class Answer>
+Result<Answer> ask_with_versions(const Cli& cli, api::Call<Request, Answer> call, Request request) {
+  TRY(Answer answer, cli.ask(call, request));
+  if (answer.needs_versions.empty()) return answer;
   fmt::print(stderr,
              "! A link between clusters needs versions, which will be switched on in: {}\n"
              "  What is overwritten or deleted there then takes space until a lifecycle rule "
              "removes it.\n",
-             names_in(part_of(answer, "needs_versions")));
-  if (!confirmed()) return code = kExitFailed, Json();
-  wish["versions"] = true;
-  return request(options, "POST", "/v1/links/" + verb, wish, code);
+             names_in(answer.needs_versions));
+  if (!confirmed()) return answer;
+  request.versions = true;
+  return cli.ask(call, request);
 }
 
 // On the other side "localhost" would be the sender itself.
-std::string endpoint_for_others(const CliOptions& options) {
-  std::string address = own_s3_endpoint(options);
+std::string endpoint_for_others(const Cli& cli) {
+  std::string address = own_s3_endpoint(cli);
   constexpr std::string_view kLocal = "//localhost:";
   char host[256] = "";
   const size_t at = address.find(kLocal);
@@ -56,25 +66,23 @@ std::string endpoint_for_others(const CliOptions& options) {
   return address.replace(at, kLocal.size(), fmt::format("//{}:", host));
 }
 
-void print_versions_enabled(const Json& answer) {
-  if (const std::string names = names_in(part_of(answer, "versions_enabled")); !names.empty())
-    fmt::print("versions are now on in: {}\n", names);
+void print_versions_enabled(const std::vector<std::string>& buckets) {
+  if (!buckets.empty()) fmt::print("versions are now on in: {}\n", names_in(buckets));
 }
 
-void print_accepted(const Json& accepted, const std::string& address) {
+void print_accepted(const api::LinkGrant& accepted, const std::string& address) {
   bool backup = false;
-  for (const Json& bucket : part_of(accepted, "buckets")) {
-    const auto keep_ms = static_cast<int64_t>(number_of(bucket, "keep_removed_ms"));
+  for (const auto& bucket : accepted.buckets) {
+    const int64_t keep_ms = bucket.keep_removed_ms;
     backup |= keep_ms > 0;
     fmt::print("{} {} of {}, with versions{}{}\n",
-               flag_of(bucket, "made") ? "made the bucket" : "accepts into the bucket",
-               text_of(bucket, "bucket"), terminal_text(text_of(bucket, "owner")),
-               flag_of(bucket, "lock") ? " and object lock" : "",
+               bucket.made ? "made the bucket" : "accepts into the bucket", bucket.bucket,
+               terminal_text(bucket.owner), bucket.lock ? " and object lock" : "",
                keep_ms > 0 ? "; what the link removes stays for " + human_span(keep_ms) : "");
   }
-  print_versions_enabled(accepted);
-  const std::string user = text_of(accepted, "user"), secret = text_of(accepted, "secret_key");
-  fmt::print("\nuser        {}\naccess key  {}\n", user, text_of(accepted, "access_key"));
+  print_versions_enabled(accepted.versions_enabled);
+  const std::string user = accepted.user, secret = accepted.secret_key;
+  fmt::print("\nuser        {}\naccess key  {}\n", user, accepted.access_key);
   if (secret.empty())
     fmt::print(
         "\nThe key is the same as before. For a new one: covey key create --name {0} --user {0}\n",
@@ -83,86 +91,154 @@ void print_accepted(const Json& accepted, const std::string& address) {
     fmt::print("secret key  {}\n\nThe secret is not shown again.\n", secret);
 
   std::string options;
-  for (const Json& bucket : part_of(accepted, "buckets"))
-    options += " --bucket " + text_of(bucket, "bucket");
-  if (const std::string region = text_of(accepted, "region"); region != Config().region)
-    options += " --region " + region;
+  for (const auto& bucket : accepted.buckets) options += " --bucket " + bucket.bucket;
+  if (accepted.region != Config().region) options += " --region " + accepted.region;
   if (backup) options += " --mirror";
-  if (flag_of(accepted, "users")) options += " --users";
+  if (accepted.users) options += " --users";
   fmt::print(
       "\nNext, on the sending cluster, with a name for this one and an address that reaches it:\n"
       "  covey link add NAME {} --key {}{}\n",
-      address, text_of(accepted, "access_key"), options);
+      address, accepted.access_key, options);
 }
 
-int change_link(const CliOptions& options, const LinkOptions& link, const std::string& verb) {
-  const auto wish = link_wish(link);
-  if (!wish) return usage_error(wish.error().message);
-  int code = kExitOk;
-  const Json done = request_with_versions(options, verb, *wish, code);
-  if (code != kExitOk) return code;
-  if (link.revoke && !link.owners.empty() && flag_of(done, "all_owners"))
-    fmt::print(stderr, "! all users may still use it: --all-owners --revoke ends that\n");
-  if (options.json) return print_json(done), code;
-  const bool existed = flag_of(done, "existed");
-  const Json buckets = part_of(done, "buckets");
-  fmt::print("{} the link {} to {}\n", existed ? "changed" : "added", link.name,
-             text_of(done, "address"));
-  for (const Json& bucket : buckets) {
-    const std::string said = terminal_text(text_of(bucket, "said"));
-    fmt::print("  {} -> {}{}\n", text_of(bucket, "bucket"), terminal_text(text_of(bucket, "there")),
+void print_link_changed(const api::Link& link, const api::LinkStored& stored) {
+  fmt::print("{} the link {} to {}\n", stored.existed ? "changed" : "added", link.name,
+             link.address);
+  for (const api::LinkGreeting& bucket : stored.buckets) {
+    const std::string said = terminal_text(bucket.said);
+    fmt::print("  {} -> {}{}\n", bucket.bucket, terminal_text(bucket.there),
                said.empty() ? "" : " (" + said + ")");
-    if (const std::string warning = text_of(bucket, "warning"); !warning.empty())
-      fmt::print("  ! {}\n", terminal_text(warning));
+    if (!bucket.warning.empty()) fmt::print("  ! {}\n", terminal_text(bucket.warning));
   }
-  if (const std::string left_out = names_in(part_of(done, "left_out")); !left_out.empty())
+  if (const std::string left_out = names_in(link.left_out); !left_out.empty())
     fmt::print("! the other side does not take these, so objects go without them: {}\n", left_out);
-  print_versions_enabled(done);
-  if (existed) return code;
-  if (text_of(done, "address").starts_with("http://"))
+  print_versions_enabled(stored.versions_enabled);
+  if (stored.existed) return;
+  if (link.address.starts_with("http://"))
     fmt::print(
         stderr,
         "! http:// sends the objects unencrypted: use it only in a network that you trust\n");
-  if (buckets.empty())
+  if (stored.buckets.empty())
     fmt::print(
         "The other side is first asked when a bucket gets a rule. Who may give one: {}.\n"
         "Next: covey link set {} --bucket BUCKET\n",
-        owners_of(done), link.name);
+        owners_of(link.all_owners, link.owners), link.name);
   else
     fmt::print("Next: covey link status {}\n", link.name);
-  return code;
+}
+
+Exit run_link_change(const Cli& cli, decltype(api::kAddLink) call, const LinkChangeOptions& given) {
+  TRY(const api::LinkChange request, link_change_of(given));
+  TRY(const api::LinkChanged answer, ask_with_versions(cli, call, request));
+  if (!answer.stored) return kExitFailed;
+  if (request.revoke && !request.owners.empty() && answer.link.all_owners)
+    fmt::print(stderr, "! all users may still use it: --all-owners --revoke ends that\n");
+  cli.json ? print_json(answer) : print_link_changed(answer.link, *answer.stored);
+  return kExitOk;
+}
+
+Exit run_link_accept(const Cli& cli, const LinkAcceptOptions& given) {
+  api::LinkAcceptRequest request = given.request;
+  TRY(request.users, given.users.value("--users and --no-users"));
+  if (!given.keep_removed.empty()) {
+    const auto kept = parse_duration(given.keep_removed == "0" ? "0s" : given.keep_removed);
+    if (!kept) return usage_error("--keep-removed takes a time such as 30d or 12h, or 0");
+    request.keep_removed_ms = 1000 * std::min<int64_t>(kept->count(), kKeepSecondsMax);
+  }
+  TRY(api::LinkAccepted answer, ask_with_versions(cli, api::kAcceptLink, request));
+  if (!answer.grant) return kExitFailed;
+  answer.address = endpoint_for_others(cli);
+  cli.json ? print_json(answer) : print_accepted(*answer.grant, answer.address);
+  return kExitOk;
+}
+
+void add_link_accept(Command link) {
+  auto& given = link.arguments<LinkAcceptOptions>();
+  api::LinkAcceptRequest& request = given.request;
+  link.add("accept",
+           "on the receiving cluster: make the buckets, and a key that may only fill them",
+           run_link_accept, given)
+      .example(
+          "covey link accept edge --bucket cameras --owner alice\n"
+          "  covey link accept office --bucket files --keep-removed 30d")
+      .json()
+      .option("link", request.name, "a name for the sending cluster; its user is link-NAME")
+      .required()
+      .repeatable("--bucket", request.buckets,
+                  "a bucket that it may fill; made if it is missing (repeatable)")
+      .option("--owner", request.owner,
+              "the user who owns the new buckets (default: the only user)")
+      .option("--lock", request.lock, "switch object lock on, which a sender with locks needs")
+      .option("--keep-removed", given.keep_removed,
+              "the buckets are a backup: keep what the sender removes so long, such as 30d; 0 ends "
+              "that")
+      .option("--users", given.users.on,
+              "the sender may also bring users, policies and the settings of buckets")
+      .option("--no-users", given.users.off, "take that right away")
+      .option("--yes", request.versions, "switch versions on without a question");
+}
+
+Command with_link_settings(Command command, LinkChangeOptions& given, bool adds) {
+  api::LinkChange& request = given.request;
+  with_link_name(command, request.name);
+  Command address = command.option("address", given.address,
+                                   "the S3 address of the other side: https://HOST:PORT");
+  if (adds) address.required();
+  Command key =
+      command.option("--key", given.key, "the access key there; the command asks for its secret");
+  if (adds) key.required();
+  return command.option("--secret-file", given.secret_file, "read the secret from this file")
+      .repeatable("--bucket", request.buckets,
+                  "send this bucket; HERE=THERE if it has another name there (repeatable)")
+      .repeatable("--prefix", request.rules.prefixes,
+                  "send only keys that begin with this (repeatable)")
+      .option("--mirror", given.mirror.on,
+              "also send removals of versions, and what lifecycle rules delete")
+      .option("--only-new", given.existing.off, "leave out the objects that exist already")
+      .option("--plain", given.plain, "the other side is any S3 store; it gets the current objects")
+      .option("--region", given.region, "the region there (default: us-east-1)")
+      .option("--ca", given.ca, "a PEM file with whom to trust for TLS (default: system)")
+      .option("--virtual-hosts", given.virtual_hosts.on, "put the bucket into the host's name")
+      .option("--bandwidth", given.bandwidth,
+              "the most that the whole cluster sends in a second: 20Mbit, 2MB (default: unlimited)")
+      .option("--hours", given.hours,
+              "send only then, by each node's time zone: 22:00-06:00 (default: all)")
+      .repeatable(
+          "--first", given.first,
+          "send keys that begin with this before others (repeatable; default: the last changes)")
+      .option("--users", given.users.on,
+              "also send users, policies and the settings of linked buckets")
+      .repeatable("--owner", request.owners,
+                  "this user's buckets may have rules for the link (repeatable)")
+      .option("--all-owners", request.all_owners, "the buckets of all users may")
+      .option("--yes", request.versions, "switch versions on without a question");
 }
 
 }  // namespace
 
-int run_link_accept(const CliOptions& options, const LinkOptions& link) {
-  Json wish{{"name", link.name}, {"buckets", link.buckets}, {"owner", link.owner}};
-  if (link.lock) wish["lock"] = true;
-  const Status users =
-      put_switch(wish, "users", link.users, link.no_users, "--users and --no-users");
-  if (!users) return usage_error(users.error().message);
-  if (!link.keep_removed.empty()) {
-    const auto kept = parse_duration(link.keep_removed == "0" ? "0s" : link.keep_removed);
-    if (!kept) return usage_error("--keep-removed takes a time such as 30d or 12h, or 0");
-    wish["keep_removed_ms"] = 1000 * std::min<int64_t>(kept->count(), kKeepSecondsMax);
-  }
-  int code = kExitOk;
-  Json accepted = request_with_versions(options, "accept", std::move(wish), code);
-  if (code != kExitOk) return code;
-  accepted["address"] = endpoint_for_others(options);
-  if (options.json)
-    print_json(accepted);
-  else
-    print_accepted(accepted, text_of(accepted, "address"));
-  return code;
-}
-
-int run_link_add(const CliOptions& options, const LinkOptions& link) {
-  return change_link(options, link, "add");
-}
-
-int run_link_set(const CliOptions& options, const LinkOptions& link) {
-  return change_link(options, link, "set");
+void add_link_setup(Command link) {
+  add_link_accept(link);
+  auto& given = link.arguments<LinkChangeOptions>();
+  const Command add =
+      link.add("add", "on the sending cluster: add a link, and send buckets over it",
+               run_link_change, api::kAddLink, given);
+  with_link_settings(add, given, true)
+      .example(
+          "covey link add core https://core.example.net:3900 --key CV... --bucket cameras\n"
+          "  covey link add cloud https://s3.example.net --plain --key AK... --bucket "
+          "photos=our-photos");
+  const Command set = link.add("set", "change a link or its rules; what you do not give stays",
+                               run_link_change, api::kSetLink, given);
+  with_link_settings(set, given, false)
+      .example(
+          "covey link set core --bandwidth 20Mbit --hours 22:00-06:00\n"
+          "  covey link set core --bandwidth unlimited --hours all --first ''\n"
+          "  covey link set core --bucket logs --prefix 2026/")
+      .option("--no-mirror", given.mirror.off, "the opposite of --mirror")
+      .option("--existing", given.existing.on, "the opposite of --only-new")
+      .option("--no-virtual-hosts", given.virtual_hosts.off, "the opposite of --virtual-hosts")
+      .option("--no-users", given.users.off, "the opposite of --users")
+      .option("--revoke", given.request.revoke, "take the rights of --owner and --all-owners away");
 }
 
 }  // namespace covey

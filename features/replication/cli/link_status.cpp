@@ -1,6 +1,5 @@
 // link status: a sentence for each link, and the details of one.
-#include <fmt/format.h>
-
+#include "cli/print.h"
 #include "cli/terminal_text.h"
 #include "features/replication/cli/link_commands.h"
 #include "features/replication/cli/link_text.h"
@@ -8,91 +7,91 @@
 namespace covey {
 namespace {
 
-std::string link_rule_text(const Json& rule) {
-  const std::string prefix = text_of(rule, "prefix");
-  std::string text = prefix.empty() ? "all keys" : "keys that begin with " + prefix;
-  const Json tags = part_of(rule, "tags");
-  for (const auto& tag : tags.items())
-    text += fmt::format(", with the tag {}={}", tag.key(), text_of(tags, tag.key().c_str()));
-  if (!flag_of(rule, "existing")) text += ", only new objects";
-  if (!flag_of(rule, "markers")) text += ", no delete markers";
-  if (!flag_of(rule, "replicas")) text += ", nothing that came over a link";
-  text += flag_of(rule, "removals") ? ", also removals" : ", no removals";
-  return terminal_text(text + (flag_of(rule, "enabled") ? "" : " (disabled)"));
+std::string link_rule_text(const api::LinkRule& rule) {
+  std::string text = rule.prefix.empty() ? "all keys" : "keys that begin with " + rule.prefix;
+  for (const auto& [key, value] : rule.tags)
+    text += fmt::format(", with the tag {}={}", key, value);
+  if (!rule.existing) text += ", only new objects";
+  if (!rule.markers) text += ", no delete markers";
+  if (!rule.replicas) text += ", nothing that came over a link";
+  text += rule.removals ? ", also removals" : ", no removals";
+  return terminal_text(text + (rule.enabled ? "" : " (disabled)"));
 }
 
 void print_link_line(const char* name, const std::string& value) {
   if (!value.empty()) fmt::print("  {:<10} {}\n", name, value);
 }
 
-void print_link_settings(const Json& link) {
-  const uint64_t rate = number_of(link, "bytes_per_second");
-  print_link_line("address",
-                  text_of(link, "address") + (flag_of(link, "plain") ? " (any S3 store)" : ""));
-  print_link_line("key", text_of(link, "key") + ", region " + text_of(link, "region"));
+void print_link_settings(const api::Link& link, const api::LinkProgress& total) {
+  const uint64_t rate = link.pace.bytes_per_second;
+  print_link_line("address", link.address + (link.plain ? " (any S3 store)" : ""));
+  print_link_line("key", link.key + ", region " + link.region);
   print_link_line("bandwidth", rate > 0 ? bandwidth_text(rate) : "");
-  print_link_line("hours", hours_text(link));
-  print_link_line("first", names_in(part_of(link, "first")));
-  print_link_line("also sends",
-                  flag_of(link, "users") ? "users, policies and bucket settings" : "");
-  print_link_line("owners", owners_of(link));
-  print_link_line("left out", names_in(part_of(link, "left_out")));
+  print_link_line("hours", hours_text(link.pace));
+  print_link_line("first", names_in(link.first));
+  print_link_line("also sends", link.users ? "users, policies and bucket settings" : "");
+  print_link_line("owners", owners_of(link.all_owners, link.owners));
+  print_link_line("left out", names_in(link.left_out));
   // Objects that failed before the nodes started are listed below, and are not in this count.
-  const uint64_t failures = link_total(link, "failures");
-  print_link_line("sent",
-                  fmt::format("{} and {} since the nodes started{}",
-                              human_count(link_total(link, "sent"), "change"),
-                              human_size(link_total(link, "sent_bytes")),
-                              failures > 0 ? ", with " + human_count(failures, "failure") : ""));
+  const uint64_t failures = total.failures;
+  print_link_line(
+      "sent", fmt::format("{} and {} since the nodes started{}", human_count(total.sent, "change"),
+                          human_size(total.sent_bytes),
+                          failures > 0 ? ", with " + human_count(failures, "failure") : ""));
 }
 
-void print_link_failures(const Json& link) {
+void print_link_failures(const api::LinkStatus& status) {
   TextTable table({"  FAILED", "TRIES", "ERROR"});
   uint64_t listed = 0;
-  for (const Json& bucket : part_of(link, "buckets"))
-    for (const Json& one : part_of(bucket, "some_failed")) {
-      table.add({"  " + terminal_text(text_of(bucket, "bucket") + "/" + text_of(one, "key")),
-                 std::to_string(number_of(one, "tries")), terminal_text(text_of(one, "error"))});
+  for (const api::LinkProgress& bucket : status.buckets)
+    for (const api::LinkFailure& one : bucket.some_failed) {
+      table.add({"  " + terminal_text(bucket.bucket + "/" + one.key), std::to_string(one.tries),
+                 terminal_text(one.error)});
       ++listed;
     }
   if (listed == 0) return;
   fmt::print("\n{}", table.str());
-  if (const uint64_t all = link_total(link, "failed"); all > listed)
+  if (const uint64_t all = link_total(status.buckets).failed; all > listed)
     fmt::print("  and {} more\n", all - listed);
   fmt::print("  Try them now: covey link retry {0}. Leave them out: covey link forget {0}\n",
-             text_of(link, "name"));
+             status.link.name);
 }
 
-void print_link_details(const Json& link) {
-  print_link_settings(link);
-  for (const Json& bucket : part_of(link, "buckets")) {
-    const std::string node = text_of(bucket, "error_node");
-    fmt::print("\n  {} -> {}: {}{}\n", text_of(bucket, "bucket"),
-               terminal_text(text_of(bucket, "there")), progress_text(link, Json::array({bucket})),
-               node.empty() ? "" : " (node " + node + ")");
-    for (const Json& rule : part_of(bucket, "rules")) fmt::print("    {}\n", link_rule_text(rule));
+void print_link_details(const api::LinkStatus& status) {
+  print_link_settings(status.link, link_total(status.buckets));
+  for (const api::LinkProgress& bucket : status.buckets) {
+    const std::string& node = bucket.error_node;
+    fmt::print("\n  {} -> {}: {}{}\n", bucket.bucket, terminal_text(bucket.there),
+               progress_text(status, {bucket}), node.empty() ? "" : " (node " + node + ")");
+    for (const api::LinkRule& rule : bucket.rules) fmt::print("    {}\n", link_rule_text(rule));
   }
-  print_link_failures(link);
+  print_link_failures(status);
+}
+
+Exit run_link_status(const Cli& cli, const api::ByName& request) {
+  TRY(const auto links, cli.ask(api::kListLinks, request));
+  if (cli.json) return print_json(links), kExitOk;
+  if (links.empty()) {
+    fmt::print("this cluster sends over no link; covey link add --help says how to add one\n");
+    return kExitOk;
+  }
+  for (const api::LinkStatus& one : links) {
+    fmt::print("{}: {}\n", one.link.name, link_text(one));
+    if (!request.name.empty()) print_link_details(one);
+  }
+  if (const std::string silent = names_in(links[0].silent); !silent.empty())
+    fmt::print("! the figures lack these nodes, which do not answer: {}\n", silent);
+  return kExitOk;
 }
 
 }  // namespace
 
-int run_link_status(const CliOptions& options, const LinkOptions& link) {
-  int code = kExitOk;
-  const Json links = request(options, "GET", "/v1/links", {{"name", link.name}}, code);
-  if (code != kExitOk) return code;
-  if (options.json) return print_json(links), code;
-  if (links.empty()) {
-    fmt::print("this cluster sends over no link; covey link add --help says how to add one\n");
-    return code;
-  }
-  for (const Json& one : links) {
-    fmt::print("{}: {}\n", text_of(one, "name"), link_text(one));
-    if (!link.name.empty()) print_link_details(one);
-  }
-  if (const std::string silent = names_in(part_of(links[0], "silent")); !silent.empty())
-    fmt::print("! the figures lack these nodes, which do not answer: {}\n", silent);
-  return code;
+void add_link_status(Command link) {
+  auto& request = link.arguments<api::ByName>();
+  link.add("status", "show how far each link is behind, and what fails", run_link_status, request)
+      .example("covey link status core")
+      .json()
+      .option("link", request.name, "only this link, with its settings and rules");
 }
 
 }  // namespace covey

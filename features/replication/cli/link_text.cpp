@@ -26,54 +26,26 @@ std::optional<uint32_t> minute_from(std::string_view text) {
   return hour * 60 + minute;
 }
 
-uint64_t sum_over(const Json& buckets, const char* field) {
-  uint64_t sum = 0;
-  for (const Json& bucket : buckets) sum += number_of(bucket, field);
-  return sum;
+// 0 stands for no time.
+bool is_earlier_time(int64_t a_ms, int64_t b_ms) { return a_ms > 0 && (b_ms == 0 || a_ms < b_ms); }
+
+std::string behind_text(const api::LinkProgress& total, int64_t now_ms) {
+  if (total.waiting == 0) return {};
+  return fmt::format("{}{} behind ({})",
+                     total.oldest_ms == 0 ? "" : human_span(now_ms - total.oldest_ms) + " and ",
+                     human_size(total.waiting_bytes), human_count(total.waiting, "change"));
 }
 
-// The bucket in which this time is the earliest; null: none has it.
-Json earliest_by(const Json& buckets, const char* ms_field) {
-  Json found;
-  for (const Json& bucket : buckets) {
-    const uint64_t ms = number_of(bucket, ms_field);
-    if (ms > 0 && ms < number_of(found, ms_field, UINT64_MAX)) found = bucket;
-  }
-  return found;
+std::string failed_text(const api::LinkProgress& total) {
+  if (total.failed == 0) return {};
+  const std::string text = human_count(total.failed, "object") + " failed";
+  return total.some_failed.empty() ? text : text + ": " + total.some_failed.front().error;
 }
 
-// By the node's clock.
-std::string span_since(const Json& link, const Json& bucket, const char* ms_field) {
-  return human_span(static_cast<int64_t>(number_of(link, "now_ms") - number_of(bucket, ms_field)));
-}
-
-std::string behind_text(const Json& link, const Json& buckets) {
-  const uint64_t waiting = sum_over(buckets, "waiting");
-  if (waiting == 0) return {};
-  const Json oldest = earliest_by(buckets, "oldest_ms");
-  return fmt::format(
-      "{}{} behind ({})", oldest.is_null() ? "" : span_since(link, oldest, "oldest_ms") + " and ",
-      human_size(sum_over(buckets, "waiting_bytes")), human_count(waiting, "change"));
-}
-
-std::string failed_text(const Json& buckets) {
-  const uint64_t failed = sum_over(buckets, "failed");
-  if (failed == 0) return {};
-  const std::string text = human_count(failed, "object") + " failed";
-  for (const Json& bucket : buckets)
-    for (const Json& one : part_of(bucket, "some_failed"))
-      return text + ": " + text_of(one, "error");
-  return text;
-}
-
-std::string failing_text(const Json& link, const Json& buckets) {
-  const Json first = earliest_by(buckets, "failing_since_ms");
-  if (!text_of(first, "error").empty())
-    return fmt::format("cannot send for {}: {}", span_since(link, first, "failing_since_ms"),
-                       text_of(first, "error"));
-  for (const Json& bucket : buckets)
-    if (!text_of(bucket, "error").empty()) return "cannot send: " + text_of(bucket, "error");
-  return {};
+std::string failing_text(const api::LinkProgress& total, int64_t now_ms) {
+  if (total.error.empty()) return {};
+  if (total.failing_since_ms == 0) return "cannot send: " + total.error;
+  return "cannot send for " + human_span(now_ms - total.failing_since_ms) + ": " + total.error;
 }
 
 }  // namespace
@@ -104,46 +76,56 @@ std::optional<LinkHours> parse_hours(std::string_view text) {
   return LinkHours{*from % (24 * 60), *until % (24 * 60)};
 }
 
-std::string hours_text(const Json& link) {
-  const uint64_t from = number_of(link, "from_minute"), until = number_of(link, "until_minute");
+std::string hours_text(const api::RemotePace& pace) {
+  const uint64_t from = pace.from_minute, until = pace.until_minute;
   if (from == until) return {};
   return fmt::format("{:02}:{:02}-{:02}:{:02}", from / 60, from % 60, until / 60, until % 60);
 }
 
-bool has_enabled_rule(const Json& bucket) {
-  const Json rules = part_of(bucket, "rules");
-  return std::any_of(rules.begin(), rules.end(),
-                     [](const Json& rule) { return flag_of(rule, "enabled"); });
+bool has_enabled_rule(const api::LinkProgress& bucket) {
+  return std::ranges::any_of(bucket.rules, &api::LinkRule::enabled);
 }
 
-uint64_t link_total(const Json& link, const char* field) {
-  return sum_over(part_of(link, "buckets"), field);
+api::LinkProgress link_total(const std::vector<api::LinkProgress>& buckets) {
+  api::LinkProgress sum;
+  for (const api::LinkProgress& one : buckets) {
+    sum.waiting += one.waiting, sum.waiting_bytes += one.waiting_bytes;
+    sum.walking += one.walking, sum.walked += one.walked;
+    sum.sent += one.sent, sum.sent_bytes += one.sent_bytes;
+    sum.failed += one.failed, sum.failures += one.failures;
+    if (sum.some_failed.empty()) sum.some_failed = one.some_failed;
+    if (is_earlier_time(one.oldest_ms, sum.oldest_ms)) sum.oldest_ms = one.oldest_ms;
+    if (one.error.empty()) continue;
+    if (sum.error.empty() || is_earlier_time(one.failing_since_ms, sum.failing_since_ms))
+      sum.error = one.error, sum.failing_since_ms = one.failing_since_ms;
+  }
+  return sum;
 }
 
-std::string progress_text(const Json& link, const Json& buckets) {
+std::string progress_text(const api::LinkStatus& status,
+                          const std::vector<api::LinkProgress>& buckets) {
   std::string text;
   auto add = [&text](const char* joint, const std::string& part) {
     if (!part.empty()) text += (text.empty() ? "" : joint) + part;
   };
-  add("", behind_text(link, buckets));
-  if (sum_over(buckets, "walking") > 0)
-    add(", ", fmt::format("still looking at the existing objects ({} so far)",
-                          sum_over(buckets, "walked")));
-  add(", ", failed_text(buckets));
-  add("; ", failing_text(link, buckets));
+  const api::LinkProgress total = link_total(buckets);
+  add("", behind_text(total, status.now_ms));
+  if (total.walking > 0)
+    add(", ", fmt::format("still looking at the existing objects ({} so far)", total.walked));
+  add(", ", failed_text(total));
+  add("; ", failing_text(total, status.now_ms));
   if (!text.empty()) return terminal_text(std::move(text));
-  if (!flag_of(link, "buckets_known", true)) return "not known: too few nodes answer";
+  if (!status.buckets_known) return "not known: too few nodes answer";
   if (buckets.empty()) return "no bucket has a rule for it";
-  if (std::none_of(buckets.begin(), buckets.end(), has_enabled_rule))
-    return "its rules are disabled";
-  return part_of(link, "silent").empty() ? "up to date" : "up to date on the nodes that answer";
+  if (std::ranges::none_of(buckets, has_enabled_rule)) return "its rules are disabled";
+  return status.silent.empty() ? "up to date" : "up to date on the nodes that answer";
 }
 
-std::string link_text(const Json& link) {
-  const std::string progress = progress_text(link, part_of(link, "buckets"));
-  if (flag_of(link, "paused")) return "paused, " + progress;
-  if (!flag_of(link, "outside_hours")) return progress;
-  return fmt::format("outside its hours ({}), {}", hours_text(link), progress);
+std::string link_text(const api::LinkStatus& status) {
+  const std::string progress = progress_text(status, status.buckets);
+  if (status.link.paused) return "paused, " + progress;
+  if (!status.link.outside_hours) return progress;
+  return fmt::format("outside its hours ({}), {}", hours_text(status.link.pace), progress);
 }
 
 }  // namespace covey

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "report/json.h"
+#include "proto/admin.api.h"
 
 namespace covey {
 
@@ -20,18 +20,16 @@ struct LinkHours {
 };
 // "22:00-06:00", "all".
 std::optional<LinkHours> parse_hours(std::string_view text);
-
-// All below take one link of GET /v1/links.
-
 // "22:00-06:00"; empty: all day.
-std::string hours_text(const Json& link);
-// Of one of its "buckets".
-bool has_enabled_rule(const Json& bucket);
-// The sum of a field over its buckets.
-uint64_t link_total(const Json& link, const char* field);
-// "14 min and 3.1 GiB behind, 41 objects failed: ...", for some of its buckets.
-std::string progress_text(const Json& link, const Json& buckets);
+std::string hours_text(const api::RemotePace& pace);
+
+bool has_enabled_rule(const api::LinkProgress& bucket);
+// The sums, the oldest change, the oldest error, and some objects that failed.
+api::LinkProgress link_total(const std::vector<api::LinkProgress>& buckets);
+// "14 min and 3.1 GiB behind, 41 objects failed: ...", for some of a link's buckets.
+std::string progress_text(const api::LinkStatus& status,
+                          const std::vector<api::LinkProgress>& buckets);
 // The same for all of them, with whether the link is paused or outside its hours.
-std::string link_text(const Json& link);
+std::string link_text(const api::LinkStatus& status);
 
 }  // namespace covey

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/secret_input.h"
-#include "report/json.h"
+#include "proto/admin.api.h"
 
 namespace covey {
 
@@ -13,10 +13,15 @@ struct WayOptions {
 };
 
 // Both add to a request what is given, so that the node keeps the rest. Errors: kInvalid.
-Status put_pace(Json& wish, const WayOptions& way);
+Status put_pace(api::RemoteChange& request, const WayOptions& way);
 // The pace too. With a key and no file it reads the secret from standard input.
-Status put_way(Json& wish, const WayOptions& way, Blanks blanks = Blanks::kDropped);
-// For an option and its opposite.
-Status put_switch(Json& wish, const char* field, bool on, bool off, std::string_view options);
+Status put_way(api::RemoteChange& request, const WayOptions& way, Blanks blanks = Blanks::kDropped);
+
+// An option and its opposite.
+struct FlagPair {
+  bool on = false, off = false;
+  // nullopt: neither was given. Errors: usage_error(), which has `names`.
+  Result<std::optional<bool>> value(const std::string& names) const;
+};
 
 }  // namespace covey

@@ -1,4 +1,5 @@
 #include "admin/audit.h"
+#include "report/json.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -61,4 +62,10 @@ TEST_CASE("the audit log has a link's address and key, and never its secret") {
                         "\"address\":\"https://a.example\"}"));
   EXPECT(line_of("POST", "/v1/links/set", body, 400, {{"message", "no"}}).find("s3cr3t") ==
          std::string::npos);
+}
+
+TEST_CASE("the audit log keeps no field that the call does not declare") {
+  for (const char* target : {"/v1/keys", "/v1/a-new-command"})
+    EXPECT(line_of("POST", target, {{"sekret", "s3cr3t"}}, 400, {}).find("s3cr3t") ==
+           std::string::npos);
 }

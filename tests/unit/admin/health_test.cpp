@@ -1,5 +1,6 @@
 #include "admin/health.h"
 
+#include "admin/problem_messages.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -192,7 +193,7 @@ TEST_CASE("problems go from node to node, the worst first, each once") {
   broken.kind = "disk-full", broken.what = "full", broken.severity = Severity::kBroken;
   broken.disk = "/a", broken.next = {"covey invite"}, broken.refuses_writes = true;
   broken.since.ms = 9;
-  std::vector<Problem> list = problems_from(to_json({note, broken}));
+  std::vector<Problem> list = problems_from(to_api(std::vector{note, broken}));
   REQUIRE(list.size() == 2);
   Problem earlier = broken;
   earlier.since.ms = 4;
@@ -205,8 +206,11 @@ TEST_CASE("problems go from node to node, the worst first, each once") {
   EXPECT(list[0].next == broken.next);
   EXPECT(list[0].refuses_writes);
   EXPECT(list[1].severity == Severity::kNote);
-  EXPECT(problems_from(Json("x")).empty());
-  EXPECT(problems_from(Json::array({1, Json::object()})).empty());
+  for (const char* malformed : {R"("x")", "[1, {}]"}) {
+    std::vector<api::Problem> read;
+    EXPECT_FALSE(api::read_json(malformed, read));
+    EXPECT(problems_from(read).empty());
+  }
 }
 
 TEST_CASE("who has an outdated secret is not down, and does not believe that the others are") {

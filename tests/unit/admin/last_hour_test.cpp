@@ -12,13 +12,13 @@ TEST_CASE("requests count for their minute, and leave after an hour") {
   hour.sample({5, 1, 0}, minute(1000));
   hour.sample({7, 1, 0}, minute(1000));
   hour.sample({10, 1, 2}, minute(1059));
-  const Json shown = hour.json(minute(1059));
-  EXPECT(shown["requests"].size() == 60);
-  EXPECT(shown["requests"][0].get<int>() == 7);
-  EXPECT(shown["denied"][0].get<int>() == 1);
-  EXPECT(shown["requests"][59].get<int>() == 3);
-  EXPECT(shown["failed"][59].get<int>() == 2);
-  EXPECT(hour.json(minute(1060))["requests"][0].get<int>() == 0);
+  const auto shown = hour.until(minute(1059));
+  EXPECT(shown.requests.size() == 60);
+  EXPECT(shown.requests[0] == 7);
+  EXPECT(shown.denied[0] == 1);
+  EXPECT(shown.requests[59] == 3);
+  EXPECT(shown.failed[59] == 2);
+  EXPECT(hour.until(minute(1060)).requests[0] == 0);
 }
 
 TEST_CASE("recent errors are grouped, limited, and leave after an hour") {

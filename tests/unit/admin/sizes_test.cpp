@@ -62,23 +62,27 @@ TEST_CASE("a quota that is nearly used is a problem of its bucket or user") {
 TEST_CASE("a count says when somebody was not heard") {
   Made made;
   made.add("b", 5);
-  Json json;
-  tell_bucket(json, nullptr, *made.sizes.buckets[0], {});
-  EXPECT_FALSE(json.contains("objects"));
-  tell_bucket(json, &made.sizes, *made.sizes.buckets[0], {});
-  EXPECT(json["exact"] == true);
+  api::Bucket shown;
+  tell_bucket(shown, nullptr, *made.sizes.buckets[0], {});
+  EXPECT_FALSE(shown.usage);
+  tell_bucket(shown, &made.sizes, *made.sizes.buckets[0], {});
+  EXPECT(shown.usage.value().exact == true);
   for (PartitionId p = 0; p < 256; ++p) made.sizes.behind.push_back(p);
-  tell_bucket(json, &made.sizes, *made.sizes.buckets[0], {});
-  EXPECT(json["exact"] == false);
+  tell_bucket(shown, &made.sizes, *made.sizes.buckets[0], {});
+  EXPECT(shown.usage.value().exact == false);
 }
 
 TEST_CASE("of a quota only what is named changes") {
   const Quota old{.bytes = 5, .objects = 6};
-  EXPECT(changed_quota(old, parse_json(R"({"bytes": 7})")).value() ==
-         Quota{.bytes = 7, .objects = 6});
-  EXPECT(changed_quota(old, parse_json(R"({"bytes": null, "objects": null})")).value() == Quota());
+  auto changed = [&old](const char* json) -> Result<Quota> {
+    api::Quota change;
+    TRY_STATUS(api::read_json(json, change));
+    return changed_quota(old, change);
+  };
+  EXPECT(changed(R"({"bytes": 7})").value() == Quota{.bytes = 7, .objects = 6});
+  EXPECT(changed(R"({"bytes": null, "objects": null})").value() == Quota());
   for (const char* bad : {"{}", "[]", "null", R"({"bytes": -1})", R"({"objects": "5"})"})
-    EXPECT(changed_quota(old, parse_json(bad)).is(ErrorCode::kInvalid));
+    EXPECT(changed(bad).is(ErrorCode::kInvalid));
 }
 
 TEST_CASE("room is what can still come, and names the box that ends it") {
@@ -93,17 +97,17 @@ TEST_CASE("room is what can still come, and names the box that ends it") {
   }
   auto layout = assign_layout(nullptr, members, 256);
   REQUIRE(layout.has_value());
-  Json room = room_json(*layout, nodes, std::nullopt);
-  EXPECT(number_of(room, "bytes") == 100 * kGiB);
-  EXPECT(number_of(room, "free_bytes") == 90 * kGiB);
-  EXPECT_FALSE(room.contains("full_first"));
+  api::Room room = cluster_room(*layout, nodes, std::nullopt).value();
+  EXPECT(room.bytes == 100 * kGiB);
+  EXPECT(room.free_bytes == 90 * kGiB);
+  EXPECT(room.full_first.empty());
   nodes[1].free_bytes = 20 * kGiB;
-  room = room_json(*layout, nodes, std::nullopt);
-  EXPECT(number_of(room, "free_bytes") == 20 * kGiB);
-  EXPECT(text_of(room, "full_first") == "n2");
+  room = cluster_room(*layout, nodes, std::nullopt).value();
+  EXPECT(room.free_bytes == 20 * kGiB);
+  EXPECT(room.full_first == "n2");
   nodes[1].room_bytes = 0;  // what a box says of itself counts
-  room = room_json(*layout, nodes, std::nullopt);
-  EXPECT(number_of(room, "free_bytes") == 0);
+  room = cluster_room(*layout, nodes, std::nullopt).value();
+  EXPECT(room.free_bytes == 0);
 }
 
 TEST_CASE("a box has room for what an upload would be taken for") {

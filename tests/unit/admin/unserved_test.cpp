@@ -76,16 +76,16 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
   EXPECT(no_quorum(health)->means ==
          "buckets that lack keys cannot be listed; everything else is served");
   EXPECT(no_quorum(health)->refuses_writes);
-  Json json = to_json(health.unserved);
-  EXPECT(json["all"] == false);
-  EXPECT(json["partitions"] == 4);
-  EXPECT(json["buckets"] == 2);
-  EXPECT(json["named"][0] == Json({{"bucket", "photos"}, {"shares", 2}, {"of", 8}}));
+  const api::Unserved shown = to_api(health.unserved);
+  EXPECT(shown.all == false);
+  EXPECT(shown.partitions == 4);
+  EXPECT(shown.buckets == 2);
+  EXPECT(api::write_json(shown.named.at(0)) == R"({"bucket":"photos","shares":2,"of":8})");
   // Names and settings of buckets are gone, too, but for those that need no quorum.
   health = judge_unserved(five(lost), &buckets, true);
   EXPECT(health.summary.starts_with(
       "UNAVAILABLE: no bucket except the available ones can be read, written or listed (3 of 5"));
-  EXPECT(to_json(health.unserved)["all"] == true);
+  EXPECT(to_api(health.unserved).all == true);
 }
 
 TEST_CASE("many buckets are counted, and partitions without keys trouble nobody") {

@@ -1,6 +1,7 @@
 #include "admin/verdict.h"
 
 #include "admin/failing_jobs.h"
+#include "admin/problem_messages.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -64,7 +65,7 @@ TEST_CASE("no other box may go while one lacks blocks") {
          "degraded: 1 of 3 nodes down or cut off; some objects may be unreadable, since node n2 "
          "lacks blocks");
   // The box that is down may have the last copy.
-  EXPECT(dump(to_json(boxes.health().problems)).find("node remove") == std::string::npos);
+  EXPECT(api::write_json(to_api(boxes.health().problems)).find("node remove") == std::string::npos);
 }
 
 TEST_CASE("a box that has not checked its blocks is not relied on") {

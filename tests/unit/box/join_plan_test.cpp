@@ -32,14 +32,14 @@ TEST_CASE("a box that has something is refused, and told what to do") {
 }
 
 TEST_CASE("boxes and wishes survive their way to the node") {
-  Box box = box_from(to_json(box_in(kHere, {"pi1"}, {"photos"})));
+  Box box = box_from(to_api(box_in(kHere, {"pi1"}, {"photos"})));
   EXPECT((box.node.bytes[0] == 9 && box.cluster == kHere));
   EXPECT((box.others.front() == "pi1" && box.buckets.front() == "photos"));
-  EXPECT_FALSE(box_from(Json()).cluster);
+  EXPECT_FALSE(box_from({}).cluster);
   Joining wish{ClusterSecret::random(), kThere, "pi2", "attic", "", {"a:1", "b:2"}, true};
-  auto read = joining_from(to_json(wish));
+  auto read = joining_from(to_api(wish));
   REQUIRE(read);
   EXPECT(read->secret.hex() == wish.secret.hex());
   EXPECT((read->cluster == kThere && read->name == "pi2" && read->seeds == wish.seeds));
-  EXPECT(joining_from(Json::object()).is(ErrorCode::kInvalid));
+  EXPECT(joining_from({}).is(ErrorCode::kInvalid));
 }

@@ -63,9 +63,11 @@ TEST_CASE("two boxes of one name, and two releases") {
 TEST_CASE("findings survive the way between nodes") {
   Findings sent = {{Finding::Verdict::kBad, "disk", "full", "delete", "a"},
                    {Finding::Verdict::kWarning, "clock", "off", "set it", "b"}};
-  Findings got = findings_from(parse_json(dump(to_json(sent))));
-  CHECK(dump(to_json(got)) == dump(to_json(sent)));
-  CHECK(findings_from(Json()).empty());
+  std::vector<api::Finding> read;
+  CHECK(api::read_json(api::write_json(to_api(sent)), read));
+  Findings got = findings_from(read);
+  CHECK(api::write_json(to_api(got)) == api::write_json(to_api(sent)));
+  CHECK(findings_from({}).empty());
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "doctor/examiner.h"
 
+#include "report/json.h"
 #include "tests/sim/sim_host.h"
 #include "tests/unit/test.h"
 
@@ -42,9 +43,10 @@ TEST_CASE("a node of v0.2.0 survives the doctor, and its clock is looked at") {
     return nodes;
   };
   sources.own_clock = [&loop] { return loop.wall_now(); };
-  Examiner examiner(host.runtime(), peers, std::move(sources));
+  AdminRegistry admin;
+  Examiner examiner(admin, host.runtime(), peers, std::move(sources));
   std::string bad;
-  for (const Finding& one : findings_from(loop.run(examiner.collect())["findings"]))
+  for (const Finding& one : findings_from(loop.run(examiner.collect())->findings))
     if (one.verdict == Finding::Verdict::kBad) bad += one.what;
   EXPECT(bad == "old is 60 s behind the others");
   EXPECT_FALSE(peers.killed);

@@ -1,4 +1,5 @@
 #include "features/events/admin/event_health.h"
+#include "admin/problem_messages.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -83,7 +84,7 @@ TEST_CASE("what several nodes say of one target becomes one problem, with the ol
   auto tell = [&all](const char* node, const char* target, int64_t age_seconds) {
     EventFigures figures = one_target(target);
     figures.targets[0].report.set_oldest_ms(seconds_before_now(age_seconds));
-    for (Problem& one : problems_from(to_json(event_problems(node, figures, kEventsNow))))
+    for (Problem& one : problems_from(to_api(event_problems(node, figures, kEventsNow))))
       all.push_back(std::move(one));
   };
   tell("pi1", "kitchen", 400), tell("pi2", "kitchen", 900), tell("pi2", "cellar", 500);

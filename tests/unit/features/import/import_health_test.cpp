@@ -1,5 +1,5 @@
 #include "features/import/admin/import_health.h"
-#include "features/replication/admin/link_wish.h"
+#include "features/replication/admin/link_request.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -33,7 +33,7 @@ struct OneImport {
 }  // namespace
 
 TEST_CASE("without an import there is one field, one metric and no problem") {
-  EXPECT(dump(import_json({})) == R"({"phase":"none"})");
+  EXPECT(api::write_json(describe_import({})) == R"({"phase":"none"})");
   EXPECT(import_problems({}).empty());
   MetricText out;
   tell_import(out, {});
@@ -41,7 +41,8 @@ TEST_CASE("without an import there is one field, one metric and no problem") {
 }
 
 TEST_CASE("the state of an import has no secret") {
-  EXPECT(dump(import_json(OneImport().figures())).find("very-secret") == std::string::npos);
+  EXPECT(api::write_json(describe_import(OneImport().figures())).find("very-secret") ==
+         std::string::npos);
 }
 
 TEST_CASE("the old store is needed until the import is finished") {
@@ -100,10 +101,9 @@ TEST_CASE("the time that an import has left") {
 }
 
 TEST_CASE("an old store may have a password that a link may not") {
-  const Json wish{{"key", "root"},
-                  {"secrets", {{"address", "http://old:9000"}, {"secret_key", "zwei Wörter"}}}};
-  EXPECT(changed_old_store({}, wish).has_value());
+  const api::RemoteChange request{.key = "root", .secrets = {"http://old:9000", "zwei Wörter"}};
+  EXPECT(changed_old_store({}, request).has_value());
   rows::LinkRow link;
   link.set_name("core");
-  EXPECT(changed_link(link, wish).is(ErrorCode::kInvalid));
+  EXPECT(changed_link(link, {.remote = request}).is(ErrorCode::kInvalid));
 }

@@ -1,4 +1,5 @@
 #include "features/replication/admin/link_health.h"
+#include "admin/problem_messages.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -54,7 +55,7 @@ TEST_CASE("a link that fails for ten minutes is one problem, with the oldest err
   link.reports[1].set_failing_since_ms(OneLink::minutes_ago(90));
   link.reports[1].set_oldest_ms(OneLink::minutes_ago(90));
   EXPECT(link.kinds() == "link-failing ");
-  const std::vector<Problem> told = problems_from(to_json(link_problems("pi1", link.figures())));
+  const std::vector<Problem> told = problems_from(to_api(link_problems("pi1", link.figures())));
   EXPECT(told.at(0).what == "link core cannot send from node pi1: no route");
   EXPECT(told.at(0).since.ms == OneLink::minutes_ago(90));
   EXPECT(told.at(0).id() == link_problems("pi2", link.figures()).at(0).id());

@@ -22,20 +22,25 @@ TEST_CASE("hours are two different times of the day") {
 }
 
 TEST_CASE("a link's state is one sentence") {
-  Json link = parse_json(R"({"now_ms": 1000000, "from_minute": 1320, "until_minute": 360,
-    "buckets": [{"rules": [{"enabled": true}]}, {}]})");
+  api::LinkStatus link{.buckets_known = true, .now_ms = 1000000};
+  link.link.pace = {.from_minute = 1320, .until_minute = 360};
+  link.buckets = {{.rules = {{.enabled = true}}}, {}};
   EXPECT(link_text(link) == "up to date");
-  link["buckets"] = parse_json(R"([
+  REQUIRE(api::read_json(R"([
     {"waiting": 2, "waiting_bytes": 1073741824, "oldest_ms": 900000},
     {"waiting": 5, "waiting_bytes": 536870912, "oldest_ms": 160000, "failed": 41,
-     "some_failed": [{"error": "no\u001broom"}]}])");
+     "some_failed": [{"error": "no\u001broom"}]}])",
+                         link.buckets)
+              .has_value());
   EXPECT(link_text(link) == "14 min and 1.5 GiB behind (7 changes), 41 objects failed: no?room");
-  link["buckets"] = parse_json(R"([{"walking": 1, "walked": 9, "error": "refused",
-    "failing_since_ms": 820000}])");
-  link["outside_hours"] = true;
+  REQUIRE(api::read_json(R"([{"walking": 1, "walked": 9, "error": "refused",
+    "failing_since_ms": 820000}])",
+                         link.buckets)
+              .has_value());
+  link.link.outside_hours = true;
   EXPECT(link_text(link) ==
          "outside its hours (22:00-06:00), still looking at the existing objects (9 so far); "
          "cannot send for 3 min: refused");
-  link["paused"] = true;
+  link.link.paused = true;
   EXPECT(link_text(link).starts_with("paused, still"));
 }

@@ -1,0 +1,114 @@
+// bucket: buckets and who may use them.
+#include "cli/commands.h"
+#include "cli/print.h"
+#include "cli/quota.h"
+
+namespace covey {
+namespace {
+
+void print_buckets(const std::vector<api::Bucket>& buckets) {
+  TextTable table({"BUCKET", "OWNER", "CONSISTENCY", "OBJECTS", "SIZE", "UPLOADS", "MAY HOLD",
+                   "GRANTS", "MADE"});
+  std::string footnote;
+  for (const api::Bucket& bucket : buckets) {
+    const UsageCells held = usage_cells(bucket.usage, footnote);
+    table.add({bucket.name, bucket.owner_name, bucket.consistency, held.objects, held.size,
+               held.uploads, quota_text(bucket.quota, bucket.usage),
+               std::to_string(bucket.grants.size()), human_time(bucket.created_ms)});
+  }
+  fmt::print("{}{}", table.str(), footnote);
+}
+
+void print_conflicts(const std::vector<api::Conflict>& conflicts) {
+  TextTable table({"WHEN", "KEY", "VERSION", "WHAT", "CURRENT THEN"});
+  for (const api::Conflict& one : conflicts)
+    table.add({human_time(one.at_ms), one.key, one.version, one.what, one.winner});
+  fmt::print("{}", table.str());
+}
+
+void print_deleted(const api::ByName& bucket) { fmt::print("deleted {}\n", bucket.name); }
+
+Exit run_bucket_give(const Cli& cli, const api::OwnerChange& request) {
+  TRY(const api::Bucket before, cli.ask(api::kGetBucket, {request.bucket}));
+  return cli.show(api::kGiveBucket, request, [&before](const api::Bucket& bucket) {
+    print_bucket(bucket);
+    if (!before.owner_name.empty() && before.owner != bucket.owner)
+      fmt::print("{} no longer has access; to grant it: covey bucket allow {} --user {} ...\n",
+                 before.owner_name, bucket.name, before.owner_name);
+  });
+}
+
+Exit run_bucket_quota(const Cli& cli, const std::string& bucket, const QuotaOptions& options) {
+  TRY(const api::Quota quota, requested_quota(options));
+  return cli.show(api::kSetBucketQuota, {bucket, quota}, print_bucket);
+}
+
+}  // namespace
+
+void print_bucket(const api::Bucket& bucket) {
+  fmt::print("{}: {}, owner {} ({}), made {}\n", bucket.name, bucket.consistency, bucket.owner_name,
+             bucket.owner, human_time(bucket.created_ms));
+  if (bucket.quota) print_held(bucket.quota, bucket.usage);
+  for (const api::Grant& grant : bucket.grants)
+    fmt::print("  {} ({}) may{}{}{}\n", grant.name, grant.user_id, grant.read ? " read" : "",
+               grant.write ? " write" : "", grant.owner ? " own" : "");
+  if (!bucket.versions.empty()) fmt::print("  {}\n", bucket.versions);
+  if (!bucket.storage_class.empty())
+    fmt::print("  new objects get the class {}\n", bucket.storage_class);
+  if (!bucket.log.empty()) fmt::print("  requests are logged {}\n", bucket.log);
+  for (const std::string& rule : bucket.rules) fmt::print("  rule {}\n", rule);
+}
+
+void add_bucket_commands(Command root) {
+  Command group = root.group("bucket", "buckets and who may use them");
+  auto add = [&group](const char* name, const char* help, std::string& bucket, auto run,
+                      auto&... values) {
+    Command command = group.add(name, help, run, values...).json();
+    return command.option("bucket", bucket, "the bucket's name").required();
+  };
+  auto& create = root.arguments<api::NewBucket>();
+  add("create", "create a bucket", create.name, showing(api::kCreateBucket, print_bucket), create)
+      .example("covey bucket create photos --key CV...")
+      .option("--key", create.owner.key, "an access key of the owner")
+      .required()
+      .option("--consistency", create.consistency,
+              "`strong` (default), or `available`: every site accepts writes while it is cut off, "
+              "and concurrent writes are merged")
+      .one_of({"strong", "available"});
+  auto& named = root.arguments<api::ByBucket>();
+  add("conflicts",
+      "list the writes to an `available` bucket that lost to concurrent ones, as this node saw "
+      "them",
+      named.bucket, showing(api::kListConflicts, print_conflicts), named)
+      .example("covey bucket conflicts photos");
+  group
+      .add("list", "list all buckets and what they hold", showing(api::kListBuckets, print_buckets))
+      .json();
+  add("show", "show a bucket's owner, grants, size and quota", named.bucket,
+      showing(api::kGetBucket, print_bucket), named);
+  auto& drop = root.arguments<api::ByName>();
+  add("delete", "delete an empty bucket", drop.name, showing(api::kDeleteBucket, print_deleted),
+      drop);
+  auto& allow = root.arguments<api::GrantChange>();
+  add("allow", "set what a user may do in a bucket; without --read, --write and --owner: nothing",
+      allow.bucket, showing(api::kGrantBucket, print_bucket), allow)
+      .example("covey bucket allow photos --key CV... --read --write")
+      .option("--key", allow.grantee.key, "the user, by an access key")
+      .option("--user,--user-id", allow.grantee.user, "the user, by name or id")
+      .option("--read", allow.read, "list the bucket and read objects")
+      .option("--write", allow.write, "write and delete objects")
+      .option("--owner", allow.owner, "read, write, and change all settings except the policy");
+  auto& give = root.arguments<api::OwnerChange>();
+  add("give", "give a bucket to another user", give.bucket, run_bucket_give, give)
+      .example("covey bucket give photos --user alice")
+      .option("--user,--user-id", give.owner.user, "the new owner, by name or id")
+      .required();
+  auto& limits = root.arguments<QuotaOptions>();
+  Command quota =
+      add("quota", "limit what a bucket may hold; a limit that is not named does not change",
+          named.bucket, run_bucket_quota, named.bucket, limits);
+  add_quota_options(quota, limits)
+      .example("covey bucket quota photos --bytes 10G --objects 100000");
+}
+
+}  // namespace covey

@@ -1,0 +1,92 @@
+// invite and image: invitations for people, and for cards that are flashed.
+#include <unistd.h>
+
+#include "base/os/saved_text.h"
+#include "cli/cloud_config.h"
+#include "cli/commands.h"
+#include "cli/print.h"
+
+namespace covey {
+namespace {
+
+constexpr size_t kCardFileBytesMax = 1 << 20;
+constexpr const char* kOwnSources = "/etc/apt/sources.list.d/covey.sources";
+
+struct UserDataOptions {
+  std::string name, zone, ssh_key, sources, expires = "1d";
+};
+
+Exit run_invite(const Cli& cli, const std::string& expires) {
+  const auto valid = parse_duration(expires);
+  if (!valid) return usage_error("--expires takes a time such as 10m, 1h or 7d");
+  TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count())}));
+  if (cli.json) return print_json_line(invitation), kExitOk;
+  fmt::print(
+      "run this on each further box within {}; keep the token secret, since anybody who has it "
+      "can join:\n  covey join {} --serve\n",
+      expires, invitation.token);
+  return kExitOk;
+}
+
+// Empty without a path.
+Result<std::string> card_file(const std::string& path) {
+  if (path.empty()) return path;
+  Result<std::string> text = read_saved_text(path, kCardFileBytesMax);
+  if (!text) return usage_error("cannot read " + path);
+  return text;
+}
+
+Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
+  auto valid = parse_duration(options.expires);
+  if (!valid) return usage_error("--expires takes a time such as 1h or 7d");
+  CardOptions card{.name = options.name, .zone = options.zone};
+  TRY(card.ssh_keys, card_file(options.ssh_key));
+  // The new box gets the package from the apt source of this one.
+  const bool own = options.sources.empty() && ::access(kOwnSources, R_OK) == 0;
+  TRY(card.sources, card_file(own ? kOwnSources : options.sources));
+  auto checked = cloud_config(card);  // before an invitation is made
+  if (!checked) return usage_error(checked.error().message);
+  TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count())}));
+  card.token = invitation.token;
+  fmt::print("{}", *cloud_config(card));
+  fmt::print(stderr,
+             "save this as the file user-data on the first partition of the card; with it a box "
+             "can join for {}{}\n",
+             options.expires,
+             card.sources.empty()
+                 ? ". The image must contain the package covey (see deploy/image), or name an apt "
+                   "source that has it: --sources covey.sources"
+                 : "");
+  return kExitOk;
+}
+
+}  // namespace
+
+void add_invite_commands(Command root) {
+  auto& expires = root.arguments<std::string>() = "1h";
+  root.add("invite", "print an invitation, which lets other boxes join the cluster", run_invite,
+           expires)
+      .example("covey invite --expires 10m")
+      .json()
+      .option("--expires", expires, "how long the invitation is valid (default: 1h)");
+  auto& card = root.arguments<UserDataOptions>();
+  root.group("image", "files for the memory cards of new boxes")
+      .add("user-data",
+           "print the cloud-init file for a flashed card; its box joins the cluster at the first "
+           "start",
+           run_image_user_data, card)
+      .example(
+          "covey image user-data --name pi2 --zone attic --ssh-key ~/.ssh/id_ed25519.pub "
+          ">user-data")
+      .option("--name", card.name, "the name of the new box, in the network and in the cluster")
+      .required()
+      .option("--zone", card.zone, "the zone that the new box will be in")
+      .option("--ssh-key", card.ssh_key, "a file with the public keys that may log in")
+      .option("--sources", card.sources,
+              "the file of an apt source that has the package, as `deploy/package repo` writes it "
+              "(default: the apt source of this box)")
+      .option("--expires", card.expires,
+              "how long the box may join, counted from now (default: 1d)");
+}
+
+}  // namespace covey

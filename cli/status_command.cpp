@@ -1,0 +1,136 @@
+// status: how the cluster is, and the jobs of this node.
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/print.h"
+
+namespace covey {
+namespace {
+
+void print_problem(const api::Problem& problem, int64_t now_ms) {
+  std::string head = problem.severity + ": ";
+  std::string indent(head.size(), ' ');
+  std::string since = " (for " + human_span(now_ms - problem.since_ms) + ")";
+  if (problem.severity == "note") since.clear();
+  fmt::print("{}{}{}\n", head, problem.what, since);
+  if (!problem.means.empty()) fmt::print("{}{}\n", indent, problem.means);
+  for (const std::string& step : problem.next) fmt::print("{}next: {}\n", indent, step);
+}
+
+// How much can still be stored, and how much one more box would add.
+void print_room(const api::Room& room) {
+  const uint64_t all = room.bytes;
+  std::string line = fmt::format("room for {} more of objects, {} in total",
+                                 human_size(room.free_bytes), human_size(all));
+  if (!room.full_first.empty()) line += fmt::format("; {} fills up first", room.full_first);
+  if (const auto& more = room.one_more_box) {
+    line += fmt::format("; one more box of {}{} ", human_size(more->capacity_bytes),
+                        more->zone.empty() ? "" : " in zone " + more->zone);
+    // Partitions are spread evenly to a few percent only, so a small gain is none.
+    line += more->bytes > all + all / 20 ? "raises that to " + human_size(more->bytes)
+                                         : std::string("adds copies or spares, but no room");
+  }
+  fmt::print("{}\n", line);
+}
+
+void print_status(const Cli& cli, const api::ClusterStatus& status) {
+  fmt::print("{}\n\n", status.summary);
+  print_nodes(status.nodes);
+  if (const auto& layout = status.layout)
+    fmt::print("\nlayout {}: {} copies of {} partitions{}; {} copies to repair; cluster {}\n",
+               layout->version, layout->copies, layout->partitions,
+               layout->changing ? ", a change is under way" : "", status.copies_to_repair,
+               status.cluster);
+  if (status.room) print_room(*status.room);
+  fmt::print("{}", forms_text(status));
+  for (auto print_lines : cli.status_lines) print_lines(status);
+  if (!status.problems.empty()) fmt::print("\n");
+  for (const api::Problem& problem : status.problems) print_problem(problem, status.now_ms);
+}
+
+std::string job_state(const api::Job& job) {
+  if (job.paused) return "paused";
+  if (job.running) return "runs";
+  return "waits " + human_span(job.pause_ms);
+}
+
+std::string progress_of(const api::Job& job) {
+  std::string text = job.doing;
+  if (job.total_bytes > 0)
+    text += fmt::format(", {} of {}", human_size(job.done_bytes), human_size(job.total_bytes));
+  if (job.bytes_per_second > 0)
+    text += fmt::format(", at most {}/s", human_size(job.bytes_per_second));
+  return text;
+}
+
+// 0: the last pass of every job went well.
+Exit jobs_once(const Cli& cli) {
+  TRY(const api::JobList list, cli.ask(api::kListJobs));
+  TextTable table({"JOB", "STATE", "LAST PASS", "TOOK", "FAILED", "DOING"});
+  std::string failing;
+  for (const api::Job& job : list.jobs) {
+    table.add({job.name, job_state(job),
+               job.ended_ms == 0 ? "never" : human_ago(list.now_ms - job.ended_ms),
+               job.ended_ms == 0 ? "" : human_span(job.took_ms),
+               fmt::format("{} of {}", job.failures, job.passes), progress_of(job)});
+    if (!job.error.empty()) failing += fmt::format("! {}: {}\n", job.name, job.error);
+  }
+  if (cli.json)
+    print_json(list);
+  else
+    fmt::print("{}{}{}", table.str(), failing.empty() ? "" : "\n", failing);
+  return failing.empty() ? kExitOk : kExitFailed;
+}
+
+Exit status_once(const Cli& cli) {
+  auto print = [&cli](const api::ClusterStatus& status) { print_status(cli, status); };
+  TRY(const auto status, cli.ask_and_print(api::kGetStatus, {}, print));
+  return status.healthy ? kExitOk : kExitFailed;
+}
+
+Exit run_status(const Cli& cli, bool watch, bool jobs) {
+  const auto once = jobs ? jobs_once : status_once;
+  if (!watch) return once(cli);
+  for (;;) {  // until Ctrl-C
+    fmt::print("\033[H\033[2J");
+    if (const Exit shown = once(cli); !shown) report_error(shown.error());
+    std::fflush(stdout);
+    ::sleep(2);
+  }
+}
+
+}  // namespace
+
+void print_nodes(const std::vector<api::Node>& nodes) {
+  TextTable table({"NODE", "ID", "ZONE", "ADDRESS", "STATE", "SEEN", "CAPACITY", "USED", "FREE",
+                   "TO REPAIR", "VERSION"});
+  for (const api::Node& node : nodes) {
+    std::string state = node.state;
+    if (uint64_t left = node.partitions_to_hand_over; left > 0)
+      state += fmt::format(", hands over {} partitions", left);
+    else if (node.role == "out")
+      state += ", taken out, holds no data";
+    else if (node.role == "joins" || node.role == "leaves")
+      state += ", " + node.role;
+    else if (!node.member)
+      state += ", no data yet";
+    table.add({node.name + (node.self ? " *" : ""), node.id.substr(0, 8), node.zone, node.address,
+               state, human_ago(node.last_seen_ms), human_size(node.capacity_bytes),
+               human_size(node.used_bytes), human_size(node.free_bytes),
+               std::to_string(node.copies_owed + node.to_repair), node.version});
+  }
+  fmt::print("{}", table.str());
+}
+
+void add_status_command(Command root) {
+  bool &watch = root.arguments<bool>(), &jobs = root.arguments<bool>();
+  root.add("status",
+           "show the cluster's health, its nodes and what to do next; exits with 0 if healthy",
+           run_status, watch, jobs)
+      .example("covey status --watch")
+      .json()
+      .option("--watch", watch, "update every two seconds")
+      .option("--jobs", jobs, "show the background jobs of this node instead");
+}
+
+}  // namespace covey

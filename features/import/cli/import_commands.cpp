@@ -1,0 +1,26 @@
+#include "features/import/cli/import_commands.h"
+
+namespace covey {
+
+Command with_import_pace(Command command, WayOptions& way) {
+  return command
+      .option("--bandwidth", way.bandwidth,
+              "the most to copy in a second: 20Mbit, 2MB (default: unlimited)")
+      .option("--hours", way.hours,
+              "copy only then, by the node's time zone: 22:00-06:00 (default: all)");
+}
+
+void add_import_commands(Command root) {
+  const Command group =
+      root.group("import", "move in from MinIO, from another S3 store or from a folder");
+  add_import_start(group);
+  add_import_folder(group);
+  add_import_status(group);
+  add_import_changes(group);
+  add_import_switch(group);
+  add_import_check(group);
+  add_import_back(group);
+  add_import_end(group);
+}
+
+}  // namespace covey

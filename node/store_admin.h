@@ -1,0 +1,14 @@
+// The parts of the admin API that need the object store: those of the core, and the features.
+#pragma once
+
+#include "admin/admin.h"
+#include "admin/user_names.h"
+#include "node/storage.h"
+
+namespace covey {
+
+// Everything outlives the use of `admin`. REQUIRES: the storage was started.
+void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
+                     Storage& storage, UserNames& names);
+
+}  // namespace covey
