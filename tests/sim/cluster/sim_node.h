@@ -13,10 +13,10 @@
 #include "gossip/swim/driver.h"
 #include "node/storage.h"
 #include "proto/protocol.h"
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
 #include "tests/sim/cluster/sim_datagrams.h"
 #include "tests/sim/cluster/trace.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/sim/sim_host.h"
 #include "tests/sim/sim_net.h"
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "cluster/amnesia/witness.h"
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
 #include "store/register/service.h"
 #include "store/sync/row_sync.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/sim/sim_host.h"
 #include "tests/sim/sim_net.h"
 

@@ -12,8 +12,8 @@
 #include "base/core/log.h"
 #include "box/data_owner.h"
 #include "peer/identity/identity.h"
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/sim/sim_host.h"
 #include "tests/unit/test.h"
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/core/log.h"
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/sim/sim_host.h"
 #include "tests/sim/sim_net.h"
 #include "tests/unit/test.h"

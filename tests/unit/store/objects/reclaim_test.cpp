@@ -1,8 +1,8 @@
 #include "store/objects/reclaim/reclaim.h"
 
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
 #include "store/register/entry.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/unit/store/objects/fixture.h"
 
 using namespace covey;

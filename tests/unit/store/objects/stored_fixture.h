@@ -1,9 +1,9 @@
 // A Store of one node: real registers over rows in memory, on simulated time.
 #pragma once
 
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
 #include "store/register/service.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/sim/sim_net.h"
 #include "tests/unit/store/objects/fixture.h"
 

@@ -1,7 +1,7 @@
 // Scenarios of one replica, and the codecs.
 #include "store/register/acceptor.h"
-#include "store/meta/memory_target.h"
 #include "store/meta/open_kv.h"
+#include "tests/sim/meta/memory_target.h"
 #include "tests/sim/sim_host.h"
 #include "tests/unit/test.h"
 

@@ -1,4 +1,4 @@
-#include "store/meta/memory_target.h"
+#include "tests/sim/meta/memory_target.h"
 
 #include <iterator>
 
