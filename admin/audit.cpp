@@ -14,7 +14,7 @@ Json told(const api::Route& route, const Json& body) {
   for (const auto& [name, value] : body.items()) {
     bool open = value.is_null() || (value.is_string() && value.get<std::string>().empty()) ||
                 (value.is_structured() && value.empty());
-    if (!open && lists_field(route.audited_request, name) && dump(value).size() <= kTextBytesMax)
+    if (!open && has_word(route.audited_request, name) && dump(value).size() <= kTextBytesMax)
       kept[name] = value;
   }
   return kept;
@@ -49,7 +49,7 @@ std::string audit_line(const HttpRequest& request, std::string_view body,
   const Json answer = parse_json(response.body.view());
   if (response.status >= 400) line["reason"] = text_of(answer, "message");
   for (const auto& [name, value] : answer.items())
-    if (route && lists_field(route->audited_answer, name) && value != "") line[name] = value;
+    if (route && has_word(route->audited_answer, name) && value != "") line[name] = value;
   return dump(line);
 }
 

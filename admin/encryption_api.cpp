@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/core/text.h"
 #include "proto/protocol.h"
 #include "store/crypt/encryption_keys.h"
 #include "store/objects/model/digest.h"
@@ -16,9 +17,7 @@ constexpr Duration kCountWithin = std::chrono::seconds(1);
 // It becomes part of a URL.
 bool is_service_key(std::string_view name) {
   constexpr size_t kBytesMax = 128;
-  auto good = [](unsigned char c) { return std::isalnum(c) || c == '-' || c == '_' || c == '.'; };
-  return !name.empty() && name.size() <= kBytesMax && name.front() != '.' &&
-         std::all_of(name.begin(), name.end(), good);
+  return is_word(name, "-_.", kBytesMax) && name.front() != '.';
 }
 
 }  // namespace

@@ -21,8 +21,8 @@ struct Doubt {
 };
 
 bool same_name(std::string_view action, std::string_view wanted) {
-  if (action.starts_with("s3:") && !lower_ascii(wanted).starts_with("s3:")) action.remove_prefix(3);
-  return !action.empty() && lower_ascii(action) == lower_ascii(wanted);
+  if (action.starts_with("s3:") && !lower(wanted).starts_with("s3:")) action.remove_prefix(3);
+  return !action.empty() && lower(action) == lower(wanted);
 }
 
 // "GetObject", "s3:GetObjectVersion".
@@ -54,9 +54,9 @@ Status read_context(const std::map<std::string, std::string>& with, Doubt& doubt
     const PolicyKey* known = find_policy_key(key, tag);
     if (!known)
       return fail(ErrorCode::kInvalid, "there is no condition key " + key + ", as aws:SourceIp is");
-    if (known->name == lower_ascii(kExistingTag)) {
+    if (known->name == lower(kExistingTag)) {
       doubt.tags[std::string(tag)] = text;
-    } else if (known->name == lower_ascii(kGivenTag)) {
+    } else if (known->name == lower(kGivenTag)) {
       doubt.asker.context.tags[std::string(tag)] = text;
     } else if (known->name == "s3:versionid") {
       doubt.what.version = text;

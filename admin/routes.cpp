@@ -65,10 +65,4 @@ std::string path_with(const api::Route& route, std::string_view value) {
   return std::string(route.path).replace(route.path.find('{'), path_field(route).size() + 2, value);
 }
 
-bool lists_field(std::string_view list, std::string_view name) {
-  while (!list.empty())
-    if (next_word(list) == name) return true;
-  return false;
-}
-
 }  // namespace covey

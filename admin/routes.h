@@ -20,7 +20,4 @@ std::string path_field(const api::Route& route);
 // REQUIRES: the route has such a field, and `value` needs no escaping.
 std::string path_with(const api::Route& route, std::string_view value);
 
-// Whether a Route's list of fields has this one.
-bool lists_field(std::string_view list, std::string_view name);
-
 }  // namespace covey

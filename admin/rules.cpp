@@ -17,12 +17,6 @@ std::string after(uint32_t days) {
 
 std::string from(WallTime date) { return "from " + iso8601(date).substr(0, 10) + " on"; }
 
-std::string joined(const Parts& parts, std::string_view between) {
-  std::string text;
-  for (const std::string& part : parts) text.append(text.empty() ? "" : between).append(part);
-  return text;
-}
-
 Parts conditions(const LifecycleFilter& filter) {
   Parts parts;
   if (filter.prefix && !filter.prefix->empty())

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/core/human.h"
+#include "base/core/text.h"
 
 namespace covey {
 namespace {
@@ -17,12 +18,6 @@ constexpr uint64_t kSoldAsMore = 10;
 uint64_t device_of(const std::string& folder) {
   struct stat info;
   return ::stat(folder.c_str(), &info) == 0 ? info.st_dev : 0;
-}
-
-std::string joined_by_and(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& text : texts) out += (out.empty() ? "" : " and ") + text;
-  return out;
 }
 
 }  // namespace
@@ -132,7 +127,7 @@ std::vector<Problem> DiskWatch::problems() const {
     Problem problem = full(disk, false);
     problem.kind = "disk-nearly-full", problem.severity = Severity::kWarning;
     problem.what = fmt::format("node {}: {} % of the disk of {} are used, {} are free",
-                               config_.name, used / (total / 100), joined_by_and(disk.folders),
+                               config_.name, used / (total / 100), joined(disk.folders, " and "),
                                human_size(disk.space.free_bytes));
     problem.means = "uploads are refused when it is full";
     if (!disk.slow && !config_.slow_dirs.empty())
@@ -147,10 +142,10 @@ Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
   problem.kind = "disk-full", problem.severity = Severity::kBroken;
   problem.node = config_.name, problem.disk = disk.folders.front();
   problem.what = fmt::format("node {}: the disk of {} is full ({}, {} free)", config_.name,
-                             joined_by_and(disk.folders), human_size(disk.space.total_bytes),
+                             joined(disk.folders, " and "), human_size(disk.space.total_bytes),
                              human_size(disk.space.free_bytes));
   problem.over = fmt::format("node {}: the disk of {} has room again", config_.name,
-                             joined_by_and(disk.folders));
+                             joined(disk.folders, " and "));
   problem.means = refuses_rows ? "the node refuses uploads; reads and deletes work"
                                : "it takes no new data; reads and deletes work";
   problem.next = {

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/core/nearest.h"
+#include "base/core/text.h"
 #include "cli/commands.h"
 #include "cli/manual.h"
 #include "proto/protocol.h"
@@ -212,9 +213,7 @@ int explain_usage(CLI::App& app, const CLI::ParseError& error) {
     break;
   }
   if (words.empty()) fmt::print(stderr, "{}: a command is missing\n", path);
-  std::string all;
-  for (const std::string& name : known) all += (all.empty() ? "" : ", ") + name;
-  fmt::print(stderr, "Commands: {}. For details: {} --help\n", all, path);
+  fmt::print(stderr, "Commands: {}. For details: {} --help\n", joined(known), path);
   return kExitUsage;
 }
 

@@ -82,10 +82,7 @@ static Result<std::string> send_call(const Config& config, HttpCall call, int wi
   return fail(ErrorCode::kIo, reply.error().message);
 }
 
-bool is_bare_name(std::string_view name) {
-  auto fits = [](unsigned char c) { return std::isalnum(c) || (c && std::strchr(".-_+=@", c)); };
-  return !name.empty() && name.size() <= 128 && std::ranges::all_of(name, fits);
-}
+bool is_bare_name(std::string_view name) { return is_word(name, ".-_+=@", 128); }
 
 static bool fits_path(const std::string& field, const std::string& value) {
   if (field != "node") return is_bare_name(value);  // a node may also be named by its address

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
+#include "base/core/text.h"
 #include "proto/admin/json.h"
 
 namespace covey {
@@ -22,9 +22,7 @@ constexpr const char* kSwitchOnSsh =
     "  - [cloud-init-per, instance, covey-ssh, systemctl, enable, --now, --no-block, ssh]\n";
 
 bool is_host_name(const std::string& name) {
-  auto fits = [](unsigned char c) { return std::isalnum(c) || c == '-'; };
-  return !name.empty() && name.size() <= kHostNameMax && name.front() != '-' &&
-         name.back() != '-' && std::all_of(name.begin(), name.end(), fits);
+  return is_word(name, "-", kHostNameMax) && name.front() != '-' && name.back() != '-';
 }
 
 bool is_ssh_key(const std::string& line) {

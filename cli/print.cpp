@@ -48,11 +48,7 @@ std::string human_time(uint64_t ms_since_1970) {
   return std::string(text, n);
 }
 
-std::string names_in(const std::vector<std::string>& names) {
-  std::string all;
-  for (const std::string& name : names) all += (all.empty() ? "" : ", ") + name;
-  return terminal_text(std::move(all));
-}
+std::string names_in(const std::vector<std::string>& names) { return terminal_text(joined(names)); }
 
 std::string names_in(const std::vector<api::Named>& list) {
   std::vector<std::string> names;

@@ -1,7 +1,6 @@
 #include "cli/quota.h"
 
-#include <charconv>
-
+#include "base/core/text.h"
 #include "cli/print.h"
 
 namespace covey {
@@ -33,12 +32,9 @@ Result<api::Quota> requested_quota(const QuotaOptions& options) {
     quota.bytes = *bytes;
   }
   if (!options.objects.empty() && options.objects != "none") {
-    uint64_t objects = 0;
-    const char* end = options.objects.data() + options.objects.size();
-    const auto read = std::from_chars(options.objects.data(), end, objects);
-    if (read.ec != std::errc() || read.ptr != end)
-      return usage_error("--objects takes a whole number");
-    quota.objects = objects;
+    const auto objects = parse_number(options.objects);
+    if (!objects) return usage_error("--objects takes a whole number");
+    quota.objects = *objects;
   }
   if (!quota.bytes && !quota.objects) return usage_error("--bytes, --objects or --none is missing");
   return quota;

@@ -5,17 +5,12 @@
 #include <algorithm>
 
 #include "base/core/log.h"
+#include "base/core/text.h"
 
 namespace covey {
 namespace {
 
 constexpr Duration kLookAtSettings = std::chrono::seconds(10);
-
-std::string joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text.append(text.empty() ? "" : ", ").append(name);
-  return text;
-}
 
 }  // namespace
 

@@ -7,12 +7,12 @@
 #include <cctype>
 
 #include "base/core/nearest.h"
+#include "base/core/text.h"
 #include "config/config.h"
 
 namespace covey {
 namespace {
 
-constexpr std::string_view kSpace = " \t\r\n";
 // As people type them, and as text programs replace them.
 constexpr std::array<std::string_view, 9> kQuotes = {"\"", "'", "`", "“", "”", "„", "‘", "’", "‚"};
 
@@ -21,22 +21,12 @@ bool all_digits(std::string_view text) {
   return !text.empty() &&
          std::all_of(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c); });
 }
-std::string lowered(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
-std::string_view trimmed(std::string_view text, std::string_view what = kSpace) {
-  const size_t first = text.find_first_not_of(what);
-  if (first == text.npos) return {};
-  return text.substr(first, text.find_last_not_of(what) - first + 1);
-}
 
 // Without the quotes, spaces and signs that may stand around a value.
 std::string_view bare(std::string_view text) {
   for (size_t before = text.size() + 1; text.size() < before;) {
     before = text.size();
-    text = trimmed(text, " \t\r\n,;");
+    text = trim(text, " \t\r\n,;");
     for (std::string_view quote : kQuotes) {
       if (text.starts_with(quote)) text.remove_prefix(quote.size());
       if (text.ends_with(quote)) text.remove_suffix(quote.size());
@@ -66,17 +56,17 @@ std::string_view without_comment(std::string_view line, int& open) {
 
 Statement begin_statement(std::string_view code) {
   Statement statement;
-  code = trimmed(code);
+  code = trim_space(code);
   if (code.starts_with('"')) code.remove_prefix(1);
   const size_t end =
       static_cast<size_t>(std::find_if_not(code.begin(), code.end(), is_name) - code.begin());
   statement.name = code.substr(0, end);
   code.remove_prefix(end);
   if (code.starts_with('"')) code.remove_prefix(1);
-  code = trimmed(code);
+  code = trim_space(code);
   statement.equals = code.starts_with('=');
   if (statement.equals || code.starts_with(':')) code.remove_prefix(1);
-  statement.value = trimmed(code);
+  statement.value = trim_space(code);
   return statement;
 }
 
@@ -100,11 +90,11 @@ std::vector<std::string> quoted_in(std::string_view allowed) {
 void add_units(std::string_view text, const std::vector<std::string>& examples,
                std::vector<std::string>& texts) {
   const size_t digits = std::min(text.find_first_not_of("0123456789."), text.size());
-  const std::string number(text.substr(0, digits)), unit = lowered(trimmed(text.substr(digits)));
+  const std::string number(text.substr(0, digits)), unit = lower(trim_space(text.substr(digits)));
   if (number.empty()) return;
   if (!unit.empty()) {
     for (const char* size : {"KB", "MB", "GB", "TB", "KiB", "MiB", "GiB", "TiB"})
-      if (unit == lowered(size)) texts.push_back(number + size);
+      if (unit == lower(size)) texts.push_back(number + size);
     if (unit != "mb") texts.push_back(number + unit.front());
     return;
   }
@@ -144,11 +134,11 @@ void add_addresses(std::string_view text, const std::vector<std::string>& exampl
 }
 
 std::vector<std::string> items_of(std::string_view written) {
-  std::string_view inner = trimmed(written);
+  std::string_view inner = trim_space(written);
   const auto opened = std::count(inner.begin(), inner.end(), '['),
              closed = std::count(inner.begin(), inner.end(), ']');
   if (inner.starts_with('[') && (inner.ends_with(']') || opened > closed)) inner.remove_prefix(1);
-  if (inner.ends_with(']') && closed >= opened && inner.size() < trimmed(written).size())
+  if (inner.ends_with(']') && closed >= opened && inner.size() < trim_space(written).size())
     inner.remove_suffix(1);
   std::vector<std::string> items;
   while (!inner.empty()) {
@@ -178,12 +168,10 @@ std::vector<Statement> statements_in(std::string_view text) {
   std::vector<Statement> found;
   int open = 0;
   for (size_t line = 1; !text.empty(); ++line) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view raw = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
+    const std::string_view raw = take_item(text, '\n');
     if (open > 0 && begins_setting(raw)) open = 0;  // the list before it was never closed
     const bool goes_on = open > 0;
-    const std::string_view code = trimmed(without_comment(raw, open));
+    const std::string_view code = trim_space(without_comment(raw, open));
     if (code.empty()) continue;
     if (goes_on) {
       found.back().value += "\n" + std::string(code);
@@ -196,15 +184,15 @@ std::vector<Statement> statements_in(std::string_view text) {
 }
 
 std::vector<std::string> likely_values(std::string_view written, std::string_view allowed) {
-  const std::string text(bare(written)), word = lowered(text);
+  const std::string text(bare(written)), word = lower(text);
   const std::vector<std::string> examples = quoted_in(allowed);
-  std::vector<std::string> likely = {std::string(trimmed(written, " \t\r\n,;"))}, texts = {text};
+  std::vector<std::string> likely = {std::string(trim(written, " \t\r\n,;"))}, texts = {text};
   if (word == "true" || word == "yes" || word == "on" || word == "1") likely.push_back("true");
   if (word == "false" || word == "no" || word == "off" || word == "0") {
     likely.emplace_back("false");
     texts.emplace_back("off");
   }
-  const std::string_view number = trimmed(word, " %");
+  const std::string_view number = trim(word, " %");
   if (all_digits(number)) likely.emplace_back(number);
   texts.push_back(word);
   if (word.find_first_of("0123456789/") == word.npos) texts.push_back(nearest_name(word, examples));

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/core/nearest.h"
+#include "base/core/text.h"
 #include "base/os/interfaces.h"
 #include "config/meant.h"
 #include "config/setting.h"
@@ -21,9 +22,7 @@ std::string suggestion(std::string_view name) {
   for (const Setting& s : settings()) known.emplace_back(s.name);
   if (std::string best = nearest_name(name, known); !best.empty())
     return fmt::format("did you mean `{}`?", best);
-  std::string names;
-  for (const std::string& one : known) names += (names.empty() ? "" : ", ") + one;
-  return "allowed are " + names;
+  return "allowed are " + joined(known);
 }
 
 struct Errors {

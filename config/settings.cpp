@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/core/private_url.h"
+#include "base/core/text.h"
 #include "config/meant.h"
 #include "config/setting.h"
 
@@ -21,12 +22,7 @@ Field field_of(T Config::*member, std::function<std::optional<T>(const toml::nod
           [=](const Config& from, Config& to) { to.*member = from.*member; }};
 }
 
-bool valid_name(std::string_view text) {
-  return !text.empty() && text.size() <= 63 &&
-         std::all_of(text.begin(), text.end(), [](unsigned char c) {
-           return std::isalnum(c) || c == '-' || c == '_' || c == '.';
-         });
-}
+bool valid_name(std::string_view text) { return is_word(text, "-_.", 63); }
 
 Field text(std::string Config::*member, std::function<bool(const std::string&)> valid) {
   return field_of<std::string>(member, [=](const toml::node& node) -> std::optional<std::string> {

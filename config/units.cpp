@@ -6,6 +6,7 @@
 #include <cmath>
 #include <memory>
 
+#include "base/core/text.h"
 #include "config/config.h"
 #include "config/meant.h"
 
@@ -61,10 +62,9 @@ std::optional<HostPort> split(std::string_view text) {
   bool bracketed = host.size() >= 2 && host.front() == '[' && host.back() == ']';
   if (bracketed) host = host.substr(1, host.size() - 2);
   if (host.empty() || (!bracketed && host.find(':') != std::string_view::npos)) return std::nullopt;
-  uint16_t number = 0;
-  auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (error != std::errc() || end != port.data() + port.size() || port.empty()) return std::nullopt;
-  return HostPort{std::string(host), number};
+  const auto number = parse_number<uint16_t>(port);
+  if (!number) return std::nullopt;
+  return HostPort{std::string(host), *number};
 }
 
 }  // namespace

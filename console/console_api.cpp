@@ -53,7 +53,7 @@ Status check_action(const Call& call, std::string_view action) {
 Result<Json> known_fields(const api::Route& route, const std::string& body) {
   TRY(Json given, request_fields(body));
   for (const auto& field : given.items())
-    if (!lists_field(route.console_fields, field.key()))
+    if (!has_word(route.console_fields, field.key()))
       return fail(ErrorCode::kInvalid, fmt::format("{} takes only these fields: [{}]",
                                                    route.console, route.console_fields));
   return given;

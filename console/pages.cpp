@@ -62,9 +62,7 @@ std::string html_text(std::string_view text) {
 // In a sandbox WebKit matches nothing with 'self', so the host is named, too. A policy cannot name
 // an IPv6 address. Both schemes, since a proxy may speak TLS for the node.
 std::string preview_policy(std::string_view host) {
-  const bool is_name = !host.empty() && std::ranges::all_of(host, [](unsigned char c) {
-    return std::isalnum(c) || c == '.' || c == '-' || c == ':';
-  });
+  const bool is_name = is_word(host, ".-:");
   return fmt::format("sandbox; default-src 'self'{}; frame-ancestors 'self'",
                      is_name ? fmt::format(" http://{0} https://{0}", host) : "");
 }

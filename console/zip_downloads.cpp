@@ -24,8 +24,7 @@ struct ZipLine {
 };
 
 Result<ZipLine> take_line(std::string_view& list) {
-  const std::string_view line = list.substr(0, list.find('\n'));
-  list.remove_prefix(std::min(line.size() + 1, list.size()));
+  const std::string_view line = take_item(list, '\n');
   const size_t space = line.find(" /");
   auto name = percent_decode(line.substr(0, space));
   if (space == std::string_view::npos || !name || name->size() > kZipNameBytesMax ||

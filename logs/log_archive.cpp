@@ -28,21 +28,10 @@ struct CloseDir {
 };
 
 std::string read_file(const std::string& path) {
-  std::string text;
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return text;
+  const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat now {};
-  if (::fstat(fd, &now) == 0) text.resize(static_cast<size_t>(now.st_size));
-  size_t done = 0;
-  while (done < text.size()) {
-    const ssize_t n = ::read(fd, text.data() + done, text.size() - done);
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) break;
-    done += static_cast<size_t>(n);
-  }
-  text.resize(done);
-  ::close(fd);
-  return text;
+  if (fd.value < 0 || ::fstat(fd.value, &now) != 0) return {};
+  return read_up_to(fd.value, static_cast<size_t>(now.st_size));
 }
 
 // Collects the lines of a file that have a text in them.

@@ -179,8 +179,7 @@ Task<std::string> ObjectLog::find(ObjectQuestion question) {
   std::vector<std::string> lines = changes.lines;
   lines.insert(lines.end(), reads.lines.begin(), reads.lines.end());
   std::sort(lines.begin(), lines.end());  // each begins with its time
-  std::string records;
-  for (const std::string& line : lines) records.append(records.empty() ? "" : ",").append(line);
+  const std::string records = joined(lines, ",");
   co_return fmt::format(
       "{{\"on\":{},\"more\":{},\"changes_since_ms\":{},\"reads_since_ms\":{},\"dropped\":{},"
       "\"records\":[{}]}}",

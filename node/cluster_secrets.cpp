@@ -104,8 +104,7 @@ api::Rotation ClusterSecrets::rotation() const {
 std::vector<Problem> ClusterSecrets::problems() const {
   SecretRotation::Progress progress = rotation_.progress();
   if (progress.phase == SecretRing::Phase::kSettled) return {};
-  std::string names;
-  for (const std::string& name : progress.waits) names += (names.empty() ? "" : ", ") + name;
+  const std::string names = joined(progress.waits);
   Problem problem;
   problem.kind = "secret-rotation", problem.severity = Severity::kNote;
   problem.what = "secret rotation: " + (names.empty() ? "under way" : "waiting for " + names);

@@ -149,8 +149,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
 }
 
 Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
-  auto report = co_await blocks_->repair().catch_up(partition, deadline);
-  if (!report) co_return tl::unexpected<Error>(report.error());
+  CO_TRY_STATUS(co_await blocks_->repair().catch_up(partition, deadline));
   co_return Status();
 }
 

@@ -21,23 +21,19 @@ inline Json parse_json(std::string_view text) {
   return json.is_discarded() ? Json() : json;
 }
 inline std::string text_of(const Json& json, const char* name, std::string fallback = {}) {
-  if (!json.is_object()) return fallback;
   auto it = json.find(name);
   return it != json.end() && it->is_string() ? it->get<std::string>() : fallback;
 }
 inline uint64_t number_of(const Json& json, const char* name, uint64_t fallback = 0) {
-  if (!json.is_object()) return fallback;
   auto it = json.find(name);
   return it != json.end() && it->is_number_unsigned() ? it->get<uint64_t>() : fallback;
 }
 inline bool flag_of(const Json& json, const char* name, bool fallback = false) {
-  if (!json.is_object()) return fallback;
   auto it = json.find(name);
   return it != json.end() && it->is_boolean() ? it->get<bool>() : fallback;
 }
 // The member `name`; null if it is missing.
 inline Json part_of(const Json& json, const char* name) {
-  if (!json.is_object()) return {};
   auto it = json.find(name);
   return it != json.end() ? *it : Json();
 }

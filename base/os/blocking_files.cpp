@@ -31,4 +31,17 @@ Status write_synced(const std::string& path, const std::string& text) {
   return {};
 }
 
+std::string read_up_to(int fd, size_t bytes_max) {
+  std::string text(bytes_max, '\0');
+  size_t size = 0;
+  while (size < text.size()) {
+    const ssize_t n = ::read(fd, text.data() + size, text.size() - size);
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0) break;
+    size += static_cast<size_t>(n);
+  }
+  text.resize(size);
+  return text;
+}
+
 }  // namespace covey

@@ -26,4 +26,7 @@ Status sync_folder(const std::string& path);
 // Replaces the file atomically, with mode 0600. The new name is durable after sync_folder().
 Status write_synced(const std::string& path, const std::string& text);
 
+// Reads until the end of the file, an error or `bytes_max`, and returns what came before.
+std::string read_up_to(int fd, size_t bytes_max);
+
 }  // namespace covey

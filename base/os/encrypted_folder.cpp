@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "base/core/check.h"
+#include "base/os/blocking_files.h"
 
 namespace covey {
 namespace {
@@ -21,13 +22,8 @@ class Folder {
  public:
   explicit Folder(const std::string& path)
       : path_(path), fd_(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {}
-  ~Folder() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
 
-  int fd() const { return fd_; }
+  int fd() const { return fd_.value; }
   // What errno says of a call that failed.
   tl::unexpected<Error> failure(const std::string& what) const {
     const int error = errno;
@@ -43,7 +39,7 @@ class Folder {
 
  private:
   std::string path_;
-  int fd_;
+  Fd fd_;
 };
 
 using Policy = fscrypt_policy_v2;

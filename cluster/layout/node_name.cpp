@@ -4,18 +4,13 @@
 #include <functional>
 
 #include "base/core/nearest.h"
+#include "base/core/text.h"
 
 namespace covey {
 namespace {
 
 constexpr size_t kIdPrefixMin = 4;
 constexpr size_t kNamesShownMax = 12;
-
-std::string lower(std::string text) {
-  for (char& c : text)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return text;
-}
 
 // "pi2.local:3900" -> "pi2.local"; an IPv6 address stays whole.
 std::string without_port(const std::string& address) {

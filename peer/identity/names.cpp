@@ -1,9 +1,9 @@
 #include "peer/identity/names.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/core/codec.h"
+#include "base/core/text.h"
 
 namespace covey {
 namespace {
@@ -23,11 +23,8 @@ std::string next_name(const std::string& name) {
   size_t number = 1;
   std::string stem = name;
   if (dash != std::string::npos && dash > 0) {
-    const char* end = name.data() + name.size();
-    size_t found = 0;
-    auto parsed = std::from_chars(name.data() + dash + 1, end, found);
-    if (parsed.ec == std::errc() && parsed.ptr == end && found < kNumbersMax)
-      number = found, stem.resize(dash);
+    const auto found = parse_number<size_t>(name.substr(dash + 1));
+    if (found && *found < kNumbersMax) number = *found, stem.resize(dash);
   }
   std::string tail = "-" + std::to_string(number + 1);
   return stem.substr(0, kNodeNameBytesMax - tail.size()) + tail;

@@ -13,12 +13,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstdlib>
 #include <cstring>
 
 #include "base/core/check.h"
 #include "base/core/ids.h"
+#include "base/core/text.h"
+#include "base/os/blocking_files.h"
 #include "peer/identity/identity.h"
 #include "peer/identity/sealed_secrets.h"
 
@@ -35,35 +36,20 @@ std::string_view credential_in(const std::string& from) {
 }
 
 int fd_in(const std::string& from) {
-  int fd = -1;
-  const char* end = from.data() + from.size();
-  auto [at, wrong] = std::from_chars(from.data() + std::min(kFd.size(), from.size()), end, fd);
-  return wrong == std::errc() && at == end && fd >= kFdMin && fd <= kFdMax ? fd : -1;
-}
-
-std::string read_all(int fd) {
-  std::string text(kKeyBytesMax, '\0');
-  size_t size = 0;
-  while (size < text.size()) {
-    const ssize_t n = ::read(fd, text.data() + size, text.size() - size);
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) break;
-    size += static_cast<size_t>(n);
-  }
-  text.resize(size);
-  return text;
+  const int fd = parse_number<int>(from.substr(std::min(kFd.size(), from.size()))).value_or(-1);
+  return fd >= kFdMin && fd <= kFdMax ? fd : -1;
 }
 
 // What comes through a pipe can be read once, and is needed whenever the secrets change: it is kept
 // in memory, under the same number.
 Result<std::string> read_fd(int fd) {
-  if (::lseek(fd, 0, SEEK_SET) == 0) return read_all(fd);
+  if (::lseek(fd, 0, SEEK_SET) == 0) return read_up_to(fd, kKeyBytesMax);
   if (errno != ESPIPE)
     return fail(ErrorCode::kDenied,
                 fmt::format("secret_file_key says fd:{}, but nothing is open there: covey serve "
                             "{}< <(what prints the key)",
                             fd, fd));
-  const std::string text = read_all(fd);
+  const std::string text = read_up_to(fd, kKeyBytesMax);
   const int kept = ::memfd_create("covey secret_file_key", MFD_CLOEXEC);
   const bool good = kept >= 0 &&
                     ::write(kept, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
@@ -86,7 +72,7 @@ Result<std::string> read_credential(std::string_view name) {
                             "covey). Run a command with: systemd-run -P -p User=covey -p "
                             "LoadCredentialEncrypted={0} covey ...",
                             name));
-  std::string text = read_all(fd);
+  std::string text = read_up_to(fd, kKeyBytesMax);
   ::close(fd);
   return text;
 }

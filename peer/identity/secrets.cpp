@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/check.h"
+#include "base/core/text.h"
 #include "base/os/saved_text.h"
 #include "peer/identity/private_file.h"
 #include "peer/identity/sealed_secrets.h"
@@ -13,9 +14,7 @@ namespace {
 constexpr size_t kSecretIdBytes = 8;
 
 std::string_view next_line(std::string_view& text) {
-  size_t end = text.find('\n');
-  std::string_view line = text.substr(0, end);
-  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+  std::string_view line = take_item(text, '\n');
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.remove_suffix(1);
   return line;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/core/text.h"
 #include "s3gw/errors/errors.h"
 
 namespace covey {
@@ -41,9 +42,6 @@ tl::unexpected<Error> bad_value(const SentChecksum& sent) {
                           " header is invalid.");
 }
 
-char lower_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-char upper(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; }
-
 }  // namespace
 
 const ChecksumAlgorithm* algorithm_of_header(std::string_view name) {
@@ -60,9 +58,7 @@ Result<SentChecksum> read_body_checksum(const HttpRequest& request) {
     return sent;
   }
   if (sent.algorithm) return more_than_one();
-  std::string name(*trailer);
-  std::transform(name.begin(), name.end(), name.begin(), lower_letter);
-  sent.algorithm = algorithm_of_header(name);
+  sent.algorithm = algorithm_of_header(lower(*trailer));
   if (!sent.algorithm)
     return invalid_checksum("The value specified in the x-amz-trailer header is not supported");
   return sent;
@@ -86,9 +82,7 @@ Result<SentChecksum> read_object_checksum(const HttpRequest& request) {
 }
 
 Result<const ChecksumAlgorithm*> read_checksum_algorithm(std::string_view name) {
-  std::string wanted(name);
-  std::transform(wanted.begin(), wanted.end(), wanted.begin(), upper);
-  if (const ChecksumAlgorithm* known = find_checksum_algorithm(wanted)) return known;
+  if (const ChecksumAlgorithm* known = find_checksum_algorithm(upper(name))) return known;
   std::string all;
   for (const ChecksumAlgorithm& algorithm : kChecksumAlgorithms)
     all.append(all.empty() ? "" : ", ").append(algorithm.name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/limits.h"
+#include "base/core/text.h"
 #include "s3gw/errors/errors.h"
 
 namespace covey {
@@ -103,12 +104,7 @@ Status AwsChunkedDecoder::trailer_line(std::string_view text) {
   if ((trailer_bytes_ += text.size()) > kTrailerBytesMax) return bad("the trailer is too long");
   size_t colon = text.find(':');
   if (colon == std::string_view::npos || colon == 0) return bad("a trailer has no ':'");
-  std::string name(text.substr(0, colon)), value(text.substr(colon + 1));
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  size_t first = value.find_first_not_of(" \t"), last = value.find_last_not_of(" \t");
-  value = first == std::string::npos ? "" : value.substr(first, last - first + 1);
-  trailers_.emplace_back(std::move(name), std::move(value));
+  trailers_.emplace_back(lower(text.substr(0, colon)), trim(text.substr(colon + 1)));
   return {};
 }
 

@@ -27,10 +27,7 @@ Result<std::string> decode(std::string_view text, bool plus_is_space) {
   return out;
 }
 
-bool unreserved(char c) {
-  return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_' || c == '~';
-}
+bool unreserved(char c) { return is_alnum(c) || c == '-' || c == '.' || c == '_' || c == '~'; }
 
 }  // namespace
 
@@ -46,9 +43,7 @@ const std::string* find_param(const QueryParams& params, std::string_view name) 
 Result<QueryParams> parse_query(std::string_view query) {
   QueryParams params;
   while (!query.empty()) {
-    size_t end = query.find('&');
-    std::string_view pair = query.substr(0, end);
-    query = end == std::string_view::npos ? std::string_view() : query.substr(end + 1);
+    std::string_view pair = take_item(query, '&');
     if (pair.empty()) continue;
     if (params.size() == kQueryParamsMax) return s3_error(S3Code::kInvalidURI);
     size_t equals = pair.find('=');

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/text.h"
+
 namespace covey {
 
 // Control characters but the tab: no header's value has them.
@@ -27,22 +29,6 @@ inline bool is_header_name(std::string_view name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
     return kNameChars[static_cast<unsigned char>(c)] != 0;
   });
-}
-
-// -1: no hexadecimal digit.
-constexpr int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-// ASCII letters only: header names compare so.
-inline std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
 }
 
 }  // namespace covey

@@ -1,7 +1,6 @@
 #include "s3gw/iam/api.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/core/limits.h"
 #include "proto/protocol.h"
@@ -210,11 +209,8 @@ Result<uint64_t> IamCall::number(std::string_view name, uint64_t least, uint64_t
                                  uint64_t otherwise) const {
   const std::string value = text(name);
   if (value.empty()) return otherwise;
-  uint64_t number = 0;
-  auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error == std::errc() && end == value.data() + value.size() && number >= least &&
-      number <= most)
-    return number;
+  const auto number = parse_number(value);
+  if (number && *number >= least && *number <= most) return *number;
   return s3_error(S3Code::kValidationError, "The parameter " + std::string(name) +
                                                 " is a number from " + std::to_string(least) +
                                                 " to " + std::to_string(most) + ".");

@@ -36,11 +36,7 @@ std::string_view word_of(IamKind kind) {
 }
 
 Status check_name(std::string_view parameter, std::string_view name) {
-  const bool good = !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("+=,.@_-").find(c) != std::string_view::npos;
-  });
-  if (good) return {};
+  if (is_word(name, "+=,.@_-")) return {};
   return s3_error(S3Code::kValidationError,
                   "The specified value for " + std::string(parameter) +
                       " is invalid. It must contain only alphanumeric characters and/or the "
@@ -183,7 +179,7 @@ Result<rows::IamRow> find_named(const IamCall& call, IamKind kind) {
   const IamRef found = call.deps.iam.find(kind, name);
   if (found) return *found;
   return s3_error(S3Code::kNoSuchEntity,
-                  "The " + lower_ascii(word) + " with name " + name + " cannot be found.");
+                  "The " + lower(word) + " with name " + name + " cannot be found.");
 }
 
 std::string arn_of_user(const IamCall& call, const std::string& id) {

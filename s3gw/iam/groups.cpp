@@ -71,7 +71,7 @@ Task<Status> update_group(IamCall& call) {
     CO_TRY(std::string path, read_path(call, "NewPath"));
     row.set_path(path);
   }
-  const bool renamed = !name.empty() && lower_ascii(name) != lower_ascii(old_name);
+  const bool renamed = !name.empty() && lower(name) != lower(old_name);
   if (!name.empty()) {
     CO_TRY_STATUS(check_name("NewGroupName", name));
     row.set_name(name);
@@ -109,7 +109,7 @@ Task<Status> remove_user_from_group(IamCall& call) {
   CO_TRY_STATUS(call.needed("UserName", 64));
   CO_TRY(const rows::IamRow user, find_named(call, IamKind::kUser));
   const std::vector<std::string> groups = call.deps.iam.links(Iam::Link::kGroup, user.id());
-  if (std::find(groups.begin(), groups.end(), lower_ascii(group.name())) == groups.end())
+  if (std::find(groups.begin(), groups.end(), lower(group.name())) == groups.end())
     co_return s3_error(S3Code::kNoSuchEntity,
                        "The user " + user.name() + " is not in the group " + group.name() + ".");
   co_return co_await call.deps.iam.cut(Iam::Link::kGroup, user.id(), group.name(), call.soon());

@@ -8,7 +8,6 @@ namespace covey {
 
 // Empty if `value` is no object, or has no text of that name.
 inline std::string json_text(const nlohmann::json& value, const char* name) {
-  if (!value.is_object()) return {};
   const auto it = value.find(name);
   return it != value.end() && it->is_string() ? it->get<std::string>() : std::string();
 }

@@ -33,7 +33,7 @@ Status check(const SessionTags& tags) {
   if (tags.size() > kSessionTagsMax) return wrong_tag("A session has at most 50 tags.");
   std::set<std::string> keys;
   for (const SessionTag& tag : tags) {
-    const std::string key = lower_ascii(tag.key);
+    const std::string key = lower(tag.key);
     if (key.empty() || characters(key) > kKeyMax || characters(tag.value) > kValueMax ||
         !plain_tag(key) || !plain_tag(tag.value) || key.starts_with("aws:"))
       return wrong_tag(
@@ -51,7 +51,7 @@ Status check(const SessionTags& tags) {
 Result<SessionTags> with_transitive(SessionTags tags, const std::vector<std::string>& transitive) {
   for (const std::string& key : transitive) {
     const auto found = std::find_if(tags.begin(), tags.end(), [&key](const SessionTag& tag) {
-      return lower_ascii(tag.key) == lower_ascii(key);
+      return lower(tag.key) == lower(key);
     });
     if (found == tags.end())
       return wrong_tag("The tag " + key + " is to be transitive, and is not among those passed.");
@@ -86,7 +86,7 @@ Result<SessionTags> with_inherited(SessionTags passed, const Session* caller) {
   for (const SessionTag& tag : caller->tags) {
     if (!tag.transitive) continue;
     for (const SessionTag& one : passed)
-      if (lower_ascii(one.key) == lower_ascii(tag.key))
+      if (lower(one.key) == lower(tag.key))
         return wrong_tag("The tag " + one.key +
                          " comes from the session that asks, and cannot be changed.");
     passed.push_back(tag);
@@ -100,12 +100,11 @@ void tell_tags(RequestContext& context, const SessionTags& passed, const rows::I
   said.erase("aws:tagkeys"), said.erase("sts:transitivetagkeys");
   std::erase_if(said, [](const auto& one) { return one.first.starts_with("aws:resourcetag/"); });
   for (const SessionTag& tag : passed) {
-    said["aws:requesttag/" + lower_ascii(tag.key)] = {tag.value};
+    said["aws:requesttag/" + lower(tag.key)] = {tag.value};
     said["aws:tagkeys"].push_back(tag.key);
     if (tag.transitive) said["sts:transitivetagkeys"].push_back(tag.key);
   }
-  for (const auto& tag : role.tags())
-    said["aws:resourcetag/" + lower_ascii(tag.key())] = {tag.value()};
+  for (const auto& tag : role.tags()) said["aws:resourcetag/" + lower(tag.key())] = {tag.value()};
 }
 
 }  // namespace covey

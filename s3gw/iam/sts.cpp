@@ -273,10 +273,9 @@ Task<Result<WebIdentity>> read_web_identity(IamCall& call) {
 // "HOST:sub" and the like, for conditions of the trust policy.
 std::map<std::string, std::vector<std::string>> claims_of(const WebIdentity& who) {
   std::map<std::string, std::vector<std::string>> claims;
-  const std::string host = lower_ascii(who.provider->name());
+  const std::string host = lower(who.provider->name());
   if (host.find('.') == host.npos) return claims;  // no condition can name it; "aws" is not one
-  for (const auto& [name, values] : who.token.claims)
-    claims[host + ":" + lower_ascii(name)] = values;
+  for (const auto& [name, values] : who.token.claims) claims[host + ":" + lower(name)] = values;
   claims[host + ":aud"] = {who.audience};
   return claims;
 }

@@ -21,7 +21,7 @@ std::vector<AccessKey> keys_of(const IamCall& call, const std::string& user_id) 
 // Two names that differ in nothing but their case are one to AWS.
 Status check_free(const IamCall& call, const std::string& name) {
   for (const rows::IamRow& row : all_users(call))
-    if (lower_ascii(row.name()) == lower_ascii(name))
+    if (lower(row.name()) == lower(name))
       return s3_error(S3Code::kEntityAlreadyExists, "User with name " + name + " already exists.");
   return {};
 }
@@ -87,7 +87,7 @@ Task<Status> update_user(IamCall& call) {
   const std::string name = call.text("NewUserName");
   if (!name.empty() && name != row.name()) {
     CO_TRY_STATUS(check_name("NewUserName", name));
-    if (lower_ascii(name) != lower_ascii(row.name())) {
+    if (lower(name) != lower(row.name())) {
       CO_TRY_STATUS(check_free(call, name));
     }
     row.set_name(name);

@@ -95,9 +95,7 @@ static tl::unexpected<Error> no_email() {
 // id="...", uri="...", emailAddress="...", with commas between them
 static Status add_header_grants(Call& call, std::string_view list, unsigned rights, Acl& acl) {
   while (!list.empty()) {
-    size_t comma = list.find(',');
-    std::string_view item = trim(list.substr(0, comma));
-    list = comma == std::string_view::npos ? std::string_view() : list.substr(comma + 1);
+    std::string_view item = trim(take_item(list, ','));
     size_t equals = item.find('=');
     std::string kind = lower(trim(item.substr(0, equals)));
     std::string_view value =

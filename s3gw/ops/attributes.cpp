@@ -17,9 +17,7 @@ static Result<std::set<std::string>> read_wanted(Call& call) {
   std::string joined = call.http.joined("x-amz-object-attributes").value_or("");
   std::string_view rest = joined;
   while (!rest.empty()) {
-    size_t comma = rest.find(',');
-    std::string name(trim(rest.substr(0, comma)));
-    rest = comma == std::string_view::npos ? std::string_view() : rest.substr(comma + 1);
+    std::string name(trim(take_item(rest, ',')));
     if (name.empty()) continue;
     if (!kKnown.contains(name))
       return call.bad_argument("Invalid attribute name specified.", "x-amz-object-attributes",

@@ -35,13 +35,6 @@ Result<Names> read_names(const XmlNode* format) {
   return s3_error(S3Code::kMalformedXML);
 }
 
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (char& letter : out)
-    if (letter >= 'a' && letter <= 'z') letter = static_cast<char>(letter - 'a' + 'A');
-  return out;
-}
-
 // "REST.GET.OBJECT": what was asked for in the words of these logs.
 std::string log_operation(const Call& call) {
   if (!website_of_host(call.http.header("host").value_or(""), call.gateway.settings()).empty())

@@ -73,17 +73,10 @@ Result<CorsRule> read_cors_rule(const XmlNode& node) {
 std::vector<std::string> listed(std::string_view text) {
   std::vector<std::string> names;
   while (!text.empty()) {
-    const std::string_view one = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), one.size() + 1));
+    const std::string_view one = take_item(text, ',');
     if (std::string_view name = trim(one); !name.empty()) names.push_back(lower(name));
   }
   return names;
-}
-
-std::string joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text.append(text.empty() ? "" : ", ").append(name);
-  return text;
 }
 
 void allow(const CorsRule& rule, std::string_view origin, HttpResponse& reply) {

@@ -115,7 +115,7 @@ static bool is_tag_text(std::string_view text, size_t characters_max) {
   for (char c : text) {
     const auto byte = static_cast<unsigned char>(c);
     characters += (byte & 0xc0) != 0x80;
-    const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    const bool letter = is_alnum(c);
     if (byte < 0x80 && !letter && std::string_view(" +-=._:/@").find(c) == std::string_view::npos)
       return false;
   }
@@ -142,9 +142,7 @@ Status check_tags(const std::map<std::string, std::string>& tags, size_t most) {
 Result<std::map<std::string, std::string>> parse_tag_header(std::string_view text) {
   std::map<std::string, std::string> tags;
   while (!text.empty()) {
-    size_t end = text.find('&');
-    std::string_view pair = text.substr(0, end);
-    text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
+    std::string_view pair = take_item(text, '&');
     if (pair.empty()) continue;
     size_t equals = pair.find('=');
     auto key = form_decode(pair.substr(0, equals));
@@ -166,9 +164,7 @@ Result<std::map<std::string, std::string>> parse_tag_header(std::string_view tex
 static std::string without_aws_chunked(std::string_view value) {
   std::string kept;
   while (!value.empty()) {
-    size_t comma = value.find(',');
-    std::string_view coding = trim(value.substr(0, comma));
-    value = comma == std::string_view::npos ? std::string_view() : value.substr(comma + 1);
+    std::string_view coding = trim(take_item(value, ','));
     if (coding.empty() || lower(coding) == "aws-chunked") continue;
     if (!kept.empty()) kept += ", ";
     kept += coding;

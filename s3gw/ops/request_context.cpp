@@ -73,12 +73,6 @@ std::string_view operation_of(const Call& call) {
   return rights.empty() ? call.route.operation : rights.front().operation;
 }
 
-bool is_one_of(std::string_view operations, std::string_view operation) {
-  while (!operations.empty())
-    if (next_word(operations) == operation) return true;
-  return false;
-}
-
 // "192.0.2.7:40312" -> "192.0.2.7", "[::1]:40312" -> "::1"; empty for who has no address.
 std::string_view address_of(std::string_view remote) {
   const size_t colon = remote.rfind(':');
@@ -93,13 +87,13 @@ void tell_headers(const Call& call, std::string_view operation, RequestContext& 
     auto known = std::find_if(std::begin(kHeaderKeys), std::end(kHeaderKeys),
                               [&name = name](const HeaderKey& one) { return one.header == name; });
     if (known == std::end(kHeaderKeys) || context.find(known->key)) continue;
-    if (!known->operations.empty() && !is_one_of(known->operations, operation)) continue;
+    if (!known->operations.empty() && !has_word(known->operations, operation)) continue;
     context.set(known->key, known->joined ? call.http.joined(name).value_or("") : value);
   }
   const bool copies = operation == "CopyObject" || operation == "UploadPartCopy";
   const bool copies_tags = copies && call.header_or_empty("x-amz-tagging-directive") != "REPLACE";
   if (auto tagging = call.header("x-amz-tagging");
-      tagging && !copies_tags && is_one_of(kMaking, operation))
+      tagging && !copies_tags && has_word(kMaking, operation))
     if (auto tags = parse_tag_header(*tagging)) context.tags = std::move(*tags);
   if (auto given = call.header("x-amz-copy-source"); given && copies)
     if (auto source = parse_copy_source(*given))
@@ -247,7 +241,7 @@ void tell_legal_hold(Call& call, std::string_view status) {
 void tell_bucket_tags(Call& call, const std::map<std::string, std::string>& tags) {
   auto asker = with_context(call);
   for (const auto& [key, value] : tags) {
-    asker->context.claims["aws:requesttag/" + lower_ascii(key)].push_back(value);
+    asker->context.claims["aws:requesttag/" + lower(key)].push_back(value);
     asker->context.claims["aws:tagkeys"].push_back(key);
   }
   call.asker = std::move(asker);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
 
@@ -11,43 +11,6 @@
 namespace covey {
 
 namespace {
-
-struct Civil {
-  int64_t year;
-  unsigned month, day, hour, minute, second;
-};
-
-// Days since 1970 to a date of the proleptic Gregorian calendar: years counted from March, so that
-// the leap day comes last.
-Civil civil_from(WallTime time) {
-  int64_t seconds = time.ms / 1000 - (time.ms % 1000 < 0 ? 1 : 0);
-  int64_t days = seconds / 86400, rest = seconds % 86400;
-  if (rest < 0) rest += 86400, --days;
-  int64_t z = days + 719468;
-  int64_t era = (z >= 0 ? z : z - 146096) / 146097;
-  auto doe = static_cast<unsigned>(z - era * 146097);
-  unsigned yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-  unsigned doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-  unsigned mp = (5 * doy + 2) / 153;
-  Civil c{};
-  c.day = doy - (153 * mp + 2) / 5 + 1;
-  c.month = mp < 10 ? mp + 3 : mp - 9;
-  c.year = static_cast<int64_t>(yoe) + era * 400 + (c.month <= 2 ? 1 : 0);
-  auto s = static_cast<unsigned>(rest);
-  c.hour = s / 3600, c.minute = s / 60 % 60, c.second = s % 60;
-  return c;
-}
-
-WallTime wall_from(int64_t year, unsigned month, unsigned day, unsigned hour, unsigned minute,
-                   unsigned second) {
-  int64_t y = year - (month <= 2 ? 1 : 0);
-  int64_t era = (y >= 0 ? y : y - 399) / 400;
-  auto yoe = static_cast<unsigned>(y - era * 400);
-  unsigned doy = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1;
-  unsigned doe = yoe * 365 + yoe / 4 - yoe / 100 + doy;
-  int64_t days = era * 146097 + static_cast<int64_t>(doe) - 719468;
-  return {(days * 86400 + hour * 3600 + minute * 60 + second) * 1000};
-}
 
 constexpr std::string_view kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                         "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
@@ -68,18 +31,23 @@ std::optional<WallTime> checked(int year, unsigned month, int day, int hour, int
   if (year < 1601 || year > 9999 || month < 1 || month > 12 || day < 1 || day > 31 || hour < 0 ||
       hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60)
     return std::nullopt;
-  return wall_from(year, month, static_cast<unsigned>(day), static_cast<unsigned>(hour),
-                   static_cast<unsigned>(minute), static_cast<unsigned>(second));
+  const std::chrono::sys_days date = std::chrono::year(year) / std::chrono::month(month) / day;
+  const int64_t days = date.time_since_epoch().count();
+  return WallTime{(days * 86400 + hour * 3600 + minute * 60 + second) * 1000};
 }
 
 }  // namespace
 
 void put_iso8601(char* to, WallTime time) {
-  Civil c = civil_from(time);
+  const std::chrono::milliseconds since_1970(time.ms);
+  const auto days = std::chrono::floor<std::chrono::days>(since_1970);
+  const std::chrono::year_month_day date{std::chrono::sys_days(days)};
+  const unsigned year = static_cast<int>(date.year());
+  const unsigned second = static_cast<unsigned>((since_1970 - days).count()) / 1000;
   std::memcpy(to, "0000-00-00T00:00:00.000Z", kIso8601Size);
-  put2(to, static_cast<unsigned>(c.year / 100)), put2(to + 2, static_cast<unsigned>(c.year % 100));
-  put2(to + 5, c.month), put2(to + 8, c.day);
-  put2(to + 11, c.hour), put2(to + 14, c.minute), put2(to + 17, c.second);
+  put2(to, year / 100), put2(to + 2, year % 100);
+  put2(to + 5, unsigned{date.month()}), put2(to + 8, unsigned{date.day()});
+  put2(to + 11, second / 3600), put2(to + 14, second / 60 % 60), put2(to + 17, second % 60);
 }
 
 std::string iso8601(WallTime time) {
@@ -140,20 +108,6 @@ void append_url_encoded(std::string& out, std::string_view text) {
 
 bool has_control(std::string_view text) {
   return std::any_of(text.begin(), text.end(), is_control);
-}
-
-std::string_view trim(std::string_view text) {
-  size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
-
-std::optional<uint64_t> parse_number(std::string_view text) {
-  uint64_t value = 0;
-  if (text.empty() || text[0] < '0' || text[0] > '9') return std::nullopt;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 std::string_view unquote_etag(std::string_view etag) {

@@ -26,9 +26,6 @@ std::optional<WallTime> parse_date(std::string_view text);
 void append_url_encoded(std::string& out, std::string_view text);
 
 bool has_control(std::string_view text);  // characters that no header value may have
-std::string_view trim(std::string_view text);
-// Decimal digits only.
-std::optional<uint64_t> parse_number(std::string_view text);
 // `"abc"`, `W/"abc"` or `abc` -> `abc`.
 std::string_view unquote_etag(std::string_view etag);
 

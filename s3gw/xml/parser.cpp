@@ -8,12 +8,6 @@
 
 namespace covey {
 
-std::string_view trim_space(std::string_view text) {
-  size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
 const XmlNode* XmlNode::child(std::string_view child_name) const {
   for (const XmlNode& node : children)
     if (node.name == child_name) return &node;

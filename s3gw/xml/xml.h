@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/core/text.h"
 
 namespace covey {
 
@@ -32,7 +33,6 @@ struct XmlNode {
 // kXmlBodyBytesMax.
 Result<XmlNode> parse_xml(std::string_view body);
 
-std::string_view trim_space(std::string_view text);
 void append_xml_escaped(std::string& out, std::string_view text);
 
 // Appends a document to one string. Element names are literals of ours; values are escaped.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/check.h"
+#include "base/core/text.h"
 #include "store/crypt/sealed_text.h"
 #include "store/crypt/unsigned_bytes.h"
 
@@ -36,13 +37,7 @@ tl::unexpected<Error> not_opened(const std::string& name, const Error& why) {
 }
 
 Status check_name(std::string_view name) {
-  auto good = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("/_-.").find(c) != std::string_view::npos;
-  };
-  if (!name.empty() && name.size() <= kKeyNameBytesMax &&
-      std::all_of(name.begin(), name.end(), good))
-    return {};
+  if (is_word(name, "/_-.", kKeyNameBytesMax)) return {};
   return fail(ErrorCode::kInvalid,
               "an encryption key's name has 1 to 256 letters, digits, '/', '_', '-' and '.'");
 }
@@ -94,8 +89,7 @@ EncryptionKeys::EncryptionKeys(ControlTables& tables, Clock& clock,
 
 Task<Status> EncryptionKeys::ready(std::string name, TimePoint deadline) {
   SealedBy by{std::move(name), {}};
-  auto key = co_await sealing(std::move(by), deadline);
-  if (!key) co_return tl::unexpected<Error>(std::move(key).error());
+  CO_TRY_STATUS(co_await sealing(std::move(by), deadline));
   co_return Status();
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <memory>
 #include <set>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "base/core/log.h"
+#include "base/core/text.h"
 #include "store/crypt/cluster_sealer.h"
 #include "store/table/control.h"
 
@@ -20,11 +20,7 @@ namespace covey {
 inline constexpr size_t kSealedNameBytesMax = 64;
 
 // Letters, digits, '-' and '_'.
-inline bool is_row_name(std::string_view name) {
-  auto good = [](unsigned char c) { return (c < 128 && std::isalnum(c)) || c == '-' || c == '_'; };
-  return !name.empty() && name.size() <= kSealedNameBytesMax &&
-         std::all_of(name.begin(), name.end(), good);
-}
+inline bool is_row_name(std::string_view name) { return is_word(name, "-_", kSealedNameBytesMax); }
 
 // `Row` is a message with a field `name`.
 template <class Row>

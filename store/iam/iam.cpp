@@ -21,11 +21,11 @@ std::string_view word(Iam::Link link) { return kLinks[static_cast<size_t>(link)]
 
 // AWS keeps the way a name was written, and lets no two differ in nothing else.
 std::string iam_key(IamKind kind, std::string_view name) {
-  const std::string shown = kind == IamKind::kUser ? std::string(name) : lower_ascii(name);
+  const std::string shown = kind == IamKind::kUser ? std::string(name) : lower(name);
   return std::string(word(kind)) + " " + shown;
 }
 std::string target_of(Iam::Link link, std::string_view to) {
-  return link == Iam::Link::kGroup ? lower_ascii(to) : std::string(to);
+  return link == Iam::Link::kGroup ? lower(to) : std::string(to);
 }
 std::string iam_key(Iam::Link link, std::string_view id, std::string_view to) {
   return std::string(word(link)) + " " + target_of(link, to) + " " + std::string(id);

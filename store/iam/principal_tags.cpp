@@ -12,9 +12,9 @@ std::map<std::string, std::string> principal_tags(const Iam& iam, const std::str
            : iam.find(IamKind::kUser, user_id);
   std::map<std::string, std::string> tags;
   if (row && row->id() == user_id)
-    for (const auto& tag : row->tags()) tags[lower_ascii(tag.key())] = tag.value();
+    for (const auto& tag : row->tags()) tags[lower(tag.key())] = tag.value();
   if (session)
-    for (const SessionTag& tag : session->tags) tags[lower_ascii(tag.key)] = tag.value;
+    for (const SessionTag& tag : session->tags) tags[lower(tag.key)] = tag.value;
   return tags;
 }
 

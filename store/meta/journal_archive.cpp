@@ -3,8 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "base/core/text.h"
 
 namespace covey {
 namespace {
@@ -35,11 +36,7 @@ std::string archive_name(uint64_t generation) {
 std::optional<uint64_t> archived_generation(std::string_view name) {
   if (name.size() != kArchivePrefix.size() + kGenerationDigits || !name.starts_with(kArchivePrefix))
     return std::nullopt;
-  name.remove_prefix(kArchivePrefix.size());
-  uint64_t generation = 0;
-  auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), generation, 16);
-  if (error != std::errc() || end != name.data() + name.size()) return std::nullopt;
-  return generation;
+  return parse_number<uint64_t, 16>(name.substr(kArchivePrefix.size()));
 }
 
 Task<Status> JournalArchive::open() {

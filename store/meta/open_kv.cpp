@@ -71,9 +71,7 @@ Task<Result<std::unique_ptr<Kv>>> open_local_kv(KvOptions options, Runtime runti
   }
   LmdbOptions lmdb_options;
   lmdb_options.check_as_read = options.check_as_read;
-  auto lmdb = Lmdb::open(options.dir + "/meta.mdb", lmdb_options, parts->thread);
-  if (!lmdb) co_return tl::unexpected<Error>(lmdb.error());
-  parts->lmdb = std::move(*lmdb);
+  CO_TRY(parts->lmdb, Lmdb::open(options.dir + "/meta.mdb", lmdb_options, parts->thread));
   auto store = std::make_unique<LocalKv>(std::move(options), runtime, std::move(parts));
   Status opened = co_await store->open();
   if (!opened) {

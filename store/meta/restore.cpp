@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/text.h"
 #include "store/meta/snapshot_file.h"
 #include "store/meta/snapshots.h"
 
@@ -57,8 +58,7 @@ Task<Result<Restored>> restore_kv(RestoreOptions options, Runtime runtime, Fresh
       co_return std::move(restored);
     }
   }
-  std::string why;
-  for (const std::string& one : restored.tried) why += (why.empty() ? "" : "\n  ") + one;
+  const std::string why = joined(restored.tried, "\n  ");
   co_return fail(ErrorCode::kCorrupt, "the metadata cannot be restored completely:\n  " + why);
 }
 

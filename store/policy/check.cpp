@@ -59,9 +59,9 @@ bool any_meant(const std::string& pattern, See see) {
   for (const ActionNames& list : kPolicyActions) {
     std::string_view rest = list.names;
     while (!rest.empty()) {
-      const std::string_view name = next_word(rest);
+      const std::string_view name = take_item(rest, ' ');
       size_t steps = kPolicyStepsMax;
-      if (matches(pattern, "s3:" + lower_ascii(name), steps) && see(name, list.target)) return true;
+      if (matches(pattern, "s3:" + lower(name), steps) && see(name, list.target)) return true;
     }
   }
   return false;

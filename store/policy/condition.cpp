@@ -133,11 +133,11 @@ std::optional<bool> same_text(const ConditionTest& test, const Pattern& wanted,
     auto value_of = [&reading](std::string_view key) { return variable_value(key, reading); };
     auto known = wanted.filled(value_of);
     if (!known) return std::nullopt;
-    filled = test.any_case ? lower_ascii(*known) : std::move(*known);
+    filled = test.any_case ? lower(*known) : std::move(*known);
   }
   const std::string& pattern = wanted.variables.empty() ? wanted.text : filled;
   if (test.kind == Kind::kArn) return same_arn(pattern, given, reading.steps);
-  if (test.any_case) return matches(pattern, lower_ascii(given), reading.steps);
+  if (test.any_case) return matches(pattern, lower(given), reading.steps);
   return matches(pattern, given, reading.steps);
 }
 
@@ -159,7 +159,7 @@ Result<std::variant<Pattern, double, IpNetwork>> read_value(const ConditionTest&
     case Kind::kArn: {
       // AWS's guide writes copy sources with and without it.
       if (key.name == "s3:x-amz-copy-source" && text.starts_with('/')) text.erase(0, 1);
-      if (test.any_case) text = lower_ascii(text);
+      if (test.any_case) text = lower(text);
       TRY(Pattern pattern, read_pattern(text, test.wildcards, variables));
       return pattern;
     }
@@ -171,7 +171,7 @@ Result<std::variant<Pattern, double, IpNetwork>> read_value(const ConditionTest&
       return bad_value(test.name, text);
     case Kind::kBool:
     case Kind::kNull: {
-      const std::string truth = lower_ascii(text);
+      const std::string truth = lower(text);
       if (truth != "true" && truth != "false") return bad_value(test.name, text);
       return truth == "true" ? 1.0 : 0.0;
     }
@@ -200,12 +200,9 @@ std::optional<IpNetwork> read_network(std::string_view text) {
     return std::nullopt;
   network.bits = network.v6 ? kV6Bits : kV4Bits;
   if (slash != std::string_view::npos) {
-    const std::string_view digits = text.substr(slash + 1);
-    unsigned bits = 0;
-    auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), bits);
-    if (error != std::errc() || end != digits.data() + digits.size() || bits > network.bits)
-      return std::nullopt;
-    network.bits = bits;
+    const auto bits = parse_number<unsigned>(text.substr(slash + 1));
+    if (!bits || *bits > network.bits) return std::nullopt;
+    network.bits = *bits;
   }
   // "::ffff:192.0.2.7" is an IPv4 address, as a socket for both writes it.
   if (network.v6 && network.bits >= 96 &&
@@ -279,7 +276,7 @@ bool Condition::value_holds(const std::string& given, Reading& reading, bool all
       const auto address = read_network(given);
       met |= address && network->contains(*address);
     } else if (test_->kind == Kind::kBool) {
-      met |= lower_ascii(given) == (std::get<double>(value) != 0 ? "true" : "false");
+      met |= lower(given) == (std::get<double>(value) != 0 ? "true" : "false");
     } else {
       const auto number = test_->kind == Kind::kDate ? read_time(given) : read_number(given);
       met |= number && compares(test_->compare, *number, std::get<double>(value));

@@ -33,9 +33,9 @@ std::string iso_time(WallTime time) {
 // may differ in nothing else: the one that is written alike counts.
 Values tag_value(const Tags& tags, std::string_view key) {
   if (auto same = tags.find(std::string(key)); same != tags.end()) return {same->second};
-  const std::string wanted = lower_ascii(key);
+  const std::string wanted = lower(key);
   for (const auto& [name, value] : tags)
-    if (lower_ascii(name) == wanted) return {value};
+    if (lower(name) == wanted) return {value};
   return {};
 }
 
@@ -93,7 +93,7 @@ std::vector<std::string> values_of(const PolicyKey& key, std::string_view tag, R
     return keys;
   }
   const std::string named = name == kClaimKey ? std::string() : std::string(name);
-  const auto claim = context.claims.find(named + lower_ascii(tag));
+  const auto claim = context.claims.find(named + lower(tag));
   if (claim != context.claims.end()) return claim->second;
   if (name == kClaimKey) return {};
   if (name == "s3:versionid" && question.version) return {std::string(*question.version)};

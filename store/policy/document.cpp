@@ -156,7 +156,7 @@ Result<Texts> read_actions(const json& value) {
   for (const std::string& name : *names) {
     if (name != "*" && name.find(':') == std::string::npos)
       return wrong_document("Policy has invalid action: " + name);
-    TRY(Pattern pattern, read_pattern(lower_ascii(name), true, false));
+    TRY(Pattern pattern, read_pattern(lower(name), true, false));
     actions.push_back(std::move(pattern.text));
   }
   return actions;

@@ -222,18 +222,11 @@ bool is_claim(std::string_view key) {
 
 }  // namespace
 
-std::string_view next_word(std::string_view& rest) {
-  const std::string_view word = rest.substr(0, rest.find(' '));
-  rest.remove_prefix(word.size() < rest.size() ? word.size() + 1 : word.size());
-  return word;
-}
-
 const PolicyKey* find_policy_key(std::string_view key, std::string_view& tag) {
   const size_t slash = key.find('/');
   tag = slash == std::string_view::npos ? std::string_view() : key.substr(slash + 1);
   if (slash != std::string_view::npos && tag.empty()) return nullptr;
-  const std::string name =
-      lower_ascii(slash == std::string_view::npos ? key : key.substr(0, slash + 1));
+  const std::string name = lower(slash == std::string_view::npos ? key : key.substr(0, slash + 1));
   for (const PolicyKey& known : kKeys)
     if (known.name == name && name != kClaimKey) return &known;
   if (!is_claim(key)) return nullptr;
@@ -245,10 +238,7 @@ const PolicyKey* find_policy_key(std::string_view key, std::string_view& tag) {
 bool has_key(std::string_view action, const PolicyKey& key) {
   if (key.actions.empty()) return true;
   if (action.starts_with("s3:")) action.remove_prefix(3);
-  std::string_view rest = key.actions;
-  while (!rest.empty())
-    if (next_word(rest) == action) return true;
-  return false;
+  return has_word(key.actions, action);
 }
 
 }  // namespace covey

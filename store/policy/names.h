@@ -14,8 +14,6 @@ struct ActionNames {
   std::string_view names;  // without "s3:", a space between them
 };
 extern const ActionNames kPolicyActions[3];
-// Takes the first word off `rest`; empty when there is none.
-std::string_view next_word(std::string_view& rest);
 
 struct PolicyKey {
   // In lower case, as keys are compared. One that ends in "/" has the key of a tag behind it.

@@ -14,20 +14,14 @@ size_t after_character(std::string_view text, size_t at) {
   return at;
 }
 
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 // "aws:username, 'nobody'": a key, and what stands for it where it has no value.
 Result<Pattern::Variable> read_variable(std::string_view inside, size_t at) {
   Pattern::Variable variable;
   variable.at = at;
   const size_t comma = inside.find(',');
-  variable.key = trimmed(inside.substr(0, comma));
+  variable.key = trim(inside.substr(0, comma), " ");
   if (comma != std::string_view::npos) {
-    std::string_view otherwise = trimmed(inside.substr(comma + 1));
+    std::string_view otherwise = trim(inside.substr(comma + 1), " ");
     if (otherwise.size() < 2 || !otherwise.starts_with('\'') || !otherwise.ends_with('\''))
       return fail(ErrorCode::kInvalid,
                   "The default of a policy variable stands in '': ${" + std::string(inside) + "}");
@@ -37,13 +31,6 @@ Result<Pattern::Variable> read_variable(std::string_view inside, size_t at) {
 }
 
 }  // namespace
-
-std::string lower_ascii(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
 
 Result<Pattern> read_pattern(std::string_view text, bool wildcards, bool variables) {
   Pattern pattern;

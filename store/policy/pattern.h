@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/core/text.h"
 
 namespace covey {
 
@@ -40,7 +41,5 @@ Result<Pattern> read_pattern(std::string_view text, bool wildcards, bool variabl
 bool matches(std::string_view pattern, std::string_view text, size_t& steps);
 // Whether some text matches that begins with `begin` and goes on.
 bool matches_below(std::string_view pattern, std::string_view begin);
-
-std::string lower_ascii(std::string_view text);
 
 }  // namespace covey

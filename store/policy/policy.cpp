@@ -93,7 +93,7 @@ Policy::Ruling Policy::ask(const PolicyQuestion& question) const {
     return ruling;
   }
   Reading reading{question};
-  const std::string action = lower_ascii(question.action);
+  const std::string action = lower(question.action);
   bool may_allow = false, may_deny = false;  // where the object has other tags
   for (const PolicyStatement& statement : statements_) {
     if (statement.allow && ruling.by) continue;  // only a denial counts now

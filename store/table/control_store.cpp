@@ -374,9 +374,8 @@ Task<Status> ControlStore::hand_over(NodeId peer) {
     after = page.after();
     PeerMessage push;
     push.head = page.SerializeAsString();
-    auto taken = co_await peers_.call(peer, PeerService::kControl, std::move(push),
-                                      runtime_.clock.after(kSyncTimeout));
-    if (!taken) co_return tl::unexpected<Error>(std::move(taken).error());
+    CO_TRY_STATUS(co_await peers_.call(peer, PeerService::kControl, std::move(push),
+                                       runtime_.clock.after(kSyncTimeout)));
   }
   co_return Status();
 }

@@ -46,8 +46,7 @@ void put_encoded_key(std::string& out, std::string_view key, std::string_view pl
   out.push_back('"');
   for (char c : key) {
     const auto byte = static_cast<unsigned char>(c);
-    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-        plain.find(c) != std::string_view::npos) {
+    if (is_alnum(c) || plain.find(c) != std::string_view::npos) {
       out.push_back(c);
     } else if (c == ' ') {
       out.push_back('+');

@@ -87,13 +87,7 @@ struct BatchEntry {
   Status outcome;
 };
 
-bool is_entry_id(std::string_view id) {
-  return !id.empty() && id.size() <= kEntryIdBytesMax &&
-         std::all_of(id.begin(), id.end(), [](char c) {
-           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  c == '-' || c == '_';
-         });
-}
+bool is_entry_id(std::string_view id) { return is_word(id, "-_", kEntryIdBytesMax); }
 
 Result<std::vector<BatchEntry>> read_batch(const SqsRequest& request) {
   const std::vector<std::string> leads = request.entries();

@@ -20,11 +20,7 @@ constexpr int kPausesPerListing = 10;
 }  // namespace
 
 bool has_same_way(const rows::ImportRow& a, const rows::ImportRow& b) {
-  const rows::LinkRow &one = a.old(), &other = b.old();
-  return a.id() == b.id() && one.address() == other.address() &&
-         one.access_key() == other.access_key() && one.secret_key() == other.secret_key() &&
-         one.session_token() == other.session_token() && one.region() == other.region() &&
-         one.ca() == other.ca() && one.virtual_hosts() == other.virtual_hosts();
+  return a.id() == b.id() && same_way(a.old(), b.old());
 }
 
 ImportRun::ImportRun(Deps deps, ImportRef import, std::shared_ptr<OldStore> old)

@@ -28,11 +28,7 @@ Result<nlohmann::json> export_part(const ExportFiles& files, const std::string& 
 std::vector<std::string> mapped_policies(const nlohmann::json& mapping) {
   std::vector<std::string> names;
   const std::string all = foreign_text(mapping, "policy");
-  for (std::string_view rest = all; !rest.empty();) {
-    const size_t comma = std::min(rest.find(','), rest.size());
-    names.emplace_back(trim(rest.substr(0, comma)));
-    rest.remove_prefix(std::min(comma + 1, rest.size()));
-  }
+  for (std::string_view rest = all; !rest.empty();) names.emplace_back(trim(take_item(rest, ',')));
   return names;
 }
 

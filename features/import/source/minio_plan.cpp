@@ -227,12 +227,12 @@ class MinioPlanner {
 
   // If the name is taken, it comes under another name: to leave it out could lose a Deny.
   std::string free_name(std::string_view kind, const std::string& name, const std::string& id) {
-    const SyncedKey key(kSyncedIam, fmt::format("{} {}", kind, lower_ascii(name)));
+    const SyncedKey key(kSyncedIam, fmt::format("{} {}", kind, lower(name)));
     const std::string holder = iam_row_here(key).id();
     const bool taken = plan_.wanted.contains(key) || (here_.rows.contains(key) && holder != id);
     const std::string other = other_name(name, id);
     const bool renamed =
-        here_.rows.contains({kSyncedIam, fmt::format("{} {}", kind, lower_ascii(other))});
+        here_.rows.contains({kSyncedIam, fmt::format("{} {}", kind, lower(other))});
     if (is_iam_name(name) && !taken && !renamed) return name;
     clash(fmt::format("The name of the {} {} is {} here, so it comes as {}.", kind,
                       foreign_name(name), is_iam_name(name) ? "taken" : "not possible", other));
@@ -248,7 +248,7 @@ class MinioPlanner {
     if (carried.document.empty()) return;
     // A policy from an earlier import may have been changed since. Then it is another one.
     std::string id = derived_id(plan_.root, "policy", name);
-    if (const SyncedKey plain(kSyncedIam, "policy " + lower_ascii(name)); was_here(plain)) {
+    if (const SyncedKey plain(kSyncedIam, "policy " + lower(name)); was_here(plain)) {
       const rows::IamRow row = iam_row_here(plain);
       if (row.id() == id && row.versions_size() == 1 &&
           row.versions(0).document() == carried.document) {
@@ -258,7 +258,7 @@ class MinioPlanner {
       id = derived_id(id, "import", import_.id());
     }
     const std::string ours = free_name("policy", name, id);
-    const SyncedKey key(kSyncedIam, "policy " + lower_ascii(ours));
+    const SyncedKey key(kSyncedIam, "policy " + lower(ours));
     rows::IamRow row = iam_row(key, id, ours, plan_.root);
     row.set_description("From MinIO");
     row.clear_versions();
@@ -286,17 +286,17 @@ class MinioPlanner {
       if (const auto id = user_ids_.find(member); id != user_ids_.end())
         members.push_back(id->second);
     std::string id = derived_id(plan_.root, "group", name);
-    if (const SyncedKey plain(kSyncedIam, "group " + lower_ascii(name)); was_here(plain)) {
+    if (const SyncedKey plain(kSyncedIam, "group " + lower(name)); was_here(plain)) {
       if (members.empty() && iam_row_here(plain).id() == id)
         return;  // an earlier import has brought it
       id = derived_id(id, "import", import_.id());
     }
     const std::string ours = free_name("group", name, id);
-    const SyncedKey key(kSyncedIam, "group " + lower_ascii(ours));
+    const SyncedKey key(kSyncedIam, "group " + lower(ours));
     want(key, iam_row(key, id, ours, plan_.root).SerializeAsString());
     attach(id, group.policies);
     for (const std::string& member : members)
-      want({kSyncedIam, fmt::format("in {} {}", lower_ascii(ours), member)}, "1");
+      want({kSyncedIam, fmt::format("in {} {}", lower(ours), member)}, "1");
     ++plan_.survey.groups;
     if (group.enabled) return;
     want({kSyncedPolicies, id + "/disabled-in-minio"}, std::string(kDenyAllOfS3));

@@ -23,12 +23,6 @@ constexpr std::string_view kOtherValues = "aws:principaltype s3:locationconstrai
 constexpr std::string_view kNeverAbsent =
     "aws:referer aws:useragent s3:versionid aws:username aws:userid";
 
-bool is_among(std::string_view words, std::string_view word) {
-  while (!words.empty())
-    if (next_word(words) == word) return true;
-  return false;
-}
-
 bool wildcard_means(const std::string& pattern, std::string_view text) {
   size_t steps = kPolicyStepsMax;
   const auto read = read_pattern(pattern, true, false);
@@ -41,7 +35,7 @@ std::string with_minio_variables(std::string_view text) {
     out += text.substr(0, at);
     text.remove_prefix(at + 2);
     const size_t end = text.find('}');
-    out += end != std::string_view::npos && is_among(kMinioVariables, text.substr(0, end))
+    out += end != std::string_view::npos && has_word(kMinioVariables, text.substr(0, end))
                ? "${"
                : "${$}{";
   }
@@ -54,23 +48,23 @@ enum class CarriedAs : uint8_t { kItIs, kAlways, kNever, kUnknown };
 
 CarriedAs judge_condition(const std::string& test, const std::string& key,
                           const PolicyTexts& values, bool unsigned_only) {
-  const std::string lower = lower_ascii(key);
+  const std::string lowered = lower(key);
   const bool negated = test.find("Not") != std::string::npos;
   const bool of_texts = test.find("String") != std::string::npos;
   // MinIO negates a test of several values as a whole, and AWS negates it for each value.
   if (negated && test.find(':') != std::string::npos) return CarriedAs::kUnknown;
   // Nobody from LDAP or OpenID comes, so no request has these keys.
-  if (lower.starts_with("jwt:") || lower.starts_with("ldap:")) {
+  if (lowered.starts_with("jwt:") || lowered.starts_with("ldap:")) {
     if (test == "Null")
       return values == PolicyTexts{"true"} ? CarriedAs::kAlways : CarriedAs::kNever;
     if (!of_texts) return CarriedAs::kUnknown;
     return negated || test.starts_with("ForAllValues:") ? CarriedAs::kAlways : CarriedAs::kNever;
   }
-  if (is_among(kOtherValues, lower) || test.ends_with("BinaryEquals")) return CarriedAs::kUnknown;
+  if (has_word(kOtherValues, lowered) || test.ends_with("BinaryEquals")) return CarriedAs::kUnknown;
   // For a key without a value these two fail in MinIO, and hold here.
-  if ((test == "NumericNotEquals" || test == "DateNotEquals") && !lower.ends_with("time"))
+  if ((test == "NumericNotEquals" || test == "DateNotEquals") && !lowered.ends_with("time"))
     return CarriedAs::kUnknown;
-  if (unsigned_only && is_among(kNeverAbsent, lower)) {
+  if (unsigned_only && has_word(kNeverAbsent, lowered)) {
     auto means_empty = [](const std::string& one) { return wildcard_means(one, ""); };
     if (test == "Null" || std::ranges::any_of(values, means_empty)) return CarriedAs::kUnknown;
   }
@@ -99,7 +93,7 @@ bool carry_conditions(const PolicyJson& conditions, bool unsigned_only, PolicyJs
       }
       if (fate != CarriedAs::kItIs) continue;
       carried["Condition"][test][key] = values;
-      if (lower_ascii(key) == "aws:sourceip")
+      if (lower(key) == "aws:sourceip")
         remarks.insert(
             "aws:SourceIp is the address of the connection here, so X-Forwarded-For does not "
             "count");
@@ -111,10 +105,10 @@ bool carry_conditions(const PolicyJson& conditions, bool unsigned_only, PolicyJs
 // ---- actions and resources
 
 bool is_s3_action_here(const std::string& pattern) {
-  const std::string lower = lower_ascii(pattern);
+  const std::string lowered = lower(pattern);
   for (const ActionNames& list : kPolicyActions)
     for (std::string_view rest = list.names; !rest.empty();)
-      if (wildcard_means(lower, "s3:" + lower_ascii(next_word(rest)))) return true;
+      if (wildcard_means(lowered, "s3:" + lower(take_item(rest, ' ')))) return true;
   return false;
 }
 
@@ -218,7 +212,7 @@ std::optional<nlohmann::json> carry_minio_statement(const nlohmann::json& statem
       "Sid Effect Principal Action NotAction Resource NotResource Condition";
   PolicyJson carried = begin_statement(statement);
   for (const auto& [name, value] : statement.items()) {
-    if (is_among(kFields, name)) continue;
+    if (has_word(kFields, name)) continue;
     const bool allow = carried["Effect"] == "Allow";
     remarks.insert("the field " + foreign_name(name) + " is not known here, so " +
                    (allow ? "its Allow is left out" : "its Deny holds without it"));

@@ -170,12 +170,6 @@ api::RemotePace pace_of(const rows::LinkRow& link) {
   return {link.bytes_per_second(), link.from_minute(), link.until_minute()};
 }
 
-bool same_way(const rows::LinkRow& a, const rows::LinkRow& b) {
-  return a.address() == b.address() && a.access_key() == b.access_key() &&
-         a.secret_key() == b.secret_key() && a.session_token() == b.session_token() &&
-         a.region() == b.region() && a.ca() == b.ca() && a.virtual_hosts() == b.virtual_hosts();
-}
-
 Result<std::vector<NamedBucket>> bucket_pairs(const std::vector<std::string>& given) {
   std::vector<NamedBucket> all;
   for (const std::string& text : given) {

@@ -21,8 +21,6 @@ Result<rows::LinkRow> changed_old_store(rows::LinkRow old, const api::RemoteChan
 // A row with nothing but the bandwidth and the hours.
 Result<rows::LinkRow> import_pace(const api::RemoteChange& request);
 api::RemotePace pace_of(const rows::LinkRow& link);
-// Whether both reach the same store in the same way, so that an earlier greeting still holds.
-bool same_way(const rows::LinkRow& a, const rows::LinkRow& b);
 
 struct NamedBucket {
   std::string here, there;  // empty `there`: not given

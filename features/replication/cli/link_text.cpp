@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
 #include "base/core/human.h"
@@ -16,14 +15,10 @@ namespace {
 std::optional<uint32_t> minute_from(std::string_view text) {
   const size_t colon = text.find(':');
   if (colon == std::string_view::npos || text.size() != colon + 3) return std::nullopt;
-  auto number = [](std::string_view digits) {
-    uint32_t value = 0;
-    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), value);
-    return error == std::errc() && end == digits.end() && value < 100 ? value : 100;
-  };
-  const uint32_t hour = number(text.substr(0, colon)), minute = number(text.substr(colon + 1));
-  if (minute > 59 || hour * 60 + minute > 24 * 60) return std::nullopt;
-  return hour * 60 + minute;
+  const auto hour = parse_number<uint8_t>(text.substr(0, colon));
+  const auto minute = parse_number<uint8_t>(text.substr(colon + 1));
+  if (!hour || !minute || *minute > 59 || *hour * 60 + *minute > 24 * 60) return std::nullopt;
+  return *hour * 60 + *minute;
 }
 
 // 0 stands for no time.

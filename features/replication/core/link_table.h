@@ -18,6 +18,8 @@ inline constexpr const char* kImportName = "import";
 
 using LinkRef = std::shared_ptr<const rows::LinkRow>;
 
+// Whether both reach the same store in the same way, so that an earlier greeting still holds.
+bool same_way(const rows::LinkRow& a, const rows::LinkRow& b);
 // Whether the buckets of this user may use the link.
 bool may_link(const rows::LinkRow& link, std::string_view owner);
 // Whether the link's hours include this minute of the day.

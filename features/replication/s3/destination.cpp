@@ -12,10 +12,7 @@ constexpr size_t kDestinationBytesMax = 400;
 
 // Other stores allow more names than Covey does. The name goes into a path or a host name.
 bool is_bucket_there(std::string_view name) {
-  return !name.empty() && name != "." && name != ".." &&
-         std::ranges::all_of(name, [](unsigned char c) {
-           return (c < 128 && std::isalnum(c)) || c == '-' || c == '.' || c == '_';
-         });
+  return is_word(name, "-._") && name != "." && name != "..";
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include <charconv>
 #include <set>
 
 #include "features/replication/core/rules.h"
@@ -77,12 +76,9 @@ Result<std::optional<bool>> read_switch(const XmlNode* parent, std::string_view 
 }
 
 Result<int32_t> read_whole_number(const XmlNode& node) {
-  const std::string_view text = trim_space(node.text);
-  int32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number < 0)
-    return malformed_rule(node.name + " must be a whole number from 0 to 2147483647.");
-  return number;
+  const auto number = parse_number<int32_t>(trim_space(node.text));
+  if (number && *number >= 0) return *number;
+  return malformed_rule(node.name + " must be a whole number from 0 to 2147483647.");
 }
 
 Status read_rule_tags(const XmlNode& parent, LinkRule& rule) {

@@ -80,7 +80,7 @@ class UserSyncPlanner {
     primary_ids_.erase(facts_.link_user);
     lasting_ids_.insert(facts_.link_user);
     for (const auto& [key, subject] : here_)
-      if (subject.is_user() && is_own_id(subject.id)) own_names_.insert(lower_ascii(subject.name));
+      if (subject.is_user() && is_own_id(subject.id)) own_names_.insert(lower(subject.name));
     plan_.users = lasting_ids_;
   }
   bool is_own_id(const std::string& id) const {
@@ -94,7 +94,7 @@ class UserSyncPlanner {
         if (!is_equal(key))
           leave_out(subject.id, "its id is in use there, so changes do not go. Delete it there");
       } else if (subject.is_user() && !primary_ids_.contains(subject.id) &&
-                 own_names_.contains(lower_ascii(subject.name))) {
+                 own_names_.contains(lower(subject.name))) {
         leave_out(subject.id, "another user there has this name. Delete one of the two");
       } else if (differs && subject.kind == RowSubject::Kind::kKey) {
         plan_.clashes.insert(fmt::format("access key {} of {}: it is in use there. Delete it there",

@@ -29,12 +29,12 @@ std::optional<RowSubject> iam_subject(const std::string& key, const std::string&
     if (word == "in")
       subject.needs = SyncedKey(kSyncedIam, "group " + to);
     else if (!to.starts_with("arn:aws:iam::aws:"))
-      subject.needs = SyncedKey(kSyncedIam, "policy " + lower_ascii(to.substr(to.rfind('/') + 1)));
+      subject.needs = SyncedKey(kSyncedIam, "policy " + lower(to.substr(to.rfind('/') + 1)));
     return subject;
   }
   rows::IamRow row;
   if (!row.ParseFromString(value)) return std::nullopt;
-  if (rest != (word == "user" ? row.id() : lower_ascii(row.name()))) return std::nullopt;
+  if (rest != (word == "user" ? row.id() : lower(row.name()))) return std::nullopt;
   if (word == "policy" || word == "provider") return RowSubject{kShared, {}, row.name()};
   if (word == "user") return RowSubject{kUser, row.id(), row.name()};
   if (word == "group") return RowSubject{kGroup, row.id(), row.name()};

@@ -1,9 +1,9 @@
 #include "store/objects/linked/foreign_version.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/core/limits.h"
+#include "base/core/text.h"
 #include "store/objects/model/checksum.h"
 #include "store/objects/model/storage_class.h"
 #include "store/objects/versions/merge.h"
@@ -21,11 +21,7 @@ tl::unexpected<Error> bad_version(const char* what) {
 }
 
 bool has_only(std::string_view text, std::string_view beside_letters) {
-  return text.size() <= kUserMetadataBytesMax &&
-         std::all_of(text.begin(), text.end(), [beside_letters](unsigned char c) {
-           return (c < 128 && std::isalnum(c)) ||
-                  beside_letters.find(static_cast<char>(c)) != std::string_view::npos;
-         });
+  return text.empty() || is_word(text, beside_letters, kUserMetadataBytesMax);
 }
 
 bool is_time(int64_t ms) { return ms >= 0 && ms <= kForeignTimeMax; }

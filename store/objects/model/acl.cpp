@@ -1,16 +1,16 @@
 #include "store/objects/model/acl.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
+
+#include "base/core/text.h"
 
 namespace covey {
 
 static std::optional<unsigned> read_rights(std::string_view text) {
-  unsigned rights = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), rights);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return rights & kAclFull;
+  const auto rights = parse_number<unsigned>(text);
+  if (!rights) return std::nullopt;
+  return *rights & kAclFull;
 }
 
 Acl load_acl(std::string_view stored, const std::string& owner) {

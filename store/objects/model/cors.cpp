@@ -4,6 +4,8 @@
 #include <cctype>
 #include <charconv>
 
+#include "base/core/text.h"
+
 namespace covey {
 namespace {
 
@@ -45,8 +47,7 @@ void add_line(std::string& out, char what, std::string_view value) {
 CorsRules load_cors(std::string_view stored) {
   CorsRules rules;
   while (!stored.empty()) {
-    const std::string_view line = stored.substr(0, stored.find('\n'));
-    stored.remove_prefix(std::min(stored.size(), line.size() + 1));
+    const std::string_view line = take_item(stored, '\n');
     if (line.empty()) return {};
     const std::string_view value = line.substr(1);
     if (line[0] == kId) rules.emplace_back().id = value;

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/core/text.h"
 #include "store/register/registers.h"
 
 namespace covey {
@@ -31,8 +32,7 @@ std::string to_string(const Quota& quota) {
 Quota parse_quota(std::string_view text) {
   Quota quota;
   while (!text.empty()) {
-    const std::string_view one = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), one.size() + 1));
+    const std::string_view one = take_item(text, ',');
     for (const auto& [name, limit] : kLimits) {
       if (!one.starts_with(name) || one.substr(name.size(), 1) != "=") continue;
       uint64_t value = 0;

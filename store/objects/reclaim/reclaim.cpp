@@ -174,8 +174,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   }
   if (!now.committed && !SEEDED_BUG("objects-reclaim-uncommitted")) {
     // Nobody may have asked for this key since: a read settles what was left uncommitted.
-    auto read = co_await registers_.read(key, false, Fence{}, runtime_.clock.after(kStep));
-    if (!read) co_return tl::unexpected<Error>(std::move(read).error());
+    CO_TRY_STATUS(co_await registers_.read(key, false, Fence{}, runtime_.clock.after(kStep)));
     co_return Verdict::kWait;
   }
   // What this replica saw go proves nothing: it may have missed that the version moved aside.
@@ -282,9 +281,8 @@ Task<Status> Reclaimer::release(std::vector<rows::Extent> extents) {
     Mutation mutation;
     mutation.operation = runtime_.rng.id<OperationId>();
     mutation.body = "bd";
-    auto gone = co_await registers_.mutate(std::move(key), std::move(mutation),
-                                           runtime_.clock.after(kStep));
-    if (!gone) co_return tl::unexpected<Error>(std::move(gone).error());
+    CO_TRY_STATUS(co_await registers_.mutate(std::move(key), std::move(mutation),
+                                             runtime_.clock.after(kStep)));
   }
   for (const auto& [home, version] : owned) {
     CO_TRY_STATUS(

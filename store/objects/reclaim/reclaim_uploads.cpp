@@ -109,8 +109,7 @@ Task<Status> Reclaimer::sweep_uploads() {
     rows::UploadRow upload;
     if (!state.row || !upload.ParseFromString(*state.row)) continue;
     if (upload.ended_ms() != 0 && !state.committed) {  // it may have ended in another way
-      auto settled = co_await registers_.read(key, false, Fence{}, runtime_.clock.after(kStep));
-      if (!settled) co_return tl::unexpected<Error>(std::move(settled).error());
+      CO_TRY_STATUS(co_await registers_.read(key, false, Fence{}, runtime_.clock.after(kStep)));
       continue;
     }
     CO_TRY_STATUS(co_await sweep_upload(std::move(key), std::move(upload)));

@@ -21,13 +21,7 @@ std::string row_of(std::string_view user_id, std::string_view name) {
 }  // namespace
 
 // Source: AWS, "IAM and AWS STS quotas: IAM name requirements".
-bool is_iam_name(std::string_view name) {
-  return !name.empty() && name.size() <= kNameBytesMax &&
-         std::all_of(name.begin(), name.end(), [](char c) {
-           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  std::string_view("+=,.@_-").find(c) != std::string_view::npos;
-         });
-}
+bool is_iam_name(std::string_view name) { return is_word(name, "+=,.@_-", kNameBytesMax); }
 
 UserPolicies::UserPolicies(ControlTables& tables, Iam* iam) : tables_(tables), iam_(iam) {
   tables_.on_change(kPolicyTable, [this](std::string_view row) { reload(row); });

@@ -1,4 +1,5 @@
 #include "features/replication/admin/link_request.h"
+#include "features/replication/core/link_table.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
