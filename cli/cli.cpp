@@ -217,24 +217,33 @@ int explain_usage(CLI::App& app, const CLI::ParseError& error) {
   return kExitUsage;
 }
 
+// Most units have no code that cleans up after an exception, and threads may still use what is on
+// the stack. So nothing catches the exception of a library: the process ends where it is thrown.
+[[noreturn]] void end_command() {
+  try {
+    if (const auto thrown = std::current_exception()) std::rethrow_exception(thrown);
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "covey: %s\n", error.what());
+    std::fflush(nullptr);
+    std::_Exit(kExitFailed);
+  }
+  std::abort();
+}
+
 }  // namespace
 
 int run_cli(int argc, char** argv, ServeNode serve, std::vector<void (*)(Command)> features) {
+  std::set_terminate(end_command);
+  Command::Grammar grammar;
+  CLI::App app{"Covey: S3 storage on a few small machines, without a master.", "covey"};
+  add_all_commands({grammar, app}, app, serve, features);
   try {
-    Command::Grammar grammar;
-    CLI::App app{"Covey: S3 storage on a few small machines, without a master.", "covey"};
-    add_all_commands({grammar, app}, app, serve, features);
-    try {
-      app.parse(argc, argv);
-    } catch (const CLI::ParseError& error) {
-      return explain_usage(app, error) == 0 ? kExitOk : kExitUsage;
-    }
-    const Exit code = grammar.chosen();
-    return code ? *code : report_error(code.error());
-  } catch (const std::exception& error) {
-    fmt::print(stderr, "covey: {}\n", error.what());
-    return kExitFailed;
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return explain_usage(app, error) == 0 ? kExitOk : kExitUsage;
   }
+  const Exit code = grammar.chosen();
+  return code ? *code : report_error(code.error());
 }
 
 }  // namespace covey

@@ -50,7 +50,8 @@ void tell_failed_start(const Config& config, const Error& error) {
 
 }  // namespace
 
-int serve_node(const Config& settings) noexcept {
+int serve_node(const Config& settings) {
+  std::set_terminate(__gnu_cxx::__verbose_terminate_handler);
   Config config = settings;
   if (Status ready = serve_as_service_user(config); !ready) {
     fmt::print(stderr, "covey: {}\n", ready.error().message);

@@ -6,6 +6,6 @@ namespace covey {
 
 // Runs a node until SIGTERM or SIGINT; the exit code of `covey serve`.
 // An exception of a library aborts the node: nothing would clean up after it.
-int serve_node(const Config& settings) noexcept;
+int serve_node(const Config& settings);
 
 }  // namespace covey
