@@ -2,8 +2,6 @@
 // /v1/activity collects it from all nodes.
 #pragma once
 
-#include <string>
-
 #include "admin/last_hour.h"
 #include "admin/registry.h"
 #include "base/async/jobs.h"

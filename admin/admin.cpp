@@ -4,7 +4,6 @@
 
 #include "admin/audit.h"
 #include "admin/metrics.h"
-#include "admin/process_metrics.h"
 #include "admin/reply.h"
 #include "admin/routes.h"
 

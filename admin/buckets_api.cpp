@@ -1,9 +1,6 @@
 #include "admin/buckets_api.h"
 
-#include <fmt/format.h>
-
 #include "admin/classes_api.h"
-#include "admin/quotas.h"
 #include "admin/rules.h"
 #include "admin/sizes.h"
 #include "s3gw/ops/names.h"
@@ -17,9 +14,7 @@ namespace {
 template <class T>
 Result<T> about_bucket(const std::string& name, Result<T> result) {
   if (result) return result;
-  const std::string_view what = result.error().message;
-  return fail(result.code(),
-              fmt::format("bucket {}: {}", name, what.empty() ? error_name(result.code()) : what));
+  return tl::unexpected(of_bucket(name, result.error()));
 }
 
 api::Bucket describe_bucket(const BucketState& bucket, const Users& users) {
@@ -45,8 +40,9 @@ api::Bucket describe_bucket(const BucketState& bucket, const Users& users) {
 
 }  // namespace
 
-BucketsApi::BucketsApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources)
-    : clock_(clock), names_(names), sources_(std::move(sources)) {
+BucketsApi::BucketsApi(AdminRegistry& admin, const AdminCore& core, SizeBook& sizes,
+                       const ConflictLog& conflicts)
+    : core_(core), sizes_(sizes), conflicts_(conflicts) {
   admin.on(api::kListBuckets, &BucketsApi::list, this);
   admin.on(api::kGetBucket, &BucketsApi::show, this);
   admin.on(api::kCreateBucket, &BucketsApi::create, this);
@@ -57,44 +53,44 @@ BucketsApi::BucketsApi(AdminRegistry& admin, const Clock& clock, UserNames& name
   admin.on(api::kSetBucketClass, &BucketsApi::set_class, this);
   admin.on(api::kListConflicts, &BucketsApi::conflicts, this);
   admin.metrics.emplace_back([this](MetricText& out) {
-    if (const SizesRef sizes = sources_.sizes.latest()) tell_sizes(out, *sizes);
+    if (const SizesRef known = sizes_.latest()) tell_sizes(out, *known);
   });
 }
 
 Task<Result<BucketRef>> BucketsApi::find(std::string name) {
-  auto bucket = co_await sources_.buckets.find(name, call_deadline(clock_), Freshness::kNow);
+  auto bucket = co_await core_.buckets.find(name, core_.soon(), Freshness::kNow);
   co_return about_bucket(name, std::move(bucket));
 }
 
 Task<Result<std::string>> BucketsApi::find_user(api::UserChoice choice) {
-  if (auto key = sources_.users.find(choice.key)) co_return key->user_id;
+  if (auto key = users_.find(choice.key)) co_return key->user_id;
   std::string user = choice.user.empty() ? choice.user_id : choice.user;
   if (user.empty())
     co_return fail(ErrorCode::kNotFound,
                    "there is no access key " + choice.key + ": covey key list shows them");
-  co_return co_await names_.find(std::move(user), call_deadline(clock_));
+  co_return co_await core_.names.find(std::move(user), core_.soon());
 }
 
 Result<api::Bucket> BucketsApi::shown(const std::string& name, Result<BucketRef> bucket) const {
   TRY(const BucketRef found, about_bucket(name, std::move(bucket)));
-  return describe_bucket(*found, sources_.users);
+  return describe_bucket(*found, users_);
 }
 
 Task<api::Bucket> BucketsApi::in_detail(BucketRef bucket) {
-  api::Bucket one = describe_bucket(*bucket, sources_.users);
+  api::Bucket one = describe_bucket(*bucket, users_);
   one.versions = versions_in_words(*bucket), one.log = log_in_words(*bucket);
   for (const LifecycleRule& rule : bucket->lifecycle.rules) one.rules.push_back(in_words(rule));
-  const SizesRef known = co_await known_sizes(sources_.sizes, call_deadline(clock_));
-  tell_bucket(one, known.get(), *bucket, clock_.wall_now());
+  const SizesRef known = co_await known_sizes(sizes_, core_.soon());
+  tell_bucket(one, known.get(), *bucket, core_.clock.wall_now());
   co_return one;
 }
 
 Task<Result<std::vector<api::Bucket>>> BucketsApi::list() {
-  CO_TRY(const SizesRef sizes, co_await sources_.sizes.fresh(call_deadline(clock_)));
+  CO_TRY(const SizesRef sizes, co_await sizes_.fresh(core_.soon()));
   std::vector<api::Bucket> all;
   for (const BucketRef& bucket : sizes->buckets) {
-    all.push_back(describe_bucket(*bucket, sources_.users));
-    tell_bucket(all.back(), sizes.get(), *bucket, clock_.wall_now());
+    all.push_back(describe_bucket(*bucket, users_));
+    tell_bucket(all.back(), sizes.get(), *bucket, core_.clock.wall_now());
   }
   co_return all;
 }
@@ -115,28 +111,29 @@ Task<Result<api::Bucket>> BucketsApi::create(api::NewBucket request) {
       request.consistency.empty() ? Consistency::kStrong : consistency_named(request.consistency);
   if (!consistency)
     co_return fail(ErrorCode::kInvalid, "a bucket's consistency is strong or available");
-  wanted.name = request.name, wanted.region = sources_.region, wanted.consistency = *consistency;
-  if (sources_.closed_buckets) close_settings(wanted.settings);
-  auto bucket = co_await sources_.buckets.create(std::move(wanted), call_deadline(clock_));
+  wanted.name = request.name, wanted.region = core_.config.region,
+  wanted.consistency = *consistency;
+  if (core_.config.new_buckets == "closed") close_settings(wanted.settings);
+  auto bucket = co_await core_.buckets.create(std::move(wanted), core_.soon());
   co_return shown(request.name, std::move(bucket));
 }
 
 Task<Result<api::ByName>> BucketsApi::remove(api::ByName request) {
-  auto removed = co_await sources_.buckets.remove(request.name, call_deadline(clock_));
+  auto removed = co_await core_.buckets.remove(request.name, core_.soon());
   CO_TRY_STATUS(about_bucket(request.name, std::move(removed)));
   co_return request;
 }
 
 Task<Result<api::Bucket>> BucketsApi::give(api::OwnerChange request) {
   CO_TRY(const std::string user, co_await find_user(request.owner));
-  auto bucket = co_await sources_.buckets.give(request.bucket, user, call_deadline(clock_));
+  auto bucket = co_await core_.buckets.give(request.bucket, user, core_.soon());
   co_return shown(request.bucket, std::move(bucket));
 }
 
 Task<Result<api::Bucket>> BucketsApi::grant(api::GrantChange request) {
   CO_TRY(const std::string user, co_await find_user(request.grantee));
   const Grant may{request.read, request.write, request.owner};
-  auto bucket = co_await sources_.buckets.grant(request.bucket, user, may, call_deadline(clock_));
+  auto bucket = co_await core_.buckets.grant(request.bucket, user, may, core_.soon());
   co_return shown(request.bucket, std::move(bucket));
 }
 
@@ -146,25 +143,24 @@ Task<Result<api::Bucket>> BucketsApi::set_quota(api::BucketQuota request) {
   CO_TRY(const Quota quota, about_bucket(name, changed_quota(bucket->quota, request.quota)));
   std::optional<std::string> kept;
   if (quota) kept = to_string(quota);
-  auto changed = co_await sources_.buckets.set(name, "quota", kept, call_deadline(clock_));
+  auto changed = co_await core_.buckets.set(name, "quota", kept, core_.soon());
   CO_TRY(bucket, about_bucket(name, std::move(changed)));
   co_return co_await in_detail(bucket);
 }
 
 Task<Result<api::Bucket>> BucketsApi::set_class(api::BucketClass request) {
   const std::string& name = request.bucket;
-  CO_TRY_STATUS(about_bucket(name, check_erasure_level(sources_.topology)));
+  CO_TRY_STATUS(about_bucket(name, check_erasure_level(core_.topology)));
   CO_TRY(std::optional<std::string> kept,
          about_bucket(name, storage_class_named(request.storage_class)));
   if (kept == "STANDARD") kept.reset();
-  auto bucket =
-      co_await sources_.buckets.set(name, kStorageClassSetting, kept, call_deadline(clock_));
+  auto bucket = co_await core_.buckets.set(name, kStorageClassSetting, kept, core_.soon());
   co_return shown(name, std::move(bucket));
 }
 
 Task<Result<std::vector<api::Conflict>>> BucketsApi::conflicts(api::ByBucket request) {
   CO_TRY(const BucketRef bucket, co_await find(request.bucket));
-  CO_TRY(const auto events, sources_.conflicts.list(kConflictEventsMax));
+  CO_TRY(const auto events, conflicts_.list(kConflictEventsMax));
   std::vector<api::Conflict> lost;
   for (const ConflictEvent& event : events) {
     if (event.bucket() != bucket->id) continue;

@@ -1,30 +1,16 @@
 // BucketsApi: /v1/buckets: what there is, whose it is, and what it may hold.
 #pragma once
 
-#include <string>
-
-#include "admin/registry.h"
-#include "admin/user_names.h"
-#include "gossip/ring/topology.h"
+#include "admin/core.h"
 #include "store/merged/conflict_log.h"
-#include "store/objects/buckets/buckets.h"
-#include "store/objects/quotas/size_book.h"
 
 namespace covey {
 
 class BucketsApi {
  public:
-  struct Sources {
-    Buckets& buckets;
-    Users& users;
-    SizeBook& sizes;
-    const ConflictLog& conflicts;
-    const Topology& topology;
-    std::string region;
-    bool closed_buckets = false;  // how new ones begin: GatewaySettings
-  };
   // Everything outlives it.
-  BucketsApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources);
+  BucketsApi(AdminRegistry& admin, const AdminCore& core, SizeBook& sizes,
+             const ConflictLog& conflicts);
 
  private:
   Task<Result<std::vector<api::Bucket>>> list();
@@ -42,9 +28,10 @@ class BucketsApi {
   Result<api::Bucket> shown(const std::string& name, Result<BucketRef> bucket) const;
   Task<api::Bucket> in_detail(BucketRef bucket);
 
-  const Clock& clock_;
-  UserNames& names_;
-  Sources sources_;
+  const AdminCore core_;
+  SizeBook& sizes_;
+  const ConflictLog& conflicts_;
+  Users& users_ = core_.accounts.users();
 };
 
 }  // namespace covey

@@ -22,9 +22,8 @@ Status check_erasure_level(const Topology& topology) {
               "this needs every node to have run this release for 10 minutes: see covey status");
 }
 
-ClassesApi::ClassesApi(AdminRegistry& admin, const Clock& clock, const Topology& topology,
-                       StorageClasses& classes)
-    : clock_(clock), topology_(topology), classes_(classes) {
+ClassesApi::ClassesApi(AdminRegistry& admin, const AdminCore& core, StorageClasses& classes)
+    : core_(core), classes_(classes) {
   admin.on(api::kListClasses, &ClassesApi::list, this);
   admin.on(api::kSetClass, &ClassesApi::set, this);
   admin.on(api::kPauseClasses, &ClassesApi::pause, this, true);
@@ -32,7 +31,8 @@ ClassesApi::ClassesApi(AdminRegistry& admin, const Clock& clock, const Topology&
 }
 
 api::ClassList ClassesApi::list() const {
-  api::ClassList all{.paused = classes_.is_paused(), .copies = topology_.layout()->current.copies};
+  api::ClassList all{.paused = classes_.is_paused(),
+                     .copies = core_.topology.layout()->current.copies};
   for (const std::string_view name : kStorageClasses) {
     const StorageProfile profile = classes_.profile_of(name);
     all.classes.push_back({std::string(name), profile.coded, profile.slow});
@@ -41,18 +41,18 @@ api::ClassList ClassesApi::list() const {
 }
 
 Task<Result<api::ClassList>> ClassesApi::set(api::ClassChange request) {
-  CO_TRY_STATUS(check_erasure_level(topology_));
+  CO_TRY_STATUS(check_erasure_level(core_.topology));
   CO_TRY(std::string name, storage_class_named(request.name));
   StorageProfile profile = classes_.profile_of(name);
   profile.coded = request.coded.value_or(profile.coded);
   profile.slow = request.slow.value_or(profile.slow);
-  CO_TRY_STATUS(co_await classes_.set(std::move(name), profile, call_deadline(clock_)));
+  CO_TRY_STATUS(co_await classes_.set(std::move(name), profile, core_.soon()));
   co_return list();
 }
 
 Task<Result<api::ClassList>> ClassesApi::pause(bool paused) {
-  CO_TRY_STATUS(check_erasure_level(topology_));
-  CO_TRY_STATUS(co_await classes_.pause(paused, call_deadline(clock_)));
+  CO_TRY_STATUS(check_erasure_level(core_.topology));
+  CO_TRY_STATUS(co_await classes_.pause(paused, core_.soon()));
   co_return list();
 }
 

@@ -1,8 +1,7 @@
 // ClassesApi: /v1/classes: the profiles of storage classes.
 #pragma once
 
-#include "admin/registry.h"
-#include "gossip/ring/topology.h"
+#include "admin/core.h"
 #include "store/erasure/classes.h"
 
 namespace covey {
@@ -10,16 +9,14 @@ namespace covey {
 class ClassesApi {
  public:
   // Everything outlives it.
-  ClassesApi(AdminRegistry& admin, const Clock& clock, const Topology& topology,
-             StorageClasses& classes);
+  ClassesApi(AdminRegistry& admin, const AdminCore& core, StorageClasses& classes);
 
  private:
   api::ClassList list() const;
   Task<Result<api::ClassList>> set(api::ClassChange request);
   Task<Result<api::ClassList>> pause(bool paused);
 
-  const Clock& clock_;
-  const Topology& topology_;
+  const AdminCore core_;
   StorageClasses& classes_;
 };
 

@@ -1,7 +1,5 @@
 #include "admin/encryption_api.h"
 
-#include <algorithm>
-
 #include "base/core/text.h"
 #include "proto/protocol.h"
 #include "store/crypt/encryption_keys.h"
@@ -22,19 +20,20 @@ bool is_service_key(std::string_view name) {
 
 }  // namespace
 
-EncryptionApi::EncryptionApi(AdminRegistry& admin, const Clock& clock, Sources sources)
-    : clock_(clock), sources_(sources) {
+EncryptionApi::EncryptionApi(AdminRegistry& admin, const AdminCore& core, ObjectStore& objects,
+                             Rewrapper& rewrapper)
+    : core_(core), objects_(objects), rewrapper_(rewrapper) {
   admin.on(api::kListKmsKeys,
-           [this] { return keys_after(sources_.users.confirm(call_deadline(clock_)), {}); });
+           [this] { return keys_after(core_.accounts.users().confirm(core_.soon()), {}); });
   admin.on(api::kCreateKmsKey, &EncryptionApi::create, this);
   admin.on(api::kRotateKmsKey, &EncryptionApi::rotate, this);
   auto disable = [this](bool disabled, const api::ByName& key) {
-    return keys_after(sources_.keys.disable(key.name, disabled, call_deadline(clock_)), key.name);
+    return keys_after(keys_.disable(key.name, disabled, core_.soon()), key.name);
   };
   admin.on(api::kDisableKmsKey, disable, true);
   admin.on(api::kEnableKmsKey, disable, false);
   admin.on(api::kDeleteKmsKey, [this](const api::ByName& key) {
-    return keys_after(sources_.keys.remove(key.name, call_deadline(clock_)), key.name);
+    return keys_after(keys_.remove(key.name, core_.soon()), key.name);
   });
   admin.on(api::kCountEncrypted, &EncryptionApi::count, this);
 }
@@ -44,19 +43,19 @@ Task<Result<api::Count>> EncryptionApi::count(api::CountRequest asked) {
   ListVersionsRequest request;
   request.key_marker = from.key, request.version_marker = from.version;
   api::Count found;
-  const TimePoint until = clock_.after(kCountWithin);
-  CO_TRY(const auto buckets, co_await sources_.objects.buckets().all(call_deadline(clock_)));
+  const TimePoint until = core_.clock.after(kCountWithin);
+  CO_TRY(const auto buckets, co_await core_.buckets.all(core_.soon()));
   for (const BucketRef& bucket : buckets) {
     if (bucket->name < from.bucket) continue;
     if (bucket->name != from.bucket) request.key_marker.clear(), request.version_marker.clear();
     request.bucket = OpenBucket(bucket);
     for (bool more = true; more;) {
-      if (clock_.now() >= until) {
+      if (core_.clock.now() >= until) {
         found.next = {bucket->name, request.key_marker, request.version_marker};
         co_return found;
       }
       ListVersionsRequest sent = request;
-      auto page = co_await sources_.objects.list_versions(std::move(sent), call_deadline(clock_));
+      auto page = co_await objects_.list_versions(std::move(sent), core_.soon());
       if (page.is(ErrorCode::kNoSuchBucket)) break;
       if (!page) co_return tl::unexpected(page.error());
       for (const ListedVersion& one : page->versions) {
@@ -78,13 +77,8 @@ Task<Status> EncryptionApi::create_external(std::string name, std::string servic
                    "'" + service_key +
                        "' is no name for a key of the key management service: it has up to 128 "
                        "letters, digits, '-', '_' and '.'; give it with --external=NAME");
-  auto layout = sources_.topology.layout();
-  if (!layout || layout->level < kExternalKeyLevel)
-    co_return fail(ErrorCode::kNotImplemented,
-                   "some nodes run a release that does not know external keys: upgrade them, then "
-                   "wait ten minutes");
-  co_return co_await sources_.keys.create_external(std::move(name), std::move(service_key),
-                                                   call_deadline(clock_));
+  CO_TRY_STATUS(check_level(core_.topology, kExternalKeyLevel, "external keys"));
+  co_return co_await keys_.create_external(std::move(name), std::move(service_key), core_.soon());
 }
 
 Task<Result<EncryptionApi::Keys>> EncryptionApi::create(api::NewKmsKey request) {
@@ -94,23 +88,23 @@ Task<Result<EncryptionApi::Keys>> EncryptionApi::create(api::NewKmsKey request) 
   const std::string key = base64_decode(request.secret, kKeyBytes).value_or("");
   if (!request.secret.empty() && key.empty())
     co_return fail(ErrorCode::kInvalid, "a key is 32 bytes in base64: openssl rand -base64 32");
-  co_return co_await keys_after(sources_.keys.create(name, key, call_deadline(clock_)), name);
+  co_return co_await keys_after(keys_.create(name, key, core_.soon()), name);
 }
 
 Task<Result<EncryptionApi::Keys>> EncryptionApi::rotate(api::KmsRotation request) {
   const std::string& name = request.name;
   // First: it may be refused, and looks again once the key has another version.
   if (request.rewrap) {
-    CO_TRY_STATUS(co_await sources_.rewrapper.ask(name, call_deadline(clock_)));
+    CO_TRY_STATUS(co_await rewrapper_.ask(name, core_.soon()));
   }
-  co_return co_await keys_after(sources_.keys.rotate(name, call_deadline(clock_)), name);
+  co_return co_await keys_after(keys_.rotate(name, core_.soon()), name);
 }
 
 Task<Result<EncryptionApi::Keys>> EncryptionApi::keys_after(Task<Status> step,
                                                             std::optional<std::string> only) {
   CO_TRY_STATUS(co_await std::move(step));
   Keys all;
-  for (const EncryptionKeys::Shown& key : sources_.keys.list()) {
+  for (const EncryptionKeys::Shown& key : keys_.list()) {
     if (only && key.name != *only) continue;
     all.push_back({.name = key.name,
                    .created_ms = key.created.ms,
@@ -119,7 +113,7 @@ Task<Result<EncryptionApi::Keys>> EncryptionApi::keys_after(Task<Status> step,
                    .disabled = key.disabled,
                    .own = key.name == kServerKey || key.name == kDefaultKmsKey,
                    .external = key.service_key});
-    if (const auto now = sources_.rewrapper.progress(key.name))
+    if (const auto now = rewrapper_.progress(key.name))
       all.back().rewrap = {now->running, now->done,     now->left,
                            now->why,     now->ended.ms, now->unused_since};
   }

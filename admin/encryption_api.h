@@ -1,28 +1,17 @@
 // EncryptionApi: /v1/kms: the keys that encrypt objects.
 #pragma once
 
-#include <string>
-
-#include "admin/registry.h"
-#include "gossip/ring/topology.h"
-#include "store/crypt/encryption_keys.h"
+#include "admin/core.h"
 #include "store/objects/objects.h"
 #include "store/objects/rewrapper.h"
-#include "store/objects/users/users.h"
 
 namespace covey {
 
 class EncryptionApi {
  public:
-  struct Sources {
-    EncryptionKeys& keys;
-    Rewrapper& rewrapper;
-    ObjectStore& objects;
-    Users& users;
-    const Topology& topology;
-  };
   // Everything outlives it.
-  EncryptionApi(AdminRegistry& admin, const Clock& clock, Sources sources);
+  EncryptionApi(AdminRegistry& admin, const AdminCore& core, ObjectStore& objects,
+                Rewrapper& rewrapper);
 
  private:
   using Keys = std::vector<api::KmsKey>;
@@ -33,8 +22,10 @@ class EncryptionApi {
   // Once `step` has succeeded: the key `only`, or all.
   Task<Result<Keys>> keys_after(Task<Status> step, std::optional<std::string> only);
 
-  const Clock& clock_;
-  Sources sources_;
+  const AdminCore core_;
+  ObjectStore& objects_;
+  Rewrapper& rewrapper_;
+  EncryptionKeys& keys_ = core_.accounts.encryption();
 };
 
 }  // namespace covey

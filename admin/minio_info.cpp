@@ -1,6 +1,5 @@
 #include "admin/minio_info.h"
 
-#include "admin/reply.h"
 #include "report/json.h"
 
 namespace covey {

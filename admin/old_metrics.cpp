@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "admin/request_metrics.h"
+#include "admin/metrics.h"
 #include "report/metric_text.h"
 
 namespace covey {

@@ -4,7 +4,6 @@
 
 #include <functional>
 #include <string>
-#include <vector>
 
 #include "admin/health_watch.h"
 #include "admin/registry.h"

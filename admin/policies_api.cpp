@@ -1,7 +1,5 @@
 #include "admin/policies_api.h"
 
-#include <fmt/format.h>
-
 #include "proto/protocol.h"
 #include "s3gw/access/authorize.h"
 #include "s3gw/ops/text.h"
@@ -89,9 +87,8 @@ static std::string revocation(WallTime now) {
          iso8601({now.ms + 1000}) + R"("}}}]})";
 }
 
-PoliciesApi::PoliciesApi(AdminRegistry& admin, const Clock& clock, UserNames& names,
-                         Sources sources)
-    : clock_(clock), names_(names), sources_(sources) {
+PoliciesApi::PoliciesApi(AdminRegistry& admin, const AdminCore& core, ObjectStore& objects)
+    : core_(core), objects_(objects) {
   admin.on(api::kListPolicies, &PoliciesApi::list, this);
   admin.on(api::kGetPolicy, &PoliciesApi::get, this);
   admin.on(api::kPutPolicy, &PoliciesApi::put, this);
@@ -100,39 +97,39 @@ PoliciesApi::PoliciesApi(AdminRegistry& admin, const Clock& clock, UserNames& na
 }
 
 api::PolicyList PoliciesApi::policies_of(const std::string& user) const {
-  const auto known = sources_.policies.of(user);
-  api::PolicyList all{.user = sources_.users.display_name(user).value_or(""), .user_id = user};
+  const auto known = policies_.of(user);
+  api::PolicyList all{.user = users_.display_name(user).value_or(""), .user_id = user};
   all.bound = is_bound(Asker{{}, known, {}});
   if (!known) return all;
   for (const auto& [name, policy] : *known) {
-    const bool ready_made =
-        sources_.policies.document(user, name).value_or("") == ready_made_policy(name);
+    const bool ready_made = policies_.document(user, name).value_or("") == ready_made_policy(name);
     all.policies.push_back({name, ready_made, policy.readable(), policy.statements().size()});
   }
   return all;
 }
 
 Task<Result<api::PolicyList>> PoliciesApi::list(api::PolicyRequest request) {
-  CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
-  CO_TRY_STATUS(co_await sources_.users.confirm(call_deadline(clock_)));
+  CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
+  CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
   co_return policies_of(user);
 }
 
 Task<Result<api::PolicyDocument>> PoliciesApi::get(api::PolicyRequest request) {
   CO_TRY(const api::PolicyList all, co_await list(request));
-  const auto kept = sources_.policies.document(all.user_id, request.name);
+  const auto kept = policies_.document(all.user_id, request.name);
   if (!kept) co_return fail(ErrorCode::kNotFound, "the user has no policy " + request.name);
   co_return api::PolicyDocument{all.user, all.user_id, *kept};
 }
 
 Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
-  CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
-  if (sources_.topology.layout()->level < kPolicyLevel)
+  CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
+  if (core_.topology.layout()->level < kPolicyLevel)
     co_return fail(ErrorCode::kUnavailable,
                    "some nodes run a release that does not know policies: covey status "
                    "shows when all have been upgraded");
   const std::string name = policy_name(request), ready(ready_made_policy(name));
-  std::string document = request.end_sessions ? revocation(clock_.wall_now()) : request.document;
+  std::string document =
+      request.end_sessions ? revocation(core_.clock.wall_now()) : request.document;
   // Earlier releases let users give the name covey-admin to a document of their own.
   if (!ready.empty() && !document.empty() && name != "covey-admin")
     co_return fail(ErrorCode::kInvalid, name + " is ready-made: give yours another name");
@@ -141,25 +138,24 @@ Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
     co_return fail(ErrorCode::kInvalid,
                    "ready-made are readonly, readwrite, writeonly, admin and covey-admin; "
                    "any other policy needs its document");
-  CO_TRY_STATUS(co_await sources_.policies.put(user, name, document, call_deadline(clock_)));
+  CO_TRY_STATUS(co_await policies_.put(user, name, document, core_.soon()));
   co_return policies_of(user);
 }
 
 Task<Result<api::PolicyList>> PoliciesApi::remove(api::PolicyRequest request) {
-  CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
-  CO_TRY_STATUS(
-      co_await sources_.policies.remove(user, policy_name(request), call_deadline(clock_)));
+  CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
+  CO_TRY_STATUS(co_await policies_.remove(user, policy_name(request), core_.soon()));
   co_return policies_of(user);
 }
 
 Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion request) {
   Doubt doubt;
-  doubt.asker.context.now = clock_.wall_now();
+  doubt.asker.context.now = core_.clock.wall_now();
   if (!request.user.empty()) {
-    CO_TRY(const std::string user, co_await names_.find(request.user, call_deadline(clock_)));
-    doubt.asker.who = {false, {}, user, sources_.users.display_name(user).value_or(""), true};
-    doubt.asker.policies = sources_.policies.of(user);
-    for (const AccessKey& key : sources_.users.list())  // all keys of a user have the same rules
+    CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
+    doubt.asker.who = {false, {}, user, users_.display_name(user).value_or(""), true};
+    doubt.asker.policies = policies_.of(user);
+    for (const AccessKey& key : users_.list())  // all keys of a user have the same rules
       if (key.user_id == user) doubt.asker.who.terms = key.terms;
   }
   const std::string& wanted = request.action;
@@ -172,18 +168,15 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
   if (action == "s3:ListAllMyBuckets" || action == "s3:CreateBucket" ||
       action == "s3:ListenNotification")
     co_return describe_decision(decide_alone(doubt.asker, *doubt.what.action, doubt.bucket));
-  auto bucket = co_await sources_.objects.buckets().find(doubt.bucket, call_deadline(clock_),
-                                                         Freshness::kNow);
-  if (!bucket)
-    co_return fail(bucket.code(),
-                   fmt::format("bucket {}: {}", doubt.bucket, bucket.error().message));
+  auto bucket = co_await core_.buckets.find(doubt.bucket, core_.soon(), Freshness::kNow);
+  if (!bucket) co_return tl::unexpected(of_bucket(doubt.bucket, bucket.error()));
   Decision decision = decide(doubt.asker, doubt.what, **bucket, nullptr);
   if (decision.verdict != Decision::Verdict::kByObject || doubt.what.key.empty())
     co_return describe_decision(decision);
   GetRequest look;
   look.bucket = OpenBucket(*bucket);
   look.key = doubt.what.key;
-  auto there = co_await sources_.objects.head(std::move(look), call_deadline(clock_));
+  auto there = co_await objects_.head(std::move(look), core_.soon());
   if (!there && !there.is(ErrorCode::kNoSuchKey)) co_return tl::unexpected(there.error());
   ObjectFacts object{(*bucket)->owner, {}, {}};
   if (there) object = {there->info.owner, there->info.acl, there->info.tags};

@@ -2,26 +2,15 @@
 // not.
 #pragma once
 
-#include <string>
-
-#include "admin/registry.h"
-#include "admin/user_names.h"
-#include "gossip/ring/topology.h"
+#include "admin/core.h"
 #include "store/objects/objects.h"
-#include "store/objects/users/user_policies.h"
 
 namespace covey {
 
 class PoliciesApi {
  public:
-  struct Sources {
-    UserPolicies& policies;
-    Users& users;
-    ObjectStore& objects;
-    const Topology& topology;
-  };
   // Everything outlives it.
-  PoliciesApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources);
+  PoliciesApi(AdminRegistry& admin, const AdminCore& core, ObjectStore& objects);
 
  private:
   Task<Result<api::PolicyList>> list(api::PolicyRequest request);
@@ -31,9 +20,10 @@ class PoliciesApi {
   Task<Result<api::AccessDecision>> explain(api::AccessQuestion request);
   api::PolicyList policies_of(const std::string& user) const;
 
-  const Clock& clock_;
-  UserNames& names_;
-  Sources sources_;
+  const AdminCore core_;
+  ObjectStore& objects_;
+  Users& users_ = core_.accounts.users();
+  UserPolicies& policies_ = core_.accounts.policies();
 };
 
 }  // namespace covey

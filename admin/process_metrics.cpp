@@ -1,4 +1,4 @@
-#include "admin/process_metrics.h"
+#include "admin/metrics.h"
 
 #include <dirent.h>
 #include <sys/resource.h>

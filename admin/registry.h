@@ -13,9 +13,6 @@
 
 namespace covey {
 
-// Until when an answer waits for other nodes.
-inline TimePoint call_deadline(const Clock& clock) { return clock.after(std::chrono::seconds(5)); }
-
 class AdminRegistry final : public PeerHandler {
  public:
   // Makes Part(*this, arguments...), and keeps it.

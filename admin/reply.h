@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "proto/admin.api.h"
 #include "s3gw/http/http.h"

@@ -1,4 +1,4 @@
-#include "admin/request_metrics.h"
+#include "admin/metrics.h"
 
 #include <fmt/format.h>
 

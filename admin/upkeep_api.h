@@ -1,8 +1,6 @@
 // UpkeepApi: /v1/snapshots, /v1/repair and /v1/jobs: what this node does for its own data.
 #pragma once
 
-#include <string>
-
 #include "admin/cluster_view.h"
 #include "admin/registry.h"
 #include "base/async/jobs.h"

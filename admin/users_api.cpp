@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 
-#include "admin/quotas.h"
 #include "admin/sizes.h"
 #include "store/objects/users/key_users.h"
 
@@ -50,8 +49,8 @@ api::User describe_user(const std::vector<AccessKey>& keys, const UserPolicies& 
 
 }  // namespace
 
-UsersApi::UsersApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources)
-    : clock_(clock), names_(names), sources_(sources) {
+UsersApi::UsersApi(AdminRegistry& admin, const AdminCore& core, SizeBook& sizes, Quotas& quotas)
+    : core_(core), sizes_(sizes), quotas_(quotas) {
   admin.on(api::kListKeys, &UsersApi::list_keys, this);
   admin.on(api::kCreateKey, &UsersApi::create_key, this);
   admin.on(api::kGetKey, &UsersApi::show_key, this);
@@ -59,46 +58,52 @@ UsersApi::UsersApi(AdminRegistry& admin, const Clock& clock, UserNames& names, S
   admin.on(api::kListUsers, &UsersApi::list_users, this, "");
   admin.on(api::kGetUser, &UsersApi::show_user, this);
   admin.on(api::kChangeUser, &UsersApi::change_user, this);
-  admin.problems.emplace_back(
-      [this] { return quota_problems(sources_.sizes, sources_.quotas, sources_.users); });
+  admin.problems.emplace_back([this] { return problems(); });
+}
+
+std::vector<Problem> UsersApi::problems() const {
+  if (!sizes_.latest()) return {};
+  std::vector<UserSizes> limited;
+  for (const auto& [id, quota] : quotas_.users())
+    limited.push_back({id, users_.display_name(id).value_or(id), quota});
+  return quota_problems(*sizes_.latest(), limited);
 }
 
 std::vector<api::Key> UsersApi::list_keys() const {
   std::vector<api::Key> all;
-  for (const AccessKey& key : sources_.users.list()) all.push_back(describe_key(key));
+  for (const AccessKey& key : users_.list()) all.push_back(describe_key(key));
   return all;
 }
 
 Task<Result<api::KeyPair>> UsersApi::create_key(api::NewKey request) {
-  Users& users = sources_.users;
   // Earlier releases ask so for a further key of a user, or for a new one with that id.
   if (!request.user_id.empty()) request.user = request.new_user_id = request.user_id;
-  CO_TRY(AccessKey key, key_from(request, clock_.wall_now()));
+  CO_TRY(AccessKey key, key_from(request, core_.clock.wall_now()));
   if (!request.user.empty()) {
-    auto user = co_await names_.find(request.user, call_deadline(clock_));
+    auto user = co_await core_.names.find(request.user, core_.soon());
     const bool made_now = user.is(ErrorCode::kNotFound) && request.user == key.user_id;
     if (!made_now) {
       CO_TRY(key.user_id, std::move(user));
     }
     // All keys of a user have the same rights.
-    for (const AccessKey& other : users.list())
+    for (const AccessKey& other : users_.list())
       if (other.user_id == key.user_id) key.create_buckets &= other.create_buckets;
-  } else if (users.display_name(key.user_id)) {
+  } else if (users_.display_name(key.user_id)) {
     co_return fail(ErrorCode::kAlreadyExists,
                    "a user with that id exists: --user gives that user another key");
   }
   const api::KeyPair pair{key.access_key, key.secret_key, describe_key(key).owner};
-  CO_TRY_STATUS(co_await users.put(std::move(key), call_deadline(clock_)));
+  CO_TRY_STATUS(co_await users_.put(std::move(key), core_.soon()));
   co_return pair;
 }
 
 Task<Result<api::KeyDetails>> UsersApi::show_key(api::KeyRequest request) {
-  CO_TRY_STATUS(co_await sources_.users.confirm(call_deadline(clock_)));
-  const auto key = sources_.users.find(request.access_key);
+  CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
+  const auto key = users_.find(request.access_key);
   if (!key) co_return fail(ErrorCode::kNotFound, "there is no key " + request.access_key);
   api::KeyDetails shown{describe_key(*key)};
-  if (request.accepted || by_user(sources_.users.list())[key->user_id].size() > 1) co_return shown;
-  CO_TRY(const auto buckets, co_await sources_.objects.buckets().all(call_deadline(clock_)));
+  if (request.accepted || by_user(users_.list())[key->user_id].size() > 1) co_return shown;
+  CO_TRY(const auto buckets, co_await core_.buckets.all(core_.soon()));
   for (const BucketRef& bucket : buckets)
     if (bucket->owner == shown.key.owner.user_id) shown.only_key_for.push_back(bucket->name);
   co_return shown;
@@ -110,18 +115,18 @@ Task<Result<api::Key>> UsersApi::delete_key(api::KeyRequest request) {
     co_return fail(ErrorCode::kConflict,
                    fmt::format("it is the only key of {}, who owns {}; --yes deletes it",
                                shown.key.owner.name, shown.only_key_for.front()));
-  CO_TRY_STATUS(co_await sources_.users.remove(request.access_key, call_deadline(clock_)));
+  CO_TRY_STATUS(co_await users_.remove(request.access_key, core_.soon()));
   co_return shown.key;
 }
 
 Task<Result<std::vector<api::User>>> UsersApi::list_users(std::string only) {
-  const SizesRef known = co_await known_sizes(sources_.sizes, call_deadline(clock_));
+  const SizesRef known = co_await known_sizes(sizes_, core_.soon());
   std::vector<api::User> all;
-  for (const auto& [id, keys] : by_user(names_.everybody())) {
+  for (const auto& [id, keys] : by_user(core_.names.everybody())) {
     if (!only.empty() && id != only) continue;
-    all.push_back(describe_user(keys, sources_.policies));
-    const UserSizes user{id, keys.front().display_name, sources_.quotas.of_user(id)};
-    tell_user(all.back(), known.get(), user, clock_.wall_now());
+    all.push_back(describe_user(keys, core_.accounts.policies()));
+    const UserSizes user{id, keys.front().display_name, quotas_.of_user(id)};
+    tell_user(all.back(), known.get(), user, core_.clock.wall_now());
   }
   if (all.empty() && !only.empty())
     co_return fail(ErrorCode::kNotFound, "the user's last key was deleted");
@@ -130,8 +135,8 @@ Task<Result<std::vector<api::User>>> UsersApi::list_users(std::string only) {
 }
 
 Task<Result<std::string>> UsersApi::find_user(std::string name) {
-  CO_TRY_STATUS(co_await sources_.users.confirm(call_deadline(clock_)));
-  co_return co_await names_.find(std::move(name), call_deadline(clock_));
+  CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
+  co_return co_await core_.names.find(std::move(name), core_.soon());
 }
 
 Task<Result<api::User>> UsersApi::show_user(api::ByUser request) {
@@ -145,20 +150,20 @@ Task<Result<api::User>> UsersApi::change_user(api::UserChange request) {
     co_return fail(ErrorCode::kInvalid, "give the user's create_buckets or quota");
   CO_TRY(const std::string id, co_await find_user(request.user));
   if (request.quota) {
-    CO_TRY(const Quota quota, changed_quota(sources_.quotas.of_user(id), *request.quota));
-    CO_TRY_STATUS(co_await sources_.quotas.set_user(id, quota, call_deadline(clock_)));
+    CO_TRY(const Quota quota, changed_quota(quotas_.of_user(id), *request.quota));
+    CO_TRY_STATUS(co_await quotas_.set_user(id, quota, core_.soon()));
     CO_TRY(const auto found, co_await list_users(id));
     co_return found.front();
   }
-  std::vector<AccessKey> keys = by_user(sources_.users.list())[id];
+  std::vector<AccessKey> keys = by_user(users_.list())[id];
   if (keys.empty())
     co_return fail(ErrorCode::kInvalid,
                    "the user has no key yet: covey key create --user " + request.user);
   for (AccessKey& key : keys) {
     key.create_buckets = *request.create_buckets;
-    CO_TRY_STATUS(co_await sources_.users.change(key, call_deadline(clock_)));
+    CO_TRY_STATUS(co_await users_.change(key, core_.soon()));
   }
-  co_return describe_user(keys, sources_.policies);
+  co_return describe_user(keys, core_.accounts.policies());
 }
 
 }  // namespace covey

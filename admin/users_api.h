@@ -1,28 +1,15 @@
 // UsersApi: /v1/keys and /v1/users: access keys, and what their users may do and store.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "admin/registry.h"
-#include "admin/user_names.h"
-#include "store/objects/objects.h"
+#include "admin/core.h"
 #include "store/objects/quotas/quotas.h"
-#include "store/objects/users/user_policies.h"
 
 namespace covey {
 
 class UsersApi {
  public:
-  struct Sources {
-    Users& users;
-    const UserPolicies& policies;
-    ObjectStore& objects;
-    SizeBook& sizes;
-    Quotas& quotas;
-  };
   // Everything outlives it.
-  UsersApi(AdminRegistry& admin, const Clock& clock, UserNames& names, Sources sources);
+  UsersApi(AdminRegistry& admin, const AdminCore& core, SizeBook& sizes, Quotas& quotas);
 
  private:
   std::vector<api::Key> list_keys() const;
@@ -34,10 +21,12 @@ class UsersApi {
   Task<Result<api::User>> show_user(api::ByUser request);
   Task<Result<api::User>> change_user(api::UserChange request);
   Task<Result<std::string>> find_user(std::string name);
+  std::vector<Problem> problems() const;
 
-  const Clock& clock_;
-  UserNames& names_;
-  Sources sources_;
+  const AdminCore core_;
+  SizeBook& sizes_;
+  Quotas& quotas_;
+  Users& users_ = core_.accounts.users();
 };
 
 }  // namespace covey

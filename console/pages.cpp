@@ -4,7 +4,6 @@
 #include <isa-l/igzip_lib.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "admin/reply.h"
 #include "console/embedded.h"

@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <iterator>
 
+#include "admin/metrics.h"
 #include "admin/own_problems.h"
-#include "admin/request_metrics.h"
 #include "admin/status_api.h"
 #include "admin/trace_api.h"
 #include "admin/upkeep_api.h"

@@ -16,28 +16,18 @@ namespace covey {
 void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
                      Storage& storage, UserNames& names) {
   AdminRegistry& parts = admin.registry();
-  const Clock& clock = runtime.clock;
-  Accounts& accounts = storage.accounts();
-  Users& users = accounts.users();
   ObjectLayer& objects = storage.objects();
   ObjectStore& store = objects.store();
   admin.health().serve(objects.sizes());
   parts.metrics.emplace_back([&storage](MetricText& out) { tell_levels(out, storage.levels()); });
-  parts.make<UsersApi>(
-      clock, names,
-      UsersApi::Sources{users, accounts.policies(), store, objects.sizes(), objects.quotas()});
-  parts.make<PoliciesApi>(clock, names,
-                          PoliciesApi::Sources{accounts.policies(), users, store, topology});
-  parts.make<BucketsApi>(
-      clock, names,
-      BucketsApi::Sources{store.buckets(), users, objects.sizes(), storage.rows().conflicts(),
-                          topology, config.region, config.new_buckets == "closed"});
-  parts.make<EncryptionApi>(
-      clock,
-      EncryptionApi::Sources{accounts.encryption(), objects.rewrapper(), store, users, topology});
-  parts.make<ClassesApi>(clock, topology, storage.erasure().classes());
+  const AdminCore core{runtime.clock,      config,         topology, admin.health(), names,
+                       storage.accounts(), store.buckets()};
+  parts.make<UsersApi>(core, objects.sizes(), objects.quotas());
+  parts.make<PoliciesApi>(core, store);
+  parts.make<BucketsApi>(core, objects.sizes(), storage.rows().conflicts());
+  parts.make<EncryptionApi>(core, store, objects.rewrapper());
+  parts.make<ClassesApi>(core, storage.erasure().classes());
 
-  const FeatureCore core{clock, config, topology, admin.health(), names, accounts, store.buckets()};
   auto is_importing = [&storage] { return storage.imports().current() != nullptr; };
   add_events_admin(parts, core, storage.events());
   add_replication_admin(parts, core, storage.links(), storage.events(), is_importing);

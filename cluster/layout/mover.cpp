@@ -1,7 +1,5 @@
 #include "cluster/layout/mover.h"
 
-#include <algorithm>
-
 #include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"

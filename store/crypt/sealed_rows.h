@@ -2,7 +2,6 @@
 // Every node has them all in memory. They are stored sealed by the cluster's secret.
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>

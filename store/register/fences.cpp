@@ -1,7 +1,5 @@
 #include "store/register/fences.h"
 
-#include <algorithm>
-
 #include "base/async/backoff.h"
 
 namespace covey {

@@ -4,7 +4,7 @@
 The figures are read from the text of the headers. Methods: declared member functions, each overload by itself, without
 constructors, destructors and operators. Dependencies: what the class uses and does not own, so members that are references,
 pointers or callbacks (std::function), and references that a constructor takes. A struct of dependencies counts like a class.
-A struct without methods is a bag: what holds one, or derives from one, has its dependencies too, at any depth. Runtime counts as one.
+A struct without a constructor is a bag: what holds one, or derives from one, has its dependencies too, at any depth. Runtime counts as one.
 """
 import collections
 import re
@@ -20,7 +20,7 @@ NO_MEMBER = re.compile(r"(?:using|friend|typedef|static_assert|enum|struct|class
 FUNCTION = re.compile(r"^[^=(]*?(?P<name>~?\w+)\s*\(")
 # Data that is handed over by reference, not a part of the system that is used.
 DATA = re.compile(r"const\s+std::|&&|initializer_list|string_view")
-Class = collections.namedtuple("Class", "path line name is_struct methods dependencies held")
+Class = collections.namedtuple("Class", "path line name is_bag methods dependencies held")
 
 
 def closing(text, start):
@@ -97,7 +97,8 @@ def classes(path, code):
         end = closing(code, found.end() - 1)
         around = [one for one in around if one[1] > end] + [(found["name"], end)]
         methods, dependencies, held = measure(found["name"].split("::")[-1], code[found.end():end])
-        yield Class(path, code.count("\n", 0, found.start()) + 1, "::".join(name for name, _ in around), found["kind"] == "struct",
+        is_bag = found["kind"] == "struct" and not re.search(rf"\b{found['name']}\(", code[found.end():end])
+        yield Class(path, code.count("\n", 0, found.start()) + 1, "::".join(name for name, _ in around), is_bag,
                     methods, dependencies, held + re.findall(r"\w[\w:]*", found["bases"] or ""))
 
 
@@ -120,7 +121,7 @@ def judge(found, what, limit):
 
 def main():
     found = [one for path in tree.sources() if path.endswith(".h") for one in classes(path, tree.blank(tree.read(path)))]
-    bags = {one.name: one for one in found if one.is_struct and not one.methods}
+    bags = {one.name: one for one in found if one.is_bag}
     methods = [(f"{one.path}:{one.line}", one.name, one.methods) for one in found]
     dependencies = [(f"{one.path}:{one.line}", one.name, len(all_dependencies(one, bags))) for one in found]
     tree.finish("classes", [*judge(methods, "methods", METHODS_MAX),

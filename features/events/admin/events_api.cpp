@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "admin/member_name.h"
 #include "features/events/s3/format.h"
 
 namespace covey {
@@ -70,7 +69,7 @@ Error watch_error(const std::string& bucket, Error error) {
 
 }  // namespace
 
-EventsApi::EventsApi(AdminRegistry& admin, const FeatureCore& core, Events& events)
+EventsApi::EventsApi(AdminRegistry& admin, const AdminCore& core, Events& events)
     : core_(core), events_(events) {
   admin.on(api::kListTargets, &EventsApi::list, this);
   admin.on(api::kRetryEvents, &EventsApi::change_aside, this, &Events::retry);
@@ -80,8 +79,8 @@ EventsApi::EventsApi(AdminRegistry& admin, const FeatureCore& core, Events& even
 
 Task<Result<api::ByName>> EventsApi::change_aside(AsideChange change, api::ByName request) {
   CO_TRY(const TargetRef target,
-         co_await find_target(events_.targets(), request.name, call_deadline(core_.clock)));
-  CO_TRY_STATUS(co_await std::invoke(change, events_, request.name, call_deadline(core_.clock)));
+         co_await find_target(events_.targets(), request.name, core_.soon()));
+  CO_TRY_STATUS(co_await std::invoke(change, events_, request.name, core_.soon()));
   co_return request;
 }
 
@@ -89,14 +88,14 @@ Task<Result<api::ByName>> EventsApi::change_aside(AsideChange change, api::ByNam
 Task<Result<std::vector<api::TargetState>>> EventsApi::list(api::TargetQuery request) {
   EventTargets& targets = events_.targets();
   const std::string& only = request.name;
-  const auto found = co_await find_target(targets, only, call_deadline(core_.clock));
+  const auto found = co_await find_target(targets, only, core_.soon());
   if (!only.empty() && !targets.find(only) && !found)
     co_return fail(found.code(), found.error().message);
   std::vector<api::TargetState> shown;
   if (targets.list().empty()) co_return shown;
   Result<std::vector<BucketRef>> buckets = fail(ErrorCode::kUnavailable);
-  if (request.details) buckets = co_await core_.buckets.all(call_deadline(core_.clock));
-  const Events::Reports reports = co_await events_.reports(call_deadline(core_.clock));
+  if (request.details) buckets = co_await core_.buckets.all(core_.soon());
+  const Events::Reports reports = co_await events_.reports(core_.soon());
   for (const TargetRef& target : targets.list()) {
     const std::string& name = target->name();
     if (!only.empty() && name != only) continue;
@@ -128,14 +127,12 @@ Task<Result<api::WatchPage>> EventsApi::next_page(api::WatchRequest request) {
       co_return fail(ErrorCode::kInvalid, "--from takes a position that covey watch has printed");
   }
   const Freshness freshness = request.wait ? Freshness::kCached : Freshness::kNow;
-  CO_TRY(BucketRef bucket,
-         co_await core_.buckets.find(request.bucket, call_deadline(core_.clock), freshness));
+  CO_TRY(BucketRef bucket, co_await core_.buckets.find(request.bucket, core_.soon(), freshness));
   if (bucket->consistency != Consistency::kStrong)
     co_return fail(ErrorCode::kInvalid, "bucket " + bucket->name +
                                             " has the consistency `available`, and so no events; "
                                             "covey trace --bucket shows its requests");
-  CO_TRY(Watched one,
-         co_await events_.watch(std::move(bucket), std::move(from), call_deadline(core_.clock)));
+  CO_TRY(Watched one, co_await events_.watch(std::move(bucket), std::move(from), core_.soon()));
   std::vector<Watched> watched;
   watched.push_back(std::move(one));
   std::vector<WatchedEvent> events;

@@ -7,7 +7,7 @@ namespace covey {
 
 class EventsApi {
  public:
-  EventsApi(AdminRegistry& admin, const FeatureCore& core, Events& events);
+  EventsApi(AdminRegistry& admin, const AdminCore& core, Events& events);
 
  private:
   using AsideChange = decltype(&Events::retry);
@@ -16,7 +16,7 @@ class EventsApi {
   Task<Result<api::WatchPage>> watch(api::WatchRequest request);
   Task<Result<api::WatchPage>> next_page(api::WatchRequest request);
 
-  FeatureCore core_;
+  AdminCore core_;
   Events& events_;
 };
 

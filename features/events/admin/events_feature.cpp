@@ -5,7 +5,7 @@
 
 namespace covey {
 
-void add_events_admin(AdminRegistry& admin, const FeatureCore& core, Events& events) {
+void add_events_admin(AdminRegistry& admin, const AdminCore& core, Events& events) {
   admin.make<TargetsApi>(core, events);
   admin.make<EventsApi>(core, events);
   auto figures = [core, &events] { return event_figures(events, core.config.event_backlog_bytes); };

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "admin/feature.h"
+#include "admin/core.h"
 #include "features/events/core/events.h"
 
 namespace covey {
 
 // Adds the calls, problems and metrics of notifications.
-void add_events_admin(AdminRegistry& admin, const FeatureCore& core, Events& events);
+void add_events_admin(AdminRegistry& admin, const AdminCore& core, Events& events);
 
 }  // namespace covey

@@ -103,11 +103,7 @@ const char* outcome_name(SendOutcome::Kind kind) {
 }  // namespace
 
 Status check_events_level(const Topology& topology) {
-  const auto layout = topology.layout();
-  if (layout && layout->level >= kEventsLevel) return {};
-  return fail(ErrorCode::kNotImplemented,
-              "some nodes run a release that does not know events: upgrade them, then wait ten "
-              "minutes");
+  return check_level(topology, kEventsLevel, "events");
 }
 
 Task<Result<TargetRef>> find_target(EventTargets& targets, std::string name, TimePoint deadline) {
@@ -142,7 +138,7 @@ bool feeds(const BucketState& bucket, std::string_view target) {
                      [target](const auto& rule) { return rule.target() == target; });
 }
 
-TargetsApi::TargetsApi(AdminRegistry& admin, const FeatureCore& core, Events& events)
+TargetsApi::TargetsApi(AdminRegistry& admin, const AdminCore& core, Events& events)
     : core_(core), events_(events) {
   admin.on(api::kListUsableTargets, &TargetsApi::usable, this);
   admin.on(api::kAddTarget, &TargetsApi::add, this);
@@ -163,10 +159,8 @@ Task<Result<TargetRow>> TargetsApi::with_users(TargetRow target, api::TargetUser
                                                bool revoke) {
   std::vector<std::string> known(target.owners().begin(), target.owners().end());
   known.insert(known.end(), target.readers().begin(), target.readers().end());
-  CO_TRY(const auto owners,
-         co_await user_ids(core_.names, users.owners, known, call_deadline(core_.clock)));
-  CO_TRY(const auto readers,
-         co_await user_ids(core_.names, users.readers, known, call_deadline(core_.clock)));
+  CO_TRY(const auto owners, co_await user_ids(core_.names, users.owners, known, core_.soon()));
+  CO_TRY(const auto readers, co_await user_ids(core_.names, users.readers, known, core_.soon()));
   CO_TRY_STATUS(change_users(*target.mutable_owners(), owners, revoke));
   CO_TRY_STATUS(change_users(*target.mutable_readers(), readers, revoke));
   if (users.all_owners) target.set_all_owners(!revoke);
@@ -181,7 +175,7 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   target.set_created_ms(core_.clock.wall_now().ms);
 
   EventTargets& targets = events_.targets();
-  CO_TRY_STATUS(co_await targets.confirm(call_deadline(core_.clock)));
+  CO_TRY_STATUS(co_await targets.confirm(core_.soon()));
   const TargetRef old = targets.find(target.name());
   if (old && !request.replace)
     co_return fail(ErrorCode::kAlreadyExists,
@@ -190,7 +184,7 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   if (old) keep_from(*old, request.users, target);
   const bool new_key = target.kind() == TargetRow::WEBHOOK && target.signing_key().empty();
   CO_TRY_STATUS(complete_target(target));
-  CO_TRY_STATUS(co_await targets.put(target, call_deadline(core_.clock)));
+  CO_TRY_STATUS(co_await targets.put(target, core_.soon()));
 
   api::AddedTarget added{.target = shown_target(target, core_.names), .replaced = old != nullptr};
   if (new_key)
@@ -204,19 +198,18 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
 
 Task<Result<api::Target>> TargetsApi::allow(api::TargetGrant request) {
   EventTargets& targets = events_.targets();
-  CO_TRY(const TargetRef old,
-         co_await find_target(targets, request.name, call_deadline(core_.clock)));
+  CO_TRY(const TargetRef old, co_await find_target(targets, request.name, core_.soon()));
   CO_TRY_STATUS(check_readers(*old, request.users));
   CO_TRY(const TargetRow target, co_await with_users(*old, request.users, request.revoke));
   if (targets.find(old->name()) != old)
     co_return fail(ErrorCode::kConflict, "the target was changed at the same time; try again");
-  CO_TRY_STATUS(co_await targets.put(target, call_deadline(core_.clock)));
+  CO_TRY_STATUS(co_await targets.put(target, core_.soon()));
   co_return shown_target(target, core_.names);
 }
 
 Task<Result<api::TargetTest>> TargetsApi::test(api::ByName request) {
   CO_TRY(const TargetRef target,
-         co_await find_target(events_.targets(), request.name, call_deadline(core_.clock)));
+         co_await find_target(events_.targets(), request.name, core_.soon()));
   const WallTime now = core_.clock.wall_now();
   rows::Event event = test_event({}, fmt::format("{:016X}", now.ms), now);
   const TimePoint began = core_.clock.now();
@@ -227,22 +220,21 @@ Task<Result<api::TargetTest>> TargetsApi::test(api::ByName request) {
 }
 
 Task<Status> TargetsApi::remove_rules(std::string bucket, std::string target) {
-  CO_TRY(BucketRef now,
-         co_await core_.buckets.find(bucket, call_deadline(core_.clock), Freshness::kNow));
+  CO_TRY(BucketRef now, co_await core_.buckets.find(bucket, core_.soon(), Freshness::kNow));
   const rows::EventRules all = event_rules(*now);
   rows::EventRules others;
   for (const auto& rule : all.rules())
     if (rule.target() != target) *others.add_rules() = rule;
   std::optional<std::string> kept;
   if (others.rules_size() > 0) kept = others.SerializeAsString();
-  CO_TRY(now, co_await core_.buckets.set(bucket, kNotificationSetting, std::move(kept),
-                                         call_deadline(core_.clock)));
-  co_return co_await events_.follow(std::move(now), call_deadline(core_.clock));
+  CO_TRY(now,
+         co_await core_.buckets.set(bucket, kNotificationSetting, std::move(kept), core_.soon()));
+  co_return co_await events_.follow(std::move(now), core_.soon());
 }
 
 Task<Result<api::RemovedTarget>> TargetsApi::remove(api::TargetRemoval request) {
   const std::string& name = request.name;
-  const TimePoint deadline = call_deadline(core_.clock);
+  const TimePoint deadline = core_.soon();
   EventTargets& targets = events_.targets();
   CO_TRY(const TargetRef target, co_await find_target(targets, name, deadline));
   CO_TRY(const auto buckets, co_await core_.buckets.all(deadline));
@@ -262,8 +254,8 @@ Task<Result<api::RemovedTarget>> TargetsApi::remove(api::TargetRemoval request) 
   answer.removed = answer.buckets.empty();
   if (answer.removed) {
     // Otherwise a new target of this name would inherit them. A node that is down may keep some.
-    (void)co_await events_.forget(name, call_deadline(core_.clock));
-    CO_TRY_STATUS(co_await targets.remove(name, call_deadline(core_.clock)));
+    (void)co_await events_.forget(name, core_.soon());
+    CO_TRY_STATUS(co_await targets.remove(name, core_.soon()));
   }
   co_return answer;
 }

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/feature.h"
+#include "admin/core.h"
 #include "features/events/core/events.h"
 
 namespace covey {
@@ -20,7 +20,7 @@ bool feeds(const BucketState& bucket, std::string_view target);
 
 class TargetsApi {
  public:
-  TargetsApi(AdminRegistry& admin, const FeatureCore& core, Events& events);
+  TargetsApi(AdminRegistry& admin, const AdminCore& core, Events& events);
 
  private:
   std::vector<api::UsableTarget> usable(const api::ByUser& request) const;
@@ -32,7 +32,7 @@ class TargetsApi {
                                            bool revoke);
   Task<Status> remove_rules(std::string bucket, std::string target);
 
-  FeatureCore core_;
+  AdminCore core_;
   Events& events_;
 };
 

@@ -27,7 +27,7 @@ std::string folder_policy(const std::string& bucket) {
 
 }  // namespace
 
-FolderApi::FolderApi(AdminRegistry& admin, const FeatureCore& sources) : sources_(sources) {
+FolderApi::FolderApi(AdminRegistry& admin, const AdminCore& sources) : sources_(sources) {
   admin.on(api::kCreateFolderSession, &FolderApi::admit, this);
 }
 
@@ -57,7 +57,7 @@ Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string own
   wanted.name = std::move(name), wanted.owner = std::move(owner),
   wanted.region = sources_.config.region;
   if (sources_.config.new_buckets == "closed") close_settings(wanted.settings);
-  co_return co_await sources_.buckets.create(std::move(wanted), call_deadline(sources_.clock));
+  co_return co_await sources_.buckets.create(std::move(wanted), sources_.soon());
 }
 
 Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
@@ -67,12 +67,12 @@ Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
     co_return fail(ErrorCode::kInvalid,
                    "--bucket: a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-'; --prefix names "
                    "a folder in it");
-  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(call_deadline(clock)));
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(sources_.soon()));
   std::string owner;
   if (!request.owner.empty()) {
-    CO_TRY(owner, co_await sources_.names.find(request.owner, call_deadline(clock)));
+    CO_TRY(owner, co_await sources_.names.find(request.owner, sources_.soon()));
   }
-  auto found = co_await sources_.buckets.find(name, call_deadline(clock), Freshness::kNow);
+  auto found = co_await sources_.buckets.find(name, sources_.soon(), Freshness::kNow);
   const bool makes = found.is(ErrorCode::kNoSuchBucket) && request.make;
   if (makes) found = co_await make_bucket(name, owner);
   CO_TRY(const BucketRef bucket, std::move(found));
@@ -82,7 +82,7 @@ Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
                                name, sources_.names.name_of(bucket->owner)));
   CO_TRY(const AccessKey key, key_of(bucket->owner));
   CO_TRY(const SessionKey sealer,
-         co_await sources_.accounts.session_keys().to_seal(call_deadline(clock)));
+         co_await sources_.accounts.session_keys().to_seal(sources_.soon()));
   Session session;
   session.principal = key.user_id, session.made_with = key.access_key;
   session.issued = clock.wall_now();

@@ -3,14 +3,14 @@
 
 #include <string>
 
-#include "admin/feature.h"
+#include "admin/core.h"
 
 namespace covey {
 
 class FolderApi {
  public:
   // Everything outlives it.
-  FolderApi(AdminRegistry& admin, const FeatureCore& sources);
+  FolderApi(AdminRegistry& admin, const AdminCore& sources);
 
  private:
   // A session is stored nowhere, so a command that is killed leaves no key behind.
@@ -19,7 +19,7 @@ class FolderApi {
   Task<Result<BucketRef>> make_bucket(std::string name, std::string owner);
   Result<AccessKey> key_of(const std::string& user) const;
 
-  FeatureCore sources_;
+  AdminCore sources_;
 };
 
 }  // namespace covey

@@ -34,8 +34,6 @@ ImportApi::ImportApi(AdminRegistry& admin, Sources sources) : sources_(std::move
   admin.looks.emplace_back([this] { return look_briefly(); });
 }
 
-TimePoint ImportApi::soon() const { return call_deadline(sources_.clock); }
-
 Task<Status> ImportApi::look(TimePoint deadline) {
   if (!sources_.imports.current()) co_return Status();
   Result<ImportStatus> now = co_await sources_.imports.status(deadline);
@@ -59,8 +57,8 @@ ImportFigures ImportApi::figures() const {
 }
 
 Task<Result<ImportRef>> ImportApi::find() {
-  CO_TRY_STATUS(
-      co_await sources_.accounts.users().confirm(soon()));  // it confirms all control tables
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(
+      sources_.soon()));  // it confirms all control tables
   if (ImportRef import = sources_.imports.current()) co_return import;
   co_return fail(ErrorCode::kNotFound,
                  "there is no import; covey import minio --help says how to start one");
@@ -68,8 +66,8 @@ Task<Result<ImportRef>> ImportApi::find() {
 
 Task<Result<api::ImportState>> ImportApi::status(api::ImportQuestion request) {
   // An import may have begun or ended on another node a moment ago.
-  if (!request.brief) (void)co_await sources_.accounts.users().confirm(soon());
-  CO_TRY_STATUS(co_await look(soon()));
+  if (!request.brief) (void)co_await sources_.accounts.users().confirm(sources_.soon());
+  CO_TRY_STATUS(co_await look(sources_.soon()));
   api::ImportState answer = describe_import(figures());
   if (!request.brief && answer.progress) answer.way_back = co_await way_back();
   co_return answer;
@@ -78,7 +76,7 @@ Task<Result<api::ImportState>> ImportApi::status(api::ImportQuestion request) {
 Task<api::ImportWayBack> ImportApi::way_back() {
   api::ImportWayBack back{.on = sources_.links.table().find(kImportName) != nullptr};
   if (!back.on) co_return back;
-  const Links::Reports reports = co_await sources_.links.reports(soon());
+  const Links::Reports reports = co_await sources_.links.reports(sources_.soon());
   for (const rows::LinkReport& report : reports.all) {
     if (report.link() != kImportName) continue;
     if (back.left_out.empty())
@@ -139,7 +137,7 @@ Task<Result<api::ImportState>> ImportApi::adjust(std::optional<bool> paused,
     CO_TRY_STATUS(co_await survey(sources_.runtime, sources_.accounts, sources_.config.region,
                                   std::move(tried)));
   }
-  CO_TRY_STATUS(co_await sources_.imports.adjust(std::move(old), fast, soon()));
+  CO_TRY_STATUS(co_await sources_.imports.adjust(std::move(old), fast, sources_.soon()));
   const api::ImportQuestion in_full;
   co_return co_await status(in_full);
 }
@@ -150,11 +148,12 @@ Task<Result<api::ImportAttempt>> ImportApi::pass_on(rows::ImportRow::Action acti
   bool with_users = action == rows::ImportRow::CANCEL && import->users();
   if (with_users) {
     // After a switch they may own objects that stay. A switch under way may outrun the request.
-    CO_TRY(const ImportStatus now, co_await sources_.imports.status(soon()));
+    CO_TRY(const ImportStatus now, co_await sources_.imports.status(sources_.soon()));
     with_users = now.state.opened_ms() == 0 && (now.import->action() != rows::ImportRow::SWITCH ||
                                                 now.state.answered() >= now.import->attempt());
   }
-  CO_TRY(const uint64_t attempt, co_await sources_.imports.request(action, request.force, soon()));
+  CO_TRY(const uint64_t attempt,
+         co_await sources_.imports.request(action, request.force, sources_.soon()));
   // A later import would not touch these users, so they would keep the rights of today.
   if (with_users) {
     CO_TRY_STATUS(co_await remove_minio_users(sources_.runtime, sources_.accounts, import->id()));

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "admin/feature.h"
+#include "admin/core.h"
 #include "features/import/admin/import_health.h"
 #include "features/import/source/survey.h"
 #include "features/replication/core/links.h"
@@ -13,7 +13,7 @@ namespace covey {
 
 class ImportApi {
  public:
-  struct Sources : FeatureCore {
+  struct Sources : AdminCore {
     Runtime runtime;
     Imports& imports;
     Links& links;
@@ -36,7 +36,6 @@ class ImportApi {
   Task<Result<api::ImportAttempt>> pass_on(rows::ImportRow::Action action, api::ImportStep request);
   // Asks the other nodes first. Errors: kNotFound, kUnavailable.
   Task<Result<ImportRef>> find();
-  TimePoint soon() const;
 
   // import_start.cpp
   Task<Result<api::ImportSurvey>> preview(api::NewImport request);

@@ -6,7 +6,7 @@
 
 namespace covey {
 
-inline void add_import_admin(AdminRegistry& admin, const FeatureCore& core, Runtime runtime,
+inline void add_import_admin(AdminRegistry& admin, const AdminCore& core, Runtime runtime,
                              Imports& imports, Links& links) {
   admin.make<ImportApi>(ImportApi::Sources{core, runtime, imports, links});
   admin.make<FolderApi>(core);

@@ -60,7 +60,7 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
     co_return fail(ErrorCode::kInvalid,
                    "MinIO's root comes along and owns the buckets: leave out --owner, or add "
                    "--no-users");
-  if (!named.empty()) co_return co_await sources_.names.find(std::move(named), soon());
+  if (!named.empty()) co_return co_await sources_.names.find(std::move(named), sources_.soon());
   const std::optional<AccessKey> key = sources_.accounts.users().find(import.old().access_key());
   if (!key && !import.old().session_token().empty())
     co_return fail(ErrorCode::kInvalid,
@@ -81,7 +81,7 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
 
 // The policies from MinIO hold in all buckets of the user who has the root's key.
 Task<Status> ImportApi::check_no_own_buckets(AccessKey root) {
-  CO_TRY(const std::vector<BucketRef> all, co_await sources_.buckets.all(soon()));
+  CO_TRY(const std::vector<BucketRef> all, co_await sources_.buckets.all(sources_.soon()));
   for (const BucketRef& bucket : all)
     if (bucket->owner == root.user_id)
       co_return fail(
@@ -97,7 +97,7 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
   AccessKey key = KeyUsers::generate(import.old().access_key(), sources_.clock.wall_now());
   key.access_key = import.old().access_key(), key.secret_key = import.old().secret_key();
   const std::string id = key.user_id;
-  const Status stored = co_await sources_.accounts.users().put(std::move(key), soon());
+  const Status stored = co_await sources_.accounts.users().put(std::move(key), sources_.soon());
   if (stored) co_return id;
   co_return fail(stored.code(), fmt::format("the old store's key cannot become a user here: {}. "
                                             "Give the buckets to another user with --owner USER",
@@ -106,7 +106,7 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
 
 Task<Result<rows::ImportRow>> ImportApi::checked_import(const api::NewImport& request) {
   CO_TRY(rows::ImportRow import, import_of(request));
-  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(soon()));
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(sources_.soon()));
   CO_TRY(const std::string id,
          co_await sources_.imports.may_start(import, sources_.clock.after(kOldStoreAnswersWithin)));
   import.set_id(id);  // the users are marked with it

@@ -100,7 +100,7 @@ Result<std::vector<std::string>> accepted_now(const api::LinkAcceptRequest& requ
 // Never the link's user: that key would own what it sends, and nobody here could read it.
 Task<Result<std::string>> LinksApi::owner_for_new_buckets(std::string named) {
   if (!named.empty()) {
-    CO_TRY(std::string id, co_await sources_.names.find(named, soon()));
+    CO_TRY(std::string id, co_await sources_.names.find(named, sources_.soon()));
     if (!sources_.accounts.policies().document(id, kLinkPolicy)) co_return id;
     co_return fail(ErrorCode::kInvalid, named + " is the user of a link: name another --owner");
   }
@@ -131,21 +131,23 @@ Task<Result<api::LinkAcceptedBucket>> LinksApi::ready_bucket(
     wanted.name = name, wanted.owner = std::move(owner), wanted.region = sources_.config.region;
     wanted.settings = std::exchange(settings, {});
     if (sources_.config.new_buckets == "closed") close_settings(wanted.settings);
-    CO_TRY(bucket, co_await sources_.buckets.create(std::move(wanted), soon()));
+    CO_TRY(bucket, co_await sources_.buckets.create(std::move(wanted), sources_.soon()));
   }
   for (const auto& setting : settings) {
-    CO_TRY(bucket, co_await sources_.buckets.set(name, setting.first, setting.second, soon()));
+    CO_TRY(bucket,
+           co_await sources_.buckets.set(name, setting.first, setting.second, sources_.soon()));
   }
   if (request.keep_removed_ms == 0U && bucket->keep_removed.count() > 0) {
-    CO_TRY(bucket, co_await sources_.buckets.set(name, kKeepRemovedSetting, std::nullopt, soon()));
+    CO_TRY(bucket,
+           co_await sources_.buckets.set(name, kKeepRemovedSetting, std::nullopt, sources_.soon()));
   }
   co_return api::LinkAcceptedBucket{name, made, sources_.names.name_of(bucket->owner),
                                     bucket->lock.enabled, ms_of(bucket->keep_removed)};
 }
 
 Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request) {
-  CO_TRY_STATUS(check_level());
-  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(soon()));
+  CO_TRY_STATUS(check_level(sources_.topology, kLinkLevel, "links"));
+  CO_TRY_STATUS(co_await sources_.accounts.users().confirm(sources_.soon()));
   CO_TRY(const AccessKey key, sender_key(request.name, sources_));
   AcceptedSender accepted =
       accepted_by(sources_.accounts.policies().document(key.user_id, kLinkPolicy).value_or(""));
@@ -188,9 +190,9 @@ Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request)
   }
   // The policy comes first: a key without it would have the rights of any user.
   CO_TRY_STATUS(co_await sources_.accounts.policies().put(key.user_id, kLinkPolicy,
-                                                          policy_for(accepted), soon()));
+                                                          policy_for(accepted), sources_.soon()));
   if (!key.secret_key.empty()) {
-    CO_TRY_STATUS(co_await sources_.accounts.users().put(key, soon()));
+    CO_TRY_STATUS(co_await sources_.accounts.users().put(key, sources_.soon()));
     grant.secret_key = key.secret_key;
   }
   grant.access_key = key.access_key, grant.user = key.display_name;

@@ -63,7 +63,7 @@ Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(const api::LinkChange& 
 Task<Status> LinksApi::change_owners(rows::LinkRow& link, const api::LinkChange& request) {
   std::vector<std::string> known(link.owners().begin(), link.owners().end());
   CO_TRY(const auto owners,
-         co_await user_ids(sources_.names, request.owners, std::move(known), soon()));
+         co_await user_ids(sources_.names, request.owners, std::move(known), sources_.soon()));
   if (request.all_owners) link.set_all_owners(!request.revoke);
   co_return change_users(*link.mutable_owners(), owners, request.revoke);
 }
@@ -123,7 +123,8 @@ Task<Status> LinksApi::store_all(LinkRef link, const std::vector<Plan>& plans) {
     Status done;
     if (lacks_versions(*link, *bucket)) {
       std::string enabled(versioning_name(Versioning::kEnabled));
-      const auto set = co_await sources_.buckets.set(bucket->name, "versioning", enabled, soon());
+      const auto set =
+          co_await sources_.buckets.set(bucket->name, "versioning", enabled, sources_.soon());
       if (!set) done = tl::unexpected(set.error());
     }
     if (done) done = co_await store_rules(bucket->name, plans[i].setting);
@@ -142,7 +143,7 @@ Task<Status> LinksApi::store_all(LinkRef link, const std::vector<Plan>& plans) {
 }
 
 Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange request) {
-  CO_TRY_STATUS(check_level());
+  CO_TRY_STATUS(check_level(sources_.topology, kLinkLevel, "links"));
   const TimePoint until = sources_.clock.after(kLinkRequestWithin);
   const std::string& name = request.name;
   const auto found = co_await find(name);
@@ -184,14 +185,14 @@ Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange reque
     co_return fail(ErrorCode::kConflict, "the link was changed at the same time; try again");
   const bool differs = !old || old->SerializeAsString() != link->SerializeAsString();
   if (differs) {
-    CO_TRY_STATUS(co_await table.put(*link, soon()));
+    CO_TRY_STATUS(co_await table.put(*link, sources_.soon()));
   }
   Status done = co_await prepare_all(link, plans, moves, until);
   if (done) done = co_await store_all(link, plans);
   if (!done && differs && !done.is(ErrorCode::kUnknownOutcome)) {
     Status undone;
-    if (old) undone = co_await table.put(*old, soon());
-    if (!old) undone = co_await table.remove(name, soon());
+    if (old) undone = co_await table.put(*old, sources_.soon());
+    if (!old) undone = co_await table.remove(name, sources_.soon());
     if (!undone) done.error().message += "; the link is stored without these rules";
   }
   CO_TRY_STATUS(std::move(done));

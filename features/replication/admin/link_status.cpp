@@ -1,7 +1,6 @@
 // covey link status: each link with its buckets, and how far it is with them.
 #include <map>
 
-#include "admin/member_name.h"
 #include "admin/user_lists.h"
 #include "features/replication/admin/link_health.h"
 #include "features/replication/admin/link_request.h"
@@ -75,8 +74,8 @@ Task<Result<std::vector<api::LinkStatus>>> LinksApi::status(api::ByName request)
   if (!only.empty() && !table.find(only) && !found) co_return tl::unexpected(found.error());
   std::vector<api::LinkStatus> shown;
   if (table.list().empty()) co_return shown;
-  const auto buckets = co_await sources_.buckets.all(soon());
-  const Links::Reports reports = co_await sources_.links.reports(soon());
+  const auto buckets = co_await sources_.buckets.all(sources_.soon());
+  const Links::Reports reports = co_await sources_.links.reports(sources_.soon());
 
   std::map<std::string, LinkedByBucket> by_link;
   for (size_t i = 0; buckets && i < buckets->size(); ++i) {

@@ -4,7 +4,6 @@
 
 #include "base/core/nearest.h"
 #include "features/replication/admin/link_request.h"
-#include "proto/protocol.h"
 
 namespace covey {
 
@@ -22,22 +21,6 @@ LinksApi::LinksApi(AdminRegistry& admin, Sources sources) : sources_(std::move(s
   admin.on(api::kRemoveLink, &LinksApi::remove, this);
 }
 
-TimePoint LinksApi::soon() const { return call_deadline(sources_.clock); }
-
-Error LinksApi::of_bucket(const std::string& bucket, const Error& error) {
-  const std::string what =
-      error.message.empty() ? std::string(error_name(error.code)) : error.message;
-  return {error.code, fmt::format("bucket {}: {}", bucket, what), {}};
-}
-
-Status LinksApi::check_level() const {
-  const auto layout = sources_.topology.layout();
-  if (layout && layout->level >= kLinkLevel) return {};
-  return fail(ErrorCode::kNotImplemented,
-              "some nodes run a release that does not know links: upgrade them, then wait ten "
-              "minutes");
-}
-
 Status check_not_way_back(bool is_importing, const std::string& link) {
   if (link != kImportName || !is_importing) return {};
   return fail(ErrorCode::kConflict,
@@ -47,7 +30,7 @@ Status check_not_way_back(bool is_importing, const std::string& link) {
 
 Task<Result<LinkRef>> LinksApi::find(std::string name) {
   LinkTable& table = sources_.links.table();
-  CO_TRY_STATUS(co_await table.confirm(soon()));
+  CO_TRY_STATUS(co_await table.confirm(sources_.soon()));
   if (LinkRef link = table.find(name)) co_return link;
   std::vector<std::string> known;
   for (const LinkRef& one : table.list()) known.push_back(one->name());
@@ -58,7 +41,7 @@ Task<Result<LinkRef>> LinksApi::find(std::string name) {
 }
 
 Task<Result<BucketRef>> LinksApi::find_bucket(std::string name) {
-  auto bucket = co_await sources_.buckets.find(name, soon(), Freshness::kNow);
+  auto bucket = co_await sources_.buckets.find(name, sources_.soon(), Freshness::kNow);
   if (bucket.is(ErrorCode::kNoSuchBucket))
     co_return fail(ErrorCode::kNoSuchBucket,
                    "there is no bucket " + name + "; covey bucket list shows them");
@@ -68,7 +51,7 @@ Task<Result<BucketRef>> LinksApi::find_bucket(std::string name) {
 Task<Result<std::vector<BucketRef>>> LinksApi::buckets_of(std::string link, std::string only) {
   std::vector<BucketRef> found;
   if (only.empty()) {
-    CO_TRY(found, co_await sources_.buckets.all(soon()));
+    CO_TRY(found, co_await sources_.buckets.all(sources_.soon()));
   } else {
     CO_TRY(BucketRef one, co_await find_bucket(only));
     found.push_back(std::move(one));
@@ -86,9 +69,9 @@ Task<Result<std::vector<BucketRef>>> LinksApi::buckets_of(std::string link, std:
 Task<Status> LinksApi::store_rules(std::string bucket, std::string setting) {
   std::optional<std::string> kept;
   if (!setting.empty()) kept = std::move(setting);
-  CO_TRY(BucketRef now,
-         co_await sources_.buckets.set(bucket, kReplicationSetting, std::move(kept), soon()));
-  co_return co_await sources_.events.follow(std::move(now), soon());
+  CO_TRY(BucketRef now, co_await sources_.buckets.set(bucket, kReplicationSetting, std::move(kept),
+                                                      sources_.soon()));
+  co_return co_await sources_.events.follow(std::move(now), sources_.soon());
 }
 
 Task<Result<api::Link>> LinksApi::pause(bool paused, api::ByName request) {
@@ -99,20 +82,20 @@ Task<Result<api::Link>> LinksApi::pause(bool paused, api::ByName request) {
   rows::LinkRow changed = *link;
   changed.set_paused(paused);
   if (paused != link->paused()) {
-    CO_TRY_STATUS(co_await sources_.links.table().put(changed, soon()));
+    CO_TRY_STATUS(co_await sources_.links.table().put(changed, sources_.soon()));
   }
   co_return describe(changed);
 }
 
 Task<Result<api::Link>> LinksApi::retry(api::ByName request) {
   CO_TRY(const LinkRef link, co_await find(request.name));
-  CO_TRY_STATUS(co_await sources_.links.retry(link->name(), soon()));
+  CO_TRY_STATUS(co_await sources_.links.retry(link->name(), sources_.soon()));
   co_return describe(*link);
 }
 
 Task<Result<api::Link>> LinksApi::forget(api::ByName request) {
   CO_TRY(const LinkRef link, co_await find(request.name));
-  CO_TRY_STATUS(co_await sources_.links.forget(link->name(), soon()));
+  CO_TRY_STATUS(co_await sources_.links.forget(link->name(), sources_.soon()));
   co_return describe(*link);
 }
 
@@ -160,7 +143,7 @@ Task<Result<api::LinkBuckets>> LinksApi::remove(api::LinkRequest request) {
     answer.buckets.push_back(bucket->name);
   }
   if (request.bucket.empty()) {
-    CO_TRY_STATUS(co_await sources_.links.table().remove(link->name(), soon()));
+    CO_TRY_STATUS(co_await sources_.links.table().remove(link->name(), sources_.soon()));
   }
   answer.removed = request.bucket.empty();
   co_return answer;

@@ -6,9 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "admin/feature.h"
+#include "admin/core.h"
 #include "features/events/core/events.h"
 #include "features/replication/core/links.h"
+#include "proto/protocol.h"
 
 namespace covey {
 
@@ -22,7 +23,7 @@ Status check_not_way_back(bool is_importing, const std::string& link);
 
 class LinksApi {
  public:
-  struct Sources : FeatureCore {
+  struct Sources : AdminCore {
     Links& links;
     Events& events;
     std::function<bool()> is_importing;
@@ -54,9 +55,6 @@ class LinksApi {
   Task<Result<std::vector<BucketRef>>> buckets_of(std::string link, std::string only);
   // Empty `setting`: the bucket has no rules.
   Task<Status> store_rules(std::string bucket, std::string setting);
-  Status check_level() const;
-  TimePoint soon() const;
-  static Error of_bucket(const std::string& bucket, const Error& error);
 
   // link_status.cpp
   Task<Result<std::vector<api::LinkStatus>>> status(api::ByName request);

@@ -6,7 +6,7 @@
 
 namespace covey {
 
-inline void add_replication_admin(AdminRegistry& admin, const FeatureCore& core, Links& links,
+inline void add_replication_admin(AdminRegistry& admin, const AdminCore& core, Links& links,
                                   Events& events, std::function<bool()> is_importing) {
   admin.make<LinksApi>(LinksApi::Sources{core, links, events, std::move(is_importing)});
   auto figures = [core, &links] { return link_figures(links, core.clock.wall_now()); };

@@ -1,6 +1,5 @@
 #include "features/replication/s3/destination.h"
 
-#include <algorithm>
 #include <vector>
 
 #include "store/crypt/sealed_rows.h"

@@ -1,7 +1,5 @@
 #include "store/objects/users/user_policies.h"
 
-#include <algorithm>
-
 #include "base/core/log.h"
 #include "store/iam/iam.h"
 

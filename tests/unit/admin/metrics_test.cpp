@@ -1,5 +1,5 @@
 // What /metrics says, as text.
-#include "admin/request_metrics.h"
+#include "admin/metrics.h"
 #include "s3gw/ops/call.h"
 #include "tests/unit/test.h"
 
