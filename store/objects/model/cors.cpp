@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
 #include "base/core/text.h"
 
@@ -59,12 +58,7 @@ CorsRules load_cors(std::string_view stored) {
       case kOrigin: rule.origins.emplace_back(value); break;
       case kHeader: rule.headers.emplace_back(value); break;
       case kExposed: rule.exposed.emplace_back(value); break;
-      case kAge: {
-        uint64_t seconds = 0;
-        std::from_chars(value.data(), value.data() + value.size(), seconds);
-        rule.max_age_seconds = seconds;
-        break;
-      }
+      case kAge: rule.max_age_seconds = parse_number(value).value_or(0); break;
       default: return {};
     }
   }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/core/text.h"
@@ -35,10 +34,7 @@ Quota parse_quota(std::string_view text) {
     const std::string_view one = take_item(text, ',');
     for (const auto& [name, limit] : kLimits) {
       if (!one.starts_with(name) || one.substr(name.size(), 1) != "=") continue;
-      uint64_t value = 0;
-      const char* end = one.data() + one.size();
-      if (std::from_chars(one.data() + name.size() + 1, end, value).ptr == end)
-        quota.*limit = value;
+      if (const auto value = parse_number(one.substr(name.size() + 1))) quota.*limit = value;
     }
   }
   return quota;
