@@ -274,6 +274,11 @@ void ClientConnection::give_piece(Blob piece) {
 
 uint64_t ClientConnection::sent_body_bytes() const { return info(CURLINFO_SIZE_UPLOAD_T); }
 
+static bool closes_after(const HttpReply& reply) {
+  return lower(reply.header("connection")) == "close" ||
+         (reply.header("content-length").empty() && reply.header("transfer-encoding").empty());
+}
+
 Result<HttpReply> ClientConnection::fetch(HttpCall call, size_t body_bytes_max) {
   TRY_STATUS(start(std::move(call)));
   while (!result()) {
@@ -283,6 +288,8 @@ Result<HttpReply> ClientConnection::fetch(HttpCall call, size_t body_bytes_max) 
     step();
     if (reply().body.size() > body_bytes_max)
       end_with(ErrorCode::kTooLarge, fmt::format("its answer has over {} bytes", body_bytes_max));
+    if (options_.status_only && !result() && reply().status != 0 && closes_after(reply()))
+      end_with(ErrorCode::kCancelled, "its body is not needed");
   }
   if (!*result()) return tl::unexpected(result()->error());
   return std::move(reply());

@@ -24,6 +24,7 @@ struct HttpOptions {
   std::string unix_socket;                                    // connect there, whatever the host
   bool direct = false;                                        // never through a proxy
   bool ends_on_signal = false;  // a signal handler that runs ends a blocking call
+  bool status_only = false;     // a blocking call waits for a body only to keep the connection
 
   Duration connect_within = std::chrono::seconds(15);  // with name lookup, proxy and TLS
   Duration stall = std::chrono::seconds(60);           // the longest time in which no byte moves

@@ -7,6 +7,7 @@ import os
 import pathlib
 import shlex
 import signal
+import socket
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -310,3 +311,19 @@ def test_a_full_backlog_drops_the_oldest_events_and_says_so(cluster, bucket, tar
     wait_until("a log says so", lambda: any("LOST EVENTS" in cluster.log(k) for k in cluster.nodes))
     ask(cluster, "event", "forget", target.name, "--yes")
     wait_until("the warning ends", lambda: not target.problems())
+
+
+def test_a_webhook_has_answered_when_its_status_is_there(cluster):
+    """The receiver sends its head, and closes only after its work."""
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor(1) as pool:
+        server.settimeout(120)
+        ask(cluster, "event", "target", "add", "busy", "--webhook", f"http://127.0.0.1:{server.getsockname()[1]}/", "--timeout", "60s")
+        tested = pool.submit(ask, cluster, "event", "target", "test", "busy")
+        with server.accept()[0] as connection:
+            connection.settimeout(50)
+            while not (piece := connection.recv(65536)).rstrip().endswith(b"}"):
+                assert piece
+            connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n")
+            assert connection.recv(1) == b""
+        tested.result()
+    ask(cluster, "event", "target", "remove", "busy", "--yes")

@@ -35,7 +35,10 @@ class WebhookConnection final : public TargetConnection {
   WebhookConnection(const TargetDial& dial, Duration timeout)
       : key_(dial.target.signing_key()),
         common_(common_call(dial)),
-        http_({.ca = dial.target.ca(), .connect_within = timeout, .answer_within = timeout}) {}
+        http_({.ca = dial.target.ca(),
+               .status_only = true,
+               .connect_within = timeout,
+               .answer_within = timeout}) {}
 
   Status send(std::span<TargetMessage> messages, const SendDeadline& deadline) override {
     for (TargetMessage& message : messages) {
