@@ -226,7 +226,7 @@ class OldSettingsReader {
     for (const char* field : {"quota", "size"})  // the second has replaced the first
       if (const auto& bytes = foreign_field(given, field); bytes.is_number_unsigned() && bytes != 0)
         quota.bytes = bytes.get<uint64_t>();
-    if (quota && foreign_text(given, "quotatype") == "fifo") {
+    if (quota && json_text(given, "quotatype") == "fifo") {
       note("Its quota deletes old objects. Covey has no such quota, so it does not come.");
     } else if (quota) {
       out_.settings["quota"] = to_string(quota);

@@ -47,7 +47,7 @@ class BucketPolicyCarrier {
     const nlohmann::json& listed = foreign_field(given, "Statement");
     if (!given.is_object()) remarks.insert("it is not JSON, so it does not come");
     // Only this version has variables.
-    variables_ = old_.minio || foreign_text(given, "Version") == "2012-10-17";
+    variables_ = old_.minio || json_text(given, "Version") == "2012-10-17";
     const nlohmann::json all = listed.is_object() ? nlohmann::json::array({listed}) : listed;
     if (all.is_array())
       for (const nlohmann::json& statement : all) carry(statement);
@@ -58,7 +58,7 @@ class BucketPolicyCarrier {
     }
     nlohmann::json statements = nlohmann::json::array();
     for (const nlohmann::json& statement : carried_)
-      if (!lost_denial_ || foreign_text(statement, "Effect") != "Allow")
+      if (!lost_denial_ || json_text(statement, "Effect") != "Allow")
         statements.push_back(statement);
     if (statements.empty()) return std::nullopt;
     if (!old_.minio && statements == all && fits(std::string(old_.document)))
@@ -91,7 +91,7 @@ class BucketPolicyCarrier {
   }
 
   void carry(const nlohmann::json& given) {
-    const bool allow = foreign_text(given, "Effect") == "Allow";
+    const bool allow = json_text(given, "Effect") == "Allow";
     if (!names_everybody(foreign_field(given, "Principal"))) {
       if (old_.minio)
         return void(

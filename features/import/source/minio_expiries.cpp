@@ -33,7 +33,7 @@ Task<bool> MinioExpiries::ask_user(const MinioExport& minio, std::string user) {
   if (!list) co_return false;
   bool has_dates = false;
   for (const nlohmann::json& listed : foreign_field(*list, "accounts")) {
-    const auto account = minio.service_accounts.find(foreign_text(listed, "accessKey"));
+    const auto account = minio.service_accounts.find(json_text(listed, "accessKey"));
     const nlohmann::json& date = foreign_field(listed, "expiration");
     if (account == minio.service_accounts.end() || date.is_null()) continue;
     answers_[account->first] = {account->second.secret, minio_expiry(date), runtime_.clock.now()};
@@ -45,7 +45,7 @@ Task<bool> MinioExpiries::ask_user(const MinioExport& minio, std::string user) {
 Task<Status> MinioExpiries::ask_account(std::string name, MinioExport::ServiceAccount account) {
   const Result<nlohmann::json> info = co_await ask("info-service-account", "accessKey", name);
   if (info.is(ErrorCode::kCancelled)) co_return tl::unexpected(info.error());
-  if (!info || foreign_text(*info, "parentUser") != account.parent)
+  if (!info || json_text(*info, "parentUser") != account.parent)
     co_return fail(
         ErrorCode::kInvalid,
         fmt::format("MinIO does not tell when the service account {0} expires ({1}). Try "

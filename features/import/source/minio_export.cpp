@@ -27,15 +27,14 @@ Result<nlohmann::json> export_part(const ExportFiles& files, const std::string& 
 // "readonly,backup"
 std::vector<std::string> mapped_policies(const nlohmann::json& mapping) {
   std::vector<std::string> names;
-  const std::string all = foreign_text(mapping, "policy");
+  const std::string all = json_text(mapping, "policy");
   for (std::string_view rest = all; !rest.empty();) names.emplace_back(trim(take_item(rest, ',')));
   return names;
 }
 
 // What the export does not say is never taken as the wider right.
 MinioExport::ServiceAccount exported_account(const nlohmann::json& json) {
-  MinioExport::ServiceAccount account{foreign_text(json, "secretKey"),
-                                      foreign_text(json, "parent")};
+  MinioExport::ServiceAccount account{json_text(json, "secretKey"), json_text(json, "parent")};
   const nlohmann::json &status = foreign_field(json, "status"),
                        &claims = foreign_field(json, "claims"),
                        &policy = foreign_field(json, "sessionPolicy"),
@@ -45,8 +44,8 @@ MinioExport::ServiceAccount exported_account(const nlohmann::json& json) {
   account.ends = minio_expiry(expiry), account.lacks_expiry = expiry.is_null();
   account.groups = foreign_texts(foreign_field(json, "groups"));
 
-  const std::string kind = foreign_text(claims, "sa-policy");
-  const bool has_version = !foreign_text(policy, "Version").empty();
+  const std::string kind = json_text(claims, "sa-policy");
+  const bool has_version = !json_text(policy, "Version").empty();
   // MinIO writes a policy without a version and without statements for "no limit".
   const bool blank =
       policy.is_object() && !has_version && foreign_field(policy, "Statement").is_null();
@@ -70,7 +69,7 @@ Status check_mappings(const nlohmann::json& mappings) {
   constexpr ptrdiff_t kMappedMax = 100'000;
   ptrdiff_t mapped = 0;
   for (const nlohmann::json& mapping : mappings) {
-    const std::string names = foreign_text(mapping, "policy");
+    const std::string names = json_text(mapping, "policy");
     mapped += 1 + std::count(names.begin(), names.end(), ',');
   }
   if (mapped > kMappedMax) return unreadable_export("it attaches too many policies");
@@ -104,10 +103,10 @@ Result<MinioExport> read_minio_export(std::string_view archive) {
   for (const auto& [name, document] : part.items()) all.policies[name] = document.dump();
   TRY(part, export_part(*files, "users.json"));
   for (const auto& [name, user] : part.items())
-    all.users[name] = {foreign_text(user, "secretKey"), foreign_text(user, "status") == "enabled"};
+    all.users[name] = {json_text(user, "secretKey"), json_text(user, "status") == "enabled"};
   TRY(part, export_part(*files, "groups.json"));
   for (const auto& [name, group] : part.items())
-    all.groups[name] = {foreign_text(group, "status") == "enabled",
+    all.groups[name] = {json_text(group, "status") == "enabled",
                         foreign_texts(foreign_field(group, "members"))};
   TRY(part, export_part(*files, "svcaccts.json"));
   for (const auto& [name, account] : part.items())

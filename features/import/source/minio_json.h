@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "s3gw/iam/json_text.h"
+
 namespace covey {
 
 // Null: it is no JSON, or so deep or so large that it could exhaust the stack or the memory.
@@ -34,12 +36,6 @@ inline const nlohmann::json& foreign_field(const nlohmann::json& object, const s
   static const nlohmann::json kAbsent;
   const auto found = object.find(name);
   return found == object.end() ? kAbsent : *found;
-}
-
-// Empty: the field is no text.
-inline std::string foreign_text(const nlohmann::json& object, const std::string& name) {
-  const nlohmann::json& value = foreign_field(object, name);
-  return value.is_string() ? value.get<std::string>() : std::string();
 }
 
 // A value or an array of values, each as text. Sorted, because MinIO writes sets in any order.

@@ -166,7 +166,7 @@ bool carry_subjects(const PolicyJson& statement, PolicyJson& carried, PolicyRema
 
 // Anything but "Allow" denies.
 PolicyJson begin_statement(const PolicyJson& statement) {
-  return {{"Effect", foreign_text(statement, "Effect") == "Allow" ? "Allow" : "Deny"}};
+  return {{"Effect", json_text(statement, "Effect") == "Allow" ? "Allow" : "Deny"}};
 }
 
 // `mc admin info` is the only part of MinIO's admin API that is here.
@@ -221,7 +221,7 @@ std::optional<nlohmann::json> carry_minio_statement(const nlohmann::json& statem
   if (!carry_subjects(statement, carried, remarks) ||
       !carry_conditions(foreign_field(statement, "Condition"), unsigned_only, carried, remarks))
     return std::nullopt;
-  if (std::string sid = foreign_text(statement, "Sid"); !sid.empty()) carried["Sid"] = sid;
+  if (std::string sid = json_text(statement, "Sid"); !sid.empty()) carried["Sid"] = sid;
   return carried;
 }
 

@@ -63,8 +63,8 @@ class MinioChanges final : public OldChanges {
       return fail(ErrorCode::kUnavailable, "an event of the old store cannot be read");
     for (const nlohmann::json& record : foreign_field(event, "Records")) {
       const nlohmann::json& s3 = foreign_field(record, "s3");
-      Change change{foreign_text(foreign_field(s3, "bucket"), "name"),
-                    foreign_text(foreign_field(s3, "object"), "key")};
+      Change change{json_text(foreign_field(s3, "bucket"), "name"),
+                    json_text(foreign_field(s3, "object"), "key")};
       if (change.bucket.empty() || (!buckets_.empty() && !buckets_.contains(change.bucket)))
         continue;
       // Some events name a folder object as MinIO stores it.
