@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The usual linters, on every file that is not exempt: clang-format, ruff, shellcheck, Biome, and mypy for Python in deploy/.
+"""The usual linters, on every file that is not exempt: clang-format, ruff, shellcheck, Biome, and mypy for Python outside tests/.
 
 `tests/lint/tools.py --shrink` drops the files from exempt.txt that pass now, or are gone. clang-tidy, which takes longer, has
 a program of its own beside this one.
@@ -123,7 +123,7 @@ def main():
                           (RUFF, python),
                           (SHELLCHECK, [path for path in languages if languages[path] == "shell"]),
                           (BIOME, [path for path in languages if languages[path] == "javascript"]),
-                          (MYPY, [path for path in python if path.startswith("deploy/")])]:
+                          (MYPY, [path for path in python if not path.startswith("tests/")])]:
         left_alone = exempt.listed(linter.name)
         if shrink:
             failing = linter.problems(sorted(left_alone))
