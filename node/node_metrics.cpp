@@ -33,19 +33,6 @@ void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets)
             "Lines of buckets' logs (?logging) that could not be stored.", buckets->dropped());
 }
 
-void tell_lines(MetricText& out, const Lines& lines) {
-  const LineLoad sent = lines.load(LineWay::kOut), fetched = lines.load(LineWay::kIn);
-  out.family(
-      "covey_line_bytes_total",
-      "Bytes of blocks that this node sent or fetched in pieces, for clients or for repair.");
-  out.line({{"way", "sent"}, {"for", "clients"}}, sent.bytes);
-  out.line({{"way", "sent"}, {"for", "repair"}}, sent.background_bytes);
-  out.line({{"way", "fetched"}, {"for", "clients"}}, fetched.bytes);
-  out.line({{"way", "fetched"}, {"for", "repair"}}, fetched.background_bytes);
-  out.add("covey_line_wait_seconds", "How long the oldest block of a client has waited for a line.",
-          std::chrono::duration<double>(std::max(sent.longest_wait, fetched.longest_wait)).count());
-}
-
 void tell_rows(MetricText& out, Storage& storage) {
   const RowSync::Totals sync = storage.rows().sync().totals();
   out.add("covey_sync_comparisons_total", "Partitions that were compared with other nodes.",

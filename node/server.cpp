@@ -331,11 +331,9 @@ Status Server::serve_s3() {
     request_log_->took(deed);
   };
   auto health = [this](std::string_view what) { return admin_->health().answer(what, false); };
-  auto ask_all = [this] { return admin_->health().ask_all(); };
   auto info = [this] { return admin_->health().info_for_mc(); };
-  s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{loop_, runtime_, config_, *storage_,
-                                                      *cluster_, *read_only_, *request_log_, health,
-                                                      ask_all, info});
+  s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
+      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
   read_only_->allow();
   TRY_STATUS(s3_->listen());
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
@@ -424,7 +422,6 @@ std::vector<Problem> Server::problems() const {
   add(settings_.problems());
   add(external_keys_->problems());
   add(local_.problems());
-  add(line_problems(node, storage_->blocks().service().transfer().lines()));
   add(row_problems(node, storage_->rows().merged().progress()));
   return all;
 }
@@ -438,7 +435,6 @@ void Server::tell_metrics(MetricText& out) {
   if (s3_) tell_requests(out, s3_->counters());
   if (s3_) s3_->tell_metrics(out);
   tell_rows(out, *storage_);
-  tell_lines(out, storage_->blocks().service().transfer().lines());
 }
 
 // Each step is named in the debug log: a node that hangs on its way down says where.

@@ -54,8 +54,6 @@ struct Mutation {
   Fence fence;
   // For the holder's own writes: kStale unless it still holds this ballot. Zero: any will do.
   Ballot under;
-  // For a proposal: the holder executes it under no higher ballot (router.h).
-  std::optional<Ballot> up_to;
 };
 
 // Companions are rows that are written only together with the row of one key, their head: rows of

@@ -21,7 +21,6 @@ constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests f
 constexpr int kRefetchRests = 20;
 
 constexpr int64_t kObjectsPerPause = 100'000, kPausesMax = 12;
-constexpr int kComparisonsAfterChange = 2;  // they collect its tombstones
 
 // 0 while they are not counted.
 int64_t objects_in(UsageRows& usage, PartitionId partition) {
@@ -179,16 +178,12 @@ void Resync::follow_connections() {
 
 void Resync::follow_time() {
   const TimePoint now = runtime_.clock.now();
-  const bool distant = has_distant_member(topology_);
   for (auto& [partition, state] : states_) {
     if (state.running) continue;  // `compared` is about to be set
     const Duration age = now - state.compared;
-    // Comparing costs traffic between sites. What a partition misses shows by other signs, too.
-    const bool rests = distant && state.comparisons_owed == 0 && state.compared != TimePoint() &&
-                       registers_.replica().changes(partition) == state.changes;
-    const Duration pause =
-        rests ? settings_.every * kPausesMax : comparison_pause(settings_.every, state.objects);
-    if (age >= pause || (state.reconnected && age >= settings_.after_reconnect)) state.due = true;
+    if (age >= comparison_pause(settings_.every, state.objects) ||
+        (state.reconnected && age >= settings_.after_reconnect))
+      state.due = true;
     if (now >= state.refetch_at && has_all_blocks && !has_all_blocks(partition))
       state.due = state.blocks_due = true;
   }
@@ -329,13 +324,7 @@ Task<void> Resync::work(PartitionId partition) {
   // What a new layout has interrupted is tried again at once: the node is not healthy until then.
   if (!caught_up && topology_.layout()->epoch == epoch)
     state.not_before = runtime_.clock.after(settings_.retry);
-  if (caught_up) {
-    state.compared = runtime_.clock.now();
-    const uint64_t changes = registers_.replica().changes(partition);
-    const bool changed = std::exchange(state.changes, changes) != changes || !complete;
-    state.comparisons_owed =
-        changed ? kComparisonsAfterChange : std::max(state.comparisons_owed - 1, 0);
-  }
+  if (caught_up) state.compared = runtime_.clock.now();
   if (caught_up && has_all_blocks && !has_all_blocks(partition)) {
     const Duration rest = kRefetchRests * (state.compared - began);
     state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);

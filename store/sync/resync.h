@@ -82,11 +82,9 @@ class Resync {
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
-    TimePoint refetch_at;      // blocks that are lacking are looked for again
-    TimePoint compared;        // with all replicas
-    int64_t objects = 0;       // at that time
-    uint64_t changes = 0;      // of its rows until then
-    int comparisons_owed = 0;  // at the usual pace, since the last change
+    TimePoint refetch_at;  // blocks that are lacking are looked for again
+    TimePoint compared;    // with all replicas
+    int64_t objects = 0;   // at that time
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();

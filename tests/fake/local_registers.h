@@ -165,8 +165,7 @@ class LocalRegisters : public Registers {
 
 class LocalBlocks : public Blocks {
  public:
-  Task<Status> put(PartitionId, BlockId id, BlockOwner, Blob payload, TimePoint,
-                   PlaceInBody = {}) override {
+  Task<Status> put(PartitionId, BlockId id, BlockOwner, Blob payload, TimePoint) override {
     blocks[id] = std::string(payload.view());
     co_return Status();
   }

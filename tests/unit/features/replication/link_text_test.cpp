@@ -1,6 +1,4 @@
 #include "features/replication/cli/link_text.h"
-
-#include "config/config.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
