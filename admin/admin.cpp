@@ -6,6 +6,7 @@
 #include "admin/metrics.h"
 #include "admin/reply.h"
 #include "admin/routes.h"
+#include "s3gw/ops/minio_health.h"
 
 namespace covey {
 namespace {
@@ -63,6 +64,7 @@ std::optional<HttpResponse> Admin::public_answer(const HttpRequest& request) con
 }
 
 Task<HttpResponse> Admin::handle(HttpRequest& request) {
+  if (asks_to_spare(request)) co_await health_.ask_all();
   if (auto response = public_answer(request)) co_return std::move(*response);
   auto body = co_await read_body(request);
   co_return co_await answer(request, std::move(body));
@@ -92,6 +94,7 @@ Task<Result<std::string>> Admin::dispatch(const HttpRequest& request, Result<std
 }
 
 Task<HttpResponse> Admin::Public::handle(HttpRequest& request) {
+  if (asks_to_spare(request)) co_await admin_.health_.ask_all();
   if (auto response = admin_.public_answer(request)) co_return std::move(*response);
   co_return error_reply(ErrorCode::kNotFound,
                         "only /metrics and /health answer here; use the covey command");

@@ -4,11 +4,19 @@
 
 #include "admin/own_numbers.h"
 #include "base/async/scope.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
 
 constexpr Duration kCollectTimeout = std::chrono::milliseconds(1500);
+
+bool is_well(const NodeView& node) {
+  const auto is_broken = [](const Problem& one) { return one.severity == Severity::kBroken; };
+  return node.partitions_behind + node.to_repair + node.copies_owed + node.leaving == 0 &&
+         node.gaps.unchecked.empty() && node.gaps.lacking.empty() &&
+         std::ranges::none_of(node.problems, is_broken);
+}
 
 NodeView& add_member(std::vector<NodeView>& nodes, const Member& member, const char* role) {
   auto it = std::find_if(nodes.begin(), nodes.end(),
@@ -34,24 +42,49 @@ Task<void> ClusterView::ask(NodeView& node, TimePoint deadline) {
   const WallTime own = clock_.own_wall();
   auto answer = co_await peers_.call(node.id, PeerService::kAdmin, std::move(request), deadline);
   node.silent = !answer;
+  told_.erase(node.id);
   if (!answer) co_return;
-  api::NodeNumbers said;
-  (void)api::read_json(answer->head, said);  // of another release, what can be read counts
-  take_numbers(said, node);
-  if (said.clock_ms > 0) {
+  Told told{.numbers = {}, .clock = {}, .at = asked, .connection = peers_.connection(node.id)};
+  // Of another release, what can be read counts.
+  (void)api::read_json(answer->head, told.numbers);
+  if (told.numbers.clock_ms > 0) {
     const Duration half = (clock_.now() - asked) / 2;
-    const std::chrono::milliseconds apart(said.clock_ms - own.ms);
-    node.clock = ClockSample{node.id, apart - half, half};
+    const std::chrono::milliseconds apart(told.numbers.clock_ms - own.ms);
+    told.clock = ClockSample{node.id, apart - half, half};
   }
+  take(told, node);
+  if (topology_.is_distant(node.id) && is_well(node)) told_[node.id] = std::move(told);
+}
+
+void ClusterView::take(const Told& told, NodeView& node) const {
+  take_numbers(told.numbers, node);
+  node.clock = told.clock;
   for (Problem& problem : node.problems) problem.elsewhere = node.id != peers_.self();
 }
 
-Task<std::vector<NodeView>> ClusterView::collect() {
+bool ClusterView::recall(NodeView& node) const {
+  const auto told = told_.find(node.id);
+  if (told == told_.end() || node.state != "alive" ||
+      told->second.connection != peers_.connection(node.id) ||
+      clock_.now() - told->second.at >= kDistantAskedEvery)
+    return false;
+  take(told->second, node);
+  node.recalled = true;
+  return true;
+}
+
+Task<std::vector<NodeView>> ClusterView::collect(bool routine) {
   std::vector<NodeView> nodes = gossip_();
+  // All are asked together, or none of the distant ones: their clocks count only together.
+  std::vector<NodeView> recalled = nodes;
+  const bool recalls = routine && std::ranges::all_of(recalled, [this](NodeView& node) {
+                         return !topology_.is_distant(node.id) || !node.reachable() || recall(node);
+                       });
+  if (recalls) nodes = std::move(recalled);
   Scope scope;
-  TimePoint until = clock_.after(kCollectTimeout);
+  TimePoint until = clock_.after(kCollectTimeout + 2 * distance_of(topology_).beyond_usual);
   for (NodeView& node : nodes)
-    if (node.reachable()) scope.spawn(ask(node, until));
+    if (node.reachable() && !node.recalled) scope.spawn(ask(node, until));
   co_await scope.join();
   auto layout = topology_.layout();
   if (!layout) co_return nodes;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "admin/health.h"
@@ -9,6 +10,8 @@
 #include "proto/peers.h"
 
 namespace covey {
+
+inline constexpr Duration kDistantAskedEvery = std::chrono::seconds(60);
 
 class ClusterView {
  public:
@@ -19,17 +22,27 @@ class ClusterView {
 
   std::vector<NodeView> gossip() const { return gossip_(); }
   // Gossip's view completed by what each reachable node says of itself.
-  Task<std::vector<NodeView>> collect();
+  // `routine`: a distant node that was well a minute ago is not asked again.
+  Task<std::vector<NodeView>> collect(bool routine = false);
   // Sets the clock by those of the other members, as they just told.
   void compare_clocks(const std::vector<NodeView>& nodes);
 
  private:
+  struct Told {
+    api::NodeNumbers numbers;
+    std::optional<ClockSample> clock;
+    TimePoint at;
+    uint64_t connection = 0;
+  };
   Task<void> ask(NodeView& node, TimePoint deadline);
+  bool recall(NodeView& node) const;
+  void take(const Told& told, NodeView& node) const;
 
   ClusterClock& clock_;
   Peers& peers_;
   const Topology& topology_;
   std::function<std::vector<NodeView>()> gossip_;
+  std::map<NodeId, Told> told_;  // by distant nodes that were well
 };
 
 }  // namespace covey

@@ -41,9 +41,10 @@ struct NodeView {
   bool member = false;     // holds data by the current layout
   // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits"
   std::string role = "waits";
-  LostObjects lost;      // as it knows them
-  bool silent = false;   // it did not answer this node just now, whatever gossip still says of it
-  bool no_room = false;  // its data disks take no more blocks
+  LostObjects lost;       // as it knows them
+  bool silent = false;    // it did not answer this node just now, whatever gossip still says of it
+  bool recalled = false;  // it was not asked, and its numbers are up to a minute old
+  bool no_room = false;   // its data disks take no more blocks
   std::vector<Problem> problems;  // as it tells them
   std::optional<ClockSample> clock;
   // Of the node that looks, if the others may not know it: the gossip address that finds it.

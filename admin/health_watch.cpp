@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "admin/minio_info.h"
 #include "admin/reply.h"
 #include "admin/room.h"
@@ -9,8 +11,12 @@
 namespace covey {
 
 Task<Status> HealthWatch::look() {
-  std::vector<NodeView> nodes = co_await view_.collect();
-  view_.compare_clocks(nodes);
+  const TimePoint now = clock_.now();
+  // Commands renew the numbers of distant nodes, too, but do not compare the clocks.
+  const bool routine = now >= asks_all_until_ && now - compared_clocks_ < kDistantAskedEvery;
+  std::vector<NodeView> nodes = co_await view_.collect(routine);
+  if (std::ranges::none_of(nodes, &NodeView::recalled))
+    view_.compare_clocks(nodes), compared_clocks_ = now;
   Health health = judge(nodes);
   last_ = {health.healthy, health.summary}, looked_ = true;
   if (const auto layout = topology_.layout())
@@ -47,9 +53,17 @@ Task<Departure> HealthWatch::departure_of(NodeId box) {
   co_return judge_departure_of(box, nodes);
 }
 
+bool HealthWatch::is_recalled() const { return std::ranges::any_of(nodes_, &NodeView::recalled); }
+
+Task<void> HealthWatch::ask_all() {
+  const TimePoint before = std::exchange(asks_all_until_, clock_.after(std::chrono::minutes(1)));
+  if (before <= clock_.now() && is_recalled()) (void)co_await look();
+}
+
 bool HealthWatch::can_spare_this_node() const {
   const auto layout = topology_.layout();
-  return layout && looked_ && outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
+  return layout && looked_ && !is_recalled() &&
+         outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
          !judge_departure_of(topology_.self(), nodes_).breaks_something();
 }
 

@@ -28,6 +28,8 @@ class HealthWatch {
 
   // Asks all nodes how they are. Call it every few seconds.
   Task<Status> look();
+  // Before answer("spare"), which does not go by old numbers of distant nodes.
+  Task<void> ask_all();
   struct Verdict {
     bool healthy = false;
     std::string summary;
@@ -56,6 +58,7 @@ class HealthWatch {
  private:
   Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
   bool can_spare_this_node() const;
+  bool is_recalled() const;
 
   const Clock& clock_;
   const Topology& topology_;
@@ -67,6 +70,8 @@ class HealthWatch {
   std::vector<NodeView> nodes_;  // of the last look()
   std::optional<uint64_t> room_bytes_;
   bool looked_ = false;
+  TimePoint compared_clocks_;
+  TimePoint asks_all_until_;  // because somebody wants to know whether this node can be spared
 };
 
 }  // namespace covey

@@ -14,7 +14,55 @@ namespace {
 
 constexpr Duration kSignedWithin = std::chrono::minutes(15);  // as S3 asks for
 
+constexpr Duration kLineBusyFor = std::chrono::seconds(10);
+constexpr Duration kLineWaitMax = std::chrono::seconds(10);
+
+std::string names_of(const std::vector<NodeId>& nodes) {
+  std::string names;
+  for (const NodeId& node : nodes) names += (names.empty() ? "" : ", ") + node_name(node);
+  return names;
+}
+
+Problem stuck_line(const std::string& node, const std::vector<NodeId>& others) {
+  Problem problem;
+  problem.kind = "line-stuck", problem.severity = Severity::kBroken, problem.node = node;
+  problem.what =
+      fmt::format("node {}: blocks do not get through to or from {}", node, names_of(others));
+  problem.over = "node " + node + ": blocks get through again";
+  problem.means = "uploads need another node, and copies are late";
+  problem.next = {
+      fmt::format("on {}, see whether large packets pass: ping -M do -s 1400 ADDRESS", node),
+      "on the other node, see whether its disk answers: covey doctor"};
+  return problem;
+}
+
+Problem slow_line(const std::string& node, const LineLoad& load, bool uploads) {
+  Problem problem;
+  problem.kind = "slow-line", problem.node = node;
+  problem.severity = load.longest_wait < kLineWaitMax ? Severity::kNote : Severity::kWarning;
+  problem.what =
+      fmt::format("node {}: {} {}, which carries {:.1f} Mbit/s", node,
+                  uploads ? "uploads wait for the line to" : "downloads wait for the line from",
+                  names_of(load.nodes), static_cast<double>(load.bytes_per_second) * 8 / 1e6);
+  problem.over = "node " + node + ": no request waits for a slow line";
+  if (problem.severity == Severity::kNote) return problem;
+  problem.means = fmt::format("a block has waited for {}; clients may give up after 60 s",
+                              human_span(ms_of(load.longest_wait)));
+  problem.next = {"send fewer requests at once: aws configure set s3.max_concurrent_requests 2"};
+  return problem;
+}
+
 }  // namespace
+
+std::vector<Problem> line_problems(const std::string& node, const Lines& lines) {
+  const LineLoad out = lines.load(LineWay::kOut), in = lines.load(LineWay::kIn);
+  std::vector<Problem> problems;
+  if (!out.stuck.empty()) problems.push_back(stuck_line(node, out.stuck));
+  const bool uploads = out.busy_for >= kLineBusyFor;
+  if (uploads || in.busy_for >= kLineBusyFor)
+    problems.push_back(slow_line(node, uploads ? out : in, uploads));
+  return problems;
+}
 
 std::vector<Problem> vote_problems(const std::string& node, const std::string& waits) {
   if (waits.empty()) return {};

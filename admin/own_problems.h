@@ -11,6 +11,7 @@
 #include "cluster/layout/cluster.h"
 #include "cluster/layout/cluster_clock.h"
 #include "report/problems.h"
+#include "store/line/lines.h"
 #include "store/merged/service.h"
 
 namespace covey {
@@ -28,5 +29,6 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
 std::vector<Problem> folder_problems(const std::string& node,
                                      const std::map<std::string, std::string>& dirs);
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available);
+std::vector<Problem> line_problems(const std::string& node, const Lines& lines);
 
 }  // namespace covey

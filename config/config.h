@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/async/day_hours.h"
 #include "base/async/net.h"
 #include "base/core/result.h"
 #include "peer/identity/secret_place.h"
@@ -50,6 +51,8 @@ struct Config {
   std::vector<std::string> seeds;  // gossip addresses, host:port
   bool broadcast = true;           // looks for other nodes on its networks if it hears too few
   bool auto_layout = true;
+  uint64_t repair_bandwidth = 0;  // bytes a second; 0: no limit
+  DayHours repair_bandwidth_hours;
 
   std::string listen_s3 = "0.0.0.0:3900";
   std::string listen_gossip = "0.0.0.0:3901";
@@ -140,6 +143,11 @@ std::optional<uint64_t> parse_size(std::string_view text);
 std::optional<std::chrono::seconds> parse_duration(std::string_view text);
 // The same to the millisecond: also "250ms", "1.5s".
 std::optional<std::chrono::milliseconds> parse_milliseconds(std::string_view text);
+// "20Mbit", "2MB", "1.5MiB/s", in bytes a second; "unlimited" is 0. A number needs its unit, since
+// lines are sold in bits and files are counted in bytes.
+std::optional<uint64_t> parse_bandwidth(std::string_view text);
+// "22:00-06:00", "all".
+std::optional<DayHours> parse_hours(std::string_view text);
 // "192.0.2.7:3901", "[::]:3901". Numeric hosts only.
 std::optional<Address> parse_listen(std::string_view text);
 // Whether `host` stands for any address (0.0.0.0, ::), and so is of no use to other nodes.

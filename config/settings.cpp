@@ -77,6 +77,18 @@ Field duration(std::chrono::seconds Config::*member, std::chrono::seconds min,
     return value;
   });
 }
+template <class T>
+Field parsed(T Config::*member, std::optional<T> (*parse)(std::string_view)) {
+  return field_of<T>(member, [=](const toml::node& node) -> std::optional<T> {
+    auto string = node.as_string();
+    return string ? parse(string->get()) : std::nullopt;
+  });
+}
+// With less, a block would take minutes.
+std::optional<uint64_t> parse_repair_bandwidth(std::string_view text) {
+  const std::optional<uint64_t> rate = parse_bandwidth(text);
+  return rate && *rate > 0 && *rate < 256'000 / 8 ? std::nullopt : rate;
+}
 Field boolean(bool Config::*member) {
   return field_of<bool>(member, [](const toml::node& node) -> std::optional<bool> {
     auto value = node.as_boolean();
@@ -221,6 +233,15 @@ std::vector<Setting> network_settings() {
        "true or false", boolean(&Config::auto_layout)},
       {"gossip_profile", by_default(R"("edge")"), kRestart, "How patient the failure detector is.",
        "\"lan\", \"wan\" or \"edge\"", one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
+      {"repair_bandwidth", by_default(R"("unlimited")"), kReload,
+       "The most that repair and third copies take of this node's line, in each direction. See "
+       "docs/operate/multi-site.md.",
+       "bits or bytes a second, at least 256kbit, like \"5Mbit\" or \"2MB\", or \"unlimited\"",
+       parsed(&Config::repair_bandwidth, parse_repair_bandwidth)},
+      {"repair_bandwidth_hours", by_default(R"("all")"), kReload,
+       "When repair_bandwidth holds, in the node's time zone. At other times there is no limit.",
+       "two different times of the day, like \"08:00-22:00\", or \"all\"",
+       parsed(&Config::repair_bandwidth_hours, parse_hours)},
       {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart, "Where the node serves S3.",
        "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",
        text(&Config::listen_s3, listen_address)},

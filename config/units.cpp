@@ -1,7 +1,8 @@
-// Sizes, durations and addresses as people write them.
+// Sizes, durations, bandwidths, hours and addresses as people write them.
 #include <arpa/inet.h>
 #include <netdb.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <memory>
@@ -51,6 +52,15 @@ std::optional<uint64_t> number_with_unit(std::string_view text, const Unit (&uni
   return std::nullopt;
 }
 
+std::optional<uint32_t> minute_from(std::string_view text) {
+  const size_t colon = text.find(':');
+  if (colon == std::string_view::npos || text.size() != colon + 3) return std::nullopt;
+  const auto hour = parse_number<uint8_t>(text.substr(0, colon));
+  const auto minute = parse_number<uint8_t>(text.substr(colon + 1));
+  if (!hour || !minute || *minute > 59 || *hour * 60 + *minute > 24 * 60) return std::nullopt;
+  return *hour * 60 + *minute;
+}
+
 struct HostPort {
   std::string host;
   uint16_t port;
@@ -81,6 +91,27 @@ std::optional<std::chrono::milliseconds> parse_milliseconds(std::string_view tex
   auto milliseconds = number_with_unit(text, kTimesMs);
   if (!milliseconds) return std::nullopt;
   return std::chrono::milliseconds(*milliseconds);
+}
+
+std::optional<uint64_t> parse_bandwidth(std::string_view text) {
+  if (text == "unlimited" || text == "0") return 0;
+  if (text.ends_with("/s")) text.remove_suffix(2);
+  const bool bits = text.ends_with("bit");
+  if (!bits && !text.ends_with('B')) return std::nullopt;
+  std::string size = std::string(text.substr(0, text.size() - (bits ? 3 : 1))) + "B";
+  std::replace(size.begin(), size.end(), 'k', 'K');
+  const auto count = parse_size(size);
+  if (!count || *count < (bits ? 8 : 1)) return std::nullopt;  // it would mean no limit
+  return bits ? *count / 8 : *count;
+}
+
+std::optional<DayHours> parse_hours(std::string_view text) {
+  if (text == "all") return DayHours();
+  const size_t dash = text.find('-');
+  if (dash == std::string_view::npos) return std::nullopt;
+  const auto from = minute_from(text.substr(0, dash)), until = minute_from(text.substr(dash + 1));
+  if (!from || !until || *from == *until) return std::nullopt;
+  return DayHours{*from % (24 * 60), *until % (24 * 60)};
 }
 
 std::optional<Address> parse_listen(std::string_view text) {

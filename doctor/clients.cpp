@@ -167,6 +167,8 @@ constexpr ClientCheck kClientChecks[] = {
 std::string advice(const std::string& trouble) {
   if (trouble.find(" 503") != std::string::npos || trouble.find(" 507") != std::string::npos)
     return "covey status says what the cluster lacks";
+  if (trouble.starts_with(kNoS3Answer))
+    return "check that the address is reached from here; covey status says whether a line is slow";
   return "what stands before the nodes (a proxy, a balancer) must pass on Host, Range, If-* and "
          "x-amz-* as they are; docs/guide/clients.md";
 }

@@ -20,13 +20,14 @@ std::string endpoint_host(const S3Session::Access& access) {
 SessionReply ask_endpoint(const std::string& endpoint, HttpCall call) {
   const std::chrono::seconds within(kS3AnswerWithinS);
   // The check "certificate" looks at the certificate.
-  ClientConnection connection({.verify = HttpOptions::Verify::kNothing,
-                               .direct = true,
-                               .connect_within = within,
-                               .stall = within});
+  ClientConnection connection(
+      {.verify = HttpOptions::Verify::kNothing,
+       .direct = true,
+       .connect_within = within,
+       .stall = within + std::chrono::seconds(kS3AnswerSecondsPerMiB * (call.body.size() >> 20))});
   call.origin = endpoint;
   const auto answer = connection.fetch(std::move(call), kSessionAnswerBytesMax);
-  if (!answer) return {.code = "no answer from " + endpoint + ": " + answer.error().message};
+  if (!answer) return {.code = kNoS3Answer + endpoint + ": " + answer.error().message};
   SessionReply reply{answer->status, answer->body};
   reply.headers.insert(answer->headers.begin(), answer->headers.end());
   size_t code = reply.body.find("<Code>");

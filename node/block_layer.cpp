@@ -28,6 +28,11 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
       scrub_(runtime, kv, topology, service_, repair_, scrub_settings(config)),
       orphans_(runtime, kv, peers, topology, service_, orphan_settings(config)) {
   peers.serve(PeerService::kOrphans, orphans_);
+  service_.transfer().lines().background_limit = [&config, &clock = runtime.clock] {
+    const bool holds = config.repair_bandwidth > 0 &&
+                       config.repair_bandwidth_hours.contains(local_minute(clock.wall_now()));
+    return holds ? config.repair_bandwidth : 0;
+  };
 }
 
 Task<Status> BlockLayer::open() {

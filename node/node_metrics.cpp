@@ -33,6 +33,19 @@ void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets)
             "Lines of buckets' logs (?logging) that could not be stored.", buckets->dropped());
 }
 
+void tell_lines(MetricText& out, const Lines& lines) {
+  const LineLoad sent = lines.load(LineWay::kOut), fetched = lines.load(LineWay::kIn);
+  out.family(
+      "covey_line_bytes_total",
+      "Bytes of blocks that crossed a line in pieces, for this node's clients or for repair.");
+  out.line({{"way", "out"}, {"for", "clients"}}, sent.bytes);
+  out.line({{"way", "out"}, {"for", "repair"}}, sent.background_bytes);
+  out.line({{"way", "in"}, {"for", "clients"}}, fetched.bytes);
+  out.line({{"way", "in"}, {"for", "repair"}}, fetched.background_bytes);
+  out.add("covey_line_wait_seconds", "How long the oldest block of a client has waited for a line.",
+          std::chrono::duration<double>(std::max(sent.longest_wait, fetched.longest_wait)).count());
+}
+
 void tell_rows(MetricText& out, Storage& storage) {
   const RowSync::Totals sync = storage.rows().sync().totals();
   out.add("covey_sync_comparisons_total", "Partitions that were compared with other nodes.",

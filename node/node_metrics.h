@@ -16,5 +16,6 @@ void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes
 // `buckets`: null before S3 is served.
 void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets);
 void tell_rows(MetricText& out, Storage& storage);
+void tell_lines(MetricText& out, const Lines& lines);
 
 }  // namespace covey

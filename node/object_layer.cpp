@@ -1,5 +1,7 @@
 #include "node/object_layer.h"
 
+#include "store/quorum/replicas.h"
+
 namespace covey {
 namespace {
 
@@ -28,6 +30,7 @@ ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause)
                deps_.config.lifecycle_day),
       rewrapper_(deps_.runtime, store_, deps_.accounts.encryption(), deps_.accounts.tables(),
                  deps_.topology) {
+  sizes_.asks_distant = [this] { return has_distant_member(deps_.topology); };
   store_.admission().quotas = &quotas_;
   store_.encryption().keys = &deps_.accounts.encryption();
   store_.encryption().always = deps_.config.encryption != "off";

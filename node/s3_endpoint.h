@@ -38,6 +38,7 @@ class S3Endpoint {
     RequestLog& log;
     // Answers /-/health: GatewaySettings.
     std::function<HttpResponse(std::string_view what)> health;
+    std::function<Task<void>()> ask_all_nodes;
     std::function<std::string()> minio_info;  // likewise
   };
   // Everything in `deps` outlives it. REQUIRES: the storage was started.

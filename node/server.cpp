@@ -331,9 +331,11 @@ Status Server::serve_s3() {
     request_log_->took(deed);
   };
   auto health = [this](std::string_view what) { return admin_->health().answer(what, false); };
+  auto ask_all = [this] { return admin_->health().ask_all(); };
   auto info = [this] { return admin_->health().info_for_mc(); };
-  s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
-      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
+  s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{loop_, runtime_, config_, *storage_,
+                                                      *cluster_, *read_only_, *request_log_, health,
+                                                      ask_all, info});
   read_only_->allow();
   TRY_STATUS(s3_->listen());
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
@@ -422,6 +424,7 @@ std::vector<Problem> Server::problems() const {
   add(settings_.problems());
   add(external_keys_->problems());
   add(local_.problems());
+  add(line_problems(node, storage_->blocks().service().transfer().lines()));
   add(row_problems(node, storage_->rows().merged().progress()));
   return all;
 }
@@ -435,6 +438,7 @@ void Server::tell_metrics(MetricText& out) {
   if (s3_) tell_requests(out, s3_->counters());
   if (s3_) s3_->tell_metrics(out);
   tell_rows(out, *storage_);
+  tell_lines(out, storage_->blocks().service().transfer().lines());
 }
 
 // Each step is named in the debug log: a node that hangs on its way down says where.
@@ -444,7 +448,7 @@ Task<void> Server::stop() {
   local_.request_stop();
   TimePoint deadline = loop_.after(kDrainWithin);
   log_debug("stopping: requests");
-  if (storage_) storage_->end_waiting();
+  if (storage_) storage_->end_waiting(deadline);
   Scope console_stop;  // neither port may take new requests while the other one drains
   if (console_) console_stop.spawn(console_->stop(deadline));
   if (s3_) co_await s3_->stop(deadline);

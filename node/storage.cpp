@@ -153,7 +153,8 @@ Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
   co_return Status();
 }
 
-void Storage::end_waiting() {
+void Storage::end_waiting(TimePoint deadline) {
+  if (blocks_) blocks_->service().transfer().lines().stop_at(deadline);
   if (imports_) imports_->end_waiting();
   if (events_) events_->request_stop();
   if (links_) links_->request_stop();

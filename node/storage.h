@@ -65,8 +65,9 @@ class Storage {
   void request_stop();
   // Begins what goes on in the background; the topology has a layout and the peers answer.
   void start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store);
-  // Readers of queues and watchers get their answers now, so that their requests end.
-  void end_waiting();
+  // Readers of queues and watchers get their answers now, so that their requests end. Requests that
+  // wait for a slow line end at the deadline.
+  void end_waiting(TimePoint deadline);
   // Saves how far events and links are. Call it while the other nodes are still reached.
   Task<void> stop_events();
   Task<void> stop();

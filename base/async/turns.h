@@ -51,6 +51,10 @@ class Turns {
     if (found == taken_.end()) return std::nullopt;
     return found->second;
   }
+  // taken_since() says now from here on, if the turn is taken.
+  void renew(const Key& key) {
+    if (auto found = taken_.find(key); found != taken_.end()) found->second = clock_.now();
+  }
 
  private:
   void end(const Key& key) {

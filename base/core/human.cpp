@@ -33,6 +33,11 @@ std::string human_size(uint64_t bytes) {
   return unit == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", value, kUnits[unit]);
 }
 
+std::string bandwidth_text(uint64_t bytes_per_second) {
+  return fmt::format("{:g} Mbit/s ({}/s)", static_cast<double>(bytes_per_second) * 8 / 1e6,
+                     human_size(bytes_per_second));
+}
+
 std::string human_count(uint64_t n, std::string_view one, std::string_view several) {
   if (n != 1 && !several.empty()) return fmt::format("{} {}", n, several);
   return fmt::format("{} {}{}", n, one, n == 1 ? "" : "s");

@@ -13,6 +13,8 @@ std::string human_span(int64_t ms);
 std::string human_ago(int64_t ms);
 // "512 B", "1.5 GiB".
 std::string human_size(uint64_t bytes);
+// "20 Mbit/s (2.4 MiB/s)".
+std::string bandwidth_text(uint64_t bytes_per_second);
 // "1 copy", "3 copies". `several`: the plural, where it is not `one` with an s.
 std::string human_count(uint64_t n, std::string_view one, std::string_view several = {});
 

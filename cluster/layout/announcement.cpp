@@ -3,6 +3,9 @@
 namespace covey {
 
 void Announcement::set_space(uint64_t capacity_bytes, uint64_t free_bytes) {
+  // Gossip repeats each change many times, and the free space of a disk never stands still.
+  const auto [less, more] = std::minmax(free_bytes, meta_.free_bytes);
+  if (capacity_bytes == meta_.capacity_bytes && more - less <= more / 100) return;
   MemberMeta meta = meta_;
   meta.capacity_bytes = capacity_bytes;
   meta.free_bytes = free_bytes;

@@ -97,7 +97,7 @@ Task<void> Cluster::run() {
 }
 
 Task<void> Cluster::step() {
-  reach_members();
+  if (options_.reach) gossip_.tell_new_addresses(options_.reach);
   if (!layouts_.state()) co_return co_await join();
   co_await pull_newer();
   standing_.announce();
@@ -172,22 +172,15 @@ Task<void> Cluster::pull_newer() {
   }
 }
 
-void Cluster::reach_members() {
-  if (!options_.reach) return;
-  const Gossip::Members seen = gossip_.nodes();
-  for (const MemberView& node : *seen) {
-    if (node.id == self() || node.meta.rpc.host.empty() || node.meta.rpc.port == 0) continue;
-    Address& known = reached_[node.id];
-    if (known == node.meta.rpc) continue;
-    known = node.meta.rpc;
-    options_.reach(node.id, known);
-  }
-}
-
 bool Cluster::same_zone(const NodeId& node) const {
   if (node == self()) return true;
   const MemberView* known = gossip_.find(node);
   return known && known->meta.zone == options_.meta.zone;
+}
+
+bool Cluster::is_distant(const NodeId& node) const {
+  const MemberView* known = gossip_.find(node);
+  return known && known->distant;
 }
 
 Task<Result<std::string>> Cluster::report(LayoutAsk ask, std::string value) {

@@ -85,6 +85,7 @@ class Cluster final : public Topology {
   bool alive(const NodeId& node) const override { return gossip_.alive(node); }
   Duration round_trip(const NodeId& node) const override { return gossip_.round_trip(node); }
   bool same_zone(const NodeId& node) const override;
+  bool is_distant(const NodeId& node) const override;
 
   // What this node says of itself.
   Announcement& own() { return own_; }
@@ -103,7 +104,6 @@ class Cluster final : public Topology {
   Task<void> step();
   Task<void> join();
   Task<void> pull_newer();
-  void reach_members();
   Task<Result<std::string>> report(LayoutAsk ask, std::string value);
 
   ClusterOptions options_;
@@ -124,7 +124,6 @@ class Cluster final : public Topology {
   LevelRise levels_;
   Recovery recovery_;
   Mover mover_;
-  std::unordered_map<NodeId, Address> reached_;
 };
 
 }  // namespace covey

@@ -23,6 +23,8 @@ class Topology {
   // Smoothed round trip; 0 for self, a large guess when unknown.
   virtual Duration round_trip(const NodeId& node) const = 0;
   virtual bool same_zone(const NodeId& node) const = 0;
+  // As MemberView::distant. The line to such a node may be metered, so routine work asks it seldom.
+  virtual bool is_distant(const NodeId&) const { return false; }
 };
 
 // Where the keys of one bucket's index shard live: hash(bucket, shard) modulo the partitions. Fixed

@@ -22,6 +22,11 @@ inline constexpr int kSilentProbes = 3;  // no sound from anybody for so many pr
 inline constexpr Backoff kCallBackoff{std::chrono::seconds(2), std::chrono::seconds(60)};
 inline constexpr size_t kCallPortsMax = 4;
 
+// A member is distant if it is in another zone, and the last probes all took so long.
+inline constexpr Duration kDistantRoundTrip = std::chrono::milliseconds(8);
+inline constexpr uint32_t kDistantProbes = 3;
+inline constexpr Duration kDistantPushPullInterval = std::chrono::minutes(5);
+
 struct SwimConfig {
   // One member is probed per interval, round robin; both stretch by (1 + local health).
   Duration probe_interval = std::chrono::seconds(2);
@@ -38,6 +43,9 @@ struct SwimConfig {
   size_t retransmit_multiplier = 12;
   uint32_t local_health_max = 8;
   Duration push_pull_interval = std::chrono::seconds(15);
+  // The line to a distant member may be metered, so that member is probed only this often while it
+  // answers. 0: no member counts as distant.
+  Duration distant_probe_interval = std::chrono::seconds(15);
   // Seeds and dead members are tried again this often, so that partitions heal by themselves.
   Duration rejoin_interval = std::chrono::seconds(10);
 
@@ -49,6 +57,7 @@ struct SwimConfig {
     if (name == "lan") {
       config.probe_interval = milliseconds(750), config.probe_timeout = milliseconds(400);
       config.gossip_interval = milliseconds(200);
+      config.distant_probe_interval = Duration::zero();
       config.suspicion_multiplier = 4, config.suspicion_max_multiplier = 6;
       return config;
     }

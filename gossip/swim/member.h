@@ -52,6 +52,7 @@ struct MemberView {
   Duration rtt{0};
   uint64_t incarnation = 0;
   MemberMeta meta;
+  bool distant = false;  // it is at another site (config.h)
 };
 
 }  // namespace covey

@@ -70,8 +70,14 @@ SwimEffects Swim::tick(TimePoint now) {
   }
   if (now >= next_push_pull_) {
     next_push_pull_ = now + config_.push_pull_interval;
-    for (const NodeId& id : members_.pick(1, self_))
-      send_state(out, members_.all().at(id).latest.meta.gossip, GossipKind::kPushPull);
+    for (const NodeId& id : members_.pick(1, self_)) {
+      const SwimMembers::Member& member = members_.all().at(id);
+      if (members_.is_distant(member)) {
+        if (now < next_distant_push_pull_) continue;
+        next_distant_push_pull_ = now + kDistantPushPullInterval;
+      }
+      send_state(out, member.latest.meta.gossip, GossipKind::kPushPull);
+    }
   }
   if (now >= next_rejoin_) rejoin(now, out);
   call_for_others(now, out);
@@ -102,7 +108,10 @@ void Swim::rejoin(TimePoint now, SwimEffects& out) {
 // Silence from all sides tells it long before each member is suspected.
 bool Swim::hears_too_few(TimePoint now) const {
   if (cluster_.empty()) return !seeds_.empty() && members_.live_count() < 2;
-  const bool silence = now - last_heard_ > kSilentProbes * config_.probe_interval;
+  const bool probes_seldom = std::ranges::any_of(
+      members_.all(), [this](const auto& one) { return members_.is_distant(one.second); });
+  const Duration pause = probes_seldom ? config_.distant_probe_interval : Duration::zero();
+  const bool silence = now - last_heard_ > pause + kSilentProbes * config_.probe_interval;
   if (silence) return cluster_.size() > 1;
   auto heard = std::count_if(cluster_.begin(), cluster_.end(), [this](const NodeId& id) {
     auto member = members_.all().find(id);
@@ -140,16 +149,22 @@ void Swim::call_for_others(TimePoint now, SwimEffects& out) {
   out.call = {encode_gossip(call, {encode_update(members_.me().latest)}), call_ports()};
 }
 
+bool Swim::can_wait(TimePoint now, const SwimMembers::Member& member) const {
+  return members_.is_distant(member) && member.latest.state == MemberState::kAlive &&
+         now - member.probed < config_.distant_probe_interval;
+}
+
 void Swim::start_probe(TimePoint now, SwimEffects& out) {
   next_probe_ = now + health_.stretched(config_.probe_interval);
   NodeId target;
   while (!round_.empty() && target.is_zero()) {
     const auto* next = members_.find(round_.back());
-    if (next && next->live()) target = round_.back();
+    if (next && next->live() && !can_wait(now, *next)) target = round_.back();
     round_.pop_back();
   }
   if (target.is_zero()) {
     round_ = members_.pick(kGossipMembersMax, self_);  // shuffled
+    std::erase_if(round_, [&](const NodeId& id) { return can_wait(now, members_.all().at(id)); });
     if (round_.empty()) return;
     target = round_.back();
     round_.pop_back();
@@ -198,10 +213,12 @@ void Swim::end_probe(TimePoint now, SwimEffects& out) {
 void Swim::on_ack(TimePoint now, uint32_t sequence, SwimEffects& out) {
   if (probe_ && probe_->sequence == sequence) {
     if (auto* member = members_.find(probe_->target)) {
-      member->last_seen = now;
+      member->last_seen = member->probed = now;
       if (!probe_->asked_others) {
         Duration sample = now - probe_->sent;
         member->rtt = member->rtt.count() == 0 ? sample : (member->rtt * 7 + sample) / 8;
+        member->slow_probes =
+            sample < kDistantRoundTrip ? 0 : std::min(member->slow_probes + 1, kDistantProbes);
       }
     }
     health_.improve();

@@ -92,6 +92,7 @@ class Swim {
 
   void send(SwimEffects& out, const Address& to, GossipMessage head, const NodeId& about = {});
   void send_state(SwimEffects& out, const Address& to, GossipKind kind);
+  bool can_wait(TimePoint now, const SwimMembers::Member& member) const;
   void start_probe(TimePoint now, SwimEffects& out);
   void ask_others(SwimEffects& out);
   void end_probe(TimePoint now, SwimEffects& out);
@@ -115,7 +116,7 @@ class Swim {
   std::map<uint32_t, Relay> relays_;  // by our sequence
   uint32_t sequence_ = 0;
   bool leaving_ = false;
-  TimePoint next_probe_, next_gossip_, next_push_pull_, next_rejoin_;
+  TimePoint next_probe_, next_gossip_, next_push_pull_, next_distant_push_pull_, next_rejoin_;
   TimePoint last_heard_;                // of anybody
   std::optional<TimePoint> next_call_;  // nullopt: it hears enough
   uint32_t calls_ = 0;                  // since it last heard enough

@@ -221,7 +221,8 @@ std::vector<std::string> SwimMembers::piggyback(size_t room, const NodeId& first
 std::vector<MemberView> SwimMembers::views() const {
   std::vector<MemberView> views;
   for (const auto& [id, m] : members_)
-    views.push_back({id, m.latest.state, m.last_seen, m.rtt, m.latest.incarnation, m.latest.meta});
+    views.push_back({id, m.latest.state, m.last_seen, m.rtt, m.latest.incarnation, m.latest.meta,
+                     is_distant(m)});
   return views;
 }
 

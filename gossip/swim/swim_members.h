@@ -34,6 +34,8 @@ class SwimMembers {
     TimePoint at_home;  // when a datagram last came from it and from the address that it gives
     TimePoint changed_at;
     Duration rtt{0};
+    uint32_t slow_probes = 0;  // in a row, up to kDistantProbes
+    TimePoint probed;          // when it last answered one
     std::set<NodeId> accusers;
     size_t sends_left = 0;  // how often `latest` is still to be passed on
     bool live() const { return latest.state <= MemberState::kSuspect; }
@@ -47,6 +49,10 @@ class SwimMembers {
   Member* find(const NodeId& id);
   const std::map<NodeId, Member>& all() const { return members_; }
   size_t live_count() const;
+  bool is_distant(const Member& member) const {
+    return config_.distant_probe_interval > Duration::zero() &&
+           member.slow_probes >= kDistantProbes && member.latest.meta.zone != me().latest.meta.zone;
+  }
   // As others see them, by id.
   std::vector<MemberView> views() const;
   // True once after views() would show something new in state, metadata or membership.

@@ -11,8 +11,9 @@
 namespace covey {
 namespace {
 
-constexpr int kKeepaliveMs = 2000;  // a vanished peer is noticed after these two together
-constexpr int kKeepaliveTimeoutMs = 3000;
+// It keeps the mapping in a router alive. Link notices a vanished peer as soon as it calls it.
+constexpr int kKeepaliveMs = 100'000;
+constexpr int kKeepaliveTimeoutMs = 3000;  // also the limit for data that TCP cannot deliver
 // Where the answer waits behind blocks, over a slow link. A vanished peer is noticed by the stream.
 constexpr int kBulkKeepaliveTimeoutMs = 20'000;
 constexpr int kConnectTimeoutMs = 2000;

@@ -10,6 +10,7 @@
 namespace covey {
 namespace {
 constexpr Duration kLogEvery = std::chrono::seconds(10);
+constexpr Duration kTimerLate = std::chrono::milliseconds(200);
 
 wire::Entry make_entry(wire::Entry::Kind kind, uint64_t id, PeerService service, std::string head) {
   wire::Entry entry;
@@ -93,6 +94,7 @@ void Link::on_up(uint64_t stream) {
 
 void Link::on_frame(uint64_t stream, std::vector<wire::Entry> entries) {
   if (stream != stream_number_) return;  // answers to calls that have failed already
+  heard_ = true;
   for (wire::Entry& entry : entries) {
     auto it = pending_.find(entry.id());
     if (it == pending_.end()) continue;  // past its deadline
@@ -110,6 +112,7 @@ bool of_another_secret(std::string_view why) {
 void Link::on_down(uint64_t stream, std::string why, uint64_t sent_through) {
   if (stream != stream_number_ || state_ == State::kDown) return;
   stream_.reset();
+  if (watch_timer_ != 0) context_.clock.cancel(std::exchange(watch_timer_, 0));
   if (state_ != State::kStopped) {
     state_ = State::kDown;
     TimePoint now = context_.clock.now();
@@ -155,6 +158,31 @@ void Link::schedule_reconnect() {
   });
 }
 
+void Link::watch(bool pinged) {
+  heard_ = false;
+  const TimePoint due = context_.clock.after(pinged ? kPingAnsweredWithin : kPingAfter);
+  watch_timer_ =
+      context_.clock.schedule(due, [this, pinged, due] { look_at_silence(pinged, due); });
+}
+
+void Link::look_at_silence(bool pinged, TimePoint due) {
+  watch_timer_ = 0;
+  if (heard_) {
+    if (in_flight() > 0) watch(false);
+    return;
+  }
+  // If this loop stood still, the answer may wait behind this timer.
+  if (pinged && context_.clock.now() - due < kTimerLate) {
+    stream_->close();
+    return on_down(stream_number_, "it does not answer a ping", ~0ull);
+  }
+  wire::Entry ping;
+  ping.set_service(kPingService);
+  (void)stream_->append(ping);
+  stream_->flush();
+  watch(true);
+}
+
 Task<Status> Link::ready(TimePoint deadline) {
   last_wanted_ = context_.clock.now();
   if (state_ == State::kDown && reconnect_timer_ == 0) connect();
@@ -182,6 +210,7 @@ Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, T
   Status usable;
   if (state_ != State::kUp) usable = co_await ready(deadline);
   last_wanted_ = context_.clock.now();
+  if (usable && watch_timer_ == 0) watch(false);
   std::optional<Result<PeerMessage>> result;
   if (!usable) {
     result = tl::unexpected<Error>(usable.error());
@@ -250,7 +279,7 @@ void Link::tell(PeerService service, std::string head) {
 void Link::stop() {
   if (state_ == State::kStopped) return;
   state_ = State::kStopped;
-  for (TimerId* timer : {&tell_timer_, &reconnect_timer_})
+  for (TimerId* timer : {&tell_timer_, &reconnect_timer_, &watch_timer_})
     if (*timer != 0) context_.clock.cancel(std::exchange(*timer, 0));
   if (stream_) stream_->close();
   for (BulkCall* call : bulk_) call->cancel();

@@ -23,6 +23,9 @@ inline constexpr Duration kFirstConnectWait = std::chrono::milliseconds(1000);
 inline constexpr Backoff kReconnect{std::chrono::milliseconds(50), std::chrono::seconds(1)};
 // A peer nobody called for this long is not dialled again until somebody does.
 inline constexpr Duration kLinkWanted = std::chrono::seconds(60);
+// A peer that has sent nothing for so long after a call is pinged. An idle link sends no pings.
+inline constexpr Duration kPingAfter = std::chrono::seconds(2);
+inline constexpr Duration kPingAnsweredWithin = std::chrono::seconds(3);
 // A hint waits at most this long for a frame to ride with.
 inline constexpr Duration kTellDelay = std::chrono::milliseconds(10);
 
@@ -73,6 +76,8 @@ class Link {
   void on_down(uint64_t stream, std::string why, uint64_t sent_through);
   void fail_calls(const std::string& why, uint64_t sent_through);
   void schedule_reconnect();
+  void watch(bool pinged);
+  void look_at_silence(bool pinged, TimePoint due);
   size_t in_flight() const { return pending_.size() + bulk_.size(); }
 
   Context context_;
@@ -92,7 +97,8 @@ class Link {
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, Pending*> pending_;
   std::unordered_set<BulkCall*> bulk_;
-  TimerId tell_timer_ = 0, reconnect_timer_ = 0;
+  TimerId tell_timer_ = 0, reconnect_timer_ = 0, watch_timer_ = 0;
+  bool heard_ = false;  // a frame, since watch()
   Event idle_;
   size_t callers_ = 0;
 };

@@ -9,8 +9,8 @@
 namespace covey {
 namespace {
 
-constexpr int kPingIntervalMinMs = 500;  // how often a peer may ping us
-constexpr int kServerKeepaliveMs = 5000;
+constexpr int kPingIntervalMinMs = 500;      // how often a peer may ping us
+constexpr int kServerKeepaliveMs = 120'000;  // above the client's, whose pings then suffice
 // The answer may wait behind blocks, over a slow link.
 constexpr int kServerKeepaliveTimeoutMs = 20'000;
 constexpr int kIdleConnectionMs = 120'000;  // without any call; links keep a stream open
@@ -67,6 +67,13 @@ class ServerStream final : public Stream {
 
  private:
   void received(std::vector<wire::Entry> entries) override {
+    // A loop that waits for its disk must not look like a vanished peer.
+    const auto is_ping = [](const wire::Entry& entry) { return entry.service() == kPingService; };
+    if (std::erase_if(entries, is_ping) > 0) {
+      wire::Entry pong;
+      pong.set_kind(wire::Entry::REPLY);
+      send_now(pong);
+    }
     loop_.post([this, self = shared_from_this(), entries = std::move(entries)]() mutable {
       events_.frame(self, from_.id, std::move(entries));
     });

@@ -83,6 +83,11 @@ std::unique_ptr<Batch> Stream::next_write() {
   return batch;
 }
 
+void Stream::send_now(const wire::Entry& entry) {
+  (void)queue_.append(entry);
+  if (auto batch = next_write()) poller_.start(call_.get(), std::move(batch));
+}
+
 void Stream::read() {
   auto batch = std::make_unique<Batch>([this, self = shared_from_this()](Batch& done, bool) {
     if (const GrpcBuffer frame = done.take_message()) {

@@ -54,6 +54,8 @@ class Stream : public FrameStream, public std::enable_shared_from_this<Stream> {
   void read();
   // The other side and this one get `why` as the call's status. Any thread.
   void cancel(const char* why);
+  // Writes the entry without the loop. Any thread.
+  void send_now(const wire::Entry& entry);
   // These three run on any thread, one at a time. ended() is the last.
   virtual void received(std::vector<wire::Entry> entries) = 0;
   virtual void garbled() = 0;

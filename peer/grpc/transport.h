@@ -27,6 +27,9 @@ inline constexpr size_t kStreamQueueBytesMax = 16 * kMiB;
 // Above the largest message plus its envelope.
 inline constexpr int kGrpcMessageBytesMax = 40 * kMiB;
 
+// A request for this service gets an empty reply. Earlier releases answer it with an error.
+inline constexpr uint32_t kPingService = 255;
+
 // One end of a long-lived stream. Entries wait until the frame before them has been written.
 class FrameStream {
  public:

@@ -94,6 +94,8 @@ class SignedBody : public BodySource {
 
   int64_t declared_bytes() const override { return hashes_->expect.bytes; }
 
+  void limit_read_ahead(bool on) override { body_.limit_read_ahead(on); }
+
   Task<Result<Blob>> next(size_t max_bytes) override {
     std::vector<AwsChunkedDecoder::ChunkEnd> ends;
     // Not `a ? co_await b : co_await c`: GCC 12 destroys the result twice.

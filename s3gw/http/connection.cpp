@@ -245,6 +245,16 @@ Task<Result<Blob>> HttpConnection::next(size_t max_bytes) {
   co_return piece;
 }
 
+// The kernel grows a socket's buffer to several megabytes, unless its size was set.
+void HttpConnection::limit_read_ahead(bool on) {
+  if (std::exchange(read_ahead_limited_, on) == on || phase_ == Phase::kClosed) return;
+  uv_os_fd_t socket = -1;
+  if (uv_fileno(reinterpret_cast<uv_handle_t*>(stream_.get()), &socket) != 0) return;
+  const int value = on ? 128 * 1024 : 0;
+  // If it fails, the buffer only stays as it is.
+  (void)::setsockopt(socket, SOL_SOCKET, on ? SO_RCVBUF : SO_BUF_LOCK, &value, sizeof value);
+}
+
 Task<void> HttpConnection::answer(std::shared_ptr<HttpConnection> self) {
   report_.transfer = {};
   report_.transfer.began = host_.loop().now();
@@ -415,6 +425,7 @@ Task<bool> HttpConnection::send(std::vector<Blob> pieces) {
 void HttpConnection::next_request() {
   if (phase_ == Phase::kClosed) return;
   body_.clear();
+  limit_read_ahead(false);
   if (parser_.state() == HttpParser::State::kBody) {
     // A little of the unread body is still to come: it is read away as the body of an answered
     // request.

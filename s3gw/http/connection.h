@@ -76,6 +76,7 @@ class HttpConnection : private HttpParser::BodySink,
   void peer_ended();
   void on_body(std::string_view piece) override;
   Task<Result<Blob>> next(size_t max_bytes) override;
+  void limit_read_ahead(bool on) override;
   // Any thread.
   bool ending() const override { return broken_ || peer_ended_ || host_.draining(); }
 
@@ -108,7 +109,7 @@ class HttpConnection : private HttpParser::BodySink,
   BodyPace body_pace_;
   Event body_arrived_;
   bool body_wanted_ = false, body_late_ = false;
-  bool reading_on_ = false, continue_sent_ = false;
+  bool reading_on_ = false, continue_sent_ = false, read_ahead_limited_ = false;
   std::atomic<bool> peer_ended_ = false, broken_ = false;
   bool close_after_ = false, writing_ = false;
   AnswerReport report_;  // of the answer under way

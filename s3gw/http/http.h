@@ -31,6 +31,8 @@ class HttpBody {
   // For a handler that waits for something to happen: whether it should answer now, because the
   // client has closed the connection or the server stops.
   virtual bool ending() const { return false; }
+  // While it is on, the socket buffers little of the body, so the client feels how fast it is read.
+  virtual void limit_read_ahead(bool) {}
 };
 
 struct HttpRequest {

@@ -63,9 +63,11 @@ class HttpRelay::Body final : public HttpBody {
     co_return piece.slice(0, max_bytes);
   }
   bool ending() const override { return source_.ending(); }
+  void limit_read_ahead(bool on) override { limited_ = on; }
 
   // On the connection's loop. Waits for the first piece only.
   Task<Status> take(size_t max_bytes) {
+    source_.limit_read_ahead(limited_);
     size_t taken = 0;
     do {
       CO_TRY(Blob piece, co_await source_.next(max_bytes - taken));
@@ -81,7 +83,7 @@ class HttpRelay::Body final : public HttpBody {
   std::shared_ptr<HttpConnection> connection_;
   HttpBody& source_;
   std::deque<Blob> pieces_;
-  bool ended_ = false;
+  bool ended_ = false, limited_ = false;
 };
 
 // One request and what of its answer belongs to the home. It is destroyed there.

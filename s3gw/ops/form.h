@@ -29,6 +29,7 @@ class FormReader {
   Task<Result<Blob>> next(size_t max_bytes);
   // Reads and drops what follows the file.
   Task<Status> drain();
+  void limit_read_ahead(bool on) { body_.limit_read_ahead(on); }
 
  private:
   Task<Result<bool>> fill();  // false at the end of the body

@@ -2,6 +2,11 @@
 
 namespace covey {
 
+bool asks_to_spare(const HttpRequest& request) {
+  return request.target.find("/health/spare") != std::string::npos ||
+         request.target.find("maintenance=true") != std::string::npos;
+}
+
 std::optional<HttpResponse> answer_minio_health(const HttpRequest& request,
                                                 const GatewaySettings& settings) {
   const bool reads = request.method == "GET" || request.method == "HEAD";
@@ -17,8 +22,7 @@ std::optional<HttpResponse> answer_minio_health(const HttpRequest& request,
   } else if (what == "cluster" || what == "cluster/read") {
     reply.status = settings.health(what == "cluster" ? "write" : "read").status;
     // Scripts ask so before they stop this node.
-    const bool maintenance = rest.find("maintenance=true") != std::string_view::npos;
-    if (maintenance && (reply.status != 200 || settings.health("spare").status != 200))
+    if (asks_to_spare(request) && (reply.status != 200 || settings.health("spare").status != 200))
       reply.status = 412;
   } else if (what != "live") {
     return std::nullopt;

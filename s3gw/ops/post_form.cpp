@@ -23,6 +23,7 @@ class FormFile : public BodySource {
   FormFile(FormReader& form, PostLimits limits, SentChecksum sent, Pool& cpu)
       : form_(form), limits_(limits), cpu_(cpu), sent_(sent), checksum_(sent.algorithm->digest) {}
   int64_t declared_bytes() const override { return -1; }
+  void limit_read_ahead(bool on) override { form_.limit_read_ahead(on); }
 
   Task<Result<Blob>> next(size_t max_bytes) override {
     CO_TRY(Blob piece, co_await form_.next(max_bytes));

@@ -34,10 +34,15 @@ Status Arrivals::expect(const BlockKey& key, const NodeId& from) {
   const std::optional<TimePoint> fetched = fetches_.taken_since(key);
   if (coming || (fetched && now - *fetched < kExpectedWithin))
     return fail(ErrorCode::kConflict, "the block is on its way there from elsewhere");
+  progress(key, from);
+  return {};
+}
+
+void Arrivals::progress(const BlockKey& key, const NodeId& from) {
+  const TimePoint now = clock_.now();
   if (expected_.size() >= kExpectedMax)
     std::erase_if(expected_, [now](const auto& one) { return one.second.until <= now; });
   if (expected_.size() < kExpectedMax) expected_[key] = {from, now + kExpectedWithin};
-  return {};
 }
 
 void Arrivals::stored(const BlockKey& key) {

@@ -3,7 +3,7 @@
 // they owe it (block_debts.h). They ask first whether the block is here; the first to hear that
 // it is not may send it, and the others are refused until it has come, or for kExpectedWithin.
 //
-// What a client's write sends is not known before it has come.
+// What a client's write sends is not known before it has come, or its first piece has.
 //
 // Loop thread only.
 #pragma once
@@ -31,6 +31,12 @@ class Arrivals {
   // `from` is about to hear that the block is not here, and to send it. Errors: kConflict (it is on
   // its way from elsewhere).
   Status expect(const BlockKey& key, const NodeId& from);
+
+  // A piece of the block has come from that node, so the rest is still on its way.
+  void progress(const BlockKey& key, const NodeId& from);
+
+  // The same for a block that this node fetches in its turn.
+  void fetch_goes_on(const BlockKey& key) { fetches_.renew(key); }
 
   // While a block that was sent here is being stored.
   class Storing {

@@ -18,6 +18,20 @@ BlockId read_id(Reader& r) {
   return id;
 }
 
+void write_owner(Writer& w, const BlockOwner& owner, uint32_t crc) {
+  w.raw(owner.bucket.view());
+  w.u32(owner.part);
+  w.u32(crc);
+  w.bytes(owner.key);
+}
+
+void read_owner(Reader& r, BlockOwner& owner, uint32_t& crc) {
+  owner.bucket = BucketId::from_bytes(r.raw(BucketId::kSize)).value_or(BucketId{});
+  owner.part = r.u32();
+  crc = r.u32();
+  owner.key = std::string(r.bytes());
+}
+
 }  // namespace
 
 std::string encode_block_message(const BlockMessage& m) {
@@ -28,12 +42,16 @@ std::string encode_block_message(const BlockMessage& m) {
   write_id(w, m.id);
   switch (m.kind) {
     case BlockMessageKind::kPut:
-    case BlockMessageKind::kFetch:
-      w.raw(m.owner.bucket.view());
-      w.u32(m.owner.part);
-      w.u32(m.crc);
-      w.bytes(m.owner.key);
+    case BlockMessageKind::kFetch: write_owner(w, m.owner, m.crc); break;
+    case BlockMessageKind::kPutPiece:
+      w.u64(m.transfer), w.u32(m.offset), w.u32(m.size), w.u8(m.background ? 1 : 0);
+      if (m.offset == 0) write_owner(w, m.owner, m.crc);
       break;
+    case BlockMessageKind::kDropPieces: w.u64(m.transfer); break;
+    case BlockMessageKind::kGetPiece:
+      w.u32(m.offset), w.u32(m.size), w.u8(m.background ? 1 : 0), w.u8(m.whole ? 1 : 0);
+      break;
+    case BlockMessageKind::kForward: w.u32(m.size); break;
     case BlockMessageKind::kGet:
       w.u32(m.offset);
       w.u32(m.size);
@@ -64,12 +82,18 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
   m.id = read_id(r);
   switch (m.kind) {
     case BlockMessageKind::kPut:
-    case BlockMessageKind::kFetch:
-      m.owner.bucket = BucketId::from_bytes(r.raw(BucketId::kSize)).value_or(BucketId{});
-      m.owner.part = r.u32();
-      m.crc = r.u32();
-      m.owner.key = std::string(r.bytes());
+    case BlockMessageKind::kFetch: read_owner(r, m.owner, m.crc); break;
+    case BlockMessageKind::kPutPiece:
+      m.transfer = r.u64(), m.offset = r.u32(), m.size = r.u32(), m.background = r.u8() != 0;
+      if (m.offset == 0) read_owner(r, m.owner, m.crc);
+      if (m.size == 0 || m.size > kBlockBytesMax)
+        return fail(ErrorCode::kInvalid, "no block has this size");
       break;
+    case BlockMessageKind::kDropPieces: m.transfer = r.u64(); break;
+    case BlockMessageKind::kGetPiece:
+      m.offset = r.u32(), m.size = r.u32(), m.background = r.u8() != 0, m.whole = r.u8() != 0;
+      break;
+    case BlockMessageKind::kForward: m.size = r.u32(); break;
     case BlockMessageKind::kGet:
       m.offset = r.u32();
       m.size = r.u32();
@@ -97,6 +121,32 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
   if (!r.done() || m.owner.key.size() > kObjectKeyBytesMax)
     return fail(ErrorCode::kInvalid, "a block message does not decode");
   return m;
+}
+
+std::string encode_piece_answer(const PieceAnswer& answer) {
+  std::string bytes;
+  Writer w(bytes);
+  w.u64(static_cast<uint64_t>(answer.times.arrived.ns));
+  w.varint(static_cast<uint64_t>(answer.times.held / std::chrono::microseconds(1)));
+  w.u8(answer.stored ? 1 : 0), w.bytes(answer.put_answer);
+  w.varint(answer.block_bytes);
+  if (answer.block_bytes > 0) write_owner(w, answer.owner, answer.crc);
+  return bytes;
+}
+
+Result<PieceAnswer> decode_piece_answer(std::string_view bytes) {
+  Reader r(bytes);
+  PieceAnswer answer;
+  answer.times.arrived.ns = static_cast<int64_t>(r.u64() & (UINT64_MAX >> 2));
+  answer.times.held = std::chrono::microseconds(std::min<uint64_t>(r.varint(), UINT32_MAX));
+  answer.stored = r.u8() == 1;
+  answer.put_answer = std::string(r.bytes());
+  const uint64_t block_bytes = r.varint();
+  if (block_bytes > 0) read_owner(r, answer.owner, answer.crc);
+  if (!r.done() || block_bytes > kBlockBytesMax || answer.owner.key.size() > kObjectKeyBytesMax)
+    return fail(ErrorCode::kInvalid, "the answer to a piece does not decode");
+  answer.block_bytes = static_cast<uint32_t>(block_bytes);
+  return answer;
 }
 
 std::string encode_block_list(const BlockList& list) {

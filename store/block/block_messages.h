@@ -9,6 +9,7 @@
 
 #include "base/core/result.h"
 #include "store/block/blocks.h"
+#include "store/line/window.h"
 
 namespace covey {
 
@@ -26,6 +27,14 @@ enum class BlockMessageKind : uint8_t {
   kRefused = 7,  // ids. Reply: one byte for each, '1': its version is refused for good, not only
                  // until a judge says more
   kListCut = 8,  // as kList, of its coded versions; `bytes` counts the pairs that are cut down
+  // From kSlowLinesLevel on.
+  kPutPiece = 9,     // id, transfer, offset, size of the block, background; at offset 0 also what
+                     // kPut has; body: the piece. Reply: a PieceAnswer
+  kDropPieces = 10,  // transfer: no more of its pieces come. No reply
+  kGetPiece = 11,    // id, offset, size, background, whole. Reply: a PieceAnswer; body: the bytes,
+                     // as far as the block goes
+  kForward = 12,     // id, size: the node is to bring the block to the replicas that lack it now.
+                     // Errors: kOverloaded (too many such blocks wait for its line)
 };
 
 // What a node has of a block. The last two are of coded versions only (coverage.h).
@@ -49,7 +58,22 @@ struct BlockMessage {
   std::vector<BlockId> ids;
   std::optional<BlockId> after;
   uint32_t limit = 0, epoch = 0;
+  uint64_t transfer = 0;    // the sender's random name for one sending of a block
+  bool background = false;  // no client waits for it
+  bool whole = false;       // the whole block is fetched, so its owner is wanted
 };
+
+struct PieceAnswer {
+  PieceTimes times;
+  // Of kPutPiece.
+  bool stored = false;  // the block is whole and durable
+  std::string put_answer;
+  // Of kGetPiece.
+  uint32_t block_bytes = 0, crc = 0;
+  BlockOwner owner;  // at offset 0, if it is wanted
+};
+std::string encode_piece_answer(const PieceAnswer& answer);
+Result<PieceAnswer> decode_piece_answer(std::string_view bytes);  // kInvalid
 
 inline constexpr size_t kBlockIdsMax = 4096;  // in one message
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/core/codec.h"
-#include "base/core/crc32c.h"
 #include "base/core/log.h"
 #include "store/quorum/replicas.h"
 
@@ -21,14 +19,17 @@ bool no_good_copy(const Result<T>& read) {
   return read.is(ErrorCode::kNotFound) || read.is(ErrorCode::kCorrupt);
 }
 
+bool has_come(const Gather<Result<Blob>>& reads) {
+  return !reads.who([](const Result<Blob>& read) { return read.has_value(); }).empty();
+}
+
 }  // namespace
 
-BlockReads::BlockReads(Runtime runtime, Scope& scope, Peers& peers, const Topology& topology,
+BlockReads::BlockReads(Runtime runtime, Scope& scope, const Topology& topology,
                        SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
                        PairRestorer& restorer, RepairQueue& repairs)
     : runtime_(runtime),
       scope_(scope),
-      peers_(peers),
       topology_(topology),
       segments_(segments),
       coverage_(coverage),
@@ -77,10 +78,9 @@ Task<Result<Blob>> BlockReads::compute(BlockMessage message, Gather<Result<Blob>
                                        TimePoint deadline) {
   co_await computing_.acquire();
   const BlockKey key{message.home, message.id};
-  const bool has_come =
-      !reads.who([](const Result<Blob>& read) { return read.has_value(); }).empty();
   Result<FetchedBlock> block = fail(ErrorCode::kCancelled);
-  if (!has_come) block = co_await restorer_.compute(key, deadline);
+  const Urgency for_client;
+  if (!has_come(reads)) block = co_await restorer_.compute(key, deadline, for_client);
   computing_.release();
   if (!block) co_return tl::unexpected<Error>(std::move(block).error());
   if (message.offset + uint64_t{message.size} > block->payload.size())
@@ -110,19 +110,22 @@ Task<bool> BlockReads::is_worth_waiting(std::vector<NodeId> silent, BlockKey key
                         [&](const NodeId& node) { return has_node(silent, node); });
 }
 
-Task<Result<Blob>> BlockReads::read_at(NodeId node, BlockMessage message, TimePoint deadline) {
-  PeerMessage request;
-  request.head = encode_block_message(message);
-  request.body_back = true;
+Task<Result<Blob>> BlockReads::read_at(NodeId node, BlockMessage message,
+                                       Gather<Result<Blob>> reads, TimePoint deadline) {
+  const uint32_t size = message.size;
   const TimePoint began = runtime_.clock.now();
-  auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
-  if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
-  times_.answered(node, message.size, runtime_.clock.now() - began);
-  Reader r(reply->head);
-  uint32_t crc = r.u32();
-  if (!r.done() || reply->body.size() != message.size || crc32c(reply->body.view()) != crc)
-    co_return fail(ErrorCode::kUnavailable, "a block changed on its way");
-  co_return std::move(reply->body);
+  std::function<bool()> is_wanted = [&reads] { return !has_come(reads); };
+  auto read = co_await transfer_.read(node, std::move(message), deadline, std::move(is_wanted));
+  if (read) times_.answered(node, size, runtime_.clock.now() - began);
+  co_return read;
+}
+
+// Whether pieces come steadily from one of the sources.
+bool BlockReads::is_moving(const std::vector<NodeId>& sources, BlockKey key) const {
+  const bool computes = has_node(sources, topology_.self());
+  return std::ranges::any_of(
+      computes ? replicas_of(topology_, key.home).others : sources,
+      [this](const NodeId& node) { return transfer_.lines().is_moving(node, LineWay::kIn); });
 }
 
 Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage message, bool ours,
@@ -134,6 +137,7 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
   Gather<Result<Blob>> reads;
   size_t seen = 0, missing = 0;  // of the answers
   TimePoint late = runtime_.clock.now(), doubt = runtime_.clock.after(kDoubtAfter);
+  const Duration patience = deadline - late;
   while (true) {
     for (; seen < reads.answers().size(); ++seen) {
       Result<Blob>& bytes = reads.answers()[seen].reply;
@@ -150,13 +154,18 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
       const NodeId& node = nodes[asked];
       reads.ask(scope_, node,
                 node == topology_.self() ? compute(message, reads, deadline)
-                                         : read_at(node, message, deadline));
+                                         : read_at(node, message, reads, deadline));
       if (seen < reads.answers().size()) continue;
     }
     const bool all_asked = reads.asked() == nodes.size();
     TimePoint until = std::min(deadline, all_asked ? doubt : std::min(late, doubt));
     bool answered = co_await reads.more(runtime_.clock, until);
     if (answered || seen < reads.answers().size()) continue;
+    if (is_moving(reads.silent(), key)) {
+      late = doubt = runtime_.clock.after(kLookAtPiecesEvery);
+      deadline = runtime_.clock.after(patience);
+      continue;
+    }
     if (runtime_.clock.now() >= deadline) break;
     if (runtime_.clock.now() < doubt) continue;
     doubt = runtime_.clock.after(kDoubtAfter);  // from when they are asked

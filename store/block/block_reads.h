@@ -9,7 +9,6 @@
 
 #include "base/async/runtime.h"
 #include "gossip/ring/topology.h"
-#include "proto/peers.h"
 #include "store/block/block_messages.h"
 #include "store/block/block_transfer.h"
 #include "store/block/blocks.h"
@@ -22,9 +21,9 @@ namespace covey {
 
 class BlockReads {
  public:
-  BlockReads(Runtime runtime, Scope& scope, Peers& peers, const Topology& topology,
-             SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
-             PairRestorer& restorer, RepairQueue& repairs);
+  BlockReads(Runtime runtime, Scope& scope, const Topology& topology, SegmentStore& segments,
+             const Coverage& coverage, BlockTransfer& transfer, PairRestorer& restorer,
+             RepairQueue& repairs);
 
   // As the functions of Blocks with these names.
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
@@ -35,7 +34,9 @@ class BlockReads {
  private:
   Task<Result<Blob>> read_elsewhere(PartitionId home, BlockMessage message, bool ours,
                                     TimePoint deadline);
-  Task<Result<Blob>> read_at(NodeId node, BlockMessage message, TimePoint deadline);
+  Task<Result<Blob>> read_at(NodeId node, BlockMessage message, Gather<Result<Blob>> reads,
+                             TimePoint deadline);
+  bool is_moving(const std::vector<NodeId>& sources, BlockKey key) const;
   void add_computing(std::vector<NodeId>& sources, size_t asked) const;
   Task<Result<Blob>> compute(BlockMessage message, Gather<Result<Blob>> reads, TimePoint deadline);
   Task<bool> is_worth_waiting(std::vector<NodeId> silent, BlockKey key, bool ours);
@@ -43,7 +44,6 @@ class BlockReads {
 
   Runtime runtime_;
   Scope& scope_;
-  Peers& peers_;
   const Topology& topology_;
   SegmentStore& segments_;
   const Coverage& coverage_;

@@ -12,8 +12,6 @@
 namespace covey {
 namespace {
 
-// How long a copy that has come waits here for memory.
-constexpr Duration kIncomingWait = std::chrono::seconds(3);
 constexpr size_t kCompactionsPerRound = 8;
 constexpr Duration kRound = std::chrono::seconds(5);
 constexpr Duration kAnyCopyAfter = std::chrono::milliseconds(2000);  // of an available bucket
@@ -27,13 +25,15 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
       memory_(memory),
       topology_(topology),
       segments_(segments),
-      transfer_(runtime, memory, peers, topology, segments),
+      transfer_(runtime, scope, memory, peers, topology, segments),
       coverage_(kv, topology, segments.index()),
       restorer_(runtime, topology, segments, coverage_, transfer_),
-      debts_(runtime, scope, kv, topology, segments, transfer_),
+      debts_(runtime, scope, kv, peers, topology, segments, transfer_),
       repairs_(runtime, scope, kv, topology, segments, coverage_, transfer_, restorer_),
       writes_(runtime, scope, memory, peers, topology, segments, transfer_, debts_),
-      reads_(runtime, scope, peers, topology, segments, coverage_, transfer_, restorer_, repairs_) {
+      reads_(runtime, scope, topology, segments, coverage_, transfer_, restorer_, repairs_),
+      pieces_(runtime, memory.copies, segments, transfer_.lines(), transfer_.arrivals(),
+              std::bind_front(&BlockService::store_copy, this)) {
   peers.serve(PeerService::kBlock, *this);
   segments.damaged().on_damaged([this](const BlockKey& key) { repairs_.add(key); });
   segments.compaction().needs = [this](const BlockKey& key) {
@@ -50,14 +50,15 @@ Levels BlockService::levels() const {
 }
 
 Task<Status> BlockService::put(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
-                               TimePoint deadline) {
-  return writes_.put(home, id, std::move(owner), std::move(payload), false, deadline);
+                               TimePoint deadline, PlaceInBody place) {
+  return writes_.put(home, id, std::move(owner), std::move(payload), false, deadline,
+                     std::move(place));
 }
 
 Task<Status> BlockService::put_any_copy(PartitionId home, BlockId id, BlockOwner owner,
-                                        Blob payload, TimePoint deadline) {
+                                        Blob payload, TimePoint deadline, PlaceInBody place) {
   TimePoint until = std::min(deadline, runtime_.clock.after(kAnyCopyAfter));
-  return writes_.put(home, id, std::move(owner), std::move(payload), true, until);
+  return writes_.put(home, id, std::move(owner), std::move(payload), true, until, std::move(place));
 }
 
 Task<Result<Blob>> BlockService::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
@@ -97,18 +98,19 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
   BlockKey key{message.home, message.id};
   switch (message.kind) {
     case BlockMessageKind::kPut: {
-      Arrivals::Storing storing(transfer_.arrivals(), key);
-      message.chunk_crcs = chunk_crcs_of(request.body.view());
-      if (whole_crc(message.chunk_crcs, request.body.size()) != message.crc)
-        co_return fail(ErrorCode::kCorrupt, "a block changed on its way");
       TimePoint until = runtime_.clock.after(kIncomingWait);
       CO_TRY(MemoryLease held, co_await memory_.copies.acquire(request.body.size(), until));
       Blob payload = leased(std::move(request.body), std::move(held));
-      CO_TRY_STATUS(co_await debts_.put_here(std::move(message), std::move(payload)));
-      if (coverage_.is_possible() && holding_of(key) == Holding::kUncovered)
-        reply.head = static_cast<char>(Holding::kUncovered);
+      CO_TRY(reply.head, co_await store_copy(std::move(message), std::move(payload)));
       co_return reply;
     }
+    case BlockMessageKind::kPutPiece:
+      co_return co_await pieces_.take(from, std::move(message), std::move(request.body));
+    case BlockMessageKind::kDropPieces: pieces_.drop(from, message.transfer); co_return reply;
+    case BlockMessageKind::kGetPiece: co_return co_await pieces_.give(from, std::move(message));
+    case BlockMessageKind::kForward:
+      if (debts_.forward(key, message.size, from)) co_return reply;
+      co_return fail(ErrorCode::kOverloaded, "too many blocks wait to be forwarded");
     case BlockMessageKind::kGet: {
       CO_TRY(SegmentReader::Stored stored,
              co_await segments_.get(key, message.offset, message.size));
@@ -145,6 +147,19 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
     }
   }
   co_return fail(ErrorCode::kInvalid, "an unknown block message");
+}
+
+Task<Result<std::string>> BlockService::store_copy(BlockMessage put, Blob payload) {
+  const BlockKey key{put.home, put.id};
+  Arrivals::Storing storing(transfer_.arrivals(), key);
+  put.chunk_crcs = chunk_crcs_of(payload.view());
+  if (whole_crc(put.chunk_crcs, payload.size()) != put.crc)
+    co_return fail(ErrorCode::kCorrupt, "a block changed on its way");
+  CO_TRY_STATUS(co_await debts_.put_here(std::move(put), std::move(payload)));
+  std::string answer;
+  if (coverage_.is_possible() && holding_of(key) == Holding::kUncovered)
+    answer = static_cast<char>(Holding::kUncovered);
+  co_return answer;
 }
 
 // A refused version is as good as there: it must not be sent. Where nobody can tell whether it was
@@ -188,7 +203,10 @@ std::vector<Job> BlockService::jobs() {
   compaction.warns = true;
   Job space;
   space.name = "disk-space";
-  space.pass = [this](Scope&) { return measure_space(); };
+  space.pass = [this](Scope&) {
+    pieces_.forget_stale();
+    return measure_space();
+  };
   space.pause = every(kRound);
   Job files = segments_.watch().job();
   std::vector<Job> all;

@@ -20,6 +20,7 @@
 #include "store/block/block_transfer.h"
 #include "store/block/block_writes.h"
 #include "store/block/blocks.h"
+#include "store/block/piece_server.h"
 #include "store/block/repair_queue.h"
 #include "store/block/segment_store.h"
 
@@ -37,10 +38,11 @@ class BlockService : public Blocks, public PeerHandler {
   // For SegmentStore::open.
   void recovered(BlockKey key) { debts_.recovered(key); }
 
-  Task<Status> put(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
-                   TimePoint deadline) override;
+  Task<Status> put(PartitionId home, BlockId id, BlockOwner owner, Blob payload, TimePoint deadline,
+                   PlaceInBody place = {}) override;
+  bool is_paced(PartitionId home) const override { return writes_.is_paced(home); }
   Task<Status> put_any_copy(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
-                            TimePoint deadline) override;
+                            TimePoint deadline, PlaceInBody place = {}) override;
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
                          TimePoint deadline, CheckedBy by = CheckedBy::kChecksums) override;
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
@@ -61,6 +63,7 @@ class BlockService : public Blocks, public PeerHandler {
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
 
  private:
+  Task<Result<std::string>> store_copy(BlockMessage put, Blob payload);
   Result<std::string> serve_list(const BlockMessage& message);
   Holding holding_of(const BlockKey& key);
   Task<Status> compact();
@@ -79,6 +82,7 @@ class BlockService : public Blocks, public PeerHandler {
   RepairQueue repairs_;
   BlockWrites writes_;
   BlockReads reads_;
+  PieceServer pieces_;
   DiskSpace space_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/core/codec.h"
 #include "base/core/crc32c.h"
 #include "store/quorum/gather.h"
 #include "store/quorum/replicas.h"
@@ -40,14 +41,16 @@ Status covered_by(std::string_view answer) {
 
 }  // namespace
 
-BlockTransfer::BlockTransfer(Runtime runtime, MemoryBudget& memory, Peers& peers,
+BlockTransfer::BlockTransfer(Runtime runtime, Scope& scope, MemoryBudget& memory, Peers& peers,
                              const Topology& topology, SegmentStore& segments)
     : runtime_(runtime),
       memory_(memory),
       peers_(peers),
       topology_(topology),
       segments_(segments),
-      arrivals_(runtime.clock) {}
+      arrivals_(runtime.clock),
+      lines_(runtime.clock, scope, topology),
+      pieces_(runtime, peers, lines_, arrivals_) {}
 
 Task<Result<BlockList>> BlockTransfer::list_at(NodeId node, PartitionId home,
                                                std::optional<BlockId> after, size_t limit,
@@ -80,16 +83,58 @@ Task<Result<bool>> BlockTransfer::refused_at(NodeId node, BlockKey key, TimePoin
   co_return refused[0] == Holding::kHas;
 }
 
-Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimePoint deadline) {
+Task<Result<PeerMessage>> BlockTransfer::call_whole(NodeId node, const BlockMessage& message,
+                                                    Blob body, TimePoint deadline) {
+  PeerMessage request;
+  request.head = encode_block_message(message);
+  request.body_back = message.kind != BlockMessageKind::kPut;
+  request.body = std::move(body);
+  const TimePoint began = runtime_.clock.now();
+  auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
+  lines_.whole_body_took(node, runtime_.clock.now() - began);
+  co_return reply;
+}
+
+Task<Result<std::string>> BlockTransfer::send(NodeId node, BlockMessage put, Blob payload,
+                                              TimePoint deadline, PieceOptions options) {
+  if (!payload.empty() && lines_.needs_pieces(node, options.urgency)) {
+    options.patience = deadline - runtime_.clock.now();
+    co_return co_await pieces_.send(node, std::move(put), std::move(payload), std::move(options));
+  }
+  CO_TRY(PeerMessage reply, co_await call_whole(node, put, std::move(payload), deadline));
+  co_return std::move(reply.head);
+}
+
+Task<Result<Blob>> BlockTransfer::read(NodeId node, BlockMessage get, TimePoint deadline,
+                                       std::function<bool()> is_wanted) {
+  if (get.size > 0 && lines_.needs_pieces(node)) {
+    PieceOptions options{{}, deadline - runtime_.clock.now(), std::move(is_wanted)};
+    CO_TRY(PieceTransfer::Fetched fetched,
+           co_await pieces_.fetch(node, std::move(get), std::move(options)));
+    co_return std::move(fetched.bytes);
+  }
+  CO_TRY(PeerMessage reply, co_await call_whole(node, get, Blob(), deadline));
+  Reader r(reply.head);
+  const uint32_t crc = r.u32();
+  if (!r.done() || reply.body.size() != get.size || crc32c(reply.body.view()) != crc)
+    co_return fail(ErrorCode::kUnavailable, "a block changed on its way");
+  co_return std::move(reply.body);
+}
+
+Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimePoint deadline,
+                                                Urgency urgency) {
   BlockMessage ask;
   ask.kind = BlockMessageKind::kFetch;
   ask.home = key.home;
   ask.id = key.id;
-  PeerMessage request;
-  request.head = encode_block_message(ask);
-  request.body_back = true;
-  CO_TRY(PeerMessage reply,
-         co_await peers_.call(from, PeerService::kBlock, std::move(request), deadline));
+  if (lines_.needs_pieces(from, urgency)) {
+    PieceOptions options{urgency, deadline - runtime_.clock.now()};
+    CO_TRY(PieceTransfer::Fetched got,
+           co_await pieces_.fetch(from, std::move(ask), std::move(options)));
+    FetchedBlock fetched{key, std::move(got.owner), std::move(got.bytes), {}};
+    co_return fetched;
+  }
+  CO_TRY(PeerMessage reply, co_await call_whole(from, ask, Blob(), deadline));
   CO_TRY(BlockMessage message, decode_block_message(reply.head));
   std::vector<uint32_t> crcs = chunk_crcs_of(reply.body.view());
   if (message.id != key.id || message.home != key.home ||
@@ -125,21 +170,23 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
   message.id = key.id;
   message.owner = std::move(record.first.owner);
   message.crc = crc32c(record.second.view());
-  PeerMessage push;
-  push.head = encode_block_message(message);
-  push.body = std::move(record.second);
   TimePoint until = runtime_.clock.after(kBringTimeout);
-  CO_TRY(MemoryLease turn, co_await sending_to(node).acquire(push.body.size(), until));
-  auto pushed = co_await peers_.call(node, PeerService::kBlock, std::move(push), until);
+  CO_TRY(MemoryLease turn, co_await sending_to(node).acquire(record.second.size(), until));
+  PieceOptions options{.urgency = kInBackground};
+  auto pushed = co_await send(node, std::move(message), std::move(record.second),
+                              runtime_.clock.after(kBringTimeout), std::move(options));
   if (pushed.is(ErrorCode::kStale)) co_return Status();
   if (!pushed) co_return tl::unexpected<Error>(std::move(pushed).error());
-  co_return covered_by(pushed->head);
+  co_return covered_by(*pushed);
+}
+
+size_t BlockTransfer::sending_limit() const {
+  size_t members = topology_.layout()->current.members.size();
+  return std::max(kSendingBytesMin, memory_.copies.limit() / std::max<size_t>(1, members - 1));
 }
 
 MemoryShare& BlockTransfer::sending_to(NodeId node) {
-  size_t members = topology_.layout()->current.members.size();
-  size_t limit =
-      std::max(kSendingBytesMin, memory_.copies.limit() / std::max<size_t>(1, members - 1));
+  const size_t limit = sending_limit();
   std::unique_ptr<MemoryShare>& share = sending_[node];
   if (!share) share = std::make_unique<MemoryShare>(runtime_.loop, runtime_.clock, limit);
   if (share->limit() != limit) share->set_limit(limit);
@@ -159,7 +206,7 @@ Task<std::vector<NodeId>> BlockTransfer::who_answers(std::vector<NodeId> nodes, 
   Scope scope;
   Gather<Result<std::vector<Holding>>> asked;
   const std::vector<BlockId> ids(1, key.id);
-  const TimePoint until = runtime_.clock.after(kDoubtAnswer);
+  const TimePoint until = runtime_.clock.after(kDoubtAnswer + distance_of(topology_).beyond_usual);
   for (const NodeId& node : nodes)
     if (node != peers_.self()) asked.ask(scope, node, held_at(node, key.home, ids, until));
   co_await scope.join();

@@ -18,13 +18,18 @@
 #include "store/block/arrivals.h"
 #include "store/block/block_messages.h"
 #include "store/block/blocks.h"
+#include "store/block/piece_transfer.h"
 #include "store/block/segment_store.h"
+#include "store/line/lines.h"
 
 namespace covey {
 
 // Replicas that are slow are waited for; whether they answer at all is asked then, and again and
 // again: they may be cut off at any time, and the client hears of that within 5 s.
 inline constexpr Duration kDoubtAfter = std::chrono::seconds(3);
+
+// While pieces get through, nobody is asked that.
+inline constexpr Duration kLookAtPiecesEvery = std::chrono::milliseconds(500);
 
 // A copy as it came from another node, verified.
 struct FetchedBlock {
@@ -36,8 +41,11 @@ struct FetchedBlock {
 
 class BlockTransfer {
  public:
-  BlockTransfer(Runtime runtime, MemoryBudget& memory, Peers& peers, const Topology& topology,
-                SegmentStore& segments);
+  BlockTransfer(Runtime runtime, Scope& scope, MemoryBudget& memory, Peers& peers,
+                const Topology& topology, SegmentStore& segments);
+
+  Lines& lines() { return lines_; }
+  const Lines& lines() const { return lines_; }
 
   // Blocks of a partition that the node has, from behind `after` on. Errors: kStale (it has not
   // adopted this node's layout epoch), those of Peers::call.
@@ -54,8 +62,18 @@ class BlockTransfer {
   // Who of them answers a question about the block now, which waits behind no block.
   Task<std::vector<NodeId>> who_answers(std::vector<NodeId> nodes, BlockKey key);
 
+  // The following go in pieces where the line needs it. The time until their deadline then counts
+  // from the last progress.
+
+  // Sends a kPut, and returns its answer.
+  Task<Result<std::string>> send(NodeId node, BlockMessage put, Blob payload, TimePoint deadline,
+                                 PieceOptions options);
+  // Sends a kGet for a client, and returns the bytes, verified. `is_wanted`: as in LineTransfer.
+  Task<Result<Blob>> read(NodeId node, BlockMessage get, TimePoint deadline,
+                          std::function<bool()> is_wanted);
   // A copy of the node's block. Errors: kNotFound, kCorrupt, kOverloaded, those of Peers::call.
-  Task<Result<FetchedBlock>> fetch(NodeId from, BlockKey key, TimePoint deadline);
+  Task<Result<FetchedBlock>> fetch(NodeId from, BlockKey key, TimePoint deadline,
+                                   Urgency urgency = kInBackground);
   // Makes it this node's own; durable when it completes. Errors: kStale (refused here), kNoSpace,
   // kOverloaded, kIo.
   Task<Status> keep(FetchedBlock fetched);
@@ -69,15 +87,21 @@ class BlockTransfer {
   // What may be on its way to the node at once: each member sends as much as leaves the others
   // theirs.
   MemoryShare& sending_to(NodeId node);
+  size_t sending_limit() const;
   Level sending() const;  // of the node whose share is fullest
 
  private:
+  Task<Result<PeerMessage>> call_whole(NodeId node, const BlockMessage& message, Blob body,
+                                       TimePoint deadline);
+
   Runtime runtime_;
   MemoryBudget& memory_;
   Peers& peers_;
   const Topology& topology_;
   SegmentStore& segments_;
   Arrivals arrivals_;
+  Lines lines_;
+  PieceTransfer pieces_;
   std::map<NodeId, std::unique_ptr<MemoryShare>> sending_;  // our part of their memory for copies
 };
 

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/core/seeded_bug.h"
+#include "proto/protocol.h"
 #include "store/block/segment_format.h"
 
 namespace covey {
@@ -53,11 +54,18 @@ Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payl
   const TimePoint left = delivery->left_at[node] = runtime_.clock.now();
   Turns& turns = turns_[node];
   const std::pair<TimePoint, uint64_t> name(left, ++copies_sent_);
-  turns.emplace(name, std::move(*turn));
-  PeerMessage request;
-  request.head = encode_block_message(message);
-  request.body = std::move(payload);
-  auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
+  PieceOptions options{.urgency = {.bytes_after = delivery->place.bytes_after}};
+  if (transfer_.lines().needs_pieces(node)) {
+    delivery->in_pieces.push_back(node);
+    options.on_sent = delivery->place.on_sent;
+    options.is_wanted = [this, node, delivery] {
+      return !delivery->left || (!delivery->failed && !transfer_.lines().is_slow(node));
+    };
+  } else {
+    turns.emplace(name, std::move(*turn));
+  }
+  auto reply = co_await transfer_.send(node, std::move(message), std::move(payload), deadline,
+                                       std::move(options));
   turns.erase(name);
   if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
   end_lost_turns(node, left);
@@ -76,7 +84,7 @@ void BlockWrites::end_lost_turns(const NodeId& node, TimePoint as_of) {
 void BlockWrites::leave_behind(Delivery& delivery, bool all) {
   std::vector<NodeId> nodes;
   for (const auto& [node, waiter] : delivery.queued)
-    if (all || trailing_.behind(node)) nodes.push_back(node);
+    if (all || trailing_.behind(node) || transfer_.lines().is_slow(node)) nodes.push_back(node);
   for (const NodeId& node : nodes) {
     // First the share: its new limit may give the copy its turn, which takes it out of `queued`.
     MemoryShare& share = transfer_.sending_to(node);
@@ -106,7 +114,8 @@ Task<Status> BlockWrites::put_at(NodeId node, BlockMessage message, Blob payload
 
 bool BlockWrites::may_still_take(const NodeId& node, const Delivery& delivery) const {
   const TimePoint now = runtime_.clock.now();
-  if (now - delivery.began < kStalledAfter) return true;
+  if (now - delivery.began < kStalledAfter || has_node(delivery.in_pieces, node)) return true;
+  if (transfer_.lines().is_moving(node, LineWay::kOut)) return true;
   auto taken = copies_taken_.find(node);
   if (taken == copies_taken_.end() || now - taken->second.at >= kStalledAfter) return false;
   auto left_at = delivery.left_at.find(node);
@@ -140,13 +149,49 @@ Task<bool> BlockWrites::quorum_answers(ReplicaSets sets, std::vector<NodeId> hav
   co_return sets.quorum(there);
 }
 
+// Takes those nodes out that are behind a slow line and that the quorum does not need, and returns
+// them. Those stay that would have the block first.
+std::vector<NodeId> BlockWrites::leave_out_slow(const ReplicaSets& sets, std::vector<NodeId>& nodes,
+                                                size_t bytes) const {
+  const Lines& lines = transfer_.lines();
+  std::vector<NodeId> slow, spare;
+  for (const NodeId& node : nodes)
+    if (lines.is_slow(node)) slow.push_back(node);
+  std::ranges::stable_sort(slow, std::greater(), [&](const NodeId& node) {
+    // The uplinks of several sites together forward more.
+    const auto full = forwards_full_until_.find(node);
+    const bool is_full = full != forwards_full_until_.end() && runtime_.clock.now() < full->second;
+    return std::pair(!topology_.alive(node), lines.cost_of_sending(node, bytes) * (is_full ? 8 : 1));
+  });
+  for (const NodeId& node : slow) {
+    std::vector<NodeId> others = nodes;
+    std::erase(others, node);
+    if (sets.quorum(others)) nodes = std::move(others), spare.push_back(node);
+  }
+  return spare;
+}
+
+// Those that have the block, and those to which pieces move steadily.
+std::vector<NodeId> BlockWrites::moving(const Delivery& delivery) const {
+  std::vector<NodeId> nodes = delivery.copies.who(succeeded);
+  bool any_moves = false;
+  for (const NodeId& node : delivery.copies.silent()) {
+    const bool moves = transfer_.lines().is_moving(node, LineWay::kOut);
+    if (moves) nodes.push_back(node), any_moves = true;
+  }
+  if (!any_moves) nodes.clear();
+  return nodes;
+}
+
 // Sends to the replicas that keep up, and to those that do not when a quorum needs them.
 Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, Blob payload,
                                        TimePoint deadline, std::shared_ptr<Delivery> delivery) {
   std::vector<NodeId> now, later;
   for (const NodeId& node : sets.all()) (trailing_.behind(node) ? later : now).push_back(node);
   if (!sets.quorum(now)) now = sets.all(), later.clear();
+  for (const NodeId& node : leave_out_slow(sets, now, payload.size())) later.push_back(node);
   send(std::move(now), message, payload, deadline, delivery);
+  const Duration allowed = deadline - runtime_.clock.now();
   TimePoint patience = runtime_.clock.after(kLaterAfter);
   TimePoint doubt = runtime_.clock.after(kDoubtAfter);
   Gather<Status> copies = delivery->copies;
@@ -167,6 +212,12 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
     TimePoint until = std::min(deadline, later.empty() ? doubt : patience);
     bool answered = co_await copies.more(runtime_.clock, until);
     if (answered || seen < copies.answers().size()) continue;
+    if (sets.quorum(moving(*delivery))) {
+      patience = doubt = runtime_.clock.after(kLookAtPiecesEvery);
+      deadline = runtime_.clock.after(allowed);
+      debts_.postpone({message.home, message.id});
+      continue;
+    }
     if (!later.empty()) {
       send(std::exchange(later, {}), message, payload, deadline, delivery);
       continue;
@@ -202,7 +253,7 @@ bool BlockWrites::hopeless(const Delivery& delivery) const {
 }
 
 Task<Status> BlockWrites::put(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
-                              bool any, TimePoint deadline) {
+                              bool any, TimePoint deadline, PlaceInBody place) {
   Replicas replicas = replicas_of(topology_, home);
   BlockKey key{home, id};
   BlockMessage message;
@@ -221,16 +272,32 @@ Task<Status> BlockWrites::put(PartitionId home, BlockId id, BlockOwner owner, Bl
   trailing_.fit(memory_.bodies.limit());
   auto delivery = std::make_shared<Delivery>();
   delivery->any = any;
+  delivery->place = std::move(place);
   delivery->began = runtime_.clock.now();
   Status written = co_await await_quorum(replicas.sets, std::move(message), std::move(payload),
                                          deadline, delivery);
-  delivery->left = true;
+  delivery->left = true, delivery->failed = !written;
   for (const NodeId& node : delivery->copies.silent()) trailing_.add(node, bytes);
   leave_behind(*delivery, !written);
   CO_TRY_STATUS(std::move(written));
-  if (!delivery->few && delivery->copies.asked() == replicas.all.size())
+  if (delivery->few) co_return Status();
+  std::vector<NodeId> have = delivery->copies.who(succeeded);
+  const bool slow_one_lacks_it = std::ranges::any_of(replicas.others, [&](const NodeId& node) {
+    return !has_node(have, node) && topology_.alive(node) && transfer_.lines().is_slow(node);
+  });
+  if (slow_one_lacks_it)
+    scope_.spawn(have_forwarded(std::move(have), key, static_cast<uint32_t>(bytes)));
+  else if (delivery->copies.asked() == replicas.all.size())
     scope_.spawn(await_rest(delivery->copies, std::move(replicas), key));
   co_return Status();
+}
+
+bool BlockWrites::is_paced(PartitionId home) const {
+  Replicas replicas = replicas_of(topology_, home);
+  std::erase_if(replicas.all, [this](const NodeId& node) {
+    return transfer_.lines().holds_clients_back(node) || !topology_.alive(node);
+  });
+  return topology_.layout()->level >= kSlowLinesLevel && !replicas.sets.quorum(replicas.all);
 }
 
 // When every replica has the block nobody owes anything; otherwise the debts stay. They also stay
@@ -238,14 +305,31 @@ Task<Status> BlockWrites::put(PartitionId home, BlockId id, BlockOwner owner, Bl
 Task<void> BlockWrites::await_rest(Gather<Status> copies, Replicas replicas, BlockKey key) {
   co_await copies.rest();
   if (copies.who(succeeded).size() < replicas.all.size()) co_return;
+  debts_.announce_settled(key, replicas);
+}
+
+// Another site forwards the block if one has it, which spares this site's uplink.
+Task<void> BlockWrites::have_forwarded(std::vector<NodeId> have, BlockKey key, uint32_t bytes) {
   BlockMessage message;
-  message.kind = BlockMessageKind::kSettled;
+  message.kind = BlockMessageKind::kForward;
   message.home = key.home;
-  message.ids.push_back(key.id);
-  message.epoch = replicas.epoch;
-  std::string head = encode_block_message(message);
-  for (const NodeId& node : replicas.others) peers_.tell(node, PeerService::kBlock, head);
-  debts_.settled(message);
+  message.id = key.id;
+  message.size = bytes;
+  std::ranges::stable_sort(have, {}, [this](const NodeId& node) {
+    return std::pair(!transfer_.lines().is_slow(node), node != peers_.self());
+  });
+  for (const NodeId& node : have) {
+    if (scope_.stop_requested()) break;
+    PeerMessage request;
+    request.head = encode_block_message(message);
+    const auto taken = co_await peers_.call(node, PeerService::kBlock, std::move(request),
+                                            runtime_.clock.after(kDoubtAfter));
+    if (taken.is(ErrorCode::kOverloaded))
+      forwards_full_until_[node] = runtime_.clock.after(kStalledAfter);
+    if (!taken) continue;
+    debts_.postpone(key);
+    break;
+  }
 }
 
 }  // namespace covey

@@ -4,6 +4,9 @@
 // (trailing.h) is left out unless it is needed. The rest is a debt (block_debts.h), so the writer
 // may die, and either of the first two replicas.
 //
+// A block crosses only those slow lines that the majority needs. A node that has it forwards it to
+// the other replicas.
+//
 // Loop thread only.
 #pragma once
 
@@ -35,7 +38,8 @@ class BlockWrites {
 
   // As Blocks::put; `any`: as Blocks::put_any_copy.
   Task<Status> put(PartitionId home, BlockId id, BlockOwner owner, Blob payload, bool any,
-                   TimePoint deadline);
+                   TimePoint deadline, PlaceInBody place);
+  bool is_paced(PartitionId home) const;
   // Copies whose writers have gone on.
   const TrailingCopies& trailing() const { return trailing_; }
 
@@ -56,6 +60,9 @@ class BlockWrites {
     bool any = false;                               // one copy is enough when no more come
     bool few = false;   // that was the case: whoever has the block owes it to the others
     bool left = false;  // put() has returned; what is still on its way trails
+    bool failed = false;
+    PlaceInBody place;
+    std::vector<NodeId> in_pieces;  // these copies end by themselves when they make no progress
   };
   void send(std::vector<NodeId> nodes, const BlockMessage& message, const Blob& payload,
             TimePoint deadline, const std::shared_ptr<Delivery>& delivery);
@@ -63,11 +70,15 @@ class BlockWrites {
                       std::shared_ptr<Delivery> delivery);
   Task<Status> send_copy(NodeId node, BlockMessage message, Blob payload, TimePoint deadline,
                          std::shared_ptr<Delivery> delivery);
+  std::vector<NodeId> leave_out_slow(const ReplicaSets& sets, std::vector<NodeId>& nodes,
+                                     size_t bytes) const;
+  std::vector<NodeId> moving(const Delivery& delivery) const;
   Task<Status> await_quorum(ReplicaSets sets, BlockMessage message, Blob payload,
                             TimePoint deadline, std::shared_ptr<Delivery> delivery);
   Task<bool> quorum_answers(ReplicaSets sets, std::vector<NodeId> have, BlockKey key,
                             std::shared_ptr<Delivery> delivery);
   Task<void> await_rest(Gather<Status> copies, Replicas replicas, BlockKey key);
+  Task<void> have_forwarded(std::vector<NodeId> have, BlockKey key, uint32_t bytes);
   void end_lost_turns(const NodeId& node, TimePoint as_of);
   void leave_behind(Delivery& delivery, bool all);
   bool may_still_take(const NodeId& node, const Delivery& delivery) const;
@@ -83,6 +94,7 @@ class BlockWrites {
   BlockDebts& debts_;
   std::map<NodeId, CopiesTaken> copies_taken_;
   std::map<NodeId, Turns> turns_;
+  std::map<NodeId, TimePoint> forwards_full_until_;
   uint64_t copies_sent_ = 0;
   TrailingCopies trailing_;
 };

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,22 +46,30 @@ enum class CheckedBy {
   kCaller,
 };
 
+// Where a block stands in its body. It matters only on a slow line.
+struct PlaceInBody {
+  uint64_t bytes_after = 0;
+  std::function<void()> on_sent = {};  // the block has left; it may come several times, or never
+};
+
 class Blocks {
  public:
   virtual ~Blocks() = default;
 
   // Durable on a write quorum of `home`'s replicas when it completes (all of them when there are
   // fewer than 3); the remaining copy is finished in the background from a durable queue. Ids are
-  // used once. Errors: kUnavailable, kNoSpace, kOverloaded. REQUIRES: payload.size() <=
-  // kBlockBytesMax.
+  // used once. On a slow line, progress puts the deadline off. Errors: kUnavailable, kNoSpace,
+  // kOverloaded. REQUIRES: payload.size() <= kBlockBytesMax.
   virtual Task<Status> put(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
-                           TimePoint deadline) = 0;
+                           TimePoint deadline, PlaceInBody place = {}) = 0;
+  // Whether a put waits for a slow line. A body should then bring a block when the last has left.
+  virtual bool is_paced(PartitionId) const { return false; }
 
   // The same for available buckets: if no quorum answers, one durable copy is enough. This node
   // keeps that copy even if it is not a replica, and owes it to the replicas until all have it.
   virtual Task<Status> put_any_copy(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
-                                    TimePoint deadline) {
-    return put(home, id, std::move(owner), std::move(payload), deadline);
+                                    TimePoint deadline, PlaceInBody place = {}) {
+    return put(home, id, std::move(owner), std::move(payload), deadline, std::move(place));
   }
 
   // Bytes [offset, offset + size) of the block, verified. Reads the local copy first, then the

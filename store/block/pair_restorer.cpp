@@ -67,7 +67,8 @@ Task<Result<std::vector<BlockId>>> PairRestorer::lost_of(PartitionId home, std::
   co_return lost;
 }
 
-Task<Result<FetchedBlock>> PairRestorer::find(BlockKey key, bool only_live, TimePoint deadline) {
+Task<Result<FetchedBlock>> PairRestorer::find(BlockKey key, bool only_live, TimePoint deadline,
+                                              Urgency urgency) {
   auto here = co_await segments_.read_record(key);
   if (here) co_return FetchedBlock{key, std::move(here->first.owner), std::move(here->second), {}};
   bool unsure = !here.is(ErrorCode::kNotFound) && !here.is(ErrorCode::kCorrupt);
@@ -76,7 +77,8 @@ Task<Result<FetchedBlock>> PairRestorer::find(BlockKey key, bool only_live, Time
   for (const NodeId& node : nodes) {
     Result<FetchedBlock> copy = fail(ErrorCode::kUnavailable);
     const TimePoint until = std::min(deadline, runtime_.clock.after(kPairFetchWithin));
-    if (!only_live || topology_.alive(node)) copy = co_await transfer_.fetch(node, key, until);
+    if (!only_live || topology_.alive(node))
+      copy = co_await transfer_.fetch(node, key, until, urgency);
     if (copy) co_return copy;
     const bool lacks_it = copy.is(ErrorCode::kNotFound) || copy.is(ErrorCode::kCorrupt);
     unsure = unsure || (!lacks_it && may_come_back(key.home, node));
@@ -86,11 +88,15 @@ Task<Result<FetchedBlock>> PairRestorer::find(BlockKey key, bool only_live, Time
 }
 
 // One after the other: of a version that is not coded the first is missing, and nothing travels.
-Task<Result<FetchedBlock>> PairRestorer::compute(BlockKey key, TimePoint deadline) {
+Task<Result<FetchedBlock>> PairRestorer::compute(BlockKey key, TimePoint deadline,
+                                                 Urgency urgency) {
   const std::array<BlockId, 2> others = others_of(key.id);
   const BlockKey first_key{key.home, others[0]}, second_key{key.home, others[1]};
-  CO_TRY(FetchedBlock first, co_await find(first_key, false, deadline));
-  CO_TRY(FetchedBlock second, co_await find(second_key, false, deadline));
+  const Duration allowed = deadline - runtime_.clock.now();
+  CO_TRY(FetchedBlock first, co_await find(first_key, false, deadline, urgency));
+  // The first may have come slowly but steadily, and taken all the time.
+  deadline = std::max(deadline, runtime_.clock.after(std::min(allowed, kPairAnswerWithin)));
+  CO_TRY(FetchedBlock second, co_await find(second_key, false, deadline, urgency));
   auto third = [column = column_of(key.id), a = std::move(first.payload),
                 b = std::move(second.payload)] { return third_of(column, a.view(), b.view()); };
   CO_TRY(Blob payload, co_await runtime_.cpu.run(std::move(third)));

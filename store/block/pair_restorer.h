@@ -21,7 +21,8 @@ class PairRestorer {
 
   // From the two other blocks of the pair. Errors: kNotFound (every replica says that it lacks one
   // of them), kUnavailable, kCorrupt.
-  Task<Result<FetchedBlock>> compute(BlockKey key, TimePoint deadline);
+  Task<Result<FetchedBlock>> compute(BlockKey key, TimePoint deadline,
+                                     Urgency urgency = kInBackground);
   // A copy from a replica that is up, or else as compute().
   Task<Result<FetchedBlock>> obtain(BlockKey key, TimePoint deadline);
   // Those of them that no replica has, and that cannot be computed; in order. No block travels.
@@ -37,7 +38,8 @@ class PairRestorer {
  private:
   Task<Result<std::vector<BlockId>>> nowhere(PartitionId home, std::vector<BlockId> ids,
                                              TimePoint deadline);
-  Task<Result<FetchedBlock>> find(BlockKey key, bool only_live, TimePoint deadline);
+  Task<Result<FetchedBlock>> find(BlockKey key, bool only_live, TimePoint deadline,
+                                  Urgency urgency = kInBackground);
 
   Runtime runtime_;
   const Topology& topology_;

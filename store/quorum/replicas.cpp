@@ -54,6 +54,23 @@ std::vector<NodeId> nearest_first(const Topology& topology, std::vector<NodeId> 
                        [&topology](const NodeId& node) { return topology.alive(node); });
 }
 
+Distance distance_of(const Topology& topology) {
+  constexpr Duration kUsualMax = std::chrono::milliseconds(150), kMax = std::chrono::seconds(2);
+  Duration farthest{0};
+  if (const auto layout = topology.layout())
+    for (const Member& member : layout->current.members)
+      farthest = std::max(farthest, topology.round_trip(member.id));
+  farthest = std::min(farthest, kMax);
+  return {farthest, std::max(farthest, kUsualMax) - kUsualMax};
+}
+
+bool has_distant_member(const Topology& topology) {
+  const auto layout = topology.layout();
+  return layout && std::ranges::any_of(layout->current.members, [&](const Member& member) {
+           return topology.is_distant(member.id);
+         });
+}
+
 bool is_first_live_member(const Topology& topology) {
   std::optional<NodeId> first;
   for (const NodeId& node : members_of(topology.layout()->current))

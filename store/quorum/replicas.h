@@ -32,6 +32,15 @@ std::vector<NodeId> members_of(const Layout& layout);
 // Whether this node does the work that one member does for all. For a moment two may think so.
 bool is_first_live_member(const Topology& topology);
 
+// What time limits have to allow for the farthest member.
+struct Distance {
+  Duration round_trip{0};
+  Duration beyond_usual{0};  // the part of it that the fixed limits have no room for
+};
+Distance distance_of(const Topology& topology);
+// Whether some member is at a distant site.
+bool has_distant_member(const Topology& topology);
+
 // Sorts nodes by how early they should be asked: this node first, then nodes that are alive, in the
 // same zone, and quick to answer. `alive` may know more than gossip.
 std::vector<NodeId> nearest_first(const Topology& topology, std::vector<NodeId> nodes,

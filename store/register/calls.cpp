@@ -82,7 +82,7 @@ Task<void> ReplicaCalls::probe(NodeId node) {
   while (true) {
     bool go_on = co_await scope_.sleep(runtime_.clock, kProbeEvery);
     if (!go_on) break;
-    Reply reply = co_await call(node, ping, runtime_.clock.after(kFailOverAfter));
+    Reply reply = co_await call(node, ping, within(kFailOverAfter));
     if (reply.answer == Answer::kYes) break;
   }
   suspects_.erase(node);

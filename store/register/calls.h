@@ -91,15 +91,27 @@ class ReplicaCalls {
   bool in_time(TimePoint deadline) const {
     return runtime_.clock.now() < deadline && !scope_.stop_requested();
   }
-  TimePoint within(Duration step, TimePoint deadline) const {
-    return std::min(deadline, runtime_.clock.after(step));
+  // The end of a step that takes at most `step` in one room.
+  TimePoint within(Duration step, TimePoint deadline = {INT64_MAX}) {
+    const TimePoint now = runtime_.clock.now();
+    return std::min(deadline, now + step + 2 * distance(now).round_trip);
+  }
+  // The caller's deadline, later where sites are so far apart that a request cannot meet it.
+  TimePoint allowing_for_distance(TimePoint deadline) {
+    return deadline + kRoundTripsMax * distance(runtime_.clock.now()).beyond_usual;
   }
   Clock& clock() const { return runtime_.clock; }
   // Before another try: between `min` and twice that.
   Task<void> pause(Duration min);
 
  private:
+  static constexpr int kRoundTripsMax = 8;  // of one operation
   Task<void> probe(NodeId node);
+  const Distance& distance(TimePoint now) {
+    if (now >= distance_known_until_)
+      distance_ = distance_of(topology_), distance_known_until_ = now + std::chrono::seconds(1);
+    return distance_;
+  }
 
   Runtime& runtime_;
   const Topology& topology_;
@@ -110,6 +122,8 @@ class ReplicaCalls {
   Scope& scope_;
   const NodeId self_;
   std::set<NodeId> suspects_;
+  Distance distance_;
+  TimePoint distance_known_until_;
 };
 
 }  // namespace covey

@@ -60,6 +60,9 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
     if (mutation.under != Ballot{} && holdings_.held(key.partition) != mutation.under)
       co_return fail(ErrorCode::kStale, "the ballot was lost");
     CO_TRY(Ballot ballot, co_await takeovers_.hold(key.partition, deadline));
+    if (mutation.up_to && *mutation.up_to < ballot && !SEEDED_BUG("register-proposal-unbound"))
+      co_return fail(ErrorCode::kConflict, "the holder has a newer ballot",
+                     std::string(kBallotAbove));
     if (!writer_.knows_fence(key.partition, ballot, mutation.fence)) {
       const Status open = co_await writer_.learn_fence(key, ballot, mutation.fence, deadline);
       if (open.is(ErrorCode::kStale)) co_return bucket_changed();
@@ -115,7 +118,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
       co_return fail(ErrorCode::kUnknownOutcome,
                      "the write may or may not have happened: read the key to see");
     error.message = "another write was in flight: try again";
-    if (!blind) co_return fail(ErrorCode::kConflict, std::move(error.message));
+    if (!table->can_repeat(mutation)) co_return fail(ErrorCode::kConflict, std::move(error.message));
   }
   co_return tl::unexpected<Error>(std::move(error));
 }

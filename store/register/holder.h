@@ -13,6 +13,8 @@
 namespace covey {
 
 inline constexpr int kMutationAttemptsMax = 16;
+// The detail of a kConflict: the holder's ballot is above Mutation::up_to, and nothing was written.
+inline constexpr std::string_view kBallotAbove = "ballot-above";
 
 // REQUIRES of every call: this node replicates the key's partition. Who asks makes sure that a
 // mutation comes here once (router.h, proposals.h).
@@ -32,8 +34,16 @@ class Holder {
   // As Registers::mutate.
   Task<Result<std::string>> execute(RegisterKey key, Mutation mutation, TimePoint deadline);
   // What became of a mutation that another holder may have executed: its reply if it stands.
-  // Errors: kUnknownOutcome.
-  Task<Result<std::string>> find(RegisterKey key, Mutation mutation, TimePoint deadline);
+  // `known`: a rank that had been given before the mutation was proposed, with `up_to` its ballot;
+  // zero: it was proposed without. Errors: kConflict (it was not written, and never will be),
+  // kUnknownOutcome (also where it stands, but its reply is lost).
+  Task<Result<std::string>> find(RegisterKey key, Mutation mutation, Rank known,
+                                 TimePoint deadline);
+  // Whether find() can say anything of the mutation.
+  bool can_find(const RegisterKey& key, const Mutation& mutation) const {
+    const RegisterTable* table = tables_.find(key.table);
+    return table && table->can_repeat(mutation);
+  }
   // Makes the key's state one that a quorum has under one rank, and a rank above `above`, unless
   // the key is missing there. Errors: kUnavailable, kNoSpace, kOverloaded.
   Task<Status> settle(RegisterKey key, Rank above, TimePoint deadline);

@@ -33,6 +33,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
   bool unseen = lost.only_here && own && own->promised == lost.rank.ballot;
   const uint64_t foreign = holdings_.promises(key.partition);
   holdings_.saw(lost.rank.ballot);
+  bool once_found = false;  // it may have been chosen and read, whatever stands there later
   while (calls_.in_time(deadline)) {
     auto ballot = co_await takeovers_.hold(key.partition, deadline);
     if (!ballot) break;
@@ -54,7 +55,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     }
     Rank at = state->present ? state->entry.rank : state->floor;
     unseen = unseen && holdings_.promises(key.partition) == foreign;
-    if (!found && at >= lost.rank && !unseen) co_return Found::kUnknown;
+    if (!found && (once_found || (at >= lost.rank && !unseen))) co_return Found::kUnknown;
     // Only a chosen row above the attempt hides it for good: one that is not may lie on a replica
     // that the next holder does not hear, while it hears this one. So that is re-committed first.
     // Nor does it hide companions of the attempt.
@@ -75,7 +76,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     if (sent.sending == Sending::kChosen) co_return found ? Found::kYes : Found::kNo;
     if (sent.sending == Sending::kStale || sent.sending == Sending::kNotSent) break;
     // Sent again under a higher rank: what is looked for may now stand there.
-    if (found) lost.rank = std::max(lost.rank, sent.rank), unseen = false;
+    if (found) lost.rank = std::max(lost.rank, sent.rank), once_found = true;
     co_await calls_.pause(kContention);
   }
   co_return Found::kUnknown;
@@ -97,23 +98,24 @@ Task<Result<Companions>> Holder::beneath(PartitionId partition, Ballot ballot, C
   co_return rows;
 }
 
-// For a gateway that lost the holder's answer: whether the attempt can still be chosen is not known
-// here, so only finding it is an answer.
-Task<Result<std::string>> Holder::find(RegisterKey key, Mutation mutation, TimePoint deadline) {
+// For a gateway that lost the holder's answer. That holder may still be at work, but only up to the
+// ballot of `known`, which the look-up ends. And what it got chosen has a rank above `known`.
+Task<Result<std::string>> Holder::find(RegisterKey key, Mutation mutation, Rank known,
+                                       TimePoint deadline) {
   auto unknown = fail(ErrorCode::kUnknownOutcome,
                       "the write may or may not have happened: read the key to see");
-  const RegisterTable* table = tables_.find(key.table);
-  if (!table || !table->blind(mutation)) co_return unknown;  // its reply cannot be made again
-  auto write = table->apply(std::nullopt, mutation);
-  if (!write) co_return unknown;
+  if (!can_find(key, mutation)) co_return unknown;
   std::string store_key = register_store_key(key);
   bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
   if (!turn) co_return unknown;
   // Nothing that is not found is ever below the zero rank: never "not written".
-  Lost lost{mutation.operation, Rank{}, {}, false, mutation.fence};
+  const Rank lowest = known == Rank{} ? Rank{} : Rank{known.ballot, known.seq + 1};
+  Lost lost{mutation.operation, lowest, {}, false, mutation.fence};
   Found found = co_await look_up(key, std::move(lost), deadline);
   turns_.release(store_key);
-  if (found == Found::kYes) co_return std::move(write->reply);
+  if (found == Found::kYes && !tables_.find(key.table)->has_reply(mutation))
+    co_return std::string();
+  if (found == Found::kNo) co_return fail(ErrorCode::kConflict, "the write was lost on its way");
   co_return unknown;
 }
 

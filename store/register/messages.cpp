@@ -123,6 +123,7 @@ bool read_proposal(Reader& r, Request& q) {
   q.from_boot = r.u32();
   q.to_boot = r.u32();
   q.number = r.varint();
+  if (r.ok() && !r.done()) q.up_to = read_ballot(r);
   return r.ok();
 }
 
@@ -153,7 +154,7 @@ bool read_rest(Reader& r, Request& q) {
     case Verb::kReadAttachment: return read_attachments(r, q.attachments);
     case Verb::kFence: return read_fence(r, q.fence);
     case Verb::kPropose: return read_operation(r, q) && read_proposal(r, q);
-    case Verb::kLookUp: return read_operation(r, q);
+    case Verb::kLookUp: return read_operation(r, q) && (r.done() || (q.above = read_rank(r), true));
     case Verb::kSettle: return q.budget_ms = r.u32(), q.above = read_rank(r), true;
     case Verb::kLearnRows:
       return q.ballot = read_ballot(r), q.end = std::string(r.bytes()), q.limit = r.varint(), true;
@@ -256,6 +257,8 @@ std::string encode_request(const Request& q) {
       w.raw(q.operation.view()), w.bytes(q.body), w.u32(q.budget_ms);
       write_attachments(w, q.attachments), write_fence(w, q.fence);
       if (q.verb == Verb::kPropose) w.u32(q.from_boot), w.u32(q.to_boot), w.varint(q.number);
+      if (q.verb == Verb::kPropose && q.up_to) write_ballot(w, *q.up_to);
+      if (q.verb == Verb::kLookUp && q.above != Rank{}) write_rank(w, q.above);
       break;
     case Verb::kSettle: w.u32(q.budget_ms), write_rank(w, q.above); break;
     case Verb::kLearnRows: write_ballot(w, q.ballot), w.bytes(q.end), w.varint(q.limit); break;

@@ -62,11 +62,13 @@ struct Request {
   OperationId operation;
   std::string body;
   uint32_t budget_ms = 0;
-  Rank above;  // kSettle: the key is to have a rank above this one
+  // kSettle: the key is to have a rank above this one. kLookUp: as `known` of Holder::find.
+  Rank above;
   // Proposals (proposals.h): the sender's boot epoch, its number, the holder's boot epoch.
   uint32_t from_boot = 0;
   uint32_t to_boot = 0;
   uint64_t number = 0;
+  std::optional<Ballot> up_to;  // as in Mutation; from kSlowLinesLevel on
   std::vector<CommitNotice> notices;
   // Ranges: begin is key.key.
   std::string end;
@@ -80,7 +82,7 @@ struct Request {
 
 enum class Answer : uint8_t {
   kYes = 1,
-  kNack = 2,   // promised is higher
+  kNack = 2,   // promised is higher, or the holder's ballot is above the proposal's
   kFloor = 3,  // the key is missing and the rank is not above the floor
   kStale = 4,  // the bucket's generation is fenced out
   kEpoch = 5,  // the layout epochs differ; `epoch` is the replica's
@@ -101,7 +103,7 @@ struct Reply {
   Answer answer = Answer::kYes;
   uint32_t epoch = 0;
   Ballot promised;
-  Rank floor;          // of a missing key
+  Rank floor;          // of a missing key; to a proposal with `up_to`: the holder's last rank
   bool never = false;  // of a Nack to an Accept: the replica has never accepted this very row
   bool present = false;
   bool has_entry = false;  // else only rank, tombstone and committed of `entry` are set

@@ -54,6 +54,8 @@ struct Mutation {
   Fence fence;
   // For the holder's own writes: kStale unless it still holds this ballot. Zero: any will do.
   Ballot under;
+  // For a proposal: the holder executes it under no higher ballot (router.h).
+  std::optional<Ballot> up_to;
 };
 
 // Companions are rows that are written only together with the row of one key, their head: rows of
@@ -102,6 +104,11 @@ class RegisterTable {
   // Whether the outcome does not depend on the current row. Then the write need not learn that row,
   // and takes one round trip.
   virtual bool blind(const Mutation& mutation) const = 0;
+  // Whether a mutation that was lost on its way is executed again, once its row is proved not to be
+  // chosen. The first try's companions may stay in doubt, so they must change nothing by themselves.
+  virtual bool can_repeat(const Mutation& mutation) const { return blind(mutation); }
+  // Whether the reply to such a mutation says something. Only its holder knows what.
+  virtual bool has_reply(const Mutation& mutation) const { return false; }
 
   struct Write {
     // Of a tombstone: its remains, which only the next write of the key sees, and only until the

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/seeded_bug.h"
+#include "proto/protocol.h"
 #include "store/register/damage.h"
 
 namespace covey {
@@ -10,6 +11,8 @@ namespace covey {
 namespace {
 
 constexpr Duration kRouteRetryPause = std::chrono::milliseconds(10);
+// Two holders that overtake each other must not keep a write from being executed.
+constexpr int kBoundProposalsMax = 3;
 
 // What another node may spend on a request: less than is left here, so that its answer arrives.
 uint32_t budget_ms(Duration left) {
@@ -25,8 +28,7 @@ Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadli
   if (!replies.complete()) {
     // Slow or gone? A holder that answers a ping is left to finish.
     const Request ping;
-    Reply pong =
-        co_await calls_.call(to, encode_request(ping), calls_.clock().after(kFailOverAfter));
+    Reply pong = co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter));
     if (pong.answer == Answer::kYes) co_await calls_.more(replies, deadline);
   }
   Sent sent;
@@ -51,7 +53,26 @@ uint32_t Router::boot_of(const NodeId& node, uint64_t connection) const {
   return same ? known->second.boot : 0;
 }
 
+Request Router::proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch,
+                            bool bound, TimePoint deadline) {
+  Request request;
+  request.verb = Verb::kPropose;
+  request.epoch = epoch;
+  request.key = key;
+  request.operation = mutation.operation;
+  request.body = mutation.body;
+  request.attachments = mutation.attachments;
+  request.fence = mutation.fence;
+  request.budget_ms = budget_ms(deadline - calls_.clock().now());
+  if (bound && topology_.layout()->level >= kSlowLinesLevel && holder_.can_find(key, mutation)) {
+    request.above = ranks_[key.partition];
+    request.up_to = request.above.ballot;
+  }
+  return request;
+}
+
 Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, TimePoint deadline) {
+  int refused = 0;  // for the ballot that the proposal named
   while (calls_.in_time(deadline)) {
     CO_TRY(ReplicasRef at, calls_.replicas(key.partition));
     NodeId to = calls_.first(*at);
@@ -64,15 +85,7 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
       if (other == at->others.end()) co_return fail(done.error().code, done.error().message);
       to = *other;
     }
-    Request request;
-    request.verb = Verb::kPropose;
-    request.epoch = at->epoch;
-    request.key = key;
-    request.operation = mutation.operation;
-    request.body = mutation.body;
-    request.attachments = mutation.attachments;
-    request.fence = mutation.fence;
-    request.budget_ms = budget_ms(deadline - calls_.clock().now());
+    Request request = proposal_of(key, mutation, at->epoch, refused < kBoundProposalsMax, deadline);
     const uint64_t connection = peers_.connection(to);
     request.from_boot = boot_;
     request.to_boot = boot_of(to, connection);
@@ -83,18 +96,28 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
     // It has begun anew since it was asked. A copy may have reached it before, and what it did then
     // is not known; unless nobody would have heeded a request to a boot not known.
     const bool another = restarted || (!sent.delivered && peers_.connection(to) != connection);
-    if (another && request.to_boot != 0 && !SEEDED_BUG("register-proposal-anew"))
-      co_return co_await look_elsewhere(at, to, std::move(request), deadline);
+    bool in_doubt = another && request.to_boot != 0 && !SEEDED_BUG("register-proposal-anew");
+    if (!in_doubt && !sent.answered) calls_.suspect(to), in_doubt = sent.delivered;
+    if (in_doubt && request.up_to == Ballot{}) continue;  // no holder executes that
+    if (in_doubt) {
+      auto found = co_await look_elsewhere(at, to, std::move(request), deadline);
+      if (found.is(ErrorCode::kConflict)) continue;
+      co_return found;
+    }
     if (restarted) continue;
     if (sent.answered) {
       Reply& reply = sent.reply;
-      if (reply.answer == Answer::kYes) co_return reply.text.value_or(std::string());
+      if (reply.answer == Answer::kNack) {
+        heard(key.partition, {reply.promised, 0}), ++refused;
+        continue;
+      }
+      if (reply.answer == Answer::kYes) {
+        heard(key.partition, reply.floor);
+        co_return reply.text.value_or(std::string());
+      }
       if (reply.answer == Answer::kStale) co_return bucket_changed();
       if (reply.answer == Answer::kError)
         co_return fail(reply.code, std::move(reply.message), std::move(reply.detail));
-    } else {
-      calls_.suspect(to);
-      if (sent.delivered) co_return co_await look_elsewhere(at, to, std::move(request), deadline);
     }
     // It did nothing: its layout is another one, or it is gone.
     co_await calls_.pause(kRouteRetryPause);
@@ -102,7 +125,7 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
   co_return fail(ErrorCode::kUnavailable, "no replica that can write this key answered");
 }
 
-// The holder's answer was lost: the operation is looked for, never proposed again.
+// The holder's answer was lost, so the operation is looked for. Errors: those of Holder::find.
 Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried, Request request,
                                                  TimePoint deadline) {
   request.verb = Verb::kLookUp;
@@ -115,12 +138,14 @@ Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried, R
       mutation.operation = request.operation;
       mutation.body = request.body;
       mutation.fence = request.fence;
-      co_return co_await holder_.find(request.key, std::move(mutation), deadline);
+      co_return co_await holder_.find(request.key, std::move(mutation), request.above, deadline);
     }
     request.budget_ms = budget_ms(deadline - calls_.clock().now());
     Reply reply = co_await calls_.call(node, encode_request(request), deadline);
     if (reply.answer == Answer::kYes) co_return reply.text.value_or(std::string());
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kUnknownOutcome) break;
+    if (reply.answer == Answer::kError && reply.code == ErrorCode::kConflict)
+      co_return fail(reply.code, std::move(reply.message));
   }
   co_return fail(ErrorCode::kUnknownOutcome,
                  "the node that wrote this key stopped answering: read it to see what it holds");

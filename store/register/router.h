@@ -1,5 +1,4 @@
-// Router: sends a mutation to the holder of the key's partition. No mutation is executed by two
-// nodes.
+// Router: sends a mutation to the holder of the key's partition. No mutation takes effect twice.
 #pragma once
 
 #include <map>
@@ -12,13 +11,26 @@ namespace covey {
 class Router {
  public:
   // `boot` is this node's boot epoch. Everything outlives the router.
-  Router(ReplicaCalls& calls, const Peers& peers, Replica& replica, Holder& holder, uint32_t boot)
-      : calls_(calls), peers_(peers), replica_(replica), holder_(holder), boot_(boot) {}
+  Router(ReplicaCalls& calls, const Peers& peers, Replica& replica, Holder& holder,
+         const Topology& topology, uint32_t boot)
+      : calls_(calls),
+        peers_(peers),
+        topology_(topology),
+        replica_(replica),
+        holder_(holder),
+        boot_(boot) {}
 
   // As Registers::mutate. Asks the first healthy replica to execute the mutation. If that replica
   // does not answer and may have executed it, the other replicas look for the operation in their
-  // rows. No replica is asked to execute it again.
+  // rows. It is executed again only if they prove that it was not written and never will be. For
+  // that proof, a proposal names the highest ballot under which the holder may execute it.
   Task<Result<std::string>> mutate(RegisterKey key, Mutation mutation, TimePoint deadline);
+
+  // A holder of the partition has given this rank.
+  void heard(PartitionId partition, const Rank& rank) {
+    Rank& known = ranks_[partition];
+    known = std::max(known, rank);
+  }
 
   // Asks the partition's holder to settle the key (holder.h). Errors: kUnavailable, kNoSpace.
   Task<Status> settle(RegisterKey key, Rank above, TimePoint deadline);
@@ -32,10 +44,13 @@ class Router {
   Task<Sent> propose(NodeId to, std::string head, TimePoint deadline);
   Task<Result<std::string>> look_elsewhere(ReplicasRef at, NodeId tried, Request request,
                                            TimePoint deadline);
+  Request proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch, bool bound,
+                      TimePoint deadline);
   uint32_t boot_of(const NodeId& node, uint64_t connection) const;
 
   ReplicaCalls& calls_;
   const Peers& peers_;
+  const Topology& topology_;
   Replica& replica_;
   Holder& holder_;
   const uint32_t boot_;
@@ -44,7 +59,8 @@ class Router {
     uint32_t boot = 0;
     uint64_t connection = 0;  // on which the holder told it
   };
-  std::map<NodeId, Boot> boots_;  // the boot epochs of holders
+  std::map<PartitionId, Rank> ranks_;  // the highest that were heard of
+  std::map<NodeId, Boot> boots_;       // the boot epochs of holders
 };
 
 }  // namespace covey

@@ -74,7 +74,7 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       fences_(calls_, scope_),
       holder_(calls_, replica_, holdings_, notices_, tables_),
       streams_(calls_, replica_, holdings_, holder_),
-      router_(calls_, peers, replica_, holder_, boot),
+      router_(calls_, peers, replica_, holder_, topology, boot),
       reader_(calls_, replica_, holdings_, notices_, router_, tables_),
       ranges_(calls_, reader_) {}
 
@@ -98,16 +98,17 @@ Task<Result<std::string>> RegisterService::mutate(RegisterKey key, Mutation muta
   if (in_flight_ >= kRegisterCallsMax || scope_.stop_requested())
     co_return fail(ErrorCode::kOverloaded, "too many writes are under way: try again");
   Counted counted(in_flight_);
-  co_return co_await router_.mutate(std::move(key), std::move(mutation), deadline);
+  co_return co_await router_.mutate(std::move(key), std::move(mutation),
+                                    calls_.allowing_for_distance(deadline));
 }
 
 Task<Result<ReadResult>> RegisterService::read(RegisterKey key, bool with_inline, Fence fence,
                                                TimePoint deadline) {
-  return reader_.read(std::move(key), with_inline, fence, deadline);
+  return reader_.read(std::move(key), with_inline, fence, calls_.allowing_for_distance(deadline));
 }
 
 Task<Result<RangePage>> RegisterService::range(RangeQuery query, TimePoint deadline) {
-  return ranges_.range(std::move(query), deadline);
+  return ranges_.range(std::move(query), calls_.allowing_for_distance(deadline));
 }
 
 Task<Status> RegisterService::put_attachments(PartitionId partition, std::vector<Attachment> rows,
@@ -185,8 +186,11 @@ Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage messag
       break;
     }
     case Verb::kCommitted:
-      for (const CommitNotice& notice : request->notices)
+      for (const CommitNotice& notice : request->notices) {
         holdings_.heard(notice.key, notice.rank.ballot);
+        const RegisterTable* table = tables_.find(notice.key.table);
+        if (table && !table->joins()) router_.heard(notice.key.partition, notice.rank);
+      }
       replica_.mark_committed(request->notices);
       co_return out;  // nobody waits for an answer
     case Verb::kPropose: reply = co_await serve_proposal(from, std::move(*request)); break;
@@ -246,10 +250,16 @@ Task<Reply> RegisterService::serve_holder(Request request) {
   mutation.attachments = std::move(request.attachments);
   mutation.fence = request.fence;
   if (request.verb == Verb::kLookUp)
-    co_return reply_of(
-        co_await holder_.find(std::move(request.key), std::move(mutation), deadline));
-  co_return reply_of(
-      co_await holder_.execute(std::move(request.key), std::move(mutation), deadline));
+    co_return reply_of(co_await holder_.find(std::move(request.key), std::move(mutation),
+                                             request.above, deadline));
+  const PartitionId partition = request.key.partition;
+  mutation.up_to = request.up_to;
+  Reply reply =
+      reply_of(co_await holder_.execute(std::move(request.key), std::move(mutation), deadline));
+  if (request.up_to && reply.answer == Answer::kYes) reply.floor = holdings_.last_rank(partition);
+  if (reply.detail == kBallotAbove)
+    reply.answer = Answer::kNack, reply.promised = holdings_.last_rank(partition).ballot;
+  co_return reply;
 }
 
 }  // namespace covey

@@ -21,6 +21,7 @@ constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests f
 constexpr int kRefetchRests = 20;
 
 constexpr int64_t kObjectsPerPause = 100'000, kPausesMax = 12;
+constexpr int kComparisonsAfterChange = 2;  // they collect its tombstones
 
 // 0 while they are not counted.
 int64_t objects_in(UsageRows& usage, PartitionId partition) {
@@ -101,6 +102,7 @@ Task<Status> Resync::look(Scope& scope) {
   follow_time();
   co_await bring_missed();
   co_await compare_roots();
+  co_await check_resting();
   if (scope.stop_requested()) co_return Status();
   while (running_ < settings_.at_once && next_due()) {
     ++running_;
@@ -170,7 +172,9 @@ void Resync::follow_connections() {
   std::map<NodeId, uint64_t> before = std::exchange(connections_, {});
   for (const NodeId& node : alive_) {
     const uint64_t connection = connections_[node] = rows_.connection(node);
-    if (connection == 0 || connection == before[node]) continue;
+    const bool is_new = connection != 0 && connection != before[node];
+    if (is_new) rows_.tell_reconnected(node);
+    if (!rows_.has_reconnected(node) && !is_new) continue;
     for (auto& [partition, state] : states_)
       if (replicas_of(topology_, partition).has(node)) state.reconnected = true;
   }
@@ -178,12 +182,16 @@ void Resync::follow_connections() {
 
 void Resync::follow_time() {
   const TimePoint now = runtime_.clock.now();
+  const bool distant = has_distant_member(topology_);
   for (auto& [partition, state] : states_) {
     if (state.running) continue;  // `compared` is about to be set
     const Duration age = now - state.compared;
-    if (age >= comparison_pause(settings_.every, state.objects) ||
-        (state.reconnected && age >= settings_.after_reconnect))
-      state.due = true;
+    // Comparing costs traffic between sites, so check_resting() stands in for it.
+    state.rests = distant && state.comparisons_owed == 0 && state.compared != TimePoint() &&
+                  registers_.replica().changes(partition) == state.changes;
+    const Duration pause = state.rests ? settings_.every * kPausesMax
+                                       : comparison_pause(settings_.every, state.objects);
+    if (age >= pause || (state.reconnected && age >= settings_.after_reconnect)) state.due = true;
     if (now >= state.refetch_at && has_all_blocks && !has_all_blocks(partition))
       state.due = state.blocks_due = true;
   }
@@ -224,19 +232,14 @@ Task<void> Resync::bring_missed() {
   }
 }
 
-// Most partitions are the same after a short absence: one message per peer shows which.
-Task<void> Resync::compare_roots() {
-  std::vector<PartitionId> due;
-  for (const auto& [partition, state] : states_)
-    if (state.due && state.behind && !state.running && due.size() < kRootsMax)
-      due.push_back(partition);
-  if (due.size() <= kFewDue) co_return;
-  std::map<PartitionId, std::vector<NodeId>> same;
-  for (PartitionId partition : due) same[partition].push_back(topology_.self());
+// The replicas of each partition whose rows are those of this node. It takes one message per peer.
+Task<Resync::SameRoots> Resync::same_roots(std::vector<PartitionId> partitions) {
+  SameRoots same;
+  for (PartitionId partition : partitions) same[partition].push_back(topology_.self());
   std::set<NodeId> ask = alive_;
   for (const NodeId& node : ask) {
     std::vector<PartitionId> shared;
-    for (PartitionId partition : due)
+    for (PartitionId partition : partitions)
       if (replicas_of(topology_, partition).has(node)) shared.push_back(partition);
     if (shared.empty()) continue;
     auto equal = co_await rows_.same_roots(node, shared, runtime_.clock.after(kStep));
@@ -244,6 +247,32 @@ Task<void> Resync::compare_roots() {
     for (size_t i = 0; i < shared.size(); ++i)
       if ((*equal)[i]) same[shared[i]].push_back(node);
   }
+  co_return same;
+}
+
+// A partition may be unchanged here only because it has missed the writes.
+Task<void> Resync::check_resting() {
+  if (runtime_.clock.now() - resting_checked_ < settings_.every) co_return;
+  resting_checked_ = runtime_.clock.now();
+  std::vector<PartitionId> resting;
+  for (const auto& [partition, state] : states_)
+    if (state.rests && resting.size() < kRootsMax) resting.push_back(partition);
+  const SameRoots same = co_await same_roots(std::move(resting));
+  for (const auto& [partition, nodes] : same) {
+    const auto state = states_.find(partition);
+    if (state != states_.end() && nodes.size() < replicas_of(topology_, partition).all.size())
+      state->second.due = true;
+  }
+}
+
+// Most partitions are the same after a short absence.
+Task<void> Resync::compare_roots() {
+  std::vector<PartitionId> due;
+  for (const auto& [partition, state] : states_)
+    if (state.due && state.behind && !state.running && due.size() < kRootsMax)
+      due.push_back(partition);
+  if (due.size() <= kFewDue) co_return;
+  const SameRoots same = co_await same_roots(std::move(due));
   if (topology_.layout()->epoch != epoch_) co_return;
   for (const auto& [partition, nodes] : same) {
     auto state = states_.find(partition);
@@ -324,7 +353,13 @@ Task<void> Resync::work(PartitionId partition) {
   // What a new layout has interrupted is tried again at once: the node is not healthy until then.
   if (!caught_up && topology_.layout()->epoch == epoch)
     state.not_before = runtime_.clock.after(settings_.retry);
-  if (caught_up) state.compared = runtime_.clock.now();
+  if (caught_up) {
+    state.compared = runtime_.clock.now();
+    const uint64_t changes = registers_.replica().changes(partition);
+    const bool changed = std::exchange(state.changes, changes) != changes || !complete;
+    state.comparisons_owed =
+        changed ? kComparisonsAfterChange : std::max(state.comparisons_owed - 1, 0);
+  }
   if (caught_up && has_all_blocks && !has_all_blocks(partition)) {
     const Duration rest = kRefetchRests * (state.compared - began);
     state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);

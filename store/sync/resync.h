@@ -76,15 +76,18 @@ class Resync {
     bool behind = true;  // not proven to be up to date since the start or a peer's return
     bool due = true;     // may be set again while it is worked on
     bool running = false;
+    bool rests = false;        // unchanged, in a cluster with distant members
     bool blocks_due = true;    // blocks have to be compared too
     bool reconnected = false;  // to a replica, since the last comparison began
     uint64_t disturbed = 0;    // how often a peer came back: what was compared before may be old
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
-    TimePoint refetch_at;  // blocks that are lacking are looked for again
-    TimePoint compared;    // with all replicas
-    int64_t objects = 0;   // at that time
+    TimePoint refetch_at;      // blocks that are lacking are looked for again
+    TimePoint compared;        // with all replicas
+    int64_t objects = 0;       // at that time
+    uint64_t changes = 0;      // of its rows until then
+    int comparisons_owed = 0;  // at the usual pace, since the last change
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();
@@ -94,6 +97,9 @@ class Resync {
   void follow_time();
   Task<void> sync_control(NodeId node);
   Task<void> bring_missed();
+  using SameRoots = std::map<PartitionId, std::vector<NodeId>>;
+  Task<SameRoots> same_roots(std::vector<PartitionId> partitions);
+  Task<void> check_resting();
   Task<void> compare_roots();
   std::optional<PartitionId> next_due() const;
   Task<void> worker();
@@ -116,7 +122,7 @@ class Resync {
   std::set<NodeId> alive_;
   std::map<NodeId, uint64_t> connections_;  // to the nodes of `alive_`, at the last look
   std::vector<CommitNotice> missed_;
-  TimePoint missed_since_;
+  TimePoint missed_since_, resting_checked_;
   size_t running_ = 0;
   Scope work_;
 };

@@ -219,12 +219,13 @@ Task<Status> RowCatchUp::pull(Session& session, NodeId node, std::vector<std::st
     request.verb = SyncVerb::kPull;
     request.epoch = session.at.epoch;
     request.partition = session.partition;
-    size_t count = std::min(places.size() - at, kSyncPlacesMax);
+    size_t count = std::min(places.size() - at, peers_.rows_to_pull(node));
     for (size_t i = at; i < at + count; ++i) request.places.push_back(places[i]);
     TimePoint asked = clock_.now();
-    CO_TRY(SyncReply reply,
-           co_await peers_.ask(node, std::move(request), peers_.step(session.deadline)));
+    auto answer = co_await peers_.ask(node, std::move(request), peers_.step(session.deadline));
     Duration took = clock_.now() - asked;
+    if (answer || answer.is(ErrorCode::kTimeout)) peers_.pull_took(node, count, took);
+    CO_TRY(SyncReply reply, std::move(answer));
     if (reply.looked_at == 0 || reply.looked_at > count)
       co_return fail(ErrorCode::kInvalid, "an answer about other rows than asked for");
     at += reply.looked_at;

@@ -64,6 +64,9 @@ class RowSync {
                                              TimePoint deadline);
   // As Peers::connection.
   uint64_t connection(NodeId node) const { return peers_.connection(node); }
+  // Only the node that dialled knows that its connection broke, and that the other one missed rows.
+  void tell_reconnected(NodeId node) { peers_.tell_reconnected(node); }
+  bool has_reconnected(NodeId node) { return server_.has_reconnected(node); }
 
   // Before anything is asked for.
   void limit_unsettled(size_t rows) { catch_up_.unsettled_max = rows; }

@@ -25,6 +25,7 @@ enum class SyncVerb : uint8_t {
   kList = 3,     // the rows of a range: places, ranks
   kPull = 4,     // committed rows, with attachments
   kProve = 5,    // the ranks of some rows, and the floor
+  kReconnected = 6,  // a hint: the sender has a new connection, and messages may have been lost
 };
 
 struct SyncRequest {

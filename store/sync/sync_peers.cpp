@@ -1,8 +1,15 @@
 #include "store/sync/sync_peers.h"
 
+#include "proto/protocol.h"
 #include "store/quorum/gather.h"
 
 namespace covey {
+namespace {
+
+constexpr size_t kPulledRowsMin = 4, kPulledRowsAtFirst = 32;
+constexpr Duration kPullTime = std::chrono::milliseconds(80);  // beyond the round trip
+
+}  // namespace
 
 Result<Replicas> SyncPeers::place(PartitionId partition) const {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
@@ -28,6 +35,27 @@ Task<Result<SyncReply>> SyncPeers::ask(NodeId node, SyncRequest request, TimePoi
   if (reply.epoch_differs || reply.epoch != epoch)
     co_return fail(ErrorCode::kUnavailable, "the other replica works under another layout epoch");
   co_return std::move(reply);
+}
+
+void SyncPeers::tell_reconnected(NodeId node) {
+  if (topology_.layout()->level < kSlowLinesLevel) return;
+  SyncRequest hint;
+  hint.verb = SyncVerb::kReconnected;
+  peers_.tell(node, PeerService::kSync, encode_sync(hint));
+}
+
+size_t SyncPeers::rows_to_pull(const NodeId& node) const {
+  const auto known = rows_to_pull_.find(node);
+  return known == rows_to_pull_.end() ? kPulledRowsAtFirst : known->second;
+}
+
+void SyncPeers::pull_took(const NodeId& node, size_t rows, Duration took) {
+  const Duration busy = std::max(took - topology_.round_trip(node), Duration(1));
+  const size_t fitting = rows * static_cast<size_t>(kPullTime.count()) / busy.count();
+  const size_t before = rows_to_pull(node);
+  // A short last answer that was quick says nothing of longer ones.
+  if (rows < before && fitting >= rows) return;
+  rows_to_pull_[node] = std::clamp(fitting, kPulledRowsMin, std::min(2 * before, kSyncPlacesMax));
 }
 
 Task<std::vector<SyncPeers::Answer>> SyncPeers::ask_others(Replicas at, SyncRequest request,

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "base/async/runtime.h"
@@ -33,12 +34,18 @@ class SyncPeers {
   bool current(const Replicas& at) const { return topology_.layout()->epoch == at.epoch; }
 
   Task<Result<SyncReply>> ask(NodeId node, SyncRequest request, TimePoint deadline);
+  void tell_reconnected(NodeId node);
   struct Answer {
     NodeId node;
     SyncReply reply;
   };
   // All others at once: the answers of those that give one.
   Task<std::vector<Answer>> ask_others(Replicas at, SyncRequest request, TimePoint deadline);
+
+  // How many rows to pull from the node at once. Their answer shares its connection with ballots and
+  // reads, so on a slow line it has to be short.
+  size_t rows_to_pull(const NodeId& node) const;
+  void pull_took(const NodeId& node, size_t rows, Duration took);
 
   // For one message of work that has until `deadline`.
   TimePoint step(TimePoint deadline) const { return std::min(deadline, clock_.after(kSyncStep)); }
@@ -53,6 +60,7 @@ class SyncPeers {
   Clock& clock_;
   const Topology& topology_;
   Peers& peers_;
+  std::map<NodeId, size_t> rows_to_pull_;
   bool stopped_ = false;
 };
 

@@ -10,6 +10,10 @@ Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
   if (!layout || peers_.stopped())
     co_return fail(ErrorCode::kUnavailable, "this node does not compare rows now");
   PeerMessage out;
+  if (request.verb == SyncVerb::kReconnected) {
+    reconnected_.insert(from);
+    co_return out;
+  }
   SyncReply reply;
   const uint32_t epoch = layout->epoch;
   const bool placed =
@@ -38,6 +42,7 @@ Task<Result<SyncReply>> SyncServer::answer(SyncRequest request) {
     case SyncVerb::kList: co_return own_.list(request);
     case SyncVerb::kPull: co_return answer_pull(request);
     case SyncVerb::kProve: co_return answer_prove(request);
+    case SyncVerb::kReconnected: break;
   }
   co_return fail(ErrorCode::kInvalid, "an unknown sync message: upgrade this node");
 }

@@ -4,6 +4,8 @@
 // Loop thread only.
 #pragma once
 
+#include <set>
+
 #include "store/sync/own_rows.h"
 #include "store/sync/partition_roots.h"
 #include "store/sync/sync_peers.h"
@@ -24,6 +26,8 @@ class SyncServer final : public PeerHandler {
 
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
   uint64_t rows_served() const { return rows_served_; }  // since this process started
+  // Whether the node has told of a new connection since the last call.
+  bool has_reconnected(const NodeId& node) { return reconnected_.erase(node) > 0; }
 
  private:
   Task<Result<SyncReply>> answer(SyncRequest request);
@@ -39,6 +43,7 @@ class SyncServer final : public PeerHandler {
   const OwnRows& own_;
   PartitionRoots& roots_;
   uint64_t rows_served_ = 0;
+  std::set<NodeId> reconnected_;
 };
 
 }  // namespace covey

@@ -17,6 +17,7 @@ namespace covey {
 namespace {
 
 constexpr Duration kSyncEvery = std::chrono::seconds(10);
+constexpr Duration kDistantSyncEvery = std::chrono::seconds(60);  // while nothing changes
 constexpr Duration kSyncTimeout = std::chrono::seconds(4);
 constexpr Duration kDigestTimeout = std::chrono::seconds(3);
 constexpr Duration kStalePause = std::chrono::milliseconds(100);
@@ -451,9 +452,17 @@ Task<Status> ControlStore::compare_with_all() {
   if (!unstored_.empty()) last = co_await store();
   for (const Member& member : members) {
     if (member.id == peers_.self() || !topology_.alive(member.id)) continue;
+    const bool distant = topology_.is_distant(member.id);
+    const Agreed now{runtime_.clock.now(), digest(), peers_.connection(member.id)};
+    const Agreed before = agreed_[member.id];
+    const bool changed = now.digest != before.digest;
+    if (distant && !changed && now.connection == before.connection &&
+        now.at - before.at < kDistantSyncEvery)
+      continue;
     Status synced = co_await sync_with(member.id);
-    // The members pull only from each other.
-    if (synced && !is_member) synced = co_await hand_over(member.id);
+    // The members pull only from each other, and distant ones seldom.
+    if (synced && (!is_member || (distant && changed))) synced = co_await hand_over(member.id);
+    if (synced) agreed_[member.id] = now;
     if (!synced) last = fail(synced.code(), member.name + ": " + synced.error().message);
   }
   co_return last;

@@ -96,6 +96,11 @@ class ControlStore : public ControlTables, public PeerHandler {
     std::shared_ptr<Event> over;  // set at the end of the one under way
   };
   Rounds rounds_;
+  struct Agreed {  // when a distant member last had the same rows
+    TimePoint at;
+    uint64_t digest = 0, connection = 0;
+  };
+  std::map<NodeId, Agreed> agreed_;
   std::vector<std::pair<std::string, std::function<void(std::string_view)>>> watchers_;
 };
 

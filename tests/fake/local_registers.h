@@ -165,7 +165,8 @@ class LocalRegisters : public Registers {
 
 class LocalBlocks : public Blocks {
  public:
-  Task<Status> put(PartitionId, BlockId id, BlockOwner, Blob payload, TimePoint) override {
+  Task<Status> put(PartitionId, BlockId id, BlockOwner, Blob payload, TimePoint,
+                   PlaceInBody = {}) override {
     blocks[id] = std::string(payload.view());
     co_return Status();
   }

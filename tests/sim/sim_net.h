@@ -29,6 +29,8 @@ struct SimNetworkFaults {
   Duration delay_max = std::chrono::milliseconds(2);
   double straggle = 0;  // messages that take up to straggle_max instead
   Duration straggle_max = std::chrono::milliseconds(900);
+  // Of each node. What it sends waits in its router's queue. 0: no limit.
+  uint64_t uplink_bytes_per_second = 0;
 };
 
 class SimPeers;
@@ -68,6 +70,17 @@ class SimNetwork {
   TimePoint worsened() const { return worsened_; }
   // What `from` sends to `to` from now on arrives after `until`, in any order.
   void clog(const NodeId& from, const NodeId& to, TimePoint until) { clogged_[{from, to}] = until; }
+  // A faster one than faults.uplink_bytes_per_second.
+  void set_uplink(const NodeId& node, uint64_t bytes_per_second) {
+    uplinks_[node].bytes_per_second = bytes_per_second;
+  }
+  uint64_t sent_bytes(const NodeId& node) const {
+    return uplinks_.contains(node) ? uplinks_.at(node).sent_bytes : 0;
+  }
+  // How long a message that the node sends now waits for its uplink.
+  Duration queue_of(const NodeId& node) {
+    return std::max(uplinks_[node].free_at - loop_.now(), Duration(0));
+  }
   // Hears of each message as it arrives (PeerService 0: a datagram).
   void on_arrival(std::function<void(const NodeId& from, const NodeId& to, uint8_t service,
                                      std::string_view head)>
@@ -89,22 +102,24 @@ class SimNetwork {
 
   // The same for one message, that a script may decide over.
   void deliver(const NodeId& from, const NodeId& to, bool reply, const std::string& head,
-               std::function<void()> arrive) {
+               size_t body_bytes, std::function<void()> arrive) {
     std::optional<std::vector<Duration>> copies;
     if (script) copies = script(from, to, reply, head);
-    if (!copies) return deliver(from, to, std::move(arrive));
+    if (!copies) return deliver(from, to, std::move(arrive), head.size() + body_bytes);
     for (Duration delay : *copies) loop_.schedule(loop_.after(delay), arrive);
   }
 
   // Runs `arrive` zero, one or two times, later.
-  void deliver(const NodeId& from, const NodeId& to, std::function<void()> arrive) {
+  void deliver(const NodeId& from, const NodeId& to, std::function<void()> arrive,
+               size_t bytes = 0) {
+    const Duration in_uplink = pass_uplink(from, bytes);
     int copies = 1 + (rng_.chance(faults.duplicate) ? 1 : 0);
     for (int i = 0; i < copies; ++i) {
       if (cut_.contains({from, to}) || rng_.chance(faults.loss)) continue;
       Duration max = rng_.chance(faults.straggle) ? faults.straggle_max : faults.delay_max;
       auto spread = static_cast<uint64_t>((max - faults.delay_min).count()) + 1;
       Duration delay = faults.delay_min + Duration(static_cast<int64_t>(rng_.below(spread)));
-      TimePoint at = loop_.after(delay);
+      TimePoint at = loop_.after(in_uplink + delay);
       if (auto clog = clogged_.find({from, to});
           clog != clogged_.end() && clog->second > loop_.now())
         at = clog->second + delay;
@@ -114,6 +129,21 @@ class SimNetwork {
 
  private:
   friend class SimPeers;
+  struct Uplink {
+    uint64_t bytes_per_second = 0, sent_bytes = 0;
+    TimePoint free_at;
+  };
+  Duration pass_uplink(const NodeId& from, size_t bytes) {
+    constexpr size_t kHeaderBytes = 150;  // of gRPC, TLS, TCP and IP
+    Uplink& uplink = uplinks_[from];
+    uplink.sent_bytes += bytes + kHeaderBytes;
+    const uint64_t rate = std::max(uplink.bytes_per_second, faults.uplink_bytes_per_second);
+    if (rate == 0) return Duration(0);
+    uplink.free_at = loop_.after(queue_of(from)) +
+                     Duration(static_cast<int64_t>((bytes + kHeaderBytes) * 1'000'000'000 / rate));
+    return queue_of(from);
+  }
+
   SimLoop& loop_;
   SimRng rng_;
   uint64_t improvements_ = 0;
@@ -123,6 +153,7 @@ class SimNetwork {
   std::map<std::pair<NodeId, NodeId>, TimePoint> clogged_;
   std::function<void(const NodeId&, const NodeId&, uint8_t, std::string_view)> observer_;
   std::map<NodeId, SimPeers*> nodes_;
+  std::map<NodeId, Uplink> uplinks_;
 };
 
 class SimPeers final : public Peers {
@@ -162,12 +193,13 @@ class SimPeers final : public Peers {
     SimNetwork& net = net_;
     NodeId from = self_;
     SimPeers* caller = this;
-    net_.deliver(from, to, false, request.head, [&net, from, to, service, request, call, caller] {
-      net.arrived(from, to, static_cast<uint8_t>(service), request.head);
-      if (net.on_body && request.body.size() > 0) net.on_body(from, to, request);
-      SimPeers* peer = net.find(to);
-      if (peer) peer->scope_.spawn(peer->answer(from, service, request, call, caller));
-    });
+    net_.deliver(from, to, false, request.head, request.body.size(),
+                 [&net, from, to, service, request, call, caller] {
+                   net.arrived(from, to, static_cast<uint8_t>(service), request.head);
+                   if (net.on_body && request.body.size() > 0) net.on_body(from, to, request);
+                   SimPeers* peer = net.find(to);
+                   if (peer) peer->scope_.spawn(peer->answer(from, service, request, call, caller));
+                 });
     co_await call->done.wait_until(clock_, deadline);
     if (!call->reply) co_return fail(ErrorCode::kTimeout, "the peer did not answer in time");
     co_return std::move(*call->reply);
@@ -182,7 +214,7 @@ class SimPeers final : public Peers {
     if (dead_ || !net_.same_release(self_, to)) return;
     SimNetwork& net = net_;
     NodeId from = self_;
-    net_.deliver(from, to, false, head, [&net, from, to, service, head] {
+    net_.deliver(from, to, false, head, 0, [&net, from, to, service, head] {
       net.arrived(from, to, static_cast<uint8_t>(service), head);
       SimPeers* peer = net.find(to);
       PeerMessage message;
@@ -206,13 +238,15 @@ class SimPeers final : public Peers {
     auto reply = co_await handler->second->serve(from, std::move(request));
     if (dead_ || !call) co_return;
     std::string head = reply ? reply->head : std::string();
-    net_.deliver(self_, from, true, head, [self = self_, from, call, reply, caller] {
-      SimNetwork& net = caller->net_;
-      if (net.on_body && reply && reply->body.size() > 0) net.on_body(self, from, *reply);
-      if (caller->dead_ || call->reply) return;
-      call->reply.emplace(reply);
-      call->done.set();
-    });
+    net_.deliver(self_, from, true, head, reply ? reply->body.size() : 0,
+                 [self = self_, from, call, reply, caller] {
+                   SimNetwork& net = caller->net_;
+                   if (net.on_body && reply && reply->body.size() > 0)
+                     net.on_body(self, from, *reply);
+                   if (caller->dead_ || call->reply) return;
+                   call->reply.emplace(reply);
+                   call->done.set();
+                 });
   }
 
   SimNetwork& net_;
@@ -233,12 +267,15 @@ class SimTopology final : public Topology {
   std::shared_ptr<const LayoutState> layout() const override { return layout_; }
   bool alive(const NodeId& node) const override { return node == self_ || !dead.contains(node); }
   Duration round_trip(const NodeId& node) const override {
-    return node == self_ ? Duration(0) : std::chrono::milliseconds(1);
+    return node == self_ ? Duration(0) : distance;
   }
   bool same_zone(const NodeId&) const override { return true; }
+  bool is_distant(const NodeId& node) const override { return distant && node != self_; }
   void adopt(std::shared_ptr<const LayoutState> layout) { layout_ = std::move(layout); }
 
   std::set<NodeId> dead;  // what gossip believes
+  Duration distance = std::chrono::milliseconds(1);
+  bool distant = false;
 
  private:
   NodeId self_;

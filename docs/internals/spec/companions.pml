@@ -4,7 +4,7 @@
  * the next. So every row that an emptied chain left behind counts again after a put.
  * Judged: no link is lost, doubled or comes back. docs/internals/spec/README.md says what was checked.
  *
- * Configuration (-D): HOLDERS ballots, ROWS Accepts each may send; OP0.. the operations; MERGE, FLOOR switch
+ * Configuration (-D): HOLDERS ballots, ROWS Accepts each may send; OP0.. the operations; MERGE, FLOOR, PROPOSAL switch
  * rules on; IN_TURN lets the operations begin in their order only; BUG_* leaves one rule out.
  * As in register.pml messages are never taken back, and whoever stops takes no more steps.
  * A reader's relay is an Accept that arrives late.
@@ -166,10 +166,15 @@ inline told(o, what) {
   atomic { if PAIR(0, 1, PROMISED) PAIR(0, 2, PROMISED) PAIR(1, 2, PROMISED) fi;                 \
            d_step { see_row(1); see_row(2); see_row(3); p = 0; q = 0 } }
 #define ADD_DOUBTFUL(i) if :: doubt[i] && i < a[top].order -> a[NEXT].row[i] = link[i] :: else fi
+#ifdef PROPOSAL  /* another node looks a put up, and does not know its rows */
+#define NAMED(i) (KIND(op) != PUT && a[attempt[op]].row[i] != NOT_SENT)
+#else
+#define NAMED(i) (a[attempt[op]].row[i] != NOT_SENT)
+#endif
 #define ADD_BENEATH(i)                                                                           \
-  if :: a[attempt[op]].row[i] != NOT_SENT && a[NEXT].row[i] == NOT_SENT -> a[NEXT].row[i] = link[i] :: else fi
+  if :: NAMED(i) && a[NEXT].row[i] == NOT_SENT -> a[NEXT].row[i] = link[i] :: else fi
 #define LOST (state[op] == DOUBT)  /* nobody else has answered it */
-#define REACHED(i) (a[attempt[op]].row[i] != NOT_SENT && rank[i] >= attempt[op])
+#define REACHED(i) (NAMED(i) && rank[i] >= attempt[op])
 
 proctype Holder(byte b) {
   byte op, s, top, p, q, next;

@@ -1,7 +1,7 @@
 /* The register protocol for one key of one partition; docs/internals/spec/README.md says what of it.
  *
  * Configuration (-D): HOLDERS ballots, ROWS rows each may send; KIND0.. the operations (below; 0: none);
- * MERGE, COLLECT, LAYOUT switch rules on; BUG_* leaves one rule out.
+ * MERGE, COLLECT, LAYOUT, PROPOSAL switch rules on; BUG_* leaves one rule out.
  *
  * Messages are never taken back: a Prepare or Accept that was sent may reach a replica at any later
  * time, any number of times, in any order, or never. A question (Learn, Read) is answered by a replica
@@ -91,6 +91,10 @@ byte reader;
 #define READER reader
 #else
 #define READER 1
+#endif
+#ifdef PROPOSAL
+bit proposed;  /* operation 0 is on its way to a holder, whose answer will be lost */
+byte up_to;    /* the highest ballot under which it may be executed */
 #endif
 #ifdef BUG_PROMISE_LOST
 bit crashed;
@@ -324,10 +328,34 @@ inline learn() {
   }
 }
 
+#ifdef PROPOSAL
+/* A gateway names the highest rank that it has heard of, or a ballot that a holder has told it.
+   Without an answer it takes the next rank for the attempt, and has the operation looked up. */
+proctype Gateway() {
+  byte k;
+  atomic {
+    select (k : 0 .. RANKS);
+    if
+    :: k > 0 && accept[k] -> up_to = BALLOT(k)
+    :: k % ROWS == 0 && k < RANKS && QUORUM(1, promise[k / ROWS + 1]) -> up_to = k / ROWS + 1
+    fi;
+    state[0] = DOUBT; attempt[0] = k + 1; proposed = 1; k = 0
+  }
+}
+#ifdef BUG_PROPOSAL_UNBOUND
+#define ARRIVES (proposed && s < ROWS)
+#else
+#define ARRIVES (proposed && s < ROWS && b <= up_to)
+#endif
+#define FREE(n) (n > 0 && KIND(n) >= PUT && KIND(n) <= REMOVE && state[n] == NEW)
+#else
 #define FREE(n) (KIND(n) >= PUT && KIND(n) <= REMOVE && state[n] == NEW)
+#endif
 #define PICK(n) :: atomic { FREE(n) && s < ROWS -> op = n; state[op] = PENDING }; break
 #ifdef BUG_LOOK_UP_SAME_BALLOT
 #define LOST(n) (state[n] == DOUBT && BALLOT(attempt[n]) <= b)
+#elif defined(PROPOSAL)
+#define LOST(n) (state[n] == DOUBT && (n == 0 -> up_to : BALLOT(attempt[n])) < b)
 #else
 #define LOST(n) (state[n] == DOUBT && BALLOT(attempt[n]) < b)
 #endif
@@ -367,6 +395,20 @@ next:
   LOOK(1)
   LOOK(2)
   LOOK(3)
+#ifdef PROPOSAL
+  /* However late, also after the gateway has given up. */
+#if KIND0 == CREATE
+  :: atomic { ARRIVES -> proposed = 0; known = NOBODY };
+     learn();
+     if
+     :: atomic { row[top] == 0 -> s++; send(NEXT, 1, 1 | holds[top]) }
+     :: row[top] != 0 -> goto stopped  /* its refusal is lost, too */
+     fi;
+#else
+  :: atomic { ARRIVES -> proposed = 0; s++; send(NEXT, (KIND0 == PUT -> 1 : 0), 1); known = NOBODY };
+#endif
+     if :: QUORUM(EPOCH(b), acks[NEXT]) -> goto next :: goto stopped fi
+#endif
 #ifdef LAYOUT
   /* Settles: what is there is sent again while joint. */
   :: EPOCH(b) == 2 && s < ROWS ->
@@ -413,7 +455,7 @@ look_up:
   learn();
   if
   :: atomic { FOUND && chosen && LOST(op) -> known = top; respond(op, 1); goto next }
-  :: atomic { !FOUND && age > attempt[op] && LOST(op) -> state[op] = UNKNOWN; goto next }
+  :: atomic { !FOUND && age >= attempt[op] && LOST(op) -> state[op] = UNKNOWN; goto next }
 #ifdef BUG_CONFLICT_WITHOUT_BARRIER
   :: atomic { !FOUND && age < attempt[op] && LOST(op) -> respond(op, 0); goto next }
 #else
@@ -485,6 +527,9 @@ init {
     for (r : 0 .. REPLICAS - 1) { epoch[r] = 1; run Replica(r) }
     for (r : 1 .. HOLDERS) { run Holder(r) }
     r = 0;
+#ifdef PROPOSAL
+    run Gateway();
+#endif
 #ifdef LAYOUT
     run Settler();
 #ifdef READ_EPOCH

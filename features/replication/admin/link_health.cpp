@@ -90,10 +90,7 @@ double seconds_since(int64_t since_ms, WallTime now) {
 }  // namespace
 
 bool outside_hours(const rows::LinkRow& link, WallTime now) {
-  const auto seconds = static_cast<time_t>(now.ms / 1000);
-  tm local{};
-  ::localtime_r(&seconds, &local);
-  return !within_hours(link, static_cast<uint32_t>(local.tm_hour * 60 + local.tm_min));
+  return !within_hours(link, local_minute(now));
 }
 
 LinkFigures link_figures(const std::vector<LinkRef>& links, const std::vector<LinkReport>& reports,

@@ -7,19 +7,9 @@
 
 #include "base/core/human.h"
 #include "cli/terminal_text.h"
-#include "config/config.h"
 
 namespace covey {
 namespace {
-
-std::optional<uint32_t> minute_from(std::string_view text) {
-  const size_t colon = text.find(':');
-  if (colon == std::string_view::npos || text.size() != colon + 3) return std::nullopt;
-  const auto hour = parse_number<uint8_t>(text.substr(0, colon));
-  const auto minute = parse_number<uint8_t>(text.substr(colon + 1));
-  if (!hour || !minute || *minute > 59 || *hour * 60 + *minute > 24 * 60) return std::nullopt;
-  return *hour * 60 + *minute;
-}
 
 // 0 stands for no time.
 bool is_earlier_time(int64_t a_ms, int64_t b_ms) { return a_ms > 0 && (b_ms == 0 || a_ms < b_ms); }
@@ -44,32 +34,6 @@ std::string failing_text(const api::LinkProgress& total, int64_t now_ms) {
 }
 
 }  // namespace
-
-std::optional<uint64_t> parse_bandwidth(std::string_view text) {
-  if (text == "unlimited" || text == "0") return 0;
-  if (text.ends_with("/s")) text.remove_suffix(2);
-  const bool bits = text.ends_with("bit");
-  if (!bits && !text.ends_with('B')) return std::nullopt;
-  std::string size = std::string(text.substr(0, text.size() - (bits ? 3 : 1))) + "B";
-  std::replace(size.begin(), size.end(), 'k', 'K');
-  const auto count = parse_size(size);
-  if (!count || *count < (bits ? 8 : 1)) return std::nullopt;  // it would mean no limit
-  return bits ? *count / 8 : *count;
-}
-
-std::string bandwidth_text(uint64_t bytes_per_second) {
-  return fmt::format("{:g} Mbit/s ({}/s)", static_cast<double>(bytes_per_second) * 8 / 1e6,
-                     human_size(bytes_per_second));
-}
-
-std::optional<LinkHours> parse_hours(std::string_view text) {
-  if (text == "all") return LinkHours();
-  const size_t dash = text.find('-');
-  if (dash == std::string_view::npos) return std::nullopt;
-  const auto from = minute_from(text.substr(0, dash)), until = minute_from(text.substr(dash + 1));
-  if (!from || !until || *from == *until) return std::nullopt;
-  return LinkHours{*from % (24 * 60), *until % (24 * 60)};
-}
 
 std::string hours_text(const api::RemotePace& pace) {
   const uint64_t from = pace.from_minute, until = pace.until_minute;

@@ -1,4 +1,4 @@
-// Bandwidths, hours and the state of a link, as operators write and read them. Pure.
+// The hours and the state of a link, as operators read them. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +10,6 @@
 
 namespace covey {
 
-// "20Mbit", "2MB", "1.5MiB/s", in bytes a second; "unlimited" is 0. A number needs its unit, since
-// lines are sold in bits and files are counted in bytes.
-std::optional<uint64_t> parse_bandwidth(std::string_view text);
-std::string bandwidth_text(uint64_t bytes_per_second);
-
-struct LinkHours {
-  uint32_t from_minute = 0, until_minute = 0;  // equal: all day
-};
-// "22:00-06:00", "all".
-std::optional<LinkHours> parse_hours(std::string_view text);
 // "22:00-06:00"; empty: all day.
 std::string hours_text(const api::RemotePace& pace);
 

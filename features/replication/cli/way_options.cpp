@@ -1,7 +1,7 @@
 #include "features/replication/cli/way_options.h"
 
 #include "cli/client.h"
-#include "features/replication/cli/link_text.h"
+#include "config/config.h"
 
 namespace covey {
 

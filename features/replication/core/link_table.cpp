@@ -1,7 +1,6 @@
 #include "features/replication/core/link_table.h"
 
 #include <algorithm>
-#include <ctime>
 
 namespace covey {
 
@@ -17,15 +16,7 @@ bool may_link(const rows::LinkRow& link, std::string_view owner) {
 }
 
 bool within_hours(const rows::LinkRow& link, uint32_t minute) {
-  const uint32_t from = link.from_minute(), until = link.until_minute();
-  return from < until ? from <= minute && minute < until : from <= minute || minute < until;
-}
-
-uint32_t local_minute(WallTime now) {
-  const std::time_t seconds = now.ms / 1000;
-  std::tm local{};
-  localtime_r(&seconds, &local);
-  return static_cast<uint32_t>(local.tm_hour * 60 + local.tm_min);
+  return DayHours{link.from_minute(), link.until_minute()}.contains(minute);
 }
 
 }  // namespace covey

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/async/day_hours.h"
 #include "proto/link.pb.h"
 #include "store/crypt/sealed_rows.h"
 
@@ -24,8 +25,6 @@ bool same_way(const rows::LinkRow& a, const rows::LinkRow& b);
 bool may_link(const rows::LinkRow& link, std::string_view owner);
 // Whether the link's hours include this minute of the day.
 bool within_hours(const rows::LinkRow& link, uint32_t minute);
-// The minute of the day in the node's time zone.
-uint32_t local_minute(WallTime now);
 
 class LinkTable final : public SealedRows<rows::LinkRow> {
  public:

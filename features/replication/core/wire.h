@@ -42,6 +42,7 @@ class ReceivedRequest final : public BodySource {
   int64_t declared_bytes() const override;
   Task<Result<Blob>> next(size_t max_bytes) override;
   Task<Result<BodyDigests>> finish() override { return body_.finish(); }
+  void limit_read_ahead(bool on) override { body_.limit_read_ahead(on); }
 
  private:
   Task<Result<std::string>> read(size_t bytes);

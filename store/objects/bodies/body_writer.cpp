@@ -13,8 +13,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kBlocksInFlight = 4;  // per body
-// Over a slow link many blocks may wait for each other; whether any gets through is watched by
-// BlockWrites. Clients give up after 60 s without progress.
+// Without progress, on a slow line. Clients give up after 60 s.
 constexpr Duration kBlockWriteTimeout = std::chrono::seconds(50);
 // How long a client is paced before it is told to slow down.
 constexpr Duration kMemoryWait = std::chrono::seconds(20);
@@ -48,19 +47,22 @@ Task<Blob> sealed(Pool& cpu, const std::optional<BodyCipher>& cipher, Blob plain
 }
 
 Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId home, BlockId id,
-                     BlockOwner owner, ReadBlock block, TimePoint deadline) {
+                     BlockOwner owner, ReadBlock block, PlaceInBody place) {
   Blob bytes = co_await sealed(runtime.cpu, flow.cipher, std::move(block.bytes),
                                id.index * (kCipherBlockBytes / kCipherChunkBytes));
   bytes = leased(std::move(bytes), std::move(flow.cipher ? block.sealed : block.lease));
   block = ReadBlock();
+  const TimePoint deadline = runtime.clock.after(kBlockWriteTimeout);
   Status put;
   if (flow.available) {
-    put = co_await blocks.put_any_copy(home, id, std::move(owner), std::move(bytes), deadline);
+    put =
+        co_await blocks.put_any_copy(home, id, std::move(owner), std::move(bytes), deadline, place);
   } else {
-    put = co_await blocks.put(home, id, std::move(owner), std::move(bytes), deadline);
+    put = co_await blocks.put(home, id, std::move(owner), std::move(bytes), deadline, place);
   }
   if (!put && flow.failed) flow.failed = std::move(put);
   flow.slots.release();
+  if (place.on_sent) place.on_sent();
 }
 
 // A whole block from however small pieces; shorter at the end of the body.
@@ -123,10 +125,26 @@ Task<Result<uint64_t>> pump(Runtime& runtime, MemoryBudget& memory, Blocks& bloc
       break;
     }
     BlockId id{version, index};
-    flow.scope.spawn(put_block(runtime, blocks, flow, home, id, owner, std::move(block),
-                               runtime.clock.after(kBlockWriteTimeout)));
+    const bool last = taken < block_bytes;  // next_block gave less
+    const int64_t declared = body.declared_bytes();
+    const uint64_t all = last           ? size
+                         : declared < 0 ? kPutBytesMax
+                                        : static_cast<uint64_t>(declared);
+    PlaceInBody place{.bytes_after = all - std::min(all, size)};
+    // The client's socket is read as fast as the line drains. Else the client would wait for its
+    // answer long after its last byte, and give up.
+    std::shared_ptr<Event> sent;
+    const bool paced = !last && blocks.is_paced(home);
+    body.limit_read_ahead(paced);
+    if (paced) {
+      sent = std::make_shared<Event>();
+      place.on_sent = [sent] { sent->set(); };
+    }
+    flow.scope.spawn(
+        put_block(runtime, blocks, flow, home, id, owner, std::move(block), std::move(place)));
     block = ReadBlock();
-    if (taken < block_bytes) break;  // next_block gave less: the body ended
+    if (last) break;
+    if (sent) co_await sent->wait();
     CO_TRY(block,
            co_await next_block(runtime, memory, body, block_bytes, size, flow.cipher.has_value()));
   }
@@ -165,6 +183,8 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     co_return fail(ErrorCode::kEntityTooLarge, "the body is larger than 5 GiB");
   }
   const size_t block_bytes = by ? kCipherBlockBytes : kBlockBytes;
+  if (body.declared_bytes() < 0 || body.declared_bytes() > static_cast<int64_t>(block_bytes))
+    body.limit_read_ahead(blocks_.is_paced(at->space.partition(key)));
   CO_TRY(ReadBlock first,
          co_await next_block(runtime_, memory_, body, block_bytes, 0, by.has_value()));
   if (first.bytes.size() <= kInlineBytesMax) {

@@ -40,6 +40,9 @@ class BodySource {
   // object may be made.
   virtual Task<Result<BodyDigests>> finish() = 0;
 
+  // As HttpBody::limit_read_ahead, for a source that a client feeds.
+  virtual void limit_read_ahead(bool) {}
+
   // Memory for the next piece. A source that goes on using its pieces after it gave them away
   // leaves the lease with them; from others the caller takes it back.
   void lend(MemoryLease lease) { lease_ = std::move(lease); }

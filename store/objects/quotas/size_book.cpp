@@ -11,8 +11,9 @@ using namespace std::chrono_literals;
 constexpr Duration kLookWithin = 3s;
 constexpr Duration kEvery = 3s;    // while somebody needs it
 constexpr Duration kSeldom = 15s;  // for metrics and problems
-constexpr int kShareOfTime = 20;   // with very many buckets: at most a twentieth is spent on it
-constexpr int kOutdated = 3;       // times `every`
+constexpr Duration kSeldomAtDistance = 5min;
+constexpr int kShareOfTime = 20;  // with very many buckets: at most a twentieth is spent on it
+constexpr int kOutdated = 3;      // times `every`
 constexpr Duration kWhetherDue = 1s;
 
 template <class Map, class Key>
@@ -47,7 +48,8 @@ Job SizeBook::job() {
   job.pass = [this](Scope&) { return outcome_of(fresh(clock_.after(2 * kLookWithin))); };
   job.pause = [] { return kWhetherDue; };
   job.due = [this] {
-    const Duration pause = clock_.now() < needed_until_ ? every() : std::max(kSeldom, every());
+    const Duration seldom = asks_distant && asks_distant() ? kSeldomAtDistance : kSeldom;
+    const Duration pause = clock_.now() < needed_until_ ? every() : std::max(seldom, every());
     return ended_ == 0 || clock_.now() - tried_ >= pause;
   };
   return job;

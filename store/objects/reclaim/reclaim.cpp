@@ -179,7 +179,10 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   }
   // What this replica saw go proves nothing: it may have missed that the version moved aside.
   if (versions && !joined) {
-    CO_TRY(bool there, co_await stands(std::move(key), head));
+    CO_TRY(bool there, co_await stands(key, name_of(head), head.version()));
+    if (!there && static_cast<TableId>(garbage.table()) == TableId::kHeads) {
+      CO_TRY(there, co_await stands_elsewhere(std::move(key), head));
+    }
     if (there) co_return Verdict::kForget;
   }
   CO_TRY(bool in_use,
@@ -188,14 +191,43 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   co_return in_use ? Verdict::kWait : Verdict::kReclaim;
 }
 
-Task<Result<bool>> Reclaimer::stands(RegisterKey head, rows::HeadRow version) {
+Task<Result<bool>> Reclaimer::stands(RegisterKey head, VersionName name, std::string version) {
   const ReadRow read = [this](RegisterKey key, bool with_inline) {
     return registers_.read(std::move(key), with_inline, Fence{}, runtime_.clock.after(kStep));
   };
-  auto found = co_await find_version(read, std::move(head), to_message(name_of(version)), false);
+  auto found = co_await find_version(read, std::move(head), to_message(name), false);
   if (found.is(ErrorCode::kNoSuchVersion)) co_return false;
   if (!found) co_return tl::unexpected<Error>(std::move(found).error());
-  co_return found->row.version() == version.version();
+  co_return found->row.version() == version;
+}
+
+// A head that was lost on its way is written again with the same data. If another write came in
+// between, it then has a higher order, or has replaced the "null" version.
+Task<Result<bool>> Reclaimer::stands_elsewhere(RegisterKey head, rows::HeadRow lost) {
+  const VersionName null{.null = true, .id = {}};
+  CO_TRY(const bool is_null, co_await stands(head, null, lost.version()));
+  if (is_null) co_return true;
+  auto is_it = [&lost](std::string_view row) {
+    const auto version = parse_head(row);
+    return !version || version->version() == lost.version();
+  };
+  // The head comes first: a version that leaves it is among the past ones from then on.
+  CO_TRY(const ReadResult newest,
+         co_await registers_.read(head, false, Fence{}, runtime_.clock.after(kStep)));
+  if (newest.row && is_it(*newest.row)) co_return true;
+  RangeQuery query;
+  query.table = TableId::kVersions;
+  query.partition = head.partition;
+  query.begin = version_key(head.key, UINT64_MAX);
+  query.end = version_key(head.key, lost.order());
+  query.limit = 256;
+  while (true) {
+    CO_TRY(RangePage page, co_await registers_.range(query, runtime_.clock.after(kStep)));
+    for (const RangeItem& item : page.items)
+      if (is_it(item.row)) co_return true;
+    if (!page.truncated) co_return false;
+    query.begin = std::move(page.next);
+  }
 }
 
 // A "null" version that another one has replaced: its own row goes after the head that says so is

@@ -22,6 +22,7 @@
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/registers.h"
+#include "store/objects/versions/version_name.h"
 
 namespace covey {
 
@@ -69,7 +70,8 @@ class Reclaimer {
   Result<std::vector<Garbage>> old_garbage() const;
   Task<Result<Verdict>> judge_head(rows::GarbageRow garbage, rows::HeadRow head);
   // Whether a version still exists. `head`: the register of its key.
-  Task<Result<bool>> stands(RegisterKey head, rows::HeadRow version);
+  Task<Result<bool>> stands(RegisterKey head, VersionName name, std::string version);
+  Task<Result<bool>> stands_elsewhere(RegisterKey head, rows::HeadRow lost);
   Task<Result<Verdict>> tidy(RegisterKey version);
   Task<Result<Verdict>> judge_part(rows::GarbageRow garbage, rows::PartRow part);
   Task<Status> settle(Garbage garbage);

@@ -82,6 +82,8 @@ class HeadTable : public RegisterTable {
   Result<Write> apply(const std::optional<std::string>& current,
                       const Mutation& mutation) const override;
   // version_changes.cpp
+  bool can_repeat(const Mutation& mutation) const override;
+  bool has_reply(const Mutation& mutation) const override;
   std::vector<CompanionRange> looks_at(std::string_view key,
                                        const std::optional<std::string>& current,
                                        const Mutation& mutation) const override;
@@ -175,6 +177,7 @@ class AliasTable final : public CompanionTable {
 class UploadTable : public PlainTable {
  public:
   TableId id() const override { return TableId::kUploads; }
+  bool can_repeat(const Mutation&) const override { return true; }
   // While the upload is being completed: the attachments of its future head.
   std::vector<std::pair<VersionId, std::string>> attachments(std::string_view row) const override;
   bool counts() const override { return true; }

@@ -15,7 +15,8 @@ using Rows = std::vector<std::vector<CompanionRow>>;
 
 Result<rows::HeadMutation> parse_change(const Mutation& mutation) {
   rows::HeadMutation want;
-  if (!want.ParseFromArray(mutation.body.data() + 1, static_cast<int>(mutation.body.size() - 1)))
+  if (mutation.body.empty() ||
+      !want.ParseFromArray(mutation.body.data() + 1, static_cast<int>(mutation.body.size() - 1)))
     return fail(ErrorCode::kCorrupt, "a change of an object does not decode");
   return want;
 }
@@ -161,6 +162,18 @@ bool of_versions(const Mutation& mutation) {
 }
 
 }  // namespace
+
+// The companions of a new version follow from the head before it: that head moves aside, and pays
+// what it owes. Other changes may be to a past row itself.
+bool HeadTable::can_repeat(const Mutation& mutation) const {
+  if (blind(mutation)) return true;
+  const auto want = parse_change(mutation);
+  return want &&
+         (want->kind() == rows::HeadMutation::PUT || want->kind() == rows::HeadMutation::DELETE);
+}
+
+// Heads::change finds the version that such a reply names.
+bool HeadTable::has_reply(const Mutation& mutation) const { return of_versions(mutation); }
 
 std::vector<CompanionRange> HeadTable::looks_at(std::string_view key,
                                                 const std::optional<std::string>& current,

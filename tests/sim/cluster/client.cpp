@@ -18,6 +18,8 @@ constexpr Duration kOverrun = 5s;  // beyond the deadline something hangs
 constexpr Duration kCutOffAnswer = 5s + 500ms;
 constexpr double kSettingChance = 0.01;
 constexpr Duration kForBody = 60s;  // a body's blocks have deadlines of their own
+// Pieces that get through put these deadlines off, and each lost piece costs a second.
+constexpr Duration kForCrawlingBody = 10min;
 
 // What an error says of a write; nullopt: nothing that a client could be told here.
 enum class Meaning { kNotDone, kUnknown, kRefused, kMissing };
@@ -131,8 +133,11 @@ bool Client::record(const At& at, const std::string& key, KeyOp op, const Status
   bool twice = op.note.find("again") != std::string::npos;
   const bool body = op.kind == KeyOp::Kind::kRead || op.kind == KeyOp::Kind::kPut ||
                     op.kind == KeyOp::Kind::kCreate || op.kind == KeyOp::Kind::kReplace;
+  const SimNetworkFaults& network = world_.knobs.network;
+  const bool crawls = world_.knobs.huge > 0 && network.loss + network.straggle > 0;
+  const Duration for_body = crawls ? kForCrawlingBody : kForBody;
   Duration most =
-      kDeadline + kOverrun + (body ? kForBody : Duration(0)) + (twice ? kDeadline : Duration(0));
+      kDeadline + kOverrun + (body ? for_body : Duration(0)) + (twice ? kDeadline : Duration(0));
   if (op.returned_ns - op.called_ns > most.count())
     world_.complain("an operation overran its deadline: " + op.describe());
   if (!answer) op.note += " " + to_string(answer.error());

@@ -281,7 +281,8 @@ bool EventsLoad::undisturbed() const {
   const bool stalls = knobs.journal_file_bytes < Knobs().journal_file_bytes;
   const bool cuts = knobs.import.strays;  // a node is cut off
   return !stalls && !cuts && knobs.faults.empty() && knobs.changes.empty() && !refuses_ &&
-         knobs.network.loss == 0 && knobs.network.straggle == 0;
+         knobs.network.loss == 0 && knobs.network.straggle == 0 &&
+         knobs.network.uplink_bytes_per_second == 0;
 }
 
 std::string EventsLoad::never_was() {

@@ -199,6 +199,13 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.calm_max = milliseconds(50) + Duration(static_cast<int64_t>(pace * think));
   SimNetworkFaults network = draw_network(rng);
   if (only.empty() || only == "network") knobs.network = network;
+  SimRng lines = SimRng(seed).split("lines");
+  if ((only.empty() && lines.chance(0.15)) || only == "slow-lines") {
+    knobs.network.uplink_bytes_per_second = (4 + lines.below(40)) * 125'000;
+    knobs.network.delay_min = milliseconds(5 + lines.below(30));
+    knobs.network.delay_max += knobs.network.delay_min;
+    if (lines.chance(0.3)) knobs.repair_bandwidth = 2 * knobs.network.uplink_bytes_per_second / 3;
+  }
   // None, one, a few, or half of all.
   uint64_t dice = rng.below(10);
   double each = dice == 0 ? 0 : dice < 8 ? 0.12 : 0.5;
@@ -294,6 +301,9 @@ std::string Knobs::describe() const {
       std::chrono::duration_cast<microseconds>(network.delay_max).count());
   for (Fault fault : faults) text += fmt::format(" {}", fault_name(fault));
   if (faults.empty()) text += " none";
+  if (network.uplink_bytes_per_second > 0)
+    text += fmt::format(", uplinks of {} Mbit/s{}", network.uplink_bytes_per_second / 125'000,
+                        repair_bandwidth > 0 ? " with a limit for repair" : "");
   if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";
   if (lose_majority) text += ", in the end most nodes are lost";

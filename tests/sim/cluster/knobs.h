@@ -158,6 +158,7 @@ struct Knobs {
   double huge = 0;       // bodies of several blocks; multipart uploads of several parts
   // ---- what goes wrong
   SimNetworkFaults network;  // all the time: loss, duplication, delay (and so reordering)
+  uint64_t repair_bandwidth = 0;
   std::vector<Fault> faults;
   Duration calm_max = std::chrono::milliseconds(1500);  // between two faults
   size_t victim = 0;  // the machine whose disk goes bad silently or is lost: other copies stay good
@@ -169,7 +170,7 @@ struct Knobs {
   Duration change_pause_max{};
 
   // `only`: a name of a fault or a change, to see it alone ("layout": all changes, "network": loss,
-  // delay and the like); empty: as the seed says.
+  // delay and the like, "slow-lines": home uplinks); empty: as the seed says.
   static Knobs draw(uint64_t seed, const std::string& only);
   bool has(Fault fault) const;
   std::string describe() const;

@@ -26,11 +26,6 @@ constexpr size_t kLongBytes = kBlockBytes + 100 * kKiB;
 constexpr Duration kWithin = 10min;
 constexpr Duration kAfterwards = 2min;  // after all is there: what else comes
 
-struct Received {
-  std::map<BlockKey, int> times;
-  uint64_t bytes = 0;
-};
-
 class ReplacedBox {
  public:
   ReplacedBox(uint64_t seed, Trace::Print print)
@@ -68,7 +63,7 @@ class ReplacedBox {
     loop_.run_for(30s);
     box.wipe();
     net_.on_body = [this](const NodeId&, const NodeId& to, const PeerMessage& message) {
-      if (to == nodes_.back()->id) count(message);
+      if (to == nodes_.back()->id) received_bytes_ += message.body.size();
     };
     box.start();
     if (!loop_.run_until([this] { return stands() && whole(); }, kWithin))
@@ -78,9 +73,13 @@ class ReplacedBox {
     return {};
   }
 
-  const Received& received() const { return received_; }
+  uint64_t received_bytes() const { return received_bytes_; }
   // That the new node has to have.
-  size_t blocks() const { return blocks_of(*nodes_[0]).size(); }
+  uint64_t block_bytes() const {
+    uint64_t all = 0;
+    for (const auto& [block, bytes] : blocks_of(*nodes_[0])) all += bytes;
+    return all;
+  }
 
  private:
   // Three members, each with all copies, and nothing to do.
@@ -118,15 +117,6 @@ class ReplacedBox {
   }
   bool whole() const { return blocks_of(*nodes_.back()) == blocks_of(*nodes_[0]); }
 
-  void count(const PeerMessage& message) {
-    auto block = decode_block_message(message.head);
-    if (!block) return;
-    int times = ++received_.times[{block->home, block->id}];
-    received_.bytes += message.body.size();
-    trace_.line("block {} {} comes, {}, time {}", block->id.version.hex(), block->id.index,
-                block->kind == BlockMessageKind::kPut ? "sent" : "fetched", times);
-  }
-
   SimLoop loop_;
   SimRng rng_;
   Trace trace_;
@@ -134,23 +124,16 @@ class ReplacedBox {
   SimWires wires_;
   std::vector<std::unique_ptr<SimNode>> nodes_;
   BucketRef bucket_;
-  Received received_;
+  uint64_t received_bytes_ = 0;
 };
 
 bool run_seed(uint64_t seed, Trace::Print print) {
   ReplacedBox world(seed, print);
   std::string wrong = world.run();
-  const Received& got = world.received();
-  std::map<int, size_t> how_often;
-  uint64_t copies = 0;
-  for (const auto& [block, times] : got.times) ++how_often[times], copies += times;
-  if (wrong.empty() && (got.times.size() != world.blocks() || copies != got.times.size()))
-    wrong = "not every block came once";
-  std::printf("seed %llu: %zu blocks, %llu came, %.1f MiB;", static_cast<unsigned long long>(seed),
-              got.times.size(), static_cast<unsigned long long>(copies),
-              static_cast<double>(got.bytes) / kMiB);
-  for (const auto& [times, blocks] : how_often) std::printf(" %zu came %d x", blocks, times);
-  std::printf("%s%s\n", wrong.empty() ? "" : ": ", wrong.c_str());
+  if (wrong.empty() && world.received_bytes() != world.block_bytes())
+    wrong = "not every byte came once";
+  fmt::print("seed {}: {} bytes of blocks, {} came{}{}\n", seed, world.block_bytes(),
+             world.received_bytes(), wrong.empty() ? "" : ": ", wrong);
   return wrong.empty();
 }
 

@@ -24,6 +24,7 @@ class GossipNet {
   explicit GossipNet(uint64_t seed) : rng_(seed) {}
 
   double loss = 0;
+  bool between_sites = false;  // the delay is that of distance, not that of a poor local network
   std::function<bool(int from, int to)> cut = [](int, int) { return false; };
 
   // Hears of each change of what node `at` believes of a member, and of each datagram sent.
@@ -51,6 +52,7 @@ class GossipNet {
   void start(int n, uint64_t incarnation = 1, SwimConfig config = {}) {
     SwimOptions options;
     options.config = config;
+    if (!between_sites) options.config.distant_probe_interval = Duration::zero();
     options.self = id(n);
     options.incarnation = incarnation;
     options.meta.name = "n" + std::to_string(names_.contains(n) ? names_[n] : n);
@@ -156,7 +158,8 @@ class GossipNet {
     const bool lost = to < 0 || cut(n, to) || rng_.chance(loss);
     if (on_datagram && to >= 0) on_datagram(n, to, plain, lost);
     if (lost) return;
-    Duration delay(1'000'000 + static_cast<int64_t>(rng_.below(30'000'000)));
+    Duration delay((between_sites ? 20'000'000 : 1'000'000) +
+                   static_cast<int64_t>(rng_.below(30'000'000)));
     wire_.emplace(now_ + delay, Flight{n, to, std::move(plain)});
   }
 

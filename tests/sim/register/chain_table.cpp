@@ -33,6 +33,8 @@ Mutation ChainTable::put(int value) {
   return m;
 }
 
+bool ChainTable::can_repeat(const Mutation& m) const { return repeats && m.body[0] == 'P'; }
+
 Mutation ChainTable::remove(ChainLink link) {
   Mutation m;
   m.body = "R" + link.text();

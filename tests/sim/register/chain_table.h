@@ -36,6 +36,8 @@ class ChainTable final : public RegisterTable {
 
   TableId id() const override { return kId; }
   bool blind(const Mutation&) const override { return false; }
+  bool can_repeat(const Mutation& mutation) const override;
+  bool has_reply(const Mutation&) const override { return true; }
   Result<Write> apply(const std::optional<std::string>&, const Mutation&) const override {
     return fail(ErrorCode::kInvalid, "a chain is written with its links");
   }
@@ -52,6 +54,8 @@ class ChainTable final : public RegisterTable {
   }
   void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
                   WriteBatch&) const override {}
+
+  bool repeats = false;  // puts
 };
 
 // The links that stand behind the newest.

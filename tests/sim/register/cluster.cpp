@@ -17,6 +17,7 @@ RegisterCluster::RegisterCluster(Options options)
   size_t nodes = rng_.chance(0.05) ? 1 : 3 + rng_.below(3);
   if (options.rollback) nodes = 3;
   layout_ = first_layout(nodes);
+  table_.repeats = chain_table_.repeats = options.bound;
   const std::vector<const RegisterTable*> tables{&table_, &chain_table_, &links_table_};
   SimRng walks = SimRng(options.seed).split("walks");
   const bool short_walks = walks.chance(0.25);

@@ -23,6 +23,7 @@ class RegisterCluster {
     bool trace = false;     // prints faults, and the history of a key that is not linearizable
     bool rollback = false;  // no layout changes, but a disk that goes back to an old backup
     bool quiet = false;     // says nothing of violations: a seeded bug is looked for
+    bool bound = false;     // proposals name a ballot, as from kSlowLinesLevel on
   };
   explicit RegisterCluster(Options options);
 

@@ -1,6 +1,7 @@
 // Layout changes during a run: old -> joint -> new, as docs/internals/protocol.md has them.
 #include <algorithm>
 
+#include "proto/protocol.h"
 #include "tests/sim/register/cluster.h"
 
 namespace covey {
@@ -28,6 +29,7 @@ std::vector<std::vector<uint16_t>> RegisterCluster::draw_assignment(SimRng& rng,
 std::shared_ptr<LayoutState> RegisterCluster::first_layout(size_t nodes) {
   auto layout = std::make_shared<LayoutState>();
   layout->epoch = 1;
+  if (options_.bound) layout->level = kSlowLinesLevel;
   layout->current.version = 1;
   size_t copies = rng_.chance(0.1) ? 1 : std::min<size_t>(nodes, 3);
   if (options_.rollback) copies = nodes;

@@ -13,7 +13,7 @@ using ull = unsigned long long;
 
 struct Arguments {
   ull seeds = 200, first = 1;
-  bool trace = false, rollback = false;
+  bool trace = false, rollback = false, bound = false;
   std::string bug;
 };
 
@@ -26,6 +26,7 @@ Arguments parse(int argc, char** argv) {
     if (arg == "--bug" && i + 1 < argc) args.bug = argv[++i];
     if (arg == "--trace") args.trace = true;
     if (arg == "--rollback") args.rollback = true;
+    if (arg == "--bound") args.bound = true;
   }
   return args;
 }
@@ -34,11 +35,11 @@ int run_all(const Arguments& args, const char* program) {
   ull bad = 0;
   covey::History all;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
-    covey::RegisterCluster cluster({seed, args.trace, args.rollback, false});
+    covey::RegisterCluster cluster({seed, args.trace, args.rollback, false, args.bound});
     if (!cluster.run()) {
       ++bad;
-      std::printf("replay: %s --seed %llu --seeds 1 --trace%s\n", program, seed,
-                  args.rollback ? " --rollback" : "");
+      std::printf("replay: %s --seed %llu --seeds 1 --trace%s%s\n", program, seed,
+                  args.rollback ? " --rollback" : "", args.bound ? " --bound" : "");
       std::fflush(stdout);
     }
     const covey::History& one = cluster.history();
@@ -63,7 +64,7 @@ int run_all(const Arguments& args, const char* program) {
 int look_for(const Arguments& args) {
   covey::seeded_bug = args.bug;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
-    covey::RegisterCluster cluster({seed, args.trace, args.rollback, !args.trace});
+    covey::RegisterCluster cluster({seed, args.trace, args.rollback, !args.trace, args.bound});
     if (cluster.run()) continue;
     std::printf("%s: caught after %llu seeds (seed %llu)\n", args.bug.c_str(),
                 seed - args.first + 1, seed);

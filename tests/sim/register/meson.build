@@ -5,10 +5,13 @@ register_sim = executable('register_sim', 'main.cpp', cpp_args: no_exceptions, k
 register_sim_seeded = executable('register_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
   link_whole: [seeded['rows'], seeded['cluster']], kwargs: in_world)
 test('register_sim', register_sim, args: ['--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
+test('register_bound', register_sim, args: ['--bound', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_rollback', register_sim, args: ['--rollback', '--seeds', '100', '--seed', '1'], suite: 'sim', timeout: 600)
 if get_option('b_sanitize') == 'none'
   test('register_bug_witness-believes-all', register_sim_seeded,
        args: ['--rollback', '--bug', 'witness-believes-all', '--seeds', '1500'], suite: ['sim', 'long'], timeout: 600)
+  test('register_bug_proposal-unbound', register_sim_seeded,
+       args: ['--bound', '--bug', 'register-proposal-unbound', '--seeds', '1500'], suite: ['sim', 'long'], timeout: 600)
   # Each seeded bug must be caught; most need a handful of seeds.
   # One that is rare begins shortly before the first seed that catches it.
   first_seeds = {'relay-of-head': '2501'}

@@ -16,6 +16,7 @@ class NumberTable final : public RegisterTable {
  public:
   TableId id() const override { return TableId::kHeads; }
   bool blind(const Mutation& mutation) const override;
+  bool can_repeat(const Mutation& mutation) const override { return repeats || blind(mutation); }
   Result<Write> apply(const std::optional<std::string>& current,
                       const Mutation& mutation) const override;
   std::optional<std::pair<VersionId, std::string>> inline_attachment(
@@ -30,6 +31,8 @@ class NumberTable final : public RegisterTable {
   static Mutation compare_and_set(int expected, int value);
   static Mutation remove();
   static Mutation hide() { return writing("H", 0); }
+
+  bool repeats = false;  // conditional writes, too
 
  private:
   static Mutation writing(std::string what, int value);

@@ -346,3 +346,17 @@ TEST_CASE("event_backlog is a size of at least 1MiB, and a reload takes it") {
   REQUIRE(!small);
   EXPECT(small.error().message.find("at least 1MiB") != std::string::npos);
 }
+
+TEST_CASE("repair has a bandwidth and hours, and a reload takes them") {
+  Config in_use = *parse_config("", "c");
+  const auto file =
+      parse_config("repair_bandwidth = \"2Mbit\"\nrepair_bandwidth_hours = \"22:00-06:30\"", "c");
+  REQUIRE(file);
+  reload_settings(in_use, *file);
+  EXPECT(in_use.repair_bandwidth == 250'000);
+  const DayHours hours = in_use.repair_bandwidth_hours;
+  EXPECT((hours.contains(22 * 60) && hours.contains(389) && !hours.contains(390)));
+  for (const char* wrong : {"repair_bandwidth = 2", "repair_bandwidth = \"2M\"",
+                            "repair_bandwidth = \"100kbit\"", "repair_bandwidth_hours = \"8-22\""})
+    EXPECT(parse_config(wrong, "c").is(ErrorCode::kInvalid));
+}

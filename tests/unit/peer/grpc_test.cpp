@@ -177,6 +177,16 @@ Task<void> impostor(Node& a, Node& b, Node& c, Clock& clock) {
   co_await c.peers->stop();
 }
 
+Task<void> slow_answer(Node& a, Node& b, Clock& clock) {
+  co_await connect(a, b, clock);
+  const uint64_t connection = a.peers->connection(b.id());
+  clock.schedule(clock.after(kPingAfter + kPingAnsweredWithin + 1s), [&b] { b.handler.gate.set(); });
+  const auto reply = co_await ask(a, b.id(), text("wait"), clock, 60s);
+  EXPECT(reply.has_value());
+  EXPECT(a.peers->connection(b.id()) == connection);
+  co_await stop_all(a, b);
+}
+
 Task<void> other_release(Node& a, Node& b, Clock& clock) {
   a.peers->set_address(b.id(), b.address());
   // The first answer may be that it is still connecting.
@@ -223,6 +233,12 @@ TEST_CASE("a peer that goes away is noticed") {
   TestLoop loop;
   Node a(loop), b(loop);
   loop.wait(death(a, b, loop));
+}
+
+TEST_CASE("a peer that answers pings keeps its connection, however long a call takes") {
+  TestLoop loop;
+  Node a(loop), b(loop);
+  loop.wait(slow_answer(a, b, loop));
 }
 
 TEST_CASE("nobody without the secret is served") {

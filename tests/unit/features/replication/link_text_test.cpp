@@ -1,4 +1,6 @@
 #include "features/replication/cli/link_text.h"
+
+#include "config/config.h"
 #include "tests/unit/test.h"
 
 using namespace covey;

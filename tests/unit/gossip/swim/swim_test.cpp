@@ -185,3 +185,23 @@ TEST_CASE("twenty nodes: state larger than a datagram still spreads") {
   net.run(60s);
   EXPECT(net.converged(20));
 }
+
+TEST_CASE(
+    "distant sites gossip little, call for nobody, and still notice a death within a minute") {
+  GossipNet net(20);
+  net.between_sites = true;
+  for (int n = 0; n < 3; ++n) net.start(n), net.join(n, 3);
+  net.run(60s);
+  for (const MemberView& view : net.at(0).members())
+    EXPECT(view.distant == (view.id != GossipNet::id(0)));
+  size_t datagrams = 0;
+  net.on_datagram = [&](int from, int, const std::string&, bool) { datagrams += from == 0; };
+  net.calls = 0;
+  net.run(3600s);
+  EXPECT(datagrams < 1100);  // 4,000 in one room
+  EXPECT(net.calls == 0);
+  EXPECT(net.deaths == 0);
+  net.stop(2);
+  net.run(60s);
+  for (int n : {0, 1}) EXPECT(net.state(n, 2) == MemberState::kDead);
+}

@@ -177,3 +177,27 @@ TEST_CASE_FIXTURE(ReclaimFixture,
   EXPECT_FALSE(kv->get(register_store_key(part_row)).value().has_value());
   EXPECT(get("k").value() == bytes);
 }
+
+// A replica had the first try of the write, under the order that another write then took.
+TEST_CASE_FIXTURE(ReclaimFixture, "a version that was written again under a higher order is kept") {
+  b = loop.run(store->buckets().set("b", "versioning", "Enabled", later())).value();
+  const uint64_t taken = put("k", "another write").value().order;
+  const std::string version = put("k", bytes).value().version_id;
+  const RegisterKey key = head_key(b->space, "k");
+  const ReadResult head = loop.run(registers.read(key, false, Fence{}, later())).value();
+  rows::HeadRow first_try = parse_head(head.row.value()).value();
+  first_try.set_order(taken);
+  REQUIRE(put("k", "a later write").has_value());
+  HeadTable(garbage).on_replace(key, first_try.SerializeAsString(), {}, registers.displaced);
+  run_reclaimer();
+  GetRequest request;
+  request.bucket = b, request.key = "k", request.version = version;
+  EXPECT(loop.run(loop.run(store->get(request, later())).value().body->next()).has_value());
+  EXPECT(reclaimer->progress().reclaimed == 0);
+  DeleteRequest removal;
+  removal.bucket = b, removal.key = "k", removal.version = version;
+  REQUIRE(loop.run(store->remove(removal, later())).has_value());
+  HeadTable(garbage).on_replace(key, first_try.SerializeAsString(), {}, registers.displaced);
+  run_reclaimer();
+  EXPECT(reclaimer->progress().reclaimed > 0);
+}

@@ -1,6 +1,7 @@
 // Scenarios of three replicas, message by message: what a client is told of a write whose outcome
 // its holder does not know.
 #include "base/core/seeded_bug.h"
+#include "proto/protocol.h"
 #include "tests/unit/store/register/three.h"
 
 using namespace covey;
@@ -127,7 +128,77 @@ Outcome proposal_that_meets_a_restart() {
   return out;
 }
 
+// C's proposal of 2 reaches A only when C has long given up, and B has written 3 since. A has
+// promised B's ballot by then, so it would take the partition over again.
+Outcome late_proposal(uint32_t level, Mutation two = NumberTable::put(2)) {
+  Three three;
+  three.layout->level = level;
+  three.table.repeats = true;
+  EXPECT(three.loop.run(three.write(Three::kC, NumberTable::put(1))).has_value());
+  three.fate = [&](int from, int to, bool reply, Verb verb) -> Delays {
+    if (!reply && verb == Verb::kPropose && to == Three::kA && three.at_ms() < 100)
+      return in_ms(3000);
+    if (three.at_ms() < 2000 && (from == Three::kA || to == Three::kA)) return lost();
+    return in_ms(1);
+  };
+  three.begin();
+  Outcome out;
+  Scope scope;
+  scope.spawn(three.write_into(Three::kC, std::move(two), &out.answer));
+  three.loop.run_for(milliseconds(2100));
+  out.read_meanwhile = three.read(Three::kB);
+  three.holds(Three::kB);
+  EXPECT(three.loop.run(three.write(Three::kB, NumberTable::put(3))).has_value());
+  three.loop.run_for(milliseconds(5000));
+  out.read_after = three.read(Three::kB);
+  three.loop.run(scope.join());
+  return out;
+}
+
 }  // namespace
+
+TEST_CASE("a write whose holder fell silent is done by the next one, and only once") {
+  for (const Mutation& two : {NumberTable::put(2), NumberTable::compare_and_set(1, 2)}) {
+    Outcome out = late_proposal(kSlowLinesLevel, two);
+    EXPECT(out.answer->has_value());
+    EXPECT(out.read_meanwhile == 2);
+    EXPECT(out.read_after == 3);
+  }
+  const Outcome refused = late_proposal(kSlowLinesLevel, NumberTable::create(2));
+  EXPECT(refused.answer->is(ErrorCode::kPreconditionFailed));
+  EXPECT(late_proposal(kSlowLinesLevel - 1).answer->is(ErrorCode::kUnknownOutcome));
+}
+
+TEST_CASE("a write whose answer was lost is not done again over a later one") {
+  Three three;
+  three.layout->level = kSlowLinesLevel;
+  EXPECT(three.loop.run(three.write(Three::kC, NumberTable::put(1))).has_value());
+  three.fate = [&](int from, int to, bool reply, Verb) -> Delays {
+    if (reply && from == Three::kA && to == Three::kC) return lost();
+    return in_ms(1);
+  };
+  std::optional<Result<std::string>> answer;
+  Scope scope;
+  scope.spawn(three.write_into(Three::kC, NumberTable::put(2), &answer));
+  three.loop.run_for(milliseconds(100));
+  EXPECT(three.read(Three::kB) == 2);
+  three.holds(Three::kB);
+  EXPECT(three.loop.run(three.write(Three::kB, NumberTable::put(4))).has_value());
+  three.loop.run(scope.join());
+  EXPECT(answer->is(ErrorCode::kUnknownOutcome));
+  EXPECT(three.read(Three::kB) == 4);
+}
+
+TEST_CASE("sites that are 800 ms apart still write and read") {
+  Three three;
+  three.layout->level = kSlowLinesLevel;
+  for (auto& node : three.nodes) node->topology.distance = milliseconds(800);
+  three.fate = [](int, int, bool, Verb) -> Delays { return in_ms(400); };
+  three.loop.run_for(milliseconds(2000));
+  EXPECT(three.loop.run(three.write(Three::kC, NumberTable::create(1))).has_value());
+  EXPECT(three.loop.run(three.write(Three::kB, NumberTable::put(2))).has_value());
+  EXPECT(three.read(Three::kC) == 2);
+}
 
 TEST_CASE("what a holder did before it started again is not held against the write") {
   Outcome out = proposal_that_meets_a_restart();
@@ -174,6 +245,8 @@ TEST_CASE("these scenarios show the bugs that they are there for") {
   Outcome anew = proposal_that_meets_a_restart();
   EXPECT(anew.read_after == 2);
   EXPECT(anew.answer->is(ErrorCode::kPreconditionFailed));  // by its own write
+  covey::seeded_bug = "register-proposal-unbound";
+  EXPECT(late_proposal(kSlowLinesLevel).read_after == 2);  // a second time
   covey::seeded_bug = "";
 }
 #endif

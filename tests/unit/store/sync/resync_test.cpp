@@ -1,6 +1,7 @@
 // When partitions are compared, and what a node says of itself meanwhile.
 #include "store/sync/resync.h"
 
+#include "proto/protocol.h"
 #include "tests/unit/store/sync/sync_cluster.h"
 
 using namespace covey;
@@ -146,6 +147,46 @@ TEST_CASE("a row that was lost with a peer is pulled, although gossip never saw 
   c.loop.run_for(std::chrono::seconds(40));
   EXPECT(c.marks(2).size() == 1);
   EXPECT(c.marks(2) == c.marks(1));
+}
+
+TEST_CASE("a distant site that missed a write unnoticed finds out by itself, or sooner by a hint") {
+  using std::chrono::minutes;
+  for (const bool hint : {false, true}) {
+    Watched c;
+    c.state->level = kSlowLinesLevel;
+    c.nodes[2]->topology->distant = true;
+    c.watch(2);
+    c.loop.run_for(minutes(31));
+    const uint64_t compared = c.nodes[2]->now->sync->totals().catch_ups;
+    c.loop.run_for(minutes(30));
+    EXPECT(c.nodes[2]->now->sync->totals().catch_ups == compared);  // its partitions rest
+    c.net.cut(c.nodes[0]->id, c.nodes[2]->id);
+    c.put(0, "a", "v");
+    c.loop.run_for(std::chrono::seconds(10));
+    c.net.heal();
+    REQUIRE(c.marks(2).empty());
+    if (hint) c.nodes[0]->now->sync->tell_reconnected(c.nodes[2]->id);
+    c.loop.run_for(minutes(hint ? 1 : 10));
+    EXPECT(c.marks(2) == c.marks(0));
+  }
+}
+
+TEST_CASE("rows are caught up over a slow line, in answers that keep its queue short") {
+  Watched c;
+  c.crash(2);
+  for (int i = 0; i < 600; ++i) c.put(0, "k" + std::to_string(i), std::string(4000, 'v'));
+  c.loop.run_for(std::chrono::seconds(1));
+  c.net.faults.uplink_bytes_per_second = 125'000;
+  c.start(2);
+  c.watch(2);
+  std::vector<Duration> queue;
+  for (int i = 0; i < 1200 && c.resync->progress().behind > 0; ++i) {
+    c.loop.run_for(std::chrono::milliseconds(50));
+    queue.push_back(c.net.queue_of(c.nodes[0]->id));
+  }
+  EXPECT(c.marks(2) == c.marks(0));
+  std::ranges::sort(queue);
+  EXPECT(queue[queue.size() / 2] <= std::chrono::milliseconds(100));
 }
 
 TEST_CASE("a replica that a comparison could not reach is compared once it answers") {

@@ -1,0 +1,125 @@
+#include "store/line/window.h"
+
+#include <algorithm>
+
+namespace covey {
+namespace {
+
+// More than the burst that a traffic shaper lets through at once.
+constexpr size_t kFastAfterBytes = 64 * kKiB;
+// A busy processor delays pieces, too, so a fast line is not given up at once.
+constexpr size_t kSlowAfterBytes = 1 * kMiB;
+constexpr Duration kFastTimePerByte = std::chrono::nanoseconds(40);  // 200 Mbit/s
+constexpr Duration kWholeBodyLate = std::chrono::seconds(2);
+constexpr Duration kBasePeriod = std::chrono::seconds(10);
+
+constexpr size_t kWindowBytesMin = 2 * kLinePieceMin, kWindowBytesMax = 16 * kMiB;
+constexpr Duration kPieceTime = std::chrono::milliseconds(5);
+
+size_t scaled(size_t bytes, double factor) {
+  return static_cast<size_t>(static_cast<double>(bytes) * factor);
+}
+
+}  // namespace
+
+Duration LineMeter::piece_answered(TimePoint sent, TimePoint now, size_t bytes, LineWay way,
+                                   PieceTimes there) {
+  const Duration round_trip = std::max(Duration(1), now - sent - there.held);
+  const Delays delays{round_trip, there.arrived - sent, now - (there.arrived + there.held)};
+  if (!answered_ || now - *answered_ >= kLineIdleAfter) {
+    quick_bytes_ = 0;
+    period_began_ = now, shortest_ = shortest_before_ = delays;
+  } else if (now - period_began_ >= kBasePeriod) {
+    period_began_ = now, shortest_before_ = shortest_, shortest_ = delays;
+  }
+  answered_ = now;
+  for (size_t i = 0; i < delays.size(); ++i) shortest_[i] = std::min(shortest_[i], delays[i]);
+  if (round_trip <= kLocalRoundTrip + kFastTimePerByte * static_cast<int64_t>(bytes))
+    quick_bytes_ += bytes, slow_bytes_ = 0;
+  else
+    slow_bytes_ += bytes;
+  if (slow_bytes_ >= kSlowAfterBytes) quick_bytes_ = 0;
+  if (quick_bytes_ >= kFastAfterBytes)
+    kind_ = Kind::kFast;
+  else if (slow_bytes_ >= (kind_ == Kind::kFast ? kSlowAfterBytes : kFastAfterBytes))
+    kind_ = Kind::kSlow;
+  const size_t own = way == LineWay::kOut ? 1 : 2;
+  const Duration queue = delays[own] - std::min(shortest_[own], shortest_before_[own]);
+  return std::min(round_trip, base() + queue);  // the clocks may drift apart
+}
+
+void LineMeter::body_answered(TimePoint now, Duration took) {
+  if (took >= kWholeBodyLate) quick_bytes_ = 0;
+  if (takes_whole_bodies(now)) answered_ = now;
+}
+
+bool LineMeter::takes_whole_bodies(TimePoint now) const {
+  return quick_bytes_ >= kFastAfterBytes && now - *answered_ < kLineIdleAfter;
+}
+
+Duration LineMeter::base() const { return std::min(shortest_[0], shortest_before_[0]); }
+
+size_t LineWindow::piece_bytes(Duration base) const {
+  if (base == Duration::zero()) return kLinePieceMin;
+  const double share = std::min(0.5, std::chrono::duration<double>(kPieceTime) / base);
+  return std::clamp(scaled(bytes_, share), kLinePieceMin, kLinePieceMax);
+}
+
+void LineWindow::sent(TimePoint now, size_t bytes, Duration base) {
+  if (in_flight_ == 0) {
+    if (now - answered_ >= kLineIdleAfter)
+      bytes_ = kFirstBytes, doubles_until_ = SIZE_MAX, first_round_ = true;
+    round_ = {.began = now};
+  }
+  const double gain = bytes_ < doubles_until_ ? 2 : 1.25;
+  const double share = static_cast<double>(bytes) / static_cast<double>(bytes_) / gain;
+  next_piece_at_ = std::max(next_piece_at_, now - kPieceTime) +
+                   std::chrono::duration_cast<Duration>(base * share);
+  in_flight_ += bytes;
+  round_.filled = round_.filled || !has_room();
+}
+
+void LineWindow::answered(TimePoint now, TimePoint sent_at, size_t bytes, Duration round_trip,
+                          Duration base) {
+  answered_ = now;
+  round_.answered += bytes;
+  // The first pieces may still meet the queue of a background transfer.
+  delayed_ = round_trip - base > target_ && !first_round_ ? delayed_ + 1 : 0;
+  if (bytes_ < doubles_until_) {
+    if (delayed_ >= 3) doubles_until_ = bytes_;
+    if (delayed_ == 0 && round_.filled) bytes_ = std::min(kWindowBytesMax, bytes_ + bytes);
+  }
+  // Earlier pieces say nothing of the window's last change.
+  if (sent_at < round_.began) return;
+  round_.own += bytes;
+  // A lost packet delays some pieces, a queue delays all of them.
+  round_.shortest = std::min(round_.shortest, round_trip);
+  if (2 * round_.own >= bytes_) end_round(now, base);
+}
+
+void LineWindow::end_round(TimePoint now, Duration base) {
+  if (round_.filled && now > round_.began) {
+    const double rate = static_cast<double>(round_.answered) /
+                        std::chrono::duration<double>(now - round_.began).count();
+    rate_ = rate_ == 0 ? rate : (3 * rate_ + rate) / 4;
+  }
+  const Duration queue = round_.shortest - base;
+  calm_rounds_ = queue < target_ / 8 && round_.filled ? std::min(calm_rounds_ + 1, 8) : 0;
+  if (queue > target_ && !first_round_) {
+    const double empty = std::chrono::duration<double>(base) / round_.shortest;
+    bytes_ = doubles_until_ = std::max(kWindowBytesMin, scaled(bytes_, std::max(0.5, 0.9 * empty)));
+  } else if (round_.filled) {
+    const size_t step = std::max(kLinePieceMin / 2, bytes_ / 8);
+    bytes_ = std::min(kWindowBytesMax,
+                      bytes_ + step * static_cast<size_t>(std::max(1, calm_rounds_ - 3)));
+  }
+  first_round_ = false;
+  round_ = {.began = now, .filled = !has_room()};
+}
+
+void LineWindow::timed_out() {
+  doubles_until_ = std::max(std::min(doubles_until_, bytes_), bytes_ / 2);
+  bytes_ = kWindowBytesMin;
+}
+
+}  // namespace covey
