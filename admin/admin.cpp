@@ -6,7 +6,6 @@
 #include "admin/metrics.h"
 #include "admin/reply.h"
 #include "admin/routes.h"
-#include "s3gw/ops/minio_health.h"
 
 namespace covey {
 namespace {
@@ -53,19 +52,23 @@ HttpResponse Admin::refuse(HttpRequest&, int status, std::string_view why) {
   return response;
 }
 
-std::optional<HttpResponse> Admin::public_answer(const HttpRequest& request) const {
+Task<std::optional<HttpResponse>> Admin::public_answer(const HttpRequest& request) {
   std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   const std::string_view first = next_segment(path);
-  if (first == "health") return health_.answer(next_segment(path), true);
-  if (first != "metrics") return std::nullopt;
+  if (first == "health") {
+    std::string what(next_segment(path));
+    HttpResponse health = co_await health_.answer(std::move(what), true);
+    co_return health;
+  }
+  if (first != "metrics") co_return std::nullopt;
   MetricText out;
   for (const auto& tell : registry_.metrics) tell(out);
-  return text_reply(200, out.take());
+  co_return text_reply(200, out.take());
 }
 
 Task<HttpResponse> Admin::handle(HttpRequest& request) {
-  if (asks_to_spare(request)) co_await health_.ask_all();
-  if (auto response = public_answer(request)) co_return std::move(*response);
+  auto response = co_await public_answer(request);
+  if (response) co_return std::move(*response);
   auto body = co_await read_body(request);
   co_return co_await answer(request, std::move(body));
 }
@@ -94,8 +97,8 @@ Task<Result<std::string>> Admin::dispatch(const HttpRequest& request, Result<std
 }
 
 Task<HttpResponse> Admin::Public::handle(HttpRequest& request) {
-  if (asks_to_spare(request)) co_await admin_.health_.ask_all();
-  if (auto response = admin_.public_answer(request)) co_return std::move(*response);
+  auto response = co_await admin_.public_answer(request);
+  if (response) co_return std::move(*response);
   co_return error_reply(ErrorCode::kNotFound,
                         "only /metrics and /health answer here; use the covey command");
 }

@@ -54,7 +54,7 @@ class Admin final : public HttpHandler {
 
  private:
   // nullopt: the request is neither for /metrics nor for /health.
-  std::optional<HttpResponse> public_answer(const HttpRequest& request) const;
+  Task<std::optional<HttpResponse>> public_answer(const HttpRequest& request);
   Task<Result<std::string>> dispatch(const HttpRequest& request, Result<std::string> body);
 
   const Clock& clock_;

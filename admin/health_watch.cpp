@@ -55,11 +55,6 @@ Task<Departure> HealthWatch::departure_of(NodeId box) {
 
 bool HealthWatch::is_recalled() const { return std::ranges::any_of(nodes_, &NodeView::recalled); }
 
-Task<void> HealthWatch::ask_all() {
-  const TimePoint before = std::exchange(asks_all_until_, clock_.after(std::chrono::minutes(1)));
-  if (before <= clock_.now() && is_recalled()) (void)co_await look();
-}
-
 bool HealthWatch::can_spare_this_node() const {
   const auto layout = topology_.layout();
   return layout && looked_ && !is_recalled() &&
@@ -72,9 +67,15 @@ std::string HealthWatch::info_for_mc() const {
   return minio_info(looked_ ? nodes_ : view_.gossip(), sizes.get());
 }
 
-HttpResponse HealthWatch::answer(std::string_view what, bool in_detail) const {
-  if (what == "spare")
-    return can_spare_this_node() ? text_reply(200, "ok\n") : text_reply(503, "needed\n");
+Task<HttpResponse> HealthWatch::answer(std::string what, bool in_detail) {
+  if (what != "spare") co_return answer_of_this_node(what, in_detail);
+  // Old numbers of distant nodes do not show that this one can be spared.
+  const TimePoint before = std::exchange(asks_all_until_, clock_.after(std::chrono::minutes(1)));
+  if (before <= clock_.now() && is_recalled()) (void)co_await look();
+  co_return can_spare_this_node() ? text_reply(200, "ok\n") : text_reply(503, "needed\n");
+}
+
+HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_detail) const {
   const bool reads = what == "read", writes = what == "write";
   if (!what.empty() && !reads && !writes)
     return text_reply(404, "there are /health, /health/read and /health/write\n");

@@ -28,8 +28,6 @@ class HealthWatch {
 
   // Asks all nodes how they are. Call it every few seconds.
   Task<Status> look();
-  // Before answer("spare"), which does not go by old numbers of distant nodes.
-  Task<void> ask_all();
   struct Verdict {
     bool healthy = false;
     std::string summary;
@@ -50,12 +48,13 @@ class HealthWatch {
   // all such requests to S3 would be served. The text names the problems; with names of nodes and
   // disks only if `in_detail`.
   // "spare" is 200 where all keys would still be served without this node.
-  HttpResponse answer(std::string_view what, bool in_detail) const;
+  Task<HttpResponse> answer(std::string what, bool in_detail);
   void tell(MetricText& out) const;
   // For `mc admin info`, as the last look() found it.
   std::string info_for_mc() const;
 
  private:
+  HttpResponse answer_of_this_node(std::string_view what, bool in_detail) const;
   Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
   bool can_spare_this_node() const;
   bool is_recalled() const;

@@ -63,7 +63,6 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.closed_buckets = deps_.config.new_buckets == "closed";
   if (!deps_.config.s3_domain.empty()) settings.domains.push_back(deps_.config.s3_domain);
   settings.health = deps_.health;
-  settings.ask_all_nodes = deps_.ask_all_nodes;
   settings.minio_info = deps_.minio_info;
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";

@@ -37,8 +37,7 @@ class S3Endpoint {
     const ReadOnlyMode& mode;
     RequestLog& log;
     // Answers /-/health: GatewaySettings.
-    std::function<HttpResponse(std::string_view what)> health;
-    std::function<Task<void>()> ask_all_nodes;
+    std::function<Task<HttpResponse>(std::string what)> health;
     std::function<std::string()> minio_info;  // likewise
   };
   // Everything in `deps` outlives it. REQUIRES: the storage was started.

@@ -330,12 +330,12 @@ Status Server::serve_s3() {
   storage_->objects().expirer().on_done = [this](const LifecycleDeed& deed) {
     request_log_->took(deed);
   };
-  auto health = [this](std::string_view what) { return admin_->health().answer(what, false); };
-  auto ask_all = [this] { return admin_->health().ask_all(); };
+  auto health = [this](std::string what) {
+    return admin_->health().answer(std::move(what), false);
+  };
   auto info = [this] { return admin_->health().info_for_mc(); };
-  s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{loop_, runtime_, config_, *storage_,
-                                                      *cluster_, *read_only_, *request_log_, health,
-                                                      ask_all, info});
+  s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
+      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
   read_only_->allow();
   TRY_STATUS(s3_->listen());
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());

@@ -79,6 +79,20 @@ void HttpConnection::enter(Phase phase, Duration limit) {
 
 void HttpConnection::read_on() {
   if (reading_on_ || peer_ended_ || phase_ == Phase::kClosed) return;
+  auto on_alloc = [](uv_handle_t* handle, size_t, uv_buf_t* buf) {
+    auto& self = *static_cast<HttpConnection*>(handle->data);
+    size_t size = std::min(kBlockReadBytes, self.body_.room());
+    bool large = self.phase_ == Phase::kAnswering && !self.tls_ && size > kReadBytes &&
+                 self.parser_.state() == HttpParser::State::kBody &&
+                 self.parser_.request().content_length > static_cast<int64_t>(kReadBytes);
+    if (!large) {
+      *buf = uv_buf_init(shared_buffer(), kReadBytes);
+      return;
+    }
+    const auto bytes = std::make_shared_for_overwrite<char[]>(size);
+    self.block_ = Blob(bytes, {bytes.get(), size});
+    *buf = uv_buf_init(bytes.get(), static_cast<unsigned>(size));
+  };
   auto on_read = [](uv_stream_t* stream, ssize_t size, const uv_buf_t* buf) {
     auto& self = *static_cast<HttpConnection*>(stream->data);
     std::shared_ptr<HttpConnection> alive = self.shared_from_this();
@@ -93,21 +107,6 @@ void HttpConnection::hold_back() {
   if (!reading_on_) return;
   uv_read_stop(stream_.get());
   reading_on_ = false;
-}
-
-void HttpConnection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buf) {
-  auto& self = *static_cast<HttpConnection*>(handle->data);
-  size_t size = std::min(kBlockReadBytes, self.body_.room());
-  bool large = self.phase_ == Phase::kAnswering && !self.tls_ && size > kReadBytes &&
-               self.parser_.state() == HttpParser::State::kBody &&
-               self.parser_.request().content_length > static_cast<int64_t>(kReadBytes);
-  if (!large) {
-    *buf = uv_buf_init(shared_buffer(), kReadBytes);
-    return;
-  }
-  const auto bytes = std::make_shared_for_overwrite<char[]>(size);
-  self.block_ = Blob(bytes, {bytes.get(), size});
-  *buf = uv_buf_init(bytes.get(), static_cast<unsigned>(size));
 }
 
 void HttpConnection::received(std::string_view bytes) {

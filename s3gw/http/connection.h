@@ -68,8 +68,6 @@ class HttpConnection : private HttpParser::BodySink,
  private:
   enum class Phase { kIdle, kHead, kAnswering, kRefusing, kLingering, kClosed };
 
-  static void on_alloc(uv_handle_t* handle, size_t suggested, uv_buf_t* buf);
-
   void received(std::string_view bytes);
   void take(std::string_view plain);  // through the parser, as far as it goes now
   void begin_request();

@@ -348,16 +348,15 @@ static std::optional<std::string_view> asked_health(const HttpRequest& request) 
 
 Task<HttpResponse> Gateway::handle(HttpRequest& request) {
   if (auto what = settings_.health ? asked_health(request) : std::nullopt) {
-    if (settings_.ask_all_nodes && asks_to_spare(request)) co_await settings_.ask_all_nodes();
-    HttpResponse health = settings_.health(*what);
+    HttpResponse health = co_await settings_.health(std::string(*what));
     if (request.method == "HEAD") without_body(health);
     co_return health;
   }
   if (request.target.starts_with(kMinioHealthPath) &&
       bucket_of_host(request.header("host").value_or(""), settings_).empty() &&
       website_of_host(request.header("host").value_or(""), settings_).empty()) {
-    if (settings_.ask_all_nodes && asks_to_spare(request)) co_await settings_.ask_all_nodes();
-    if (auto health = answer_minio_health(request, settings_)) co_return std::move(*health);
+    auto health = co_await answer_minio_health(request, settings_);
+    if (health) co_return std::move(*health);
   }
   Call call{*this, request, new_request_id(runtime_.rng)};
   if (!settings_.domains.empty()) {

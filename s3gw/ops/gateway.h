@@ -74,8 +74,7 @@ struct GatewaySettings {
   Duration transfer_timeout = std::chrono::hours(24);
   // Answers GET and HEAD of /-/health ("") and of /-/health/WHAT, unsigned: no bucket can be called
   // so. Null: nothing does.
-  std::function<HttpResponse(std::string_view what)> health;
-  std::function<Task<void>()> ask_all_nodes;  // before health("spare"); may be empty
+  std::function<Task<HttpResponse>(std::string what)> health;
   // The cluster, in the JSON that `mc admin info` reads. Null: that command is refused.
   std::function<std::string()> minio_info;
   // New buckets take no ACL, and nothing in them can be made public, until their owner says so.

@@ -161,7 +161,8 @@ std::vector<NodeId> BlockWrites::leave_out_slow(const ReplicaSets& sets, std::ve
     // The uplinks of several sites together forward more.
     const auto full = forwards_full_until_.find(node);
     const bool is_full = full != forwards_full_until_.end() && runtime_.clock.now() < full->second;
-    return std::pair(!topology_.alive(node), lines.cost_of_sending(node, bytes) * (is_full ? 8 : 1));
+    return std::pair(!topology_.alive(node),
+                     lines.cost_of_sending(node, bytes) * (is_full ? 8 : 1));
   });
   for (const NodeId& node : slow) {
     std::vector<NodeId> others = nodes;

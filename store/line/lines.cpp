@@ -10,8 +10,8 @@ namespace covey {
 namespace {
 
 // The queue that a router may get from clients' bodies, and from background ones.
-constexpr Duration kClientDelay = std::chrono::milliseconds(20);
-constexpr Duration kBackgroundDelay = std::chrono::milliseconds(10);
+constexpr Duration kClientDelay = std::chrono::milliseconds(15);
+constexpr Duration kBackgroundDelay = std::chrono::milliseconds(8);
 constexpr Duration kPieceLateAfter = std::chrono::seconds(1);  // plus two round trips
 constexpr Duration kPieceTimeoutMax = std::chrono::seconds(8);
 constexpr Duration kTransferLook = std::chrono::milliseconds(500);

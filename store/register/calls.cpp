@@ -6,6 +6,9 @@ namespace covey {
 
 namespace {
 constexpr Duration kProbeEvery = std::chrono::milliseconds(500);
+constexpr Duration kBackOffMin = std::chrono::milliseconds(3);
+// A takeover and a write take three or four round trips.
+constexpr int kBackOffRoundTripsMax = 6;
 }  // namespace
 
 Task<Reply> ReplicaCalls::call(NodeId to, std::string head, TimePoint deadline, SentUnder under) {
@@ -44,6 +47,7 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint 
   while (true) {
     for (const auto& [node, reply] : replies.answers()) {
       if (reply.answer == Answer::kStale) co_return bucket_changed();
+      if (reply.answer == Answer::kNack) deadline = within(kAfterNack, deadline);
       const bool lasts = reply.code == ErrorCode::kNoSpace || reply.code == ErrorCode::kTooLarge;
       const bool busy =
           reply.code == ErrorCode::kOverloaded && error.code == ErrorCode::kUnavailable;
@@ -91,6 +95,13 @@ Task<void> ReplicaCalls::probe(NodeId node) {
 Task<void> ReplicaCalls::pause(Duration min) {
   Duration random(static_cast<int64_t>(runtime_.rng.below(static_cast<uint64_t>(min.count()))));
   co_await scope_.sleep(runtime_.clock, min + random);
+}
+
+Task<void> ReplicaCalls::back_off() {
+  const Duration most = kBackOffMin + kBackOffRoundTripsMax * distance(clock().now()).round_trip;
+  const Duration random(
+      static_cast<int64_t>(runtime_.rng.below(static_cast<uint64_t>(most.count()))));
+  co_await scope_.sleep(runtime_.clock, kBackOffMin + random);
 }
 
 }  // namespace covey

@@ -14,7 +14,8 @@
 namespace covey {
 
 inline constexpr Duration kFailOverAfter = std::chrono::milliseconds(500);
-inline constexpr Duration kContention = std::chrono::milliseconds(3);  // a pause, then again
+// One replica has promised a higher ballot, and the next may be cut off. It is not waited for long.
+inline constexpr Duration kAfterNack = std::chrono::milliseconds(100);
 
 using Replies = Gather<Reply>;
 
@@ -103,6 +104,8 @@ class ReplicaCalls {
   Clock& clock() const { return runtime_.clock; }
   // Before another try: between `min` and twice that.
   Task<void> pause(Duration min);
+  // Before another try against a rival holder: at times so long that the rival can finish.
+  Task<void> back_off();
 
  private:
   static constexpr int kRoundTripsMax = 8;  // of one operation

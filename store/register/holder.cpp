@@ -55,7 +55,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
   const bool blind = table->blind(mutation);
   Error error = no_quorum();
   for (int tries = 0; tries < kMutationAttemptsMax; ++tries) {
-    if (tries > 0) co_await calls_.pause(kContention);
+    if (tries > 0) co_await calls_.back_off();
     if (!calls_.in_time(deadline)) break;
     if (mutation.under != Ballot{} && holdings_.held(key.partition) != mutation.under)
       co_return fail(ErrorCode::kStale, "the ballot was lost");
@@ -118,7 +118,8 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
       co_return fail(ErrorCode::kUnknownOutcome,
                      "the write may or may not have happened: read the key to see");
     error.message = "another write was in flight: try again";
-    if (!table->can_repeat(mutation)) co_return fail(ErrorCode::kConflict, std::move(error.message));
+    if (!table->can_repeat(mutation))
+      co_return fail(ErrorCode::kConflict, std::move(error.message));
   }
   co_return tl::unexpected<Error>(std::move(error));
 }

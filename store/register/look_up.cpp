@@ -43,7 +43,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     }
     auto state = co_await learner_.learn(key, *ballot, deadline);
     if (!state) {
-      co_await calls_.pause(kContention);
+      co_await calls_.back_off();
       continue;
     }
     bool found = contains(state->entry, lost.operation);
@@ -67,7 +67,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
       if (rows) {
         add_missing(state->companions, std::move(*rows));
       } else {
-        co_await calls_.pause(kContention);
+        co_await calls_.back_off();
         continue;
       }
     }
@@ -77,7 +77,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     if (sent.sending == Sending::kStale || sent.sending == Sending::kNotSent) break;
     // Sent again under a higher rank: what is looked for may now stand there.
     if (found) lost.rank = std::max(lost.rank, sent.rank), once_found = true;
-    co_await calls_.pause(kContention);
+    co_await calls_.back_off();
   }
   co_return Found::kUnknown;
 }

@@ -105,7 +105,8 @@ class RegisterTable {
   // and takes one round trip.
   virtual bool blind(const Mutation& mutation) const = 0;
   // Whether a mutation that was lost on its way is executed again, once its row is proved not to be
-  // chosen. The first try's companions may stay in doubt, so they must change nothing by themselves.
+  // chosen. The first try's companions may stay in doubt, so they must change nothing by
+  // themselves.
   virtual bool can_repeat(const Mutation& mutation) const { return blind(mutation); }
   // Whether the reply to such a mutation says something. Only its holder knows what.
   virtual bool has_reply(const Mutation& mutation) const { return false; }

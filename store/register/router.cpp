@@ -11,6 +11,7 @@ namespace covey {
 namespace {
 
 constexpr Duration kRouteRetryPause = std::chrono::milliseconds(10);
+constexpr Duration kPingEvery = std::chrono::milliseconds(200);
 // Two holders that overtake each other must not keep a write from being executed.
 constexpr int kBoundProposalsMax = 3;
 
@@ -25,11 +26,12 @@ Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadli
   Replies replies;
   calls_.ask(replies, to, std::move(head), deadline);
   co_await calls_.more(replies, calls_.within(kFailOverAfter, deadline));
-  if (!replies.complete()) {
-    // Slow or gone? A holder that answers a ping is left to finish.
+  while (!replies.complete() && calls_.in_time(deadline)) {
+    // Slow or gone? A holder is left to finish while it answers pings.
     const Request ping;
     Reply pong = co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter));
-    if (pong.answer == Answer::kYes) co_await calls_.more(replies, deadline);
+    if (pong.answer != Answer::kYes) break;
+    if (!replies.complete()) co_await calls_.more(replies, calls_.within(kPingEvery, deadline));
   }
   Sent sent;
   sent.delivered = true;
@@ -141,7 +143,9 @@ Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried, R
       co_return co_await holder_.find(request.key, std::move(mutation), request.above, deadline);
     }
     request.budget_ms = budget_ms(deadline - calls_.clock().now());
-    Reply reply = co_await calls_.call(node, encode_request(request), deadline);
+    Sent sent = co_await propose(node, encode_request(request), deadline);
+    if (!sent.answered) continue;
+    Reply& reply = sent.reply;
     if (reply.answer == Answer::kYes) co_return reply.text.value_or(std::string());
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kUnknownOutcome) break;
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kConflict)

@@ -44,7 +44,7 @@ Task<Status> Takeovers::take_over(PartitionId partition, TimePoint deadline) {
   }
   holdings_.drop(partition, promised.ballot);
   if (learnt.is(ErrorCode::kNoSpace)) co_return learnt;
-  co_await calls_.pause(kContention);
+  co_await calls_.back_off();
   co_return Status();
 }
 
@@ -104,7 +104,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
       co_return Promised{ballot, !replies.who(has_stream_rows).empty()};
     if (!done) error = done.error();
     if (error.code == ErrorCode::kNoSpace || error.code == ErrorCode::kCorrupt) break;
-    co_await calls_.pause(kContention);
+    co_await calls_.back_off();
   }
   co_return fail(error.code, error.message);
 }

@@ -14,6 +14,8 @@ namespace {
 
 constexpr Duration kAcceptStep = std::chrono::milliseconds(1500);
 
+bool said_nack(const Reply& reply) { return reply.answer == Answer::kNack; }
+
 // Of a row that this replica did not take.
 SendResult refused_here(SendResult result, Reply own, Holdings& holdings) {
   switch (own.answer) {
@@ -106,10 +108,11 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
       co_return result;
     }
   }
-  const TimePoint until = calls_.within(kAcceptStep, deadline);
+  TimePoint until = calls_.within(kAcceptStep, deadline);
   calls_.ask_others(replies, *at, accept, until, {accept.key.partition, result.rank.ballot});
   result.sending = Sending::kInDoubt;
   while (!at->sets.quorum(replies.who(said_yes))) {
+    if (!replies.who(said_nack).empty()) until = calls_.within(kAfterNack, until);
     bool arrived = co_await calls_.more(replies, until);
     if (arrived) continue;
     // A refusal alone does not say that a replica has never had the row: another copy of the Accept

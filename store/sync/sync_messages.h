@@ -20,11 +20,11 @@ inline constexpr size_t kSyncPlacesMax = 512;          // rows asked for in one 
 inline constexpr size_t kSyncRowsBytes = 1024 * 1024;  // of rows in one answer, about
 
 enum class SyncVerb : uint8_t {
-  kRoots = 1,    // the digests of whole partitions
-  kCompare = 2,  // which of these ranges are the same with you?
-  kList = 3,     // the rows of a range: places, ranks
-  kPull = 4,     // committed rows, with attachments
-  kProve = 5,    // the ranks of some rows, and the floor
+  kRoots = 1,        // the digests of whole partitions
+  kCompare = 2,      // which of these ranges are the same with you?
+  kList = 3,         // the rows of a range: places, ranks
+  kPull = 4,         // committed rows, with attachments
+  kProve = 5,        // the ranks of some rows, and the floor
   kReconnected = 6,  // a hint: the sender has a new connection, and messages may have been lost
 };
 

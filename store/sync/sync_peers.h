@@ -42,8 +42,8 @@ class SyncPeers {
   // All others at once: the answers of those that give one.
   Task<std::vector<Answer>> ask_others(Replicas at, SyncRequest request, TimePoint deadline);
 
-  // How many rows to pull from the node at once. Their answer shares its connection with ballots and
-  // reads, so on a slow line it has to be short.
+  // How many rows to pull from the node at once. Their answer shares its connection with ballots
+  // and reads, so on a slow line it has to be short.
   size_t rows_to_pull(const NodeId& node) const;
   void pull_took(const NodeId& node, size_t rows, Duration took);
 

@@ -57,3 +57,8 @@ def test_a_line_that_drops_large_packets_is_not_healthy(lab):
     assert not lab.wait("the line is called stuck", stuck)["healthy"]
     lab.lines[2].packet_bytes_max = 0
     lab.wait_healthy()
+
+
+def test_doctor_blames_no_proxy_for_a_request_without_answer(lab):
+    said = lab.covey(0, "doctor", "--endpoint", "http://127.0.0.1:3999").stdout
+    assert "no answer from" in said and "proxy" not in said

@@ -21,8 +21,8 @@
 #include "store/meta/kv.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
-#include "store/register/registers.h"
 #include "store/objects/versions/version_name.h"
+#include "store/register/registers.h"
 
 namespace covey {
 

@@ -180,7 +180,8 @@ Task<void> impostor(Node& a, Node& b, Node& c, Clock& clock) {
 Task<void> slow_answer(Node& a, Node& b, Clock& clock) {
   co_await connect(a, b, clock);
   const uint64_t connection = a.peers->connection(b.id());
-  clock.schedule(clock.after(kPingAfter + kPingAnsweredWithin + 1s), [&b] { b.handler.gate.set(); });
+  clock.schedule(clock.after(kPingAfter + kPingAnsweredWithin + 1s),
+                 [&b] { b.handler.gate.set(); });
   const auto reply = co_await ask(a, b.id(), text("wait"), clock, 60s);
   EXPECT(reply.has_value());
   EXPECT(a.peers->connection(b.id()) == connection);

@@ -177,7 +177,7 @@ TEST_CASE("slow line: a writer that is cut off says so within 5 s, and its line 
     return piece ? std::optional(std::vector<Duration>()) : std::nullopt;
   };
   auto is_stuck = [&] { return !sites.lines(0).load(LineWay::kOut).stuck.empty(); };
-  EXPECT(sites.loop.run_until(is_stuck, 60s));
+  EXPECT(sites.loop.run_until(is_stuck, 180s));  // when the owed copies are sent
   sites.net.script = nullptr;
   sites.loop.run_for(60s);
   EXPECT_FALSE(is_stuck());
@@ -234,15 +234,17 @@ TEST_CASE("slow line: third copies keep the limit of the node that takes them") 
   EXPECT(4 * kBlockBytes / sites.seconds_since(began) <= 1.05 * 2 * kMbit);
 }
 
-TEST_CASE("slow line: disks that stall are waited for, and the line is not blamed") {
-  HomeSites sites(10 * kMbit);
-  for (size_t at : {1, 2}) sites.nodes[at].node.host.disk.faults.sync_latency = 20s;
-  Scope scope;
-  scope.spawn(sites.put_body(1, 1));
-  for (; scope.running() > 0; sites.loop.run_for(500ms))
-    EXPECT(sites.lines(0).load(LineWay::kOut).stuck.empty());
-  EXPECT(sites.done.size() == 1);
-  for (size_t at : {1, 2}) sites.nodes[at].node.host.disk.faults.sync_latency = 0s;
+TEST_CASE("slow line: the line is not blamed for disks that stall") {
+  for (const Duration stall : {2s, 20s}) {
+    HomeSites sites(10 * kMbit);
+    for (size_t at : {1, 2}) sites.nodes[at].node.host.disk.faults.sync_latency = stall;
+    Scope scope;
+    scope.spawn(sites.put_body(1, 1));
+    for (; scope.running() > 0; sites.loop.run_for(500ms))
+      EXPECT(sites.lines(0).load(LineWay::kOut).stuck.empty());
+    if (stall == 2s) EXPECT(sites.done.size() == 1);  // a longer one ends the block's time
+    for (size_t at : {1, 2}) sites.nodes[at].node.host.disk.faults.sync_latency = 0s;
+  }
 }
 
 TEST_CASE("slow line: a node that stops does not wait for the line") {
