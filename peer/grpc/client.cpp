@@ -137,7 +137,9 @@ class Channels final : public PeerChannels {
     grpc_ssl_pem_key_cert_pair pair{tls.private_key.c_str(), tls.certificate.c_str()};
     credentials_.reset(
         grpc_ssl_credentials_create(tls.ca_certificates.c_str(), &pair, nullptr, nullptr));
-    control_ = open({number_setting(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs),
+    // The other ends do probe: without that, gRPC lets only 64 KiB of small messages be under way.
+    control_ = open({number_setting(GRPC_ARG_HTTP2_BDP_PROBE, 0),
+                     number_setting(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs),
                      number_setting(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1)});
   }
 

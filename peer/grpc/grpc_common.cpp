@@ -54,13 +54,12 @@ grpc_arg quota_setting(grpc_resource_quota& quota) {
 }
 
 void add_common_settings(std::vector<grpc_arg>& settings) {
-  settings.insert(
-      settings.end(),
-      {number_setting(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, kGrpcMessageBytesMax),
-       number_setting(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, kGrpcMessageBytesMax),
-       number_setting(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0),
-       number_setting(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 8 * kMiB),
-       number_setting(GRPC_ARG_HTTP2_BDP_PROBE, 0), number_setting(GRPC_ARG_ENABLE_CHANNELZ, 0)});
+  settings.insert(settings.end(),
+                  {number_setting(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, kGrpcMessageBytesMax),
+                   number_setting(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, kGrpcMessageBytesMax),
+                   number_setting(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0),
+                   number_setting(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 8 * kMiB),
+                   number_setting(GRPC_ARG_ENABLE_CHANNELZ, 0)});
 }
 
 PeerMethods::PeerMethods(uint32_t protocol)
