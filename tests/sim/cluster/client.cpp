@@ -134,7 +134,8 @@ bool Client::record(const At& at, const std::string& key, KeyOp op, const Status
   const bool body = op.kind == KeyOp::Kind::kRead || op.kind == KeyOp::Kind::kPut ||
                     op.kind == KeyOp::Kind::kCreate || op.kind == KeyOp::Kind::kReplace;
   const SimNetworkFaults& network = world_.knobs.network;
-  const bool crawls = world_.knobs.huge > 0 && network.loss + network.straggle > 0;
+  const bool several_blocks = world_.knobs.huge > 0 || world_.knobs.erasure.drawn;
+  const bool crawls = several_blocks && network.loss + network.straggle > 0;
   const Duration for_body = crawls ? kForCrawlingBody : kForBody;
   Duration most =
       kDeadline + kOverrun + (body ? for_body : Duration(0)) + (twice ? kDeadline : Duration(0));
