@@ -11,6 +11,9 @@
 namespace covey {
 namespace {
 
+// A node at another site is asked again so much later, which spares a metered line.
+constexpr Duration kDistantLater = std::chrono::seconds(115);
+
 std::set<NodeId> all_members(const LayoutState& state) {
   std::set<NodeId> members;
   for (const Member& member : state.current.members) members.insert(member.id);
@@ -46,7 +49,8 @@ Task<void> StartCheck::run() {
       });
       for (const NodeId& member : members) {
         Opinion& opinion = opinions_[member];
-        if (opinion.asking || now < opinion.next) continue;
+        const bool rests = cleared() && opinion.cleared && topology_->is_distant(member);
+        if (opinion.asking || now < opinion.next + (rests ? kDistantLater : Duration())) continue;
         opinion.asking = true;
         scope_.spawn(ask(member));
       }

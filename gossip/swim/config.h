@@ -25,7 +25,7 @@ inline constexpr size_t kCallPortsMax = 4;
 // A member is distant if it is in another zone, and the last probes all took so long.
 inline constexpr Duration kDistantRoundTrip = std::chrono::milliseconds(8);
 inline constexpr uint32_t kDistantProbes = 3;
-inline constexpr Duration kDistantPushPullInterval = std::chrono::minutes(5);
+inline constexpr Duration kDistantPushPullInterval = std::chrono::minutes(15);
 
 struct SwimConfig {
   // One member is probed per interval, round robin; both stretch by (1 + local health).
@@ -45,7 +45,7 @@ struct SwimConfig {
   Duration push_pull_interval = std::chrono::seconds(15);
   // The line to a distant member may be metered, so that member is probed only this often while it
   // answers. 0: no member counts as distant.
-  Duration distant_probe_interval = std::chrono::seconds(15);
+  Duration distant_probe_interval = std::chrono::seconds(30);
   // Seeds and dead members are tried again this often, so that partitions heal by themselves.
   Duration rejoin_interval = std::chrono::seconds(10);
 

@@ -81,6 +81,13 @@ Task<Result<PieceTransfer::Fetched>> PieceTransfer::fetch(NodeId node, BlockMess
   const size_t bytes = ask.whole ? kBytesBeforeSize : ask.size;
   ask.kind = BlockMessageKind::kGetPiece;
   ask.background = options.urgency.background;
+  if (ask.whole) {
+    // The line asks this regularly. So nobody sends a block that only waits for its turn here.
+    options.is_wanted = [this, key = BlockKey{ask.home, ask.id}, wanted = options.is_wanted] {
+      arrivals_.fetch_goes_on(key);
+      return !wanted || wanted();
+    };
+  }
   Fetching fetching{line_transfer(node, LineWay::kIn, bytes, std::move(options)), std::move(ask),
                     first};
   fetching.line.piece = [this, &fetching](size_t offset, size_t size, TimePoint deadline) {
@@ -109,7 +116,6 @@ Task<Result<PieceTimes>> PieceTransfer::fetch_piece(Fetching& fetching, size_t o
   if (reply.body.size() != std::min(size, total - std::min(total, offset)) ||
       crc32c(reply.body.view()) != answer.crc)
     co_return fail(ErrorCode::kUnavailable, "a block changed on its way");
-  if (fetching.message.whole) arrivals_.fetch_goes_on({fetching.message.home, fetching.message.id});
   if (at == 0) fetching.owner = std::move(answer.owner);
   fetching.bytes.resize(total);
   if (offset < total) fetching.bytes.replace(offset, reply.body.size(), reply.body.view());

@@ -273,7 +273,7 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
       no_longer_open(batch, one);
       continue;
     }
-    co_await wait_for_slot();
+    co_await wait_for_slot(key);
     Status going = still(run);
     if (batch.failed && !going) batch.failed = std::move(going);
     if (!batch.failed) {
@@ -302,10 +302,11 @@ NodeId BlockRepair::idlest(const std::vector<NodeId>& sources) const {
                            [&](const NodeId& a, const NodeId& b) { return load(a) < load(b); });
 }
 
-Task<void> BlockRepair::wait_for_slot() {
+Task<void> BlockRepair::wait_for_slot(BlockKey key) {
   while (held_ >= kHeldMax || on_wire_ >= pace_.window()) {
     freed_.reset();
     co_await freed_.wait();
+    blocks_.transfer().arrivals().fetch_goes_on(key);
   }
   ++held_;
   ++on_wire_;

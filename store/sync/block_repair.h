@@ -138,7 +138,7 @@ class BlockRepair {
   NodeId idlest(const std::vector<NodeId>& sources) const;
   Task<Result<FetchedBlock>> copy_from(NodeId node, BlockKey key, TimePoint deadline);
   Task<Status> keep(FetchedBlock copy);
-  Task<void> wait_for_slot();
+  Task<void> wait_for_slot(BlockKey key);
   Task<Status> check_rows(CatchUp& run, size_t silent);
   Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent,
                                bool of_objects);

@@ -263,6 +263,11 @@ def test_the_old_release_tells_the_changes_and_keeps_the_default_retentions_of_t
     with contextlib.ExitStack() as stack:
         hook, site = stack.enter_context(contextlib.closing(Hook())), Site("old-work-back", nodes=1)
         stack.callback(site.down)
+        # It founds the cluster: there is a way back only while the level is its own.
+        site.program = old_program
+        site.up(old_program)
+        site.tool("down")
+        site.program = None
         site.up()
         sent, locked = site.bucket(versions=False), other.bucket()
         key = site.accept(locked, "--lock")

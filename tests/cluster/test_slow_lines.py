@@ -43,7 +43,7 @@ def test_repair_keeps_its_limit_and_a_reader_passes_it(lab):
 
 
 def test_an_idle_site_sends_little(lab):
-    assert max(trials.idle(lab, seconds=120)["mb_a_day"]) <= 15
+    assert max(trials.idle(lab, seconds=300)["mb_a_day"]) <= 15
 
 
 def test_a_line_that_drops_large_packets_is_not_healthy(lab):
