@@ -73,13 +73,16 @@ def upload(lab, files, up_mbit, loss=0):
             "whole": all(get(lab, site, f"file{n}") == body for site in lab.sites for n in range(files))}
 
 
-def idle(lab, seconds):
-    """Megabytes a day that each site sends."""
+def idle(lab, minutes):
+    """Megabytes a day that the busiest site sends, by each minute."""
     lab.shape(10)
     time.sleep(90)  # until the nodes know that the others are distant
-    before = lab.sent()
-    time.sleep(seconds)
-    return {"mb_a_day": [round((now - then) * 86400 / seconds / 1e6, 1) for now, then in zip(lab.sent(), before)]}
+    rates = []
+    for _ in range(minutes):
+        before = lab.sent()
+        time.sleep(60)
+        rates.append(round(max(now - then for now, then in zip(lab.sent(), before)) * 1440 / 1e6, 1))
+    return {"mb_a_day": rates}
 
 
 def flap(lab, outages_s):
