@@ -43,7 +43,7 @@ def test_repair_keeps_its_limit_and_a_reader_passes_it(lab):
 
 
 def test_an_idle_site_sends_little(lab):
-    """Other tests write to this disk, and nodes gossip its free space: up to 32 MB a day instead of 10."""
+    """Beside other tests, a site was seen to send up to 32 MB a day instead of 10."""
     assert min(trials.idle(lab, minutes=3)["mb_a_day"]) <= 40
 
 
