@@ -190,7 +190,8 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   std::vector<NodeId> now, later;
   for (const NodeId& node : sets.all()) (trailing_.behind(node) ? later : now).push_back(node);
   if (!sets.quorum(now)) now = sets.all(), later.clear();
-  for (const NodeId& node : leave_out_slow(sets, now, payload.size())) later.push_back(node);
+  delivery->left_out = leave_out_slow(sets, now, payload.size());
+  later.insert(later.end(), delivery->left_out.begin(), delivery->left_out.end());
   send(std::move(now), message, payload, deadline, delivery);
   const Duration allowed = deadline - runtime_.clock.now();
   TimePoint patience = runtime_.clock.after(kLaterAfter);
@@ -284,7 +285,8 @@ Task<Status> BlockWrites::put(PartitionId home, BlockId id, BlockOwner owner, Bl
   if (delivery->few) co_return Status();
   std::vector<NodeId> have = delivery->copies.who(succeeded);
   const bool slow_one_lacks_it = std::ranges::any_of(replicas.others, [&](const NodeId& node) {
-    return !has_node(have, node) && topology_.alive(node) && transfer_.lines().is_slow(node);
+    const bool slow = has_node(delivery->left_out, node) || transfer_.lines().is_slow(node);
+    return slow && !has_node(have, node) && topology_.alive(node);
   });
   if (slow_one_lacks_it)
     scope_.spawn(have_forwarded(std::move(have), key, static_cast<uint32_t>(bytes)));

@@ -63,6 +63,7 @@ class BlockWrites {
     bool failed = false;
     PlaceInBody place;
     std::vector<NodeId> in_pieces;  // these copies end by themselves when they make no progress
+    std::vector<NodeId> left_out;   // as slow; their lines may prove fast before put() ends
   };
   void send(std::vector<NodeId> nodes, const BlockMessage& message, const Blob& payload,
             TimePoint deadline, const std::shared_ptr<Delivery>& delivery);

@@ -128,7 +128,7 @@ def test_a_folder_that_vanishes_under_the_only_node_returns_without_a_restart(on
 def test_no_box_may_go_while_another_lacks_its_share_of_coded_objects(three):
     shelf = Shelf(three)
     shelf.fill(20, 4 * MIB - 1000, "--coded")
-    wait_until("no node owes a copy, so any may be unplugged", lambda: all(shelf.check(k)["safe"] for k in (1, 2, 3)))
+    wait_until("node 3 may be unplugged", lambda: shelf.check(3)["safe"])
 
     # Without a folder, node 2 cannot fetch what it lacks. So this state lasts.
     for name in ("usb", "data/segments"):

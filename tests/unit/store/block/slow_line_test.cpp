@@ -265,6 +265,29 @@ TEST_CASE("slow line: clients are held back by a narrow line, and not by a wide 
   }
 }
 
+TEST_CASE("slow line: a replica that was left out gets its copy, though its line proved fast") {
+  HomeSites sites(0);
+  sites.net.faults.delay_min = sites.net.faults.delay_max = 200us;
+  for (size_t at : {1, 2}) sites.nodes[at].node.host.disk.faults.sync_latency = 200ms;
+  Scope scope;
+  scope.spawn(sites.put_body(1, 1));
+  sites.loop.run_for(50ms);
+  for (size_t other : {1, 2}) {  // other transfers measure the lines meanwhile
+    LineTransfer quick;
+    quick.node = sites.nodes[other].id, quick.way = LineWay::kOut;
+    quick.bytes = kBlockBytes, quick.patience = 1s;
+    quick.piece = [&](size_t, size_t, TimePoint) -> Task<Result<PieceTimes>> {
+      co_return PieceTimes{sites.loop.now()};
+    };
+    REQUIRE(sites.loop.run(sites.lines(0).run(quick)));
+    REQUIRE_FALSE(sites.lines(0).is_slow(quick.node));
+  }
+  REQUIRE(sites.done.empty());
+  sites.loop.run(scope.join());
+  sites.loop.run_for(3s);
+  EXPECT(sites.everywhere(1, 1));
+}
+
 TEST_CASE("slow line: a local network soon gets whole blocks, and an older level always") {
   for (const uint32_t level : {kSlowLinesLevel, kSlowLinesLevel - 1}) {
     HomeSites sites(0, level);
