@@ -1,7 +1,7 @@
 /* The register protocol for one key of one partition; docs/internals/spec/README.md says what of it.
  *
  * Configuration (-D): HOLDERS ballots, ROWS rows each may send; KIND0.. the operations (below; 0: none);
- * MERGE, COLLECT, LAYOUT, PROPOSAL switch rules on; BUG_* leaves one rule out.
+ * MERGE, COLLECT, LAYOUT, PROPOSAL, GUARD, BLOCK, SEEN_EARLY, EARLY_ANSWER switch rules on; BUG_* leaves one rule out.
  *
  * Messages are never taken back: a Prepare or Accept that was sent may reach a replica at any later
  * time, any number of times, in any order, or never. A question (Learn, Read) is answered by a replica
@@ -96,6 +96,15 @@ byte reader;
 bit proposed;  /* operation 0 is on its way to a holder, whose answer will be lost */
 byte up_to;    /* the highest ballot under which it may be executed */
 #endif
+#ifdef GUARD
+byte base[RANKS + 1];  /* of a guarded Accept: 1 + the rank on the holder's own replica */
+#endif
+#ifdef BLOCK
+byte block;  /* the replicas that have the block of operation 0 */
+#endif
+#ifdef EARLY_ANSWER
+bit unwritten;  /* a look-up has said so of operation 0, which may then be executed again */
+#endif
 #ifdef BUG_PROMISE_LOST
 bit crashed;
 #endif
@@ -144,6 +153,28 @@ inline respond(op, result) {
 #define LEARNS(r, b) (promised[r] == b)
 #endif
 
+#define OWN(b) (((b) - 1) % 3)  /* the replica of a holder */
+#define GONE(r) (rank[r] == 0 || (committed[r] && row[rank[r]] == 0))
+/* A replica with rank k and floor f adds nothing to the committed row `mine`. */
+#ifdef BUG_GUARD_UNCHECKED
+#define COVERS(mine, k, f, gone) true
+#else
+#define COVERS(mine, k, f, gone) ((row[mine] == 0 && gone) || (k > 0 -> k <= mine : f < mine))
+#endif
+#ifdef BUG_GUARDED_HOLDER_FIRST
+#define CHECKS(r, k) true
+#else
+#define CHECKS(r, k) (r != OWN(BALLOT(k)))
+#endif
+/* Once one replica has taken a guarded Accept, it is an ordinary one. */
+#if defined(GUARD)
+#define PASSES(r, k) (base[k] == 0 || acks[k] != 0 ||                                          \
+                      (CHECKS(r, k) && COVERS((base[k] - 1), rank[r], low[r], GONE(r))))
+#elif defined(BLOCK)
+#define PASSES(r, k) (k != 1 || row[k] != 1 || acks[k] != 0 || (CHECKS(r, k) && HAS(block, r)))
+#else
+#define PASSES(r, k) true
+#endif
 
 /* A replica takes Accept k, or not: `yes` says whether it acknowledges. */
 inline take(r, k, yes) {
@@ -164,7 +195,7 @@ inline take(r, k, yes) {
               !HAS(promise[b], r) -> promised[r] = b; promise[b] = promise[b] | (1 << r) }
 #define ACCEPT_ARRIVES(k)                                                                      \
   :: atomic { k <= RANKS && accept[k] && (!HAS(acks[k], r) || rank[r] == 0) &&                \
-              SERVES(r, EPOCH(BALLOT(k))) && BALLOT(k) >= promised[r] ->                       \
+              SERVES(r, EPOCH(BALLOT(k))) && BALLOT(k) >= promised[r] && PASSES(r, k) ->       \
               take(r, k, yes); acks[k] = acks[k] | (yes << r); yes = 0 }
 /* `Committed` of a chosen row. */
 #define NOTICE                                                                                 \
@@ -199,8 +230,13 @@ proctype Replica(byte r) {
   ACCEPT_ARRIVES(4)
   ACCEPT_ARRIVES(5)
   ACCEPT_ARRIVES(6)
-#if defined(MERGE) || defined(COLLECT) || defined(LAYOUT)
+#if defined(MERGE) || defined(COLLECT) || defined(LAYOUT) || defined(GUARD) || defined(SEEN_EARLY)
   NOTICE
+#endif
+#ifdef BLOCK
+  :: atomic { !HAS(block, r) -> block = block | (1 << r) }
+  /* No replica has a row whose block is not on a quorum. */
+  :: atomic { row[rank[r]] == 1 && !QUORUM(1, block) -> wrong = 1; assert(wrong == 0) }
 #endif
 #ifdef MERGE
   MERGE_FROM(0)
@@ -348,6 +384,10 @@ proctype Gateway() {
 #define ARRIVES (proposed && s < ROWS && b <= up_to)
 #endif
 #define FREE(n) (n > 0 && KIND(n) >= PUT && KIND(n) <= REMOVE && state[n] == NEW)
+#elif defined(BLOCK)
+/* The first row may leave before its block has arrived. */
+#define FREE(n) (KIND(n) >= PUT && KIND(n) <= REMOVE && state[n] == NEW &&                     \
+                 (n > 0 || QUORUM(1, block) || (b == 1 && s == 0 && HAS(block, OWN(b)))))
 #else
 #define FREE(n) (KIND(n) >= PUT && KIND(n) <= REMOVE && state[n] == NEW)
 #endif
@@ -375,12 +415,43 @@ proctype Gateway() {
 #define TRUSTS(k) APPLIES(k)
 #endif
 
+#ifdef EARLY_ANSWER
+/* The gateway of operation 0 sees the row on the holder's replica and on its own, the third. The
+   holder has heard no quorum. */
+#ifdef BUG_ANSWER_BEFORE_STORED
+#define STORED(k) true
+#else
+#define STORED(k) HAS(acks[k], OWN(BALLOT(k)))
+#endif
+proctype EarlyAnswer() {
+  atomic {
+    attempt[0] > 0 && STORED(attempt[0]) && rank[2] == attempt[0] ->
+    wrong = unwritten; assert(wrong == 0);
+    if :: state[0] != DONE -> respond(0, 1) :: else fi
+  }
+}
+#endif
+#ifdef BUG_SEEN_UNPROMISED
+#define SEES(b) true
+#else
+#define SEES(b) LEARNS(2, b)
+#endif
+/* The holder's own replica answers a Learn. It has the rows of this ballot, or the ballot is lost. */
+#define OWN_ROW_APPLIES (LEARNS(OWN(b), b) && (s == 0 || HAS(acks[NEXT], OWN(b))) &&           \
+                         (rank[OWN(b)] == 0 || committed[OWN(b)]) && APPLIES(rank[OWN(b)]))
+#define SEND_ON_OWN_ROW                                                                        \
+  s++; send(NEXT, (KIND(op) == CREATE -> op + 1 : 0), (1 << op) | holds[rank[OWN(b)]])
+
 /* One incarnation of a node that takes the partition over with ballot b. */
 proctype Holder(byte b) {
   byte op, s, i, got, top, same, floor, age, known = NOBODY;
   byte reply[REPLICAS], under[REPLICAS];
   bit flag[REPLICAS];
   bit chosen, again, stands, looking;
+#ifdef SEEN_EARLY
+  byte seen = NOBODY, seen_floor;
+  bit seen_gone;
+#endif
 
   atomic { prepare[b] = 1; forget_replies() };
   QUORUM(EPOCH(b), promise[b]);
@@ -395,6 +466,10 @@ next:
   LOOK(1)
   LOOK(2)
   LOOK(3)
+#ifdef SEEN_EARLY
+  /* A gateway asks the third replica, however long before its proposal is executed. */
+  :: atomic { seen == NOBODY && SEES(b) -> seen = rank[2]; seen_floor = low[2]; seen_gone = GONE(2) }
+#endif
 #ifdef PROPOSAL
   /* However late, also after the gateway has given up. */
 #if KIND0 == CREATE
@@ -430,6 +505,13 @@ next:
   if
   :: known != NOBODY && TRUSTS(known) -> atomic { top = known; chosen = 1 }
   :: known == NOBODY || !TRUSTS(known) -> learn()
+#ifdef GUARD
+  :: atomic { OWN_ROW_APPLIES -> SEND_ON_OWN_ROW; base[NEXT] = 1 + rank[OWN(b)]; goto sent }
+#endif
+#ifdef SEEN_EARLY
+  :: atomic { seen != NOBODY && OWN_ROW_APPLIES && COVERS(rank[OWN(b)], seen, seen_floor, seen_gone) ->
+              SEND_ON_OWN_ROW; goto sent }
+#endif
   fi;
   if
   :: APPLIES(top) ->
@@ -470,6 +552,9 @@ look_up:
     if
     :: FOUND -> respond(op, 1)
     :: else -> respond(op, 0)
+#ifdef EARLY_ANSWER
+       ; unwritten = unwritten | (op == 0)
+#endif
     fi;
     goto next
   };
@@ -529,6 +614,9 @@ init {
     r = 0;
 #ifdef PROPOSAL
     run Gateway();
+#endif
+#ifdef EARLY_ANSWER
+    run EarlyAnswer();
 #endif
 #ifdef LAYOUT
     run Settler();
