@@ -377,7 +377,7 @@ Task<Status> Server::measure_space() {
   const uint64_t capacity_bytes = offered_bytes(config_, space);
   const uint64_t free_bytes = std::min(space.free_bytes, capacity_bytes);
   own_meta_.set_space(capacity_bytes, free_bytes);
-  if (cluster_) cluster_->own().set_space(capacity_bytes, free_bytes);
+  if (cluster_) cluster_->own().set_space(runtime_.clock.now(), capacity_bytes, free_bytes);
   co_return Status{};
 }
 

@@ -70,6 +70,10 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   CO_TRY_STATUS(co_await blocks_->open());
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
   CO_TRY_STATUS(co_await rows_->open(tuning_.unsettled_max));
+  rows_->registers().replica().await_block = [this](PartitionId home, VersionId version,
+                                                    TimePoint deadline) {
+    return blocks_->service().await_copy({home, {version, 0}}, deadline);
+  };
   accounts_ = std::make_unique<Accounts>(runtime_, kv_, peers_, topology_);
   const std::vector<std::string> secrets = raw_secrets(secrets_);
   CO_TRY_STATUS(accounts_->open(secrets));

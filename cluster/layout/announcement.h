@@ -13,7 +13,7 @@ class Announcement {
 
   const MemberMeta& meta() const { return meta_; }
   // What `df` says. Cheap; call it every half minute or so.
-  void set_space(uint64_t capacity_bytes, uint64_t free_bytes);
+  void set_space(TimePoint now, uint64_t capacity_bytes, uint64_t free_bytes);
   // Where others reach this node, as `told` says.
   void set_addresses(const MemberMeta& addresses);
   // The layout that this node has adopted. `serves`: others may learn the layout from this node.
@@ -24,6 +24,7 @@ class Announcement {
 
   MemberMeta meta_;
   Membership& membership_;
+  TimePoint space_told_;
 };
 
 }  // namespace covey

@@ -9,10 +9,11 @@ namespace covey {
 
 Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
                  Membership& membership)
-    : options_(std::move(options)),
+    : GossipTopology({peers.self(), runtime.clock, membership, options.last_known},
+                     options.meta.zone),
+      options_(std::move(options)),
       runtime_(runtime),
       kv_(kv),
-      gossip_(peers.self(), runtime.clock, membership, options_.last_known),
       own_(options_.meta, membership),
       calls_(runtime.clock, peers),
       layouts_(runtime, kv, calls_, peers.self()),
@@ -170,17 +171,6 @@ Task<void> Cluster::pull_newer() {
     if (!adopted) standing_.cannot_follow(adopted.error());
     co_return;
   }
-}
-
-bool Cluster::same_zone(const NodeId& node) const {
-  if (node == self()) return true;
-  const MemberView* known = gossip_.find(node);
-  return known && known->meta.zone == options_.meta.zone;
-}
-
-bool Cluster::is_distant(const NodeId& node) const {
-  const MemberView* known = gossip_.find(node);
-  return known && known->distant;
 }
 
 Task<Result<std::string>> Cluster::report(LayoutAsk ask, std::string value) {

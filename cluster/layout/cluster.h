@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/async/runtime.h"
+#include "cluster/layout/gossip_topology.h"
 #include "cluster/layout/layout_planner.h"
 #include "cluster/layout/lead.h"
 #include "cluster/layout/levels.h"
@@ -30,7 +31,6 @@
 #include "cluster/layout/mover.h"
 #include "cluster/layout/other_clusters.h"
 #include "cluster/layout/recover.h"
-#include "gossip/ring/topology.h"
 
 namespace covey {
 
@@ -58,7 +58,7 @@ struct ClusterOptions {
   GossipView::LastKnown last_known;
 };
 
-class Cluster final : public Topology {
+class Cluster final : public GossipTopology {
  public:
   // Everything handed in outlives it. Registers PeerService::kLayout with `peers`.
   Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers, Membership& membership);
@@ -80,12 +80,7 @@ class Cluster final : public Topology {
   void gossip_changed() { wake_.set(); }
   Task<void> stop();
 
-  NodeId self() const override { return gossip_.self(); }
   std::shared_ptr<const LayoutState> layout() const override { return layouts_.state(); }
-  bool alive(const NodeId& node) const override { return gossip_.alive(node); }
-  Duration round_trip(const NodeId& node) const override { return gossip_.round_trip(node); }
-  bool same_zone(const NodeId& node) const override;
-  bool is_distant(const NodeId& node) const override;
 
   // What this node says of itself.
   Announcement& own() { return own_; }
@@ -111,7 +106,6 @@ class Cluster final : public Topology {
   Kv& kv_;
   Event wake_, ready_;
   Scope scope_;
-  GossipView gossip_;
   Announcement own_;
   LayoutCalls calls_;
   LayoutRegister layouts_;

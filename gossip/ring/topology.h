@@ -25,6 +25,13 @@ class Topology {
   virtual bool same_zone(const NodeId& node) const = 0;
   // As MemberView::distant. The line to such a node may be metered, so routine work asks it seldom.
   virtual bool is_distant(const NodeId&) const { return false; }
+  // The round trip between any two nodes, as they announce it, so all nodes come to the same value.
+  // 0: they are near each other.
+  virtual Duration distance(const NodeId&, const NodeId&) const { return Duration(0); }
+  // False: the node has announced none. It may just not have measured them yet.
+  virtual bool has_distances_of(const NodeId&) const { return has_distances(); }
+  // False: all distances are 0.
+  virtual bool has_distances() const { return false; }
 };
 
 // Where the keys of one bucket's index shard live: hash(bucket, shard) modulo the partitions. Fixed

@@ -24,8 +24,10 @@ inline constexpr size_t kCallPortsMax = 4;
 
 // A member is distant if it is in another zone, and the last probes all took so long.
 inline constexpr Duration kDistantRoundTrip = std::chrono::milliseconds(8);
-inline constexpr uint32_t kDistantProbes = 3;
+inline constexpr uint32_t kDistantProbes = 5;
 inline constexpr Duration kDistantPushPullInterval = std::chrono::minutes(15);
+// The pause before a probe that a DistanceMeter wants.
+inline constexpr Duration kDistanceProbeAfter = std::chrono::milliseconds(400);
 
 struct SwimConfig {
   // One member is probed per interval, round robin; both stretch by (1 + local health).
@@ -46,6 +48,7 @@ struct SwimConfig {
   // The line to a distant member may be metered, so that member is probed only this often while it
   // answers. 0: no member counts as distant.
   Duration distant_probe_interval = std::chrono::seconds(30);
+  bool announces_distances = true;  // MemberMeta::distances
   // Seeds and dead members are tried again this often, so that partitions heal by themselves.
   Duration rejoin_interval = std::chrono::seconds(10);
 

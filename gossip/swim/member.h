@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "base/async/clock.h"
 #include "base/async/net.h"
+#include "base/core/codec.h"
 #include "base/core/ids.h"
 
 namespace covey {
@@ -15,6 +17,10 @@ inline const char* state_name(MemberState state) {
   constexpr const char* kNames[] = {"alive", "suspect", "dead", "left"};
   return kNames[static_cast<uint8_t>(state) & 3];
 }
+
+// An update has to fit into a datagram, so it names other members by the start of their ids.
+inline constexpr size_t kDistancesMax = 32;
+inline uint32_t id_prefix(const NodeId& id) { return Reader(id.view()).u32(); }
 
 // What a node says of itself. An unspecified host (empty, 0.0.0.0, ::) means: where its datagrams
 // come from.
@@ -31,6 +37,8 @@ struct MemberMeta {
   ClusterId cluster;           // zero: has not joined one
   uint32_t layout_epoch = 0;   // the adopted one
   uint64_t layout_digest = 0;  // of the adopted state's bytes
+  // Round trips to the members that are far, in milliseconds by id_prefix(). Gossip measures them.
+  std::map<uint32_t, uint16_t> distances;
   bool operator==(const MemberMeta&) const = default;
 };
 

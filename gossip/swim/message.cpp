@@ -44,6 +44,12 @@ bool read_meta(Reader& r, MemberMeta& m) {
   m.layout_epoch = r.u32();
   m.layout_digest = r.u64();
   m.level = r.u32();
+  const size_t distances = r.done() ? 0 : r.u8();
+  if (distances > kDistancesMax) return false;
+  for (size_t i = 0; i < distances; ++i) {
+    const uint32_t member = r.u32();
+    m.distances[member] = r.u16();
+  }
   return r.ok();
 }
 
@@ -70,6 +76,8 @@ std::string encode_meta(const MemberMeta& m) {
   w.u32(m.layout_epoch);
   w.u64(m.layout_digest);
   w.u32(m.level);
+  w.u8(static_cast<uint8_t>(m.distances.size()));
+  for (const auto& [member, ms] : m.distances) w.u32(member), w.u16(ms);
   return out;
 }
 

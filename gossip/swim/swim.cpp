@@ -215,10 +215,12 @@ void Swim::on_ack(TimePoint now, uint32_t sequence, SwimEffects& out) {
     if (auto* member = members_.find(probe_->target)) {
       member->last_seen = member->probed = now;
       if (!probe_->asked_others) {
-        Duration sample = now - probe_->sent;
-        member->rtt = member->rtt.count() == 0 ? sample : (member->rtt * 7 + sample) / 8;
-        member->slow_probes =
-            sample < kDistantRoundTrip ? 0 : std::min(member->slow_probes + 1, kDistantProbes);
+        const Duration before = member->distance.value();
+        members_.measured(*member, now - probe_->sent);
+        if (member->distance.wants_probe()) round_.push_back(probe_->target);
+        // Where one member is far, the next one may be, too.
+        if (member->distance.wants_probe() || member->distance.value() > before)
+          next_probe_ = std::min(next_probe_, now + kDistanceProbeAfter);
       }
     }
     health_.improve();

@@ -226,7 +226,32 @@ std::vector<MemberView> SwimMembers::views() const {
   return views;
 }
 
+void SwimMembers::measured(Member& member, Duration round_trip) {
+  member.rtt = member.rtt.count() == 0 ? round_trip : (member.rtt * 7 + round_trip) / 8;
+  member.slow_probes =
+      round_trip < kDistantRoundTrip ? 0 : std::min(member.slow_probes + 1, kDistantProbes);
+  if (!config_.announces_distances) return;
+  member.distance.add(round_trip);
+  MemberMeta meta = me().latest.meta;
+  meta.distances.clear();
+  for (const auto& [id, other] : members_) {
+    // Others take a member for near that the list leaves out, so it has to be complete.
+    const bool unknown = other.probed == TimePoint() || other.distance.wants_probe();
+    if (unknown && id != self_ && other.latest.state == MemberState::kAlive) return;
+    const int64_t ms = std::min<int64_t>(ms_of(other.distance.value()), UINT16_MAX);
+    if (ms > 0 && meta.distances.size() < kDistancesMax)
+      meta.distances[id_prefix(id)] = static_cast<uint16_t>(ms);
+  }
+  changed_ = changed_ || meta != me().latest.meta;
+  announce(std::move(meta));
+}
+
 void SwimMembers::update_meta(MemberMeta meta) {
+  meta.distances = me().latest.meta.distances;
+  announce(std::move(meta));
+}
+
+void SwimMembers::announce(MemberMeta meta) {
   if (me().latest.meta == meta) return;
   me().latest.meta = std::move(meta);
   ++me().latest.incarnation;

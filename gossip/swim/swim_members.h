@@ -10,6 +10,7 @@
 
 #include "base/async/rng.h"
 #include "gossip/swim/config.h"
+#include "gossip/swim/distance_meter.h"
 #include "gossip/swim/member.h"
 
 namespace covey {
@@ -34,6 +35,7 @@ class SwimMembers {
     TimePoint at_home;  // when a datagram last came from it and from the address that it gives
     TimePoint changed_at;
     Duration rtt{0};
+    DistanceMeter distance;
     uint32_t slow_probes = 0;  // in a row, up to kDistantProbes
     TimePoint probed;          // when it last answered one
     std::set<NodeId> accusers;
@@ -58,8 +60,10 @@ class SwimMembers {
   // True once after views() would show something new in state, metadata or membership.
   bool take_changed() { return std::exchange(changed_, false); }
 
-  // What this node says of itself from now on.
+  // What this node says of itself from now on, with the distances that it has measured.
   void update_meta(MemberMeta meta);
+  // The member answered a probe directly.
+  void measured(Member& member, Duration round_trip);
   // It goes on purpose.
   void leave(TimePoint now);
   // Whoever hears a new incarnation from this node itself takes over where it comes from.
@@ -87,6 +91,7 @@ class SwimMembers {
   std::vector<std::string> piggyback(size_t room, const NodeId& first);
 
  private:
+  void announce(MemberMeta meta);
   void refute(const MemberUpdate& update);
   void set_state(TimePoint now, Member& member, MemberState state);
   bool has_heir(const NodeId& id) const;

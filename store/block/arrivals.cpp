@@ -45,7 +45,15 @@ void Arrivals::progress(const BlockKey& key, const NodeId& from) {
   if (expected_.size() < kExpectedMax) expected_[key] = {from, now + kExpectedWithin};
 }
 
+Task<void> Arrivals::await(BlockKey key, TimePoint deadline) {
+  const std::shared_ptr<Event> came =
+      awaited_.try_emplace(key, std::make_shared<Event>()).first->second;
+  (void)co_await came->wait_until(clock_, deadline);
+  if (came.use_count() == 2) awaited_.erase(key);  // nobody else waits
+}
+
 void Arrivals::stored(const BlockKey& key) {
+  if (const auto awaited = awaited_.find(key); awaited != awaited_.end()) awaited->second->set();
   if (expected_.erase(key) > 0) came_.set();
 }
 

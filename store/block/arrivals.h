@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "base/async/turns.h"
@@ -38,6 +39,9 @@ class Arrivals {
   // The same for a block that this node fetches in its turn.
   void fetch_goes_on(const BlockKey& key) { fetches_.renew(key); }
 
+  // Waits until a copy that was sent here has been stored or refused, or until the deadline.
+  Task<void> await(BlockKey key, TimePoint deadline);
+
   // While a block that was sent here is being stored.
   class Storing {
    public:
@@ -62,6 +66,7 @@ class Arrivals {
   Turns<BlockKey> fetches_;
   std::map<BlockKey, Expected> expected_;
   Event came_;  // one of those
+  std::map<BlockKey, std::shared_ptr<Event>> awaited_;
 };
 
 }  // namespace covey

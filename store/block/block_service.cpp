@@ -78,6 +78,12 @@ Task<Status> BlockService::drop_local(PartitionId home, VersionId version) {
   return segments_.drop(home, version);
 }
 
+Task<bool> BlockService::await_copy(BlockKey key, TimePoint deadline) {
+  if (!segments_.index().has(key) && !scope_.stop_requested())
+    co_await transfer_.arrivals().await(key, deadline);
+  co_return !scope_.stop_requested() && segments_.index().has(key);
+}
+
 Blocks::Usage BlockService::usage() const {
   Usage usage;
   usage.used_bytes = segments_.index().live_bytes();

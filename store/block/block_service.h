@@ -49,6 +49,8 @@ class BlockService : public Blocks, public PeerHandler {
   uint32_t read_step(PartitionId home, BlockId id) const override;
   Task<Status> drop_local(PartitionId home, VersionId version) override;
   Usage usage() const override;
+  // Whether the block is durable on this node by the deadline.
+  Task<bool> await_copy(BlockKey key, TimePoint deadline);
   // Memory of copies whose writers have gone on.
   size_t trailing_bytes() const { return writes_.trailing().bytes(); }
   Levels levels() const;

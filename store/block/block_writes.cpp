@@ -16,6 +16,8 @@ constexpr Duration kRecently = std::chrono::milliseconds(1000);
 // A slow link takes one block after the other. A copy counts as lost if the node has taken no copy
 // within this time, or has taken one that was sent this much later.
 constexpr Duration kStalledAfter = std::chrono::seconds(10);
+// So much that only a line that is stuck loses against another one.
+constexpr int kFirstToDiscount = 256;
 
 bool succeeded(const Status& status) { return status.has_value(); }
 
@@ -57,7 +59,7 @@ Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payl
   PieceOptions options{.urgency = {.bytes_after = delivery->place.bytes_after}};
   if (transfer_.lines().needs_pieces(node)) {
     delivery->in_pieces.push_back(node);
-    options.on_sent = delivery->place.on_sent;
+    if (transfer_.lines().is_slow(node)) options.on_sent = delivery->place.on_sent;
     options.is_wanted = [this, node, delivery] {
       return !delivery->left || (!delivery->failed && !transfer_.lines().is_slow(node));
     };
@@ -99,6 +101,7 @@ Task<Status> BlockWrites::put_at(NodeId node, BlockMessage message, Blob payload
   Status status;
   if (node == peers_.self()) {
     delivery->left_at[node] = runtime_.clock.now();
+    const Arrivals::Storing storing(transfer_.arrivals(), {message.home, message.id});
     status = co_await debts_.put_here(std::move(message), std::move(payload));
   } else {
     status = co_await send_copy(node, std::move(message), std::move(payload), deadline, delivery);
@@ -107,6 +110,7 @@ Task<Status> BlockWrites::put_at(NodeId node, BlockMessage message, Blob payload
     CopiesTaken& taken = copies_taken_[node];
     taken.at = runtime_.clock.now();
     taken.left = std::max(taken.left, delivery->left_at[node]);
+    if (delivery->place.on_copy) delivery->place.on_copy(node);
   }
   if (delivery->left && !SEEDED_BUG("block-trailing-kept")) trailing_.remove(node, bytes);
   co_return status;
@@ -152,7 +156,8 @@ Task<bool> BlockWrites::quorum_answers(ReplicaSets sets, std::vector<NodeId> hav
 // Takes those nodes out that are behind a slow line and that the quorum does not need, and returns
 // them. Those stay that would have the block first.
 std::vector<NodeId> BlockWrites::leave_out_slow(const ReplicaSets& sets, std::vector<NodeId>& nodes,
-                                                size_t bytes) const {
+                                                size_t bytes,
+                                                const std::optional<NodeId>& first_to) const {
   const Lines& lines = transfer_.lines();
   std::vector<NodeId> slow, spare;
   for (const NodeId& node : nodes)
@@ -161,8 +166,8 @@ std::vector<NodeId> BlockWrites::leave_out_slow(const ReplicaSets& sets, std::ve
     // The uplinks of several sites together forward more.
     const auto full = forwards_full_until_.find(node);
     const bool is_full = full != forwards_full_until_.end() && runtime_.clock.now() < full->second;
-    return std::pair(!topology_.alive(node),
-                     lines.cost_of_sending(node, bytes) * (is_full ? 8 : 1));
+    const Duration cost = lines.cost_of_sending(node, bytes) * (is_full ? 8 : 1);
+    return std::pair(!topology_.alive(node), node == first_to ? cost / kFirstToDiscount : cost);
   });
   for (const NodeId& node : slow) {
     std::vector<NodeId> others = nodes;
@@ -190,7 +195,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   std::vector<NodeId> now, later;
   for (const NodeId& node : sets.all()) (trailing_.behind(node) ? later : now).push_back(node);
   if (!sets.quorum(now)) now = sets.all(), later.clear();
-  delivery->left_out = leave_out_slow(sets, now, payload.size());
+  delivery->left_out = leave_out_slow(sets, now, payload.size(), delivery->place.first_to);
   later.insert(later.end(), delivery->left_out.begin(), delivery->left_out.end());
   send(std::move(now), message, payload, deadline, delivery);
   const Duration allowed = deadline - runtime_.clock.now();

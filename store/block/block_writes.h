@@ -72,7 +72,7 @@ class BlockWrites {
   Task<Status> send_copy(NodeId node, BlockMessage message, Blob payload, TimePoint deadline,
                          std::shared_ptr<Delivery> delivery);
   std::vector<NodeId> leave_out_slow(const ReplicaSets& sets, std::vector<NodeId>& nodes,
-                                     size_t bytes) const;
+                                     size_t bytes, const std::optional<NodeId>& first_to) const;
   std::vector<NodeId> moving(const Delivery& delivery) const;
   Task<Status> await_quorum(ReplicaSets sets, BlockMessage message, Blob payload,
                             TimePoint deadline, std::shared_ptr<Delivery> delivery);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,10 @@ enum class CheckedBy {
 struct PlaceInBody {
   uint64_t bytes_after = 0;
   std::function<void()> on_sent = {};  // the block has left; it may come several times, or never
+  // For a block whose row leaves with it: the replica that should be among the first to get it, and
+  // who hears of each durable copy.
+  std::optional<NodeId> first_to = {};
+  std::function<void(const NodeId&)> on_copy = {};
 };
 
 class Blocks {

@@ -45,9 +45,13 @@ Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
   VersionId version = runtime_.rng.id<VersionId>();
   CO_TRY(Encryption encryption,
          encryption_.choose(*at, request.attributes.encryption, request.client_key));
+  std::optional<NodeId> holder;
+  if (const SiteShortcuts* shortcuts = rows_.of(at).shortcuts())
+    holder = shortcuts->holder(at->space.partition(request.key));
   CO_TRY(StoredBody stored,
          co_await bodies_.store(at, request.key, version, 0,
-                                sealed_by(encryption, request.client_key), body, deadline));
+                                sealed_by(encryption, request.client_key), body, deadline, holder));
+  const std::shared_ptr<PendingBlock> pending = std::move(stored.pending);
   if (declared < 0 && admission_.limited(at)) {
     CO_TRY(share, co_await admission_.admit(at, request.key, stored.size, deadline));
   }
@@ -65,7 +69,7 @@ Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
   rows::ConditionsMessage conditions;
   set_conditions(conditions, request.conditions);
   CO_TRY_STATUS(co_await heads_.write(at, request.key, row, std::move(conditions),
-                                      std::move(attachments), deadline));
+                                      std::move(attachments), deadline, pending.get()));
   share.written();
   co_return object_info(*at, std::move(request.key), row);
 }

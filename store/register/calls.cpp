@@ -69,7 +69,9 @@ std::vector<NodeId> ReplicaCalls::nearest(const Replicas& at) const {
 }
 
 NodeId ReplicaCalls::first(const Replicas& at) const {
-  for (const NodeId& node : at.all)
+  std::vector<NodeId> by_distance;
+  if (!at.alone() && spans_sites(topology_)) by_distance = holder_order(topology_, at);
+  for (const NodeId& node : by_distance.empty() ? at.all : by_distance)
     if (healthy(node)) return node;
   for (const NodeId& node : at.all)
     if (!suspects_.contains(node)) return node;

@@ -9,6 +9,7 @@
 #include "base/async/runtime.h"
 #include "proto/peers.h"
 #include "store/quorum/gather.h"
+#include "store/quorum/sites.h"
 #include "store/register/replica.h"
 
 namespace covey {
@@ -43,6 +44,7 @@ class ReplicaCalls {
         self_(topology.self()) {}
 
   const NodeId& self() const { return self_; }
+  const Topology& topology() const { return topology_; }
   Result<ReplicasRef> replicas(PartitionId partition) { return placement_.of(partition); }
   Result<ReplicasRef> replicas_for_looking(PartitionId partition) {
     return placement_.for_looking(partition);

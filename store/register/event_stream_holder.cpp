@@ -56,18 +56,30 @@ Task<Result<ChangePage>> EventStreamHolder::page(StreamName stream, Ballot ballo
   return own_page(stream, ballot, after, limit, deadline);
 }
 
-// A holder writes each row to its own replica first, and a lost write ends its ballot. So this
-// replica has every position of the ballot, and each is chosen once its write has ended.
+Task<Status> EventStreamHolder::await_writes(PartitionId partition, Rank last,
+                                             HeldEventStreams::Writes which, TimePoint deadline) {
+  while (holdings_.streams.under_way(partition, last, which) && !SEEDED_BUG("feed-open")) {
+    if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
+    co_await calls_.pause(kLookAtWritesEvery);
+  }
+  if (held(partition) != last.ballot) co_return stream_lost();
+  co_return Status();
+}
+
+// A holder writes each row to its own replica first, or a guarded one before its write ends. A lost
+// write ends its ballot. So this replica has every position of the ballot, and each is chosen once
+// its write has ended.
 Task<Result<ChangePage>> EventStreamHolder::own_page(StreamName stream, Ballot ballot, Rank after,
                                                      size_t limit, TimePoint deadline) {
   if (held(stream.partition) != ballot) co_return stream_lost();
   Rank last = holdings_.last_rank(stream.partition);
-  CO_TRY(Positions::Page read, replica_.acceptor().positions().read(stream, after, last, limit));
-  while (holdings_.streams.under_way(stream.partition, last) && !SEEDED_BUG("feed-open")) {
-    if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
-    co_await calls_.pause(kLookAtWritesEvery);
+  using Writes = HeldEventStreams::Writes;
+  if (!SEEDED_BUG("feed-passes-guarded")) {
+    CO_TRY_STATUS(co_await await_writes(stream.partition, last, Writes::kGuarded, deadline));
   }
-  if (held(stream.partition) != ballot) co_return stream_lost();
+  CO_TRY(Positions::Page read, replica_.acceptor().positions().read(stream, after, last, limit));
+  const Rank newest = holdings_.last_rank(stream.partition);  // that a row of the page may have
+  CO_TRY_STATUS(co_await await_writes(stream.partition, newest, Writes::kAll, deadline));
   if (SEEDED_BUG("feed-late")) last = holdings_.last_rank(stream.partition);
   ChangePage page;
   page.more = read.cut;

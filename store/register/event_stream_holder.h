@@ -72,6 +72,8 @@ class EventStreamHolder {
   }
 
  private:
+  Task<Status> await_writes(PartitionId partition, Rank last, HeldEventStreams::Writes which,
+                            TimePoint deadline);
   Task<Result<ChangePage>> own_page(StreamName stream, Ballot ballot, Rank after, size_t limit,
                                     TimePoint deadline);
   Task<Result<ChangePage>> inherited_page(StreamName stream, Ballot ballot, Rank after,

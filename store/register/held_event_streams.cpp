@@ -1,5 +1,7 @@
 #include "store/register/held_event_streams.h"
 
+#include <algorithm>
+
 #include "base/core/seeded_bug.h"
 
 namespace covey {
@@ -42,9 +44,10 @@ void HeldEventStreams::expect(const StreamName& stream, std::string_view row) {
   known.linked = known.linked || facts.linked;
 }
 
-bool HeldEventStreams::under_way(PartitionId partition, const Rank& last) const {
-  auto first = open_.lower_bound({partition, Rank{last.ballot, 0}});
-  return first != open_.end() && *first <= std::pair(partition, last);
+bool HeldEventStreams::under_way(PartitionId partition, const Rank& last, Writes which) const {
+  return std::any_of(open_.lower_bound({partition, Rank{last.ballot, 0}}),
+                     open_.upper_bound({partition, last}),
+                     [which](const auto& one) { return which == Writes::kAll || one.second; });
 }
 
 }  // namespace covey

@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -43,17 +42,20 @@ class HeldEventStreams {
   void expect(const StreamName& stream, std::string_view row);
 
   // A write of a change row or of a stream row is under way from its rank until its outcome.
-  void begin_write(PartitionId partition, const Rank& rank) { open_.emplace(partition, rank); }
+  void begin_write(PartitionId partition, const Rank& rank, bool guarded) {
+    open_[{partition, rank}] = guarded;
+  }
   void end_write(PartitionId partition, const Rank& rank) { open_.erase({partition, rank}); }
   // Whether one is under way with a rank of this ballot up to `last`.
-  bool under_way(PartitionId partition, const Rank& last) const;
+  enum class Writes : uint8_t { kAll, kGuarded };
+  bool under_way(PartitionId partition, const Rank& last, Writes which) const;
 
   // Called after such a write was chosen. It must not change the registers before it returns.
   std::function<void(const StreamName&)> on_change;
 
  private:
   std::map<StreamName, Stream> streams_;
-  std::set<std::pair<PartitionId, Rank>> open_;
+  std::map<std::pair<PartitionId, Rank>, bool> open_;  // true: guarded
 };
 
 }  // namespace covey

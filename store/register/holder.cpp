@@ -38,6 +38,11 @@ Entry entry_of(const RegisterTable& table, RegisterTable::Write& write, const Mu
 }  // namespace
 
 Task<Result<std::string>> Holder::execute(RegisterKey key, Mutation mutation, TimePoint deadline) {
+  if (mutation.block && mutation.block->stored_at != calls_.self()) {
+    const bool stored = co_await replica_.completes_quorum(key.partition, *mutation.block);
+    if (!stored) co_return block_late();
+    mutation.block.reset();
+  }
   std::string store_key = register_store_key(key);
   if (!turns_.try_take(store_key)) {
     bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
@@ -86,15 +91,19 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
       }
       write = std::move(*decided);
     }
+    if (mutation.block && !writer_.may_guard(key.partition)) co_return block_late();
     const std::optional<Rank> rank = holdings_.next_rank(key.partition, ballot);
     if (!rank) continue;
     Request accept = accept_of(*table, key, write, mutation, state.entry, *rank);
+    accept.guard = {state.unconfirmed, mutation.block};
     Lost lost{mutation.operation, *rank, {}, false, mutation.fence};
     // A change row needs no barrier: one that stands without its head is checked before it is told.
     for (const Companion& one : accept.companions)
       if (one.name.table != TableId::kChanges) lost.with.push_back(one.name);
     KeyState fresh = state_after(accept.entry);
-    SendResult sent = co_await writer_.replicate(std::move(accept), deadline);
+    RowWriter::OnStored on_stored;
+    if (mutation.on_stored) on_stored = std::bind_front(mutation.on_stored, *rank, write.reply);
+    SendResult sent = co_await writer_.replicate(std::move(accept), deadline, std::move(on_stored));
     switch (sent.sending) {
       case Sending::kChosen:
         holdings_.learnt.keep(store_key, std::move(fresh));
@@ -108,20 +117,24 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
       case Sending::kFloor: holdings_.saw(sent.floor.ballot); break;
       case Sending::kInDoubt: break;
     }
-    if (SEEDED_BUG("register-in-doubt-forgotten"))
-      co_return fail(ErrorCode::kUnknownOutcome, "the ballot is kept");
-    if (!SEEDED_BUG("register-look-up-same-ballot")) holdings_.drop(key.partition, ballot);
     lost.only_here = sent.only_here;
-    Found found = co_await look_up(key, std::move(lost), deadline);
-    if (found == Found::kYes) co_return std::move(write.reply);
-    if (found == Found::kUnknown && !SEEDED_BUG("register-unknown-is-conflict"))
-      co_return fail(ErrorCode::kUnknownOutcome,
-                     "the write may or may not have happened: read the key to see");
-    error.message = "another write was in flight: try again";
-    if (!table->can_repeat(mutation))
-      co_return fail(ErrorCode::kConflict, std::move(error.message));
+    auto written = co_await resolve(key, std::move(lost), table->can_repeat(mutation), deadline);
+    if (written) co_return std::move(write.reply);
+    error = std::move(written.error().error);
+    if (!written.error().again) break;
   }
   co_return tl::unexpected<Error>(std::move(error));
+}
+
+Task<bool> Holder::learn_at_home(const RegisterTable& table, RegisterKey key,
+                                 const Mutation& mutation, Ballot ballot, KeyState& state) {
+  // A guard that fails leaves the write in doubt, so it has to be one that can start again.
+  const bool may_guard = writer_.may_guard(key.partition) && table.can_repeat(mutation);
+  if (!may_guard && !mutation.near) co_return false;
+  auto own = co_await learner_.learn_here(std::move(key), ballot, mutation.near);
+  if (!own || (own->unconfirmed && !may_guard)) co_return false;
+  state = std::move(*own);
+  co_return true;
 }
 
 // What the table makes of the key's state; learns it where that is needed.
@@ -129,6 +142,7 @@ Task<Attempt<RegisterTable::Write>> Holder::decide(const RegisterTable& table, R
                                                    const Mutation& mutation, Ballot ballot,
                                                    KeyState& state, bool known,
                                                    TimePoint deadline) {
+  if (!known) known = co_await learn_at_home(table, key, mutation, ballot, state);
   for (bool fresh = !known;; fresh = true) {
     if (fresh) {
       auto learnt = co_await learner_.learn(key, ballot, deadline);
@@ -137,6 +151,7 @@ Task<Attempt<RegisterTable::Write>> Holder::decide(const RegisterTable& table, R
     }
     const std::optional<std::string> current = row_of(state.present, state.entry);
     std::vector<CompanionRange> ranges = table.looks_at(key.key, current, mutation);
+    if (state.unconfirmed && !ranges.empty()) continue;  // a guard covers the head alone
     std::vector<std::vector<CompanionRow>> companions;
     // Every change of a key with companions first commits a head in doubt, with its rows.
     if (!state.chosen && (!ranges.empty() || !state.companions.empty())) {

@@ -44,6 +44,10 @@ class Holder {
     const RegisterTable* table = tables_.find(key.table);
     return table && table->can_repeat(mutation);
   }
+  bool is_blind(const RegisterKey& key, const Mutation& mutation) const {
+    const RegisterTable* table = tables_.find(key.table);
+    return table && table->blind(mutation);
+  }
   // Makes the key's state one that a quorum has under one rank, and a rank above `above`, unless
   // the key is missing there. Errors: kUnavailable, kNoSpace, kOverloaded.
   Task<Status> settle(RegisterKey key, Rank above, TimePoint deadline);
@@ -61,6 +65,9 @@ class Holder {
   // ---- holder.cpp: what a mutation makes of a key
   Task<Result<std::string>> execute_locked(RegisterKey key, std::string store_key,
                                            Mutation mutation, TimePoint deadline);
+  // What can be known of a key that is not cached, without a round trip to another site.
+  Task<bool> learn_at_home(const RegisterTable& table, RegisterKey key, const Mutation& mutation,
+                           Ballot ballot, KeyState& state);
   Task<Attempt<RegisterTable::Write>> decide(const RegisterTable& table, RegisterKey key,
                                              const Mutation& mutation, Ballot ballot,
                                              KeyState& state, bool known, TimePoint deadline);
@@ -81,6 +88,8 @@ class Holder {
     Fence fence;
   };
   enum class Found { kYes, kNo, kUnknown };
+  // The same for a write of this holder. It may be tried again if it was not written.
+  Task<Attempt<void>> resolve(RegisterKey key, Lost lost, bool can_repeat, TimePoint deadline);
   Task<Found> look_up(RegisterKey key, Lost lost, TimePoint deadline);
   Task<Result<Companions>> beneath(PartitionId partition, Ballot ballot, CompanionNames names,
                                    Rank attempt, TimePoint deadline);

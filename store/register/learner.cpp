@@ -119,6 +119,29 @@ Task<Result<KeyState>> Learner::learn(RegisterKey key, Ballot ballot, TimePoint 
   co_return co_await judge(std::move(request), at, replies, deadline);
 }
 
+// `near` may be older than rows of this ballot. This replica has all of those, or the ballot is
+// lost.
+Task<std::optional<KeyState>> Learner::learn_here(RegisterKey key, Ballot ballot,
+                                                  std::optional<NearAnswer> near) {
+  const auto at = calls_.replicas(key.partition);
+  if (!at || (*at)->epoch != ballot.epoch) co_return std::nullopt;
+  Reply own = co_await replica_.finish(replica_.acceptor().learn(key, ballot));
+  if (!said_yes(own) || (own.present && !own.entry.committed)) co_return std::nullopt;
+  KeyState state;
+  state.unconfirmed = summary_of(own);
+  state.ballot = ballot;
+  state.floor = own.floor;
+  state.present = own.present;
+  state.chosen = true;
+  state.entry = std::move(own.entry);
+  if (!near) co_return state;
+  if (!state.unconfirmed->covers(near->key)) co_return std::nullopt;
+  const std::vector<NodeId> heard{calls_.self(), near->replica};
+  const bool promised = near->ballot == ballot || SEEDED_BUG("register-seen-unpromised");
+  if (promised && (*at)->sets.quorum(heard)) state.unconfirmed.reset();
+  co_return state;
+}
+
 Task<Result<KeyState>> Learner::judge(Request request, ReplicasRef at, Replies replies,
                                       TimePoint deadline) {
   int asked_again = 0;

@@ -16,6 +16,11 @@ class Learner {
   // Errors: kStale (the ballot is lost), kUnavailable (no quorum answered).
   Task<Result<KeyState>> learn(RegisterKey key, Ballot ballot, TimePoint deadline);
 
+  // The same without a message, if this replica has a committed row or none. `near` may complete
+  // the quorum. Else the state is `unconfirmed`. nullopt: use learn().
+  Task<std::optional<KeyState>> learn_here(RegisterKey key, Ballot ballot,
+                                           std::optional<NearAnswer> near);
+
   // The first rows of a range.
   struct Rows {
     std::vector<CompanionRow> exist;

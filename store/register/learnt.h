@@ -21,6 +21,8 @@ struct KeyState {
   Ballot ballot;  // under which it was learnt
   // What goes along when it is sent again: of a state in doubt, the rows it was accepted with.
   Companions companions;
+  // Only the holder's own replica has said this. A row that is made from it needs it as a guard.
+  std::optional<KeySummary> unconfirmed;
 };
 
 // Of a row that was chosen under a held ballot.

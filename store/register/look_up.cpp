@@ -23,6 +23,21 @@ bool contains(const Entry& entry, const OperationId& id) {
 
 }  // namespace
 
+Task<Attempt<void>> Holder::resolve(RegisterKey key, Lost lost, bool can_repeat,
+                                    TimePoint deadline) {
+  if (SEEDED_BUG("register-in-doubt-forgotten"))
+    co_return fail(ErrorCode::kUnknownOutcome, "the ballot is kept");
+  if (!SEEDED_BUG("register-look-up-same-ballot")) holdings_.drop(key.partition, lost.rank.ballot);
+  const Found found = co_await look_up(std::move(key), std::move(lost), deadline);
+  if (found == Found::kYes) co_return Attempt<void>();
+  if (found == Found::kUnknown && !SEEDED_BUG("register-unknown-is-conflict"))
+    co_return fail(ErrorCode::kUnknownOutcome,
+                   "the write may or may not have happened: read the key to see");
+  const ErrorCode code = can_repeat ? ErrorCode::kUnavailable : ErrorCode::kConflict;
+  co_return tl::unexpected(
+      Setback({code, "another write was in flight: try again", {}}, can_repeat));
+}
+
 // Looked up under a higher ballot, so that what is not found can never be chosen any more.
 Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadline) {
   // The row lies on this replica alone, and nobody has prepared above it here: nobody can have

@@ -127,6 +127,40 @@ bool read_proposal(Reader& r, Request& q) {
   return r.ok();
 }
 
+void write_summary(Writer& w, const KeySummary& key) {
+  write_rank(w, key.rank), write_rank(w, key.floor), w.u8(key.gone ? 1 : 0);
+}
+
+KeySummary read_summary(Reader& r) { return {read_rank(r), read_rank(r), r.u8() != 0}; }
+
+// The fields of kOneRoundTripLevel follow the key, in a request whose verb has this bit.
+constexpr uint8_t kAcrossSites = 128;
+constexpr uint8_t kHasBase = 1, kHasBlock = 2, kHasNear = 4, kWantsStored = 8;
+
+uint8_t fields_across_sites(const Request& q) {
+  return static_cast<uint8_t>((q.guard.base ? kHasBase : 0) | (q.guard.block ? kHasBlock : 0) |
+                              (q.near ? kHasNear : 0) | (q.wants_stored ? kWantsStored : 0));
+}
+
+void write_across_sites(Writer& w, const Request& q) {
+  w.u8(fields_across_sites(q));
+  if (q.guard.base) write_summary(w, *q.guard.base);
+  if (q.guard.block) w.raw(q.guard.block->version.view()), w.raw(q.guard.block->stored_at.view());
+  if (!q.near) return;
+  w.raw(q.near->replica.view()), write_ballot(w, q.near->ballot), write_summary(w, q.near->key);
+}
+
+bool read_across_sites(Reader& r, Request& q) {
+  auto node = [&r] { return NodeId::from_bytes(r.raw(NodeId::kSize)).value_or(NodeId{}); };
+  const uint8_t has = r.u8();
+  if (has & kHasBase) q.guard.base = read_summary(r);
+  if (has & kHasBlock)
+    q.guard.block = {VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{}), node()};
+  if (has & kHasNear) q.near = {node(), read_ballot(r), read_summary(r)};
+  q.wants_stored = has & kWantsStored;
+  return has == fields_across_sites(q);
+}
+
 bool read_want(Reader& r, Request& q) {
   uint8_t want = r.u8();
   q.want = static_cast<Want>(want);
@@ -160,6 +194,9 @@ bool read_rest(Reader& r, Request& q) {
       return q.ballot = read_ballot(r), q.end = std::string(r.bytes()), q.limit = r.varint(), true;
     case Verb::kLearnPositions:
       return q.ballot = read_ballot(r), q.above = read_rank(r), q.limit = r.varint(), true;
+    case Verb::kStored:
+      q.from_boot = r.u32(), q.number = r.varint(), q.above = read_rank(r), q.body = r.bytes();
+      return true;
   }
   return false;
 }
@@ -231,9 +268,11 @@ std::string encode_request(const Request& q) {
   for (const Attachment& row : q.attachments) bytes += 32 + row.value.size();
   out.reserve(bytes);
   Writer w(out);
-  w.u8(static_cast<uint8_t>(q.verb));
+  const bool across_sites = fields_across_sites(q) != 0;
+  w.u8(static_cast<uint8_t>(q.verb) | (across_sites ? kAcrossSites : 0));
   w.u32(q.epoch);
   write_key(w, q.key);
+  if (across_sites) write_across_sites(w, q);
   switch (q.verb) {
     case Verb::kPing: break;
     case Verb::kPrepare:
@@ -265,6 +304,9 @@ std::string encode_request(const Request& q) {
     case Verb::kLearnPositions:
       write_ballot(w, q.ballot), write_rank(w, q.above), w.varint(q.limit);
       break;
+    case Verb::kStored:
+      w.u32(q.from_boot), w.varint(q.number), write_rank(w, q.above), w.bytes(q.body);
+      break;
   }
   return out;
 }
@@ -272,10 +314,12 @@ std::string encode_request(const Request& q) {
 Result<Request> decode_request(std::string_view bytes) {
   Reader r(bytes);
   Request q;
-  q.verb = static_cast<Verb>(r.u8());
+  const uint8_t verb = r.u8();
+  q.verb = static_cast<Verb>(verb & ~kAcrossSites);
   q.epoch = r.u32();
   q.key = read_key(r);
-  if (!r.ok() || !read_rest(r, q) || !r.done())
+  const bool good = !(verb & kAcrossSites) || read_across_sites(r, q);
+  if (!good || !r.ok() || !read_rest(r, q) || !r.done())
     return fail(ErrorCode::kInvalid, "a malformed register message: do the nodes run one version?");
   return q;
 }

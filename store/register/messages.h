@@ -37,6 +37,9 @@ enum class Verb : uint8_t {
   kLearnRows = 14,  // [key.key, end): up to `limit` that exist
   // From kEventsLevel on. key.key: the bucket's id; up to `limit` positions after `above`.
   kLearnPositions = 15,
+  // From kOneRoundTripLevel on, to a gateway: the row of its proposal (`from_boot`, `number`) is
+  // durable on the holder's replica. `above` is the row's rank, `body` the table's reply.
+  kStored = 16,
 };
 
 enum class Want : uint8_t { kRank = 0, kRow = 1, kRowInline = 2, kAll = 3 };
@@ -69,6 +72,10 @@ struct Request {
   uint32_t to_boot = 0;
   uint64_t number = 0;
   std::optional<Ballot> up_to;  // as in Mutation; from kSlowLinesLevel on
+  // From kOneRoundTripLevel on.
+  Guard guard;                     // kAccept; the block also of kPropose
+  std::optional<NearAnswer> near;  // kPropose
+  bool wants_stored = false;       // kPropose: the gateway listens for kStored
   std::vector<CommitNotice> notices;
   // Ranges: begin is key.key.
   std::string end;
@@ -122,6 +129,12 @@ struct Reply {
   std::string last;
 };
 inline bool is_stale(const Reply& reply) { return reply.answer == Answer::kStale; }
+// REQUIRES: a Yes with the whole row, if there is one.
+inline KeySummary summary_of(const Reply& reply) {
+  const Entry& entry = reply.entry;
+  return {entry.rank, reply.floor,
+          !reply.present || (entry.tombstone && entry.committed && entry.row.empty())};
+}
 
 std::string encode_request(const Request& request);
 Result<Request> decode_request(std::string_view bytes);

@@ -19,6 +19,7 @@ class Placement {
   Result<ReplicasRef> of(PartitionId partition);
   // The same for a node that stands by, which may look but must not take part.
   Result<ReplicasRef> for_looking(PartitionId partition);
+  NodeId self() const { return topology_.self(); }
   uint32_t epoch() const { return topology_.layout()->epoch; }
   void stand_by(bool stands_by) { standing_by_ = stands_by; }
 

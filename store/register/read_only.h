@@ -48,6 +48,7 @@ class ReadOnlyRegisters final : public Registers {
   Task<Result<std::vector<WallTime>>> clocks(PartitionId partition, TimePoint deadline) override {
     return registers_.clocks(partition, deadline);
   }
+  SiteShortcuts* shortcuts() override { return on_ ? nullptr : registers_.shortcuts(); }
   Result<LocalState> local(const RegisterKey& key) override { return registers_.local(key); }
 
  private:

@@ -17,6 +17,16 @@ bool is_corrupt(const Reply& reply) {
   return reply.answer == Answer::kError && reply.code == ErrorCode::kCorrupt;
 }
 
+// A quorum at this site settles a difference sooner than a far replica answers.
+bool near_ones_answered(const Topology& topology, const Replicas& at, const Replies& replies) {
+  if (replies.answers().size() < 2 || !spans_sites(topology)) return false;
+  std::vector<NodeId> near = at.all;
+  std::erase_if(near, [&](const NodeId& node) { return is_far(topology, node); });
+  return at.sets.quorum(near) && std::ranges::all_of(near, [&](const NodeId& node) {
+           return replies.from(node) && said_yes(*replies.from(node));
+         });
+}
+
 }  // namespace
 
 Task<Result<ReadResult>> KeyReader::read(RegisterKey key, bool with_inline, Fence fence,
@@ -37,6 +47,7 @@ Task<Result<ReadResult>> KeyReader::read(RegisterKey key, bool with_inline, Fenc
     auto result = co_await read_once(wanted, at);
     if (result) co_return std::move(*result);
     if (!result.error().again) co_return tl::unexpected<Error>(std::move(result.error().error));
+    wanted.first_try = false;
     error.code = result.error().error.code;
   }
   co_return tl::unexpected<Error>(std::move(error));
@@ -130,7 +141,9 @@ Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
     if (!replies.who(is_stale).empty()) co_return bucket_changed();
     judged = judge(*at, replies);
     const bool all = asked == order.size();
-    if (judged.decided || (all && replies.complete())) break;
+    if (judged.decided || (all && replies.complete()) ||
+        (wanted.first_try && near_ones_answered(calls_.topology(), *at, replies)))
+      break;
     bool arrived = false;  // no co_await inside a condition: GCC 12 miscompiles it
     if (!replies.complete()) arrived = co_await calls_.more(replies, all ? until : hedge);
     if (!arrived && all) break;

@@ -33,6 +33,7 @@ class KeyReader {
     bool with_inline = false;
     Fence fence;
     TimePoint deadline;
+    bool first_try = true;
   };
   // What the answers so far say.
   struct Judged {

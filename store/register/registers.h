@@ -21,6 +21,7 @@
 #include "proto/peers.h"
 #include "store/meta/keyspace.h"
 #include "store/meta/kv.h"
+#include "store/register/guard.h"
 #include "store/register/rank.h"
 
 namespace covey {
@@ -56,6 +57,12 @@ struct Mutation {
   Ballot under;
   // For a proposal: the holder executes it under no higher ballot (router.h).
   std::optional<Ballot> up_to;
+  // No replica takes the row before this block is on a quorum. REQUIRES: SiteShortcuts::holder.
+  std::optional<BlockUnderWay> block;
+  // For a proposal from another site. `on_stored` gets the row's rank and the table's reply when
+  // the row is durable on the holder's replica, unless it is chosen by then.
+  std::optional<NearAnswer> near;
+  std::function<void(const Rank&, const std::string&)> on_stored;
 };
 
 // Companions are rows that are written only together with the row of one key, their head: rows of
@@ -243,6 +250,17 @@ struct RangePage {
   std::string next;  // where to go on (inclusive) when truncated
 };
 
+// For requests of several steps. Both answer nullopt unless the partition has a replica at this
+// site, and no quorum.
+class SiteShortcuts {
+ public:
+  virtual ~SiteShortcuts() = default;
+  // The node that writes go to. A row may leave together with a block that goes there, too.
+  virtual std::optional<NodeId> holder(PartitionId partition) const = 0;
+  // The row of this site's replica. It may be old, or never be chosen.
+  virtual Task<std::optional<std::string>> guess(RegisterKey key) = 0;
+};
+
 class Registers {
  public:
   virtual ~Registers() = default;
@@ -275,6 +293,9 @@ class Registers {
 
   // The current wall times of a quorum of the partition's replicas. Errors: kUnavailable.
   virtual Task<Result<std::vector<WallTime>>> clocks(PartitionId partition, TimePoint deadline) = 0;
+
+  // nullptr: all nodes are in one room.
+  virtual SiteShortcuts* shortcuts() { return nullptr; }
 
   // The state of a key on this replica alone, without asking others: for reclaiming.
   struct LocalState {

@@ -58,6 +58,12 @@ Acceptor::Outcome Replica::decide(const Request& q) {
       return acceptor_.learn_positions(stream_of(q.key.partition, q.key.key), q.above, q.limit,
                                        q.ballot);
     case Verb::kAccept: {
+      if (q.guard.base && !is_overtaken(q) && !SEEDED_BUG("register-guard-unchecked")) {
+        Acceptor::Outcome here = acceptor_.read(q.key, Want::kRow, q.fence);
+        if (here.reply.answer != Answer::kYes) return here;
+        if (!q.guard.base->covers(summary_of(here.reply)))
+          return refusal(Error{ErrorCode::kConflict, "this replica has a later row", {}});
+      }
       const uint32_t epoch = placement_.epoch();
       if (!q.repair)
         return acceptor_.accept(q.key, q.entry, q.companions, q.attachments, q.fence, epoch);
@@ -120,6 +126,22 @@ Task<Reply> Replica::range(Request query) {
   Status durable = co_await kv_.durable(walk.after);
   if (!durable) co_return refusal(durable.error()).reply;
   co_return std::move(reply);
+}
+
+bool Replica::is_overtaken(const Request& accept) {
+  KvVersion after = 0;
+  const auto state = acceptor_.partition(accept.key.partition, after);
+  return state && accept.entry.rank.ballot < state->promised;
+}
+
+Task<bool> Replica::completes_quorum(PartitionId partition, BlockUnderWay block) {
+  if (SEEDED_BUG("register-head-before-block")) co_return true;
+  if (!await_block) co_return false;
+  const bool here =
+      co_await await_block(partition, block.version, clock_.after(kBlockFollowsWithin));
+  const auto at = placement_.of(partition);
+  const std::vector<NodeId> have{placement_.self(), block.stored_at};
+  co_return here&& at && (*at)->sets.quorum(have);
 }
 
 void Replica::mark_committed(const std::vector<CommitNotice>& notices) {

@@ -15,6 +15,8 @@ namespace covey {
 // How long a write waits for a disk that is behind before it is refused; well below what makes
 // others turn to another replica.
 inline constexpr Duration kReliefMax = std::chrono::milliseconds(300);
+// A row leaves after the last piece of its block, so only a lost packet keeps it waiting.
+inline constexpr Duration kBlockFollowsWithin = std::chrono::seconds(1);
 
 class Replica {
  public:
@@ -37,6 +39,14 @@ class Replica {
   // Stores attachments ahead of their row, each in a batch of its own. A row that is written again
   // brings those of its companions, too, which may be more than one batch holds.
   Task<Status> store_singly(PartitionId partition, std::vector<Attachment> attachments);
+
+  // Such an Accept gets its Nack whatever its guard says: the Nack can prove that it was not
+  // written.
+  bool is_overtaken(const Request& accept);
+  // Waits for a moment until the block is durable here, too. True: it is on a quorum.
+  Task<bool> completes_quorum(PartitionId partition, BlockUnderWay block);
+  // Whether the first block of a version is durable here by the deadline. Empty: it never is.
+  std::function<Task<bool>(PartitionId, VersionId, TimePoint)> await_block;
 
   // The rows are chosen.
   void mark_committed(const std::vector<CommitNotice>& notices);

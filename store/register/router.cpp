@@ -22,20 +22,21 @@ uint32_t budget_ms(Duration left) {
 
 }  // namespace
 
-Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadline) {
-  Replies replies;
+Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadline,
+                                   Replies replies) {
   calls_.ask(replies, to, std::move(head), deadline);
   co_await calls_.more(replies, calls_.within(kFailOverAfter, deadline));
-  while (!replies.complete() && calls_.in_time(deadline)) {
+  while (replies.answers().empty() && calls_.in_time(deadline)) {
     // Slow or gone? A holder is left to finish while it answers pings.
     const Request ping;
     Reply pong = co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter));
     if (pong.answer != Answer::kYes) break;
-    if (!replies.complete()) co_await calls_.more(replies, calls_.within(kPingEvery, deadline));
+    if (replies.answers().empty())
+      co_await calls_.more(replies, calls_.within(kPingEvery, deadline));
   }
   Sent sent;
   sent.delivered = true;
-  if (!replies.complete()) co_return sent;
+  if (replies.answers().empty()) co_return sent;
   Reply& reply = replies.answers().front().reply;
   bool lost = reply.answer == Answer::kError &&
               (reply.code == ErrorCode::kTimeout || reply.code == ErrorCode::kCancelled ||
@@ -65,6 +66,7 @@ Request Router::proposal_of(const RegisterKey& key, const Mutation& mutation, ui
   request.body = mutation.body;
   request.attachments = mutation.attachments;
   request.fence = mutation.fence;
+  request.guard.block = mutation.block;
   request.budget_ms = budget_ms(deadline - calls_.clock().now());
   if (bound && topology_.layout()->level >= kSlowLinesLevel && holder_.can_find(key, mutation)) {
     request.above = ranks_[key.partition];
@@ -88,11 +90,18 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
       to = *other;
     }
     Request request = proposal_of(key, mutation, at->epoch, refused < kBoundProposalsMax, deadline);
+    const std::optional<NodeId> partner = far_.partner_of(to, *at);
+    request.wants_stored = partner.has_value();
+    if (partner && !holder_.is_blind(key, mutation))
+      request.near = co_await far_.learn(*partner, key, ranks_[key.partition].ballot);
     const uint64_t connection = peers_.connection(to);
     request.from_boot = boot_;
     request.to_boot = boot_of(to, connection);
     request.number = ++proposals_;
-    Sent sent = co_await propose(to, encode_request(request), deadline);
+    Replies replies;
+    if (partner) far_.begin(request.number, {to, *partner, at->epoch, mutation.fence, replies});
+    Sent sent = co_await propose(to, encode_request(request), deadline, std::move(replies));
+    far_.end(request.number);
     const bool restarted = sent.answered && sent.reply.answer == Answer::kBoot;
     if (restarted) boots_[to] = {sent.reply.epoch, connection};
     // It has begun anew since it was asked. A copy may have reached it before, and what it did then

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "store/register/far_proposals.h"
 #include "store/register/holder.h"
 
 namespace covey {
@@ -11,14 +12,15 @@ namespace covey {
 class Router {
  public:
   // `boot` is this node's boot epoch. Everything outlives the router.
-  Router(ReplicaCalls& calls, const Peers& peers, Replica& replica, Holder& holder,
-         const Topology& topology, uint32_t boot)
+  Router(ReplicaCalls& calls, NearReplica& near, const Peers& peers, Replica& replica,
+         Holder& holder, const Topology& topology, uint32_t boot)
       : calls_(calls),
         peers_(peers),
         topology_(topology),
         replica_(replica),
         holder_(holder),
-        boot_(boot) {}
+        boot_(boot),
+        far_(calls, near) {}
 
   // As Registers::mutate. Asks the first healthy replica to execute the mutation. If that replica
   // does not answer and may have executed it, the other replicas look for the operation in their
@@ -32,6 +34,8 @@ class Router {
     known = std::max(known, rank);
   }
 
+  FarProposals& far() { return far_; }
+
   // Asks the partition's holder to settle the key (holder.h). Errors: kUnavailable, kNoSpace.
   Task<Status> settle(RegisterKey key, Rank above, TimePoint deadline);
 
@@ -41,7 +45,7 @@ class Router {
     bool delivered = false;  // perhaps; false: certainly not
     Reply reply;
   };
-  Task<Sent> propose(NodeId to, std::string head, TimePoint deadline);
+  Task<Sent> propose(NodeId to, std::string head, TimePoint deadline, Replies replies = {});
   Task<Result<std::string>> look_elsewhere(ReplicasRef at, NodeId tried, Request request,
                                            TimePoint deadline);
   Request proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch, bool bound,
@@ -54,6 +58,7 @@ class Router {
   Replica& replica_;
   Holder& holder_;
   const uint32_t boot_;
+  FarProposals far_;
   uint64_t proposals_ = 0;  // since this node started
   struct Boot {
     uint32_t boot = 0;

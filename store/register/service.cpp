@@ -38,6 +38,20 @@ Reply reply_of(Result<std::string> result) {
   return reply;
 }
 
+// Sends kStored for a proposal. It is a call, because a hint would wait for the next frame.
+auto stored_notifier(ReplicaCalls& calls, const NodeId& gateway, const Request& proposal) {
+  return [&calls, gateway, key = proposal.key, boot = proposal.from_boot, number = proposal.number](
+             const Rank& rank, const std::string& reply) {
+    Request notice;
+    notice.verb = Verb::kStored;
+    notice.key = key;
+    notice.from_boot = boot, notice.number = number;
+    notice.above = rank, notice.body = reply;
+    Replies unheard;
+    calls.ask(unheard, gateway, encode_request(notice), calls.within(kFailOverAfter));
+  };
+}
+
 // This start's boot epoch, durable.
 Task<Result<uint32_t>> raise_boot(Kv& kv) {
   CO_TRY(std::optional<KvValue> stored, kv.get(node_row_key(kRegisterBootRow)));
@@ -70,11 +84,12 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       holdings_(tables_, topology.self(), boot),
       replica_(runtime, kv, tables_, placement_, holdings_),
       calls_(runtime, topology, peers, placement_, replica_, holdings_, scope_),
+      near_(calls_),
       notices_(clock_, placement_, peers, replica_, scope_),
       fences_(calls_, scope_),
       holder_(calls_, replica_, holdings_, notices_, tables_),
       streams_(calls_, replica_, holdings_, holder_),
-      router_(calls_, peers, replica_, holder_, topology, boot),
+      router_(calls_, near_, peers, replica_, holder_, topology, boot),
       reader_(calls_, replica_, holdings_, notices_, router_, tables_),
       ranges_(calls_, reader_) {}
 
@@ -193,8 +208,11 @@ Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage messag
       }
       replica_.mark_committed(request->notices);
       co_return out;  // nobody waits for an answer
+    case Verb::kStored:
+      if (request->from_boot == boot_) co_await router_.far().stored(from, std::move(*request));
+      break;
     case Verb::kPropose: reply = co_await serve_proposal(from, std::move(*request)); break;
-    default: reply = co_await serve_placed(std::move(*request));
+    default: reply = co_await serve_placed(from, std::move(*request));
   }
   out.head = encode_reply(reply);
   co_return out;
@@ -207,9 +225,9 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, Request request) {
   ProposalBook::Meeting met = proposed_.meet(from, boot, number);
   if (!met.served) co_return refuse(ErrorCode::kTimeout, "a proposal came too late");
   if (!met.first && SEEDED_BUG("register-proposal-twice"))
-    co_return co_await serve_placed(std::move(request));
+    co_return co_await serve_placed(from, std::move(request));
   if (met.first) {
-    Reply reply = co_await serve_placed(std::move(request));
+    Reply reply = co_await serve_placed(from, std::move(request));
     proposed_.finish(from, boot, number, met.served, reply);
     co_return reply;
   }
@@ -219,7 +237,12 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, Request request) {
   co_return *met.served->reply;
 }
 
-Task<Reply> RegisterService::serve_placed(Request request) {
+Task<Reply> RegisterService::serve_placed(NodeId from, Request request) {
+  if (request.verb == Verb::kAccept && request.guard.block && !replica_.is_overtaken(request)) {
+    const bool stored =
+        co_await replica_.completes_quorum(request.key.partition, *request.guard.block);
+    if (!stored) co_return refusal(block_late().value()).reply;
+  }
   const bool writes = request.verb == Verb::kAccept || request.verb == Verb::kPropose;
   if (writes && replica_.behind()) co_await replica_.relief(clock_.after(kReliefMax));
   auto at = placement_.of(request.key.partition);
@@ -231,11 +254,11 @@ Task<Reply> RegisterService::serve_placed(Request request) {
     co_return refuse(ErrorCode::kUnavailable, "this node is no replica of the partition");
   const bool to_holder = request.verb == Verb::kPropose || request.verb == Verb::kLookUp ||
                          request.verb == Verb::kSettle;
-  if (to_holder) co_return co_await serve_holder(std::move(request));
+  if (to_holder) co_return co_await serve_holder(from, std::move(request));
   co_return co_await replica_.answer(std::move(request));
 }
 
-Task<Reply> RegisterService::serve_holder(Request request) {
+Task<Reply> RegisterService::serve_holder(NodeId from, Request request) {
   if (in_flight_ >= kRegisterCallsMax)
     co_return refuse(ErrorCode::kOverloaded, "too many writes are under way: try again");
   Counted counted(in_flight_);
@@ -254,6 +277,9 @@ Task<Reply> RegisterService::serve_holder(Request request) {
                                              request.above, deadline));
   const PartitionId partition = request.key.partition;
   mutation.up_to = request.up_to;
+  mutation.block = request.guard.block;
+  mutation.near = request.near;
+  if (request.wants_stored) mutation.on_stored = stored_notifier(calls_, from, request);
   Reply reply =
       reply_of(co_await holder_.execute(std::move(request.key), std::move(mutation), deadline));
   if (request.up_to && reply.answer == Answer::kYes) reply.floor = holdings_.last_rank(partition);

@@ -51,6 +51,7 @@ class RegisterService final : public Registers, public PeerHandler {
                                             std::string suffix, TimePoint deadline) override;
   Task<Status> fence(PartitionId partition, Fence fence, TimePoint deadline) override;
   Task<Result<std::vector<WallTime>>> clocks(PartitionId partition, TimePoint deadline) override;
+  SiteShortcuts* shortcuts() override { return spans_sites(calls_.topology()) ? &near_ : nullptr; }
   Result<LocalState> local(const RegisterKey& key) override;
 
   // Without a quorum (KeyReader::read_left); read_only.h is the door to it.
@@ -82,8 +83,8 @@ class RegisterService final : public Registers, public PeerHandler {
   // A proposal is executed once; its copies get the first one's answer.
   Task<Reply> serve_proposal(NodeId from, Request request);
   // What is asked of a replica of the key's partition, or of its holder.
-  Task<Reply> serve_placed(Request request);
-  Task<Reply> serve_holder(Request request);
+  Task<Reply> serve_placed(NodeId from, Request request);
+  Task<Reply> serve_holder(NodeId from, Request request);
 
   Clock& clock_;
   Kv& kv_;
@@ -94,6 +95,7 @@ class RegisterService final : public Registers, public PeerHandler {
   Holdings holdings_;
   Replica replica_;
   ReplicaCalls calls_;
+  NearReplica near_;
   CommitNotices notices_;
   Fences fences_;
   Holder holder_;

@@ -13,6 +13,8 @@ namespace covey {
 namespace {
 
 constexpr Duration kAcceptStep = std::chrono::milliseconds(1500);
+// A guard that fails costs the ballot and five round trips, and the next one would fail, too.
+constexpr Duration kGuardPause = std::chrono::seconds(30);
 
 bool said_nack(const Reply& reply) { return reply.answer == Answer::kNack; }
 
@@ -33,28 +35,55 @@ SendResult refused_here(SendResult result, Reply own, Holdings& holdings) {
   return result;
 }
 
+// Of a row that no quorum took in time.
+SendResult without_quorum(SendResult result, const Replicas& at, const Replies& replies) {
+  // A refusal alone does not say that a replica has never had the row: another copy of the Accept
+  // may have come first, or a reader's relay of the row, and a later row taken its place since.
+  const std::vector<NodeId> without = replies.who([](const Reply& reply) {
+    return said_nack(reply) && (reply.never || SEEDED_BUG("register-refusal-is-absence"));
+  });
+  result.only_here =
+      std::ranges::all_of(at.others, [&](const NodeId& node) { return has_node(without, node); });
+  for (const auto& [node, reply] : replies.answers())
+    if (reply.answer == Answer::kFloor) result.floor = reply.floor;
+  result.sending = result.floor == Rank{} ? Sending::kInDoubt : Sending::kFloor;
+  return result;
+}
+
+void address_to(const Replicas& at, Request& accept) {
+  accept.verb = Verb::kAccept;
+  accept.epoch = at.epoch;
+  accept.entry.committed = at.alone();  // one replica: whoever sees it waits until it is durable
+  accept.entry.companions.clear();
+  for (Companion& one : accept.companions) {
+    one.entry.rank = accept.entry.rank;
+    one.entry.committed = accept.entry.committed;
+    accept.entry.companions.push_back(one.name);
+  }
+}
+
 }  // namespace
 
-Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline) {
+Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline, OnStored on_stored) {
   size_t changes = 0;
   for (const Companion& one : accept.companions) changes += one.name.table == TableId::kChanges;
   CHECK(changes <= 1);  // a rank is the position of one change row
   if (changes == 0 && accept.key.table != TableId::kEventStreams)
-    return send(std::move(accept), deadline);
-  return send_to_stream(std::move(accept), deadline);
+    return send(std::move(accept), deadline, std::move(on_stored));
+  return send_to_stream(std::move(accept), deadline, std::move(on_stored));
 }
 
 // Who reads the event stream waits for this write. It then takes the rank for chosen or for
 // nowhere, if the ballot is still held: so the ballot is given up here, before the write ends.
-Task<SendResult> RowWriter::send_to_stream(Request accept, TimePoint deadline) {
+Task<SendResult> RowWriter::send_to_stream(Request accept, TimePoint deadline, OnStored on_stored) {
   HeldEventStreams& streams = holdings_.streams;
   const StreamName stream = stream_of(accept.key.partition, accept.key.key);
   const Rank rank = accept.entry.rank;
   std::optional<std::string> stream_row;
   if (accept.key.table == TableId::kEventStreams) stream_row = accept.entry.row;
   if (stream_row) streams.expect(stream, *stream_row);
-  streams.begin_write(stream.partition, rank);
-  SendResult sent = co_await send(std::move(accept), deadline);
+  streams.begin_write(stream.partition, rank, !accept.guard.empty());
+  SendResult sent = co_await send(std::move(accept), deadline, std::move(on_stored));
   const bool chosen = sent.sending == Sending::kChosen;
   const bool nowhere = sent.sending == Sending::kNotSent || sent.sending == Sending::kStale;
   if (!chosen && !nowhere) holdings_.drop(stream.partition, rank.ballot);
@@ -65,27 +94,26 @@ Task<SendResult> RowWriter::send_to_stream(Request accept, TimePoint deadline) {
   co_return sent;
 }
 
-Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
+Task<SendResult> RowWriter::send(Request accept, TimePoint deadline, OnStored on_stored) {
   SendResult result;
   result.rank = accept.entry.rank;
-  auto placed = calls_.replicas(accept.key.partition);
+  const PartitionId partition = accept.key.partition;
+  auto placed = calls_.replicas(partition);
   if (!placed) co_return result;
   const ReplicasRef at = std::move(*placed);
-  accept.verb = Verb::kAccept;
-  accept.epoch = at->epoch;
-  accept.entry.committed = at->alone();  // one replica: whoever sees it waits until it is durable
-  accept.entry.companions.clear();
-  for (Companion& one : accept.companions) {
-    one.entry.rank = accept.entry.rank;
-    one.entry.committed = accept.entry.committed;
-    accept.entry.companions.push_back(one.name);
+  address_to(*at, accept);
+  const bool guarded = !accept.guard.empty();
+  Acceptor::Outcome own;
+  if (!guarded || SEEDED_BUG("register-guarded-holder-first")) {
+    own = replica_.decide(accept);
+    // One rank names one row for ever: a fresh rank cannot stand here already.
+    CHECK(!said_yes(own.reply) || !own.batch.empty() || SEEDED_BUG("register-boot-reused"));
+  } else if (auto fenced = replica_.acceptor().fenced(partition, accept.fence)) {
+    own = std::move(*fenced);
   }
-  Acceptor::Outcome own = replica_.decide(accept);
-  if (own.reply.answer != Answer::kYes)
+  if (!said_yes(own.reply))
     co_return refused_here(std::move(result), std::move(own.reply), holdings_);
-  // One rank names one row for ever: a fresh rank cannot stand here already.
-  CHECK(!own.batch.empty() || SEEDED_BUG("register-boot-reused"));
-  if (at->alone()) {
+  if (at->alone() && !guarded) {
     const Reply done = co_await replica_.finish(std::move(own));
     result.sending = done.answer == Answer::kYes ? Sending::kChosen : Sending::kFailed;
     result.error = Error{done.code, done.message, done.detail};
@@ -93,46 +121,87 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline) {
   }
   // First here: a full disk says so before it takes anything, and then nobody else need hear of it.
   Replies replies;
-  calls_.ask_self(replies, std::move(own));
+  if (!guarded || SEEDED_BUG("register-guarded-holder-first"))
+    calls_.ask_self(replies, std::move(own));
   if (const Reply* mine = replies.from(calls_.self()); mine && mine->answer == Answer::kError) {
+    pause_guards(partition);
     result.sending = Sending::kNotSent;
     result.error = Error{mine->code, mine->message, mine->detail};
-    if (mine->code == ErrorCode::kNoSpace || mine->code == ErrorCode::kOverloaded) co_return result;
-    if (mine->code == ErrorCode::kTooLarge) {
-      // The next attempt gets a new rank: an event stream may pass this one while the attachments
-      // are stored.
-      Status stored;
-      if (accept.repair)
-        stored = co_await replica_.store_singly(accept.key.partition, accept.attachments);
-      if (!stored) result.error = std::move(stored).error();
+    // The next attempt gets a new rank: an event stream may pass this one while the attachments are
+    // stored.
+    Status stored;
+    if (mine->code == ErrorCode::kTooLarge && accept.repair)
+      stored = co_await replica_.store_singly(partition, accept.attachments);
+    if (!stored) result.error = std::move(stored).error();
+    if (mine->code == ErrorCode::kNoSpace || mine->code == ErrorCode::kOverloaded ||
+        mine->code == ErrorCode::kTooLarge)
       co_return result;
-    }
+    holdings_.drop(partition, result.rank.ballot);
   }
   TimePoint until = calls_.within(kAcceptStep, deadline);
-  calls_.ask_others(replies, *at, accept, until, {accept.key.partition, result.rank.ballot});
-  result.sending = Sending::kInDoubt;
-  while (!at->sets.quorum(replies.who(said_yes))) {
+  calls_.ask_others(replies, *at, accept, until, {partition, result.rank.ballot});
+  bool waits = true;
+  if (guarded) waits = co_await pass_guard(at, accept, replies, until);
+  while (waits && !at->sets.quorum(replies.who(said_yes))) {
+    if (on_stored && (has_node(replies.who(said_yes), calls_.self()) ||
+                      SEEDED_BUG("register-answer-before-stored")))
+      std::exchange(on_stored, {})();
     if (!replies.who(said_nack).empty()) until = calls_.within(kAfterNack, until);
-    bool arrived = co_await calls_.more(replies, until);
-    if (arrived) continue;
-    // A refusal alone does not say that a replica has never had the row: another copy of the Accept
-    // may have come first, or a reader's relay of the row, and a later row taken its place since.
-    size_t without = 0;
-    bool stale = false;
-    for (const auto& [node, reply] : replies.answers()) {
-      stale = stale || reply.answer == Answer::kStale;
-      if (reply.answer == Answer::kFloor) result.floor = reply.floor;
-      if (reply.answer == Answer::kNack)
-        without += reply.never || SEEDED_BUG("register-refusal-is-absence") ? 1 : 0;
-    }
-    if (result.floor != Rank{}) result.sending = Sending::kFloor;
-    if (stale) co_await raise_fence(accept.key.partition, accept.fence);
-    result.only_here = without + 1 == at->all.size();
+    waits = co_await calls_.more(replies, until);
+  }
+  if (!waits) {
+    result = without_quorum(std::move(result), *at, replies);
+    if (!replies.who(is_stale).empty()) co_await raise_fence(partition, accept.fence);
     co_return result;
   }
   result.sending = Sending::kChosen;
   notices_.add(accept.key, accept.entry);
   co_return result;
+}
+
+// The row must not stand here before: a reader or the next holder would send it on without a guard.
+Task<bool> RowWriter::pass_guard(ReplicasRef at, Request accept, Replies replies, TimePoint until) {
+  const SentUnder under{accept.key.partition, accept.entry.rank.ballot};
+  auto refused = [](const Reply& reply) {
+    return reply.answer != Answer::kError || reply.code == ErrorCode::kConflict;
+  };
+  for (TimePoint patience = until; replies.who(said_yes).empty();) {
+    if (!replies.who(refused).empty()) patience = calls_.within(kAfterNack, patience);
+    const bool arrived = co_await calls_.more(replies, patience);
+    if (arrived) continue;
+    pause_guards(under.partition);
+    co_return false;
+  }
+  // Only one other replica gets the block at once. The third need not wait for its copy.
+  const bool others_wait = std::exchange(accept.guard, {}).block.has_value();
+  for (const NodeId& node : at->others) {
+    const Reply* reply = replies.from(node);
+    if (reply ? reply->code == ErrorCode::kConflict : others_wait)
+      calls_.ask(replies, node, encode_request(accept), until, under);
+  }
+  Acceptor::Outcome own = replica_.decide(accept);
+  const bool taken = said_yes(own.reply);
+  calls_.ask_self(replies, std::move(own));
+  // The holder's replica has every row of its ballot: event streams and learn_here() rely on that.
+  if (const Reply* mine = replies.from(calls_.self()); !taken || (mine && !said_yes(*mine))) {
+    holdings_.drop(under.partition, under.ballot);
+    pause_guards(under.partition);
+  }
+  co_return true;
+}
+
+void RowWriter::pause_guards(PartitionId partition) {
+  no_guards_until_[partition] = calls_.clock().after(kGuardPause);
+}
+
+bool RowWriter::may_guard(PartitionId partition) const {
+  const auto at = calls_.replicas(partition);
+  if (!at || !is_quorum_far(calls_.topology(), **at) || replica_.behind()) return false;
+  const auto pause = no_guards_until_.find(partition);
+  if (pause != no_guards_until_.end() && calls_.clock().now() < pause->second) return false;
+  return std::ranges::all_of((*at)->others, [&](const NodeId& node) {
+    return (*at)->sets.quorum({calls_.self(), node});
+  });
 }
 
 bool RowWriter::knows_fence(PartitionId partition, const Ballot& ballot, const Fence& fence) const {

@@ -39,9 +39,13 @@ class RowWriter {
       : calls_(calls), replica_(replica), holdings_(holdings), notices_(notices), tables_(tables) {}
 
   // A row with what it was written with: `accept` is a kAccept whose key, entry, companions,
-  // attachments, fence and repair are set. REQUIRES: the key's turn is held; entry.rank is fresh,
-  // under a ballot held a moment ago.
-  Task<SendResult> replicate(Request&& accept, TimePoint deadline);
+  // attachments, fence, repair and guard are set. REQUIRES: the key's turn is held; entry.rank is
+  // fresh, under a ballot held a moment ago. `on_stored`: the row is durable here, and not chosen
+  // yet.
+  using OnStored = std::function<void()>;
+  Task<SendResult> replicate(Request&& accept, TimePoint deadline, OnStored on_stored = {});
+  // Whether a guard saves a round trip between sites, and is likely to hold.
+  bool may_guard(PartitionId partition) const;
 
   // Writes the state that was learnt again, under a new rank and with all that belongs to it. It is
   // then known to be chosen. REQUIRES: the key's turn is held.
@@ -58,9 +62,12 @@ class RowWriter {
   Task<Status> learn_fence(RegisterKey key, Ballot ballot, Fence fence, TimePoint deadline);
 
  private:
-  Task<SendResult> send(Request accept, TimePoint deadline);
+  Task<SendResult> send(Request accept, TimePoint deadline, OnStored on_stored);
+  // Waits until another replica has taken a guarded row, then stores it here. False: none did.
+  Task<bool> pass_guard(ReplicasRef at, Request accept, Replies replies, TimePoint until);
+  void pause_guards(PartitionId partition);
   // The same for a stream row, or a head with a change row.
-  Task<SendResult> send_to_stream(Request accept, TimePoint deadline);
+  Task<SendResult> send_to_stream(Request accept, TimePoint deadline, OnStored on_stored);
 
   // The attachments that the state names. Errors: kUnavailable: one may be on a replica that does
   // not answer.
@@ -75,6 +82,7 @@ class RowWriter {
   CommitNotices& notices_;
   const TableSet& tables_;
   std::map<std::pair<PartitionId, BucketId>, Ballot> fences_learnt_;  // up to kFencesLearntMax
+  std::map<PartitionId, TimePoint> no_guards_until_;
 };
 
 }  // namespace covey

@@ -1,15 +1,19 @@
 """Three sites on home lines (tests/lab). These tests judge bytes and answers; tests/bench/lines shows the speeds."""
 import os
 import pathlib
+import statistics
 import sys
+import time
 
 import pytest
 
 from local import local_netns
+from release import RELEASES, built
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
+import latencies  # noqa: E402
 import trials  # noqa: E402
-from lab import Lab  # noqa: E402
+from lab import COVEY, Lab  # noqa: E402
 
 pytestmark = pytest.mark.long
 
@@ -30,6 +34,25 @@ def test_files_cross_a_home_uplink_once(lab):
     assert "slow-line" in seen["problems"]
 
 
+@pytest.mark.skipif(bool(local_netns.missing()), reason="there are no network namespaces")
+def test_distant_sites_work_beside_one_of_the_last_release():
+    """The old node reads gossip with distances, and gets no message of a higher level."""
+    with Lab(covey=built(RELEASES[0]["commit"])) as lab:
+        lab.shape(0, round_trip_ms=20)
+        lab.program = COVEY
+        for site in (1, 2):
+            lab.kill(site)
+            lab.start(site)
+            lab.wait_healthy()
+        time.sleep(10)  # until the distances are announced
+        lab.wait_healthy()
+        lab.kill(2)  # every quorum now needs the old node
+        answered = latencies.measure(lab, (0, 1), times=8, warm_up=0)
+        assert {len(seconds) for seconds in answered.values()} == {16}
+        assert trials.get(lab, 0, "1/7-copy") == trials.get(lab, 1, "1/7-block")
+        assert lab.status(1)["layout"]["level"] == RELEASES[0]["level"]
+
+
 def test_a_flapping_site_fails_no_put_at_the_others(lab):
     for name, seen in trials.flap(lab, [2, 5, 10]).items():
         assert seen["requests"] > 0 and seen["failures"] == [], name
@@ -43,8 +66,7 @@ def test_repair_keeps_its_limit_and_a_reader_passes_it(lab):
 
 
 def test_an_idle_site_sends_little(lab):
-    """Beside other tests, a site was seen to send up to 32 MB a day instead of 10."""
-    assert min(trials.idle(lab, minutes=3)["mb_a_day"]) <= 40
+    assert statistics.median(trials.idle(lab, minutes=3)["mb_a_day"]) <= 15
 
 
 def test_a_line_that_drops_large_packets_is_not_healthy(lab):

@@ -19,7 +19,7 @@ import botocore.config
 HERE = pathlib.Path(__file__).resolve().parent
 COVEY = os.environ.get("COVEY") or str(HERE.parents[1] / "build/release/node/covey")
 CONGESTION = os.environ.get("COVEY_LAB_TCP", "cubic")  # Debian's default
-ACCESS_KEY, SECRET = "CV" + secrets.token_hex(9).upper(), secrets.token_hex(32)
+ACCESS_KEY, SECRET = "GK" + secrets.token_hex(12), secrets.token_hex(32)  # Garage takes no other form
 TUNSETIFF, TUN_WITHOUT_HEADER = 0x400454CA, 0x1001
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -48,11 +48,7 @@ class Lab:
             self.dir = pathlib.Path(tempfile.mkdtemp(prefix=self.name))
             self.cleanup.callback(shutil.rmtree, self.dir)
             self.connect()
-            for site in self.sites:
-                self.configure(site)
-                self.start(site)
-            self.wait_healthy()
-            self.covey(0, "key", "import", "--access-key", ACCESS_KEY, "--secret-key-stdin", "--name", "me", input=SECRET, check=True)
+            self.start_cluster()
             with self.inside(0):
                 self.client(tries=10).create_bucket(Bucket=self.bucket)
             self.cleanup = self.cleanup.pop_all()
@@ -60,6 +56,13 @@ class Lab:
 
     def __exit__(self, *_):
         self.cleanup.close()
+
+    def start_cluster(self):
+        for site in self.sites:
+            self.configure(site)
+            self.start(site)
+        self.wait_healthy()
+        self.covey(0, "key", "import", "--access-key", ACCESS_KEY, "--secret-key-stdin", "--name", "me", input=SECRET, check=True)
 
     def spawn(self, *args, **more):
         process = subprocess.Popen([str(arg) for arg in args], stdin=subprocess.DEVNULL, **more)

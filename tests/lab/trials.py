@@ -1,7 +1,9 @@
 """What happens on the lines of a Lab. Each trial returns its figures: tests judge them, and tests/bench/lines prints them."""
 import io
 import os
+import shutil
 import statistics
+import tempfile
 import threading
 import time
 
@@ -74,13 +76,16 @@ def upload(lab, files, up_mbit, loss=0):
 
 
 def idle(lab, minutes):
-    """Megabytes a day that the busiest site sends, by each minute."""
+    """Megabytes a day that the busiest site sends, by each minute. Another program uses the disk meanwhile."""
     lab.shape(10)
     time.sleep(90)  # until the nodes know that the others are distant
     rates = []
     for _ in range(minutes):
         before = lab.sent()
-        time.sleep(60)
+        with tempfile.TemporaryFile(dir=lab.dir) as other:
+            os.posix_fallocate(other.fileno(), 0, shutil.disk_usage(lab.dir).free // 50)
+            time.sleep(30)
+        time.sleep(30)
         rates.append(round(max(now - then for now, then in zip(lab.sent(), before)) * 1440 / 1e6, 1))
     return {"mb_a_day": rates}
 

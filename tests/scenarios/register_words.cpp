@@ -49,6 +49,7 @@ std::string words(const Request& request, const NodeLetters& letters) {
       return "Committed " + words(request.notices.back().rank, letters);
     case Verb::kPropose: return "Propose: " + words_of_body(request.body);
     case Verb::kLookUp: return "Look up: " + words_of_body(request.body);
+    case Verb::kStored: return "Stored " + words(request.above, letters);
     case Verb::kSettle: return "Settle above " + words(request.above, letters);
     case Verb::kPutAttachments: return "Put attachments";
     case Verb::kReadAttachment: return "Read an attachment";

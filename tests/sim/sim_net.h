@@ -40,6 +40,8 @@ class SimNetwork {
   SimNetwork(SimLoop& loop, SimRng rng) : loop_(loop), rng_(rng) {}
 
   SimNetworkFaults faults;
+  // What the line between two nodes adds to each message. Empty: nothing.
+  std::function<Duration(const NodeId& from, const NodeId& to)> one_way;
   // A scenario decides over single messages: how long each copy takes (none: it is lost); nullopt
   // leaves it to the faults. A reply is asked about from its sender to its receiver.
   using Script = std::function<std::optional<std::vector<Duration>>(
@@ -119,6 +121,7 @@ class SimNetwork {
       Duration max = rng_.chance(faults.straggle) ? faults.straggle_max : faults.delay_max;
       auto spread = static_cast<uint64_t>((max - faults.delay_min).count()) + 1;
       Duration delay = faults.delay_min + Duration(static_cast<int64_t>(rng_.below(spread)));
+      if (one_way) delay += one_way(from, to);
       TimePoint at = loop_.after(in_uplink + delay);
       if (auto clog = clogged_.find({from, to});
           clog != clogged_.end() && clog->second > loop_.now())
@@ -267,14 +270,19 @@ class SimTopology final : public Topology {
   std::shared_ptr<const LayoutState> layout() const override { return layout_; }
   bool alive(const NodeId& node) const override { return node == self_ || !dead.contains(node); }
   Duration round_trip(const NodeId& node) const override {
-    return node == self_ ? Duration(0) : distance;
+    return node == self_ ? Duration(0) : delay;
   }
   bool same_zone(const NodeId&) const override { return true; }
   bool is_distant(const NodeId& node) const override { return distant && node != self_; }
+  Duration distance(const NodeId& a, const NodeId& b) const override {
+    return has_distances() && sites.at(a) != sites.at(b) ? delay : Duration(0);
+  }
+  bool has_distances() const override { return !sites.empty(); }
   void adopt(std::shared_ptr<const LayoutState> layout) { layout_ = std::move(layout); }
 
-  std::set<NodeId> dead;  // what gossip believes
-  Duration distance = std::chrono::milliseconds(1);
+  std::set<NodeId> dead;                          // what gossip believes
+  Duration delay = std::chrono::milliseconds(1);  // of a round trip
+  std::map<NodeId, size_t> sites;                 // of all nodes; empty: they are in one room
   bool distant = false;
 
  private:

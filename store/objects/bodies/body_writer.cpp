@@ -5,6 +5,7 @@
 
 #include "base/core/limits.h"
 #include "store/block/blocks.h"
+#include "store/objects/buckets/pending_block.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
 #include "store/objects/tables/keys.h"
@@ -46,12 +47,17 @@ Task<Blob> sealed(Pool& cpu, const std::optional<BodyCipher>& cipher, Blob plain
   co_return co_await cpu.run(std::move(seal));
 }
 
+// The same for a block, which keeps only the memory that these bytes need.
+Task<Blob> as_stored(Pool& cpu, const std::optional<BodyCipher>& cipher, ReadBlock block,
+                     uint32_t index) {
+  Blob bytes = co_await sealed(cpu, cipher, std::move(block.bytes),
+                               index * (kCipherBlockBytes / kCipherChunkBytes));
+  co_return leased(std::move(bytes), std::move(cipher ? block.sealed : block.lease));
+}
+
 Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId home, BlockId id,
                      BlockOwner owner, ReadBlock block, PlaceInBody place) {
-  Blob bytes = co_await sealed(runtime.cpu, flow.cipher, std::move(block.bytes),
-                               id.index * (kCipherBlockBytes / kCipherChunkBytes));
-  bytes = leased(std::move(bytes), std::move(flow.cipher ? block.sealed : block.lease));
-  block = ReadBlock();
+  Blob bytes = co_await as_stored(runtime.cpu, flow.cipher, std::move(block), id.index);
   const TimePoint deadline = runtime.clock.after(kBlockWriteTimeout);
   Status put;
   if (flow.available) {
@@ -63,6 +69,25 @@ Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId h
   if (!put && flow.failed) flow.failed = std::move(put);
   flow.slots.release();
   if (place.on_sent) place.on_sent();
+}
+
+Task<void> put_pending(Runtime runtime, Blocks& blocks, std::optional<BodyCipher> cipher,
+                       BlockKey key, BlockOwner owner, ReadBlock block, NodeId holder,
+                       std::shared_ptr<PendingBlock> pending) {
+  PlaceInBody place{.first_to = holder};
+  place.on_sent = [pending] {
+    pending->sent = true;
+    if (pending->under_way) pending->row_may_follow.set();
+  };
+  place.on_copy = [pending, version = key.id.version](const NodeId& node) {
+    if (!pending->under_way) pending->under_way = {version, node};
+    if (pending->sent) pending->row_may_follow.set();
+  };
+  Blob bytes = co_await as_stored(runtime.cpu, cipher, std::move(block), 0);
+  pending->outcome = co_await blocks.put(key.home, key.id, std::move(owner), std::move(bytes),
+                                         runtime.clock.after(kBlockWriteTimeout), std::move(place));
+  pending->ended.set();
+  pending->row_may_follow.set();
 }
 
 // A whole block from however small pieces; shorter at the end of the body.
@@ -170,7 +195,8 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
 
 Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key, VersionId version,
                                            uint32_t part, std::optional<SealedBy> by,
-                                           BodySource& body, TimePoint deadline) {
+                                           BodySource& body, TimePoint deadline,
+                                           std::optional<NodeId> holder) {
   StoredBody stored;
   BodyToSeal seal;
   std::optional<BodyCipher> cipher;
@@ -203,17 +229,26 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
   }
   PartitionId home = at->space.partition(key);
   BlockOwner owner{at->id, std::move(key), part};
-  Flow flow(at->space.available);
-  flow.cipher = cipher;
-  auto pumped = co_await pump(runtime_, memory_, blocks_, flow, home, version, std::move(owner),
-                              body, block_bytes, std::move(first));
-  // The digests are finished while the last blocks travel.
-  Result<BodyDigests> digests = fail(ErrorCode::kCancelled);
-  if (pumped && flow.failed) digests = co_await body.finish();
-  co_await flow.scope.join();
-  CO_TRY(stored.size, std::move(pumped));
-  CO_TRY_STATUS(std::move(flow.failed));
-  CO_TRY(stored.digests, std::move(digests));
+  if (holder && first.bytes.size() <= kPendingBlockBytesMax && !scope_.stop_requested()) {
+    stored.size = first.bytes.size();
+    stored.pending = std::make_shared<PendingBlock>();
+    scope_.spawn(put_pending(runtime_, blocks_, cipher, {home, {version, 0}}, std::move(owner),
+                             std::move(first), *holder, stored.pending));
+    CO_TRY(stored.digests, co_await body.finish());
+    co_await stored.pending->row_may_follow.wait();
+  } else {
+    Flow flow(at->space.available);
+    flow.cipher = cipher;
+    auto pumped = co_await pump(runtime_, memory_, blocks_, flow, home, version, std::move(owner),
+                                body, block_bytes, std::move(first));
+    // The digests are finished while the last blocks travel.
+    Result<BodyDigests> digests = fail(ErrorCode::kCancelled);
+    if (pumped && flow.failed) digests = co_await body.finish();
+    co_await flow.scope.join();
+    CO_TRY(stored.size, std::move(pumped));
+    CO_TRY_STATUS(std::move(flow.failed));
+    CO_TRY(stored.digests, std::move(digests));
+  }
   rows::Extent extent;
   extent.set_version(std::string(version.view()));
   extent.set_home(home);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,7 +19,12 @@ namespace covey {
 
 class Blocks;
 class ObjectEncryption;
+struct PendingBlock;
 struct SealedBy;
+
+// The row of a body up to this size may leave with its block. A longer body takes several round
+// trips on a home line anyway.
+inline constexpr size_t kPendingBlockBytesMax = 64 * kKiB;
 
 // A body that has been stored but that no row names yet.
 struct StoredBody {
@@ -27,6 +33,7 @@ struct StoredBody {
   std::optional<rows::CipherMessage> cipher;  // of the inline body
   std::vector<rows::Extent> extents;
   BodyDigests digests;
+  std::shared_ptr<PendingBlock> pending;  // nullptr: all blocks are on a quorum
 };
 
 // Makes the head name the body, which was stored under `version`. Returns what has to be written
@@ -36,17 +43,24 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version, r
 class BodyWriter {
  public:
   // Everything outlives it.
-  BodyWriter(Runtime runtime, MemoryBudget& memory, Blocks& blocks, ObjectEncryption& encryption)
-      : runtime_(runtime), memory_(memory), blocks_(blocks), encryption_(encryption) {}
+  BodyWriter(Runtime runtime, Scope& scope, MemoryBudget& memory, Blocks& blocks,
+             ObjectEncryption& encryption)
+      : runtime_(runtime),
+        scope_(scope),
+        memory_(memory),
+        blocks_(blocks),
+        encryption_(encryption) {}
 
   // `part`: its number in an upload; 0: it is a whole object. `by` seals the body's key; nullopt:
-  // it is stored as it is.
+  // it is stored as it is. With a `holder` (SiteShortcuts::holder), a small body may be
+  // left pending.
   Task<Result<StoredBody>> store(const OpenBucket& at, std::string key, VersionId version,
                                  uint32_t part, std::optional<SealedBy> by, BodySource& body,
-                                 TimePoint deadline);
+                                 TimePoint deadline, std::optional<NodeId> holder = std::nullopt);
 
  private:
   Runtime runtime_;
+  Scope& scope_;
   MemoryBudget& memory_;
   Blocks& blocks_;
   ObjectEncryption& encryption_;

@@ -36,14 +36,21 @@ Task<Status> BucketRows::refresh(OpenBucket& at, TimePoint deadline) {
 // other calls.
 Task<Result<std::string>> BucketRows::mutate(OpenBucket& at, RegisterKey key, BodyOf body,
                                              std::vector<Attachment> attachments,
-                                             TimePoint deadline) {
-  const TimePoint until = step(runtime_.clock, deadline);
+                                             TimePoint deadline, PendingBlock* block) {
+  TimePoint until = step(runtime_.clock, deadline);
   for (int tries = 0;; ++tries) {
     Mutation mutation = new_mutation(runtime_.rng, body(*at));
     mutation.attachments = attachments;
     mutation.fence = fence_of(*at);
+    if (block && !block->outcome) co_return tl::unexpected<Error>(block->outcome.error());
+    if (block && !block->ended.is_set()) mutation.block = block->under_way;
     auto reply = co_await of(at).mutate(key, std::move(mutation), until);
-    if (!reply.is(ErrorCode::kStale) || tries == kStaleRetriesMax) co_return reply;
+    if (block && !reply && reply.error().detail == kBlockLate) {
+      co_await block->ended.wait();
+      until = step(runtime_.clock, deadline);
+      continue;
+    }
+    if (!reply.is(ErrorCode::kStale) || tries >= kStaleRetriesMax) co_return reply;
     if (at->space.available) {
       CO_TRY_STATUS(co_await bucket_register_.reopen(at->name, until));
     }

@@ -15,6 +15,7 @@
 #include "store/merged/service.h"
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/directory.h"
+#include "store/objects/buckets/pending_block.h"
 #include "store/objects/buckets/step.h"
 #include "store/register/registers.h"
 
@@ -39,10 +40,11 @@ class BucketRows {
   Task<Status> refresh(OpenBucket& at, TimePoint deadline);
 
   // Builds the body of a change from the bucket's state. It is called again for each newer state,
-  // because the meaning of a change depends on the bucket's settings.
+  // because the meaning of a change depends on the bucket's settings. `block` is named by the row.
   using BodyOf = std::function<std::string(const BucketState&)>;
   Task<Result<std::string>> mutate(OpenBucket& at, RegisterKey key, BodyOf body,
-                                   std::vector<Attachment> attachments, TimePoint deadline);
+                                   std::vector<Attachment> attachments, TimePoint deadline,
+                                   PendingBlock* block = nullptr);
   Task<Result<std::string>> mutate(OpenBucket& at, RegisterKey key, BodyOf body,
                                    TimePoint deadline) {
     return mutate(at, std::move(key), std::move(body), {}, deadline);

@@ -4,9 +4,11 @@
 #include <set>
 #include <tuple>
 
+#include "base/async/backoff.h"
 #include "base/async/together.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
+#include "proto/sorted_bytes.h"
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/heads/heads.h"
@@ -15,6 +17,10 @@
 namespace covey {
 
 static constexpr Duration kGiveBackTimeout = std::chrono::seconds(30);
+// A node that is cut off may have a reference on its own replica, which is chosen when it is back.
+static constexpr Duration kGiveBackWithin = std::chrono::hours(24);
+static constexpr Backoff kGiveBackPause{std::chrono::seconds(2), std::chrono::seconds(60)};
+static constexpr size_t kGiveBacksRepeatedMax = 256;
 
 Task<Status> BlockReferences::add(std::vector<rows::ManifestPart>& parts, const HeadAt& source,
                                   VersionId holder, TimePoint deadline) {
@@ -28,8 +34,8 @@ Task<Status> BlockReferences::add(std::vector<rows::ManifestPart>& parts, const 
       extent.set_holder(std::string(holder.view()));
     }
   }
-  CO_TRY_STATUS(co_await put(parts, true, deadline));
-  Status there = co_await still_there(source, deadline);
+  Status there = co_await put(parts, true, deadline);
+  if (there) there = co_await still_there(source, deadline);
   if (!there) give_back(parts);
   co_return there;
 }
@@ -60,13 +66,26 @@ void BlockReferences::give_back(std::vector<rows::ManifestPart> parts) {
 }
 
 Task<void> BlockReferences::remove(std::vector<rows::ManifestPart> parts) {
-  Status gone = co_await put(parts, false, runtime_.clock.after(kGiveBackTimeout));
+  const bool repeats = ++removing_ <= kGiveBacksRepeatedMax;
+  const TimePoint until = runtime_.clock.after(kGiveBackWithin);
+  Status gone;
+  for (uint32_t tries = 0;; ++tries) {
+    gone = co_await put(parts, false, runtime_.clock.after(kGiveBackTimeout));
+    if (gone || !repeats || runtime_.clock.now() >= until) break;
+    const bool go_on = co_await scope_.sleep(runtime_.clock, kGiveBackPause.pause(tries));
+    if (!go_on) break;
+  }
+  --removing_;
   if (!gone) log_debug("block references of a copy that failed stay: {}", to_string(gone.error()));
 }
 
 Task<Status> BlockReferences::still_there(const HeadAt& source, TimePoint deadline) {
-  auto now = co_await heads_.find(source.at, source.key, source.asked_version, false, deadline);
-  if (now && now->row.version() == source.row.version()) co_return Status();
+  // A guess has to be the key's head, with the same tags and all else that the copy takes from it.
+  const std::optional<std::string> version = source.guessed ? std::nullopt : source.asked_version;
+  auto now = co_await heads_.find(source.at, source.key, version, false, deadline);
+  if (now && now->row.version() == source.row.version() &&
+      (!source.guessed || sorted_bytes(now->row) == sorted_bytes(source.row)))
+    co_return Status();
   const bool gone = now || now.is(ErrorCode::kNoSuchKey) || now.is(ErrorCode::kNoSuchVersion) ||
                     now.is(ErrorCode::kDeleteMarker);
   if (gone) co_return fail(ErrorCode::kConflict, "the source was replaced while it was copied");

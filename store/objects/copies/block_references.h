@@ -41,6 +41,7 @@ class BlockReferences {
   Scope& scope_;
   Registers& registers_;
   Heads& heads_;
+  size_t removing_ = 0;
 };
 
 }  // namespace covey

@@ -51,6 +51,20 @@ bool may_share(const Encryption& from, const Encryption& to) {
   return is_plain(from) == is_plain(to) && hides_etag(from) == hides_etag(to);
 }
 
+// A reference to the source's blocks is a register, which a site that is cut off cannot write.
+bool shares_blocks(const BucketState& to, const rows::HeadRow& source,
+                   const Encryption& encryption) {
+  return !to.space.available && !source.inline_body() && !source.far() &&
+         may_share(from_message(source.encryption()), encryption);
+}
+
+// Else the source's body may have to be read.
+bool keeps_checksum(const rows::HeadRow& source, const CopyRequest& request) {
+  const std::string& wanted = request.checksum_algorithm;
+  return !source.checksum().composite() &&
+         (wanted.empty() || wanted == source.checksum().algorithm());
+}
+
 // The source's head without its body, as the request wants it.
 rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& request) {
   rows::HeadRow row = source;
@@ -97,6 +111,14 @@ rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& reques
 
 }  // namespace
 
+struct ObjectCopier::Draft {
+  rows::HeadRow row;
+  std::vector<Attachment> attachments;
+  std::vector<rows::ManifestPart> parts;  // that it shares with the source
+  QuotaShare share;
+  std::string copied_version_id;
+};
+
 Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadline) {
   CO_TRY(OpenBucket at, co_await rows_.writable(request.bucket, deadline));
   CO_TRY_STATUS(check_conditions_allowed(*at, request.conditions));
@@ -105,69 +127,88 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
   }
   CO_TRY(Encryption encryption,
          co_await encryption_.of_new(at, request.encryption, request.client_key, deadline));
-  const std::optional<SealedBy> by = sealed_by(encryption, request.client_key);
-  for (int tries = 0;; ++tries) {
-    auto found = co_await heads_.find(request.source_bucket, request.source_key,
-                                      request.source_version, true, deadline);
-    CO_TRY(HeadAt source, check_source(std::move(found), request.source_conditions));
-    if (source.row.size() > kPutBytesMax)
-      co_return fail(ErrorCode::kEntityTooLarge, "the source is above 5 GiB");
-    const Encryption from = from_message(source.row.encryption());
-    CO_TRY_STATUS(check_client_key(from, request.source_client_key));
-    source.client_key = request.source_client_key;
-    QuotaShare share;
-    if (admission_.limited(at)) {
-      CO_TRY(share, co_await admission_.admit(at, request.key, source.row.size(), deadline));
-    }
-    std::string algorithm = request.checksum_algorithm;
-    if (algorithm.empty()) algorithm = source.row.checksum().algorithm();
-    VersionId version = runtime_.rng.id<VersionId>();
-    rows::HeadRow row = copied_head(source.row, request);
-    row.set_version(std::string(version.view()));
-    row.set_modified_ms(runtime_.clock.wall_now().ms);
-    if (by) *row.mutable_encryption() = to_message(encryption);
-    std::vector<Attachment> attachments;
-    std::vector<rows::ManifestPart> parts;
-    // A reference to the source's blocks is a register, which a site that is cut off cannot write.
-    if (at->space.available || row.inline_body() || source.row.far() ||
-        !may_share(from, encryption)) {
-      CO_TRY(std::unique_ptr<BodySource> body,
-             co_await sources_.body(source, 0, source.row.size(), std::move(algorithm)));
-      CO_TRY(StoredBody stored,
-             co_await bodies_.store(at, request.key, version, 0, by, *body, deadline));
-      row.set_parts(0);
-      // Else it keeps the source's, as a copy does that shares its blocks.
-      const bool other_etag = at->space.available && source.row.parts() > 0;
-      if (other_etag || hides_etag(from) || hides_etag(encryption))
-        row.set_etag(stored.digests.etag);
-      set_checksum(row, stored.digests.checksum);
-      attachments = name_body(std::move(stored), version, row);
-    } else {
-      CO_TRY(parts, co_await sources_.parts(source, deadline));
-      CO_TRY_STATUS(co_await data_.check_blocks(source, parts,
-                                                runtime_.clock.after(kBlocksAskedFor), deadline));
-      CO_TRY(Checksum checksum, co_await sources_.checksum(source, parts, std::move(algorithm)));
-      set_checksum(row, checksum);
-      if (by) {
-        CO_TRY_STATUS(co_await encryption_.reseal(parts, source.client_key, *by, deadline));
-      }
-      Status there = co_await references_.add(parts, source, version, deadline);
-      if (there.is(ErrorCode::kConflict) && tries < kSourceRetriesMax) continue;
-      CO_TRY_STATUS(std::move(there));
-      attachments = place_parts(parts, source.row.parts() > 0, row);
-    }
-    rows::ConditionsMessage conditions;
-    set_conditions(conditions, request.conditions);
-    at.set_cause(Cause::kCopy);
-    auto written = co_await heads_.write(at, request.key, row, std::move(conditions),
-                                         std::move(attachments), deadline);
-    if (written.is(ErrorCode::kPreconditionFailed)) references_.give_back(parts);
-    CO_TRY_STATUS(std::move(written));
-    share.written();
-    ObjectInfo made = object_info(*at, std::move(request.key), row);
-    made.copied_version_id = version_id(*source.at, source.row);
-    co_return made;
+  // The source is read again after its references are written. So the first read need not cross a
+  // line between sites.
+  Result<Draft> draft = fail(ErrorCode::kConflict);
+  std::optional<HeadAt> guess;
+  if (!request.source_version)
+    guess = co_await heads_.guess(request.source_bucket, request.source_key);
+  // Only a quorum's row can refuse the copy. The guess and the read that replaces it are one step,
+  // so that a node which is cut off says so in time.
+  TimePoint found_by = deadline;
+  if (guess && shares_blocks(*at, guess->row, encryption) && keeps_checksum(guess->row, request) &&
+      check_read_conditions(request.source_conditions, guess->row)) {
+    found_by = step(runtime_.clock, deadline);
+    auto guessed = co_await draft_of(at, request, encryption, std::move(*guess), found_by);
+    if (guessed) draft = std::move(guessed);
   }
+  for (int tries = 0; draft.is(ErrorCode::kConflict) && tries <= kSourceRetriesMax; ++tries) {
+    auto found =
+        co_await heads_.find(request.source_bucket, request.source_key, request.source_version,
+                             true, std::exchange(found_by, deadline));
+    CO_TRY(HeadAt source, check_source(std::move(found), request.source_conditions));
+    draft = co_await draft_of(at, request, encryption, std::move(source), deadline);
+  }
+  CO_TRY(Draft copy, std::move(draft));
+  rows::ConditionsMessage conditions;
+  set_conditions(conditions, request.conditions);
+  at.set_cause(Cause::kCopy);
+  auto written = co_await heads_.write(at, request.key, copy.row, std::move(conditions),
+                                       std::move(copy.attachments), deadline);
+  if (written.is(ErrorCode::kPreconditionFailed)) references_.give_back(copy.parts);
+  CO_TRY_STATUS(std::move(written));
+  copy.share.written();
+  ObjectInfo made = object_info(*at, std::move(request.key), copy.row);
+  made.copied_version_id = std::move(copy.copied_version_id);
+  co_return made;
+}
+
+Task<Result<ObjectCopier::Draft>> ObjectCopier::draft_of(OpenBucket& at, const CopyRequest& request,
+                                                         Encryption encryption, HeadAt source,
+                                                         TimePoint deadline) {
+  const std::optional<SealedBy> by = sealed_by(encryption, request.client_key);
+  if (source.row.size() > kPutBytesMax)
+    co_return fail(ErrorCode::kEntityTooLarge, "the source is above 5 GiB");
+  const Encryption from = from_message(source.row.encryption());
+  CO_TRY_STATUS(check_client_key(from, request.source_client_key));
+  source.client_key = request.source_client_key;
+  Draft draft;
+  if (admission_.limited(at)) {
+    CO_TRY(draft.share, co_await admission_.admit(at, request.key, source.row.size(), deadline));
+  }
+  std::string algorithm = request.checksum_algorithm;
+  if (algorithm.empty()) algorithm = source.row.checksum().algorithm();
+  VersionId version = runtime_.rng.id<VersionId>();
+  rows::HeadRow& row = draft.row = copied_head(source.row, request);
+  row.set_version(std::string(version.view()));
+  row.set_modified_ms(runtime_.clock.wall_now().ms);
+  if (by) *row.mutable_encryption() = to_message(encryption);
+  draft.copied_version_id = version_id(*source.at, source.row);
+  if (!shares_blocks(*at, source.row, encryption)) {
+    CO_TRY(std::unique_ptr<BodySource> body,
+           co_await sources_.body(source, 0, source.row.size(), std::move(algorithm)));
+    CO_TRY(StoredBody stored,
+           co_await bodies_.store(at, request.key, version, 0, by, *body, deadline));
+    row.set_parts(0);
+    // Else it keeps the source's, as a copy does that shares its blocks.
+    const bool other_etag = at->space.available && source.row.parts() > 0;
+    if (other_etag || hides_etag(from) || hides_etag(encryption)) row.set_etag(stored.digests.etag);
+    set_checksum(row, stored.digests.checksum);
+    draft.attachments = name_body(std::move(stored), version, row);
+  } else {
+    std::vector<rows::ManifestPart>& parts = draft.parts;
+    CO_TRY(parts, co_await sources_.parts(source, deadline));
+    CO_TRY_STATUS(co_await data_.check_blocks(source, parts, runtime_.clock.after(kBlocksAskedFor),
+                                              deadline));
+    CO_TRY(Checksum checksum, co_await sources_.checksum(source, parts, std::move(algorithm)));
+    set_checksum(row, checksum);
+    if (by) {
+      CO_TRY_STATUS(co_await encryption_.reseal(parts, source.client_key, *by, deadline));
+    }
+    CO_TRY_STATUS(co_await references_.add(parts, source, version, deadline));
+    draft.attachments = place_parts(parts, source.row.parts() > 0, row);
+  }
+  co_return draft;
 }
 
 Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoint deadline) {

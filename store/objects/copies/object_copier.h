@@ -15,6 +15,7 @@ class Heads;
 class ObjectData;
 class ObjectEncryption;
 class UploadRows;
+struct HeadAt;
 
 class ObjectCopier {
  public:
@@ -39,6 +40,12 @@ class ObjectCopier {
   Task<Result<PartInfo>> copy_part(CopyPartRequest request, TimePoint deadline);
 
  private:
+  // The copy's head, with its data stored or referenced. Errors: kConflict (the source has
+  // changed).
+  struct Draft;
+  Task<Result<Draft>> draft_of(OpenBucket& at, const CopyRequest& request, Encryption encryption,
+                               HeadAt source, TimePoint deadline);
+
   Runtime runtime_;
   BucketRows& rows_;
   Heads& heads_;

@@ -61,6 +61,21 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
   co_return head;
 }
 
+Task<std::optional<HeadAt>> Heads::guess(OpenBucket bucket, std::string key) {
+  SiteShortcuts* const shortcuts = rows_.of(bucket).shortcuts();
+  if (!shortcuts) co_return std::nullopt;
+  HeadAt head;
+  head.epoch = rows_.layout_epoch();
+  const std::optional<std::string> row = co_await shortcuts->guess(head_key(bucket->space, key));
+  if (!row || !head.row.ParseFromString(*row) || head.row.deletion()) co_return std::nullopt;
+  head.partition = bucket->space.partition(key);
+  head.at = std::move(bucket);
+  head.key = std::move(key);
+  head.guessed = true;
+  if (head.at->has_versions()) head.asked_version = name_of(head.row).text();
+  co_return head;
+}
+
 Task<Status> Heads::find_past_version(HeadAt& head, VersionName version, bool with_inline,
                                       TimePoint deadline) {
   const ReadRow read = [this, &head, deadline](RegisterKey key, bool inline_body) {
@@ -122,13 +137,13 @@ std::string Heads::encode(const OpenBucket& at, rows::HeadMutation want) const {
 
 Task<Result<rows::HeadRow>> Heads::change(OpenBucket& at, std::string key, rows::HeadMutation want,
                                           std::string made, std::vector<Attachment> attachments,
-                                          TimePoint deadline) {
+                                          TimePoint deadline, PendingBlock* block) {
   // `at` has the newest state whenever the body is built.
   BucketRows::BodyOf body = [this, &at, want = std::move(want)](const BucketState&) {
     return encode(at, want);
   };
   auto reply = co_await rows_.mutate(at, head_key(at->space, key), std::move(body),
-                                     std::move(attachments), deadline);
+                                     std::move(attachments), deadline, block);
   if (reply.is(ErrorCode::kUnknownOutcome) && at->has_versions() && !made.empty()) {
     const TimePoint until = std::min(deadline, runtime_.clock.after(kLookForWritten));
     auto found = co_await find_written(at, key, std::move(made), until);
@@ -191,7 +206,7 @@ Task<Result<VersionName>> Heads::known_version(OpenBucket& at, std::string key, 
 
 Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
                           rows::ConditionsMessage conditions, std::vector<Attachment> attachments,
-                          TimePoint deadline) {
+                          TimePoint deadline, PendingBlock* block) {
   PartitionId partition = at->space.partition(key);
   // All but a single small chunk are made durable before the head.
   std::vector<Attachment> chunks;
@@ -212,8 +227,9 @@ Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
     CO_TRY(WallTime from, co_await retained_from(rows_, at, key, deadline));
     want.set_now_ms(from.ms);
   }
-  CO_TRY(rows::HeadRow written, co_await change(at, std::move(key), std::move(want),
-                                                std::move(made), std::move(attachments), deadline));
+  CO_TRY(rows::HeadRow written,
+         co_await change(at, std::move(key), std::move(want), std::move(made),
+                         std::move(attachments), deadline, block));
   row.set_order(written.order());
   row.set_null_version(written.null_version());
   if (rows_.layout_epoch() != epoch && !chunks.empty()) {

@@ -1,5 +1,5 @@
 // Heads: finds the head of an object, or of one of its versions, and writes it. A head names the
-// object's body, so that body is durable before.
+// object's body, so that body is durable before any replica takes the head.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,7 @@ namespace covey {
 class BucketRows;
 class MergedRows;
 class ObjectEncryption;
+struct PendingBlock;
 
 // A head as it was found.
 struct HeadAt {
@@ -29,6 +30,7 @@ struct HeadAt {
   std::optional<std::string> asked_version;
   uint32_t epoch = 0;      // of the layout under which it was found
   std::string client_key;  // of the request
+  bool guessed = false;    // only one replica was asked
 };
 
 class Heads {
@@ -40,6 +42,8 @@ class Heads {
   // Errors: kNoSuchKey, kNoSuchVersion, kDeleteMarker.
   Task<Result<HeadAt>> find(OpenBucket bucket, std::string key, std::optional<std::string> version,
                             bool with_inline, TimePoint deadline);
+  // The key's head by SiteShortcuts::guess. nullopt: use find().
+  Task<std::optional<HeadAt>> guess(OpenBucket bucket, std::string key);
   // The version that a client names. Errors: kNoSuchVersion.
   Task<Result<VersionName>> known_version(OpenBucket& at, std::string key, std::string text,
                                           TimePoint deadline);
@@ -54,7 +58,7 @@ class Heads {
   // with an `id` comes from another cluster, and keeps its order and its locks.
   Task<Status> write(OpenBucket& at, std::string key, rows::HeadRow& row,
                      rows::ConditionsMessage conditions, std::vector<Attachment> attachments,
-                     TimePoint deadline);
+                     TimePoint deadline, PendingBlock* block = nullptr);
   // Gives the far version `far` the body that `body` names, whose manifest is durable. Errors:
   // kNoSuchVersion (it has a body by now, or is gone).
   Task<Status> write_fetched(OpenBucket& at, std::string key, rows::HeadRow far, rows::HeadRow body,
@@ -65,7 +69,7 @@ class Heads {
   // version.
   Task<Result<rows::HeadRow>> change(OpenBucket& at, std::string key, rows::HeadMutation want,
                                      std::string made, std::vector<Attachment> attachments,
-                                     TimePoint deadline);
+                                     TimePoint deadline, PendingBlock* block = nullptr);
 
  private:
   // The body of the mutation, with what depends on the bucket's state and the cluster's level.

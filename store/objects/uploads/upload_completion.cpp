@@ -201,6 +201,10 @@ Task<Result<UploadCompletion::Assembled>> UploadCompletion::assemble(
   if (!checksum.algorithm.empty()) *head.mutable_checksum() = to_row(checksum);
   assembled.chunks = place_parts(parts, true, head);
   assembled.epoch = rows_.layout_epoch();
+  if (assembled.chunks.size() == 1 && !upload.at->space.available) {
+    assembled.with_claim = assembled.chunks;
+    co_return assembled;
+  }
   PartitionId partition = upload.at->space.partition(upload.row.key());
   CO_TRY_STATUS(co_await rows_.put_chunks(upload.at, partition, assembled.chunks, deadline));
   co_return assembled;
@@ -349,7 +353,7 @@ Task<Status> UploadCompletion::end(UploadAt& upload, rows::UploadRow::State stat
 // Takes a fresh claim on an upload that is in state `from`. One that somebody else is at is waited
 // for. Errors: kConflict with kOtherClaim.
 Task<Status> UploadCompletion::claim(UploadAt& upload, rows::UploadRow::State from,
-                                     TimePoint deadline) {
+                                     std::vector<Attachment> attachments, TimePoint deadline) {
   const std::string other = upload.row.claim();
   const UploadId id = UploadId::from_bytes(upload.row.id()).value_or(UploadId{});
   const TimePoint stale = runtime_.clock.after(kClaimStands);
@@ -366,7 +370,8 @@ Task<Status> UploadCompletion::claim(UploadAt& upload, rows::UploadRow::State fr
   upload.row.set_claimed_ms(runtime_.clock.wall_now().ms);
   std::vector<rows::UploadRow::State> expect;
   expect.push_back(from);
-  Status marked = co_await uploads_.set(upload.at, upload.row, std::move(expect), other, deadline);
+  Status marked = co_await uploads_.set(upload.at, upload.row, std::move(expect), other, deadline,
+                                        std::move(attachments));
   if (marked.is(ErrorCode::kPreconditionFailed) || marked.is(ErrorCode::kConflict))
     co_return look_again("another Complete is under way");
   co_return marked;
@@ -415,7 +420,7 @@ Task<Result<ObjectInfo>> UploadCompletion::complete(CompleteRequest request, Tim
       upload.row.set_request_digest(digest);
     }
     Result<ObjectInfo> done = look_again("");
-    Status mine = co_await claim(upload, state, deadline);
+    Status mine = co_await claim(upload, state, std::move(made.with_claim), deadline);
     if (mine) {
       claimed = true;
       if (first && rows_.layout_epoch() != made.epoch) {

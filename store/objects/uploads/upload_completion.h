@@ -34,12 +34,14 @@ class UploadCompletion {
   struct Assembled {
     rows::HeadRow head;
     std::vector<Attachment> chunks;
-    uint32_t epoch = 0;  // of the layout under which they were put
+    std::vector<Attachment> with_claim;  // the only chunk, if it is not stored yet
+    uint32_t epoch = 0;                  // of the layout under which they were put
     QuotaShare share;
   };
   Task<Result<Assembled>> assemble(UploadAt& upload, const std::vector<rows::PartRow>& stored,
                                    const CompleteRequest& request, TimePoint deadline);
-  Task<Status> claim(UploadAt& upload, rows::UploadRow::State from, TimePoint deadline);
+  Task<Status> claim(UploadAt& upload, rows::UploadRow::State from,
+                     std::vector<Attachment> attachments, TimePoint deadline);
   Task<Result<ObjectInfo>> finish(UploadAt& upload, Conditions conditions, bool first,
                                   TimePoint deadline);
   Task<Result<ObjectInfo>> completed(UploadAt& upload, rows::HeadRow head, TimePoint deadline);

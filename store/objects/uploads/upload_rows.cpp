@@ -125,7 +125,7 @@ Task<Result<std::vector<rows::PartRow>>> UploadRows::parts(OpenBucket& at, std::
 
 Task<Status> UploadRows::set(OpenBucket& at, rows::UploadRow row,
                              std::vector<rows::UploadRow::State> expect, std::string claim,
-                             TimePoint deadline) {
+                             TimePoint deadline, std::vector<Attachment> attachments) {
   rows::UploadMutation want;
   want.set_expect_claim(std::move(claim));
   for (auto state : expect) want.add_expect(state);
@@ -139,7 +139,8 @@ Task<Status> UploadRows::set(OpenBucket& at, rows::UploadRow row,
   BucketRows::BodyOf body = [kind, want = std::move(want)](const BucketState&) {
     return encode_mutation(kind, want);
   };
-  CO_TRY(std::string reply, co_await rows_.mutate(at, std::move(key), std::move(body), deadline));
+  CO_TRY(std::string reply, co_await rows_.mutate(at, std::move(key), std::move(body),
+                                                  std::move(attachments), deadline));
   co_return Status();
 }
 

@@ -38,7 +38,7 @@ class UploadRows {
   // When it is in one of the states and, unless `claim` is empty, under that claim. Errors:
   // kPreconditionFailed.
   Task<Status> set(OpenBucket& at, rows::UploadRow row, std::vector<rows::UploadRow::State> expect,
-                   std::string claim, TimePoint deadline);
+                   std::string claim, TimePoint deadline, std::vector<Attachment> attachments = {});
   // Those with numbers above `after`.
   Task<Result<std::vector<rows::PartRow>>> parts(OpenBucket& at, std::string key, UploadId id,
                                                  uint32_t after, size_t limit, TimePoint deadline);

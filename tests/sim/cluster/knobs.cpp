@@ -160,6 +160,15 @@ void draw_erasure(SimRng rng, const std::string& only, Knobs& knobs) {
   erasure.pause = std::chrono::seconds(1 + rng.below(6));
 }
 
+// With two sites, one of them has a quorum of each partition.
+void draw_sites(SimRng rng, Knobs& knobs) {
+  if (!rng.chance(0.25)) return;
+  knobs.sites = rng.chance(0.7) ? 3 : 2;
+  knobs.between_sites = milliseconds(5 + rng.below(25));
+  // The first look comes after the holders have found their places, as on real nodes.
+  knobs.links.settings.tidy_pause *= 3;
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -235,6 +244,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_links(SimRng(seed).split("links"), only, knobs);
   draw_import(SimRng(seed).split("import"), only, knobs);
   draw_erasure(SimRng(seed).split("forms"), only, knobs);
+  draw_sites(SimRng(seed).split("sites"), knobs);
   return knobs;
 }
 
@@ -304,6 +314,7 @@ std::string Knobs::describe() const {
   if (network.uplink_bytes_per_second > 0)
     text += fmt::format(", uplinks of {} Mbit/s{}", network.uplink_bytes_per_second / 125'000,
                         repair_bandwidth > 0 ? " with a limit for repair" : "");
+  if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";
   if (lose_majority) text += ", in the end most nodes are lost";

@@ -125,6 +125,8 @@ struct Knobs {
   size_t machines = 3;  // with those that may come later
   size_t zones = 3;
   uint32_t partitions = 8;
+  size_t sites = 1;           // the machines are dealt out to them
+  Duration between_sites{0};  // one way
   // ---- the load
   size_t clients = 3;
   size_t operations = 12;  // of each client

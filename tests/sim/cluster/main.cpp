@@ -27,6 +27,7 @@ struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
+  bool with_sites = false;
   std::string fault, bug;
 };
 
@@ -54,6 +55,8 @@ Args parse(int argc, char** argv) {
       args.with_import = true;
     } else if (arg == "--with-forms") {
       args.with_erasure = true;
+    } else if (arg == "--with-sites") {
+      args.with_sites = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -61,7 +64,7 @@ Args parse(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
-                   "[--fault NAME] [--with-links] [--with-import] [--with-forms]\n",
+                   "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -75,7 +78,7 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
   for (;; ++seed) {
     const Knobs knobs = Knobs::draw(seed, args.fault);
     if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
-        (!args.with_erasure || knobs.erasure.drawn))
+        (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1))
       return seed;
   }
 }

@@ -6,7 +6,9 @@ cluster_sim = executable('cluster_sim', 'main.cpp', cpp_args: no_exceptions, lin
 # A box is replaced by an empty one: each block comes once.
 replaced_box = executable('replaced_box', 'replaced_box_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 300)
-# The same with seeded bugs, one at a time (base/core/seeded_bug.h).
+round_trips = executable('round_trips', 'round_trips_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
+test('round_trips', round_trips, suite: 'sim', timeout: 600)
+# cluster_sim with seeded bugs, one at a time (base/core/seeded_bug.h).
 executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
   link_whole: [seeded['disks'], seeded['rows'], seeded['model'], seeded['objects'], seeded['repair'], seeded['cluster'], seeded['events'],
                seeded['replication'], seeded['import']], kwargs: in_world)
@@ -25,8 +27,9 @@ endif
 # change rows that a small disk had no room to forget at once (263), a change row kept for a head whose marks a power cut took (2787),
 # a change that waited for a dead member's share of coded objects (822, 3724), a check that called a refused version different (7512),
 # a copy that got its turn while its writer gave it up (2873: a use after free), tags that a version lost in its grave (4308), lost copies
-# that kept their turn (4439), a copy that asked a dead replica for a whole step (6177), a verdict that overlooked a block which only a copy needs (238).
-foreach seed : ['238', '263', '822', '2787', '2873', '3724', '4308', '4439', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
+# that kept their turn (4439), a copy that asked a dead replica for a whole step (6177), a verdict that overlooked a block which only a copy needs (238),
+# holders that moved while the nodes measured their distances (457).
+foreach seed : ['238', '263', '457', '822', '2787', '2873', '3724', '4308', '4439', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
   '176083', '193376', '312110', '312325', '500482']
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach

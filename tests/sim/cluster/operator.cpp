@@ -120,7 +120,8 @@ void Operator::revise(Change change) {
     node->capacity_bytes = rng_.chance(0.5) ? node->capacity_bytes * 2 : node->capacity_bytes / 2;
     world_.trace.line("n{} has {} bytes", node->number, node->capacity_bytes);
     if (node->serving())
-      node->now()->cluster().own().set_space(node->capacity_bytes, node->capacity_bytes / 2);
+      node->now()->cluster().own().set_space(world_.loop.now(), node->capacity_bytes,
+                                             node->capacity_bytes / 2);
     return;
   }
   node->config.zone = "z" + std::to_string(rng_.below(world_.knobs.zones + 1));

@@ -12,6 +12,8 @@ using namespace std::chrono_literals;
 
 constexpr Duration kRecoverWithin = 5min;
 constexpr Duration kAskEvery = 5s;
+// Across sites, the last write's third copy is forwarded after its answer.
+constexpr Duration kThirdCopyWithin = 5s;
 constexpr int kDraws = 8;
 
 std::vector<NodeId> ids_of(const std::vector<SimNode*>& nodes) {
@@ -76,6 +78,7 @@ void MajorityLoss::run() {
   SimRng dice = world_.rng.split("recovery");
   const std::vector<SimNode*> lost = draw_lost(dice);
   if (lost.empty()) return;
+  world_.loop.run_for(kThirdCopyWithin);
   std::vector<std::string> names;
   for (SimNode* node : lost) {
     world_.trace.line("n{} is lost", node->number);

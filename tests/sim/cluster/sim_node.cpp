@@ -169,7 +169,7 @@ Task<void> Incarnation::serve_when_ready() {
                                                                                            deps);
                   },
                   [this](const rows::ImportRow&) { return node_.make_old_store(*this); });
-  cluster_->own().set_space(node_.capacity_bytes,
+  cluster_->own().set_space(runtime_.clock.now(), node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;
   node_.trace.line("n{} serves", node_.number);

@@ -55,6 +55,10 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
       [this](const NodeId& from, const NodeId& to, uint8_t service, std::string_view head) {
         trace.message(machine_of(from), machine_of(to), service, head);
       });
+  net.one_way = [this](const NodeId& from, const NodeId& to) {
+    const bool same = machine_of(from) % knobs.sites == machine_of(to) % knobs.sites;
+    return same ? Duration(0) : knobs.between_sites;
+  };
   for (size_t i = 0; i < knobs.machines; ++i) {
     SimNode::Place place{i, knobs.machines, knobs.zones, knobs.partitions};
     nodes.push_back(std::make_unique<SimNode>(net, wires, rng, trace, place));

@@ -53,6 +53,7 @@ class GossipNet {
     SwimOptions options;
     options.config = config;
     if (!between_sites) options.config.distant_probe_interval = Duration::zero();
+    options.config.announces_distances = between_sites;
     options.self = id(n);
     options.incarnation = incarnation;
     options.meta.name = "n" + std::to_string(names_.contains(n) ? names_[n] : n);

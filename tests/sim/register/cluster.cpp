@@ -17,7 +17,7 @@ RegisterCluster::RegisterCluster(Options options)
   size_t nodes = rng_.chance(0.05) ? 1 : 3 + rng_.below(3);
   if (options.rollback) nodes = 3;
   layout_ = first_layout(nodes);
-  table_.repeats = chain_table_.repeats = options.bound;
+  table_.repeats = chain_table_.repeats = options.bound || options.sites;
   const std::vector<const RegisterTable*> tables{&table_, &chain_table_, &links_table_};
   SimRng walks = SimRng(options.seed).split("walks");
   const bool short_walks = walks.chance(0.25);
@@ -28,6 +28,10 @@ RegisterCluster::RegisterCluster(Options options)
       node->walk_limits = {.page_rows = 2 + walks.below(8), .run_rows = 1 + walks.below(2)};
     node->witnessed = options.rollback;
     nodes_.push_back(std::move(node));
+  }
+  for (size_t i = 0; options.sites && i < nodes_.size(); ++i) {
+    const size_t site = rng_.chance(0.7) ? i : 0;
+    for (auto& node : nodes_) node->topology.sites[nodes_[i]->id()] = site;
   }
   net_.faults.loss = rng_.chance(0.5) ? 0.0 : 0.04 * static_cast<double>(rng_.below(3));
   net_.faults.duplicate = rng_.chance(0.5) ? 0.1 : 0;

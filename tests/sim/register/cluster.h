@@ -24,6 +24,7 @@ class RegisterCluster {
     bool rollback = false;  // no layout changes, but a disk that goes back to an old backup
     bool quiet = false;     // says nothing of violations: a seeded bug is looked for
     bool bound = false;     // proposals name a ballot, as from kSlowLinesLevel on
+    bool sites = false;     // the nodes believe that they are far apart, at kOneRoundTripLevel
   };
   explicit RegisterCluster(Options options);
 

@@ -30,6 +30,7 @@ std::shared_ptr<LayoutState> RegisterCluster::first_layout(size_t nodes) {
   auto layout = std::make_shared<LayoutState>();
   layout->epoch = 1;
   if (options_.bound) layout->level = kSlowLinesLevel;
+  if (options_.sites) layout->level = kOneRoundTripLevel;
   layout->current.version = 1;
   size_t copies = rng_.chance(0.1) ? 1 : std::min<size_t>(nodes, 3);
   if (options_.rollback) copies = nodes;

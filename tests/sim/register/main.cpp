@@ -1,4 +1,4 @@
-//   register_sim --seeds N --seed FIRST [--trace] [--rollback]
+//   register_sim --seeds N --seed FIRST [--trace] [--rollback] [--bound] [--sites]
 //   register_sim_seeded --bug NAME --seeds N     looks for the first seed that catches a seeded bug
 #include <cstdio>
 #include <cstdlib>
@@ -13,7 +13,7 @@ using ull = unsigned long long;
 
 struct Arguments {
   ull seeds = 200, first = 1;
-  bool trace = false, rollback = false, bound = false;
+  bool trace = false, rollback = false, bound = false, sites = false;
   std::string bug;
 };
 
@@ -27,6 +27,7 @@ Arguments parse(int argc, char** argv) {
     if (arg == "--trace") args.trace = true;
     if (arg == "--rollback") args.rollback = true;
     if (arg == "--bound") args.bound = true;
+    if (arg == "--sites") args.sites = true;
   }
   return args;
 }
@@ -35,11 +36,13 @@ int run_all(const Arguments& args, const char* program) {
   ull bad = 0;
   covey::History all;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
-    covey::RegisterCluster cluster({seed, args.trace, args.rollback, false, args.bound});
+    covey::RegisterCluster cluster(
+        {seed, args.trace, args.rollback, false, args.bound, args.sites});
     if (!cluster.run()) {
       ++bad;
-      std::printf("replay: %s --seed %llu --seeds 1 --trace%s%s\n", program, seed,
-                  args.rollback ? " --rollback" : "", args.bound ? " --bound" : "");
+      std::printf("replay: %s --seed %llu --seeds 1 --trace%s%s%s\n", program, seed,
+                  args.rollback ? " --rollback" : "", args.bound ? " --bound" : "",
+                  args.sites ? " --sites" : "");
       std::fflush(stdout);
     }
     const covey::History& one = cluster.history();
@@ -64,7 +67,8 @@ int run_all(const Arguments& args, const char* program) {
 int look_for(const Arguments& args) {
   covey::seeded_bug = args.bug;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
-    covey::RegisterCluster cluster({seed, args.trace, args.rollback, !args.trace, args.bound});
+    covey::RegisterCluster cluster(
+        {seed, args.trace, args.rollback, !args.trace, args.bound, args.sites});
     if (cluster.run()) continue;
     std::printf("%s: caught after %llu seeds (seed %llu)\n", args.bug.c_str(),
                 seed - args.first + 1, seed);

@@ -6,12 +6,17 @@ register_sim_seeded = executable('register_sim_seeded', 'main.cpp', cpp_args: '-
   link_whole: [seeded['rows'], seeded['cluster']], kwargs: in_world)
 test('register_sim', register_sim, args: ['--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_bound', register_sim, args: ['--bound', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
+test('register_sites', register_sim, args: ['--sites', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_rollback', register_sim, args: ['--rollback', '--seeds', '100', '--seed', '1'], suite: 'sim', timeout: 600)
 if get_option('b_sanitize') == 'none'
   test('register_bug_witness-believes-all', register_sim_seeded,
        args: ['--rollback', '--bug', 'witness-believes-all', '--seeds', '1500'], suite: ['sim', 'long'], timeout: 600)
   test('register_bug_proposal-unbound', register_sim_seeded,
        args: ['--bound', '--bug', 'register-proposal-unbound', '--seeds', '1500'], suite: ['sim', 'long'], timeout: 600)
+  foreach bug : ['guard-unchecked', 'guarded-holder-first', 'seen-unpromised', 'answer-before-stored', 'answer-without-partner']
+    test('register_bug_' + bug, register_sim_seeded, args: ['--sites', '--bug', 'register-' + bug, '--seeds', '10000'],
+         suite: ['sim', 'long'], timeout: 600)
+  endforeach
   # Each seeded bug must be caught; most need a handful of seeds.
   # One that is rare begins shortly before the first seed that catches it.
   first_seeds = {'relay-of-head': '2501'}

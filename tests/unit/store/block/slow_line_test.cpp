@@ -13,7 +13,7 @@ struct HomeSites : BlockCluster {
   explicit HomeSites(uint64_t uplink, uint32_t level = kSlowLinesLevel) : BlockCluster(1) {
     auto layout = std::make_shared<LayoutState>(*nodes[0].topology.layout());
     layout->level = level;
-    for (BlockMember& node : nodes) node.topology.adopt(layout), node.topology.distance = 60ms;
+    for (BlockMember& node : nodes) node.topology.adopt(layout), node.topology.delay = 60ms;
     net.faults.delay_min = net.faults.delay_max = 30ms;
     net.faults.uplink_bytes_per_second = uplink;
   }

@@ -192,7 +192,7 @@ TEST_CASE("a write whose answer was lost is not done again over a later one") {
 TEST_CASE("sites that are 800 ms apart still write and read") {
   Three three;
   three.layout->level = kSlowLinesLevel;
-  for (auto& node : three.nodes) node->topology.distance = milliseconds(800);
+  for (auto& node : three.nodes) node->topology.delay = milliseconds(800);
   three.fate = [](int, int, bool, Verb) -> Delays { return in_ms(400); };
   three.loop.run_for(milliseconds(2000));
   EXPECT(three.loop.run(three.write(Three::kC, NumberTable::create(1))).has_value());

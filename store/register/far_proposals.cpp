@@ -1,0 +1,57 @@
+#include "store/register/far_proposals.h"
+
+#include "base/core/seeded_bug.h"
+
+namespace covey {
+namespace {
+
+// The Accept left the holder before its notice, but a partner on another node has a connection of
+// its own. If these looks fail, the holder's answer comes all the same.
+constexpr int kPartnerLooksMax = 4;
+constexpr Duration kPartnerLookPause = std::chrono::milliseconds(2);
+
+}  // namespace
+
+std::optional<NodeId> FarProposals::partner_of(const NodeId& holder, const Replicas& at) const {
+  if (!spans_sites(calls_.topology()) || !is_far(calls_.topology(), holder)) return std::nullopt;
+  const std::optional<NodeId> near = near_.find(at);
+  return near && at.sets.quorum({holder, *near}) ? near : std::nullopt;
+}
+
+Task<std::optional<NearAnswer>> FarProposals::learn(NodeId partner, RegisterKey key,
+                                                    Ballot ballot) {
+  Request request;
+  request.verb = Verb::kLearn;
+  request.epoch = ballot.epoch;
+  request.key = std::move(key);
+  request.ballot = ballot;
+  const std::optional<Reply> reply = co_await near_.ask(partner, std::move(request));
+  if (!reply) co_return std::nullopt;
+  co_return NearAnswer{partner, ballot, summary_of(*reply)};
+}
+
+Task<void> FarProposals::stored(NodeId from, Request notice) {
+  const auto found = open_.find(notice.number);
+  if (found == open_.end()) co_return;
+  Proposal proposal = found->second;
+  if (from != proposal.holder || notice.above.ballot.epoch != proposal.epoch) co_return;
+  Request read;
+  read.verb = Verb::kRead;
+  read.epoch = proposal.epoch;
+  read.key = std::move(notice.key);
+  // A reader may have brought the row after the bucket had changed. That does not count.
+  read.fence = proposal.fence;
+  for (int looks = 1; !SEEDED_BUG("register-answer-without-partner"); ++looks) {
+    const std::optional<Reply> here = co_await near_.ask(proposal.partner, read);
+    if (here && here->entry.rank == notice.above) break;
+    if (!here || looks == kPartnerLooksMax) co_return;
+    co_await calls_.pause(kPartnerLookPause);
+  }
+  Reply chosen;
+  chosen.floor = notice.above;
+  chosen.text = std::move(notice.body);
+  proposal.replies.expect(from);
+  proposal.replies.heard(from, std::move(chosen));
+}
+
+}  // namespace covey
