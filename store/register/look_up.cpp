@@ -48,7 +48,8 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
   bool unseen = lost.only_here && own && own->promised == lost.rank.ballot;
   const uint64_t foreign = holdings_.promises(key.partition);
   holdings_.saw(lost.rank.ballot);
-  bool once_found = false;  // it may have been chosen and read, whatever stands there later
+  bool once_found = false;      // it may have been chosen and read, whatever stands there later
+  std::optional<Rank> barrier;  // that this look-up has sent, and a rival holder has interrupted
   while (calls_.in_time(deadline)) {
     auto ballot = co_await takeovers_.hold(key.partition, deadline);
     if (!ballot) break;
@@ -70,14 +71,17 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     }
     Rank at = state->present ? state->entry.rank : state->floor;
     unseen = unseen && holdings_.promises(key.partition) == foreign;
-    if (!found && (once_found || (at >= lost.rank && !unseen))) co_return Found::kUnknown;
+    // Had the operation been chosen, the look before the barrier or this one would have met it.
+    const bool own_barrier = state->present && barrier == at;
+    if (!found && (once_found || (at >= lost.rank && !unseen && !own_barrier)))
+      co_return Found::kUnknown;
     // Only a chosen row above the attempt hides it for good: one that is not may lie on a replica
     // that the next holder does not hear, while it hears this one. So that is re-committed first.
     // Nor does it hide companions of the attempt.
     const bool hidden =
         lost.with.empty() && (state->chosen || SEEDED_BUG("register-look-up-beneath-unchosen"));
     if (!found && at >= lost.rank && state->present && hidden) co_return Found::kNo;
-    if (!found && !lost.with.empty() && !SEEDED_BUG("register-barrier-of-head")) {
+    if (!found && !lost.with.empty() && !own_barrier && !SEEDED_BUG("register-barrier-of-head")) {
       auto rows = co_await beneath(key.partition, *ballot, lost.with, lost.rank, deadline);
       if (rows) {
         add_missing(state->companions, std::move(*rows));
@@ -92,6 +96,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     if (sent.sending == Sending::kStale || sent.sending == Sending::kNotSent) break;
     // Sent again under a higher rank: what is looked for may now stand there.
     if (found) lost.rank = std::max(lost.rank, sent.rank), once_found = true;
+    if (!found && sent.rank != Rank{} && sent.sending != Sending::kRefused) barrier = sent.rank;
     co_await calls_.back_off();
   }
   co_return Found::kUnknown;

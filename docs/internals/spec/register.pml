@@ -1,7 +1,7 @@
 /* The register protocol for one key of one partition; docs/internals/spec/README.md says what of it.
  *
  * Configuration (-D): HOLDERS ballots, ROWS rows each may send; KIND0.. the operations (below; 0: none);
- * MERGE, COLLECT, LAYOUT, PROPOSAL, GUARD, BLOCK, SEEN_EARLY, EARLY_ANSWER switch rules on; BUG_* leaves one rule out.
+ * MERGE, COLLECT, LAYOUT, PROPOSAL, GUARD, BLOCK, SEEN_EARLY, EARLY_ANSWER, BARRIER_AGAIN switch rules on; BUG_* leaves one rule out.
  *
  * Messages are never taken back: a Prepare or Accept that was sent may reach a replica at any later
  * time, any number of times, in any order, or never. A question (Learn, Read) is answered by a replica
@@ -85,6 +85,9 @@ byte holds[RANKS + 1];  /* the operations it remembers */
 #define DONE 4
 byte state[OPS];
 byte attempt[OPS];
+#ifdef BARRIER_AGAIN
+byte barrier;  /* the last one of operation 0 */
+#endif
 #ifdef LAYOUT
 bit settled;
 byte reader;
@@ -543,6 +546,11 @@ look_up:
 #else
   /* A barrier above the attempt. */
   :: atomic { !FOUND && age < attempt[op] -> s++; send(NEXT, row[top], holds[top]) }
+#endif
+#ifdef BARRIER_AGAIN
+  /* A look-up that meets its own barrier sends it again. */
+  :: atomic { op == 0 && !FOUND && (age < attempt[0] || (top > 0 && top == barrier)) ->
+              s++; send(NEXT, row[top], holds[top]); barrier = NEXT }
 #endif
   :: atomic { FOUND && !chosen -> s++; send(NEXT, row[top], holds[top]) }
   fi;

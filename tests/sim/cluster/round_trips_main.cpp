@@ -17,6 +17,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration kRoundTrip = 100ms;
 constexpr int kKeysToWarmUp = 40, kKeysMeasured = 16;  // a bucket has 8 shards
+constexpr int kOutages = 8;
 constexpr size_t kSmall = 4 * kKiB, kOneBlock = 16 * kKiB;
 
 class Sites {
@@ -109,7 +110,46 @@ class Sites {
     return good;
   }
 
+  // The third site loses its line again and again. What it has sent meanwhile arrives late.
+  bool a_flapping_site_fails_no_put() {
+    Scope writers;
+    size_t failures = 0;
+    for (size_t node : {0, 1})
+      for (const BucketRef& bucket : {plain_, versioned_})
+        for (size_t bytes : {size_t{500}, kOneBlock})
+          writers.spawn(keep_writing(writers, *nodes_[node]->now(), bucket, bytes, failures));
+    for (int outage = 0; outage < kOutages; ++outage) {
+      const TimePoint until = loop_.after(std::chrono::milliseconds(1000 + rng_.below(10'000)));
+      for (size_t i : {0, 1})
+        net_.clog(nodes_[i]->id, nodes_[2]->id, until),
+            net_.clog(nodes_[2]->id, nodes_[i]->id, until);
+      loop_.run_for(until - loop_.now() + 5s);
+    }
+    writers.request_stop();
+    loop_.run(writers.join());
+    return failures == 0;
+  }
+
  private:
+  Task<void> keep_writing(Scope& scope, Incarnation& node, BucketRef bucket, size_t bytes,
+                          size_t& failures) {
+    while (!scope.stop_requested()) {
+      PutRequest request;
+      request.bucket = bucket, request.key = std::to_string(++writes_);
+      if (writes_ % 2 == 0) request.conditions.if_none_match.emplace_back("*");
+      ChunkSource body({writes_, 0, bytes});
+      const TimePoint began = loop_.now();
+      const auto written =
+          co_await node.objects().put(std::move(request), body, node.clock().after(1min));
+      if (!written) {
+        ++failures;
+        fmt::print("{} PUT of {} bytes, after {} ms: {}\n", bucket->name, bytes,
+                   ms_of(loop_.now() - began), to_string(written.error()));
+      }
+      co_await loop_.sleep(100ms);
+    }
+  }
+
   Incarnation& at() { return *nodes_[through_]->now(); }
   TimePoint soon() { return at().clock().after(10s); }
   template <class T>
@@ -213,5 +253,6 @@ int main() {
   const bool far_box = all_meet_goals(3, 2, false);
   const bool copies = Sites(3, 3, true).copies_what_a_quorum_has() &&
                       Sites(3, 3, true).copies_that_are_cut_off_leave_nothing();
-  return three_sites && five_nodes && far_box && copies ? 0 : 1;
+  const bool flaps = Sites(3, 3, true).a_flapping_site_fails_no_put();
+  return three_sites && five_nodes && far_box && copies && flaps ? 0 : 1;
 }

@@ -92,6 +92,19 @@ TEST_CASE("a holder that was overtaken learns that its guarded row was not writt
              .is(ErrorCode::kPreconditionFailed));
 }
 
+TEST_CASE("a write starts again even if its first barrier reaches no quorum") {
+  ThreeSites three;
+  int accepts = 0;  // the row and its barrier go to two replicas each
+  three.fate = [&accepts](int, int, bool reply, Verb verb) {
+    const bool is_accept = !reply && (verb == Verb::kAccept || verb > Verb::kStored);
+    return is_accept && ++accepts <= 4 ? Delays(lost()) : Delays();
+  };
+  EXPECT(three.loop.run(three.write(Three::kA, NumberTable::create(7))).has_value());
+  EXPECT(accepts == 8);
+  three.fate = {};
+  EXPECT(three.read(Three::kC) == 7);
+}
+
 TEST_CASE("a gateway does not answer while only one replica has the row on disk") {
   for (int slow : {Three::kA, Three::kB}) {
     ThreeSites three;
