@@ -13,6 +13,7 @@ constexpr Duration kCollectTimeout = std::chrono::milliseconds(1500);
 
 bool is_well(const NodeView& node) {
   const auto is_broken = [](const Problem& one) { return one.severity == Severity::kBroken; };
+  if (node.detours && std::ranges::any_of(*node.detours, &api::Path::lasts)) return false;
   return node.partitions_behind + node.to_repair + node.copies_owed + node.leaving == 0 &&
          node.gaps.unchecked.empty() && node.gaps.lacking.empty() &&
          std::ranges::none_of(node.problems, is_broken);

@@ -41,7 +41,7 @@ const Problem* refusal_of(const Health& health) {
 // The number of members that answer, and without which something would fail.
 size_t needed_members(const HealthFacts& facts) {
   const auto is_needed = [&facts](const NodeView& node) {
-    return facts.layout.current.find(node.id) != nullptr && node.reachable() && !node.silent &&
+    return facts.layout.current.find(node.id) != nullptr && node.answers() &&
            judge_departure(facts.layout, facts.nodes, node.id, facts.buckets).breaks_something();
   };
   return static_cast<size_t>(std::count_if(facts.nodes.begin(), facts.nodes.end(), is_needed));

@@ -9,6 +9,7 @@
 
 #include "admin/erasure_figures.h"
 #include "admin/headline.h"
+#include "admin/paths.h"
 #include "admin/room.h"
 #include "admin/verdict.h"
 #include "base/core/human.h"
@@ -17,6 +18,8 @@ namespace covey {
 namespace {
 
 constexpr size_t kLossesShown = 10;
+constexpr const char* kReadMeanwhile =
+    "to read in the meantime what the other nodes have: covey recover --read-only";
 
 const NodeView* find(const std::vector<NodeView>& nodes, const NodeId& id) {
   auto it = std::find_if(nodes.begin(), nodes.end(), [&](const auto& n) { return n.id == id; });
@@ -122,6 +125,12 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
       problem.next.push_back(
           fmt::format("if {} is lost for ever: covey node remove {}", member.name, member.name));
     }
+    // The problems of its path say what to do then.
+    if (const NodeView* relay = lost_relay_of(nodes, member.id))
+      problem.means = "it was reached through " + relay->name + ", and may well be running",
+      problem.next = {};
+    if (is_heard_without_path(nodes, member.id))
+      problem.means = "its gossip arrives, so it runs", problem.next = {};
     if (node && node->since_seen > Duration::zero())
       problem.since.ms = now.ms - ms_of(node->since_seen);
     health.problems.push_back(std::move(problem));
@@ -249,12 +258,18 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
                       : "every existing bucket is served in full";
   problem.next = {
       fmt::format("start the {} not answer", down == 1 ? "node that does" : "nodes that do"),
-      seeds_advice(nodes),
-      "to read in the meantime what the other nodes have: covey recover --read-only",
+      seeds_advice(nodes), kReadMeanwhile,
       fmt::format(
           "only if they can never be started again: covey recover {} (shows what would be lost)",
           lost)};
   std::erase(problem.next, "");
+  // A recovery beside a member that runs would split the cluster.
+  const auto may_run = [&nodes](const NodeView& node) {
+    return node.member && !node.answers() &&
+           (lost_relay_of(nodes, node.id) || is_heard_without_path(nodes, node.id));
+  };
+  if (std::ranges::any_of(nodes, may_run))
+    problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile};
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));
@@ -283,7 +298,7 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   Health health;
   std::set<NodeId> up;
   for (const NodeView& node : nodes)
-    if (node.reachable() && !node.silent) up.insert(node.id);
+    if (node.answers()) up.insert(node.id);
   const size_t members = layout->current.members.size();
   std::set<std::string> silent;  // in the order of their names
   for (const Member& member : layout->current.members)
@@ -297,6 +312,7 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   tell_refused_bodies(*layout, facts.outage, buckets, health);
   tell_losses(lost_objects(nodes), health);
   tell_down(*layout, nodes, up, facts.outage, now, health);
+  std::ranges::move(path_problems(nodes), std::back_inserter(health.problems));
   if (auto at_risk = coded_at_risk(nodes)) health.problems.push_back(std::move(*at_risk));
   tell_lacking(nodes, health);
   tell_behind(nodes, health);

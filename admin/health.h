@@ -47,9 +47,12 @@ struct NodeView {
   bool no_room = false;   // its data disks take no more blocks
   std::vector<Problem> problems;  // as it tells them
   std::optional<ClockSample> clock;
+  // Its paths that are not direct. nullopt: it is silent, or of a release that relays nothing.
+  std::optional<std::vector<api::Path>> detours;
   // Of the node that looks, if the others may not know it: the gossip address that finds it.
   std::string seed;
   bool reachable() const { return state == "alive" || state == "suspect"; }
+  bool answers() const { return reachable() && !silent; }
   std::string why_behind() const { return behind_because.empty() ? gaps.error : behind_because; }
   // The problem of this kind that it reports of itself. nullptr: none.
   const Problem* own_problem(std::string_view kind) const;

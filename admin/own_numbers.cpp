@@ -48,7 +48,9 @@ api::NodeNumbers OwnNumbers::numbers() {
       .behind_because = behind.why,
       .gaps = copy_gaps<api::BlockGaps>(behind.gaps),
       .leaving = sources_.leaving(),
-      .no_room = sources_.no_room()};
+      .no_room = sources_.no_room(),
+      .tells_detours = true,
+      .detours = sources_.detours()};
   if (space.slow) own.slow = {space.slow->used_bytes, space.slow->free_bytes};
   std::vector<Problem> problems;
   for (const auto& find : admin_.problems) std::ranges::move(find(), std::back_inserter(problems));
@@ -77,6 +79,7 @@ void take_numbers(const api::NodeNumbers& said, NodeView& node) {
   if (said.gaps) node.gaps = copy_gaps<BlockGaps>(*said.gaps);
   node.tells_gaps = said.gaps.has_value();
   node.lost = {said.lost, said.lost_objects};
+  if (said.tells_detours) node.detours = said.detours;
   node.problems = problems_from(said.problems);
 }
 

@@ -29,6 +29,7 @@ class OwnNumbers {
     std::function<bool()> no_room;    // its data disks take no more blocks
     std::function<Behind()> behind;   // of its rows and blocks
     std::function<size_t()> leaving;  // partitions to be handed over and purged
+    std::function<std::vector<api::Path>()> detours;
   };
   // Everything outlives it. `health` remembers since when each problem is there.
   OwnNumbers(AdminRegistry& admin, const ClusterClock& clock, HealthWatch& health, Sources sources);

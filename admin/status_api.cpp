@@ -20,7 +20,7 @@ api::Node describe_node(const NodeView& node, const NodeId& self) {
           .state = node.state,
           .self = node.id == self,
           .member = node.member,
-          .answers = node.reachable() && !node.silent,
+          .answers = node.answers(),
           .last_seen_ms = ms_of(node.since_seen),
           .capacity_bytes = node.capacity_bytes,
           .used_bytes = node.used_bytes,

@@ -4,13 +4,14 @@
 
 #include <algorithm>
 
+#include "admin/paths.h"
 #include "base/core/human.h"
 
 namespace covey {
 namespace {
 
 bool votes(const NodeView& node) {
-  if (!node.reachable() || node.silent) return false;
+  if (!node.answers()) return false;
   const auto says = [&node](const char* kind) { return node.own_problem(kind) != nullptr; };
   return !says("does-not-vote") && !says("given-up") && !says("outdated-release");
 }
@@ -36,6 +37,27 @@ void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, D
     out.reasons.push_back(
         fmt::format("{} of its partitions would refuse uploads: too few other nodes take new data",
                     outage.no_uploads.size()));
+}
+
+// Each node needs a quorum among those that it still reaches.
+void add_path_reasons(const LayoutState& layout, const std::vector<NodeView>& nodes,
+                      const NodeId& box, Departure& out) {
+  std::vector<std::string> cut_off;
+  for (const NodeView& node : nodes) {
+    if (node.id == box || !node.member || !votes(node)) continue;
+    std::set<NodeId> lost = out_of_reach(nodes, node, &box);
+    if (lost.empty()) continue;
+    ServingNodes serving = serving_nodes(nodes);
+    lost.insert(box);
+    for (const NodeId& other : lost) serving.erase(other);
+    Outage outage = outage_of(layout, serving);
+    if (!outage.no_quorum.empty()) cut_off.push_back(node.name);
+    if (outage.no_quorum.size() > out.outage.no_quorum.size()) out.outage = std::move(outage);
+  }
+  std::ranges::sort(cut_off);
+  if (!cut_off.empty())
+    out.reasons.push_back(fmt::format("{} would have no path to a majority, and answer 503",
+                                      fmt::join(cut_off, ", ")));
 }
 
 void add_waiting_reasons(const std::vector<NodeView>& nodes, const NodeId& box, Departure& out) {
@@ -92,6 +114,7 @@ Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>
   Departure out;
   out.outage = outage_without(layout, serving_nodes(nodes), box);
   add_outage_reasons(nodes, box, out);
+  add_path_reasons(layout, nodes, box, out);
   if (layout.current.find(box) != nullptr || (layout.next && layout.next->find(box) != nullptr))
     add_waiting_reasons(nodes, box, out);
   const auto view = std::find_if(nodes.begin(), nodes.end(),

@@ -7,6 +7,7 @@
 #include "base/core/log.h"
 #include "box/rebirth.h"
 #include "cluster/amnesia/sessions.h"
+#include "config/own_addresses.h"
 #include "gossip/ring/layout.h"
 #include "peer/identity/identity.h"
 #include "peer/identity/secrets.h"
@@ -59,10 +60,11 @@ Task<Result<bool>> DamagedStart::run() {
       why_);
   auto rpc = parse_listen(config_.listen_rpc);
   PeersOptions options{runtime_.loop, runtime_.clock, identity, secrets, *rpc};
+  options.relay_listen = relay_address(config_);
   peers_ = make_grpc_peers(std::move(options));
   CO_TRY_STATUS(peers_->start());
   for (const KnownMember& member : members_)
-    if (member.id != self_) peers_->set_address(member.id, member.rpc);
+    if (member.id != self_) peers_->set_addresses(member.id, {member.rpc});
   const bool enough = co_await majority_votes();
   co_await scope_.join();
   co_await peers_->stop();

@@ -51,9 +51,10 @@ Task<Status> look(Runtime runtime, const Config& config, Box& out) {
 Status take_settings(const Config& config, const Joining& joining) {
   std::vector<SettingValue> values;
   for (const auto& [name, text] :
-       {std::pair("name", &joining.name), std::pair("zone", &joining.zone),
-        std::pair("advertise", &joining.advertise)})
+       {std::pair("name", &joining.name), std::pair("zone", &joining.zone)})
     if (!text->empty()) values.emplace_back(name, toml_text(*text));
+  if (!joining.advertise.empty())
+    values.emplace_back("advertise", toml_text_or_list(joining.advertise));
   values.emplace_back("seeds", toml_list(joining.seeds));
   return change_settings(config.file, values);
 }

@@ -1,5 +1,9 @@
 #include "box/join_plan.h"
 
+#include <sstream>
+
+#include "base/core/text.h"
+
 #include <algorithm>
 
 namespace covey {
@@ -43,8 +47,8 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
 }
 
 api::JoinRequest to_api(const Joining& joining) {
-  return {joining.secret.hex(), joining.cluster.hex(), joining.name,    joining.zone,
-          joining.advertise,    joining.seeds,         joining.accepted};
+  return {joining.secret.hex(),           joining.cluster.hex(), joining.name,    joining.zone,
+          joined(joining.advertise, ","), joining.seeds,         joining.accepted};
 }
 
 Result<Joining> joining_from(const api::JoinRequest& request) {
@@ -52,8 +56,11 @@ Result<Joining> joining_from(const api::JoinRequest& request) {
   auto cluster = ClusterId::from_hex(request.cluster);
   if (!secret || !cluster)
     return fail(ErrorCode::kInvalid, "a join needs a secret and a cluster: use covey join TOKEN");
-  return Joining{*secret,           *cluster,      request.name,    request.zone,
-                 request.advertise, request.seeds, request.accepted};
+  std::vector<std::string> advertise;
+  std::istringstream hosts(request.advertise);
+  for (std::string host; std::getline(hosts, host, ',');) advertise.push_back(host);
+  return Joining{*secret,   *cluster,      request.name,    request.zone,
+                 advertise, request.seeds, request.accepted};
 }
 
 }  // namespace covey

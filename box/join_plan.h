@@ -34,8 +34,9 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster);
 struct Joining {
   ClusterSecret secret;
   ClusterId cluster;
-  std::string name, zone, advertise;  // settings; empty: as they are
-  std::vector<std::string> seeds;
+  // Settings. Empty name, zone and advertise stay as they are.
+  std::string name, zone;
+  std::vector<std::string> advertise, seeds;
   bool accepted = false;  // the operator agrees that the box's own cluster goes
 };
 api::JoinRequest to_api(const Joining& joining);

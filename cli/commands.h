@@ -27,6 +27,7 @@ void add_access_commands(Command root);
 void add_policy_commands(Command user);
 
 void print_nodes(const std::vector<api::Node>& nodes);
+void print_network(const api::Network& network);
 void print_bucket(const api::Bucket& bucket);
 // The progress of a layout change and the nodes that it waits for, in one line.
 std::string change_progress(const api::LayoutChange& change);

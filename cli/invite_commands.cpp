@@ -16,11 +16,19 @@ struct UserDataOptions {
   std::string name, zone, ssh_key, sources, expires = "1d";
 };
 
-Exit run_invite(const Cli& cli, const std::string& expires) {
+Exit run_invite(const Cli& cli, const std::string& expires, const std::string& to) {
   const auto valid = parse_duration(expires);
   if (!valid) return usage_error("--expires takes a time such as 10m, 1h or 7d");
-  TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count())}));
+  TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count()), to}));
   if (cli.json) return print_json_line(invitation), kExitOk;
+  if (!to.empty()) {
+    fmt::print(
+        "this node dials {} for {}, an hour at most. Run this there; keep the token secret, since "
+        "anybody who has it can join:\n"
+        "  covey join {} --listen --serve\n",
+        to, expires, invitation.token);
+    return kExitOk;
+  }
   fmt::print(
       "run this on each further box within {}; keep the token secret, since anybody who has it "
       "can join:\n  covey join {} --serve\n",
@@ -64,11 +72,15 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
 
 void add_invite_commands(Command root) {
   auto& expires = root.arguments<std::string>() = "1h";
+  auto& to = root.arguments<std::string>();
   root.add("invite", "print an invitation, which lets other boxes join the cluster", run_invite,
-           expires)
+           expires, to)
       .example("covey invite --expires 10m")
       .json()
-      .option("--expires", expires, "how long the invitation is valid (default: 1h)");
+      .option("--expires", expires, "how long the invitation is valid (default: 1h)")
+      .option("--to", to,
+              "the name or address of the new box, if it cannot dial this one: this node then "
+              "dials it");
   auto& card = root.arguments<UserDataOptions>();
   root.group("image", "files for the memory cards of new boxes")
       .add("user-data",

@@ -1,10 +1,13 @@
 // covey join: from an invitation to a node of the cluster, on a new box and on one that was set up
 // before.
+#include <sodium.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 
+#include "base/core/text.h"
 #include "base/os/interfaces.h"
 #include "box/join_box.h"
 #include "box/service.h"
@@ -20,7 +23,8 @@ constexpr int kRestartPolls = 150;  // 30 s
 
 // The node that accepted this box comes first. Names that mean this box itself are left out.
 std::vector<std::string> seeds_of(const Invitation& invitation, const LetIn& let_in) {
-  std::vector<std::string> seeds = {let_in.by.str()};
+  std::vector<std::string> seeds;
+  if (let_in.by) seeds.push_back(let_in.by->str());
   const std::string self = host_name() + ":";
   for (const auto* more : {&let_in.welcome.seeds, &invitation.seeds})
     for (const std::string& seed : *more)
@@ -51,12 +55,59 @@ Status tell_name(const GivenName& given, const NameRequest& request) {
   return {};
 }
 
+Result<LetIn> get_in(const Invitation& invitation, const NameRequest& request,
+                     const SetupOptions& options, const Config& config) {
+  if (options.listen)
+    fmt::print(stderr, "waiting up to {} s for the cluster to dial this box\n",
+               kVisitWithinMs / 1000);
+  TRY(LetIn let_in,
+      ask_cluster(invitation, request,
+                  options.listen ? parse_listen(config.listen_gossip) : std::nullopt));
+  TRY_STATUS(check_ports(let_in, !options.advertise.empty() || !config.advertise.empty()));
+  return let_in;
+}
+
+// A service that runs may still reach nobody, so this waits for its first connection.
+Exit serve_and_connect(const Places& places, ServeNode serve) {
+  TRY(const int started, serve_from(places, serve));
+  if (started != kExitOk || !is_service(places.config)) return started;
+  TRY(const Config config, load_config(places.config));
+  std::string failure;
+  for (int i = 0; i < kRestartPolls; ++i) {
+    const api::Network network = ask_node(config, api::kGetNetwork).value_or(api::Network());
+    for (const api::NodePair& pair : network.pairs) {
+      if (pair.a.node != config.name && pair.b.node != config.name) continue;
+      if (pair.path == "direct" || pair.path == "relayed") return kExitOk;
+      for (const api::PairEnd* end : {&pair.a, &pair.b})
+        if (!end->failure.empty()) failure = " (" + end->failure + ")";
+    }
+    ::usleep(kJoinPollMicros);
+  }
+  return fail(ErrorCode::kTimeout, "the node runs, but has no connection to its cluster yet" +
+                                       failure + "; see covey status");
+}
+
+// The cluster keeps a name for the box that has asked for it. With this id a second try, perhaps
+// after a port was opened, is known as the same box. Cards that were cloned share all but their
+// boot.
+NodeId provisional_id(const Places& places) {
+  NodeId id;
+  std::string boot;
+  std::error_code error;
+  if (!std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), boot)) return id;
+  const std::string box =
+      boot + joined(all_hosts()) + std::filesystem::absolute(places.config, error).string();
+  crypto_generichash(id.bytes.data(), id.bytes.size(), reinterpret_cast<const uint8_t*>(box.data()),
+                     box.size(), nullptr, 0);
+  return id;
+}
+
 Exit join_new_box(const Places& places, SetupOptions options, const Invitation& invitation,
                   ServeNode serve) {
   NameRequest request;
   auto defaults = parse_config("", places.config);
   request.name = options.name.empty() ? defaults->name : options.name;
-  request.exact = !options.name.empty();
+  request.exact = !options.name.empty(), request.node = provisional_id(places);
   auto valid = with_settings("", "--name", {{"name", toml_text(request.name)}});
   if (!valid) return usage_error(valid.error().message);
   std::error_code error;
@@ -65,12 +116,12 @@ Exit join_new_box(const Places& places, SetupOptions options, const Invitation& 
                 places.secret +
                     " exists from an earlier setup: move it away, or delete it if no other box has "
                     "that secret; then run this command again");
-  TRY(const LetIn let_in, ask_cluster(invitation, request));
+  TRY(const LetIn let_in, get_in(invitation, request, options, *defaults));
   TRY_STATUS(tell_name(let_in.welcome.name, request));
   options.name = let_in.welcome.name.name;
   options.seeds = seeds_of(invitation, let_in);
   TRY_STATUS(write_setup(places, options, &let_in.welcome.secret));
-  if (options.serve) return serve_from(places, serve);
+  if (options.serve) return serve_and_connect(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
   return kExitOk;
 }
@@ -131,7 +182,7 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
   NameRequest request;
   request.name = options.name.empty() ? old.config.name : options.name;
   request.exact = !options.name.empty(), request.node = old.box.node;
-  TRY(const LetIn let_in, ask_cluster(invitation, request));
+  TRY(const LetIn let_in, get_in(invitation, request, options, old.config));
   const Welcome& welcome = let_in.welcome;
   TRY(const JoinWay way, way_to_join(old.box, welcome.cluster));
   if (way == JoinWay::kBack && has_secret(old.config, welcome.secret)) {
@@ -157,7 +208,7 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
   fmt::print("{}\n", way == JoinWay::kBack
                          ? "this box has the cluster's new secret, and keeps its data and its id"
                          : "this box has the cluster's secret");
-  if (options.serve) return serve_from(places, serve);
+  if (options.serve) return serve_and_connect(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
   return kExitOk;
 }
@@ -167,6 +218,11 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
 Exit run_join(const Cli& cli, const SetupOptions& options, ServeNode serve) {
   auto invitation = read_invitation(options.token);
   if (!invitation) return usage_error(invitation.error().message);
+  if (!options.advertise.empty()) {  // before the invitation is used
+    const auto valid =
+        parse_config("advertise = " + toml_text_or_list(options.advertise), "--advertise");
+    if (!valid) return usage_error(valid.error().message);
+  }
   std::error_code error;
   const Places places = places_for(cli, options);
   return std::filesystem::exists(places.config, error)

@@ -72,11 +72,10 @@ std::string own_s3_endpoint(const Cli& cli) {
   const auto config = cli.config();
   const auto listen = config ? parse_listen(config->listen_s3) : std::nullopt;
   if (!listen) return "ENDPOINT";
-  std::string host = unspecified(listen->host) ? config->advertise : listen->host;
-  if (host.empty()) host = "localhost";
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
-  return fmt::format("{}://{}:{}", config->tls_certificate.empty() ? "http" : "https", host,
-                     listen->port);
+  Address address = *listen;
+  if (unspecified(address.host))
+    address.host = config->advertise.empty() ? "localhost" : config->advertise.front();
+  return (config->tls_certificate.empty() ? "http://" : "https://") + address.str();
 }
 
 }  // namespace covey

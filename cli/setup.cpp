@@ -127,7 +127,8 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
                                    {"secret_file", toml_text(secret_file)}};
   if (!options.name.empty()) chosen.emplace_back("name", toml_text(options.name));
   if (!options.zone.empty()) chosen.emplace_back("zone", toml_text(options.zone));
-  if (!options.advertise.empty()) chosen.emplace_back("advertise", toml_text(options.advertise));
+  if (!options.advertise.empty())
+    chosen.emplace_back("advertise", toml_text_or_list(options.advertise));
   if (!options.seeds.empty()) chosen.emplace_back("seeds", toml_list(options.seeds));
   auto text = with_settings(config_template(), places.config, chosen);
   if (!text) return usage_error(text.error().message);
@@ -172,13 +173,15 @@ void add_setup_commands(Command root, ServeNode serve_node) {
         .option("--name", options.name, "the name of this box (default: its host name)")
         .option("--zone", options.zone,
                 "the zone that this box is in; copies are spread over zones")
-        .option("--advertise", options.advertise,
-                "the address at which other nodes reach this box");
+        .repeatable("--advertise", options.advertise,
+                    "a name or address at which other nodes reach this box (repeatable)");
   init.example("covey init --name node1 --zone attic --serve")
       .option("--seed", options.seeds,
               "the gossip address of another node (repeatable); the cluster's secret must already "
               "be on this box");
   join.example("covey join covey2-... --zone cellar --serve")
+      .option("--listen", options.listen,
+              "wait for the node that `covey invite --to` has told to dial this box")
       .option("--yes", options.yes,
               "discard this box's own cluster without asking, if it is empty");
   for (Command command : {init, join})

@@ -10,9 +10,9 @@
 namespace covey {
 
 struct SetupOptions {
-  std::string dir, name, zone, advertise, token;
-  std::vector<std::string> seeds, data_dirs;
-  bool serve = false, yes = false;
+  std::string dir, name, zone, token;
+  std::vector<std::string> seeds, data_dirs, advertise;
+  bool serve = false, yes = false, listen = false;
 };
 
 struct Places {

@@ -1,6 +1,8 @@
 // status: how the cluster is, and the jobs of this node.
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "cli/commands.h"
 #include "cli/print.h"
 
@@ -88,8 +90,20 @@ Exit status_once(const Cli& cli) {
   return status.healthy ? kExitOk : kExitFailed;
 }
 
-Exit run_status(const Cli& cli, bool watch, bool jobs) {
-  const auto once = jobs ? jobs_once : status_once;
+// 0: all nodes have a path to each other.
+Exit network_once(const Cli& cli) {
+  auto print = [](const api::Network& network) {
+    print_network(network);
+    if (!network.problems.empty()) fmt::print("\n");
+    for (const api::Problem& problem : network.problems) print_problem(problem, network.now_ms);
+  };
+  TRY(const auto network, cli.ask_and_print(api::kGetNetwork, {}, print));
+  const auto is_cut = [](const api::NodePair& pair) { return pair.path == "none"; };
+  return std::ranges::any_of(network.pairs, is_cut) ? kExitFailed : kExitOk;
+}
+
+Exit run_status(const Cli& cli, bool watch, bool jobs, bool network) {
+  const auto once = jobs ? jobs_once : network ? network_once : status_once;
   if (!watch) return once(cli);
   for (;;) {  // until Ctrl-C
     fmt::print("\033[H\033[2J");
@@ -123,14 +137,18 @@ void print_nodes(const std::vector<api::Node>& nodes) {
 }
 
 void add_status_command(Command root) {
-  bool &watch = root.arguments<bool>(), &jobs = root.arguments<bool>();
+  bool &watch = root.arguments<bool>(), &jobs = root.arguments<bool>(),
+       &network = root.arguments<bool>();
   root.add("status",
            "show the cluster's health, its nodes and what to do next; exits with 0 if healthy",
-           run_status, watch, jobs)
+           run_status, watch, jobs, network)
       .example("covey status --watch")
       .json()
       .option("--watch", watch, "update every two seconds")
-      .option("--jobs", jobs, "show the background jobs of this node instead");
+      .option("--jobs", jobs, "show the background jobs of this node instead")
+      .option("--network", network,
+              "show the path, speed and traffic between each two nodes instead")
+      .excludes("--jobs");
 }
 
 }  // namespace covey

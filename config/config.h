@@ -57,9 +57,9 @@ struct Config {
   std::string listen_s3 = "0.0.0.0:3900";
   std::string listen_gossip = "0.0.0.0:3901";
   std::string listen_rpc = "0.0.0.0:3902";
-  std::string listen_admin;    // empty: only the Unix socket
-  std::string listen_console;  // "off"; empty: see console_address.h
-  std::string advertise;       // the address other nodes use; empty: detected
+  std::string listen_admin;            // empty: only the Unix socket
+  std::string listen_console;          // "off"; empty: see console_address.h
+  std::vector<std::string> advertise;  // names and addresses for other nodes; empty: detected
 
   std::string region = "us-east-1";
   std::string s3_domain;             // empty: path style only
@@ -136,6 +136,8 @@ Status change_settings(const std::string& path, const std::vector<SettingValue>&
 // Format a string, or a list of strings, as a TOML value.
 std::string toml_text(const std::string& text);
 std::string toml_list(const std::vector<std::string>& texts);
+// One text as a string, which earlier releases read, too; several as a list.
+std::string toml_text_or_list(const std::vector<std::string>& texts);
 
 // "64MiB", "1.5TB", "1024". nullopt when malformed or beyond 2^63.
 std::optional<uint64_t> parse_size(std::string_view text);
@@ -150,10 +152,5 @@ std::optional<uint64_t> parse_bandwidth(std::string_view text);
 std::optional<DayHours> parse_hours(std::string_view text);
 // "192.0.2.7:3901", "[::]:3901". Numeric hosts only.
 std::optional<Address> parse_listen(std::string_view text);
-// Whether `host` stands for any address (0.0.0.0, ::), and so is of no use to other nodes.
-bool unspecified(std::string_view host);
-// As parse_listen(), but takes host names, too: the first address of the resolver. Blocks. Errors:
-// kInvalid, kUnavailable.
-Result<Address> resolve_address(std::string_view text);
 
 }  // namespace covey

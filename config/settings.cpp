@@ -6,7 +6,9 @@
 #include "base/core/private_url.h"
 #include "base/core/text.h"
 #include "config/meant.h"
+#include "config/own_addresses.h"
 #include "config/setting.h"
+#include "gossip/swim/member.h"
 
 namespace covey {
 namespace {
@@ -112,6 +114,24 @@ Field texts(std::vector<std::string> Config::*member, size_t min, size_t max,
   });
 }
 
+bool advertised_host(const std::string& s) {
+  if (is_ipv6(s)) return parse_listen("[" + s + "]:1").has_value();
+  // The resolver would read "192.168.1" as an address, too.
+  if (s.find_first_not_of("0123456789.") == s.npos) return parse_listen(s + ":1").has_value();
+  return is_word(s, "-_.", kMemberHostBytesMax) && may_resolve(s + ":1");
+}
+// One host, or a list.
+Field hosts(std::vector<std::string> Config::*member) {
+  Field field = texts(member, 1, kAdvertisedMax, advertised_host);
+  field.take = [member, list = field.take](const toml::node& node, Config& config) {
+    const auto* one = node.as_string();
+    if (!one || !advertised_host(one->get())) return list(node, config);
+    config.*member = {one->get()};
+    return true;
+  };
+  return field;
+}
+
 // Each is a path, or a table with a path and a tier. The first holds the journal, so it is fast.
 bool take_data_dirs(const toml::node& node, Config& config) {
   const toml::array* array = node.as_array();
@@ -214,7 +234,8 @@ std::vector<Setting> disk_settings() {
 std::vector<Setting> network_settings() {
   return {
       {"seeds", for_example(R"(["192.168.1.7:3901"])"), kReload,
-       "Gossip addresses of other nodes, any of them. The first node of a cluster has none.",
+       "Gossip addresses of other nodes, any of them. Names are looked up again. The first node of "
+       "a cluster has none.",
        "a list of up to 64 gossip addresses, [\"192.168.1.7:3901\"]",
        texts(&Config::seeds, 0, kSeedsMax, [](const std::string& s) { return may_resolve(s); }),
        texts(&Config::seeds, 0, kSeedsMax, tolerated_seed)},
@@ -222,12 +243,11 @@ std::vector<Setting> network_settings() {
        "A node that hears too few others looks for them by a datagram to its networks.",
        "true or false", boolean(&Config::broadcast)},
       {"advertise", for_example(R"("192.168.1.8")"), kRestart,
-       "The address at which other nodes reach this one. Unset: the node finds it out.",
-       "the numeric address at which other nodes reach this one, \"192.168.1.7\"",
-       text(&Config::advertise,
-            [](const std::string& s) {
-              return parse_listen(s.find(':') == s.npos ? s + ":1" : "[" + s + "]:1").has_value();
-            })},
+       "The names or addresses at which other nodes reach this one. Unset: the node finds them "
+       "out.",
+       "an address or a name of up to 58 characters, without a port, or a list of up to 4: "
+       "[\"covey.example.net\", \"192.168.1.7\"]",
+       hosts(&Config::advertise)},
       {"auto_layout", by_default("true"), kRestart,
        "The cluster grows by itself when a node joins. With false, growth waits for an operator.",
        "true or false", boolean(&Config::auto_layout)},
@@ -242,10 +262,12 @@ std::vector<Setting> network_settings() {
        "When repair_bandwidth holds, in the node's time zone. At other times there is no limit.",
        "two different times of the day, like \"08:00-22:00\", or \"all\"",
        parsed(&Config::repair_bandwidth_hours, parse_hours)},
-      {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart, "Where the node serves S3.",
+      {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart,
+       "Where the node serves S3. 0.0.0.0 takes IPv6, too.",
        "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",
        text(&Config::listen_s3, listen_address)},
-      {"gossip_listen", by_default(R"("0.0.0.0:3901")"), kRestart, "Where the node gossips (UDP).",
+      {"gossip_listen", by_default(R"("0.0.0.0:3901")"), kRestart,
+       "Where the node gossips (UDP), and takes connections of nodes behind NAT (TCP).",
        "address:port, like \"0.0.0.0:3901\"", text(&Config::listen_gossip, listen_address)},
       {"rpc_listen", by_default(R"("0.0.0.0:3902")"), kRestart,
        "Where the node takes calls of other nodes (TCP).", "address:port, like \"0.0.0.0:3902\"",

@@ -40,6 +40,10 @@ std::string toml_list(const std::vector<std::string>& texts) {
   return "[" + out + "]";
 }
 
+std::string toml_text_or_list(const std::vector<std::string>& texts) {
+  return texts.size() == 1 ? toml_text(texts.front()) : toml_list(texts);
+}
+
 std::string config_template() {
   std::string out = comment(
       "Covey's settings. A setting behind # shows its default, unless it is called an example. "

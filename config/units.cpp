@@ -129,28 +129,4 @@ bool may_resolve(std::string_view text) {
   return parts && impossible_address(parts->host).empty();
 }
 
-bool unspecified(std::string_view host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
-
-Result<Address> resolve_address(std::string_view text) {
-  if (auto numeric = parse_listen(text)) return *numeric;
-  auto parts = split(text);
-  if (!parts) return fail(ErrorCode::kInvalid, std::string(text) + " is not host:port");
-  addrinfo hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_socktype = SOCK_DGRAM;
-  addrinfo* found = nullptr;
-  int error = ::getaddrinfo(parts->host.c_str(), nullptr, &hints, &found);
-  std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> kept(found, &::freeaddrinfo);
-  char host[NI_MAXHOST] = "";
-  if (error == 0)
-    error = ::getnameinfo(found->ai_addr, found->ai_addrlen, host, sizeof host, nullptr, 0,
-                          NI_NUMERICHOST);
-  if (error != 0)
-    return fail(ErrorCode::kUnavailable,
-                "cannot resolve " + parts->host + ": " + ::gai_strerror(error));
-  return Address{host, parts->port};
-}
-
 }  // namespace covey

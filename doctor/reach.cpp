@@ -74,6 +74,10 @@ void try_all(std::vector<Port>& ports) {
 void reach(const std::vector<Neighbour>& neighbours, Notes& notes) {
   std::vector<Port> ports;
   for (const Neighbour& one : neighbours) {
+    if (!one.tunnel.empty()) {
+      notes.fine(fmt::format("cannot dial {}, and reaches it {}", one.name, one.tunnel));
+      continue;
+    }
     ports.push_back({&one, true});
     ports.push_back({&one, false});
   }
@@ -84,8 +88,16 @@ void reach(const std::vector<Neighbour>& neighbours, Notes& notes) {
     if (ports[i].answers && ports[i + 1].answers)
       reached += (reached.empty() ? "reaches " : ", ") + ports[i].neighbour->name;
   if (!reached.empty()) notes.fine(std::move(reached));
-  for (const Port& port : ports) {
+  for (size_t i = 0; i < ports.size(); ++i) {
+    const Port& port = ports[i];
     if (port.answers) continue;
+    if (port.udp && ports[i + 1].answers) {
+      notes.warning(
+          fmt::format("reaches {} over TCP, but not at {} (UDP): gossip is slower",
+                      port.neighbour->name, port.address().str()),
+          fmt::format("on {}: ufw allow {}/udp", port.neighbour->name, port.address().port));
+      continue;
+    }
     const char* kind = port.udp ? "UDP" : "TCP";
     notes.bad(fmt::format("does not reach {} at {} ({})", port.neighbour->name,
                           port.address().str(), kind),

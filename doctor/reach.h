@@ -13,7 +13,8 @@ inline constexpr int kReachWithinMs = 2000;
 
 struct Neighbour {
   std::string name;
-  Address gossip, rpc;  // numeric
+  Address gossip, rpc;      // numeric
+  std::string tunnel = {};  // how it is reached, if it cannot be dialled
 };
 
 // Tries all at once: a TCP connection to the rpc port, a question to the gossip port. Blocks for at

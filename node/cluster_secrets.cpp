@@ -11,11 +11,15 @@ namespace {
 constexpr char kAccessKeysTable[] = "keys";  // store/objects/users/key_users.h
 constexpr uint64_t kInvitationSecondsMax = 30 * 24 * 3600;
 
-Result<api::Invitation> invite(const Invitations& invitations, api::InviteRequest request) {
+Task<Result<api::Invitation>> invite(Invitations& invitations, api::InviteRequest request) {
   if (request.expires_s < 1 || request.expires_s > kInvitationSecondsMax)
-    return fail(ErrorCode::kInvalid, "an invitation is good for 1s to 30d: --expires 1h");
-  TRY(std::string token, invitations.invite(std::chrono::seconds(request.expires_s)));
-  return api::Invitation{std::move(token), request.expires_s};
+    co_return fail(ErrorCode::kInvalid, "an invitation is good for 1s to 30d: --expires 1h");
+  const std::chrono::seconds valid(request.expires_s);
+  CO_TRY(std::string token, invitations.invite(valid));
+  if (!request.to.empty()) {
+    CO_TRY_STATUS(co_await invitations.visit(request.to, valid));
+  }
+  co_return api::Invitation{std::move(token), request.expires_s};
 }
 
 Task<Result<PeerMessage>> give_name(Invitations& invitations, std::string question) {
@@ -65,7 +69,7 @@ void ClusterSecrets::keep_identity() const {
 }
 
 void ClusterSecrets::add_to(AdminRegistry& admin, Invitations& invitations) {
-  admin.on(api::kInvite, invite, std::cref(invitations));
+  admin.on(api::kInvite, invite, std::ref(invitations));
   admin.on(api::kGetRotation, &ClusterSecrets::rotation, this);
   admin.on(api::kRotateSecret, &ClusterSecrets::rotate, this);
   admin.on(api::kShowSecret, [this](api::SecretRequest) { return api::Secret{ring_.use.hex()}; });
@@ -93,7 +97,8 @@ api::Rotation ClusterSecrets::rotation() const {
                     .secret_id = progress.id};
   // They are told nothing, so they will have to be invited again.
   auto layout = deps_.topology.layout();
-  for (const MemberView& node : *deps_.gossip.members()) {
+  const Gossip::Members seen = deps_.gossip.members();
+  for (const MemberView& node : *seen) {
     bool member =
         layout && (layout->current.find(node.id) || (layout->next && layout->next->find(node.id)));
     if (!member && node.state <= MemberState::kSuspect) now.not_members.push_back(node.meta.name);

@@ -4,6 +4,7 @@
 
 #include "config/console_address.h"
 #include "config/live_config.h"
+#include "config/own_addresses.h"
 
 namespace covey {
 
@@ -38,7 +39,10 @@ ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint&
 Status ConsoleEndpoint::listen(const Config& config, const Address& address) {
   TRY(auto tls, load_tls(config));
   http_.set_tls(std::move(tls));
-  return http_.listen(address);
+  TRY_STATUS(http_.listen(address));
+  if (const auto twin = ipv6_twin(config, address))
+    (void)http_.listen(*twin);  // a box may lack IPv6
+  return {};
 }
 
 void ConsoleEndpoint::use_certificate(std::shared_ptr<TlsContext> tls) {

@@ -2,12 +2,17 @@
 
 #include <algorithm>
 
-#include "config/config.h"
-
 namespace covey {
 
+// The one that answers, if this node dials it.
+static Address rpc_address(const MemberView& member, const PeerPath& path) {
+  if (path.up && !path.route->is_tunnel()) return path.route->address;
+  const MemberMeta& meta = member.meta;
+  return {unspecified(meta.rpc.host) ? meta.gossip.host : meta.rpc.host, meta.rpc.port};
+}
+
 std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& cluster,
-                                 const OwnMeta& own_meta, TimePoint now) {
+                                 const GrpcPeers& links, const OwnMeta& own_meta, TimePoint now) {
   std::vector<NodeView> views;
   const auto own = own_meta.places();
   const auto members = cluster.roster().members();
@@ -21,8 +26,7 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
     view.name = member.meta.name, view.zone = member.meta.zone;
     view.version = member.meta.version;
     bool self = member.id == cluster.self();
-    Address address = member.meta.rpc;
-    if (unspecified(address.host)) address.host = member.meta.gossip.host;
+    const Address address = rpc_address(member, links.path(member.id));
     view.address = unspecified(address.host) ? ":" + std::to_string(address.port) : address.str();
     view.state = self ? "alive" : state_name(member.state);
     view.since_seen = self ? Duration::zero() : now - member.last_seen;
@@ -40,12 +44,14 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
   return views;
 }
 
-std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const NodeId& self) {
+std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const GrpcPeers& links) {
   std::vector<Neighbour> all;
   for (const MemberView& member : *gossip) {
-    if (member.id == self || member.state > MemberState::kSuspect) continue;
-    Neighbour one{member.meta.name, member.meta.gossip, member.meta.rpc};
-    if (unspecified(one.rpc.host)) one.rpc.host = one.gossip.host;
+    if (member.id == links.self() || member.state > MemberState::kSuspect) continue;
+    const PeerPath path = links.path(member.id);
+    Neighbour one{member.meta.name, member.meta.gossip, rpc_address(member, path)};
+    if (path.up && path.route->kind == PeerRoute::Kind::kOther) one.gossip.host = one.rpc.host;
+    if (path.up && path.route->is_tunnel()) one.tunnel = path.route->text();
     all.push_back(std::move(one));
   }
   return all;

@@ -11,14 +11,15 @@
 #include "doctor/reach.h"
 #include "gossip/swim/driver.h"
 #include "node/storage.h"
+#include "peer/grpc/grpc_peers.h"
 
 namespace covey {
 
 // All that gossip knows, and members that nobody has heard of since this node started.
 std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& cluster,
-                                 const OwnMeta& own_meta, TimePoint now);
+                                 const GrpcPeers& links, const OwnMeta& own_meta, TimePoint now);
 // The others that are thought to live.
-std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const NodeId& self);
+std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const GrpcPeers& links);
 
 // What this node may lack. Before the storage has started nothing is known to be up to date.
 OwnNumbers::Behind behind(Storage& storage, const Topology& topology);

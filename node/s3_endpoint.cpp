@@ -5,6 +5,7 @@
 
 #include "base/core/human.h"
 #include "config/live_config.h"
+#include "config/own_addresses.h"
 #include "features/events/s3/service.h"
 #include "features/replication/core/links.h"
 #include "features/replication/s3/service.h"
@@ -88,7 +89,11 @@ Status S3Endpoint::listen() {
   http_.set_tls(std::move(tls));
   http_.set_clock(deps_.runtime.clock);
   http_.spread(deps_.config.gateway_loops, prepare_signature);
-  return http_.listen(*parse_listen(deps_.config.listen_s3));
+  const Address address = *parse_listen(deps_.config.listen_s3);
+  TRY_STATUS(http_.listen(address));
+  if (const auto twin = ipv6_twin(deps_.config, address))
+    (void)http_.listen(*twin);  // a box may lack IPv6
+  return {};
 }
 
 void S3Endpoint::start_jobs(Jobs& jobs, Scope& scope) { user_sender_->start(jobs, scope); }

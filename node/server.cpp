@@ -16,6 +16,7 @@
 #include "base/os/interfaces.h"
 #include "box/join_box.h"
 #include "box/metadata_place.h"
+#include "config/own_addresses.h"
 #include "doctor/examiner.h"
 #include "features/events/targets/sinks.h"
 #include "features/import/source/old_stores.h"
@@ -83,6 +84,7 @@ Task<Status> Server::start() {
   // From here on other nodes are answered, and this one takes part.
   CO_TRY_STATUS(peers_->start());
   peers_started_ = true;
+  known_->tell_addresses();
   cluster_started_ = true;
   CO_TRY_STATUS(co_await cluster_->start());
   witness_->start(*cluster_);
@@ -92,6 +94,7 @@ Task<Status> Server::start() {
   jobs_.start(scope_, settings_.job());
   others_job_ = &jobs_.start(scope_, known_->job(*cluster_));
   health_job_ = &jobs_.start(scope_, health_job());
+  jobs_.start(scope_, network_->job());
   local_.start(jobs_);
   co_return Status{};
 }
@@ -99,6 +102,12 @@ Task<Status> Server::start() {
 Status Server::open_peers() {
   auto rpc = parse_listen(config_.listen_rpc);
   PeersOptions options{loop_, loop_, local_.identity(), secrets_, *rpc};
+  options.relay_listen = relay_address(config_);
+  options.on_path_change = [this](NodeId node) {
+    if (scope_.stop_requested()) return;
+    if (peers_->connected(node)) gossip_.gossip().connected(node);
+    if (others_job_) others_job_->wake();
+  };
   peers_ = make_grpc_peers(std::move(options));
   witness_ = std::make_unique<Witness>(runtime_, local_.kv(), *peers_, local_.this_start());
   witness_->start_check().on_change = [this] { look_who_votes(); };
@@ -120,8 +129,8 @@ void Server::look_who_votes() {
 
 Status Server::start_gossip() {
   const auto& reborn = folders_.last_rebirth();
-  known_ = std::make_unique<KnownNodes>(config_, runtime_, local_.kv(), gossip_, own_meta_,
-                                        local_.identity().id);
+  known_ = std::make_unique<KnownNodes>(config_, runtime_, scope_, local_.kv(), gossip_, *peers_,
+                                        own_meta_);
   TRY_STATUS(known_->load(reborn ? reborn->seeds : std::vector<Address>()));
   GossipOptions options;
   options.secret = raw_secret(secrets_.use);
@@ -130,14 +139,17 @@ Status Server::start_gossip() {
   options.swim.config = *SwimConfig::profile(config_.gossip_profile);
   options.swim.self = local_.identity().id;
   options.swim.meta = own_meta_.meta();
-  options.swim.incarnation = local_.this_start().boot << 20;
+  options.swim.incarnation = local_.this_start().boot << kBootIncarnationBits;
+  options.connections = &peers_->gossip();
   options.networks = [listen = parse_listen(config_.listen_gossip)->host] {
     auto all = interface_addresses();
     return all ? broadcast_addresses(*all, listen) : std::vector<std::string>();
   };
   GossipThread::Events events;
   events.changed = [this] {
-    for (const MemberView& member : *gossip_.members()) name_node(member.id, member.meta.name);
+    const Gossip::Members seen = gossip_.members();
+    for (const MemberView& member : *seen) name_node(member.id, member.meta.name);
+    if (!scope_.stop_requested()) known_->tell_addresses();
     if (cluster_) cluster_->gossip_changed();
     if (others_job_) others_job_->wake();
     if (health_job_) health_job_->wake();
@@ -160,7 +172,7 @@ Status Server::start_gossip() {
                                     config_.file);
   gossip_.gossip().allow_calls(config_.broadcast);
   membership_ = std::make_unique<GossipMembership>(gossip_.gossip());
-  known_->find_seeds(scope_);
+  known_->tell_addresses();
   return {};
 }
 
@@ -181,9 +193,6 @@ void Server::open_cluster() {
       !config_.seeds.empty() || !known_->addresses().empty() || folders_.last_rebirth().has_value();
   options.may_vote = [this] { return witness_->start_check().cleared(); };
   options.auto_layout = config_.auto_layout;
-  options.reach = [this](NodeId node, Address address) {
-    peers_->set_address(node, std::move(address));
-  };
   options.closed = [this] { return cluster_secrets_ && cluster_secrets_->under_way(); };
   options.unfit = [this] {
     return witness_->start_check().unfit() ? witness_->start_check().waits() : std::string();
@@ -193,8 +202,9 @@ void Server::open_cluster() {
   cluster_ =
       std::make_unique<Cluster>(std::move(options), runtime_, local_.kv(), *witness_, *membership_);
   secret_inquiry_ = std::make_unique<SecretInquiry>(secrets_, clock_, gossip_, *known_, *cluster_);
-  invitations_ = std::make_unique<Invitations>(Invitations::Deps{
-      runtime_, scope_, secrets_, own_meta_, *known_, *cluster_, *witness_, gossip_, started_});
+  invitations_ = std::make_unique<Invitations>(
+      Invitations::Deps{runtime_, scope_, secrets_, own_meta_, *known_, *cluster_, *witness_,
+                        gossip_, peers_->relay_port(), started_});
 }
 
 Task<Status> Server::open_storage() {
@@ -235,20 +245,26 @@ Task<Status> Server::open_storage() {
 
 // What answers before S3 is served.
 void Server::open_admin() {
-  auto nodes = [this] { return node_views(gossip_.members(), *cluster_, own_meta_, loop_.now()); };
+  auto nodes = [this] {
+    return node_views(gossip_.members(), *cluster_, *peers_, own_meta_, loop_.now());
+  };
   admin_ = std::make_unique<Admin>(clock_, *witness_, *cluster_, *audit_log_, config_.name, nodes,
                                    [this] { return cluster_->standing().retired(); });
   AdminRegistry& parts = admin_->registry();
   BlockLayer& blocks = storage_->blocks();
   parts.problems.emplace_back([this] { return problems(); });
   parts.metrics.emplace_back([this](MetricText& out) { tell_metrics(out); });
+  network_ = &parts.make<NetworkApi>(
+      NetworkApi::Sources{runtime_, local_.kv(), *peers_, *witness_, gossip_.gossip(),
+                          blocks.service().transfer().lines(), admin_->view(), admin_->health()});
   const OwnNumbers::Sources own{
       .blocks = blocks.service(),
       .space = [this, &blocks] { return disks_->space(blocks.service().usage()); },
       .erasure = [this] { return storage_->erasure().figures(); },
       .no_room = [this, &blocks] { return disks_->no_room() || blocks.watch().lacks_fast_dirs(); },
       .behind = [this] { return behind(*storage_, *cluster_); },
-      .leaving = [this] { return cluster_->mover().leaving(); }};
+      .leaving = [this] { return cluster_->mover().leaving(); },
+      .detours = [this] { return network_->detours(); }};
   numbers_.emplace(parts, clock_, admin_->health(), own);
   activity_.emplace(parts, clock_, Activity::Sources{jobs_, request_log_->errors(), *disks_});
   cluster_secrets_->add_to(parts, *invitations_);
@@ -261,7 +277,7 @@ void Server::open_admin() {
                                            blocks.service(), blocks.repair(), jobs_});
   parts.make<TraceApi>(clock_, *witness_, admin_->view(), *request_log_);
   const Examiner::Sources box{[this] { return config_; }, nodes,
-                              [this] { return neighbours(gossip_.members(), cluster_->self()); },
+                              [this] { return neighbours(gossip_.members(), *peers_); },
                               [this] { return clock_.own_wall(); }};
   parts.make<Examiner>(runtime_, *witness_, box);
   parts.on(api::kBeginReadOnly, &ReadOnlyMode::begin, read_only_.get());
@@ -356,7 +372,7 @@ void Server::use_settings(const Config& before) {
   if (s3_) s3_->set_memory_cap(config_.memory_cap_bytes);
   if (storage_) storage_->memory().set_cap(config_.memory_cap_bytes);
   if (membership_ && config_.seeds != before.seeds && !scope_.stop_requested())
-    known_->find_seeds(scope_);
+    known_->tell_addresses();
   if (membership_) gossip_.gossip().allow_calls(config_.broadcast);
   if (audit_log_) audit_log_->use(config_);
   if (request_log_) request_log_->use(config_);

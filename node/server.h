@@ -7,6 +7,7 @@
 #include "admin/activity.h"
 #include "admin/admin.h"
 #include "admin/failing_jobs.h"
+#include "admin/network_api.h"
 #include "admin/own_numbers.h"
 #include "admin/user_names.h"
 #include "base/async/runtime.h"
@@ -114,6 +115,7 @@ class Server {
   std::unique_ptr<ReadyGate> register_gate_, control_gate_, block_gate_, merged_gate_;
   std::optional<UserNames> user_names_;
   std::unique_ptr<Admin> admin_;
+  NetworkApi* network_ = nullptr;  // of admin_
   std::optional<OwnNumbers> numbers_;
   std::optional<Activity> activity_;
   std::unique_ptr<Admin::Public> public_admin_;

@@ -29,6 +29,7 @@ enum class PeerService : uint8_t {
   kEvents = 12,     // queues, watchers and reports of event streams: features/events/core
   kLink = 13,       // reports of links: features/replication/core
   kErasure = 14,    // who has its column of a coded version: store/erasure
+  kRelay = 15,      // tunnels between nodes that cannot dial each other: peer/grpc
 };
 
 // A message: a small head (serialized by the service's own encoding) and, for blocks, a body that

@@ -9,14 +9,19 @@
 
 namespace covey {
 
+inline bool is_ipv6(std::string_view host) { return host.find(':') != std::string_view::npos; }
+// Whether `host` stands for any address, and so is of no use to other nodes.
+inline bool unspecified(std::string_view host) {
+  return host.empty() || host == "0.0.0.0" || host == "::";
+}
+
 // A host (numeric IPv4 or IPv6 address) and port: "192.168.1.7:3901", "[fd00::7]:3901".
 struct Address {
   std::string host;
   uint16_t port = 0;
   auto operator<=>(const Address&) const = default;
   std::string str() const {
-    bool v6 = host.find(':') != std::string::npos;
-    return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+    return (is_ipv6(host) ? "[" + host + "]" : host) + ":" + std::to_string(port);
   }
 };
 

@@ -5,9 +5,11 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
+#include <thread>
 
 namespace covey {
 
@@ -40,6 +42,9 @@ Result<std::vector<Address>> resolve_blocking(const Address& address) {
     if (std::find(out.begin(), out.end(), one) == out.end()) out.push_back(std::move(one));
   }
   freeaddrinfo(found);
+  std::sort(out.begin(), out.end(), [](const Address& a, const Address& b) {
+    return std::pair(is_ipv6(a.host), a.host) < std::pair(is_ipv6(b.host), b.host);
+  });
   return out;
 }
 
@@ -112,8 +117,27 @@ Address from_sockaddr(const sockaddr* address) {
   return {text, ntohs(v6->sin6_port)};
 }
 
-Task<Result<std::vector<Address>>> resolve(Pool& pool, Address address) {
-  co_return co_await pool.run([&address] { return resolve_blocking(address); });
+Address peer_of(int fd) {
+  sockaddr_storage name{};
+  socklen_t size = sizeof name;
+  (void)::getpeername(fd, reinterpret_cast<sockaddr*>(&name), &size);
+  return from_sockaddr(reinterpret_cast<sockaddr*>(&name));
+}
+
+std::string widest_host(const std::string& host) {
+  const int probe = host == "0.0.0.0" ? ::socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
+  if (probe < 0) return host;
+  ::close(probe);
+  return "::";
+}
+
+std::future<Resolved> resolve(Address address) {
+  std::promise<Resolved> found;
+  std::future<Resolved> lookup = found.get_future();
+  std::thread([address = std::move(address), found = std::move(found)]() mutable {
+    found.set_value(resolve_blocking(address));
+  }).detach();
+  return lookup;
 }
 
 }  // namespace covey

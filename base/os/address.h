@@ -3,12 +3,12 @@
 
 #include <sys/socket.h>
 
+#include <future>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/async/loop.h"
 #include "base/async/net.h"
 #include "base/core/result.h"
 
@@ -23,8 +23,19 @@ std::optional<sockaddr_storage> to_sockaddr(const Address& address);
 // The other way; an IPv4 address mapped into IPv6 comes back as IPv4.
 Address from_sockaddr(const sockaddr* address);
 
-// The numeric addresses of a host name (or the address itself), looked up on `pool`.
+// The other end of a connected socket; empty if it has none.
+Address peer_of(int fd);
+// What to bind in place of `host`: "::" for 0.0.0.0 if the kernel has IPv6, so that a node needs no
+// setting on a network without IPv4.
+std::string widest_host(const std::string& host);
+
+// The numeric addresses of a host name (or the address itself), IPv4 first. The resolver may take
+// long and cannot be interrupted, so it gets a thread of its own that nobody waits for.
 // Errors: kNotFound (no such name), kUnavailable (no answer now).
-Task<Result<std::vector<Address>>> resolve(Pool& pool, Address address);
+using Resolved = Result<std::vector<Address>>;
+std::future<Resolved> resolve(Address address);
+inline bool is_ready(const std::future<Resolved>& lookup) {
+  return lookup.valid() && lookup.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+}
 
 }  // namespace covey

@@ -79,8 +79,7 @@ std::vector<std::string> all_hosts() {
   return hosts;
 }
 
-std::vector<std::string> useful_addresses(const std::vector<InterfaceAddress>& all, bool with_ipv6,
-                                          size_t max) {
+std::vector<std::string> useful_addresses(const std::vector<InterfaceAddress>& all, size_t max) {
   std::vector<std::string> hosts;
   auto take = [&](Kind kind) {
     for (const InterfaceAddress& one : all) {
@@ -89,14 +88,14 @@ std::vector<std::string> useful_addresses(const std::vector<InterfaceAddress>& a
     }
   };
   take(Kind::kIpv4);
-  if (with_ipv6) take(Kind::kIpv6);
+  take(Kind::kIpv6);
   if (hosts.empty()) take(Kind::kIpv4LinkLocal);
   return hosts;
 }
 
 std::vector<std::string> broadcast_addresses(const std::vector<InterfaceAddress>& all,
                                              std::string_view host) {
-  const bool any = host == "0.0.0.0" || host == "::" || host.empty();
+  const bool any = unspecified(host);
   std::vector<std::string> found;
   for (const InterfaceAddress& one : all) {
     const bool known = std::find(found.begin(), found.end(), one.broadcast) != found.end();

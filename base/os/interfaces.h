@@ -28,8 +28,7 @@ std::vector<std::string> all_hosts();
 // and virtual machines have among themselves. Where there is nothing else, IPv4's link-local ones:
 // two boxes on one cable have no others. (IPv6's mean nothing without the reader's own interface.)
 // Pure.
-std::vector<std::string> useful_addresses(const std::vector<InterfaceAddress>& all, bool with_ipv6,
-                                          size_t max);
+std::vector<std::string> useful_addresses(const std::vector<InterfaceAddress>& all, size_t max);
 
 // Where a datagram goes that is to reach every machine on the networks of `host`: of all networks
 // when it stands for any address. As above, those of containers and virtual machines do not count.

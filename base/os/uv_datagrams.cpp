@@ -20,14 +20,14 @@ struct SendRequest {
 }  // namespace
 
 Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address address) {
-  auto where = to_sockaddr(address);
+  auto where = to_sockaddr({widest_host(address.host), address.port});
   if (!where) {
     return fail(ErrorCode::kInvalid,
                 fmt::format("cannot listen on '{}': give a numeric address", address.str()));
   }
   std::unique_ptr<UvDatagrams> self(new UvDatagrams);
   auto* socket = new uv_udp_t;
-  if (int rc = uv_udp_init(loop.uv(), socket); rc != 0) {
+  if (int rc = uv_udp_init_ex(loop.uv(), socket, where->ss_family); rc != 0) {
     delete socket;
     return fail(ErrorCode::kUnavailable, fmt::format("cannot make a socket: {}", uv_strerror(rc)));
   }
@@ -35,6 +35,9 @@ Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address add
   self->socket_.reset(socket);
   self->buffer_ = std::make_unique_for_overwrite<char[]>(kDatagramBytesMax);
   self->ipv6_ = where->ss_family == AF_INET6;
+  int fd = -1, off = 0;  // whatever net.ipv6.bindv6only says
+  if (self->ipv6_ && uv_fileno(reinterpret_cast<uv_handle_t*>(socket), &fd) == 0)
+    (void)::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   int rc = uv_udp_bind(socket, reinterpret_cast<sockaddr*>(&*where), 0);
   if (rc == 0) (void)uv_udp_set_broadcast(socket, 1);  // without it such datagrams do not leave
   if (rc == 0) {

@@ -16,8 +16,8 @@ namespace covey {
 
 class UvDatagrams final : public Datagrams {
  public:
-  // Binds to a numeric address ("::" takes IPv4 too; port 0: the system picks one) and starts to
-  // receive. Make and destroy it on `loop`'s thread, or while the loop does not run.
+  // Binds to a numeric address (0.0.0.0 and "::" take both families; port 0: the system picks one)
+  // and starts to receive. Make and destroy it on `loop`'s thread, or while the loop does not run.
   // Errors: kInvalid, kUnavailable (the address is taken or not ours).
   static Result<std::unique_ptr<UvDatagrams>> bind(UvLoop& loop, Address address);
 

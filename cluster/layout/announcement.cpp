@@ -29,6 +29,7 @@ void Announcement::set_space(TimePoint now, uint64_t capacity_bytes, uint64_t fr
 void Announcement::set_addresses(const MemberMeta& addresses) {
   MemberMeta meta = meta_;
   meta.gossip = addresses.gossip, meta.rpc = addresses.rpc, meta.s3 = addresses.s3;
+  meta.hosts = addresses.hosts;
   tell(std::move(meta));
 }
 

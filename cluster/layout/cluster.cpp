@@ -98,7 +98,6 @@ Task<void> Cluster::run() {
 }
 
 Task<void> Cluster::step() {
-  if (options_.reach) gossip_.tell_new_addresses(options_.reach);
   if (!layouts_.state()) co_return co_await join();
   co_await pull_newer();
   standing_.announce();

@@ -45,8 +45,6 @@ struct ClusterOptions {
   uint32_t partitions = kPartitionsDefault;
   // Whether this node may vote and lead; while not, it only follows. May be empty: always.
   std::function<bool()> may_vote;
-  // Called on the loop when a node's rpc address is known or has changed. May be empty.
-  std::function<void(NodeId, Address)> reach;
   // While this says true no new node is taken in: the cluster's secret is being rotated. May be
   // empty.
   std::function<bool()> closed;

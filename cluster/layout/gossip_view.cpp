@@ -32,17 +32,6 @@ const MemberView* GossipView::find(const NodeId& node) const {
   return at == index_.end() ? nullptr : &(*nodes_)[at->second];
 }
 
-void GossipView::tell_new_addresses(const std::function<void(NodeId, Address)>& reach) {
-  const Gossip::Members seen = nodes();
-  for (const MemberView& node : *seen) {
-    if (node.id == self_ || node.meta.rpc.host.empty() || node.meta.rpc.port == 0) continue;
-    Address& known = told_[node.id];
-    if (known == node.meta.rpc) continue;
-    known = node.meta.rpc;
-    reach(node.id, known);
-  }
-}
-
 bool GossipView::alive(const NodeId& node) const {
   if (node == self_) return true;
   const MemberView* known = find(node);

@@ -31,9 +31,6 @@ class GossipView {
   // here.
   const MemberView* find(const NodeId& node) const;
 
-  // Calls `reach` for each other node whose RPC address it has not told yet.
-  void tell_new_addresses(const std::function<void(NodeId, Address)>& reach);
-
   bool alive(const NodeId& node) const;
   Duration round_trip(const NodeId& node) const;
   // Nobody answers for this node: gossip saw it die or leave, or has not heard of it for a while.
@@ -53,7 +50,6 @@ class GossipView {
   TimePoint started_;
   mutable Gossip::Members nodes_;
   mutable std::unordered_map<NodeId, size_t> index_;
-  std::unordered_map<NodeId, Address> told_;
 };
 
 }  // namespace covey

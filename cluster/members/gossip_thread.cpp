@@ -41,9 +41,8 @@ Gossip::Members GossipThread::members() const {
 void GossipThread::stop() {
   if (!loop_.has_thread()) return;
   loop_.post([this] { gossip_->stop(true); });
-  loop_.join();  // runs what was posted before
-  gossip_.reset();
-  socket_.reset();
+  loop_.join();     // runs what was posted before
+  socket_.reset();  // gossip_ stays: the peers stop later, and may still hand it datagrams
 }
 
 }  // namespace covey

@@ -10,26 +10,10 @@
 namespace covey {
 namespace {
 
-constexpr Duration kResolveAgain = std::chrono::seconds(15);
 constexpr Duration kRememberAgain = std::chrono::seconds(15);  // what could not be kept
-
-struct Seeds {
-  std::vector<Address> addresses;
-  std::string unresolved;  // why, for each that has none
-};
-
-// Blocks as long as the resolver does.
-Seeds resolve_seeds(const std::vector<std::string>& names) {
-  Seeds seeds;
-  for (const std::string& name : names) {
-    auto address = resolve_address(name);
-    if (address)
-      seeds.addresses.push_back(*address);
-    else
-      seeds.unresolved += (seeds.unresolved.empty() ? "" : "; ") + address.error().message;
-  }
-  return seeds;
-}
+// A member that is missing may have a new address, so its names are looked up more often.
+constexpr Duration kMissingNameKept = std::chrono::seconds(4), kNameKept = std::chrono::minutes(15);
+constexpr Duration kLookForMissingEvery = std::chrono::seconds(5);
 
 // This box's name, where the network knows it, outlives its address.
 std::string known_host_name() {
@@ -55,7 +39,8 @@ Status KnownNodes::load(const std::vector<Address>& more) {
 
 std::vector<Address> KnownNodes::live() const {
   std::vector<Address> live;
-  for (const MemberView& member : *gossip_.members())
+  const Gossip::Members seen = gossip_.members();
+  for (const MemberView& member : *seen)
     if (member.id != self_ && member.state <= MemberState::kSuspect && live.size() < kKnownPeersMax)
       live.push_back(member.meta.gossip);
   return live;
@@ -79,30 +64,45 @@ std::vector<std::string> KnownNodes::seeds_for_others() const {
     for (const Address& address : *own) add(address);
   const Address listen = *parse_listen(config_.listen_gossip);
   if (unspecified(listen.host)) add({known_host_name(), listen.port});
-  for (const MemberView& member : *gossip_.members())
-    if (member.id != self_ && member.state <= MemberState::kSuspect &&
-        !unspecified(member.meta.gossip.host))
-      add(member.meta.gossip);
+  seeds.resize(std::min(seeds.size(), kInvitationSeedsMax / 2 + 1));  // room for other nodes
+  const Gossip::Members members = gossip_.members();
+  for (const MemberView& member : *members) {
+    const PeerPath path = links_.path(member.id);
+    if (!path.up || path.route->is_tunnel()) continue;  // the new box could not dial it either
+    for (const std::string& host : member.meta.hosts)
+      if (!to_sockaddr({host, 0})) add({host, member.meta.gossip.port});
+    add({path.route->address.host, member.meta.gossip.port});
+  }
   return seeds;
 }
 
-void KnownNodes::find_seeds(Scope& scope) { scope.spawn(resolve(scope, ++change_)); }
+void KnownNodes::add_seed(Address address) {
+  std::erase(invited_, address);
+  if (invited_.size() >= kInvitationSeedsMax) invited_.erase(invited_.begin());
+  invited_.push_back(std::move(address));
+  tell_addresses();
+}
 
-// A box may start before its resolver does: what does not resolve is tried again.
-Task<void> KnownNodes::resolve(Scope& scope, uint64_t change) {
-  bool told = false;
-  while (change == change_ && !scope.stop_requested()) {
-    auto look = [names = config_.seeds] { return resolve_seeds(names); };
-    Seeds seeds = co_await runtime_.cpu.run(std::move(look));
-    if (change != change_ || scope.stop_requested()) co_return;
-    seeds.addresses.insert(seeds.addresses.end(), peers_.begin(), peers_.end());
-    seeds_ = seeds.addresses;
-    gossip_.gossip().set_seeds(std::move(seeds.addresses));
-    if (seeds.unresolved.empty()) co_return;
-    if (!told) log_warn("{}; trying again every 15 s", seeds.unresolved);
-    told = true;
-    bool go_on = co_await scope.sleep(runtime_.clock, kResolveAgain);
-    if (!go_on) co_return;
+void KnownNodes::tell_addresses() {
+  const Duration seed_kept = misses_members_ ? kMissingNameKept : kNameKept;
+  std::vector<Address> seeds = invited_;
+  for (const std::string& seed : config_.seeds)
+    if (const auto address = parse_address(seed)) names_.add(*address, seed_kept, seeds);
+  for (const Address& peer : peers_) names_.add(peer, seed_kept, seeds);
+  if (std::exchange(seeds_, seeds) != seeds) gossip_.gossip().set_seeds(std::move(seeds));
+  const MemberMeta own = own_meta_.meta();
+  const Gossip::Members members = gossip_.members();
+  for (const MemberView& member : *members) {
+    if (member.id == self_ || member.meta.rpc.port == 0) continue;
+    const Duration kept = links_.connected(member.id) ? kNameKept : seed_kept;
+    std::vector<Address> addresses;
+    names_.add(member.meta.rpc, kept, addresses);
+    // Two homes often have the same private addresses.
+    for (const std::string& host : member.meta.hosts)
+      if (member.meta.rpc.port != own.rpc.port || !to_sockaddr({host, 0}) ||
+          std::ranges::count(own.hosts, host) == 0)
+        names_.add({host, member.meta.rpc.port}, kept, addresses);
+    links_.set_addresses(member.id, std::move(addresses));
   }
 }
 
@@ -110,7 +110,7 @@ Job KnownNodes::job(Cluster& cluster) {
   Job job;
   job.name = "known-nodes";
   job.pass = [this, &cluster](Scope&) { return remember(cluster); };
-  job.pause = every(kRememberAgain);
+  job.pause = [this] { return misses_members_ ? kLookForMissingEvery : kRememberAgain; };
   job.warns = true;
   return job;
 }
@@ -119,9 +119,17 @@ Task<Status> KnownNodes::remember(Cluster& cluster) {
   co_await runtime_.loop.yield();  // a layout that is adopted shows in the next turn
   auto layout = cluster.layout();
   if (layout) tell_cluster(gossip_.gossip(), layout->current);
+  misses_members_ = !layout;
+  for (size_t i = 0; layout && i < layout->current.members.size(); ++i) {
+    const NodeId& member = layout->current.members[i].id;
+    if (links_.connected(member)) continue;
+    misses_members_ = true;
+    links_.want(member);  // it may be unable to dial this node
+  }
   if (own_meta_.look()) cluster.own().set_addresses(own_meta_.meta());
   Status own = co_await own_meta_.save();
   Status peers = co_await remember_peers();
+  tell_addresses();
   Status members = co_await remember_members(cluster.layout());
   if (!own) co_return own;
   co_return peers ? std::move(members) : std::move(peers);
@@ -129,9 +137,20 @@ Task<Status> KnownNodes::remember(Cluster& cluster) {
 
 Task<Status> KnownNodes::remember_peers() {
   std::vector<Address> peers;
-  for (const MemberView& member : *gossip_.members())
-    if (member.id != self_ && member.state != MemberState::kLeft)
-      peers.push_back(member.meta.gossip);
+  const Gossip::Members members = gossip_.members();
+  for (const MemberView& member : *members) {
+    if (member.id == self_ || member.state == MemberState::kLeft) continue;
+    auto add = [&](const std::string& host) {
+      const Address address{host, member.meta.gossip.port};
+      if (!unspecified(host) && peers.size() < kKnownPeersMax &&
+          std::ranges::count(peers, address) == 0)
+        peers.push_back(address);
+    };
+    add(member.meta.gossip.host);
+    if (const auto route = links_.path(member.id).route) add(route->address.host);
+    for (const std::string& host : member.meta.hosts)
+      if (!to_sockaddr({host, 0})) add(host);
+  }
   bool as_known = std::all_of(peers.begin(), peers.end(), [this](const Address& peer) {
     return std::find(peers_.begin(), peers_.end(), peer) != peers_.end();
   });
@@ -151,6 +170,8 @@ Task<Status> KnownNodes::remember_members(std::shared_ptr<const LayoutState> lay
   for (const MemberView& view : *views) {
     if (!layout || !layout->current.find(view.id)) continue;
     Address rpc = view.meta.rpc, gossip = view.meta.gossip;
+    if (const auto route = links_.path(view.id).route; route && !route->is_tunnel())
+      rpc = route->address;
     if (unspecified(rpc.host)) rpc.host = gossip.host;
     members.push_back({view.id, rpc, gossip});
   }

@@ -1,5 +1,6 @@
 // KnownNodes: where this node finds the others. Before it hears them that is `seeds` and what it
-// remembers of its last run. What it hears now is kept for the next start.
+// remembers of its last run. What it hears now goes to the peers, with names resolved, and is kept
+// for the next start.
 #pragma once
 
 #include <optional>
@@ -10,35 +11,41 @@
 #include "base/async/runtime.h"
 #include "cluster/layout/cluster.h"
 #include "cluster/members/gossip_thread.h"
+#include "cluster/members/host_names.h"
 #include "cluster/members/member_file.h"
 #include "cluster/members/own_meta.h"
 #include "config/config.h"
+#include "peer/grpc/grpc_peers.h"
 #include "store/meta/kv.h"
 
 namespace covey {
 
 class KnownNodes {
  public:
-  // Everything outlives it. `self`: this node's id.
-  KnownNodes(const Config& config, Runtime runtime, Kv& kv, GossipThread& gossip, OwnMeta& own_meta,
-             NodeId self)
+  // Everything outlives it. Names are looked up in `scope`.
+  KnownNodes(const Config& config, Runtime runtime, Scope& scope, Kv& kv, GossipThread& gossip,
+             GrpcPeers& links, OwnMeta& own_meta)
       : config_(config),
         runtime_(runtime),
         kv_(kv),
         gossip_(gossip),
+        links_(links),
         own_meta_(own_meta),
-        self_(self) {}
+        self_(links.self()),
+        names_(runtime.clock, scope, [this] { tell_addresses(); }) {}
   // Reads what it remembers; `more` are known besides. Errors: kCorrupt, kIo.
   Status load(const std::vector<Address>& more);
 
-  // Tells gossip the addresses of `seeds` as they are now; names that do not resolve yet are tried
-  // again. Once gossip has started, and whenever `seeds` has changed.
-  void find_seeds(Scope& scope);
+  // Tells gossip its seeds, and the peers where each node is. Once gossip has started, and whenever
+  // it shows something new or `seeds` has changed.
+  void tell_addresses();
+  // A seed until this node stops: a box that was invited, and cannot dial this one.
+  void add_seed(Address address);
   // Keeps who the others are as soon as it is known, and where this node is. Wake it when gossip or
   // the layout shows something new. `cluster` outlives it.
   Job job(Cluster& cluster);
 
-  // Gossip addresses, not of this node.
+  // Gossip addresses, not of this node. Some are names.
   const std::vector<Address>& addresses() const { return peers_; }
   // These and the seeds', as they were resolved last.
   const std::vector<Address>& seeds() const { return seeds_; }
@@ -50,7 +57,6 @@ class KnownNodes {
   std::vector<std::string> seeds_for_others() const;
 
  private:
-  Task<void> resolve(Scope& scope, uint64_t change);
   Task<Status> remember(Cluster& cluster);
   Task<Status> remember_peers();
   Task<Status> remember_members(std::shared_ptr<const LayoutState> layout);
@@ -59,9 +65,12 @@ class KnownNodes {
   Runtime runtime_;
   Kv& kv_;
   GossipThread& gossip_;
+  GrpcPeers& links_;
   OwnMeta& own_meta_;
   const NodeId self_;
-  uint64_t change_ = 0;               // counts calls of find_seeds()
+  HostNames names_;
+  bool misses_members_ = true;  // as the job saw it last
+  std::vector<Address> invited_;
   std::vector<Address> peers_;        // as they are kept
   std::vector<KnownMember> members_;  // likewise
   std::vector<Address> seeds_;

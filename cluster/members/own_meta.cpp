@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/os/address.h"
 #include "base/os/interfaces.h"
 #include "config/own_addresses.h"
 #include "proto/protocol.h"
@@ -12,8 +15,12 @@ namespace covey {
 Status OwnMeta::load(Kv& kv) {
   kv_ = &kv;
   TRY(kept_, load_kept_address(kv));
-  address_ = OwnAddress(config_.advertise, kept_);
-  (void)address_.look(all_hosts());
+  const auto is_numeric = [](const std::string& host) {
+    return to_sockaddr({host, 0}).has_value();
+  };
+  const auto numeric = std::ranges::find_if(config_.advertise, is_numeric);
+  address_ = OwnAddress(numeric == config_.advertise.end() ? "" : *numeric, kept_);
+  (void)look();
   first_places_ = places().value_or(std::vector<Address>());
   return {};
 }
@@ -32,6 +39,7 @@ MemberMeta OwnMeta::meta() const {
   meta.gossip = told(config_.listen_gossip);
   meta.rpc = told(config_.listen_rpc);
   meta.s3 = told(config_.listen_s3);
+  meta.hosts = hosts_;
   meta.capacity_bytes = capacity_bytes_;
   meta.free_bytes = free_bytes_;
   return meta;
@@ -42,7 +50,33 @@ void OwnMeta::set_space(uint64_t capacity_bytes, uint64_t free_bytes) {
 }
 
 // An `advertise` that does not hold any more is not told any more.
-bool OwnMeta::look() { return address_.look(all_hosts()); }
+bool OwnMeta::look() {
+  const bool outdated = address_.look(all_hosts());
+  const std::vector<std::string> before = std::exchange(hosts_, find_hosts());
+  return outdated || hosts_ != before;
+}
+
+std::vector<std::string> OwnMeta::advertised() const {
+  std::vector<std::string> hosts = config_.advertise;
+  if (address_.outdated()) std::erase(hosts, address_.advertise());
+  return hosts;
+}
+
+// An operator who names an address of the box has chosen a network, such as a VPN. Else the box's
+// own addresses let its neighbours reach it without the router.
+std::vector<std::string> OwnMeta::find_hosts() const {
+  std::vector<std::string> hosts = advertised();
+  const std::vector<std::string> own = all_hosts();
+  const bool chosen = std::ranges::find_first_of(hosts, own) != hosts.end();
+  if (!chosen && unspecified(parse_listen(config_.listen_rpc)->host)) {
+    hosts.clear();
+    for (Address& place : places().value_or(std::vector<Address>()))
+      hosts.push_back(std::move(place.host));
+  }
+  std::erase(hosts, address_.advertised());
+  if (hosts.size() > kMemberHostsMax) hosts.resize(kMemberHostsMax);
+  return hosts;
+}
 
 Task<Status> OwnMeta::save() {
   if (address_.kept() == kept_) co_return Status();
@@ -54,7 +88,7 @@ Task<Status> OwnMeta::save() {
 
 Result<std::vector<Address>> OwnMeta::places() const {
   Config told = config_;
-  told.advertise = address_.advertised();
+  told.advertise = advertised();
   return own_addresses(told);
 }
 

@@ -33,9 +33,13 @@ class OwnMeta {
   std::vector<Problem> problems() const;
 
  private:
+  std::vector<std::string> advertised() const;
+  std::vector<std::string> find_hosts() const;
+
   const Config& config_;
   Kv* kv_ = nullptr;
   OwnAddress address_;
+  std::vector<std::string> hosts_;  // as MemberMeta::hosts
   std::vector<Address> first_places_;
   std::string kept_;  // as it is stored
   uint64_t capacity_bytes_ = 0, free_bytes_ = 0;

@@ -1,11 +1,15 @@
 #include "cluster/secrets/invitations.h"
 
+#include <algorithm>
+
 #include "base/core/log.h"
 
 namespace covey {
 namespace {
 
 constexpr size_t kWelcomingMax = 16;  // guests at a time
+constexpr size_t kVisitedMax = 16;    // addresses at a time
+constexpr Duration kVisitEvery = std::chrono::seconds(3), kVisitsLastMax = std::chrono::hours(1);
 constexpr Duration kNameWithin = std::chrono::seconds(1);
 
 }  // namespace
@@ -24,6 +28,29 @@ Result<std::string> Invitations::invite(std::chrono::seconds valid) const {
   WallTime expires = deps_.runtime.clock.wall_now();
   expires.ms += ms_of(valid);
   return make_invitation(deps_.secrets.use, expires, seeds);
+}
+
+Task<Status> Invitations::visit(std::string box, std::chrono::seconds valid) {
+  CO_TRY(const Address address, parse_address(box, parse_listen(Config().listen_gossip)->port));
+  CO_TRY(std::vector<Address> found, co_await look_up(deps_.runtime.clock, deps_.scope, address));
+  std::erase_if(found, [this](const Address& one) { return visited_.contains(one); });
+  if (visited_.size() + found.size() > kVisitedMax)
+    co_return fail(ErrorCode::kOverloaded,
+                   "this node dials too many invited boxes: let them join first");
+  visited_.insert(found.begin(), found.end());
+  deps_.scope.spawn(keep_visiting(
+      std::move(found), deps_.runtime.clock.after(std::min<Duration>(valid, kVisitsLastMax))));
+  co_return Status();
+}
+
+Task<void> Invitations::keep_visiting(std::vector<Address> box, TimePoint until) {
+  const auto is_visited = [this](const Address& one) { return visited_.contains(one); };
+  for (bool go_on = true;
+       go_on && deps_.runtime.clock.now() < until && std::ranges::all_of(box, is_visited);) {
+    for (const Address& one : box) deps_.port.visit(one);
+    go_on = co_await deps_.scope.sleep(deps_.runtime.clock, kVisitEvery);
+  }
+  for (const Address& one : box) visited_.erase(one);
 }
 
 void Invitations::answer(const Address& from, const std::string& datagram) {
@@ -46,8 +73,13 @@ Task<void> Invitations::welcome(Address from, Guest guest) {
   auto layout = deps_.cluster.layout();
   if (!name || !layout || deps_.scope.stop_requested()) co_return;
   log_info("an invitation was used from {}, by {}", from.str(), name->name);
-  Welcome welcome{deps_.secrets.use, layout->cluster, std::move(*name),
-                  deps_.known.seeds_for_others()};
+  Welcome welcome{deps_.secrets.use,
+                  layout->cluster,
+                  std::move(*name),
+                  deps_.known.seeds_for_others(),
+                  deps_.own_meta.meta().rpc.port,
+                  from.host};
+  if (visited_.erase(from) > 0) deps_.known.add_seed(from);
   deps_.gossip.gossip().send_unsealed(from, welcome_guest(guest, welcome));
 }
 

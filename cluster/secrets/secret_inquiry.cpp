@@ -14,7 +14,8 @@ constexpr size_t kAskedMax = 16;  // at a time
 void SecretInquiry::ask() {
   std::vector<Address> others;
   bool heard = false;
-  for (const MemberView& member : *gossip_.members())
+  const Gossip::Members seen = gossip_.members();
+  for (const MemberView& member : *seen)
     heard |= member.id != cluster_.self() && member.state <= MemberState::kSuspect;
   for (const Address& one : known_.seeds())
     if (!heard && secrets_.settled() && others.size() < kAskedMax) others.push_back(one);

@@ -11,7 +11,8 @@
 
 namespace covey {
 
-inline constexpr size_t kGossipDatagramBytesMax = 1400;  // below any sensible MTU
+inline constexpr size_t kGossipDatagramBytesMax =
+    1232;  // IPv6 and UDP leave this of an MTU of 1280
 inline constexpr size_t kGossipMembersMax = 1024;
 inline constexpr size_t kGossipSeedsMax = 64;
 
@@ -26,6 +27,11 @@ inline constexpr size_t kCallPortsMax = 4;
 inline constexpr Duration kDistantRoundTrip = std::chrono::milliseconds(8);
 inline constexpr uint32_t kDistantProbes = 5;
 inline constexpr Duration kDistantPushPullInterval = std::chrono::minutes(15);
+// While all members are alive and some are distant, seeds that none of them is known by are tried
+// ever more seldom.
+inline constexpr Backoff kSpareSeedsBackoff{std::chrono::seconds(10), kDistantPushPullInterval};
+// A member that answered over TCP and not over UDP is sent its gossip over TCP for so long.
+inline constexpr Duration kGossipByStreamFor = std::chrono::minutes(5);
 // The pause before a probe that a DistanceMeter wants.
 inline constexpr Duration kDistanceProbeAfter = std::chrono::milliseconds(400);
 

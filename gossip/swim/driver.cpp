@@ -16,6 +16,7 @@ Gossip::Gossip(GossipOptions options, Loop& loop, Clock& clock, Datagrams& net, 
     : loop_(loop),
       clock_(clock),
       net_(net),
+      connections_(options.connections),
       sealer_(options.secret, options.swim.self, options.boot),
       networks_(std::move(options.networks)),
       swim_(std::move(options.swim), rng) {
@@ -37,6 +38,11 @@ void Gossip::publish() {
 }
 
 void Gossip::start() {
+  if (connections_)
+    connections_->on_receive([this](Address from, std::string bytes) {
+      loop_.post(
+          [this, from = std::move(from), bytes = std::move(bytes)] { received(from, bytes); });
+    });
   loop_.post([this] {
     running_ = true;
     net_.on_receive([this](const Address& from, std::string_view bytes) { received(from, bytes); });
@@ -80,7 +86,7 @@ void Gossip::set_secrets(std::vector<std::string> secrets) {
 
 void Gossip::send_unsealed(Address to, std::string bytes) {
   loop_.post([this, to = std::move(to), bytes = std::move(bytes)] {
-    if (running_) net_.send(to, bytes);
+    if (running_) send({to}, bytes);
   });
 }
 
@@ -94,6 +100,12 @@ void Gossip::forget(NodeId id) {
 void Gossip::fallback_acked(uint32_t sequence) {
   loop_.post([this, sequence] {
     if (running_) apply(swim_.fallback_acked(clock_.now(), sequence));
+  });
+}
+
+void Gossip::connected(NodeId node) {
+  loop_.post([this, node] {
+    if (running_) apply(swim_.connected(node));
   });
 }
 
@@ -119,8 +131,23 @@ void Gossip::received(const Address& from, std::string_view bytes) {
   apply(swim_.receive(clock_.now(), opened->sender, from, opened->plain));
 }
 
+void Gossip::send(const GossipTarget& target, std::string bytes) {
+  Address to = target.to;
+  if (connections_ && target.node.is_zero() && connections_->answer(to, bytes)) return;
+  if (connections_ && !target.node.is_zero()) {
+    GossipPath path = connections_->path(target.node);
+    if (!path.host.empty()) to.host = std::move(path.host);
+    if (target.by_stream || path.tunnel || unspecified(to.host))
+      return connections_->send(target.node, std::move(bytes));
+  }
+  if (!target.by_stream) net_.send(to, bytes);
+}
+
 void Gossip::apply(SwimEffects effects) {
-  for (const auto& datagram : effects.send) net_.send(datagram.to, sealer_.seal(datagram.plain));
+  for (const auto& datagram : effects.send) send(datagram, sealer_.seal(datagram.plain));
+  if (effects.call && connections_)
+    for (const Address& seed : effects.call->seeds)
+      connections_->ask(seed, sealer_.seal(effects.call->plain));
   if (effects.call && calls_allowed_ && networks_) call(*effects.call);
   if (on_fallback_)
     for (const auto& fallback : effects.fallback) on_fallback_(fallback.node, fallback.sequence);

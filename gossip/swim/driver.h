@@ -14,6 +14,7 @@
 #include "base/async/net.h"
 #include "base/async/rng.h"
 #include "base/async/scope.h"
+#include "gossip/swim/connections.h"
 #include "gossip/swim/seal.h"
 #include "gossip/swim/swim.h"
 
@@ -26,6 +27,7 @@ struct GossipOptions {
   uint64_t boot = 0;                       // counts this node's starts; durable before use
   // The broadcast addresses of this node's networks now. Empty: it never calls for others.
   std::function<std::vector<std::string>()> networks;
+  GossipConnections* connections = nullptr;  // outlives the gossip; null: UDP alone
 };
 
 class Gossip {
@@ -71,6 +73,7 @@ class Gossip {
   void allow_calls(bool allowed);
   void forget(NodeId id);
   void fallback_acked(uint32_t sequence);
+  void connected(NodeId node);
 
   // On the gossip loop; `leave`: tell the others that it is on purpose. Afterwards this object may
   // be destroyed as soon as the loop has run what was posted to it.
@@ -82,6 +85,7 @@ class Gossip {
   void tick();
   void received(const Address& from, std::string_view bytes);
   void apply(SwimEffects effects);
+  void send(const GossipTarget& target, std::string bytes);
   void publish();
   void call(const SwimEffects::Call& call);
   void refuse(const Address& from, const Error& error);
@@ -89,6 +93,7 @@ class Gossip {
   Loop& loop_;
   Clock& clock_;
   Datagrams& net_;
+  GossipConnections* connections_;
   Sealer sealer_;
   std::vector<std::string> secrets_;  // the sealer's
   std::function<std::vector<std::string>()> networks_;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/async/clock.h"
 #include "base/async/net.h"
@@ -22,6 +23,11 @@ inline const char* state_name(MemberState state) {
 inline constexpr size_t kDistancesMax = 32;
 inline uint32_t id_prefix(const NodeId& id) { return Reader(id.view()).u32(); }
 
+// Limits of MemberMeta::hosts. With a port, a host also has to fit into an invitation.
+inline constexpr size_t kMemberHostsMax = 8, kMemberHostBytesMax = 58;
+// A node's first incarnation is the number of its start, shifted by so many bits.
+inline constexpr int kBootIncarnationBits = 20;
+
 // What a node says of itself. An unspecified host (empty, 0.0.0.0, ::) means: where its datagrams
 // come from.
 struct MemberMeta {
@@ -39,6 +45,8 @@ struct MemberMeta {
   uint64_t layout_digest = 0;  // of the adopted state's bytes
   // Round trips to the members that are far, in milliseconds by id_prefix(). Gossip measures them.
   std::map<uint32_t, uint16_t> distances;
+  // Further names and addresses at which its ports may be reached.
+  std::vector<std::string> hosts;
   bool operator==(const MemberMeta&) const = default;
 };
 
@@ -60,7 +68,8 @@ struct MemberView {
   Duration rtt{0};
   uint64_t incarnation = 0;
   MemberMeta meta;
-  bool distant = false;  // it is at another site (config.h)
+  bool distant = false;         // it is at another site (config.h)
+  uint64_t datagram_bytes = 0;  // that came from it over UDP, with headers
 };
 
 }  // namespace covey

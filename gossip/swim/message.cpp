@@ -50,6 +50,10 @@ bool read_meta(Reader& r, MemberMeta& m) {
     const uint32_t member = r.u32();
     m.distances[member] = r.u16();
   }
+  const size_t hosts = r.done() ? 0 : r.u8();
+  if (hosts > kMemberHostsMax) return false;
+  for (size_t i = 0; i < hosts; ++i)
+    if (!read_text(r, m.hosts.emplace_back())) return false;
   return r.ok();
 }
 
@@ -78,6 +82,8 @@ std::string encode_meta(const MemberMeta& m) {
   w.u32(m.level);
   w.u8(static_cast<uint8_t>(m.distances.size()));
   for (const auto& [member, ms] : m.distances) w.u32(member), w.u16(ms);
+  w.u8(static_cast<uint8_t>(m.hosts.size()));
+  for (const std::string& host : m.hosts) w.bytes(host);
   return out;
 }
 

@@ -11,6 +11,23 @@ namespace {
 
 constexpr size_t kPlainBytesMax = kGossipDatagramBytesMax - kSealOverheadBytes;
 constexpr size_t kRelaysMax = 256;
+constexpr size_t kUdpIpv4HeaderBytes = 28, kUdpIpv6HeaderBytes = 48;
+
+GossipTarget target_of(const SwimMembers::Member& member) {
+  return {member.latest.meta.gossip, member.latest.id, member.by_stream_since.has_value()};
+}
+
+bool any_distant(const SwimMembers& members) {
+  return std::ranges::any_of(members.all(),
+                             [&](const auto& one) { return members.is_distant(one.second); });
+}
+
+size_t count_alive(const SwimMembers& members, const std::vector<NodeId>& nodes) {
+  return static_cast<size_t>(std::ranges::count_if(nodes, [&members](const NodeId& id) {
+    const auto member = members.all().find(id);
+    return member != members.all().end() && member->second.latest.state == MemberState::kAlive;
+  }));
+}
 
 }  // namespace
 
@@ -23,13 +40,13 @@ Swim::Swim(SwimOptions options, Rng& rng)
   set_seeds(std::move(options.seeds));
 }
 
-void Swim::send(SwimEffects& out, const Address& to, GossipMessage head, const NodeId& about) {
+void Swim::send(SwimEffects& out, const GossipTarget& to, GossipMessage head, const NodeId& about) {
   std::string bare = encode_gossip(head, {});
   out.send.push_back(
       {to, encode_gossip(head, members_.piggyback(kPlainBytesMax - bare.size(), about))});
 }
 
-void Swim::send_state(SwimEffects& out, const Address& to, GossipKind kind) {
+void Swim::send_state(SwimEffects& out, const GossipTarget& to, GossipKind kind) {
   GossipMessage head;
   head.kind = kind;
   const size_t bare = encode_gossip(head, {}).size();
@@ -66,7 +83,7 @@ SwimEffects Swim::tick(TimePoint now) {
     next_gossip_ = now + config_.gossip_interval;
     if (members_.has_news())
       for (const NodeId& id : members_.pick(config_.gossip_fanout, self_))
-        send(out, members_.all().at(id).latest.meta.gossip, {}, id);
+        send(out, target_of(members_.all().at(id)), {}, id);
   }
   if (now >= next_push_pull_) {
     next_push_pull_ = now + config_.push_pull_interval;
@@ -76,7 +93,7 @@ SwimEffects Swim::tick(TimePoint now) {
         if (now < next_distant_push_pull_) continue;
         next_distant_push_pull_ = now + kDistantPushPullInterval;
       }
-      send_state(out, member.latest.meta.gossip, GossipKind::kPushPull);
+      send_state(out, target_of(member), GossipKind::kPushPull);
     }
   }
   if (now >= next_rejoin_) rejoin(now, out);
@@ -86,8 +103,10 @@ SwimEffects Swim::tick(TimePoint now) {
 }
 
 void Swim::set_seeds(std::vector<Address> seeds) {
+  if (seeds.size() > kGossipSeedsMax) seeds.resize(kGossipSeedsMax);
+  const auto is_new = [this](const Address& seed) { return std::ranges::count(seeds_, seed) == 0; };
+  if (std::ranges::any_of(seeds, is_new)) next_rejoin_ = next_seeds_ = {}, spare_seed_rounds_ = 0;
   seeds_ = std::move(seeds);
-  if (seeds_.size() > kGossipSeedsMax) seeds_.resize(kGossipSeedsMax);
 }
 
 // Alone: try the seeds every second. Otherwise now and then the seeds that no live member answers
@@ -95,29 +114,32 @@ void Swim::set_seeds(std::vector<Address> seeds) {
 void Swim::rejoin(TimePoint now, SwimEffects& out) {
   bool alone = members_.live_count() < 2;
   next_rejoin_ = now + (alone ? Duration(std::chrono::seconds(1)) : config_.rejoin_interval);
+  for (const NodeId& id : members_.pick(1, self_, true)) {
+    // Nobody knows which of the two ways is open again.
+    const Address& address = members_.all().at(id).latest.meta.gossip;
+    for (const bool by_stream : {false, true})
+      send_state(out, {address, id, by_stream}, GossipKind::kPushPull);
+  }
+  const bool spare =
+      !alone && any_distant(members_) && count_alive(members_, cluster_) == cluster_.size();
+  if (spare && now < next_seeds_) return;
+  spare_seed_rounds_ = spare ? spare_seed_rounds_ + 1 : 0;
+  next_seeds_ = now + kSpareSeedsBackoff.pause(spare_seed_rounds_);
   for (const Address& seed : seeds_) {
     bool known = std::any_of(members_.all().begin(), members_.all().end(), [&](const auto& m) {
       return m.second.latest.state <= MemberState::kSuspect && m.second.latest.meta.gossip == seed;
     });
-    if (!known) send_state(out, seed, GossipKind::kPushPull);
+    if (!known) send_state(out, {seed}, GossipKind::kPushPull);
   }
-  for (const NodeId& id : members_.pick(1, self_, true))
-    send_state(out, members_.all().at(id).latest.meta.gossip, GossipKind::kPushPull);
 }
 
 // Silence from all sides tells it long before each member is suspected.
 bool Swim::hears_too_few(TimePoint now) const {
   if (cluster_.empty()) return !seeds_.empty() && members_.live_count() < 2;
-  const bool probes_seldom = std::ranges::any_of(
-      members_.all(), [this](const auto& one) { return members_.is_distant(one.second); });
-  const Duration pause = probes_seldom ? config_.distant_probe_interval : Duration::zero();
+  const Duration pause = any_distant(members_) ? config_.distant_probe_interval : Duration::zero();
   const bool silence = now - last_heard_ > pause + kSilentProbes * config_.probe_interval;
   if (silence) return cluster_.size() > 1;
-  auto heard = std::count_if(cluster_.begin(), cluster_.end(), [this](const NodeId& id) {
-    auto member = members_.all().find(id);
-    return member != members_.all().end() && member->second.latest.state == MemberState::kAlive;
-  });
-  return cluster_.size() > 1 && 2 * static_cast<size_t>(heard) <= cluster_.size();
+  return cluster_.size() > 1 && 2 * count_alive(members_, cluster_) <= cluster_.size();
 }
 
 // Nodes of one machine have ports of their own.
@@ -146,7 +168,7 @@ void Swim::call_for_others(TimePoint now, SwimEffects& out) {
   members_.say_where_i_am();
   GossipMessage call;
   call.kind = GossipKind::kPushPull;
-  out.call = {encode_gossip(call, {encode_update(members_.me().latest)}), call_ports()};
+  out.call = {encode_gossip(call, {encode_update(members_.me().latest)}), seeds_, call_ports()};
 }
 
 bool Swim::can_wait(TimePoint now, const SwimMembers::Member& member) const {
@@ -169,8 +191,12 @@ void Swim::start_probe(TimePoint now, SwimEffects& out) {
     target = round_.back();
     round_.pop_back();
   }
+  SwimMembers::Member& member = *members_.find(target);
+  if (member.by_stream_since && now - *member.by_stream_since > kGossipByStreamFor)
+    member.by_stream_since.reset();
   Probe probe;
   probe.target = target;
+  probe.by_stream = member.by_stream_since.has_value();
   probe.sequence = ++sequence_;
   probe.sent = now;
   probe.ask_others_at = now + health_.stretched(config_.probe_timeout);
@@ -180,13 +206,14 @@ void Swim::start_probe(TimePoint now, SwimEffects& out) {
   ping.kind = GossipKind::kPing;
   ping.sequence = probe.sequence;
   ping.target = target;
-  send(out, members_.all().at(target).latest.meta.gossip, ping, target);
+  send(out, target_of(member), ping, target);
 }
 
 void Swim::ask_others(SwimEffects& out) {
   probe_->asked_others = true;
-  const auto* target = members_.find(probe_->target);
+  auto* target = members_.find(probe_->target);
   if (!target) return;
+  target->by_stream_since.reset();  // an earlier release takes no gossip that way
   GossipMessage ask;
   ask.kind = GossipKind::kPingReq;
   ask.sequence = probe_->sequence;
@@ -194,7 +221,7 @@ void Swim::ask_others(SwimEffects& out) {
   ask.address = target->latest.meta.gossip;
   for (const NodeId& id : members_.pick(config_.indirect_probes, probe_->target)) {
     ++probe_->nacks_expected;
-    send(out, members_.all().at(id).latest.meta.gossip, ask, id);
+    send(out, target_of(members_.all().at(id)), ask, id);
   }
   out.fallback.push_back({probe_->target, probe_->sequence});
 }
@@ -236,7 +263,7 @@ void Swim::on_ack(TimePoint now, uint32_t sequence, SwimEffects& out) {
   relays_.erase(relay);
 }
 
-void Swim::on_ping_req(TimePoint now, const NodeId& sender, const Address& from,
+void Swim::on_ping_req(TimePoint now, const NodeId& sender, const GossipTarget& from,
                        const GossipMessage& message, SwimEffects& out) {
   if (relays_.size() >= kRelaysMax) return;
   Relay relay{sender,
@@ -251,7 +278,9 @@ void Swim::on_ping_req(TimePoint now, const NodeId& sender, const Address& from,
   ping.kind = GossipKind::kPing;
   ping.sequence = sequence;
   ping.target = message.target;
-  send(out, message.address, ping, message.target);
+  const auto* known = members_.find(message.target);
+  send(out, {message.address, message.target, known && known->by_stream_since}, ping,
+       message.target);
 }
 
 void Swim::tick_relays(TimePoint now, SwimEffects& out) {
@@ -274,10 +303,14 @@ SwimEffects Swim::receive(TimePoint now, const NodeId& sender, const Address& fr
   auto message = decode_gossip(plain);
   if (!message || sender == self_ || leaving_) return out;
   last_heard_ = now;
+  const bool by_stream = from.host.empty();
+  const GossipTarget back{from, by_stream ? sender : NodeId(), by_stream};
   for (const MemberUpdate& update : message->updates)
-    members_.merge(now, update, update.id == sender ? &from : nullptr);
+    members_.merge(now, update, update.id == sender && !by_stream ? &from : nullptr);
   if (auto* known = members_.find(sender)) {
     known->last_seen = now;
+    const size_t header = is_ipv6(from.host) ? kUdpIpv6HeaderBytes : kUdpIpv4HeaderBytes;
+    if (!by_stream) known->datagram_bytes += header + kSealOverheadBytes + plain.size();
     if (from == known->latest.meta.gossip) {
       for (const NodeId& before : members_.moved_in(now, sender)) {
         round_.push_back(before);
@@ -287,7 +320,7 @@ SwimEffects Swim::receive(TimePoint now, const NodeId& sender, const Address& fr
     // It is believed gone, or is looked for in vain where it was: let it hear so, and refute.
     const MemberUpdate& latest = known->latest;
     const bool elsewhere = latest.state == MemberState::kSuspect && from != latest.meta.gossip;
-    if (latest.state >= MemberState::kDead || elsewhere) send(out, from, {}, sender);
+    if (latest.state >= MemberState::kDead || elsewhere) send(out, back, {}, sender);
   }
   switch (message->kind) {
     case GossipKind::kGossip:
@@ -298,15 +331,15 @@ SwimEffects Swim::receive(TimePoint now, const NodeId& sender, const Address& fr
       GossipMessage ack;
       ack.kind = GossipKind::kAck;
       ack.sequence = message->sequence;
-      send(out, from, ack, sender);
+      send(out, back, ack, sender);
       break;
     }
-    case GossipKind::kPingReq: on_ping_req(now, sender, from, *message, out); break;
+    case GossipKind::kPingReq: on_ping_req(now, sender, back, *message, out); break;
     case GossipKind::kAck: on_ack(now, message->sequence, out); break;
     case GossipKind::kNack:
       if (probe_ && probe_->sequence == message->sequence) ++probe_->nacks;
       break;
-    case GossipKind::kPushPull: send_state(out, from, GossipKind::kPush); break;
+    case GossipKind::kPushPull: send_state(out, back, GossipKind::kPush); break;
   }
   out.changed = members_.take_changed();
   return out;
@@ -314,7 +347,16 @@ SwimEffects Swim::receive(TimePoint now, const NodeId& sender, const Address& fr
 
 SwimEffects Swim::fallback_acked(TimePoint now, uint32_t sequence) {
   SwimEffects out;
-  if (probe_ && probe_->sequence == sequence) on_ack(now, sequence, out);
+  if (!probe_ || probe_->sequence != sequence) return out;
+  if (auto* member = members_.find(probe_->target); member && !probe_->by_stream)
+    member->by_stream_since = now;
+  on_ack(now, sequence, out);
+  return out;
+}
+
+SwimEffects Swim::connected(const NodeId& node) {
+  SwimEffects out;
+  if (!leaving_) send_state(out, {.node = node, .by_stream = true}, GossipKind::kPushPull);
   return out;
 }
 
@@ -324,7 +366,7 @@ SwimEffects Swim::leave(TimePoint now) {
   leaving_ = true;
   for (const NodeId& id : members_.pick(kGossipMembersMax, self_)) {
     members_.spread(members_.me());
-    send(out, members_.all().at(id).latest.meta.gossip, {}, self_);
+    send(out, target_of(members_.all().at(id)), {}, self_);
   }
   out.changed = members_.take_changed();
   return out;

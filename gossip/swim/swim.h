@@ -19,9 +19,14 @@
 
 namespace covey {
 
+struct GossipTarget {
+  Address to;
+  NodeId node = {};        // a member, whom the driver may know a better way to; zero: `to` alone
+  bool by_stream = false;  // over TCP alone
+};
+
 struct SwimEffects {
-  struct Datagram {
-    Address to;
+  struct Datagram : GossipTarget {
     std::string plain;  // to be sealed; <= kGossipDatagramBytesMax - kSealOverheadBytes
   };
   struct Fallback {  // UDP stays silent: try this node another way, then call fallback_acked()
@@ -30,6 +35,7 @@ struct SwimEffects {
   };
   struct Call {  // to everybody on this node's networks, at each of these ports
     std::string plain;
+    std::vector<Address> seeds;  // and to these over TCP
     std::vector<uint16_t> ports;
   };
   std::vector<Datagram> send;
@@ -42,7 +48,7 @@ struct SwimOptions {
   SwimConfig config;
   NodeId self;
   MemberMeta meta;
-  uint64_t incarnation = 0;  // above those of earlier starts, e.g. the boot number << 20
+  uint64_t incarnation = 0;  // above those of earlier starts, see kBootIncarnationBits
   std::vector<Address> seeds;
 };
 
@@ -55,10 +61,14 @@ class Swim {
   // Call about every kTick.
   static constexpr Duration kTick = std::chrono::milliseconds(100);
   SwimEffects tick(TimePoint now);
-  // A message that opened under the cluster's key. Malformed ones are ignored.
+  // A message that opened under the cluster's key. Malformed ones are ignored. `from` is empty if
+  // it came over the stream of calls.
   SwimEffects receive(TimePoint now, const NodeId& sender, const Address& from,
                       std::string_view plain);
   SwimEffects fallback_acked(TimePoint now, uint32_t sequence);
+  // This node has a new connection to `node`. They compare their states, because that one may have
+  // restarted, and may be unable to dial anybody that it remembers.
+  SwimEffects connected(const NodeId& node);
   // Tells everybody that this node goes on purpose.
   SwimEffects leave(TimePoint now);
   // What this node says of itself from now on.
@@ -79,25 +89,25 @@ class Swim {
     NodeId target;
     uint32_t sequence = 0;
     TimePoint sent, ask_others_at, ends_at;
-    bool asked_others = false;
+    bool asked_others = false, by_stream = false;
     size_t nacks_expected = 0, nacks = 0;
   };
   struct Relay {  // a probe for somebody else
     NodeId origin;
-    Address reply_to;
+    GossipTarget reply_to;
     uint32_t origin_sequence = 0;
     TimePoint nack_at, ends_at;
     bool nacked = false;
   };
 
-  void send(SwimEffects& out, const Address& to, GossipMessage head, const NodeId& about = {});
-  void send_state(SwimEffects& out, const Address& to, GossipKind kind);
+  void send(SwimEffects& out, const GossipTarget& to, GossipMessage head, const NodeId& about = {});
+  void send_state(SwimEffects& out, const GossipTarget& to, GossipKind kind);
   bool can_wait(TimePoint now, const SwimMembers::Member& member) const;
   void start_probe(TimePoint now, SwimEffects& out);
   void ask_others(SwimEffects& out);
   void end_probe(TimePoint now, SwimEffects& out);
   void on_ack(TimePoint now, uint32_t sequence, SwimEffects& out);
-  void on_ping_req(TimePoint now, const NodeId& sender, const Address& from,
+  void on_ping_req(TimePoint now, const NodeId& sender, const GossipTarget& from,
                    const GossipMessage& message, SwimEffects& out);
   void tick_relays(TimePoint now, SwimEffects& out);
   void rejoin(TimePoint now, SwimEffects& out);
@@ -117,6 +127,8 @@ class Swim {
   uint32_t sequence_ = 0;
   bool leaving_ = false;
   TimePoint next_probe_, next_gossip_, next_push_pull_, next_distant_push_pull_, next_rejoin_;
+  TimePoint next_seeds_;
+  uint32_t spare_seed_rounds_ = 0;
   TimePoint last_heard_;                // of anybody
   std::optional<TimePoint> next_call_;  // nullopt: it hears enough
   uint32_t calls_ = 0;                  // since it last heard enough

@@ -10,14 +10,19 @@
 namespace covey {
 namespace {
 
-bool unspecified(const Address& address) {
-  return address.host.empty() || address.host == "0.0.0.0" || address.host == "::";
-}
-
 // Where it comes from is where it is to be found, unless it says otherwise.
 void fill_hosts(MemberMeta& meta, const std::string& host) {
   for (Address* address : {&meta.gossip, &meta.rpc, &meta.s3})
-    if (unspecified(*address)) address->host = host;
+    if (unspecified(address->host)) address->host = host;
+}
+
+bool is_ipv4(const std::string& host) { return host.find_first_not_of("0123456789.") == host.npos; }
+
+// A box with both families is known by its IPv4 address, whichever datagram came first: that one
+// changes less often, and earlier releases gossip over IPv4 only.
+const std::string& usual_host(const MemberMeta& meta, const Address& from) {
+  const auto ipv4 = std::ranges::find_if(meta.hosts, is_ipv4);
+  return is_ipv6(from.host) && ipv4 != meta.hosts.end() ? *ipv4 : from.host;
 }
 
 // One that has its name speaks from its own address.
@@ -97,7 +102,7 @@ void SwimMembers::merge(TimePoint now, const MemberUpdate& update, const Address
     at->second.changed_at = now;
     at->second.last_seen = now;
     if (update.state == MemberState::kSuspect) at->second.accusers.insert(update.accuser);
-    if (from) fill_hosts(at->second.latest.meta, from->host);
+    if (from) fill_hosts(at->second.latest.meta, usual_host(update.meta, *from));
     spread(at->second);
     changed_ = true;
     return;
@@ -106,6 +111,9 @@ void SwimMembers::merge(TimePoint now, const MemberUpdate& update, const Address
   MemberUpdate& known = member.latest;
   bool newer = update.incarnation > known.incarnation;
   if (update.incarnation < known.incarnation) return;
+  // An earlier release has passed this update on without them.
+  if (!newer && known.meta.hosts.empty() && !update.meta.hosts.empty())
+    known.meta.hosts = update.meta.hosts, changed_ = true;
   if (!newer && update.state == MemberState::kSuspect && known.state == MemberState::kSuspect) {
     // One more witness shortens the time to defend itself, and is worth passing on.
     if (member.accusers.size() < 16 && member.accusers.insert(update.accuser).second) {
@@ -116,7 +124,7 @@ void SwimMembers::merge(TimePoint now, const MemberUpdate& update, const Address
   }
   if (!newer && update.state <= known.state) return;
   MemberMeta meta = update.meta;
-  if (from) fill_hosts(meta, from->host);
+  if (from) fill_hosts(meta, usual_host(meta, *from));
   // An update passed on by a third node may still lack the host that this node has seen.
   fill_hosts(meta, known.meta.gossip.host);
   if (meta != known.meta) changed_ = true;
@@ -222,7 +230,7 @@ std::vector<MemberView> SwimMembers::views() const {
   std::vector<MemberView> views;
   for (const auto& [id, m] : members_)
     views.push_back({id, m.latest.state, m.last_seen, m.rtt, m.latest.incarnation, m.latest.meta,
-                     is_distant(m)});
+                     is_distant(m), m.datagram_bytes});
   return views;
 }
 

@@ -36,8 +36,10 @@ class SwimMembers {
     TimePoint changed_at;
     Duration rtt{0};
     DistanceMeter distance;
-    uint32_t slow_probes = 0;  // in a row, up to kDistantProbes
-    TimePoint probed;          // when it last answered one
+    uint32_t slow_probes = 0;                  // in a row, up to kDistantProbes
+    TimePoint probed;                          // when it last answered one
+    std::optional<TimePoint> by_stream_since;  // UDP does not reach it
+    uint64_t datagram_bytes = 0;
     std::set<NodeId> accusers;
     size_t sends_left = 0;  // how often `latest` is still to be passed on
     bool live() const { return latest.state <= MemberState::kSuspect; }
@@ -70,7 +72,7 @@ class SwimMembers {
   void say_where_i_am();
 
   // Takes in what another node says. `from`: where the datagram came from, when it is about its
-  // sender.
+  // sender and that is known.
   void merge(TimePoint now, const MemberUpdate& update, const Address* from);
   void suspect(TimePoint now, const NodeId& id);
   // Suspects whose time to defend themselves is over are dead.

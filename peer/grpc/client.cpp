@@ -6,6 +6,7 @@
 #include <atomic>
 
 #include "base/core/node_names.h"
+#include "base/os/uv_socket.h"
 #include "peer/grpc/stream.h"
 
 namespace covey {
@@ -17,6 +18,7 @@ constexpr int kKeepaliveTimeoutMs = 3000;  // also the limit for data that TCP c
 // Where the answer waits behind blocks, over a slow link. A vanished peer is noticed by the stream.
 constexpr int kBulkKeepaliveTimeoutMs = 20'000;
 constexpr int kConnectTimeoutMs = 2000;
+constexpr int kTunnelTimeoutMs = 8000;  // it takes up to ten round trips
 constexpr int kBackoffMaxMs = 1000;
 constexpr int kBulkIdleMs = 60'000;
 
@@ -24,8 +26,17 @@ using GrpcChannel = GrpcOwned<grpc_channel, grpc_channel_destroy>;
 using ChannelCredentials = GrpcOwned<grpc_channel_credentials, grpc_channel_credentials_release>;
 
 std::string target_of(const Address& address) {
-  bool v6 = address.host.find(':') != std::string::npos;
-  return (v6 ? "ipv6:" : "ipv4:") + address.str();
+  if (is_local(address)) return local_uri(address);
+  return (is_ipv6(address.host) ? "ipv6:" : "ipv4:") + address.str();
+}
+
+// gRPC wraps the reason of a failed connection in several layers of its own.
+std::string plain_reason(const std::string& why) {
+  if (why.find("is not in peer certificate") != why.npos) return "another node answers there";
+  if (why.find("handshaker shutdown") != why.npos || why.find("FD Shutdown") != why.npos)
+    return "no answer";
+  if (!why.starts_with("failed to connect") || why.find("Ssl") != why.npos) return why;
+  return why.substr(why.rfind(": ") + 2);
 }
 
 // The node that was dialled. Any thread.
@@ -49,7 +60,7 @@ class ClientStream final : public Stream {
     heads->receive_head();
     poller_.start(call_.get(), std::move(heads));
     auto status = std::make_unique<Batch>([this, self = shared_from_this()](Batch& done, bool) {
-      why_ = done.status_text();
+      why_ = plain_reason(done.status_text());
       ended();
     });
     status->receive_status();
@@ -133,7 +144,8 @@ class Channels final : public PeerChannels {
         poller_(poller),
         peer_{peer, std::make_shared<Trust>(tls.ca_keys)},
         methods_(protocol),
-        target_(target_of(address)) {
+        target_(target_of(address)),
+        connect_timeout_ms_(is_local(address) ? kTunnelTimeoutMs : kConnectTimeoutMs) {
     grpc_ssl_pem_key_cert_pair pair{tls.private_key.c_str(), tls.certificate.c_str()};
     credentials_.reset(
         grpc_ssl_credentials_create(tls.ca_certificates.c_str(), &pair, nullptr, nullptr));
@@ -176,7 +188,7 @@ class Channels final : public PeerChannels {
         {text_setting(GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, name),
          number_setting(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs),
          // Doubles as the limit of one attempt to connect.
-         number_setting(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectTimeoutMs),
+         number_setting(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, connect_timeout_ms_),
          number_setting(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100),
          number_setting(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kBackoffMaxMs),
          // What may have arrived is never sent twice.
@@ -202,6 +214,7 @@ class Channels final : public PeerChannels {
   Dialled peer_;
   PeerMethods methods_;
   std::string target_;
+  int connect_timeout_ms_;
   ChannelCredentials credentials_;
   GrpcChannel control_, bulk_;
 };

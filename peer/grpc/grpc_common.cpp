@@ -74,6 +74,8 @@ std::optional<std::string> other_protocol(const std::string& path, uint32_t mine
       mine, path.substr(kPeerPath.size(), end - kPeerPath.size()));
 }
 
+std::string local_uri(const Address& address) { return "unix-abstract:" + address.host.substr(1); }
+
 std::string text_of(const grpc_slice& slice) { return std::string(view_of(slice)); }
 
 GrpcBuffer buffer_of(Blob first, Blob second) {

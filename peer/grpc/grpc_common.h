@@ -37,6 +37,9 @@ struct PeerMethods {
 // Why `path` is refused if it is a method of another protocol than `mine`; nullopt: it is not.
 std::optional<std::string> other_protocol(const std::string& path, uint32_t mine);
 
+// How gRPC names a local socket.
+std::string local_uri(const Address& address);
+
 std::string text_of(const grpc_slice& slice);
 // A message that keeps both blobs alive instead of copying them.
 GrpcBuffer buffer_of(Blob first, Blob second = {});

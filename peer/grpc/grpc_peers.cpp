@@ -1,7 +1,7 @@
 #include "peer/grpc/grpc_peers.h"
 
 #include <array>
-#include <map>
+#include <set>
 #include <unordered_map>
 
 #include "base/core/log.h"
@@ -14,6 +14,8 @@ namespace {
 constexpr size_t kServices = 16;
 constexpr size_t kTrailerBytesMax = 64;  // what cluster/amnesia adds
 constexpr Duration kRenewPoll = std::chrono::milliseconds(10);
+// How often a node that is reached through a tunnel is tried on the better routes.
+constexpr Backoff kTryBetterRoutes{std::chrono::seconds(1), std::chrono::minutes(5)};
 
 wire::Entry reply_entry(uint64_t id, Result<PeerMessage>& result) {
   wire::Entry entry;
@@ -32,7 +34,11 @@ wire::Entry reply_entry(uint64_t id, Result<PeerMessage>& result) {
 class GrpcPeersImpl final : public GrpcPeers {
  public:
   explicit GrpcPeersImpl(PeersOptions options)
-      : options_(std::move(options)), transport_(options_.loop) {}
+      : options_(std::move(options)),
+        transport_(options_.loop),
+        routes_(options_.loop, options_.clock, transport_, *this, scope_) {
+    serve(PeerService::kRelay, routes_);
+  }
   ~GrpcPeersImpl() override { CHECK(stopped_ || !started_); }
 
   NodeId self() const override { return options_.identity.id; }
@@ -45,6 +51,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     TRY(TlsMaterial tls, make_tls(options_.identity, options_.secrets));
     tls_ = std::make_shared<const TlsMaterial>(std::move(tls));
     ServerEvents events;
+    events.opened = std::bind_front(&GrpcPeersImpl::on_incoming, this);
     events.frame = [this](std::shared_ptr<FrameStream> stream, NodeId from,
                           std::vector<wire::Entry> entries) {
       on_frame(std::move(stream), from, std::move(entries));
@@ -52,17 +59,37 @@ class GrpcPeersImpl final : public GrpcPeers {
     events.bulk = [this](NodeId from, BulkMessage request, std::function<void(BulkMessage)> reply) {
       on_bulk(from, std::move(request), std::move(reply));
     };
-    TRY(server_, transport_.listen(*tls_, options_.listen, options_.protocol, std::move(events)));
+    TRY(server_, transport_.listen(*tls_, options_.listen, routes_.local_server(),
+                                   options_.protocol, std::move(events)));
     started_ = true;
+    routes_.port().start();
+    const Status relays =
+        options_.relay_listen ? routes_.port().listen(*options_.relay_listen) : Status();
+    if (!relays)
+      log_warn(
+          "cannot listen on tcp {}: {}. Nodes behind NAT cannot connect through this one; see "
+          "gossip_listen",
+          options_.relay_listen->str(), relays.error().message);
     return {};
   }
 
-  void set_address(NodeId node, Address address) override {
+  void set_addresses(NodeId node, std::vector<Address> addresses) override {
     if (node == self() || stopping_ || !started_) return;
-    auto& link = links_[node];
-    if (!link) link = new_link(node);
-    link->set_address(std::move(address));
+    const bool changed = routes_.set_addresses(node, std::move(addresses));
+    const bool is_new = !links_.contains(node);
+    if (is_new) use_link(node, new_link(node));
+    if (changed || is_new) links_[node]->addresses_changed();
   }
+  void want(NodeId node) override {
+    if (const auto found = links_.find(node); found != links_.end()) found->second->dialer().want();
+  }
+  PeerPath path(NodeId node) const override {
+    const auto found = links_.find(node);
+    return found == links_.end() ? PeerPath() : found->second->path();
+  }
+  GossipConnections& gossip() override { return routes_; }
+  RelayPort& relay_port() override { return routes_.port(); }
+
   Status set_secrets(const SecretRing& secrets) override {
     TRY(TlsMaterial tls, make_tls(options_.identity, secrets));
     options_.secrets = secrets;
@@ -109,37 +136,100 @@ class GrpcPeersImpl final : public GrpcPeers {
 
   Task<void> stop() override {
     if (std::exchange(stopping_, true)) co_return;
+    scope_.request_stop();
     for (auto& [id, link] : links_) link->stop();
     for (auto& [id, link] : links_) co_await link->drained();
     if (server_) co_await server_->stop();
     co_await scope_.join();
+    routes_.port().stop();
+    co_await options_.loop.yield();  // what its thread has posted refers to this object
     stopped_ = true;
   }
 
  private:
   std::unique_ptr<Link> new_link(NodeId node) {
-    Link::Context context{transport_, options_.clock,    tls_,
-                          self(),     options_.protocol, ++links_made_ << 32};
-    return std::make_unique<Link>(std::move(context), node);
+    Dialer::Context context{routes_, options_.clock, tls_, options_.protocol};
+    return std::make_unique<Link>(std::move(context), node, ++links_made_ << 32);
+  }
+
+  // Returns the link that the node had before.
+  std::unique_ptr<Link> use_link(NodeId node, std::unique_ptr<Link> link) {
+    link->on_change = [this, node] { on_link_change(node); };
+    links_[node].swap(link);
+    if (!link) return link;
+    link->on_change = nullptr;
+    on_link_change(node);
+    return link;
+  }
+
+  void on_link_change(NodeId node) {
+    const Link& link = *links_[node];
+    const PeerRoute route = link.path().route.value_or(PeerRoute());
+    routes_.set_stream(node, link.dialer().connection().stream, route);
+    if (stopping_) return;
+    if (options_.on_path_change) options_.on_path_change(node);
+    if (!link.up()) return;
+    if (!route.is_tunnel())
+      return log_debug("connected to node {} {}", node_name(node), route.text());
+    log_info("connected to node {} {}", node_name(node), route.text());
+    if (improving_.insert(node).second) scope_.spawn(improve(node));
+  }
+
+  void on_incoming(std::shared_ptr<FrameStream> stream, NodeId from, bool tunnel) {
+    routes_.add_incoming(from, std::move(stream), tunnel);
+    if (const auto found = links_.find(from); found != links_.end())
+      found->second->dialer().begin_anew();
+  }
+
+  // Dials beside the node's link, for as long as that one is up.
+  Task<std::unique_ptr<Link>> second_link(NodeId node, PeerRoute::Kind worst) {
+    std::unique_ptr<Link> link = new_link(node);
+    link->dialer().expect(links_[node]->path().route.value_or(PeerRoute()).kind);
+    link->dialer().limit(worst);
+    link->addresses_changed();
+    const TimePoint until = options_.clock.after(kRenewedWithin);
+    while (!link->up() && links_[node]->up() && options_.clock.now() < until && !stopping_)
+      co_await options_.clock.sleep(kRenewPoll);
+    link->dialer().limit(PeerRoute::Kind::kRelayed);
+    co_return link;
+  }
+
+  // Its calls may end first.
+  Task<void> retire(std::unique_ptr<Link> link) {
+    ++renewing_;
+    const TimePoint until = options_.clock.after(kRenewedDrain);
+    while (link->busy() && options_.clock.now() < until && !stopping_)
+      co_await options_.clock.sleep(kRenewPoll);
+    link->stop();
+    co_await link->drained();
+    --renewing_;
   }
 
   // A second link takes the place of the first when it is up, or when it has had its chance.
   Task<void> renew(NodeId node, uint64_t change) {
-    std::unique_ptr<Link> link = new_link(node);
-    link->set_address(links_[node]->address());
-    TimePoint until = options_.clock.after(kRenewedWithin);
-    while (!link->up() && links_[node]->up() && options_.clock.now() < until && !stopping_)
-      co_await options_.clock.sleep(kRenewPoll);
-    if (!stopping_ && change == secrets_change_) {
-      link->set_address(links_[node]->address());  // gossip may have told a newer one
-      links_[node].swap(link);
-      until = options_.clock.after(kRenewedDrain);
-      while (link->busy() && options_.clock.now() < until && !stopping_)
-        co_await options_.clock.sleep(kRenewPoll);
-    }
-    link->stop();
-    co_await link->drained();
+    std::unique_ptr<Link> link = co_await second_link(node, PeerRoute::Kind::kRelayed);
+    if (!stopping_ && change == secrets_change_) link = use_link(node, std::move(link));
+    co_await retire(std::move(link));
     --renewing_;
+  }
+
+  // A tunnel may have won only because the line had a fault, or a port may have been opened since.
+  Task<void> improve(NodeId node) {
+    uint64_t connection = 0;
+    for (uint32_t tries = 0;; ++tries) {
+      if (std::exchange(connection, links_[node]->connection()) != connection) tries = 0;
+      const bool go_on = co_await scope_.sleep(options_.clock, kTryBetterRoutes.pause(tries));
+      const PeerPath now = links_[node]->path();
+      if (!go_on || !now.up || !now.route->is_tunnel()) break;
+      const uint64_t change = secrets_change_;
+      const bool relayed = now.route->kind == PeerRoute::Kind::kRelayed;
+      const PeerRoute::Kind worst = relayed ? PeerRoute::Kind::kReverse : PeerRoute::Kind::kOther;
+      std::unique_ptr<Link> link = co_await second_link(node, worst);
+      if (link->up() && !stopping_ && change == secrets_change_)
+        link = use_link(node, std::move(link));
+      co_await retire(std::move(link));
+    }
+    improving_.erase(node);
   }
 
   Task<Result<PeerMessage>> dispatch(PeerService service, NodeId from, PeerMessage request) {
@@ -213,11 +303,13 @@ class GrpcPeersImpl final : public GrpcPeers {
 
   PeersOptions options_;
   Transport transport_;
+  Routes routes_;
   std::shared_ptr<const TlsMaterial> tls_;
   uint64_t secrets_change_ = 0, links_made_ = 0;
   size_t renewing_ = 0;  // connections with older secrets that are still there
   std::array<PeerHandler*, kServices> handlers_{};
   std::unordered_map<NodeId, std::unique_ptr<Link>> links_;
+  std::set<NodeId> improving_;                  // nodes for which improve() runs
   std::unordered_map<NodeId, size_t> running_;  // requests of each peer
   size_t bulk_running_ = 0;
   bool started_ = false, stopping_ = false, stopped_ = false;

@@ -6,7 +6,10 @@
 
 #include "base/async/net.h"
 #include "base/async/runtime.h"
+#include "gossip/swim/connections.h"
+#include "peer/grpc/route.h"
 #include "peer/identity/secrets.h"
+#include "peer/relay/relay_port.h"
 #include "proto/peers.h"
 #include "proto/protocol.h"
 
@@ -28,12 +31,20 @@ struct PeersOptions {
   SecretRing secrets;
   Address listen;                     // port 0: any
   uint32_t protocol = kPeerProtocol;  // tests have others
+  // Takes tunnels and gossip over TCP. Without it, nodes that cannot be dialled need another relay.
+  std::optional<Address> relay_listen = {};
+  std::function<void(NodeId)> on_path_change = {};  // a connection has come or gone
 };
 
 class GrpcPeers : public Peers {
  public:
-  // Where a node is to be reached, from gossip; a changed address replaces the connection.
-  virtual void set_address(NodeId node, Address address) = 0;
+  // The numeric addresses at which a node may be reached, the usual one first.
+  virtual void set_addresses(NodeId node, std::vector<Address> addresses) = 0;
+  // Keeps dialling the node for a while, as a call does.
+  virtual void want(NodeId node) = 0;
+  virtual PeerPath path(NodeId node) const = 0;
+  virtual GossipConnections& gossip() = 0;
+  virtual RelayPort& relay_port() = 0;
   // Listens and answers. REQUIRES: every handler has been registered. Errors: kUnavailable (the
   // port is taken), kIo (OpenSSL).
   virtual Status start() = 0;

@@ -9,7 +9,7 @@
 
 namespace covey {
 namespace {
-constexpr Duration kLogEvery = std::chrono::seconds(10);
+constexpr Duration kLogEvery = std::chrono::seconds(10), kLogSameEvery = std::chrono::hours(1);
 constexpr Duration kTimerLate = std::chrono::milliseconds(200);
 
 wire::Entry make_entry(wire::Entry::Kind kind, uint64_t id, PeerService service, std::string head) {
@@ -38,64 +38,47 @@ Result<PeerMessage> result_of(wire::Entry& entry, Blob body) {
   return message;
 }
 
-Link::Link(Context context, NodeId peer) : context_(std::move(context)), peer_(peer) {
-  settled_.set();
+Link::Link(Dialer::Context context, NodeId peer, uint64_t first_connection)
+    : clock_(context.clock),
+      routes_(context.routes),
+      peer_(peer),
+      first_connection_(first_connection),
+      dialer_(std::move(context), peer,
+              {.up = [this] { on_up(); },
+               .frame = std::bind_front(&Link::on_frame, this),
+               .down = std::bind_front(&Link::on_down, this),
+               .failed = [this] { on_failure(); }}) {
   idle_.set();
-  last_logged_ = context_.clock.now() - kLogEvery;
+  last_logged_ = clock_.now() - kLogEvery;
 }
 
-Link::~Link() { CHECK(callers_ == 0 && streams_open_ == 0); }
+Link::~Link() { CHECK(callers_ == 0); }
 
-void Link::set_address(Address address) {
-  if (state_ == State::kStopped || (state_ != State::kNoAddress && address == address_)) return;
-  address_ = std::move(address);
-  if (stream_) {
-    auto old = std::move(stream_);
-    uint64_t number = stream_number_;
-    old->close();
-    on_down(number, "its address changed", ~0ull);
-  }
-  channels_ = context_.transport.dial(*context_.tls, peer_, address_, context_.protocol);
-  ever_failed_ = false;
-  reconnects_ = 0;
-  last_wanted_ = context_.clock.now();
-  if (reconnect_timer_ != 0) context_.clock.cancel(std::exchange(reconnect_timer_, 0));
-  connect();
-}
-
-void Link::connect() {
-  state_ = State::kConnecting;
+void Link::addresses_changed() {
+  if (up()) return ping();
+  dialling_since_ = clock_.now();
   settled_.reset();
-  connecting_since_ = context_.clock.now();
-  uint64_t number = ++stream_number_;
-  StreamEvents events;
-  events.up = [this, number] { on_up(number); };
-  events.frame = [this, number](std::vector<wire::Entry> entries) {
-    on_frame(number, std::move(entries));
-  };
-  events.down = [this, number](std::string why, uint64_t sent_through) {
-    --streams_open_;
-    on_down(number, std::move(why), sent_through);
-    if (streams_open_ == 0 && callers_ == 0) idle_.set();
-  };
-  ++streams_open_;
-  idle_.reset();
-  stream_ = channels_->open_stream(std::move(events));
+  dialer_.begin_anew();
 }
 
-void Link::on_up(uint64_t stream) {
-  if (stream != stream_number_ || state_ != State::kConnecting) return;
-  state_ = State::kUp;
-  reconnects_ = 0;
-  last_failure_.clear();
-  log_debug("connected to node {} at {}", node_name(peer_), address_.str());
+PeerPath Link::path() const {
+  PeerPath path = dialer_.path();
+  const std::string tunnel = path.up ? "" : routes_.tunnel_failure(peer_);
+  if (!tunnel.empty()) path.failure += (path.failure.empty() ? "" : "; ") + tunnel;
+  return path;
+}
+
+void Link::on_up() {
+  logged_failure_.clear();
+  if (on_change) on_change();
   settled_.set();
 }
 
-void Link::on_frame(uint64_t stream, std::vector<wire::Entry> entries) {
-  if (stream != stream_number_) return;  // answers to calls that have failed already
+void Link::on_frame(std::vector<wire::Entry> entries) {
   heard_ = true;
   for (wire::Entry& entry : entries) {
+    if (entry.service() == kCallBackService && !dialer_.path().route->is_tunnel())
+      routes_.call_back(peer_, dialer_.path().route->address.host, entry.head());
     auto it = pending_.find(entry.id());
     if (it == pending_.end()) continue;  // past its deadline
     Pending& pending = *it->second;
@@ -109,31 +92,27 @@ bool of_another_secret(std::string_view why) {
   return why.find("certificate verify failed") != std::string_view::npos;
 }
 
-void Link::on_down(uint64_t stream, std::string why, uint64_t sent_through) {
-  if (stream != stream_number_ || state_ == State::kDown) return;
-  stream_.reset();
-  if (watch_timer_ != 0) context_.clock.cancel(std::exchange(watch_timer_, 0));
-  if (state_ != State::kStopped) {
-    state_ = State::kDown;
-    TimePoint now = context_.clock.now();
-    if (why != last_failure_ || now - last_logged_ >= std::chrono::seconds(60)) {
-      if (now - last_logged_ >= kLogEvery) {
-        log_warn(
-            "no connection to node {} at {}: {}{}", node_name(peer_), address_.str(),
-            of_another_secret(why)
-                ? "it does not hold this cluster's secret (compare the secret files; one that was "
-                  "away while the secret was rotated needs a copy of the new one): "
-                : "",
-            why);
-        last_logged_ = now;
-      }
-      last_failure_ = why;
-    }
-    ever_failed_ = true;
-    schedule_reconnect();
-  }
+void Link::on_down(const std::string& why, uint64_t sent_through) {
+  if (watch_timer_ != 0) clock_.cancel(std::exchange(watch_timer_, 0));
+  if (on_change) on_change();
+  on_failure();
   for (BulkCall* call : bulk_) call->cancel();
   fail_calls(why, sent_through);
+}
+
+void Link::on_failure() {
+  const std::string why = path().failure;
+  const Duration quiet = why == logged_failure_ ? kLogSameEvery : kLogEvery;
+  if (on_change && clock_.now() - last_logged_ >= quiet) {
+    log_warn("no connection to node {}: {}{}", node_name(peer_),
+             of_another_secret(why)
+                 ? "it does not hold this cluster's secret (compare the secret files; one that was "
+                   "away while the secret was rotated needs a copy of the new one): "
+                 : "",
+             why);
+    last_logged_ = clock_.now();
+    logged_failure_ = why;
+  }
   settled_.set();
 }
 
@@ -147,22 +126,10 @@ void Link::fail_calls(const std::string& why, uint64_t sent_through) {
   for (auto& [id, pending] : lost) pending->done.set();
 }
 
-void Link::schedule_reconnect() {
-  if (reconnect_timer_ != 0) return;
-  const Duration wait = kReconnect.pause(reconnects_++);
-  reconnect_timer_ = context_.clock.schedule(context_.clock.after(wait), [this] {
-    reconnect_timer_ = 0;
-    if (state_ != State::kDown) return;
-    if (context_.clock.now() - last_wanted_ > kLinkWanted) return;  // a call will dial again
-    connect();
-  });
-}
-
 void Link::watch(bool pinged) {
   heard_ = false;
-  const TimePoint due = context_.clock.after(pinged ? kPingAnsweredWithin : kPingAfter);
-  watch_timer_ =
-      context_.clock.schedule(due, [this, pinged, due] { look_at_silence(pinged, due); });
+  const TimePoint due = clock_.after(pinged ? kPingAnsweredWithin : kPingAfter);
+  watch_timer_ = clock_.schedule(due, [this, pinged, due] { look_at_silence(pinged, due); });
 }
 
 void Link::look_at_silence(bool pinged, TimePoint due) {
@@ -172,44 +139,36 @@ void Link::look_at_silence(bool pinged, TimePoint due) {
     return;
   }
   // If this loop stood still, the answer may wait behind this timer.
-  if (pinged && context_.clock.now() - due < kTimerLate) {
-    stream_->close();
-    return on_down(stream_number_, "it does not answer a ping", ~0ull);
-  }
+  if (pinged && clock_.now() - due < kTimerLate) return dialer_.drop("it does not answer a ping");
+  ping();
+}
+
+void Link::ping() {
+  if (watch_timer_ != 0) clock_.cancel(watch_timer_);
   wire::Entry ping;
   ping.set_service(kPingService);
-  (void)stream_->append(ping);
-  stream_->flush();
+  (void)stream()->append(ping);
+  stream()->flush();
   watch(true);
 }
 
 Task<Status> Link::ready(TimePoint deadline) {
-  last_wanted_ = context_.clock.now();
-  if (state_ == State::kDown && reconnect_timer_ == 0) connect();
-  if (state_ == State::kConnecting && !ever_failed_) {
-    TimePoint until = std::min(deadline, connecting_since_ + kFirstConnectWait);
-    co_await settled_.wait_until(context_.clock, until);
-  }
-  switch (state_) {
-    case State::kUp: co_return Status{};
-    case State::kStopped: co_return fail(ErrorCode::kUnavailable, "this node is stopping");
-    case State::kNoAddress:
-      co_return fail(ErrorCode::kUnavailable,
-                     fmt::format("the address of node {} is not known", node_name(peer_)));
-    default:
-      co_return fail(
-          ErrorCode::kUnavailable,
-          fmt::format("no connection to node {} at {}: {}", node_name(peer_), address_.str(),
-                      last_failure_.empty() ? "connecting" : last_failure_));
-  }
+  const TimePoint until = std::min(deadline, dialling_since_ + kFirstConnectWait);
+  if (clock_.now() < until) co_await settled_.wait_until(clock_, until);
+  if (up()) co_return Status{};
+  if (stopped_) co_return fail(ErrorCode::kUnavailable, "this node is stopping");
+  const std::string why = path().failure;
+  co_return fail(ErrorCode::kUnavailable,
+                 fmt::format("no connection to node {}: {}", node_name(peer_),
+                             why.empty() ? "connecting" : why));
 }
 
 Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, TimePoint deadline) {
   ++callers_;
   idle_.reset();
   Status usable;
-  if (state_ != State::kUp) usable = co_await ready(deadline);
-  last_wanted_ = context_.clock.now();
+  dialer_.want();
+  if (!up()) usable = co_await ready(deadline);
   if (usable && watch_timer_ == 0) watch(false);
   std::optional<Result<PeerMessage>> result;
   if (!usable) {
@@ -222,7 +181,7 @@ Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, T
   } else {
     result = co_await stream_call(service, std::move(request.head), deadline);
   }
-  if (--callers_ == 0 && streams_open_ == 0) idle_.set();
+  if (--callers_ == 0) idle_.set();
   co_return std::move(*result);
 }
 
@@ -230,11 +189,11 @@ Task<Result<PeerMessage>> Link::stream_call(PeerService service, std::string hea
                                             TimePoint deadline) {
   uint64_t id = next_id_++;
   wire::Entry entry = make_entry(wire::Entry::REQUEST, id, service, std::move(head));
-  CO_TRY_STATUS(stream_->append(entry));
-  stream_->flush();
+  CO_TRY_STATUS(stream()->append(entry));
+  stream()->flush();
   Pending pending;
   pending_.emplace(id, &pending);
-  bool answered = co_await pending.done.wait_until(context_.clock, deadline);
+  bool answered = co_await pending.done.wait_until(clock_, deadline);
   if (!answered) {
     pending_.erase(id);
     co_return fail(ErrorCode::kTimeout,
@@ -245,7 +204,7 @@ Task<Result<PeerMessage>> Link::stream_call(PeerService service, std::string hea
 
 Task<Result<PeerMessage>> Link::bulk_call(PeerService service, PeerMessage request,
                                           TimePoint deadline) {
-  Duration timeout = deadline - context_.clock.now();
+  Duration timeout = deadline - clock_.now();
   if (timeout <= Duration::zero())
     co_return fail(ErrorCode::kUnavailable, "the deadline had passed before the call");
   BulkMessage message;
@@ -257,7 +216,7 @@ Task<Result<PeerMessage>> Link::bulk_call(PeerService service, PeerMessage reque
     reply = std::move(result);
     done.set();
   };
-  auto call = channels_->call(std::move(message), timeout, finish);
+  auto call = dialer_.connection().opened.channels->call(std::move(message), timeout, finish);
   bulk_.insert(call.get());
   co_await done.wait();  // gRPC ends the call at its deadline
   bulk_.erase(call.get());
@@ -266,27 +225,30 @@ Task<Result<PeerMessage>> Link::bulk_call(PeerService service, PeerMessage reque
 }
 
 void Link::tell(PeerService service, std::string head) {
-  if (state_ != State::kUp) return;
-  last_wanted_ = context_.clock.now();
+  if (!up()) return;
+  dialer_.want();
   wire::Entry entry = make_entry(wire::Entry::TELL, 0, service, std::move(head));
-  if (!stream_->append(entry) || tell_timer_ != 0) return;
-  tell_timer_ = context_.clock.schedule(context_.clock.after(kTellDelay), [this] {
+  if (!stream()->append(entry) || tell_timer_ != 0) return;
+  tell_timer_ = clock_.schedule(clock_.after(kTellDelay), [this] {
     tell_timer_ = 0;
-    if (stream_) stream_->flush();
+    if (up()) stream()->flush();
   });
 }
 
 void Link::stop() {
-  if (state_ == State::kStopped) return;
-  state_ = State::kStopped;
-  for (TimerId* timer : {&tell_timer_, &reconnect_timer_, &watch_timer_})
-    if (*timer != 0) context_.clock.cancel(std::exchange(*timer, 0));
-  if (stream_) stream_->close();
+  if (std::exchange(stopped_, true)) return;
+  for (TimerId* timer : {&tell_timer_, &watch_timer_})
+    if (*timer != 0) clock_.cancel(std::exchange(*timer, 0));
+  dialer_.stop();
+  if (on_change) on_change();
   for (BulkCall* call : bulk_) call->cancel();
   fail_calls("this node is stopping", ~0ull);
   settled_.set();
 }
 
-Task<void> Link::drained() { co_await idle_.wait(); }
+Task<void> Link::drained() {
+  co_await dialer_.drained();
+  co_await idle_.wait();
+}
 
 }  // namespace covey

@@ -65,6 +65,9 @@ class Poller {
   // For gRPC's functions that take a tag. A tag is a Batch from `new`, which the poller deletes.
   grpc_completion_queue* queue() const { return queue_; }
 
+  // Streams hand gossip over without the loop: a loop that waits for its disk is not a dead node.
+  GossipReceiver on_gossip;
+
   void start(grpc_call* call, std::unique_ptr<Batch> batch);
   // For a batch that usually ends within this call, as a write does. Its `done` then runs here, and
   // the poller's thread sleeps on. REQUIRES: not called from a `done`.

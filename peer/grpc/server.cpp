@@ -1,6 +1,7 @@
 #include "peer/grpc/server.h"
 
 #include <grpc/grpc_security.h>
+#include <grpc/support/alloc.h>
 
 #include "base/async/event.h"
 #include "base/core/log.h"
@@ -61,6 +62,10 @@ class ServerStream final : public Stream {
     auto head = std::make_unique<Batch>([self = shared_from_this()](Batch&, bool) {});
     head->send_head();
     poller_.start(call_.get(), std::move(head));
+    const GrpcOwned<char, gpr_free> peer(grpc_call_get_peer(call_.get()));
+    const bool tunnel = !std::string_view(peer.get()).starts_with("ipv");
+    loop_.post(
+        [this, self = shared_from_this(), tunnel] { events_.opened(self, from_.id, tunnel); });
     read();
   }
   const CaKey& signer() const { return from_.signer; }
@@ -98,9 +103,10 @@ class Server final : public PeerServer {
         methods_(protocol),
         events_(std::move(events)),
         trust_(tls.ca_keys),
-        credentials_(tls) {}
+        credentials_(tls),
+        local_credentials_(tls) {}
 
-  Status start(const Address& listen) {
+  Status start(const Address& listen, const Address& local) {
     const GrpcOwned<grpc_resource_quota, grpc_resource_quota_unref> quota(
         grpc_resource_quota_create("peers"));
     grpc_resource_quota_resize(quota.get(), kGrpcMemoryBytesMax);
@@ -125,6 +131,9 @@ class Server final : public PeerServer {
       return fail(ErrorCode::kUnavailable,
                   "cannot listen for other nodes on " + listen.str() +
                       ": is the port taken? Change `rpc_listen` in covey.toml");
+    const std::string uri = local_uri(local);
+    if (grpc_server_add_http2_port(server_.get(), uri.c_str(), local_credentials_.get()) == 0)
+      log_warn("cannot open a Unix socket: nodes that cannot dial this one do not reach it");
     grpc_server_start(server_.get());
     await_call();
     return {};
@@ -134,6 +143,7 @@ class Server final : public PeerServer {
 
   void renew(const TlsMaterial& tls) override {
     credentials_.renew(tls);
+    local_credentials_.renew(tls);
     trust_.set(tls.ca_keys);
     std::lock_guard lock(mutex_);
     for (const auto& weak : streams_)
@@ -224,7 +234,7 @@ class Server final : public PeerServer {
   PeerMethods methods_;
   const ServerEvents events_;
   Trust trust_;
-  RenewedCredentials credentials_;
+  RenewedCredentials credentials_, local_credentials_;  // each listener fetches its own
   std::mutex mutex_;
   std::vector<std::weak_ptr<ServerStream>> streams_;  // guarded by mutex_
   int port_ = 0;
@@ -235,9 +245,10 @@ class Server final : public PeerServer {
 
 Result<std::unique_ptr<PeerServer>> start_peer_server(Loop& loop, Poller& poller,
                                                       const TlsMaterial& tls, const Address& listen,
-                                                      uint32_t protocol, ServerEvents events) {
+                                                      const Address& local, uint32_t protocol,
+                                                      ServerEvents events) {
   auto server = std::make_unique<Server>(loop, poller, tls, protocol, std::move(events));
-  TRY_STATUS(server->start(listen));
+  TRY_STATUS(server->start(listen, local));
   return std::unique_ptr<PeerServer>(std::move(server));
 }
 

@@ -7,6 +7,7 @@ namespace covey {
 
 Result<std::unique_ptr<PeerServer>> start_peer_server(Loop& loop, Poller& poller,
                                                       const TlsMaterial& tls, const Address& listen,
-                                                      uint32_t protocol, ServerEvents events);
+                                                      const Address& local, uint32_t protocol,
+                                                      ServerEvents events);
 
 }  // namespace covey

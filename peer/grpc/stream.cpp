@@ -52,6 +52,11 @@ void FrameQueue::close() {
   closed_ = true;
 }
 
+bool FrameQueue::is_open() {
+  std::lock_guard lock(mutex_);
+  return !closed_;
+}
+
 uint64_t FrameQueue::sent_through() {
   std::lock_guard lock(mutex_);
   return sent_through_;
@@ -88,10 +93,19 @@ void Stream::send_now(const wire::Entry& entry) {
   if (auto batch = next_write()) poller_.start(call_.get(), std::move(batch));
 }
 
+void Stream::take_gossip(std::vector<wire::Entry>& entries) {
+  std::erase_if(entries, [this](const wire::Entry& entry) {
+    if (entry.service() != kGossipService) return false;
+    if (poller_.on_gossip) poller_.on_gossip(entry.head());
+    return true;
+  });
+}
+
 void Stream::read() {
   auto batch = std::make_unique<Batch>([this, self = shared_from_this()](Batch& done, bool) {
     if (const GrpcBuffer frame = done.take_message()) {
       if (auto entries = decode_frame(*frame)) {
+        take_gossip(*entries);
         received(std::move(*entries));
         return read();
       }

@@ -24,6 +24,7 @@ class FrameQueue {
   void end_write();
   // Nothing is taken or written from now on.
   void close();
+  bool is_open();
   uint64_t sent_through();
 
  private:
@@ -47,6 +48,8 @@ class Stream : public FrameStream, public std::enable_shared_from_this<Stream> {
 
   Status append(const wire::Entry& entry) override { return queue_.append(entry); }
   void flush() override;
+  void send_now(const wire::Entry& entry) override;
+  bool is_open() override { return queue_.is_open(); }
   void close() override { cancel("the connection was closed"); }
 
  protected:
@@ -54,8 +57,6 @@ class Stream : public FrameStream, public std::enable_shared_from_this<Stream> {
   void read();
   // The other side and this one get `why` as the call's status. Any thread.
   void cancel(const char* why);
-  // Writes the entry without the loop. Any thread.
-  void send_now(const wire::Entry& entry);
   // These three run on any thread, one at a time. ended() is the last.
   virtual void received(std::vector<wire::Entry> entries) = 0;
   virtual void garbled() = 0;
@@ -67,6 +68,7 @@ class Stream : public FrameStream, public std::enable_shared_from_this<Stream> {
   FrameQueue queue_;
 
  private:
+  void take_gossip(std::vector<wire::Entry>& entries);
   void write_after(int turns);
   // Null: nothing is to be written now.
   std::unique_ptr<Batch> next_write();

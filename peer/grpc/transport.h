@@ -29,6 +29,10 @@ inline constexpr int kGrpcMessageBytesMax = 40 * kMiB;
 
 // A request for this service gets an empty reply. Earlier releases answer it with an error.
 inline constexpr uint32_t kPingService = 255;
+// Hints that either end of a stream may send, and that earlier releases ignore.
+inline constexpr uint32_t kGossipService = 254;    // a sealed datagram
+inline constexpr uint32_t kCallBackService = 253;  // from the called end: a ticket and a u16 port
+using GossipReceiver = std::function<void(std::string datagram)>;  // runs on any thread
 
 // One end of a long-lived stream. Entries wait until the frame before them has been written.
 class FrameStream {
@@ -39,6 +43,9 @@ class FrameStream {
   virtual Status append(const wire::Entry& entry) = 0;
   // What is queued leaves within a few turns of the loop, with the entries that these turns add.
   virtual void flush() = 0;
+  // Writes the entry without the loop. This and is_open() may be called on any thread.
+  virtual void send_now(const wire::Entry& entry) = 0;
+  virtual bool is_open() = 0;
   // Ends the stream; nothing queued is sure to leave. Its down() still comes.
   virtual void close() = 0;
 };
@@ -75,6 +82,7 @@ class PeerChannels {
 
 // What the listening side hands up.
 struct ServerEvents {
+  std::function<void(std::shared_ptr<FrameStream> stream, NodeId from, bool tunnel)> opened;
   // A frame from `from`; replies go to `stream`.
   std::function<void(std::shared_ptr<FrameStream> stream, NodeId from, std::vector<wire::Entry>)>
       frame;
@@ -103,11 +111,15 @@ class Transport {
   // REQUIRES: every stream is down, every bulk call is done, and the server has stopped.
   ~Transport();
 
+  // REQUIRES: before dial() and listen().
+  void on_gossip(GossipReceiver receiver);
+  // `address` may be the local entrance of a tunnel (base/os/uv_socket.h).
   std::unique_ptr<PeerChannels> dial(const TlsMaterial& tls, NodeId peer, const Address& address,
                                      uint32_t protocol);
-  // Errors: kUnavailable (the address cannot be bound).
+  // Tunnels end at `local`. Errors: kUnavailable (`address` cannot be bound).
   Result<std::unique_ptr<PeerServer>> listen(const TlsMaterial& tls, const Address& address,
-                                             uint32_t protocol, ServerEvents events);
+                                             const Address& local, uint32_t protocol,
+                                             ServerEvents events);
 
  private:
   Loop& loop_;

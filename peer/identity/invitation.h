@@ -4,11 +4,12 @@
 // the token's number and its date. So nodes store nothing for a token, and it is worthless once it
 // has expired or the secret was rotated.
 //
-// The new box sends one datagram to the gossip port of a node and gets one back:
+// The new box sends one datagram to the gossip port of a node and gets one back, over UDP or TCP:
 //   ask:     u8 2 | secret id 8 | number 16 | u64 expires (s since 1970) | nonce 24 | sealed
-//            {X25519 key 32, the name it wants (names.h), zeros up to 768}
-//   welcome: u8 3 | number 16 | nonce 24 | sealed {secret 32, cluster 16, its name (names.h) and
-//            seeds, boxed to that X25519 key}
+//            {X25519 key 32, the name it wants (names.h), u8 1: it reads the last two fields of the
+//            welcome, zeros up to 768}
+//   welcome: u8 3 | number 16 | nonce 24 | sealed {secret 32, cluster 16, its name (names.h),
+//            seeds, u16 rpc port, the host that asked; boxed to that X25519 key}
 //   refusal: u8 4 | number 16 | u8 reason
 //
 // "Sealed" is XChaCha20-Poly1305 under the token's key; all before the nonce is authenticated. The
@@ -52,6 +53,9 @@ struct Welcome {
   ClusterId cluster;
   GivenName name;
   std::vector<std::string> seeds;
+  // An earlier release neither sends nor reads these.
+  uint16_t rpc_port = 0;
+  std::string seen_host = {};
 };
 
 // ---- the node's side
@@ -60,6 +64,7 @@ struct Welcome {
 struct Guest {
   NameRequest wish;         // `box` is filled in, `host` is not
   std::string number, key;  // of its invitation
+  bool reads_ports = false;
 };
 struct AskVerdict {
   std::optional<Guest> guest;

@@ -40,17 +40,21 @@ bool Names::kept_for_another(std::string_view name, const std::string& box) cons
 
 GivenName Names::give(const NameRequest& wish, const std::vector<NameHolder>& holders,
                       TimePoint now) {
-  // A box that was a node before keeps its id from one command to the next.
+  // A box keeps its id from one command to the next.
   const std::string box = wish.node.is_zero() ? wish.box : wish.node.hex();
-  for (const Given& given : given_)
-    if (given.box == box && given.wished == wish.name && given.until > now) return given.name;
-  std::erase_if(given_, [&](const Given& old) { return old.until <= now || old.box == box; });
   auto holder_of = [&](const std::string& name) {
     auto at = std::find_if(holders.begin(), holders.end(), [&](const NameHolder& holder) {
       return holder.node != wish.node && same(holder.name, name);
     });
     return at == holders.end() ? nullptr : &*at;
   };
+  for (const Given& given : given_) {
+    // A box that has joined under that name and was wiped since is judged anew.
+    const bool unused = given.name.why == GivenName::Why::kHeir || !holder_of(given.name.name);
+    if (given.box == box && given.wished == wish.name && given.until > now && unused)
+      return given.name;
+  }
+  std::erase_if(given_, [&](const Given& old) { return old.until <= now || old.box == box; });
   GivenName out;
   out.name = wish.name.substr(0, kNodeNameBytesMax);
   const bool own = std::any_of(holders.begin(), holders.end(), [&](const NameHolder& holder) {

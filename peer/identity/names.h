@@ -24,7 +24,7 @@ inline constexpr Duration kNameKeptFor = std::chrono::hours(1);  // until the bo
 struct NameRequest {
   std::string name;
   bool exact = false;  // no other name will do
-  NodeId node;         // the id of a box that was a node before; zero: a new box
+  NodeId node;         // its id as a node, or one that stands for a new box; may be zero
   std::string box;     // distinguishes boxes that ask at the same time
   std::string host;    // the address of the box
 };

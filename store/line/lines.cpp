@@ -302,6 +302,18 @@ double Lines::speed_to(const Line& line) const {
   return speed;
 }
 
+uint64_t Lines::last_speed_to(const NodeId& node) const {
+  const auto found = lines_.find(node);
+  if (found == lines_.end() || found->second.meter.kind() == LineMeter::Kind::kFast) return 0;
+  // Background transfers give way, so they only stand in for clients' transfers.
+  for (const bool background : {false, true})
+    if (const double speed =
+            found->second.lane(LineWay::kOut, background).window.bytes_per_second();
+        speed > 0)
+      return static_cast<uint64_t>(speed);
+  return 0;
+}
+
 bool Lines::holds_clients_back(const NodeId& node) const {
   if (!is_slow(node)) return false;
   const auto found = lines_.find(node);

@@ -80,6 +80,8 @@ class Lines {
   // For the choice among lines: about how long one more body takes to reach the node.
   Duration cost_of_sending(const NodeId& node, size_t bytes) const;
   LineLoad load(LineWay way) const;
+  // Bytes a second when blocks last filled the line to the node. 0: not known, or a local network.
+  uint64_t last_speed_to(const NodeId& node) const;
 
  private:
   struct Running;

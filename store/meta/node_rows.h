@@ -13,6 +13,7 @@ inline constexpr std::string_view kRegisterBootRow = "register-boot";  // u32
 inline constexpr std::string_view kStartsRow = "starts";               // u64
 inline constexpr std::string_view kPeersRow = "peers";
 inline constexpr std::string_view kOwnAddressRow = "own-address";
+inline constexpr std::string_view kTrafficRow = "traffic";
 
 inline std::string node_row_key(std::string_view name) {
   return table_begin(TableId::kNode).append(name);

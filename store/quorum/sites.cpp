@@ -21,6 +21,13 @@ Duration quorum_distance(const Topology& topology, const Replicas& at, const Nod
   return Duration(0);
 }
 
+// How long a write takes that the farthest replica's site sends to this holder.
+Duration farthest_distance(const Topology& topology, const Replicas& at, const NodeId& holder) {
+  Duration farthest{0};
+  for (const NodeId& node : at.all) farthest = std::max(farthest, topology.distance(holder, node));
+  return farthest;
+}
+
 }  // namespace
 
 bool spans_sites(const Topology& topology) {
@@ -36,17 +43,17 @@ bool is_quorum_far(const Topology& topology, const Replicas& at) {
 }
 
 std::vector<NodeId> holder_order(const Topology& topology, const Replicas& at) {
-  std::vector<Duration> distances;
-  distances.reserve(at.all.size());
-  Duration limit = Duration::max();
-  for (const NodeId& node : at.all) {
-    distances.push_back(quorum_distance(topology, at, node));
-    if (topology.has_distances_of(node)) limit = std::min(limit, distances.back() * 3 / 2);
+  std::vector<NodeId> order = at.all;
+  auto end = order.end();
+  for (const auto distance_of : {quorum_distance, farthest_distance}) {
+    Duration limit = Duration::max();
+    for (auto node = order.begin(); node != end; ++node)
+      if (topology.has_distances_of(*node))
+        limit = std::min(limit, distance_of(topology, at, *node) * 3 / 2);
+    end = std::stable_partition(order.begin(), end, [&](const NodeId& node) {
+      return distance_of(topology, at, node) <= limit;
+    });
   }
-  std::vector<NodeId> order, last;
-  for (size_t i = 0; i < at.all.size(); ++i)
-    (distances[i] <= limit ? order : last).push_back(at.all[i]);
-  order.insert(order.end(), last.begin(), last.end());
   return order;
 }
 

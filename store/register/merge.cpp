@@ -25,6 +25,7 @@ Task<Result<std::vector<Merged>>> Replica::merge(PartitionId partition, uint32_t
     CO_TRY(Merged one, acceptor_.merge(row.key, row.entry, row.attachments, batch));
     merged.push_back(one);
     holdings_.heard(row.key, row.entry.rank.ballot);
+    on_chosen(row.key, row.entry.rank);
   }
   batch.use_repair_share();
   Status written;

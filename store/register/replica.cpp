@@ -145,6 +145,7 @@ Task<bool> Replica::completes_quorum(PartitionId partition, BlockUnderWay block)
 }
 
 void Replica::mark_committed(const std::vector<CommitNotice>& notices) {
+  for (const CommitNotice& notice : notices) on_chosen(notice.key, notice.rank);
   WriteBatch batch = acceptor_.committed(notices);
   if (!batch.empty()) (void)kv_.write_unlogged(std::move(batch));
 }

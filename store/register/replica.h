@@ -48,6 +48,8 @@ class Replica {
   // Whether the first block of a version is durable here by the deadline. Empty: it never is.
   std::function<Task<bool>(PartitionId, VersionId, TimePoint)> await_block;
 
+  // Hears of each row that this replica learns to be chosen, whoever wrote it.
+  std::function<void(const RegisterKey&, const Rank&)> on_chosen = [](auto&, auto&) {};
   // The rows are chosen.
   void mark_committed(const std::vector<CommitNotice>& notices);
   // The disk is behind: a write waits for relief() first, before it looks anything up.

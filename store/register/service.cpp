@@ -91,7 +91,13 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       streams_(calls_, replica_, holdings_, holder_),
       router_(calls_, near_, peers, replica_, holder_, topology, boot),
       reader_(calls_, replica_, holdings_, notices_, router_, tables_),
-      ranges_(calls_, reader_) {}
+      ranges_(calls_, reader_) {
+  // A row above the rank that a proposal names would leave the proposal's outcome unknown.
+  replica_.on_chosen = [this](const RegisterKey& key, const Rank& rank) {
+    const RegisterTable* table = tables_.find(key.table);
+    if (table && !table->joins()) router_.heard(key.partition, rank);
+  };
+}
 
 Task<Result<std::unique_ptr<RegisterService>>> RegisterService::open(
     Runtime& runtime, Kv& kv, Topology& topology, Peers& peers,
@@ -201,11 +207,8 @@ Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage messag
       break;
     }
     case Verb::kCommitted:
-      for (const CommitNotice& notice : request->notices) {
+      for (const CommitNotice& notice : request->notices)
         holdings_.heard(notice.key, notice.rank.ballot);
-        const RegisterTable* table = tables_.find(notice.key.table);
-        if (table && !table->joins()) router_.heard(notice.key.partition, notice.rank);
-      }
       replica_.mark_committed(request->notices);
       co_return out;  // nobody waits for an answer
     case Verb::kStored:

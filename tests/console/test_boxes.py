@@ -27,6 +27,27 @@ def test_requests_of_other_boxes_are_traced(cluster, tab, carol, bucket):
     tab.check_looks("boxes-trace")
 
 
+def test_the_network_is_drawn(cluster, tab):
+    tab.click("Boxes")
+    tab.shows("All boxes reach each other directly.")
+    expect(tab.main.locator("svg.network path.direct")).to_have_count(3)
+
+    def behind_nat(route):
+        network = route.fetch().json()
+        first, second, third = network["pairs"]
+        first["a"]["way"] = "reverse"
+        second.update(path="none", a=second["a"] | {"failure": "<b>no answer"})
+        third.update(path="relayed", relay="node1")
+        route.fulfill(json=network)
+
+    tab.page.route("**/network*", lambda route: behind_nat(route) if route.request.resource_type == "fetch" else route.continue_())
+    tab.click("Home", "Boxes")
+    for text in ("Some boxes have no connection to each other", "direct, node2 dials", "relayed by node1", "<b>no answer"):
+        tab.shows(text)
+    expect(tab.main.locator("svg.network path.relayed")).to_have_count(1)
+    tab.check_looks("boxes-network")
+
+
 @pytest.mark.long
 def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
     tab.shows("Your data is safe: every file is kept on 3 boxes")

@@ -33,6 +33,17 @@ def run(*args):
     subprocess.run([str(arg) for arg in args], check=True)
 
 
+@contextlib.contextmanager
+def entered(namespace):
+    with open("/proc/thread-self/ns/net") as home, open(f"/run/netns/{namespace}") as there:
+        if LIBC.setns(there.fileno(), 0):
+            raise OSError(ctypes.get_errno(), "setns")
+        try:
+            yield
+        finally:
+            LIBC.setns(home.fileno(), 0)
+
+
 class Lab:
     """Three sites with a healthy cluster and a bucket. Their lines have no delay and no limit at first."""
 
@@ -49,7 +60,7 @@ class Lab:
             self.cleanup.callback(shutil.rmtree, self.dir)
             self.connect()
             self.start_cluster()
-            with self.inside(0):
+            with self.inside(min(self.nodes)):
                 self.client(tries=10).create_bucket(Bucket=self.bucket)
             self.cleanup = self.cleanup.pop_all()
         return self
@@ -77,10 +88,10 @@ class Lab:
         self.lines = (Line * len(self.sites)).from_buffer(mmap.mmap(shared, size))
         devices = []
         for site in self.sites:
-            namespace = f"{self.name}-{site}"
+            namespace = self.line_namespace(site)
             run("ip", "netns", "add", namespace)
             self.cleanup.callback(run, "ip", "netns", "del", namespace)
-            with self.inside(site):
+            with entered(namespace):
                 devices.append(os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK))
                 fcntl.ioctl(devices[-1], TUNSETIFF, struct.pack("16sH22x", b"wan", TUN_WITHOUT_HEADER))
             for command in ("link set lo up", "link set wan txqueuelen 20000 up", f"address add {self.address(site)} dev wan",
@@ -91,16 +102,16 @@ class Lab:
         for descriptor in (shared, *devices):
             os.close(descriptor)
 
-    @contextlib.contextmanager
+    def line_namespace(self, site):
+        return f"{self.name}-{site}"
+
+    def namespace(self, site):
+        """Of the site's box."""
+        return self.line_namespace(site)
+
     def inside(self, site):
         """This thread, and the threads and processes that it starts meanwhile, are at the site."""
-        with open("/proc/thread-self/ns/net") as home, open(f"/run/netns/{self.name}-{site}") as there:
-            if LIBC.setns(there.fileno(), 0):
-                raise OSError(ctypes.get_errno(), "setns")
-            try:
-                yield
-            finally:
-                LIBC.setns(home.fileno(), 0)
+        return entered(self.namespace(site))
 
     def shape(self, up_mbit, round_trip_ms=60, loss=0):
         """Gives every site a home line: at least 50 Mbit/s down, and a router with a queue of 100 ms."""
@@ -128,9 +139,12 @@ class Lab:
                  "seeds": [f"{self.address(0)}:3901"] if site else []}
         (home / "covey.toml").write_text("".join(f"{name} = {json.dumps(value)}\n" for name, value in (usual | settings).items()))
 
+    def command(self, site, *args):
+        return [self.program, "--config", self.home(site) / "covey.toml", *args]
+
     def start(self, site):
         with self.inside(site), open(self.home(site) / "log", "ab") as log:
-            self.nodes[site] = self.spawn(self.program, "--config", self.home(site) / "covey.toml", "serve", stdout=log, stderr=log)
+            self.nodes[site] = self.spawn(*self.command(site, "serve"), stdout=log, stderr=log)
 
     def kill(self, site):
         self.nodes[site].kill()
@@ -138,8 +152,7 @@ class Lab:
 
     def covey(self, site, *args, check=False, **more):
         with self.inside(site):
-            return subprocess.run([self.program, "--config", self.home(site) / "covey.toml", *args],
-                                  capture_output=True, text=True, check=check, **more)
+            return subprocess.run(self.command(site, *args), capture_output=True, text=True, check=check, **more)
 
     def status(self, site):
         said = self.covey(site, "status", "--json").stdout
@@ -149,7 +162,7 @@ class Lab:
         end = time.monotonic() + within_s
         while not (result := holds()):
             if time.monotonic() > end:
-                logs = "".join((self.home(site) / "log").read_text()[-3000:] for site in self.sites)
+                logs = "".join((self.home(site) / "log").read_text()[-3000:] for site in self.nodes)
                 raise TimeoutError(f"not in {within_s} s: {what}\n{self.covey(0, 'status').stdout}{logs}")
             time.sleep(1)
         return result
@@ -162,8 +175,8 @@ class Lab:
         self.wait("all nodes are healthy", lambda: all(map(is_well, self.sites)))
 
     @staticmethod
-    def client(tries=1):
+    def client(tries=1, endpoint="http://127.0.0.1:3900"):
         """For the node of the site at which it is used: see inside()."""
         config = botocore.config.Config(retries={"mode": "standard", "total_max_attempts": tries}, proxies={})
-        return boto3.session.Session().client("s3", endpoint_url="http://127.0.0.1:3900", aws_access_key_id=ACCESS_KEY,
+        return boto3.session.Session().client("s3", endpoint_url=endpoint, aws_access_key_id=ACCESS_KEY,
                                               aws_secret_access_key=SECRET, region_name="us-east-1", config=config)

@@ -1,4 +1,4 @@
-// The internet of lab.py: hands IPv4 packets from one tun device to another. Each site has a line
+// The internet of lab.py: hands packets from one tun device to another. Each site has a line
 // with two speeds, a queue and loss. Usage: relay FD_OF_SHARED_MEMORY FD_OF_TUN...
 #define _GNU_SOURCE
 #include <poll.h>
@@ -95,10 +95,16 @@ static void deliver_due(void) {
   }
 }
 
-// Site K has the address 198.18.K+1.1. Packets to any other address go nowhere.
+// Site K has the networks 198.18.K+1.0/24 and 2001:db8:K+1::/48. Below 0: no site has the address.
+static int site_of(const unsigned char* bytes, int size) {
+  if (size >= 20 && bytes[0] >> 4 == 4 && bytes[16] == 198 && bytes[17] == 18) return bytes[18] - 1;
+  if (size >= 40 && bytes[0] >> 4 == 6 && memcmp(bytes + 24, "\x20\x01\x0d\xb8", 5) == 0)
+    return bytes[29] - 1;
+  return -1;
+}
+
 static void take(int from, const unsigned char* bytes, int size) {
-  if (size < 20 || bytes[0] >> 4 != 4 || bytes[16] != 198 || bytes[17] != 18) return;
-  const int to = bytes[18] - 1;
+  const int to = site_of(bytes, size);
   if (to < 0 || to >= sites || lines[from].off) return;
   const double left =
       pass(&uplink_free[from], now(), size, lines[from].up_mbit, lines[from].queue_s);

@@ -6,6 +6,7 @@
 // incarnation until the end of the run.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -42,6 +43,8 @@ class SimNetwork {
   SimNetworkFaults faults;
   // What the line between two nodes adds to each message. Empty: nothing.
   std::function<Duration(const NodeId& from, const NodeId& to)> one_way;
+  // The nodes through which two nodes behind NAT may reach each other. nullopt: they need none.
+  std::function<std::optional<std::vector<NodeId>>(const NodeId& a, const NodeId& b)> relays;
   // A scenario decides over single messages: how long each copy takes (none: it is lost); nullopt
   // leaves it to the faults. A reply is asked about from its sender to its receiver.
   using Script = std::function<std::optional<std::vector<Duration>>(
@@ -56,7 +59,13 @@ class SimNetwork {
   void heal() { cut_.clear(), clogged_.clear(), other_release_.clear(), ++improvements_; }
   // Whether the two can talk to each other.
   bool linked(const NodeId& a, const NodeId& b) const {
-    return up(a) && up(b) && !cut_.contains({a, b}) && !cut_.contains({b, a}) && same_release(a, b);
+    return up(a) && up(b) && !cut_.contains({a, b}) && !cut_.contains({b, a}) && has_route(a, b);
+  }
+  // Whether the two could connect if their own line were whole.
+  bool has_route(const NodeId& a, const NodeId& b) const {
+    const auto between = relays ? relays(a, b) : std::nullopt;
+    const auto joins = [&](const NodeId& relay) { return linked(a, relay) && linked(relay, b); };
+    return same_release(a, b) && (!between || std::ranges::any_of(*between, joins));
   }
   // `node` runs a release of another protocol: its peers' calls are refused, and they refuse its
   // (proto/protocol.h), while datagrams pass.
@@ -114,6 +123,7 @@ class SimNetwork {
   // Runs `arrive` zero, one or two times, later.
   void deliver(const NodeId& from, const NodeId& to, std::function<void()> arrive,
                size_t bytes = 0) {
+    if (relays && relays(from, to) && !has_route(from, to)) return;
     const Duration in_uplink = pass_uplink(from, bytes);
     int copies = 1 + (rng_.chance(faults.duplicate) ? 1 : 0);
     for (int i = 0; i < copies; ++i) {
@@ -187,7 +197,7 @@ class SimPeers final : public Peers {
 
   Task<Result<PeerMessage>> call(NodeId to, PeerService service, PeerMessage request,
                                  TimePoint deadline) override {
-    if (dead_ || !net_.up(to) || !net_.same_release(self_, to)) {
+    if (dead_ || !net_.up(to) || !net_.has_route(self_, to)) {
       co_await net_.loop().sleep(net_.faults.delay_min);
       co_return fail(ErrorCode::kUnavailable, "the peer is not connected");
     }
@@ -209,7 +219,7 @@ class SimPeers final : public Peers {
   }
 
   uint64_t connection(NodeId to) const override {
-    const SimPeers* peer = dead_ || !net_.same_release(self_, to) ? nullptr : net_.find(to);
+    const SimPeers* peer = dead_ || !net_.has_route(self_, to) ? nullptr : net_.find(to);
     return peer ? peer->number_ : 0;
   }
 
@@ -275,7 +285,8 @@ class SimTopology final : public Topology {
   bool same_zone(const NodeId&) const override { return true; }
   bool is_distant(const NodeId& node) const override { return distant && node != self_; }
   Duration distance(const NodeId& a, const NodeId& b) const override {
-    return has_distances() && sites.at(a) != sites.at(b) ? delay : Duration(0);
+    if (!has_distances() || sites.at(a) == sites.at(b)) return Duration(0);
+    return relay && a != relay && b != relay ? 2 * delay : delay;
   }
   bool has_distances() const override { return !sites.empty(); }
   void adopt(std::shared_ptr<const LayoutState> layout) { layout_ = std::move(layout); }
@@ -283,6 +294,7 @@ class SimTopology final : public Topology {
   std::set<NodeId> dead;                          // what gossip believes
   Duration delay = std::chrono::milliseconds(1);  // of a round trip
   std::map<NodeId, size_t> sites;                 // of all nodes; empty: they are in one room
+  std::optional<NodeId> relay;                    // between all other sites
   bool distant = false;
 
  private:

@@ -17,6 +17,8 @@ function meaning() {
   if (!status) return may("GetStatus") ? t("Asking the boxes …") : me.healthy ? t("Nothing is broken.") : t("Something is broken. Tell who runs this cluster.");
   const members = status.nodes.filter((box) => box.member), away = members.filter((box) => !box.answers).map((box) => box.name);
   if (status.lost_objects > 0) return t("{n} file is damaged on every box.|{n} files are damaged on every box.", { n: status.lost_objects });
+  const lacksPath = status.problems.some(({ kind }) => ["no-path", "relay-down"].includes(kind));
+  if (lacksPath) return t("Some boxes have no connection to each other. Nothing is deleted. The list below says what to do.");
   if (status.summary.startsWith("UNAVAILABLE")) return t("Too few boxes answer to read or write everything. Nothing is deleted. Start {boxes}.", { boxes: names(away) });
   if (status.problems.some(({ kind }) => kind === "import-unfinished")) return t("Do not switch the old store off: the import is not finished.");
   if (status.serves_all && away.length > 0) return t("The other boxes serve your files. Bring {boxes} back before anything else fails.", { boxes: names(away) });
@@ -40,9 +42,9 @@ function step(text, problem) {
   return found && !problem.user ? command(found[2], found[1] && english(found[1])) : h("p", sentence(text));
 }
 
-function problemLink({ kind, user, bucket, node }) {
+function problemLink({ kind, user, bucket, node, next }) {
   if (kind === "quota-nearly-used") return [user ? to("users", { user }) : to("settings", { bucket }), t("Raise the quota")];
-  if (kind === "node-down" && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("This box will not come back")];
+  if (kind === "node-down" && next.length > 0 && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("This box will not come back")];
   if (kind === "import-unfinished") return ["#import", t("Go to the import")];
   if (kind === "no-member") return [to("boxes", { box: node }), t("May I unplug it?")];
   return ["few-nodes", "uploads-refused", "lone-box"].includes(kind) && ["#boxes", t("Add a box")];
@@ -53,7 +55,7 @@ function problemRow(problem) {
   const label = { note: t("Note"), warning: t("Warning"), broken: t("Broken") }[severity];
   return h("li.problem", icon(severity, severity === "note" ? "moving" : severity, label), h("h3", { lang: "en" }, problem.what),
     h("p.soft", means && sentence(means), " ", t("Began {time} ago.", { time: span(session.status.now_ms - problem.since_ms) })),
-    problem.kind === "node-down" && h("p", t("Check its power and network. It catches up by itself when it is back.")),
+    problem.kind === "node-down" && problem.next.length > 0 && h("p", t("Check its power and network. It catches up by itself when it is back.")),
     problem.next.map((text) => step(text, problem)), link && h("p.line", h("a.button", { href: link[0] }, link[1])));
 }
 

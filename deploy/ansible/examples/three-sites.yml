@@ -1,8 +1,8 @@
 # Five boxes at three sites, each behind a router with one public address. Copies are spread over the sites, so any one of them may burn down.
 #
 # Each router passes on to each of its boxes, with the numbers unchanged: covey_gossip_port (UDP and TCP) and covey_rpc_port (TCP). So boxes
-# behind the same address have ports of their own. Boxes of one site must reach each other at the public address, too; most routers can do that
-# ("hairpin NAT", "NAT loopback"). S3 is not passed on: clients use the address of their own site.
+# behind the same address have ports of their own. One site may do without these: its boxes then dial out.
+# covey_address may be a name. S3 is not passed on: clients use the address of their own site.
 all:
   children:
     covey:

@@ -165,6 +165,9 @@ void draw_sites(SimRng rng, Knobs& knobs) {
   if (!rng.chance(0.25)) return;
   knobs.sites = rng.chance(0.7) ? 3 : 2;
   knobs.between_sites = milliseconds(5 + rng.below(25));
+  // Site 0 has to stay, or the two others lose each other for good.
+  knobs.nat = knobs.sites == 3 && knobs.changes.empty() && !knobs.two_dead &&
+              !knobs.lose_majority && rng.chance(0.6);
   // The first look comes after the holders have found their places, as on real nodes.
   knobs.links.settings.tidy_pause *= 3;
 }
@@ -315,6 +318,7 @@ std::string Knobs::describe() const {
     text += fmt::format(", uplinks of {} Mbit/s{}", network.uplink_bytes_per_second / 125'000,
                         repair_bandwidth > 0 ? " with a limit for repair" : "");
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
+  if (nat) text += ", two behind NAT";
   if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";
   if (lose_majority) text += ", in the end most nodes are lost";

@@ -127,6 +127,7 @@ struct Knobs {
   uint32_t partitions = 8;
   size_t sites = 1;           // the machines are dealt out to them
   Duration between_sites{0};  // one way
+  bool nat = false;           // only site 0 can be dialled, and relays for the two others
   // ---- the load
   size_t clients = 3;
   size_t operations = 12;  // of each client

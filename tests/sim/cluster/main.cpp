@@ -27,7 +27,7 @@ struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
-  bool with_sites = false;
+  bool with_sites = false, with_nat = false;
   std::string fault, bug;
 };
 
@@ -57,6 +57,8 @@ Args parse(int argc, char** argv) {
       args.with_erasure = true;
     } else if (arg == "--with-sites") {
       args.with_sites = true;
+    } else if (arg == "--with-nat") {
+      args.with_nat = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -64,7 +66,8 @@ Args parse(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
-                   "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites]\n",
+                   "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites] "
+                   "[--with-nat]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -78,7 +81,8 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
   for (;; ++seed) {
     const Knobs knobs = Knobs::draw(seed, args.fault);
     if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
-        (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1))
+        (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1) &&
+        (!args.with_nat || knobs.nat))
       return seed;
   }
 }

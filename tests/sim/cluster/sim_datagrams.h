@@ -1,4 +1,4 @@
-// SimDatagrams: gossip's UDP over the simulated network.
+// SimDatagrams: gossip's UDP and TCP over the simulated network.
 #pragma once
 
 #include <functional>
@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/async/net.h"
+#include "gossip/swim/connections.h"
 #include "tests/sim/sim_net.h"
 
 namespace covey::sim {
@@ -29,14 +30,19 @@ class SimDatagrams;
 class SimWires {
  public:
   explicit SimWires(SimNetwork& net) : net_(net) {}
+  // Whether a router keeps `from` from dialling `to`.
+  std::function<bool(const NodeId& from, const NodeId& to)> is_hidden = [](auto&, auto&) {
+    return false;
+  };
 
  private:
   friend class SimDatagrams;
+  static constexpr Duration kMappingLasts = std::chrono::seconds(20);
   SimNetwork& net_;
   std::map<Address, SimDatagrams*> open_;
 };
 
-class SimDatagrams final : public Datagrams {
+class SimDatagrams final : public Datagrams, public GossipConnections {
  public:
   SimDatagrams(SimWires& wires, NodeId self)
       : wires_(wires), self_(self), address_(gossip_address(machine_of(self))) {
@@ -55,6 +61,13 @@ class SimDatagrams final : public Datagrams {
     if (peer == wires_.open_.end()) return;
     SimWires& wires = wires_;
     NodeId from = self_, there = peer->second->self_;
+    const TimePoint now = wires.net_.loop().now();
+    const std::map<NodeId, TimePoint>& mapped = peer->second->mapped_until_;
+    mapped_until_[there] = now + SimWires::kMappingLasts;
+    // Between two routers nothing passes: each chooses another port for each destination.
+    const bool is_answer =
+        mapped.contains(from) && now < mapped.at(from) && !wires.is_hidden(there, from);
+    if (wires.is_hidden(from, there) && !is_answer) return;
     Address sender = address_;
     wires_.net_.deliver(from, there, [&wires, from, there, sender, to, text = std::string(bytes)] {
       // Sealed with real randomness: only the size is part of the history.
@@ -67,11 +80,30 @@ class SimDatagrams final : public Datagrams {
     receiver_ = std::move(receiver);
   }
 
+  // Both ways lead to the receiver of UDP.
+  void on_receive(std::function<void(Address, std::string)>) override {}
+  GossipPath path(const NodeId& node) const override {
+    return {.tunnel = wires_.is_hidden(self_, node) && wires_.net_.linked(self_, node)};
+  }
+  void send(const NodeId& node, std::string datagram) override {
+    if (down_ || !wires_.net_.linked(self_, node)) return;
+    wires_.net_.deliver(self_, node, [&wires = wires_, from = self_, node, datagram] {
+      wires.net_.arrived(from, node, 0, std::string_view());
+      const auto it = wires.open_.find(gossip_address(machine_of(node)));
+      if (it != wires.open_.end() && it->second->self_ == node && it->second->receiver_)
+        it->second->receiver_({}, datagram);
+    });
+  }
+  // A question over TCP passes the routers that a datagram passes.
+  void ask(Address to, std::string datagram) override { send(to, datagram); }
+  bool answer(const Address&, std::string_view) override { return false; }
+
  private:
   SimWires& wires_;
   NodeId self_;
   Address address_;
   bool down_ = false;
+  std::map<NodeId, TimePoint> mapped_until_;  // in its router, if it has one
   std::function<void(const Address&, std::string_view)> receiver_;
 };
 

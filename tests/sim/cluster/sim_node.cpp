@@ -84,6 +84,7 @@ void Incarnation::start_gossip() {
   for (size_t i = 0; i < node_.place.machines; ++i)
     if (i != node_.number) options.swim.seeds.push_back(gossip_address(i));
   datagrams_ = std::make_unique<SimDatagrams>(node_.wires, id_);
+  options.connections = datagrams_.get();
   gossip_ = std::make_unique<Gossip>(std::move(options), runtime_.loop, runtime_.clock, *datagrams_,
                                      runtime_.rng);
   gossip_->on_change([this] {

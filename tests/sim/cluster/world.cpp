@@ -57,7 +57,17 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
       });
   net.one_way = [this](const NodeId& from, const NodeId& to) {
     const bool same = machine_of(from) % knobs.sites == machine_of(to) % knobs.sites;
-    return same ? Duration(0) : knobs.between_sites;
+    return same ? Duration(0) : knobs.between_sites * (net.relays(from, to) ? 2 : 1);
+  };
+  wires.is_hidden = [this](const NodeId& from, const NodeId& to) {
+    const size_t site = machine_of(to) % knobs.sites;
+    return knobs.nat && site != 0 && site != machine_of(from) % knobs.sites;
+  };
+  net.relays = [this](const NodeId& a, const NodeId& b) -> std::optional<std::vector<NodeId>> {
+    if (!wires.is_hidden(a, b) || !wires.is_hidden(b, a)) return std::nullopt;
+    std::vector<NodeId> at_site_0;
+    for (size_t i = 0; i < nodes.size(); i += knobs.sites) at_site_0.push_back(nodes[i]->id);
+    return at_site_0;
   };
   for (size_t i = 0; i < knobs.machines; ++i) {
     SimNode::Place place{i, knobs.machines, knobs.zones, knobs.partitions};

@@ -32,7 +32,9 @@ class GossipNet {
   std::function<void(int from, int to, const std::string& plain, bool lost)> on_datagram;
   // Who hears a call of node `from`: all who are on its network.
   std::function<bool(int from, int to)> in_earshot = [](int, int) { return true; };
-  uint64_t calls = 0;
+  bool has_streams = false;  // calls and their gossip pass, whatever `cut` and `loss` do
+  uint64_t calls = 0, stream_datagrams = 0;
+  uint64_t stray_datagrams = 0;  // to addresses that nobody has
 
   static NodeId id(int n) {
     NodeId id;
@@ -95,8 +97,10 @@ class GossipNet {
         wire_.erase(wire_.begin());
         auto to = nodes_.find(flight.to);
         if (to != nodes_.end())
-          apply(flight.to, to->second.swim->receive(now_, id(flight.from),
-                                                    address(home(flight.from)), flight.plain));
+          apply(flight.to,
+                to->second.swim->receive(now_, id(flight.from),
+                                         flight.by_stream ? Address() : address(home(flight.from)),
+                                         flight.plain));
       } else {
         next_node->second.next_tick = now_ + Swim::kTick;
         apply(next_node->first, next_node->second.swim->tick(now_));
@@ -152,6 +156,7 @@ class GossipNet {
   struct Flight {
     int from, to;
     std::string plain;
+    bool by_stream = false;
   };
 
   void transmit(int n, int to, std::string plain) {
@@ -168,9 +173,20 @@ class GossipNet {
     for (auto& datagram : effects.send) {
       int to = -1;
       for (const auto& [other, node] : nodes_)
-        if (datagram.to == address(home(other))) to = other;
-      transmit(n, to, std::move(datagram.plain));
+        if (datagram.by_stream ? datagram.node == id(other) : datagram.to == address(home(other)))
+          to = other;
+      if (!datagram.by_stream) {
+        stray_datagrams += to < 0;
+        transmit(n, to, std::move(datagram.plain));
+      } else if (has_streams) {
+        ++stream_datagrams;
+        wire_.emplace(now_ + std::chrono::milliseconds(30),
+                      Flight{n, to, std::move(datagram.plain), true});
+      }
     }
+    for (const SwimEffects::Fallback& fallback : effects.fallback)
+      if (has_streams && runs(fallback.node.bytes[0] - 1))
+        apply(n, at(n).fallback_acked(now_, fallback.sequence));
     if (effects.call) {
       ++calls;
       for (const auto& [other, node] : nodes_)

@@ -1,6 +1,8 @@
 #include "admin/verdict.h"
 
 #include "admin/failing_jobs.h"
+#include "admin/network_api.h"
+#include "admin/paths.h"
 #include "admin/problem_messages.h"
 #include "tests/unit/test.h"
 
@@ -31,6 +33,22 @@ struct ThreeBoxes {
     nodes[box].problems.push_back(
         {.kind = kind, .severity = severity, .node = nodes[box].name, .what = what});
     return nodes[box].problems.back();
+  }
+
+  // Box 0 can be dialled, and relays for the two others.
+  void hide_two() {
+    auto path = [this](size_t to, const char* way) {
+      return api::Path{nodes[to].id.hex(), way,
+                       way == std::string(kWayRelayed) ? nodes[0].id.hex() : ""};
+    };
+    nodes[0].detours = {path(1, kWayReverse), path(2, kWayReverse)};
+    nodes[1].detours = {{path(2, kWayRelayed)}};
+    nodes[2].detours = {{path(1, kWayRelayed)}};
+  }
+  std::optional<Problem> problem(std::string_view kind) const {
+    for (const Problem& one : health().problems)
+      if (one.kind == kind) return one;
+    return std::nullopt;
   }
 
   LayoutState layout;
@@ -148,4 +166,71 @@ TEST_CASE("a job is a problem when it has failed for a minute without a success"
   EXPECT(fail_for(5).empty());
   failing.look(jobs, true, now + std::chrono::minutes(10));  // one failure, long ago
   EXPECT(failing.problems("n1").empty());
+}
+
+TEST_CASE("the only relay may not go, and status does not say that any node may fail") {
+  ThreeBoxes boxes;
+  boxes.hide_two();
+  EXPECT(boxes.health().summary ==
+         "healthy: all 3 nodes are up, but 1 of them may not fail; 1 warning");
+  EXPECT(boxes.problem("only-relay").value().what ==
+         "n2 and n3 reach each other only through node n1");
+  EXPECT(boxes.without(0).outage.no_quorum.size() == 8);
+  EXPECT(boxes.without(0).reasons.at(0) ==
+         "n2, n3 would have no path to a majority, and answer 503");
+  EXPECT(boxes.without(1).reasons.empty());
+}
+
+TEST_CASE("a second box counts as a relay only if both dial it and its tunnels work") {
+  ThreeBoxes boxes;
+  boxes.hide_two();
+  NodeView second = boxes.nodes[0];
+  second.id.bytes[0] = 4, second.name = "n4", second.member = false;
+  boxes.nodes.push_back(second);
+  EXPECT(boxes.health().summary == "healthy: any one of 3 nodes may fail");
+  boxes.nodes[3].detours->at(1).way = kWayRelayed;  // its gossip port is closed
+  EXPECT(boxes.without(0).breaks_something());
+  boxes.nodes[3].detours.reset();  // an earlier release
+  EXPECT(boxes.without(0).breaks_something());
+  boxes.nodes[3] = second;
+  boxes.nodes[1].detours->push_back({second.id.hex(), kWayReverse});
+  EXPECT(boxes.without(0).breaks_something());
+}
+
+TEST_CASE("a node behind a dead relay is neither to be restarted nor to be given up") {
+  ThreeBoxes boxes;
+  boxes.hide_two();
+  for (const size_t box : {0, 2}) boxes.nodes[box].silent = true, boxes.nodes[box].detours.reset();
+  boxes.nodes[1].detours->at(0).way = kWayNone;
+  EXPECT(boxes.problem("relay-down").value().next.at(0) == "bring n1 back");
+  const Health health = boxes.health();
+  for (const Problem& problem : health.problems)
+    for (const std::string& step : problem.next)
+      EXPECT((step.find("covey recover n") == step.npos && !step.starts_with("on n3")));
+}
+
+TEST_CASE("two nodes that run and have no path to each other are not healthy") {
+  ThreeBoxes boxes;
+  boxes.nodes[1].detours = {
+      {{.to = boxes.nodes[2].id.hex(), .way = kWayNone, .failure = "refused", .lasts = true}}};
+  EXPECT(boxes.health().summary ==
+         "not healthy: node n3 runs, but n2 cannot connect to it (refused)");
+  EXPECT(boxes.without(0).breaks_something());
+  boxes.nodes[2].silent = true;  // it may be dead
+  EXPECT((!boxes.problem("no-path") && boxes.problem("node-down")));
+  boxes.nodes[1].detours->at(0).heard = true;
+  EXPECT((boxes.problem("no-path") && boxes.problem("node-down").value().next.empty()));
+}
+
+TEST_CASE("a pair's traffic is the sum of both ends, and a path that nobody reports is unknown") {
+  const ThreeBoxes boxes;
+  auto said = [&boxes](size_t to, const char* way, uint64_t bytes) {
+    return api::PathList{{{.path = {boxes.nodes[to].id.hex(), way}, .month_bytes = bytes}}};
+  };
+  const auto pairs = node_pairs({{boxes.nodes[0], said(1, kWayReverse, 5)},
+                                 {boxes.nodes[1], said(0, kWayDirect, 70)},
+                                 {boxes.nodes[2], std::nullopt}});
+  REQUIRE(pairs.size() == 3);
+  EXPECT((pairs[0].path == "direct" && pairs[0].month_bytes == 75));
+  EXPECT(pairs[1].path == "unknown");
 }

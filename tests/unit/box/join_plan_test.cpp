@@ -36,7 +36,7 @@ TEST_CASE("boxes and wishes survive their way to the node") {
   EXPECT((box.node.bytes[0] == 9 && box.cluster == kHere));
   EXPECT((box.others.front() == "pi1" && box.buckets.front() == "photos"));
   EXPECT_FALSE(box_from({}).cluster);
-  Joining wish{ClusterSecret::random(), kThere, "pi2", "attic", "", {"a:1", "b:2"}, true};
+  Joining wish{ClusterSecret::random(), kThere, "pi2", "attic", {"a", "::1"}, {"a:1", "b:2"}, true};
   auto read = joining_from(to_api(wish));
   REQUIRE(read);
   EXPECT(read->secret.hex() == wish.secret.hex());

@@ -29,7 +29,27 @@ TEST_CASE("what the operator advertises comes first, then where the node listens
 TEST_CASE("a node that listens on all addresses tells those that others may reach") {
   auto all = interface_addresses();
   REQUIRE(all);
-  AddressTexts useful = useful_addresses(*all, false, 4);
-  for (std::string& host : useful) host += ":3901";
+  AddressTexts useful = useful_addresses(*all, 4);
+  for (std::string& host : useful) host = Address{host, 3901}.str();
   EXPECT(own("") == useful);
+}
+
+TEST_CASE("advertise takes names, and several") {
+  EXPECT(own("gossip_listen = \"[::1]:1\"\nadvertise = [\"covey.example.net\", \"2001:db8::7\"]") ==
+         AddressTexts{"covey.example.net:1", "[2001:db8::7]:1", "[::1]:1"});
+  for (const std::string bad :
+       {"\"\"", "[]", "7", "\"192.168.1\"", "\"192.168.1.300\"", "\"box:3901\"", "\"http://box\"",
+        "\"a b\"", "[\"a\", \"b\", \"c\", \"d\", \"e\"]"})
+    EXPECT(parse_config("advertise = " + bad, "covey.toml").is(ErrorCode::kInvalid));
+}
+
+TEST_CASE("the listeners that a node adds take no port that a setting names") {
+  const Address s3{"0.0.0.0", 3900};
+  EXPECT(relay_address(Config()) == Address{"0.0.0.0", 3901});
+  EXPECT(ipv6_twin(Config(), s3) == Address{"::", 3900});
+  EXPECT(!ipv6_twin(Config(), {"127.0.0.1", 3900}));
+  const Config shared =
+      parse_config("rpc_listen = \"0.0.0.0:3901\"\nconsole_listen = \"[::]:3900\"", "covey.toml")
+          .value();
+  EXPECT((!relay_address(shared) && !ipv6_twin(shared, s3)));
 }

@@ -59,7 +59,7 @@ Task<Result<PeerMessage>> ask(Node& from, NodeId to, PeerMessage message, Clock&
 }
 // A call waits a second for its connection; a busy machine may take longer to make one.
 Task<void> connect(Node& from, Node& to, Clock& clock) {
-  from.peers->set_address(to.id(), to.address());
+  from.peers->set_addresses(to.id(), {to.address()});
   while (!from.peers->connected(to.id())) co_await clock.sleep(1ms);
 }
 Task<void> stop_all(Node& a, Node& b) {
@@ -160,7 +160,7 @@ Task<void> death(Node& a, Node& b, Clock& clock) {
 }
 
 Task<void> strangers(Node& a, Node& b, Clock& clock) {
-  a.peers->set_address(b.id(), b.address());
+  a.peers->set_addresses(b.id(), {b.address()});
   auto reply = co_await ask(a, b.id(), text("echo"), clock, 2s);
   EXPECT(reply.is(ErrorCode::kUnavailable));
   INFO((reply ? std::string() : reply.error().message));
@@ -169,7 +169,7 @@ Task<void> strangers(Node& a, Node& b, Clock& clock) {
 }
 
 Task<void> impostor(Node& a, Node& b, Node& c, Clock& clock) {
-  a.peers->set_address(c.id(), b.address());  // another member answers there
+  a.peers->set_addresses(c.id(), {b.address()});  // another member answers there
   auto reply = co_await ask(a, c.id(), text("echo"), clock, 2s);
   EXPECT(reply.is(ErrorCode::kUnavailable));
   EXPECT(b.handler.served == 0);
@@ -189,7 +189,7 @@ Task<void> slow_answer(Node& a, Node& b, Clock& clock) {
 }
 
 Task<void> other_release(Node& a, Node& b, Clock& clock) {
-  a.peers->set_address(b.id(), b.address());
+  a.peers->set_addresses(b.id(), {b.address()});
   // The first answer may be that it is still connecting.
   std::string why;
   for (int i = 0; i < 100 && why.find("protocol") == std::string::npos; ++i) {

@@ -61,8 +61,8 @@ Task<void> keep_asking(RenewingNode& from, RenewingNode& to, Clock& clock, bool&
 
 Task<void> rotate(RenewingNode& a, RenewingNode& b, SecretRing old_ring, ClusterSecret next,
                   Clock& clock) {
-  a.peers->set_address(b.id(), b.address());
-  b.peers->set_address(a.id(), a.address());
+  a.peers->set_addresses(b.id(), {b.address()});
+  b.peers->set_addresses(a.id(), {a.address()});
   while (!a.peers->connected(b.id()) || !b.peers->connected(a.id())) co_await clock.sleep(5ms);
   bool ending = false;
   std::string failures;

@@ -1,4 +1,4 @@
-// The boxes of the cluster, a new one, and their requests.
+// The boxes of the cluster, a new one, the paths between them, and their requests.
 import { t } from "../../core/language.js";
 import { api } from "../../core/requests.js";
 import { may, session } from "../../core/session.js";
@@ -8,13 +8,14 @@ import { changeRow, mark, petalOf, stateOf } from "../../ui/cluster.js";
 import { button, empty, heads, hidden, lacking, outcome, section, to } from "../../ui/parts.js";
 import { boxPanel } from "./box.js";
 import { invitation } from "./invite.js";
+import { network } from "./network.js";
 import { trace } from "./trace.js";
 
 export default function boxesPage(params, signal) {
   const title = () => t("Boxes");
   if (!may("GetStatus")) return { title, view: () => [h("h1", title()), empty("lock", t("You may not see the boxes"), lacking("covey:GetStatus", session.me))] };
 
-  const invite = invitation(), requests = trace(signal), act = action(session.watch.reload);
+  const invite = invitation(), paths = network(signal), requests = trace(signal), act = action(session.watch.reload);
   let opened = null;  // {id, view, close}
   signal.addEventListener("abort", () => opened?.close.abort());
 
@@ -41,7 +42,7 @@ export default function boxesPage(params, signal) {
       status.change && section(t("Under way"), h("ul", changeRow(status.change)),
         status.healthy && !status.change.waits && h("p.soft", t("Everything is served meanwhile. You can close this page.")), outcome(act),
         may("ChangeLayout") && button(t("Stop"), askRevert)),
-      may("InviteNode") && invite.view(), may("TraceRequests") && requests())];
+      may("InviteNode") && invite.view(), paths(), may("TraceRequests") && requests())];
   }
 
   return { title, view, update: (wanted) => Boolean((params = wanted)) };

@@ -15,18 +15,17 @@ const std::vector<InterfaceAddress> kBox = {
 }  // namespace
 
 TEST_CASE("others are told what they may reach, IPv4 first") {
-  EXPECT(useful_addresses(kBox, true, 9) ==
-         Hosts{"192.168.1.7", "10.0.0.7", "2001:db8::7", "fd00::7"});
-  EXPECT(useful_addresses(kBox, false, 9) == Hosts{"192.168.1.7", "10.0.0.7"});
-  EXPECT(useful_addresses(kBox, true, 3) == Hosts{"192.168.1.7", "10.0.0.7", "2001:db8::7"});
+  EXPECT(useful_addresses(kBox, 9) == Hosts{"192.168.1.7", "10.0.0.7", "2001:db8::7", "fd00::7"});
+  EXPECT(useful_addresses(kBox, 2) == Hosts{"192.168.1.7", "10.0.0.7"});
+  EXPECT(useful_addresses(kBox, 3) == Hosts{"192.168.1.7", "10.0.0.7", "2001:db8::7"});
 }
 
 TEST_CASE("a bridge that a real network hangs on counts; link-local ones where there is no other") {
-  EXPECT(useful_addresses({{"br0", "192.168.1.7"}, {"br0", "192.168.1.7"}}, true, 9) ==
+  EXPECT(useful_addresses({{"br0", "192.168.1.7"}, {"br0", "192.168.1.7"}}, 9) ==
          Hosts{"192.168.1.7"});
-  EXPECT(useful_addresses({{"lo", "127.0.0.1"}, {"eth0", "169.254.3.4"}, {"eth0", "fe80::2"}}, true,
-                          9) == Hosts{"169.254.3.4"});
-  EXPECT(useful_addresses({}, true, 9).empty());
+  EXPECT(useful_addresses({{"lo", "127.0.0.1"}, {"eth0", "169.254.3.4"}, {"eth0", "fe80::2"}}, 9) ==
+         Hosts{"169.254.3.4"});
+  EXPECT(useful_addresses({}, 9).empty());
 }
 
 TEST_CASE("whoever calls everybody reaches the networks of the box, not those of its containers") {

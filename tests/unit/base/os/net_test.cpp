@@ -55,11 +55,9 @@ TEST_CASE("datagrams go there and back, also over a socket that takes both famil
   run_task(loop, ping(loop, Address{"::", 0}));
 }
 
-TEST_CASE("names are looked up on the pool") {
-  UvPool pool("names", 1);
-  UvLoop loop("names");
-  auto local = run_task(loop, resolve(pool, Address{"127.0.0.1", 7}));
+TEST_CASE("names are looked up in the background") {
+  const Resolved local = resolve({"127.0.0.1", 7}).get();
   REQUIRE(local.has_value());
   EXPECT(*local == std::vector<Address>{Address{"127.0.0.1", 7}});
-  EXPECT_FALSE(run_task(loop, resolve(pool, Address{"no.such.host.invalid", 7})).has_value());
+  EXPECT_FALSE(resolve({"no.such.host.invalid", 7}).get().has_value());
 }

@@ -169,6 +169,21 @@ TEST_CASE("a write whose holder fell silent is done by the next one, and only on
   EXPECT(late_proposal(kSlowLinesLevel - 1).answer->is(ErrorCode::kUnknownOutcome));
 }
 
+TEST_CASE("what a gateway wrote while it held the partition leaves no later write in doubt") {
+  Three three;
+  three.layout->level = kSlowLinesLevel;
+  EXPECT(three.loop.run(three.write(Three::kC, NumberTable::put(1))).has_value());
+  three.holds(Three::kC);
+  EXPECT(three.loop.run(three.write(Three::kC, NumberTable::put(2))).has_value());
+  three.loop.run_for(milliseconds(100));
+  three.node(Three::kC).topology.dead.clear();
+  three.fate = [](int from, int to, bool, Verb) -> Delays {
+    return from == Three::kA || to == Three::kA ? lost() : in_ms(1);
+  };
+  EXPECT(three.loop.run(three.write(Three::kC, NumberTable::put(4))).has_value());
+  EXPECT(three.read(Three::kB) == 4);
+}
+
 TEST_CASE("a write whose answer was lost is not done again over a later one") {
   Three three;
   three.layout->level = kSlowLinesLevel;

@@ -156,5 +156,13 @@ TEST_CASE("a replica that is far from both others is the last to hold a partitio
   EXPECT((holder_order(topology, at) == std::vector{at.all[1], at.all[2], at.all[0]}));
 }
 
+TEST_CASE("a relay holds the partitions of the two sites that it joins") {
+  ThreeSites three;
+  SimTopology& topology = three.node(Three::kA).topology;
+  const Replicas at = replicas_of(topology, 0);
+  topology.relay = at.all[2];
+  EXPECT((holder_order(topology, at) == std::vector{at.all[2], at.all[0], at.all[1]}));
+}
+
 }  // namespace
 }  // namespace covey

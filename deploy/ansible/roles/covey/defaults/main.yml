@@ -9,7 +9,7 @@ covey_name: "{{ inventory_hostname }}"
 covey_zone: default
 covey_address: >-
   {{ ansible_host if ansible_host | default('') is match('^([0-9.]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*)$')
-     else ansible_facts['default_ipv4']['address'] }}
+     else ansible_facts['default_ipv4']['address'] | default(ansible_facts['default_ipv6']['address']) }}
 covey_s3_port: 3900
 covey_gossip_port: 3901
 covey_rpc_port: 3902
