@@ -208,7 +208,7 @@ Result<LetIn> ask_cluster(const Invitation& invitation, const NameRequest& wish,
 
 Status check_ports(const LetIn& let_in, bool advertised) {
   const Welcome& welcome = let_in.welcome;
-  if (!let_in.by || welcome.rpc_port == 0) return {};  // an earlier release does not name its port
+  if (!let_in.by || welcome.rpc_port == 0) return {};
   const std::vector<std::string> own = all_hosts();
   const bool behind_nat =
       !advertised && !own.empty() && std::ranges::count(own, welcome.seen_host) == 0;
@@ -217,15 +217,17 @@ Status check_ports(const LetIn& let_in, bool advertised) {
   for (const Address& address : needed) {
     const std::string outcome = try_port(address);
     if (outcome.empty()) continue;
+    const bool for_nat = address == *let_in.by;
     return fail(
         ErrorCode::kUnavailable,
         fmt::format(
             "a node has accepted this box, but {} needs TCP port {} there, too. Nothing was "
             "changed."
             "\n  {}  {}\nnext: on that box: ufw allow {}/tcp; at its router: forward that port. "
-            "Then run this command again",
-            address == *let_in.by ? "a box behind NAT" : "the box", address.port, address.str(),
-            outcome, address.port));
+            "Then run this command again{}",
+            for_nat ? "a box behind NAT" : "the box", address.port, address.str(), outcome,
+            address.port,
+            for_nat ? "\nnext: or, if this box can be dialled, add --advertise ADDRESS" : ""));
   }
   return {};
 }

@@ -73,12 +73,12 @@ Task<void> Invitations::welcome(Address from, Guest guest) {
   auto layout = deps_.cluster.layout();
   if (!name || !layout || deps_.scope.stop_requested()) co_return;
   log_info("an invitation was used from {}, by {}", from.str(), name->name);
-  Welcome welcome{deps_.secrets.use,
-                  layout->cluster,
-                  std::move(*name),
-                  deps_.known.seeds_for_others(),
-                  deps_.own_meta.meta().rpc.port,
-                  from.host};
+  const MemberMeta own = deps_.own_meta.meta();
+  const uint16_t rpc_port =
+      own.rpc.host == own.gossip.host ? own.rpc.port : 0;  // 0: on another network
+  Welcome welcome{deps_.secrets.use, layout->cluster,
+                  std::move(*name),  deps_.known.seeds_for_others(),
+                  rpc_port,          from.host};
   if (visited_.erase(from) > 0) deps_.known.add_seed(from);
   deps_.gossip.gossip().send_unsealed(from, welcome_guest(guest, welcome));
 }

@@ -140,8 +140,8 @@ def test_sites_are_cut_off_and_change_their_addresses(wireguard):
 @pytest.mark.long
 @pytest.mark.parametrize("wireguard", [False, True], ids=["plain", "wireguard"])
 def test_a_flapping_site_behind_nat_causes_no_503_at_the_others(wireguard):
-    with NatLab(wireguard=wireguard) as lab:
-        seen = trials.flap(lab, outages_s=(2, 3, 4, 12, 6, 25), settle_s=20)
+    with NatLab(wireguard=wireguard, round_trip_ms=60) as lab:
+        seen = trials.flap(lab, outages_s=(2, 3, 4, 12, 6, 25))
         print(seen)
         assert all(one["requests"] > 0 for one in seen.values())
         assert {name: one["failures"] for name, one in seen.items() if one["failures"]} == {}
@@ -239,7 +239,7 @@ def test_a_cluster_behind_nat_invites_a_public_box():
 
 @pytest.mark.long
 def test_the_network_table_agrees_with_the_lines():
-    with NatLab() as lab:
+    with NatLab(round_trip_ms=60) as lab:
         lab.shape(10)
         trials.put(lab, 1, "file", os.urandom(8_000_000))
         time.sleep(20)  # a copy that is missing counts as owed after 15 s
@@ -248,7 +248,8 @@ def test_the_network_table_agrees_with_the_lines():
         print(lab.covey(0, "status", "--network").stdout, lab.sent())
         counted = sum(pair["month_bytes"] for pair in pairs.values())
         assert 0.9 < counted / sum(lab.sent()) < 1.1
-        assert pairs["01"]["round_trip_us"] > 0
+        assert pairs["01"]["round_trip_us"] >= 60_000
+        assert pairs["12"]["round_trip_us"] >= 120_000
         assert 0 < pairs["01"]["b"]["bytes_per_second"] < 2 * 10e6 / 8
         lab.shape(10, loss=0.05)
         trials.put(lab, 1, "lossy", os.urandom(1_000_000))

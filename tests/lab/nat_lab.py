@@ -20,9 +20,10 @@ OWN_NAMES = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/resolv.conf"
 class NatLab(Lab):
     """Site 0 can be dialled, by PUBLIC_NAME. With `wireguard` the others have a tunnel to it, and none to each other."""
 
-    def __init__(self, behind_nat=(1, 2), wireguard=False, ipv6=False, firewall="", **more):
+    def __init__(self, behind_nat=(1, 2), wireguard=False, ipv6=False, firewall="", round_trip_ms=0, **more):
         super().__init__(**more)
         self.behind_nat, self.wireguard, self.ipv6, self.first_firewall = behind_nat, wireguard, ipv6, firewall
+        self.round_trip_ms = round_trip_ms  # from the start, as real nodes meet it
         self.public = "2001:db8:1::1" if ipv6 else self.address(0)
 
     def namespace(self, site):
@@ -47,6 +48,7 @@ class NatLab(Lab):
         if self.wireguard:
             self.add_wireguard()
         self.firewall(0, self.first_firewall)
+        self.shape(0, self.round_trip_ms)
 
     def add_router(self, site):
         router, box = self.line_namespace(site), self.namespace(site)

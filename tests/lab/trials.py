@@ -90,15 +90,12 @@ def idle(lab, minutes):
     return {"mb_a_day": rates}
 
 
-def flap(lab, outages_s, settle_s=0):
-    """The third site loses its line again and again, while the two others write in all usual ways.
-
-    Within `settle_s` the nodes may measure their new distances."""
+def flap(lab, outages_s):
+    """The third site loses its line again and again, while the two others write in all usual ways."""
     with lab.inside(0):
         lab.client().create_bucket(Bucket="versions")
         lab.client().put_bucket_versioning(Bucket="versions", VersioningConfiguration={"Status": "Enabled"})
     lab.shape(10)
-    time.sleep(settle_s)
 
     def in_parts(s3, key):
         upload = {"Bucket": lab.bucket, "Key": key}
