@@ -269,7 +269,8 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
            (lost_relay_of(nodes, node.id) || is_heard_without_path(nodes, node.id));
   };
   if (std::ranges::any_of(nodes, may_run))
-    problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile};
+    problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile,
+                    "only if the others can never be started again: see docs/operate/recovery.md"};
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));

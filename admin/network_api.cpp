@@ -85,8 +85,13 @@ NetworkApi::NetworkApi(AdminRegistry& admin, Sources sources)
 api::Path NetworkApi::path_to(const MemberView& member) {
   const PeerPath known = sources_.links.path(member.id);
   api::Path path{.to = member.id.hex(), .way = way_of(known), .failure = known.failure};
-  if (known.route && known.route->kind == PeerRoute::Kind::kRelayed)
-    path.relay = known.route->relay.hex();
+  const bool relayed = known.route && known.route->kind == PeerRoute::Kind::kRelayed;
+  if (known.up)
+    dead_beside_relay_.erase(member.id);
+  else if (relayed && member.state > MemberState::kSuspect &&
+           sources_.links.connected(known.route->relay))
+    dead_beside_relay_.insert(member.id);
+  if (relayed && !dead_beside_relay_.contains(member.id)) path.relay = known.route->relay.hex();
   if (known.up || member.state != MemberState::kAlive) {
     outages_.erase(member.id);
     return path;
@@ -106,9 +111,9 @@ std::vector<api::Path> NetworkApi::detours() {
     if (member.id == sources_.links.self()) continue;
     api::Path path = path_to(member);
     // Gossip already tells of a node that is only gone.
-    const bool plain =
-        path.way == kWayDirect || (path.way == kWayNone && !path.lasts && path.relay.empty());
-    if (!plain) paths.push_back(std::move(path));
+    const bool gone =
+        member.state > MemberState::kSuspect && path.way == kWayNone && path.relay.empty();
+    if (path.way != kWayDirect && !gone) paths.push_back(std::move(path));
   }
   return paths;
 }

@@ -61,6 +61,8 @@ class NetworkApi {
   bool counting_ = false;
   TimePoint saved_;
   std::map<NodeId, Outage> outages_;
+  std::set<NodeId>
+      dead_beside_relay_;  // a later failure of the relay does not explain their silence
 };
 
 }  // namespace covey

@@ -23,6 +23,12 @@ bool can_use_relay(const NodeView& node, const NodeView& relay) {
 
 bool has_path(const std::vector<NodeView>& nodes, const NodeView& from, const NodeView& to,
               const NodeId* gone) {
+  // An earlier release has no tunnels, and does not say whom it reaches.
+  const auto needs_tunnel = [&to](const NodeView& other) {
+    const api::Path* path = detour_of(other, to.id);
+    return path && path->way != kWayNone;
+  };
+  if (!from.detours) return std::ranges::none_of(nodes, needs_tunnel);
   const api::Path* detour = detour_of(from, to.id);
   if (detour && detour->way == kWayNone) return false;
   if (!detour || !gone || detour->relay != gone->hex()) return true;

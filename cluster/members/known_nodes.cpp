@@ -136,7 +136,7 @@ Task<Status> KnownNodes::remember(Cluster& cluster) {
 }
 
 Task<Status> KnownNodes::remember_peers() {
-  std::vector<Address> peers;
+  std::vector<Address> peers = invited_;
   const Gossip::Members members = gossip_.members();
   for (const MemberView& member : *members) {
     if (member.id == self_ || member.state == MemberState::kLeft) continue;

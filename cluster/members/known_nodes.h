@@ -39,7 +39,7 @@ class KnownNodes {
   // Tells gossip its seeds, and the peers where each node is. Once gossip has started, and whenever
   // it shows something new or `seeds` has changed.
   void tell_addresses();
-  // A seed until this node stops: a box that was invited, and cannot dial this one.
+  // One more seed: a box that was invited, and cannot dial this one.
   void add_seed(Address address);
   // Keeps who the others are as soon as it is known, and where this node is. Wake it when gossip or
   // the layout shows something new. `cluster` outlives it.

@@ -103,7 +103,11 @@ GivenName Invitations::give_name(const NameRequest& wish) {
   const TimePoint now = deps_.runtime.clock.now();
   for (const MemberStatus& one : deps_.cluster.roster().members()) {
     NameHolder holder{one.member.id, one.member.name, {}, std::nullopt};
-    if (one.gossip) holder.host = one.gossip->meta.gossip.host;
+    if (one.gossip) {
+      const std::vector<std::string>& own = one.gossip->meta.hosts;
+      holder.host = one.gossip->meta.gossip.host;
+      holder.behind_router = !own.empty() && std::ranges::count(own, holder.host) == 0;
+    }
     if (!deps_.cluster.alive(one.member.id))
       holder.silent = one.gossip ? now - one.gossip->last_seen : now - deps_.started;
     holders.push_back(std::move(holder));

@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t kPlainBytesMax = kGossipDatagramBytesMax - kSealOverheadBytes;
 constexpr size_t kRelaysMax = 256;
+constexpr uint32_t kSpareSeedTries =
+    4;  // with each pause: a box that was just invited has to start
 constexpr size_t kUdpIpv4HeaderBytes = 28, kUdpIpv6HeaderBytes = 48;
 
 GossipTarget target_of(const SwimMembers::Member& member) {
@@ -124,7 +126,7 @@ void Swim::rejoin(TimePoint now, SwimEffects& out) {
       !alone && any_distant(members_) && count_alive(members_, cluster_) == cluster_.size();
   if (spare && now < next_seeds_) return;
   spare_seed_rounds_ = spare ? spare_seed_rounds_ + 1 : 0;
-  next_seeds_ = now + kSpareSeedsBackoff.pause(spare_seed_rounds_);
+  next_seeds_ = now + kSpareSeedsBackoff.pause(spare_seed_rounds_ / kSpareSeedTries);
   for (const Address& seed : seeds_) {
     bool known = std::any_of(members_.all().begin(), members_.all().end(), [&](const auto& m) {
       return m.second.latest.state <= MemberState::kSuspect && m.second.latest.meta.gossip == seed;

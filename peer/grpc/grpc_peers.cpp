@@ -217,7 +217,8 @@ class GrpcPeersImpl final : public GrpcPeers {
   Task<void> improve(NodeId node) {
     uint64_t connection = 0;
     for (uint32_t tries = 0;; ++tries) {
-      if (std::exchange(connection, links_[node]->connection()) != connection) tries = 0;
+      if (connection != links_[node]->connection()) tries = 0;
+      connection = links_[node]->connection();
       const bool go_on = co_await scope_.sleep(options_.clock, kTryBetterRoutes.pause(tries));
       const PeerPath now = links_[node]->path();
       if (!go_on || !now.up || !now.route->is_tunnel()) break;

@@ -62,10 +62,9 @@ std::vector<PeerRoute> Routes::list(const NodeId& node) const {
     routes.push_back({routes.empty() ? PeerRoute::Kind::kUsual : PeerRoute::Kind::kOther, address});
   if (port_.port() != 0 && !known.open_incoming(false).empty())
     routes.push_back({PeerRoute::Kind::kReverse});
-  const size_t most = routes.size() + kRelaysAskedMax;
   const std::lock_guard lock(mutex_);
   for (const auto& [id, relay] : nodes_)
-    if (id != node && relay.is_dialled() && routes.size() < most)
+    if (id != node && relay.is_dialled())
       routes.push_back({.kind = PeerRoute::Kind::kRelayed, .relay = id});
   return routes;
 }

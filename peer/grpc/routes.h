@@ -14,7 +14,6 @@
 namespace covey {
 
 inline constexpr size_t kNodeAddressesMax = 16;
-inline constexpr size_t kRelaysAskedMax = 4;
 
 class Routes final : public PeerHandler, public GossipConnections {
  public:

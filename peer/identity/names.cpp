@@ -65,7 +65,8 @@ GivenName Names::give(const NameRequest& wish, const std::vector<NameHolder>& ho
   if (holder && holder->silent) {
     out.silent_s = static_cast<uint32_t>(*holder->silent / std::chrono::seconds(1));
     const bool gone = wish.exact && *holder->silent >= heir_after_;
-    if (gone || holder->host == wish.host) out.why = GivenName::Why::kHeir;
+    const bool same_box = holder->host == wish.host && (wish.exact || !holder->behind_router);
+    if (gone || same_box) out.why = GivenName::Why::kHeir;
   }
   if ((holder && out.why != GivenName::Why::kHeir) || kept_for_another(out.name, box)) {
     out.why = GivenName::Why::kTaken;

@@ -45,6 +45,7 @@ struct NameHolder {
   NodeId node;
   std::string name, host;
   std::optional<Duration> silent;  // nullopt: it is up
+  bool behind_router = false;      // other boxes may have the same `host`
 };
 
 class Names {

@@ -27,20 +27,16 @@ def test_requests_of_other_boxes_are_traced(cluster, tab, carol, bucket):
     tab.check_looks("boxes-trace")
 
 
-def test_the_network_is_drawn(cluster, tab):
+def test_the_network_is_drawn(tab, carol):
     tab.click("Boxes")
     tab.shows("All boxes reach each other directly.")
     expect(tab.main.locator("svg.network path.direct")).to_have_count(3)
-
-    def behind_nat(route):
-        network = route.fetch().json()
-        first, second, third = network["pairs"]
-        first["a"]["way"] = "reverse"
-        second.update(path="none", a=second["a"] | {"failure": "<b>no answer"})
-        third.update(path="relayed", relay="node1")
-        route.fulfill(json=network)
-
-    tab.page.route("**/network*", lambda route: behind_nat(route) if route.request.resource_type == "fetch" else route.continue_())
+    network = carol.api("network").json()
+    first, second, third = network["pairs"]
+    first["a"]["way"] = "reverse"
+    second.update(path="none", a=second["a"] | {"failure": "<b>no answer"})
+    third.update(path="relayed", relay="node1")
+    tab.page.route("**/-/api/network", lambda route: route.fulfill(json=network))
     tab.click("Home", "Boxes")
     for text in ("Some boxes have no connection to each other", "direct, node2 dials", "relayed by node1", "<b>no answer"):
         tab.shows(text)

@@ -4,6 +4,7 @@ import http.client
 import http.server
 import json
 import threading
+import time
 
 import boto3
 import botocore.exceptions
@@ -224,7 +225,8 @@ def test_the_settings_of_a_linked_bucket(home, branch):
     assert all(isinstance(one, dict) for one in settings(s3))
     wait_until("the settings are equal", lambda: settings(there) == settings(s3))
     wait_until("the grant counts there", lambda: as_user(branch, friend).put_object(**bucket, Key="first"))
-    wait_until("the quota counts there", lambda: answer_of(there.put_object, **bucket, Key="second") == "QuotaExceeded")
+    # A key that got in before the quota did could be overwritten for ever.
+    wait_until("the quota counts there", lambda: answer_of(there.put_object, **bucket, Key=f"new-{time.monotonic_ns()}") == "QuotaExceeded")
     assert answer_of(there.get_bucket_website, **bucket) == "NoSuchWebsiteConfiguration"
     assert answer_of(there.get_bucket_replication, **bucket) == "ReplicationConfigurationNotFoundError"
 

@@ -234,3 +234,10 @@ TEST_CASE("a pair's traffic is the sum of both ends, and a path that nobody repo
   EXPECT((pairs[0].path == "direct" && pairs[0].month_bytes == 75));
   EXPECT(pairs[1].path == "unknown");
 }
+
+TEST_CASE("a node of an earlier release is not believed to reach one behind NAT") {
+  ThreeBoxes boxes;
+  boxes.nodes[0].detours = {{{boxes.nodes[1].id.hex(), kWayReverse}}};
+  boxes.nodes[1].detours.emplace();
+  EXPECT(boxes.without(0).reasons.at(0) == "n3 would have no path to a majority, and answer 503");
+}

@@ -102,3 +102,11 @@ TEST_CASE("names are never longer than they may be, and their messages survive t
   EXPECT_FALSE(decode_name_request(encode(asked).substr(1)));
   EXPECT_FALSE(decode_given_name("x"));
 }
+
+TEST_CASE("another box behind the same router takes a silent member's place only by --name") {
+  std::vector<NameHolder> holders = kPis;
+  holders[1].behind_router = true;
+  EXPECT(Names(15min).give(box_wish("2", "raspberrypi-2"), holders, kNamesNow).why == Why::kTaken);
+  EXPECT(Names(15min).give(box_wish("2", "raspberrypi-2", true), holders, kNamesNow).why ==
+         Why::kHeir);
+}

@@ -51,7 +51,7 @@ TEST_CASE("a seed that never answers is seldom tried while all distant members a
   net.at(0).set_seeds({GossipNet::address(40)});
   net.run(1h);
   EXPECT(net.stray_datagrams > 0);
-  EXPECT(net.stray_datagrams < 15);
+  EXPECT(net.stray_datagrams < 30);
   net.stop(2);
   net.run(10min);
   EXPECT(net.stray_datagrams > 100);
