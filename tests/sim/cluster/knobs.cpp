@@ -165,9 +165,9 @@ void draw_sites(SimRng rng, Knobs& knobs) {
   if (!rng.chance(0.25)) return;
   knobs.sites = rng.chance(0.7) ? 3 : 2;
   knobs.between_sites = milliseconds(5 + rng.below(25));
-  // Site 0 has to stay, or the two others lose each other for good.
-  knobs.nat = knobs.sites == 3 && knobs.changes.empty() && !knobs.two_dead &&
-              !knobs.lose_majority && rng.chance(0.6);
+  // Without site 0 the two others lose each other, so no step may wait for them while it is away.
+  const bool needs_two = knobs.two_dead || knobs.lose_majority || knobs.links.old_doubts;
+  knobs.nat = knobs.sites == 3 && knobs.changes.empty() && !needs_two && rng.chance(0.6);
   // The first look comes after the holders have found their places, as on real nodes.
   knobs.links.settings.tidy_pause *= 3;
 }
