@@ -34,11 +34,11 @@ void print_network(const api::Network& network) {
   TextTable table({"SITES", "NODES", "PATH", "ROUND TRIP", "SPEED THERE / BACK", "LOSS",
                    "TRAFFIC " + network.month});
   for (const api::NodePair& pair : network.pairs)
-    table.add(
-        {pair.a.zone == pair.b.zone ? pair.a.zone : pair.a.zone + " - " + pair.b.zone,
-         pair.a.node + " - " + pair.b.node, path_text(pair), round_trip_text(pair.round_trip_us),
-         speed_text(pair), pair.loss ? fmt::format("{:.1f} %", *pair.loss * 100) : "-",
-         pair.path == "relayed" && pair.month_bytes == 0 ? "-" : human_size(pair.month_bytes)});
+    table.add({pair.a.zone == pair.b.zone ? pair.a.zone : pair.a.zone + " - " + pair.b.zone,
+               pair.a.node + " - " + pair.b.node, path_text(pair),
+               round_trip_text(pair.round_trip_us), speed_text(pair),
+               pair.loss ? fmt::format("{:.1f} %", *pair.loss * 100) : "-",
+               pair.month_bytes == 0 ? "-" : human_size(pair.month_bytes)});
   fmt::print("{}", table.str());
 }
 
