@@ -1,4 +1,7 @@
 // Nodes that cannot be dialled, and the port through which they are reached.
+#include <fmt/format.h>
+
+#include "base/core/limits.h"
 #include "peer/grpc/grpc_peers.h"
 #include "tests/unit/peer/test_loop.h"
 #include "tests/unit/test.h"
