@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "gossip/ring/arbiters.h"
 #include "proto/protocol.h"
 #include "store/objects/model/storage_class.h"
 
@@ -33,6 +34,7 @@ ClassesApi::ClassesApi(AdminRegistry& admin, const AdminCore& core, StorageClass
 api::ClassList ClassesApi::list() const {
   api::ClassList all{.paused = classes_.is_paused(),
                      .copies = core_.topology.layout()->current.copies};
+  all.has_arbiter = block_copies(core_.topology.layout()->current) < all.copies;
   for (const std::string_view name : kStorageClasses) {
     const StorageProfile profile = classes_.profile_of(name);
     all.classes.push_back({std::string(name), profile.coded, profile.slow});

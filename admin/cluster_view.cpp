@@ -19,19 +19,25 @@ bool is_well(const NodeView& node) {
          std::ranges::none_of(node.problems, is_broken);
 }
 
-NodeView& add_member(std::vector<NodeView>& nodes, const Member& member, const char* role) {
-  auto it = std::find_if(nodes.begin(), nodes.end(),
-                         [&](const NodeView& n) { return n.id == member.id; });
+NodeView& add_view(std::vector<NodeView>& nodes, const NodeId& id, const std::string& name,
+                   const char* role) {
+  auto it = std::ranges::find(nodes, id, &NodeView::id);
   if (it == nodes.end()) {  // gossip has not heard of it since this node started
     NodeView missing;
-    missing.id = member.id;
+    missing.id = id;
     missing.state = "dead";
     nodes.push_back(std::move(missing));
     it = std::prev(nodes.end());
   }
-  it->name = member.name, it->zone = member.zone, it->role = role;
-  it->capacity_bytes = member.capacity_bytes;
+  it->name = name, it->role = role;
   return *it;
+}
+
+NodeView& add_member(std::vector<NodeView>& nodes, const Member& member, const char* role) {
+  NodeView& node = add_view(nodes, member.id, member.name, role);
+  node.zone = member.zone, node.capacity_bytes = member.capacity_bytes;
+  node.arbiter = member.arbiter;
+  return node;
 }
 
 }  // namespace
@@ -90,10 +96,14 @@ Task<std::vector<NodeView>> ClusterView::collect(bool routine) {
   auto layout = topology_.layout();
   if (!layout) co_return nodes;
   std::erase_if(nodes, [&](const NodeView& node) {  // taken out, and gone
-    return !node.reachable() && layout->has_departed(node.id);
+    const bool is_unlisted = node.wanted_role == NodeRole::kGateway && !layout->gateway(node.id) &&
+                             !layout->member(node.id);
+    return !node.reachable() && (layout->has_departed(node.id) || is_unlisted);
   });
   for (NodeView& node : nodes)
     if (layout->has_departed(node.id)) node.role = "out";
+  for (const GatewayNode& gateway : layout->gateways)
+    add_view(nodes, gateway.id, gateway.name, "gateway");
   if (layout->next)
     for (const Member& member : layout->next->members) add_member(nodes, member, "joins");
   for (const Member& member : layout->current.members) {

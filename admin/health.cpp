@@ -10,9 +10,11 @@
 #include "admin/erasure_figures.h"
 #include "admin/headline.h"
 #include "admin/paths.h"
+#include "admin/roles.h"
 #include "admin/room.h"
 #include "admin/verdict.h"
 #include "base/core/human.h"
+#include "gossip/ring/arbiters.h"
 
 namespace covey {
 namespace {
@@ -122,8 +124,15 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
     if (!outage.any()) problem.means = "the other copies serve everything";
     // Without a quorum nobody can take it out, and where blocks are lacking it may have the last.
     if (outage.no_quorum.empty() && outage.no_blocks.empty()) {
+      // An arbiter would have to take all objects of its last but one data node.
+      const bool needs_heir = !member.arbiter &&
+                              block_copies(layout.current) < layout.current.copies &&
+                              data_members(layout.current.members).size() == kCopiesBesideArbiter;
       problem.next.push_back(
-          fmt::format("if {} is lost for ever: covey node remove {}", member.name, member.name));
+          needs_heir ? fmt::format("if {0} is lost for ever: covey invite, and on a new box: covey "
+                                   "join TOKEN --name {0}",
+                                   member.name)
+                     : fmt::format("if {0} is lost for ever: covey node remove {0}", member.name));
     }
     // The problems of its path say what to do then.
     if (const NodeView* relay = lost_relay_of(nodes, member.id))
@@ -276,7 +285,7 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
   health.problems.push_back(std::move(problem));
 }
 
-Health not_ready() {
+Health not_ready(const std::vector<NodeView>& nodes) {
   Health health;
   health.summary = "not ready: this node has not joined a cluster yet";
   Problem problem;
@@ -285,6 +294,11 @@ Health not_ready() {
   problem.next = {
       "check that one of its `seeds` runs and holds the same secret: covey status "
       "(there)"};
+  for (const NodeView& node : nodes) {
+    const Problem* own = node.own_problem(problem.kind);
+    // It has found others, so it knows better than that.
+    if (own && !own->elsewhere && nodes.size() > 1) problem.means = own->what, problem.next = {};
+  }
   problem.refuses_reads = problem.refuses_writes = true;
   health.problems.push_back(std::move(problem));
   return health;
@@ -295,7 +309,7 @@ Health not_ready() {
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
                     const std::vector<BucketRef>* buckets) {
   if (auto health = cut_off(nodes)) return std::move(*health);
-  if (!layout || layout->current.members.empty()) return not_ready();
+  if (!layout || layout->current.members.empty()) return not_ready(nodes);
   Health health;
   std::set<NodeId> up;
   for (const NodeView& node : nodes)
@@ -314,13 +328,16 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   tell_losses(lost_objects(nodes), health);
   tell_down(*layout, nodes, up, facts.outage, now, health);
   std::ranges::move(path_problems(nodes), std::back_inserter(health.problems));
+  std::ranges::move(role_problems(*layout, nodes), std::back_inserter(health.problems));
   if (auto at_risk = coded_at_risk(nodes)) health.problems.push_back(std::move(*at_risk));
   tell_lacking(nodes, health);
   tell_behind(nodes, health);
   tell_copies(nodes, health);
   if (!layout->joint()) tell_lone_box(layout->current, nodes, health);
   for (const NodeView& node : nodes)
-    health.problems.insert(health.problems.end(), node.problems.begin(), node.problems.end());
+    for (const Problem& problem : node.problems)
+      health.problems.push_back(
+          node.role == "gateway" && problem.elsewhere ? seen_from_afar(problem) : problem);
   conclude(facts, health);
   if (health.healthy && members < 3) {
     Problem problem;

@@ -11,6 +11,7 @@
 #include "cluster/layout/cluster_clock.h"
 #include "gossip/ring/layout.h"
 #include "gossip/ring/outage.h"
+#include "gossip/swim/node_role.h"
 #include "report/box_space.h"
 #include "report/problems.h"
 
@@ -39,8 +40,13 @@ struct NodeView {
   bool tells_gaps = true;  // a node of an earlier release only counts its repairs
   uint64_t leaving = 0;    // partitions it no longer keeps and has not handed over yet
   bool member = false;     // holds data by the current layout
-  // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits"
+  // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits",
+  // "gateway"
   std::string role = "waits";
+  bool arbiter = false;                    // by the layout
+  NodeRole wanted_role = NodeRole::kData;  // by its settings
+  uint64_t block_bytes = 0, written_bytes_per_hour = 0;
+  std::optional<api::Cache> cache;
   LostObjects lost;       // as it knows them
   bool silent = false;    // it did not answer this node just now, whatever gossip still says of it
   bool recalled = false;  // it was not asked, and its numbers are up to a minute old

@@ -6,6 +6,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/human.h"
+#include "gossip/ring/arbiters.h"
 
 namespace covey {
 namespace {
@@ -20,9 +21,11 @@ api::Layout describe_layout(const Layout& layout) {
   api::Layout shown{.version = layout.version,
                     .copies = layout.copies,
                     .bucket_copies = layout.replicas(buckets_partition(layout.partitions())).size(),
-                    .partitions = layout.partitions()};
+                    .partitions = layout.partitions(),
+                    .object_copies = block_copies(layout)};
   for (const Member& member : layout.members)
-    shown.members.push_back({member.id.hex(), member.name, member.zone, member.capacity_bytes});
+    shown.members.push_back(
+        {member.id.hex(), member.name, member.zone, member.capacity_bytes, 0, 0, member.arbiter});
   for (const auto& replicas : layout.assignment)
     for (size_t i = 0; i < replicas.size(); ++i) {
       api::Member& member = shown.members[replicas[i]];
@@ -51,11 +54,6 @@ Result<PartitionHealth> decode_health(std::string_view bytes) {
     health.verified_ago.push_back(r.varint());
   if (!r.done()) return fail(ErrorCode::kInvalid, "a malformed answer about partitions");
   return health;
-}
-
-const Member* member_in(const LayoutState& state, const NodeId& node) {
-  const Member* member = state.current.find(node);
-  return member || !state.next ? member : state.next->find(node);
 }
 
 }  // namespace
@@ -91,6 +89,7 @@ Result<api::LayoutState> LayoutAdmin::show() const {
   if (state->next) shown.next = describe_layout(*state->next);
   shown.change = change();
   for (const NodeId& node : state->departed) shown.taken_out.push_back(node.hex());
+  for (const GatewayNode& one : state->gateways) shown.gateways.push_back({one.id.hex(), one.name});
   return shown;
 }
 
@@ -150,7 +149,8 @@ Task<Result<api::RecoveryPlan>> LayoutAdmin::plan_recovery(api::LostNodes reques
   co_await scope.join();
   const auto state = cluster_.layout();
   api::RecoveryPlan shown{.problems = plan.problems,
-                          .remains = {plan.partitions, plan.remains.gone, plan.remains.no_quorum},
+                          .remains = {plan.partitions, plan.remains.gone, plan.remains.no_quorum,
+                                      plan.remains.no_bodies},
                           .coded = state && state->current.has_columns()};
   for (const RecoveryPlan::Node& node : plan.nodes) {
     api::RecoveryNode one{node.id.hex(), node.name, node.lost, node.answers};
@@ -283,7 +283,7 @@ Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
   if (!layout) co_return fail(ErrorCode::kUnavailable, "this node has not joined a cluster yet");
   const LayoutState state = *layout;
   CO_TRY(NamedNode node, co_await find_patiently(request.node, Meant::kAny));
-  const Member* member = member_in(state, node.id);
+  const Member* member = state.member(node.id);
   std::vector<Asked> answers;
   Scope scope;
   for (const MemberStatus& one : cluster_.roster().members())
@@ -301,12 +301,15 @@ Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
   if (member && state.joint()) reasons.push_back(change_line());
   api::NodeCheck shown{.node = node.name, .safe = reasons.empty(), .reasons = reasons};
   if (!member && shown.safe)
-    shown.reasons.push_back(node.name + " is no member and holds no data that counts");
+    shown.reasons.push_back(node.name + (state.gateway(node.id)
+                                             ? " is a gateway: only its own clients need it"
+                                             : " is no member and holds no data that counts"));
   if (!member) co_return shown;
   api::WithoutMember& left = shown.member.emplace(without(state, member->id, up));
   left.without_quorum = departure.outage.no_quorum.size();
   left.without_blocks = departure.outage.no_blocks.size();
   left.without_uploads = departure.outage.no_uploads.size();
+  left.with_one_copy = departure.with_one_copy;
   left.copies_owed = owed, left.changing = state.joint();
   co_return shown;
 }

@@ -50,7 +50,11 @@ api::NodeNumbers OwnNumbers::numbers() {
       .leaving = sources_.leaving(),
       .no_room = sources_.no_room(),
       .tells_detours = true,
-      .detours = sources_.detours()};
+      .detours = sources_.detours(),
+      .block_bytes = usage.used_bytes,
+      .written_bytes_per_hour = usage.written_bytes_per_hour};
+  if (const auto& cache = usage.cache)
+    own.cache = {cache->size_bytes, cache->used_bytes, cache->hit_bytes, cache->fetched_bytes};
   if (space.slow) own.slow = {space.slow->used_bytes, space.slow->free_bytes};
   std::vector<Problem> problems;
   for (const auto& find : admin_.problems) std::ranges::move(find(), std::back_inserter(problems));
@@ -71,6 +75,8 @@ void take_numbers(const api::NodeNumbers& said, NodeView& node) {
   node.version = said.version.value_or(node.version);
   node.used_bytes = said.used_bytes, node.free_bytes = said.free_bytes.value_or(node.free_bytes);
   node.room_bytes = said.room_bytes, node.no_room = said.no_room;
+  node.block_bytes = said.block_bytes, node.cache = said.cache;
+  node.written_bytes_per_hour = said.written_bytes_per_hour;
   node.slow = said.slow, node.erasure = said.forms;
   node.copies_owed = said.copies_owed, node.leaving = said.leaving;
   node.partitions_behind = said.partitions_behind, node.rows_behind = said.rows_behind;
@@ -97,6 +103,11 @@ void OwnNumbers::tell(MetricText& out) const {
   out.add("covey_blocks_to_repair", "Blocks whose copy here is bad or missing.", usage.to_repair);
   out.add("covey_blocks_repaired_total",
           "Bad or missing blocks that were fetched from other nodes.", usage.repaired);
+  const CacheUsage cache = usage.cache.value_or(CacheUsage());
+  out.add("covey_cache_used_bytes", "Blocks in this gateway's cache.", cache.used_bytes);
+  out.add("covey_cache_hit_bytes_total", "Bytes that were read from the cache.", cache.hit_bytes);
+  out.add("covey_cache_fetched_bytes_total", "Bytes that the cache has fetched from other nodes.",
+          cache.fetched_bytes);
   if (losses_)
     out.add("covey_lost_objects", "Objects of which some data has no good copy.", losses_->count());
   const Behind behind = sources_.behind();

@@ -123,6 +123,11 @@ std::vector<Problem> release_problems(const Cluster& cluster) {
     nodes.emplace_back(self ? kCoveyVersion : one.gossip->meta.version, one.member.name);
     if (::strverscmp(newest.c_str(), nodes.back().first.c_str()) < 0) newest = nodes.back().first;
   }
+  for (const MemberView& one : cluster.roster().new_nodes()) {
+    if (cluster.layout()->gateway(one.id) == nullptr) continue;
+    nodes.emplace_back(one.meta.version, one.meta.name);
+    if (::strverscmp(newest.c_str(), one.meta.version.c_str()) < 0) newest = one.meta.version;
+  }
   for (const auto& [version, name] : nodes) {
     std::string& names = version == newest ? ahead : behind;
     names += (names.empty() ? "" : ", ") + name;
@@ -143,8 +148,11 @@ std::vector<Problem> candidate_problems(Cluster& cluster) {
     const std::string& name = candidate.gossip.meta.name;
     Problem problem;
     problem.kind = "no-member", problem.severity = Severity::kNote, problem.node = name;
-    problem.what = fmt::format("node {} is no member: {}", name, candidate.waits);
-    problem.means = "it keeps no data";
+    const bool is_gateway = candidate.gossip.meta.role == NodeRole::kGateway;
+    problem.what = fmt::format("node {} is no {}: {}", name,
+                               is_gateway ? "gateway of the layout" : "member", candidate.waits);
+    problem.means =
+        is_gateway ? "it serves S3, but would not get a new secret" : "it keeps no data";
     problems.push_back(std::move(problem));
   }
   return problems;
@@ -205,6 +213,20 @@ std::vector<Problem> folder_problems(const std::string& node,
     problems.push_back(std::move(problem));
   }
   return problems;
+}
+
+std::vector<Problem> cache_problems(const std::string& node, const std::string& dir,
+                                    const std::optional<CacheUsage>& cache) {
+  if (!cache || cache->error.empty()) return {};
+  Problem problem;
+  problem.kind = "cache-failing", problem.node = node, problem.disk = dir;
+  problem.what =
+      fmt::format("node {}: the cache in {} keeps no blocks: {}", node, dir, cache->error);
+  problem.over = "node " + node + ": the cache keeps blocks again";
+  problem.means = "reads work, and go to the data nodes";
+  problem.next = {
+      fmt::format("on {}, see whether that disk is there and has room: df -h {}", node, dir)};
+  return {problem};
 }
 
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available) {

@@ -11,6 +11,7 @@
 #include "cluster/layout/cluster.h"
 #include "cluster/layout/cluster_clock.h"
 #include "report/problems.h"
+#include "store/block/blocks.h"
 #include "store/line/lines.h"
 #include "store/merged/service.h"
 
@@ -28,6 +29,8 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
 // `dirs`: the data folders that cannot be read, each with its error.
 std::vector<Problem> folder_problems(const std::string& node,
                                      const std::map<std::string, std::string>& dirs);
+std::vector<Problem> cache_problems(const std::string& node, const std::string& dir,
+                                    const std::optional<CacheUsage>& cache);
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available);
 std::vector<Problem> line_problems(const std::string& node, const Lines& lines);
 

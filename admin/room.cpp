@@ -3,14 +3,16 @@
 #include <algorithm>
 
 #include "base/core/limits.h"
+#include "base/core/round.h"
 
 namespace covey {
 
 uint64_t room_on(const BoxSpace& box) {
   if (box.refuses) return 0;
   uint64_t room = box.garbage_bytes;
-  for (uint64_t free : box.free_bytes) room += free / kSegmentBytes * kSegmentBytes;
-  uint64_t used = box.block_bytes;
+  for (uint64_t free : box.free_bytes)
+    room += round_down(free - std::min(free, box.reserved_bytes), kSegmentBytes);
+  uint64_t used = box.block_bytes + box.reserved_bytes;
   if (!box.rows_free_bytes) {
     used += box.row_bytes;
   } else {

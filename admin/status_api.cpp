@@ -5,7 +5,9 @@
 
 #include "admin/erasure_figures.h"
 #include "admin/problem_messages.h"
+#include "admin/roles.h"
 #include "admin/room.h"
+#include "gossip/ring/arbiters.h"
 #include "report/version.h"
 
 namespace covey {
@@ -34,7 +36,9 @@ api::Node describe_node(const NodeView& node, const NodeId& self) {
           .quarantined = node.quarantined,
           .role = node.role,
           .partitions_to_hand_over = node.leaving,
-          .to_repair = node.to_repair};
+          .to_repair = node.to_repair,
+          .arbiter = node.arbiter,
+          .cache = node.cache};
 }
 
 // What mends them, each step once: for programs that were written before problems had theirs.
@@ -91,7 +95,9 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
       .copies = current.copies,
       .partitions = current.partitions(),
       .bucket_copies = current.replicas(buckets_partition(current.partitions())).size(),
-      .changing = layout->joint()};
+      .changing = layout->joint(),
+      .object_copies = block_copies(current)};
+  status.arbiters = arbiters_of(current, nodes);
   const std::optional<Growth> more = co_await growth(layout);
   status.room = cluster_room(current, nodes, more);
   co_return status;

@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "admin/paths.h"
+#include "admin/roles.h"
 #include "base/core/human.h"
+#include "gossip/ring/arbiters.h"
 
 namespace covey {
 namespace {
@@ -115,14 +117,18 @@ Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>
   out.outage = outage_without(layout, serving_nodes(nodes), box);
   add_outage_reasons(nodes, box, out);
   add_path_reasons(layout, nodes, box, out);
-  if (layout.current.find(box) != nullptr || (layout.next && layout.next->find(box) != nullptr))
-    add_waiting_reasons(nodes, box, out);
+  out.with_one_copy = partitions_with_one_copy(layout.current, nodes, &box);
+  if (layout.member(box) != nullptr) add_waiting_reasons(nodes, box, out);
   const auto view = std::find_if(nodes.begin(), nodes.end(),
                                  [&box](const NodeView& node) { return node.id == box; });
   if (view == nodes.end()) return out;
   out.has_only_copy = may_have_only_copy(*view, buckets);
   if (out.has_only_copy)
     out.reasons.emplace_back("it may have the only copy of writes to available buckets");
+  if (view->arbiter && view->block_bytes > 0 && !out.outage.any() &&
+      block_copies(layout.current) < layout.current.copies)
+    out.reasons.push_back("it still hands " + human_size(view->block_bytes) +
+                          " of blocks over to the data nodes");
   if (view->leaving > 0)
     out.reasons.push_back("it still hands over " + human_count(view->leaving, "partition"));
   return out;

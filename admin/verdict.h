@@ -15,6 +15,7 @@ ServingNodes serving_nodes(const std::vector<NodeView>& nodes);
 struct Departure {
   Outage outage;               // of the partitions that the box keeps
   bool has_only_copy = false;  // perhaps, of data that its replicas have not got yet
+  size_t with_one_copy = 0;    // partitions that would have one data node beside the arbiter
   // Why the box should not be unplugged now. Copies that are on their way count here, too, though
   // nothing would be unreadable without them.
   std::vector<std::string> reasons;

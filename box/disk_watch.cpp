@@ -7,6 +7,7 @@
 
 #include "base/core/human.h"
 #include "base/core/text.h"
+#include "store/block/segment_options.h"
 
 namespace covey {
 namespace {
@@ -82,6 +83,8 @@ BoxSpace DiskWatch::space(const Blocks::Usage& blocks) const {
   box.capacity_bytes = offered_bytes(config_, data_space());
   box.block_bytes = blocks.used_bytes, box.garbage_bytes = blocks.reclaimable_bytes;
   box.row_bytes = rows.used_bytes;
+  if (config_.role == NodeRole::kArbiter)
+    box.reserved_bytes = box.capacity_bytes / kArbiterRowsShare;
   if (!config_.slow_dirs.empty()) box.slow = {blocks.slow_bytes, 0};
   for (const One& disk : disks_) {
     if (disk.slow) box.slow->free_bytes += disk.space.free_bytes;
@@ -117,7 +120,8 @@ std::vector<Problem> DiskWatch::problems() const {
     const bool rows =
         (rows_ == KvFull::kTables && disk.tables) || (rows_ == KvFull::kJournal && disk.journal);
     if (rows || (no_room_ && disk.data)) {
-      problems.push_back(full(disk, rows));
+      const bool has_reserve = !rows && config_.role == NodeRole::kArbiter;
+      problems.push_back(has_reserve ? full_arbiter(disk) : full(disk, rows));
       continue;
     }
     const uint64_t total = disk.space.total_bytes, used = total - disk.space.free_bytes;
@@ -152,6 +156,15 @@ Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
       "delete objects (the space is back after about 20 minutes), free or add space on "
       "that disk, or add a node: covey invite"};
   problem.refuses_writes = refuses_rows;
+  return problem;
+}
+
+Problem DiskWatch::full_arbiter(const One& disk) const {
+  Problem problem = full(disk, false);
+  problem.what = fmt::format("node {}: the arbiter has no room for more blocks", config_.name);
+  problem.means = "it keeps the rest for metadata, and goes on voting; uploads need the data nodes";
+  problem.next = {
+      "start the data node that is down, or replace it: the arbiter then empties itself"};
   return problem;
 }
 

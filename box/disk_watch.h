@@ -45,6 +45,7 @@ class DiskWatch {
  private:
   void add(const std::string& folder, bool One::*what);
   Problem full(const One& disk, bool refuses_rows) const;
+  Problem full_arbiter(const One& disk) const;
 
   const Config& config_;
   Disk& disk_;

@@ -45,6 +45,7 @@ bool is_in(const std::string& path, const std::array<std::string_view, N>& folde
 std::vector<std::string> own_folders(const Config& config) {
   std::vector<std::string> all = {config.meta_dir};
   all.insert(all.end(), config.data_dirs.begin(), config.data_dirs.end());
+  if (!config.cache_dir.empty()) all.push_back(config.cache_dir);
   return all;
 }
 

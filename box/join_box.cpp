@@ -49,7 +49,7 @@ Task<Status> look(Runtime runtime, const Config& config, Box& out) {
 }
 
 Status take_settings(const Config& config, const Joining& joining) {
-  std::vector<SettingValue> values;
+  std::vector<SettingValue> values = joining.role.values();
   for (const auto& [name, text] :
        {std::pair("name", &joining.name), std::pair("zone", &joining.zone)})
     if (!text->empty()) values.emplace_back(name, toml_text(*text));

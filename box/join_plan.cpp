@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "base/core/text.h"
+#include "config/config.h"
 
 #include <algorithm>
 
@@ -46,9 +47,19 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
   return JoinWay::kDiscard;
 }
 
+std::vector<SettingValue> RoleSettings::values() const {
+  std::vector<SettingValue> given;
+  for (const auto& [name, text] : {std::pair("role", &role), std::pair("cache_dir", &cache_dir),
+                                   std::pair("cache_size", &cache_size)})
+    if (!text->empty()) given.emplace_back(name, toml_text(*text));
+  return given;
+}
+
 api::JoinRequest to_api(const Joining& joining) {
-  return {joining.secret.hex(),           joining.cluster.hex(), joining.name,    joining.zone,
-          joined(joining.advertise, ","), joining.seeds,         joining.accepted};
+  return {
+      joining.secret.hex(),           joining.cluster.hex(),  joining.name,     joining.zone,
+      joined(joining.advertise, ","), joining.seeds,          joining.accepted, joining.role.role,
+      joining.role.cache_dir,         joining.role.cache_size};
 }
 
 Result<Joining> joining_from(const api::JoinRequest& request) {
@@ -59,8 +70,10 @@ Result<Joining> joining_from(const api::JoinRequest& request) {
   std::vector<std::string> advertise;
   std::istringstream hosts(request.advertise);
   for (std::string host; std::getline(hosts, host, ',');) advertise.push_back(host);
-  return Joining{*secret,   *cluster,      request.name,    request.zone,
-                 advertise, request.seeds, request.accepted};
+  return Joining{*secret,          *cluster,
+                 request.name,     request.zone,
+                 advertise,        request.seeds,
+                 request.accepted, {request.role, request.cache_dir, request.cache_size}};
 }
 
 }  // namespace covey

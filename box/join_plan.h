@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/core/ids.h"
@@ -30,6 +31,12 @@ enum class JoinWay {
 // Errors: kConflict (there is something to be lost: says what to do).
 Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster);
 
+// The settings of a role, as an operator has given them. Empty ones stay as they are.
+struct RoleSettings {
+  std::string role, cache_dir, cache_size;
+  std::vector<std::pair<std::string, std::string>> values() const;  // for with_settings()
+};
+
 // What an invitation brought and the operator wants.
 struct Joining {
   ClusterSecret secret;
@@ -38,6 +45,7 @@ struct Joining {
   std::string name, zone;
   std::vector<std::string> advertise, seeds;
   bool accepted = false;  // the operator agrees that the box's own cluster goes
+  RoleSettings role = {};
 };
 api::JoinRequest to_api(const Joining& joining);
 // Errors: kInvalid.

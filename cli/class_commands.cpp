@@ -25,6 +25,8 @@ void print_classes(const api::ClassList& all) {
   fmt::print("{}", table.str());
   if (any_coded && all.copies < kCopiesMax)
     fmt::print("\nCoding needs three nodes. Until then all objects are kept as copies.\n");
+  if (any_coded && all.has_arbiter)
+    fmt::print("\nA cluster with an arbiter codes nothing: all objects are kept in two copies.\n");
   if (all.paused)
     fmt::print("\nThe work is paused: objects keep their form until covey class resume.\n");
 }

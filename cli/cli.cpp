@@ -68,6 +68,13 @@ Command Command::repeatable(const char* name, std::vector<std::string>& texts, c
   return *this;
 }
 
+Command Command::pair(const char* name, std::vector<std::string>& two, const char* names,
+                      const char* help) {
+  last_ =
+      app_->add_option(name, two, help)->expected(2)->allow_extra_args(false)->option_text(names);
+  return *this;
+}
+
 Command Command::flag_with_value(const char* name, std::string& text, const char* help) {
   last_ = app_->add_flag(name, text, help);
   return *this;
@@ -124,7 +131,7 @@ CommandText command_text(CLI::App& app) {
     if (one.names.empty())
       one.value = option->get_name();
     else if (option->get_items_expected_max() > 0)
-      one.value = "VALUE";
+      one.value = option->get_option_text().empty() ? "VALUE" : option->get_option_text();
     one.help = option->get_description();
     one.required = option->get_required();
     text.options.push_back(std::move(one));

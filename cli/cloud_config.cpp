@@ -66,18 +66,20 @@ Result<std::string> cloud_config(const CardOptions& wish) {
   const char* install = wish.sources.empty() ? ""
                                              : "        command -v covey || "
                                                "{ apt-get update; apt-get install -y covey; }\n";
+  // They reach the script as its arguments, so that the shell reads none of them.
+  std::vector<std::string> more = wish.role;
+  if (!wish.zone.empty()) more.insert(more.begin(), {"--zone", wish.zone});
   out += fmt::format(
       "runcmd:\n  - - sh\n    - -c\n    - |\n"
       "      for try in $(seq {}); do\n"
       "{}"
-      "        covey join \"$1\" --name \"$2\"{} --serve && exit\n"
+      "        covey join \"$@\" --serve && exit\n"
       "        sleep {}\n"
       "      done\n"
       "      exit 1\n"
-      "    - join\n    - {}\n    - {}\n",
-      kTries, install, wish.zone.empty() ? "" : " --zone \"$3\"", kPauseSeconds,
-      yaml_quoted(wish.token), yaml_quoted(wish.name));
-  if (!wish.zone.empty()) out += fmt::format("    - {}\n", yaml_quoted(wish.zone));
+      "    - join\n    - {}\n    - --name\n    - {}\n",
+      kTries, install, kPauseSeconds, yaml_quoted(wish.token), yaml_quoted(wish.name));
+  for (const std::string& one : more) out += fmt::format("    - {}\n", yaml_quoted(one));
   return out;
 }
 

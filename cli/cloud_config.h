@@ -2,15 +2,17 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/core/result.h"
 
 namespace covey {
 
 struct CardOptions {
-  std::string name, zone;  // an empty zone: the default one
-  std::string token;       // of an invitation
-  std::string ssh_keys;    // public ones, a line each; empty: none
+  std::string name, zone;              // an empty zone: the default one
+  std::vector<std::string> role = {};  // options of `covey join`
+  std::string token;                   // of an invitation
+  std::string ssh_keys;                // public ones, a line each; empty: none
   std::string
       sources;  // an apt source that has the package (covey.sources); empty: the image has it
 };

@@ -53,6 +53,9 @@ class Command {
   Command option(const char* name, std::vector<std::string>& texts, const char* help);
   // As the last one, but each use of the option takes only one value.
   Command repeatable(const char* name, std::vector<std::string>& texts, const char* help);
+  // "--name FIRST SECOND"; `names` stands for the two in --help.
+  Command pair(const char* name, std::vector<std::string>& two, const char* names,
+               const char* help);
   // "--name=TEXT", or "--name" alone, which gives kNoValue.
   Command flag_with_value(const char* name, std::string& text, const char* help);
   static constexpr std::string_view kNoValue = "true";

@@ -26,6 +26,7 @@ void add_user_commands(Command root);
 void add_access_commands(Command root);
 void add_policy_commands(Command user);
 
+std::string copies_text(uint64_t copies, uint64_t object_copies);  // "3 copies"
 void print_nodes(const std::vector<api::Node>& nodes);
 void print_network(const api::Network& network);
 void print_bucket(const api::Bucket& bucket);

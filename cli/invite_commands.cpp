@@ -5,6 +5,7 @@
 #include "cli/cloud_config.h"
 #include "cli/commands.h"
 #include "cli/print.h"
+#include "cli/role_options.h"
 
 namespace covey {
 namespace {
@@ -14,6 +15,7 @@ constexpr const char* kOwnSources = "/etc/apt/sources.list.d/covey.sources";
 
 struct UserDataOptions {
   std::string name, zone, ssh_key, sources, expires = "1d";
+  RoleOptions role;
 };
 
 Exit run_invite(const Cli& cli, const std::string& expires, const std::string& to) {
@@ -48,6 +50,11 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   auto valid = parse_duration(options.expires);
   if (!valid) return usage_error("--expires takes a time such as 1h or 7d");
   CardOptions card{.name = options.name, .zone = options.zone};
+  TRY_STATUS(options.role.settings());
+  if (!options.role.cache.empty() && !options.role.cache[0].starts_with('/'))
+    return usage_error(
+        "--cache takes the whole path of a folder on the new box, such as /var/lib/covey/cache");
+  card.role = options.role.arguments();
   TRY(card.ssh_keys, card_file(options.ssh_key));
   // The new box gets the package from the apt source of this one.
   const bool own = options.sources.empty() && ::access(kOwnSources, R_OK) == 0;
@@ -82,23 +89,27 @@ void add_invite_commands(Command root) {
               "the name or address of the new box, if it cannot dial this one: this node then "
               "dials it");
   auto& card = root.arguments<UserDataOptions>();
-  root.group("image", "files for the memory cards of new boxes")
-      .add("user-data",
-           "print the cloud-init file for a flashed card; its box joins the cluster at the first "
-           "start",
-           run_image_user_data, card)
-      .example(
-          "covey image user-data --name pi2 --zone attic --ssh-key ~/.ssh/id_ed25519.pub "
-          ">user-data")
-      .option("--name", card.name, "the name of the new box, in the network and in the cluster")
-      .required()
-      .option("--zone", card.zone, "the zone that the new box will be in")
-      .option("--ssh-key", card.ssh_key, "a file with the public keys that may log in")
-      .option("--sources", card.sources,
+  Command user_data =
+      root.group("image", "files for the memory cards of new boxes")
+          .add("user-data",
+               "print the cloud-init file for a flashed card; its box joins the cluster at the "
+               "first "
+               "start",
+               run_image_user_data, card)
+          .example(
+              "covey image user-data --name pi2 --zone attic --ssh-key ~/.ssh/id_ed25519.pub "
+              ">user-data")
+          .option("--name", card.name, "the name of the new box, in the network and in the cluster")
+          .required()
+          .option("--zone", card.zone, "the zone that the new box will be in")
+          .option("--ssh-key", card.ssh_key, "a file with the public keys that may log in")
+          .option(
+              "--sources", card.sources,
               "the file of an apt source that has the package, as `deploy/package repo` writes it "
               "(default: the apt source of this box)")
-      .option("--expires", card.expires,
-              "how long the box may join, counted from now (default: 1d)");
+          .option("--expires", card.expires,
+                  "how long the box may join, counted from now (default: 1d)");
+  add_role_options(user_data, card.role);
 }
 
 }  // namespace covey

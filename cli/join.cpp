@@ -185,7 +185,13 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
   TRY(const LetIn let_in, get_in(invitation, request, options, old.config));
   const Welcome& welcome = let_in.welcome;
   TRY(const JoinWay way, way_to_join(old.box, welcome.cluster));
+  TRY(const RoleSettings role, options.role.settings());
   if (way == JoinWay::kBack && has_secret(old.config, welcome.secret)) {
+    if (!role.role.empty() && (role.role != role_name(old.config.role) ||
+                               (!role.cache_dir.empty() && role.cache_dir != old.config.cache_dir)))
+      return fail(ErrorCode::kConflict,
+                  "this box is in that cluster already: to change its role or its cache, edit " +
+                      places.config + " and restart it (docs/operate/roles.md)");
     fmt::print("nothing to do: this box is in that cluster already{}\n",
                old.runs ? "" : "; " + first_start_command(places.config) + " starts it");
     return !old.runs && options.serve ? serve_from(places, serve) : kExitOk;
@@ -202,7 +208,8 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
                   options.zone,
                   options.advertise,
                   seeds_of(invitation, let_in),
-                  true};
+                  true,
+                  role};
   if (old.runs) return join_running_node(old, joining);
   TRY_STATUS(join_stopped_box(old.config, joining));
   fmt::print("{}\n", way == JoinWay::kBack
@@ -223,6 +230,7 @@ Exit run_join(const Cli& cli, const SetupOptions& options, ServeNode serve) {
         parse_config("advertise = " + toml_text_or_list(options.advertise), "--advertise");
     if (!valid) return usage_error(valid.error().message);
   }
+  TRY_STATUS(options.role.settings());
   std::error_code error;
   const Places places = places_for(cli, options);
   return std::filesystem::exists(places.config, error)

@@ -63,14 +63,19 @@ Exit report_members(const Cli& cli, const api::LayoutPlan& plan) {
     // By id, since two nodes may have the same name.
     const bool is_member =
         std::ranges::count(layout.current.members, node.id, &api::Member::id) > 0;
-    if (is_member == adds) {
-      fmt::print("{} {}\n", node.name, adds ? "is a member now" : "was removed");
+    const bool is_gateway = std::ranges::count(layout.gateways, node.id, &api::Named::id) > 0;
+    if ((is_member || is_gateway) == adds) {
+      fmt::print("{} {}\n", node.name,
+                 !adds       ? "was removed"
+                 : is_member ? "is a member now"
+                             : "is a gateway now");
       continue;
     }
     fmt::print(stderr, "covey: {}: the change was reverted; see covey status\n", node.name);
     code = kExitFailed;
   }
-  if (code == kExitOk && !adds)
+  const auto gives_up = [](const api::PlannedMoves& node) { return node.partitions_out > 0; };
+  if (code == kExitOk && !adds && std::ranges::any_of(plan.nodes, gives_up))
     fmt::print(
         "the other nodes have its data; switch it off when covey status no longer shows that it "
         "hands over partitions\n");
@@ -92,6 +97,10 @@ void print_node_check(const api::NodeCheck& check) {
     fmt::print(
         "without it, {} partitions lack one copy, and {} of them cannot tolerate another failure\n",
         held, check.member->no_further_failure);
+  if (const uint64_t alone = check.member->with_one_copy; alone > 0)
+    fmt::print(
+        "older objects would have one copy in {} partitions; new ones go to the arbiter, too\n",
+        alone);
   if (held > unverified)
     fmt::print("the other copies of {} partitions were compared within the last {} s\n",
                held - unverified, check.member->verified_within_s);
@@ -106,11 +115,12 @@ Exit run_node_check(const Cli& cli, const api::ByNode& request) {
 }
 
 void print_layout(const char* which, const api::Layout& layout) {
-  fmt::print("{} layout, version {}: {} copies of {} partitions\n", which, layout.version,
-             layout.copies, layout.partitions);
+  fmt::print("{} layout, version {}: {} of {} partitions\n", which, layout.version,
+             copies_text(layout.copies, layout.object_copies), layout.partitions);
   TextTable table({"NODE", "ID", "ZONE", "CAPACITY", "PARTITIONS", "FIRST IN"});
   for (const api::Member& member : layout.members)
-    table.add({member.name, member.id.substr(0, 8), member.zone, human_size(member.capacity_bytes),
+    table.add({member.name, member.id.substr(0, 8), member.zone,
+               human_size(member.capacity_bytes) + (member.arbiter ? ", arbiter" : ""),
                std::to_string(member.partitions), std::to_string(member.first_in)});
   fmt::print("{}", table.str());
 }
@@ -118,6 +128,8 @@ void print_layout(const char* which, const api::Layout& layout) {
 void print_layouts(const api::LayoutState& state) {
   print_layout("current", state.current);
   if (state.next) print_layout("next", *state.next);
+  for (const api::Named& gateway : state.gateways)
+    fmt::print("gateway {} ({})\n", gateway.name, gateway.id.substr(0, 8));
 }
 
 Exit run_layout_plan(const Cli& cli, const api::LayoutEdit& request) {

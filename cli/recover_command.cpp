@@ -45,6 +45,11 @@ void print_recovery_losses(const api::RecoveryPlan& plan) {
         "! everything in {} of {} partitions, about {} % of all objects: no other node has a "
         "copy\n",
         gone, all, (gone * 100 + all - 1) / all);
+  if (const uint64_t names = plan.remains.partitions_without_bodies; names > 0)
+    fmt::print(
+        "! the objects above 4 KiB in {} of {} partitions: only the arbiter is left, which has "
+        "names without bodies\n",
+        names, all);
   const uint64_t some = plan.remains.partitions_without_quorum;
   if (some > 0 && plan.coded)
     fmt::print("! all coded objects in {} of {} partitions: one box has only half of each\n", some,
@@ -108,6 +113,10 @@ void print_read_only(const api::Remains& begun) {
   if (uint64_t gone = begun.partitions_gone; gone > 0)
     fmt::print("! {} of {} partitions have no copy here or on a node that answers\n", gone,
                begun.partitions);
+  if (uint64_t names = begun.partitions_without_bodies; names > 0)
+    fmt::print(
+        "! in {} of {} partitions only the arbiter answers, which has names without bodies\n",
+        names, begun.partitions);
   fmt::print(
       "the last writes before the other nodes fell silent may be missing\nnext: run this on every "
       "other node that clients use, and start the silent nodes\n");

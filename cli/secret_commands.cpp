@@ -44,6 +44,11 @@ Exit run_secret_rotate(const Cli& cli, const api::RotateRequest& request, bool n
         stderr,
         "these nodes are not members, do not get the new secret and need a new invitation: {}\n",
         others);
+  if (!state.gateways_off.empty())
+    fmt::print(stderr,
+               "these gateways are off, and get the new secret when they return: {}\n"
+               "if one is not yours any more: covey node remove NAME, and rotate again\n",
+               names_in(state.gateways_off));
   // Until the rotation is done, or waits for a node that is down.
   while (!no_wait && state.rotating && !state.away) {
     if (std::string line = rotation_line(state); !cli.json && line != said)

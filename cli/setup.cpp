@@ -1,6 +1,7 @@
 // init, serve and prepare: a new covey.toml, the secret beside it, the folders it names.
 #include <fcntl.h>
 #include <unistd.h>
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 
@@ -130,6 +131,8 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
   if (!options.advertise.empty())
     chosen.emplace_back("advertise", toml_text_or_list(options.advertise));
   if (!options.seeds.empty()) chosen.emplace_back("seeds", toml_list(options.seeds));
+  TRY(const RoleSettings role, options.role.settings());
+  std::ranges::move(role.values(), std::back_inserter(chosen));
   auto text = with_settings(config_template(), places.config, chosen);
   if (!text) return usage_error(text.error().message);
   auto checked = parse_config(*text, places.config);
@@ -147,6 +150,9 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
     TRY_STATUS(give_to_service({folder.string(), places.secret, places.config}));
   }
   fmt::print("wrote {} and the cluster's secret {}\n", places.config, places.secret);
+  if (options.role.arbiter)
+    fmt::print(
+        "this box is an arbiter: its cluster keeps two copies of each object, on the data nodes\n");
   warn_of_folders(*checked, prepared);
   return {};
 }
@@ -179,6 +185,8 @@ void add_setup_commands(Command root, ServeNode serve_node) {
       .option("--seed", options.seeds,
               "the gossip address of another node (repeatable); the cluster's secret must already "
               "be on this box");
+  add_arbiter_option(init, options.role);
+  add_role_options(join, options.role);
   join.example("covey join covey2-... --zone cellar --serve")
       .option("--listen", options.listen,
               "wait for the node that `covey invite --to` has told to dial this box")

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/cli.h"
+#include "cli/role_options.h"
 #include "peer/identity/identity.h"
 
 namespace covey {
@@ -13,6 +14,7 @@ struct SetupOptions {
   std::string dir, name, zone, token;
   std::vector<std::string> seeds, data_dirs, advertise;
   bool serve = false, yes = false, listen = false;
+  RoleOptions role;
 };
 
 struct Places {

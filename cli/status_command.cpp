@@ -35,15 +35,36 @@ void print_room(const api::Room& room) {
   fmt::print("{}\n", line);
 }
 
+void print_arbiter(const api::Arbiter& arbiter) {
+  std::string line = fmt::format("arbiter {}: ", arbiter.name);
+  if (arbiter.block_bytes > 0) line += human_size(arbiter.block_bytes) + " wait for a data node; ";
+  line += fmt::format("room for {} of writes while a data node is down",
+                      human_size(arbiter.room_bytes));
+  if (arbiter.lasts_s)
+    line += fmt::format(": about {} at the last day's {} an hour",
+                        human_span(static_cast<int64_t>(*arbiter.lasts_s) * 1000),
+                        human_size(arbiter.written_bytes_per_hour));
+  fmt::print("{}\n", line);
+}
+
+void print_cache(const std::string& gateway, const api::Cache& cache) {
+  fmt::print("gateway {}: its cache holds {} of {}; since its start it gave {} and fetched {}\n",
+             gateway, human_size(cache.used_bytes), human_size(cache.size_bytes),
+             human_size(cache.hit_bytes), human_size(cache.fetched_bytes));
+}
+
 void print_status(const Cli& cli, const api::ClusterStatus& status) {
   fmt::print("{}\n\n", status.summary);
   print_nodes(status.nodes);
   if (const auto& layout = status.layout)
-    fmt::print("\nlayout {}: {} copies of {} partitions{}; {} copies to repair; cluster {}\n",
-               layout->version, layout->copies, layout->partitions,
-               layout->changing ? ", a change is under way" : "", status.copies_to_repair,
-               status.cluster);
+    fmt::print("\nlayout {}: {} of {} partitions{}; {} copies to repair; cluster {}\n",
+               layout->version, copies_text(layout->copies, layout->object_copies),
+               layout->partitions, layout->changing ? ", a change is under way" : "",
+               status.copies_to_repair, status.cluster);
   if (status.room) print_room(*status.room);
+  for (const api::Arbiter& arbiter : status.arbiters) print_arbiter(arbiter);
+  for (const api::Node& node : status.nodes)
+    if (node.cache) print_cache(node.name, *node.cache);
   fmt::print("{}", forms_text(status));
   for (auto print_lines : cli.status_lines) print_lines(status);
   if (!status.problems.empty()) fmt::print("\n");
@@ -115,22 +136,33 @@ Exit run_status(const Cli& cli, bool watch, bool jobs, bool network) {
 
 }  // namespace
 
+// An earlier release does not tell `object_copies`.
+std::string copies_text(uint64_t copies, uint64_t object_copies) {
+  if (object_copies == 0 || object_copies == copies) return fmt::format("{} copies", copies);
+  return fmt::format("{} copies and an arbiter", object_copies);
+}
+
 void print_nodes(const std::vector<api::Node>& nodes) {
   TextTable table({"NODE", "ID", "ZONE", "ADDRESS", "STATE", "SEEN", "CAPACITY", "USED", "FREE",
                    "TO REPAIR", "VERSION"});
   for (const api::Node& node : nodes) {
     std::string state = node.state;
+    const bool is_gateway = node.role == "gateway";
     if (uint64_t left = node.partitions_to_hand_over; left > 0)
       state += fmt::format(", hands over {} partitions", left);
     else if (node.role == "out")
       state += ", taken out, holds no data";
     else if (node.role == "joins" || node.role == "leaves")
       state += ", " + node.role;
+    else if (is_gateway)
+      state = (node.state == "dead" || node.state == "left" ? "off" : state) + ", gateway";
     else if (!node.member)
       state += ", no data yet";
+    if (node.arbiter) state += ", arbiter";
+    const auto size = [is_gateway](uint64_t bytes) { return is_gateway ? "-" : human_size(bytes); };
     table.add({node.name + (node.self ? " *" : ""), node.id.substr(0, 8), node.zone, node.address,
-               state, human_ago(node.last_seen_ms), human_size(node.capacity_bytes),
-               human_size(node.used_bytes), human_size(node.free_bytes),
+               state, human_ago(node.last_seen_ms), size(node.capacity_bytes),
+               size(node.used_bytes), size(node.free_bytes),
                std::to_string(node.copies_owed + node.to_repair), node.version});
   }
   fmt::print("{}", table.str());

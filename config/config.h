@@ -14,6 +14,7 @@
 #include "base/async/day_hours.h"
 #include "base/async/net.h"
 #include "base/core/result.h"
+#include "gossip/swim/node_role.h"
 #include "peer/identity/secret_place.h"
 
 namespace covey {
@@ -21,6 +22,7 @@ namespace covey {
 inline constexpr size_t kConfigBytesMax = 256 * 1024;
 inline constexpr size_t kDataDirsMax = 16;
 inline constexpr size_t kSeedsMax = 64;
+inline constexpr uint64_t kCacheBytesMin = 16ull << 20;
 
 inline constexpr const char* kServiceConfig = "/etc/covey/covey.toml";  // as in covey.service
 inline constexpr const char* kDamageNote = "damaged";                   // a file of meta_dir
@@ -40,6 +42,9 @@ struct Config {
 
   std::string name;  // default: the host's name
   std::string zone = "default";
+  NodeRole role = NodeRole::kData;
+  std::string cache_dir;  // of a gateway; empty: no cache
+  uint64_t cache_bytes = 0;
   uint64_t capacity_bytes = 0;  // 0: the size of the file systems of data_dirs
   std::string meta_dir = "meta";
   std::vector<std::string> data_dirs = {"data"};

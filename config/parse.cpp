@@ -142,6 +142,7 @@ void make_absolute(Config& config) {
   };
   fix(config.meta_dir), fix(config.secret_file), fix(config.tls_certificate), fix(config.tls_key);
   fix(config.kms_token_file), fix(config.kms_certificate), fix(config.kms_key), fix(config.kms_ca);
+  fix(config.cache_dir);
   if (config.access_log_file != "stderr") fix(config.access_log_file);
   for (std::string& dir : config.data_dirs) fix(dir);
 }
@@ -157,6 +158,17 @@ Mismatch half_of_pair(std::string_view one, const std::string& its, std::string_
   if (its.empty() == others.empty()) return {};
   const std::string_view there = its.empty() ? other : one, missing = its.empty() ? one : other;
   return {there, fmt::format("`{}` and `{}` go together: `{}` is missing", one, other, missing)};
+}
+
+Mismatch wrong_cache(const Config& config) {
+  Mismatch half = half_of_pair("cache_dir", config.cache_dir, "cache_size",
+                               config.cache_bytes > 0 ? "set" : "");
+  if (!half.what.empty() || config.cache_dir.empty()) return half;
+  if (config.role != NodeRole::kGateway)
+    return {"cache_dir",
+            "only a gateway has a cache: set role = \"gateway\", or remove `cache_dir` and "
+            "`cache_size`"};
+  return {};
 }
 
 Mismatch wrong_key_service(const Config& config) {
@@ -203,6 +215,7 @@ Mismatch same_port(const Config& config, const toml::table& table) {
 Mismatch shell_path(const Config& config) {
   std::vector<std::pair<std::string_view, std::string>> paths = {
       {"meta_dir", config.meta_dir},
+      {"cache_dir", config.cache_dir},
       {"secret_file", config.secret_file},
       {"tls_certificate", config.tls_certificate},
       {"tls_key", config.tls_key}};
@@ -227,7 +240,8 @@ Mismatch shell_path(const Config& config) {
 void find_mismatches(Config& config, const toml::table& table, Errors& errors) {
   for (const Mismatch& wrong :
        {half_of_pair("tls_certificate", config.tls_certificate, "tls_key", config.tls_key),
-        wrong_key_service(config), same_port(config, table), shell_path(config)}) {
+        wrong_cache(config), wrong_key_service(config), same_port(config, table),
+        shell_path(config)}) {
     if (wrong.what.empty()) continue;
     const toml::node* node = table.get(wrong.setting);
     const size_t line = node ? node->source().begin.line : 1;

@@ -25,6 +25,7 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
     : segments_(std::move(segments), runtime, kv),
       service_(runtime, scope, memory, kv, peers, topology, segments_),
       repair_(runtime, kv, topology, service_),
+      hand_over_(runtime, topology, service_),
       scrub_(runtime, kv, topology, service_, repair_, scrub_settings(config)),
       orphans_(runtime, kv, peers, topology, service_, orphan_settings(config)) {
   peers.serve(PeerService::kOrphans, orphans_);

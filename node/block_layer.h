@@ -28,6 +28,7 @@ class BlockLayer {
   SegmentWatch& watch() { return segments_.watch(); }
   BlockService& service() { return service_; }
   BlockRepair& repair() { return repair_; }
+  Job arbiter_job() { return hand_over_.arbiter_job(); }
   Scrub& scrub() { return scrub_; }
   Orphans& orphans() { return orphans_; }
 
@@ -35,6 +36,7 @@ class BlockLayer {
   SegmentStore segments_;
   BlockService service_;
   BlockRepair repair_;
+  HandOver hand_over_;
   Scrub scrub_;
   Orphans orphans_;
   bool open_ = false;

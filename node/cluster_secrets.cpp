@@ -50,7 +50,16 @@ ClusterSecrets::ClusterSecrets(Deps deps, SecretRing& ring)
                                      deps_.storage.accounts().sealed(), deps_.config.secrets(),
                                      [this](const SecretRing& secrets) { return use(secrets); },
                                      [this] { return deps_.peers.renewed(); }},
-                ring_) {}
+                ring_),
+      for_gateways_(
+          {deps_.identity, ring_, deps_.gossip, deps_.topology,
+           [this](const ClusterSecret& secret) { deps_.scope.spawn(catch_up(secret)); }}) {}
+
+Task<void> ClusterSecrets::catch_up(ClusterSecret secret) {
+  log_info("this gateway has missed a rotation, and takes the cluster's new secret");
+  const Status taken = co_await rotation_.catch_up(secret);
+  if (!taken) log_warn("the new secret is not in use: {}", to_string(taken.error()));
+}
 
 Status ClusterSecrets::use(const SecretRing& secrets) {
   ring_ = secrets;
@@ -100,9 +109,12 @@ api::Rotation ClusterSecrets::rotation() const {
   const Gossip::Members seen = deps_.gossip.members();
   for (const MemberView& node : *seen) {
     bool member =
-        layout && (layout->current.find(node.id) || (layout->next && layout->next->find(node.id)));
+        layout && (layout->member(node.id) != nullptr || layout->gateway(node.id) != nullptr);
     if (!member && node.state <= MemberState::kSuspect) now.not_members.push_back(node.meta.name);
   }
+  for (size_t i = 0; layout && i < layout->gateways.size(); ++i)
+    if (const GatewayNode& one = layout->gateways[i]; !deps_.topology.alive(one.id))
+      now.gateways_off.push_back(one.name + " (" + short_name(one.id) + ")");
   return now;
 }
 

@@ -7,6 +7,7 @@
 
 #include "admin/registry.h"
 #include "cluster/members/gossip_thread.h"
+#include "cluster/secrets/gateway_secret.h"
 #include "cluster/secrets/invitations.h"
 #include "cluster/secrets/secret_rotation.h"
 #include "config/config.h"
@@ -25,6 +26,7 @@ class ClusterSecrets {
     GossipThread& gossip;
     const Topology& topology;
     Storage& storage;
+    Scope& scope;
   };
   // Everything outlives it. `ring`: those in use, changed by this object only. Registers
   // PeerService::kSecrets. REQUIRES: the storage is open.
@@ -38,11 +40,13 @@ class ClusterSecrets {
   bool under_way() const { return rotation_.under_way(); }
   void in_use_elsewhere(const std::string& raw) { rotation_.in_use_elsewhere(raw); }
   Job job() { return rotation_.job(); }
+  GatewaySecret& for_gateways() { return for_gateways_; }
 
   void add_to(AdminRegistry& admin, Invitations& invitations);
 
  private:
   Task<Result<api::Rotation>> rotate(api::RotateRequest request);
+  Task<void> catch_up(ClusterSecret secret);
   api::Rotation rotation() const;
   std::vector<Problem> problems() const;
   Status use(const SecretRing& secrets);
@@ -50,6 +54,7 @@ class ClusterSecrets {
   Deps deps_;
   SecretRing& ring_;
   SecretRotation rotation_;
+  GatewaySecret for_gateways_;
 };
 
 // Whether the keys that this node has stored open with its secret. Errors: kInvalid (they do not,

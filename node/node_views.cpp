@@ -24,7 +24,7 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
     NodeView view;
     view.id = member.id;
     view.name = member.meta.name, view.zone = member.meta.zone;
-    view.version = member.meta.version;
+    view.version = member.meta.version, view.wanted_role = member.meta.role;
     bool self = member.id == cluster.self();
     const Address address = rpc_address(member, links.path(member.id));
     view.address = unspecified(address.host) ? ":" + std::to_string(address.port) : address.str();

@@ -20,7 +20,8 @@ Task<Result<api::Remains>> ReadOnlyMode::begin() {
     co_return fail(ErrorCode::kConflict, "every partition has a quorum: reads and writes work");
   if (!registers_.on()) log_warn("reads are answered from the remaining copies, without a quorum");
   registers_.set(true);
-  co_return api::Remains{cluster_.layout()->current.partitions(), remains.gone, remains.no_quorum};
+  co_return api::Remains{cluster_.layout()->current.partitions(), remains.gone, remains.no_quorum,
+                         remains.no_bodies};
 }
 
 Task<void> ReadOnlyMode::look() {

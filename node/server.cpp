@@ -160,6 +160,7 @@ Status Server::start_gossip() {
   events.unsealed = [this](const Address& from, const std::string& datagram) {
     if (scope_.stop_requested() || secret_inquiry_->hear(from, datagram)) return;
     invitations_->answer(from, datagram);
+    if (cluster_secrets_) cluster_secrets_->for_gateways().hear(from, datagram);
   };
   events.fallback = [this](NodeId node, uint32_t sequence) {
     if (peers_started_ && !scope_.stop_requested()) scope_.spawn(answer_fallback(node, sequence));
@@ -229,10 +230,10 @@ Task<Status> Server::open_storage() {
   witness_->serve(PeerService::kAvailable, *merged_gate_);
   witness_->serve(PeerService::kRegister, *register_gate_);
   witness_->serve(PeerService::kControl, *control_gate_);
-  cluster_secrets_ =
-      std::make_unique<ClusterSecrets>(ClusterSecrets::Deps{config_, runtime_, local_.identity(),
-                                                            *peers_, gossip_, *cluster_, *storage_},
-                                       secrets_);
+  cluster_secrets_ = std::make_unique<ClusterSecrets>(
+      ClusterSecrets::Deps{config_, runtime_, local_.identity(), *peers_, gossip_, *cluster_,
+                           *storage_, scope_},
+      secrets_);
   cluster_->on_adopt([this](const LayoutState& state) {
     Status kept = keep_level(config_, state.level);
     if (!kept) log_error("{}", kept.error().message);
@@ -407,6 +408,7 @@ Job Server::health_job() {
 
 Task<Status> Server::look() {
   secret_inquiry_->ask();
+  cluster_secrets_->for_gateways().look(known_->seeds());
   co_await read_only_->look();
   const auto members = cluster_->roster().members();
   auto is_up = [this](const MemberStatus& one) { return cluster_->alive(one.member.id); };
@@ -424,6 +426,7 @@ std::vector<Problem> Server::problems() const {
   };
   const std::string& node = config_.name;
   add(folder_problems(node, storage_->blocks().watch().missing_dirs()));
+  add(cache_problems(node, config_.cache_dir, storage_->blocks().service().usage().cache));
   add(failing_jobs_.problems(node));
   add(ending_.problems());
   add(vote_problems(node, witness_->start_check().waits()));

@@ -61,6 +61,9 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.dirs = config_.data_dirs;
   segments.slow_dirs = config_.slow_dirs;
   segments.evict_below_percent = tuning_.evict_below_percent;
+  segments.is_arbiter = config_.role == NodeRole::kArbiter;
+  segments.capacity_bytes = config_.capacity_bytes;
+  segments.cache = {config_.cache_dir, config_.cache_bytes};
   segments.written_ms = tuning_.written_ms;
   segments.segment_bytes = tuning_.segment_bytes;
   segments.align_from_bytes = tuning_.align_from_bytes;
@@ -128,6 +131,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   objects_->expirer().behind = behind;
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
+  if (config_.role == NodeRole::kArbiter) jobs_.start(scope_, blocks_->arbiter_job());
   jobs_.start(scope_, erasure_->job());
   jobs_.start(scope_, objects_->losses().job());
   jobs_.start(scope_, blocks_->orphans().job());

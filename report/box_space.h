@@ -17,6 +17,7 @@ struct BoxSpace {
   uint64_t block_bytes = 0;          // of objects
   uint64_t garbage_bytes = 0;        // deleted blocks, which compaction gives back
   uint64_t row_bytes = 0;            // metadata and small bodies
+  uint64_t reserved_bytes = 0;       // that an arbiter's blocks leave to rows
   std::vector<uint64_t> free_bytes;  // of each disk of data_dirs
   // Of the disk of meta_dir, with what rows have given up, where it is none of those.
   std::optional<uint64_t> rows_free_bytes;

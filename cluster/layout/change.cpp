@@ -4,6 +4,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/seeded_bug.h"
+#include "gossip/ring/arbiters.h"
 #include "gossip/ring/columns.h"
 
 namespace covey {
@@ -62,7 +63,7 @@ class PartitionJudge {
       if (all_here) all.push_back(node);
       if (!rows_here && !in_.away.contains(node)) everybody = false;
       const bool needed =
-          is_needed_for_columns(in_.state, p, node) && !SEEDED_BUG("forms-away-excused");
+          is_needed_for_blocks(in_.state, p, node) && !SEEDED_BUG("forms-away-excused");
       if (needed && !all_here) out_.safe = false, out_.needed.insert(node);
       count(p, sets, node, all_here);
     }
@@ -77,8 +78,9 @@ class PartitionJudge {
   void count(PartitionId p, const ReplicaSets& sets, const NodeId& node, bool done) {
     ChangeView::Node& shown = nodes_[node];
     if (!done && !in_.away.contains(node)) out_.whole = false;
-    if (has_node(sets.current, node)) return;
-    uint64_t bytes = p < in_.bytes.size() ? in_.bytes[p] : 0;
+    const bool gets_blocks = node != sets.next_arbiter && !sets.keeps_blocks_now(node);
+    if (has_node(sets.current, node) && !gets_blocks) return;
+    uint64_t bytes = gets_blocks && p < in_.bytes.size() ? in_.bytes[p] : 0;
     ++shown.moves, shown.bytes += bytes;
     if (done) ++shown.moves_done, shown.bytes_done += bytes;
   }
@@ -206,6 +208,11 @@ ChangeVerdict judge_change(const ChangeInput& in) {
   return out;
 }
 
+std::string needed_blocks(const Layout& next) {
+  const bool is_coded = next.has_columns() && block_copies(next) == next.copies;
+  return is_coded ? "a share of coded objects" : "copies of objects";
+}
+
 uint64_t estimate_left_ms(const ChangeView& view) {
   uint64_t all = view.bytes() + (view.moves() + view.to_settle) * kMoveBytes;
   uint64_t done = view.bytes_done() + (view.moves_done() + view.settled) * kMoveBytes;
@@ -218,8 +225,14 @@ std::vector<Move> moves_of(const Layout& current, const Layout& next) {
   std::vector<Move> moves;
   for (PartitionId p = 0; p < next.partitions(); ++p) {
     std::vector<NodeId> before = current.replicas(p);
-    for (const NodeId& node : next.replicas(p))
-      if (!has_node(before, node)) moves.push_back({p, node});
+    const auto is_arbiter = [p](const Layout& layout, const NodeId& node) {
+      return layout.arbiter(p) != nullptr && layout.arbiter(p)->id == node;
+    };
+    for (const NodeId& node : next.replicas(p)) {
+      const bool blocks = !is_arbiter(next, node);
+      if (!has_node(before, node) || (blocks && is_arbiter(current, node)))
+        moves.push_back({p, node, blocks});
+    }
   }
   return moves;
 }

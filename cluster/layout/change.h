@@ -72,19 +72,23 @@ struct ChangeVerdict {
   ChangeView view;
   bool safe = false;           // the new layout may start alone
   bool whole = false;          // and all nodes that are up have completed their part
-  std::set<NodeId> needed;     // nodes without whose blocks it is not safe (gossip/ring/columns.h)
+  std::set<NodeId> needed;     // nodes without whose blocks it is not safe (is_needed_for_blocks)
   uint32_t cannot_finish = 0;  // partitions without a live quorum in the next layout
   uint32_t cannot_serve = 0;   // partitions without a live quorum in the current one
 };
 ChangeVerdict judge_change(const ChangeInput& input);
 
+// What the nodes in ChangeVerdict::needed get, for people.
+std::string needed_blocks(const Layout& next);
+
 // How long the rest will take at the pace so far; 0: nobody can tell yet.
 uint64_t estimate_left_ms(const ChangeView& view);
 
-// What `next` moves: per partition the nodes it comes to.
+// What `next` moves: per partition the nodes that get its rows or its blocks.
 struct Move {
   PartitionId partition = 0;
   NodeId to;
+  bool blocks = true;  // false: it is the arbiter
 };
 std::vector<Move> moves_of(const Layout& current, const Layout& next);
 

@@ -4,6 +4,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "proto/protocol.h"
 
 namespace covey {
 
@@ -51,14 +52,15 @@ Task<Status> Cluster::start() {
   if (layouts_.state()) {
     CO_TRY_STATUS(mover_.adopted(*layouts_.state()));
   }
-  if (!layouts_.state() && !options_.has_seeds) {
+  if (!layouts_.state() && !options_.has_seeds && !is_gateway()) {
     LayoutState first;
     first.cluster = runtime_.rng.id<ClusterId>();
     first.epoch = 1;
     first.level = options_.meta.level;
     const MemberMeta& own = own_.meta();
     std::vector<Member> members(1);
-    members[0] = {self(), own.name, own.zone, std::max<uint64_t>(own.capacity_bytes, 1)};
+    members[0] = {self(), own.name, own.zone, std::max<uint64_t>(own.capacity_bytes, 1),
+                  own.role == NodeRole::kArbiter};
     CO_TRY(first.current, assign_layout(nullptr, std::move(members), options_.partitions));
     CO_TRY_STATUS(co_await layouts_.bootstrap(std::move(first)));
     log_info("founded cluster {}", layouts_.state()->cluster.hex());
@@ -74,6 +76,11 @@ Task<Status> Cluster::start() {
   mover_.start(scope_);
   scope_.spawn(run());
   co_return Status();
+}
+
+bool Cluster::is_gateway() const {
+  return options_.meta.role == NodeRole::kGateway &&
+         (!layouts_.state() || layouts_.state()->member(self()) == nullptr);
 }
 
 Task<void> Cluster::stop() {
@@ -139,6 +146,11 @@ Task<void> Cluster::join() {
                              " does not answer on rpc" +
                              (state ? "" : ": " + state.error().message));
       continue;
+    }
+    // An earlier release would take this node for a data node.
+    if (options_.meta.role != NodeRole::kData && (*state)->level < kRolesLevel) {
+      standing_.wait_because(kRolesTooNew);
+      co_return;
     }
     ClusterId cluster = (*state)->cluster;
     Status adopted = co_await layouts_.adopt(std::move(**state));

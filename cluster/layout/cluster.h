@@ -2,7 +2,8 @@
 //
 // - A node without seeds and without a stored layout founds a cluster. A node with seeds never
 //   does. It asks the members that gossip shows for their layout, adopts it, and is a candidate
-//   from then on. It serves S3 as a gateway already.
+//   from then on. It serves S3 already. A node with the role of a gateway stays outside the
+//   members.
 // - The first live member (by id) prepares the next layout: with candidates, with nodes that take
 //   the place of a silent one of the same name, with other zones and capacities (layout_planner.h).
 // - A change goes old -> joint -> new. While joint, every node works through its part (mover.h).
@@ -79,6 +80,7 @@ class Cluster final : public GossipTopology {
   Task<void> stop();
 
   std::shared_ptr<const LayoutState> layout() const override { return layouts_.state(); }
+  bool is_gateway() const override;
 
   // What this node says of itself.
   Announcement& own() { return own_; }

@@ -24,6 +24,24 @@ void depart(std::vector<NodeId>& departed, const NodeId& node) {
   if (departed.size() > kDepartedMax) departed.erase(departed.begin());
 }
 
+bool is_listed(const LayoutState& state, const MemberView& node) {
+  const GatewayNode* listed = state.gateway(node.id);
+  return node.meta.role == NodeRole::kGateway && listed != nullptr &&
+         listed->name == node.meta.name;
+}
+
+LayoutDraft unchanged(const LayoutState& state) {
+  return {state.current.members, state.departed, state.gateways, {}, 0};
+}
+
+void add_gateway(LayoutDraft& draft, const MemberView& node) {
+  std::erase_if(draft.gateways, [&](const GatewayNode& one) {
+    return one.name == node.meta.name || one.id == node.id;
+  });
+  draft.gateways.push_back({node.id, node.meta.name});
+  draft.what.push_back(node.meta.name + " joins as a gateway");
+}
+
 const Member* named(const std::vector<Member>& members, const std::string& name) {
   auto at = std::find_if(members.begin(), members.end(),
                          [&](const Member& member) { return member.name == name; });
@@ -44,6 +62,7 @@ std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string&
     return "it runs covey " + node.meta.version +
            ", which is older than what this cluster needs: " +
            "install there the release that the members run";
+  if (std::string why = why_role_waits(unchanged(*state), node, false); !why.empty()) return why;
   const Member* same = named(state->current.members, node.meta.name);
   const bool taken = same && !gossip_.silent(same->id);
   if (state->has_departed(node.id) && !taken)
@@ -58,6 +77,8 @@ std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string&
            short_name(node.id) + "; to be a node of its own it needs another `name`";
   if (!settings_.auto_layout)
     return "auto_layout is off: covey layout plan, then covey layout apply";
+  if (paused(node.id) && node.meta.role == NodeRole::kGateway)
+    return "it gossips, but does not answer on rpc";
   if (paused(node.id))
     return "it was away, so its joining was reverted; the next try is in a minute";
   return otherwise;
@@ -66,18 +87,51 @@ std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string&
 std::vector<Candidate> LayoutDrafts::candidates(const std::string& otherwise) const {
   std::vector<Candidate> list;
   for (MemberView& node : roster_.new_nodes()) {
+    if (is_listed(*layouts_.state(), node)) continue;
     std::string waits = why_waiting(node, otherwise);
     list.push_back({std::move(node), std::move(waits)});
   }
   return list;
 }
 
+// Empty: nothing about its role stands against it. `asked`: as in add_node().
+std::string LayoutDrafts::why_role_waits(const LayoutDraft& draft, const MemberView& node,
+                                         bool asked) const {
+  const auto state = layouts_.state();
+  const MemberMeta& meta = node.meta;
+  const std::string add = "covey node add " + short_name(node.id);
+  if (meta.role != NodeRole::kData && state->level < kRolesLevel) return kRolesTooNew;
+  if (meta.role == NodeRole::kArbiter && !asked && state->current.copies == kCopiesMax &&
+      std::ranges::none_of(state->current.members, &Member::arbiter))
+    return "with an arbiter, objects are kept in 2 copies, not in 3; to agree: " + add;
+  const auto same = std::ranges::find_if(draft.gateways, [&](const GatewayNode& one) {
+    return one.name == meta.name && one.id != node.id;
+  });
+  const bool has_namesake = same != draft.gateways.end();
+  const bool is_gateway = meta.role == NodeRole::kGateway;
+  if ((is_gateway && named(draft.members, meta.name) != nullptr) ||
+      (has_namesake && (!is_gateway || !gossip_.silent(same->id))))
+    return "another node is named " + meta.name +
+           " already: set another `name` in its covey.toml and restart it";
+  // A gateway may be off for weeks, so only its address tells that it was wiped.
+  const MemberView* known = has_namesake ? gossip_.find(same->id) : nullptr;
+  if (has_namesake && !asked && (known == nullptr || known->meta.gossip != meta.gossip))
+    return "it has the name of a gateway that is off; to take that one's place: " + add;
+  if (is_gateway && !has_namesake && draft.gateways.size() >= kGatewaysMax)
+    return "a cluster has at most " + std::to_string(kGatewaysMax) +
+           " gateways: covey node remove one that is gone";
+  return {};
+}
+
 // As a new member, or in the place of the silent one that has its name. `asked`: by an operator,
 // who knows that that one is lost.
 void LayoutDrafts::add_node(LayoutDraft& draft, const MemberView& node, bool asked) const {
   if (node.meta.level < layouts_.state()->level) return;
+  if (!why_role_waits(draft, node, asked).empty()) return;
+  if (node.meta.role == NodeRole::kGateway) return add_gateway(draft, node);
   Member member{node.id, node.meta.name, node.meta.zone,
-                std::max<uint64_t>(node.meta.capacity_bytes, 1)};
+                std::max<uint64_t>(node.meta.capacity_bytes, 1),
+                node.meta.role == NodeRole::kArbiter};
   if (const Member* same = named(draft.members, member.name)) {
     if (asked ? !gossip_.silent(same->id) : !gossip_.may_inherit(node, same->id)) return;
     depart(draft.departed, same->id);
@@ -87,13 +141,14 @@ void LayoutDrafts::add_node(LayoutDraft& draft, const MemberView& node, bool ask
     return;
   }
   if (draft.members.size() >= kNodesMax) return;
-  draft.what.push_back(member.name + " joins in zone " + member.zone);
+  draft.what.push_back(member.name + " joins in zone " + member.zone +
+                       (member.arbiter ? ", as an arbiter" : ""));
   draft.members.push_back(std::move(member));
 }
 
-LayoutDraft LayoutDrafts::news() const {
+LayoutDraft LayoutDrafts::news(bool asked) const {
   auto state = layouts_.state();
-  LayoutDraft draft{state->current.members, state->departed, {}, 0};
+  LayoutDraft draft = unchanged(*state);
   for (Member& member : draft.members) {
     const MemberView* node = gossip_.find(member.id);
     if (!node || node->state != MemberState::kAlive) continue;
@@ -105,6 +160,13 @@ LayoutDraft LayoutDrafts::news() const {
     if (meta.zone != member.zone) {
       draft.what.push_back(member.name + " moves from zone " + member.zone + " to " + meta.zone);
       member.zone = meta.zone;
+    }
+    // A role costs copies or room, so an operator has to see the plan. A gateway is removed first.
+    if (asked && meta.role == (member.arbiter ? NodeRole::kData : NodeRole::kArbiter) &&
+        state->level >= kRolesLevel) {
+      member.arbiter = !member.arbiter;
+      draft.what.push_back(member.name +
+                           (member.arbiter ? " becomes an arbiter" : " becomes a data node"));
     }
     if (meta.capacity_bytes != 0 && differs(meta.capacity_bytes, member.capacity_bytes)) {
       draft.what.push_back(member.name + " has another capacity");
@@ -119,12 +181,19 @@ LayoutDraft LayoutDrafts::news() const {
                          std::to_string(bucket_copies(state->current.members)) + " nodes");
   if (closed()) return draft;
   for (const MemberView& node : roster_.new_nodes())
-    if (!paused(node.id) && !state->has_departed(node.id)) add_node(draft, node, false);
+    if (!paused(node.id) && !state->has_departed(node.id) && !is_listed(*state, node))
+      add_node(draft, node, false);
   return draft;
 }
 
 Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name) const {
   TRY(NamedNode meant, roster_.find(name, Meant::kMember));
+  if (std::erase_if(draft.gateways, [&](const GatewayNode& one) { return one.id == meant.id; }) >
+      0) {
+    draft.what.push_back("gateway " + meant.name + " leaves");
+    depart(draft.departed, meant.id);
+    return {};
+  }
   auto at = std::find_if(draft.members.begin(), draft.members.end(),
                          [&](const Member& m) { return m.id == meant.id; });
   if (at == draft.members.end())
@@ -142,13 +211,16 @@ Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) cons
                          [&](const MemberView& node) { return node.id == meant.id; });
   if (at == fresh.end())
     return fail(ErrorCode::kInvalid, meant.name + " is a member already: see covey node list");
+  if (is_listed(*layouts_.state(), *at))
+    return fail(ErrorCode::kInvalid, meant.name + " is a gateway already: see covey node list");
   std::erase(draft.departed, at->id);
   size_t lines = draft.what.size();
   add_node(draft, *at, true);
   if (draft.what.size() > lines) return {};
-  return fail(ErrorCode::kInvalid, at->meta.level < layouts_.state()->level
-                                       ? why_waiting(*at, {})
-                                       : "another member is named " + meant.name + " and is up");
+  return fail(ErrorCode::kInvalid,
+              at->meta.level < layouts_.state()->level || at->meta.role != NodeRole::kData
+                  ? why_waiting(*at, {})
+                  : "another member is named " + meant.name + " and is up");
 }
 
 Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const {
@@ -157,8 +229,8 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
   if (state->joint() || busy)
     return fail(ErrorCode::kConflict,
                 "a change of the layout is under way: see covey status, and try again after it");
-  if (wish.remove.empty() && wish.add.empty()) return news();
-  LayoutDraft draft{state->current.members, state->departed, {}, 0};
+  if (wish.remove.empty() && wish.add.empty()) return news(true);
+  LayoutDraft draft = unchanged(*state);
   for (const std::string& name : wish.remove) {
     TRY_STATUS(remove_named(draft, name));
   }
@@ -175,13 +247,21 @@ Result<LayoutState> LayoutDrafts::joint_of(const LayoutDraft& draft) const {
   LayoutState joint = *layouts_.state();
   joint.epoch += 1;
   joint.departed = draft.departed;
+  joint.gateways = draft.gateways;
+  std::erase_if(joint.gateways, [&](const GatewayNode& gateway) {
+    return std::ranges::count(draft.members, gateway.id, &Member::id) > 0;
+  });
   TRY(joint.next,
       assign_layout(&joint.current, draft.members, joint.current.partitions(), joint.epoch));
   if (joint.level >= kBucketCopiesLevel) add_bucket_copies(joint.current, joint.epoch, *joint.next);
   if (joint.current.has_columns()) number_columns(joint.current, *joint.next);
-  if (joint.next->members == joint.current.members && joint.current.short_of_copies() == 0 &&
-      !lacks_bucket_copies(joint))
+  if (joint.next->members != joint.current.members || joint.current.short_of_copies() > 0 ||
+      lacks_bucket_copies(joint))
+    return joint;
+  if (joint.gateways == layouts_.state()->gateways)
     return fail(ErrorCode::kInvalid, "there is nothing to change: see covey node list");
+  joint.next = joint.current;  // nothing moves for a gateway
+  ++joint.next->version;
   return joint;
 }
 

@@ -19,9 +19,14 @@ inline constexpr Duration kTakenBackPause = std::chrono::seconds(60);
 struct LayoutDraft {
   std::vector<Member> members;
   std::vector<NodeId> departed;
+  std::vector<GatewayNode> gateways;
   std::vector<std::string> what;  // one line per member that comes, goes or changes
   size_t heirs = 0;  // lines of `what` about nodes that take the place of one that is gone
 };
+
+// What is said of an arbiter or a gateway while the cluster's level is too low for it.
+inline constexpr const char* kRolesTooNew =
+    "arbiters and gateways need this release on every member, for 10 minutes: upgrade the others";
 
 // What an operator wants.
 struct LayoutEdit {
@@ -53,8 +58,9 @@ class LayoutDrafts {
         roster_(roster),
         standing_(standing) {}
 
-  // What has come about by itself. REQUIRES: there is a layout.
-  LayoutDraft news() const;
+  // What has come about by itself. `asked`: by an operator, so members also take their new roles.
+  // REQUIRES: there is a layout.
+  LayoutDraft news(bool asked) const;
   // Without a wish: news(). `busy`: this node changes the layout already. Errors: kNotFound (no
   // such node), kInvalid (nothing to change, or the last node), kConflict (a change is under way),
   // kUnavailable.
@@ -62,16 +68,19 @@ class LayoutDrafts {
   // The state in which both layouts stand. Errors: kInvalid (nothing would change).
   Result<LayoutState> joint_of(const LayoutDraft& draft) const;
 
-  // Nodes that are no members, and why not. `otherwise`: what all of them wait for if nothing else
-  // stands against them.
+  // Nodes that are neither members nor gateways, and why not. `otherwise`: what all of them wait
+  // for if nothing else stands against them.
   std::vector<Candidate> candidates(const std::string& otherwise) const;
-  // The coming of this node was taken back.
-  void pause(const NodeId& node) { taken_back_[node] = clock_.after(kTakenBackPause); }
+  // The coming of this node was taken back, or has failed.
+  void pause(const NodeId& node, Duration span = kTakenBackPause) {
+    taken_back_[node] = clock_.after(span);
+  }
 
  private:
   bool closed() const { return settings_.closed && settings_.closed(); }
   bool paused(const NodeId& node) const;
   void add_node(LayoutDraft& draft, const MemberView& node, bool asked) const;
+  std::string why_role_waits(const LayoutDraft& draft, const MemberView& node, bool asked) const;
   Status remove_named(LayoutDraft& draft, const std::string& name) const;
   Status add_named(LayoutDraft& draft, const std::string& name) const;
   std::string why_waiting(const MemberView& node, const std::string& otherwise) const;

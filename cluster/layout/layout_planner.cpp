@@ -6,6 +6,7 @@
 
 #include "base/core/human.h"
 #include "base/core/log.h"
+#include "gossip/ring/arbiters.h"
 #include "gossip/ring/columns.h"
 
 namespace covey {
@@ -38,7 +39,7 @@ std::vector<std::string> LayoutPlanner::problems(const LayoutState& joint) const
     ReplicaSets sets = replica_sets(joint, p);
     no_source += !up(sets.current), no_target += !up(sets.next);
     for (const NodeId& node : sets.next)
-      if (!gossip_.alive(node) && is_needed_for_columns(joint, p, node))
+      if (!gossip_.alive(node) && is_needed_for_blocks(joint, p, node))
         needed.insert(joint.next->find(node)->name);
   }
   std::vector<std::string> list;
@@ -49,16 +50,16 @@ std::vector<std::string> LayoutPlanner::problems(const LayoutState& joint) const
     list.push_back("too few of the nodes that stay are up: " + human_count(no_target, "partition") +
                    " would have no quorum");
   for (const std::string& name : needed)
-    list.push_back("node " + name +
-                   " would get a share of coded objects, and is down: start it, or remove it too");
+    list.push_back("node " + name + " would get " + needed_blocks(*joint.next) +
+                   ", and is down: start it, or remove it too");
   return list;
 }
 
 Task<void> LayoutPlanner::begin_when_settled() {
-  LayoutDraft draft = drafts_.news();
+  LayoutDraft draft = drafts_.news(false);
   TimePoint now = clock_.now();
-  if (draft.members != settling_) {
-    settling_ = draft.members;
+  if (draft.members != settling_.members || draft.gateways != settling_.gateways) {
+    settling_ = draft;
     const bool alone = draft.heirs == draft.what.size();
     settled_at_ = now + (alone ? kHeirSettles : kCandidatesSettle);
     next_try_ = settled_at_;
@@ -105,8 +106,19 @@ Task<Status> LayoutPlanner::begin(LayoutDraft draft) {
   CO_TRY(LayoutState joint, drafts_.joint_of(draft));
   std::vector<std::string> why_not = problems(joint);
   if (!why_not.empty()) co_return fail(ErrorCode::kUnavailable, why_not.front());
-  for (const std::string& line : draft.what) log_info("layout: {}", line);
   LayoutState base = *layouts_.state();
+  // Only a call shows that a gateway has the secret of today: gossip remembers it from before a
+  // rotation. Its pause lets the other changes pass.
+  for (const GatewayNode& gateway : joint.gateways) {
+    if (base.gateway(gateway.id) != nullptr) continue;
+    const auto answer = co_await calls_.fetch(gateway.id);
+    if (answer) continue;
+    drafts_.pause(gateway.id, 2 * kGrowthRetry);
+    co_return fail(
+        ErrorCode::kUnavailable,
+        "gateway " + gateway.name + " does not answer on rpc: " + answer.error().message);
+  }
+  for (const std::string& line : draft.what) log_info("layout: {}", line);
   co_return co_await changes_.propose(std::move(base), std::move(joint));
 }
 
@@ -147,15 +159,17 @@ Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
   for (const Layout* layout : {&joint.current, &*joint.next})
     for (const Member& member : layout->members) nodes[member.id].name = member.name;
   for (const Move& move : moves_of(joint.current, *joint.next)) {
-    ++plan.moves, plan.bytes += sizes[move.partition];
-    ++nodes[move.to].in, nodes[move.to].in_bytes += sizes[move.partition];
+    const uint64_t bytes = move.blocks ? sizes[move.partition] : 0;
+    ++plan.moves, plan.bytes += bytes;
+    ++nodes[move.to].in, nodes[move.to].in_bytes += bytes;
   }
   for (const Move& move : moves_of(*joint.next, joint.current))
-    ++nodes[move.to].out, nodes[move.to].out_bytes += sizes[move.partition];
+    ++nodes[move.to].out, nodes[move.to].out_bytes += move.blocks ? sizes[move.partition] : 0;
   // Who loses its column gets both blocks of each pair: at most as much again as it has.
   for (PartitionId p = 0; p < joint.current.partitions(); ++p)
     for (const NodeId& node : joint.next->replicas(p))
-      if (column_of(joint.current, p, node) && !column_of(*joint.next, p, node))
+      if (column_of(joint.current, p, node) && !column_of(*joint.next, p, node) &&
+          node != replica_sets(joint, p).next_arbiter)
         plan.bytes += sizes[p], nodes[node].in_bytes += sizes[p];
   for (auto& [id, node] : nodes) {
     look_for_room(plan, id, node);
@@ -165,6 +179,14 @@ Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
     plan.dangers.push_back("everything is kept in " +
                            human_count(joint.next->copies, "copy", "copies") + " then, not in " +
                            std::to_string(joint.current.copies));
+  else if (block_copies(*joint.next) < block_copies(joint.current))
+    plan.dangers.emplace_back("with an arbiter, objects are kept in 2 copies, not in 3");
+  const bool lacks_data_nodes = data_members(joint.next->members).size() < kCopiesBesideArbiter &&
+                                data_members(joint.current.members).size() >= kCopiesBesideArbiter;
+  for (const Member& member : joint.next->members)
+    if (member.arbiter && lacks_data_nodes)
+      plan.dangers.push_back("arbiter " + member.name +
+                             " would keep all objects, since fewer than two data nodes stay");
   plan.next = std::move(*joint.next);
   co_return plan;
 }

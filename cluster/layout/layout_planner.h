@@ -72,7 +72,7 @@ class LayoutPlanner {
   LayoutChanges& changes_;
   LayoutDrafts drafts_;
   std::string waits_;
-  std::vector<Member> settling_;
+  LayoutDraft settling_;
   TimePoint settled_at_, next_try_;
 };
 

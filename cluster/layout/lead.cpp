@@ -170,7 +170,8 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
       return "node " + member.name + ", which was to join, is away";
     // While the layout is joint, nobody could remove or replace it.
     if (!joins && verdict.needed.contains(member.id) && now - since->second >= kNeededAwayMax)
-      return "node " + member.name + ", which was to get a share of coded objects, is away";
+      return "node " + member.name + ", which was to get " + needed_blocks(*state.next) +
+             ", is away";
   }
   return {};
 }

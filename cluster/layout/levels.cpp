@@ -17,6 +17,10 @@ uint32_t LevelRise::common() const {
     if (!known || known->state != MemberState::kAlive) return 0;
     common = std::min(common, known->meta.level);
   }
+  // A gateway that is off holds nothing up. It needs the new release when it is back.
+  for (const GatewayNode& gateway : layouts_.state()->gateways)
+    if (const MemberView* known = gossip_.find(gateway.id); known && gossip_.alive(gateway.id))
+      common = std::min(common, known->meta.level);
   return common;
 }
 

@@ -41,8 +41,7 @@ std::vector<MemberView> Roster::new_nodes() const {
   const Gossip::Members nodes = gossip_.nodes();
   for (const MemberView& node : *nodes) {
     if (node.state != MemberState::kAlive || node.meta.cluster != state->cluster) continue;
-    if (state->current.find(node.id) || (state->next && state->next->find(node.id))) continue;
-    fresh.push_back(node);
+    if (state->member(node.id) == nullptr) fresh.push_back(node);
   }
   return fresh;
 }
@@ -64,8 +63,15 @@ Result<NamedNode> Roster::find(const std::string& name, Meant meant) const {
   std::vector<NamedNode> in, out;
   for (const MemberStatus& one : members())
     in.push_back({one.member.id, one.member.name, one.gossip ? one.gossip->meta.rpc.host : ""});
+  const auto state = layouts_.state();
+  for (size_t i = 0; state && i < state->gateways.size(); ++i) {
+    const MemberView* known = gossip_.find(state->gateways[i].id);
+    in.push_back(
+        {state->gateways[i].id, state->gateways[i].name, known ? known->meta.rpc.host : ""});
+  }
   for (const MemberView& node : new_nodes())
-    out.push_back({node.id, node.meta.name, node.meta.rpc.host});
+    if (state->gateway(node.id) == nullptr)
+      out.push_back({node.id, node.meta.name, node.meta.rpc.host});
   std::vector<NamedNode> all = in;
   all.insert(all.end(), out.begin(), out.end());
   Result<NamedNode> found = find_node(all, name);

@@ -32,11 +32,12 @@ class Roster {
   // Whether this node acts for all members, so that they do not outbid each other. It is a hint:
   // the layout register is safe whoever proposes.
   bool leads() const;
-  // Nodes of this cluster that are up and no members.
+  // Nodes of this cluster that are up and no members. Gateways are among them.
   std::vector<MemberView> new_nodes() const;
   // All that are up and should know the layout, without this node.
   std::vector<NodeId> everybody() const;
-  // A member, or another node that gossip knows, by what people call it. Errors: as find_node.
+  // A member, a gateway, or another node that gossip knows, by what people call it. Errors: as
+  // find_node.
   Result<NamedNode> find(const std::string& name, Meant meant = Meant::kAny) const;
 
  private:

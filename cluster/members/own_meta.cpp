@@ -34,6 +34,7 @@ MemberMeta OwnMeta::meta() const {
   MemberMeta meta;
   meta.name = config_.name;
   meta.zone = config_.zone;
+  meta.role = config_.role;
   meta.version = kCoveyVersion;
   meta.level = kClusterLevel;
   meta.gossip = told(config_.listen_gossip);

@@ -112,9 +112,12 @@ GivenName Invitations::give_name(const NameRequest& wish) {
       holder.silent = one.gossip ? now - one.gossip->last_seen : now - deps_.started;
     holders.push_back(std::move(holder));
   }
-  for (const Candidate& one : deps_.cluster.planner().candidates())
-    holders.push_back(
-        {one.gossip.id, one.gossip.meta.name, one.gossip.meta.gossip.host, std::nullopt});
+  for (const MemberView& one : deps_.cluster.roster().new_nodes())
+    holders.push_back({one.id, one.meta.name, one.meta.gossip.host, std::nullopt});
+  // A gateway keeps its name while it is off, until it is removed.
+  if (const auto layout = deps_.cluster.layout())
+    for (const GatewayNode& one : layout->gateways)
+      holders.push_back({one.id, one.name, {}, std::nullopt});
   return names_.give(wish, holders, now);
 }
 

@@ -57,13 +57,15 @@ void SecretRotation::in_use_elsewhere(const std::string& raw) {
   if (ring_.phase == Phase::kStaged && raw == raw_secret(ring_.other)) next_in_use_ = true;
 }
 
-bool SecretRotation::is_member(const NodeId& node) const {
+bool SecretRotation::takes_part(const NodeId& node) const {
   auto layout = deps_.topology.layout();
-  return layout && (layout->current.find(node) || (layout->next && layout->next->find(node)));
+  return layout && (layout->member(node) != nullptr || layout->gateway(node) != nullptr);
 }
 
 bool SecretRotation::skips(const Member& member) const {
-  return ring_.forced && !deps_.topology.alive(member.id);
+  const bool is_away = !deps_.topology.alive(member.id);
+  if (deps_.topology.layout()->member(member.id) == nullptr) return ring_.forced || is_away;
+  return ring_.forced && is_away;
 }
 
 uint64_t SecretRotation::to_reseal() const {
@@ -108,7 +110,7 @@ Task<Status> SecretRotation::change(SecretRing from, SecretRing to) {
 
 Task<Status> SecretRotation::rotate(bool force) {
   auto layout = deps_.topology.layout();
-  if (!layout || !is_member(deps_.peers.self()))
+  if (!layout || !takes_part(deps_.peers.self()))
     co_return fail(ErrorCode::kUnavailable,
                    "this node is no member of a cluster yet: rotate on one that is");
   if (ring_.settled()) {
@@ -126,6 +128,14 @@ Task<Status> SecretRotation::rotate(bool force) {
   co_return Status();
 }
 
+// In two steps, so that the key of the folders is sealed anew while the old secret opens it.
+Task<Status> SecretRotation::catch_up(ClusterSecret current) {
+  const SecretRing active = SecretRing(ring_.use).staged(current).activated();
+  CO_TRY_STATUS(co_await change(ring_, active));
+  const SecretRing settled = active.settled_down();
+  co_return co_await change(active, settled);
+}
+
 // Errors: kConflict, kStale: this node stays with what it has.
 Task<Status> SecretRotation::take(std::string_view from_id, ClusterSecret next) {
   if (same(ring_.use, next) || (!ring_.settled() && same(ring_.other, next))) co_return Status();
@@ -140,7 +150,7 @@ Task<Status> SecretRotation::take(std::string_view from_id, ClusterSecret next) 
 }
 
 Task<Result<PeerMessage>> SecretRotation::serve(NodeId from, PeerMessage request) {
-  if (!is_member(from))
+  if (!takes_part(from))
     co_return fail(ErrorCode::kDenied, "only members of the layout speak of secrets");
   Reader reader(request.head);
   auto verb = static_cast<RotationVerb>(reader.u8());
@@ -207,6 +217,9 @@ Task<std::vector<SecretRotation::Member>> SecretRotation::ask_members() const {
   };
   add(layout->current);
   if (layout->next) add(*layout->next);
+  for (const GatewayNode& gateway : layout->gateways)
+    if (gateway.id != deps_.peers.self() && deps_.topology.alive(gateway.id))
+      members.push_back({gateway.id, gateway.name, std::nullopt, {}});
   Scope scope;
   for (Member& member : members) scope.spawn(ask(member, state_request()));
   co_await scope.join();

@@ -14,6 +14,9 @@
 // nothing had happened. `force` goes on without those that are not up; one that was not staged by
 // then must be given the new secret by hand.
 //
+// The layout's gateways take part like members while they are up. One that is off holds nothing up,
+// and gets the secret when it is back (gateway_secret.h).
+//
 // Two rotations begun at the same time: a node that is only staged changes over to the one whose id
 // is lower, never back; whoever begins one is staged itself first. So when all members have been
 // seen staged with one secret, no other is left. New nodes are not taken into the layout meanwhile.
@@ -61,6 +64,8 @@ class SecretRotation final : public PeerHandler {
   // Begins a rotation, or looks at the one under way. `force`: it shall not wait for members that
   // are not up. Errors: kUnavailable (no layout yet, or it is changing), kDenied, kIo (the file).
   Task<Status> rotate(bool force);
+  // This gateway has missed a rotation. Errors: kConflict, kDenied, kIo (the file).
+  Task<Status> catch_up(ClusterSecret current);
   bool under_way() const { return !ring_.settled(); }
   const SecretRing& ring() const { return ring_; }
   // Somebody seals gossip with this accepted secret that is not in use here.
@@ -92,7 +97,7 @@ class SecretRotation final : public PeerHandler {
   Task<void> ask(Member& member, std::string request) const;
   Task<Status> change(SecretRing from, SecretRing to);
   Task<Status> take(std::string_view from_id, ClusterSecret next);
-  bool is_member(const NodeId& node) const;
+  bool takes_part(const NodeId& node) const;
   bool skips(const Member& member) const;
   uint64_t to_reseal() const;
   State own_state() const;

@@ -160,6 +160,24 @@ export default {
   "Loss": "Verlust",
   "This month": "Diesen Monat",
   "Add a box": "Box hinzufügen",
+  "A box without a share": "Eine Box ohne Anteil an den Daten",
+  "An arbiter is a small third box beside two that have disks. Every file is then kept twice, and any one box may die.":
+    "Ein Arbiter ist eine kleine dritte Box neben zweien mit Platten. Jede Datei liegt dann zweimal vor, und eine beliebige Box darf ausfallen.",
+  "Invite an arbiter": "Arbiter einladen",
+  "A gateway serves S3 where it is needed, such as beside a GPU. It may be switched off.":
+    "Ein Gateway bietet S3 dort an, wo es gebraucht wird, etwa neben einer GPU. Es darf ausgeschaltet sein.",
+  "Invite a gateway": "Gateway einladen",
+  "{name} is off.": "{name} ist aus.",
+  "It is a gateway: only its own clients need it.": "Es ist ein Gateway: Nur seine eigenen Clients brauchen es.",
+  "Older files have only one copy until then.": "Von älteren Dateien gibt es bis dahin nur eine Kopie.",
+  "It is an arbiter. While a box with data is down, it has room for {size} of new files.":
+    "Sie ist ein Arbiter. Solange eine Box mit Daten ausfällt, hat sie Platz für {size} an neuen Dateien.",
+  "At the pace of the last day that lasts about {n} hour.|At the pace of the last day that lasts about {n} hours.":
+    "Beim Tempo des letzten Tages reicht das etwa {n} Stunde.|Beim Tempo des letzten Tages reicht das etwa {n} Stunden.",
+  "Cache": "Cache",
+  "arbiter": "Arbiter",
+  "gateway": "Gateway",
+  "gateway, off": "Gateway, aus",
   "A new box gets its share of the data while everything is served.":
     "Eine neue Box bekommt ihren Anteil der Daten im laufenden Betrieb.",
   "Close": "Schließen",
@@ -380,6 +398,8 @@ export default {
   "There is only one copy of your files. With three boxes any one of them may die.":
     "Es gibt nur eine Kopie Ihrer Dateien. Von drei Boxen darf jede beliebige ausfallen.",
   "Your files are all there. Some copies are still being written.": "Ihre Dateien sind alle da. Einige Kopien werden noch geschrieben.",
+  "The other boxes serve your files, but older ones have only one copy now. Bring {boxes} back.":
+    "Die anderen Boxen liefern Ihre Dateien, aber von älteren gibt es jetzt nur eine Kopie. Bringen Sie {boxes} zurück.",
   "Your data is safe: every file is kept on {n} boxes.": "Ihre Daten sind sicher: Jede Datei liegt auf {n} Boxen.",
   "Do not switch the old store off: the import is not finished.": "Schalten Sie den alten Speicher nicht ab: Der Import ist nicht abgeschlossen.",
   "Go to the import": "Zum Import",

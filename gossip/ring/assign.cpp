@@ -12,6 +12,7 @@
 #include <set>
 
 #include "base/core/check.h"
+#include "gossip/ring/arbiters.h"
 #include "gossip/ring/flow.h"
 #include "gossip/ring/layout.h"
 #include "gossip/ring/quotas.h"
@@ -228,6 +229,14 @@ QuotaInput quota_input(const std::vector<Member>& members, uint32_t partitions, 
   return in;
 }
 
+Sets assignment_over(const Layout* previous, const std::vector<Member>& members,
+                     uint32_t partitions, uint32_t copies) {
+  Sets kept = carried_over(previous, members, partitions, copies);
+  QuotaInput in = quota_input(members, partitions, copies, kept);
+  Sets sets = Placement(in, replica_quotas(in)).run(kept);
+  return ordered(std::move(sets), kept, copies, static_cast<uint32_t>(members.size()));
+}
+
 void fill_tenures(const Layout* previous, uint32_t epoch, Layout& layout) {
   layout.since.resize(layout.assignment.size());
   for (PartitionId p = 0; p < layout.partitions(); ++p)
@@ -252,12 +261,17 @@ Result<Layout> assign_layout(const Layout* previous, std::vector<Member> members
   Layout layout;
   layout.version = previous ? previous->version + 1 : 1;
   layout.copies = std::min<uint32_t>(kCopiesMax, static_cast<uint32_t>(members.size()));
-  Sets kept = carried_over(previous, members, partitions, layout.copies);
-  QuotaInput in = quota_input(members, partitions, layout.copies, kept);
-  Sets sets = Placement(in, replica_quotas(in)).run(kept);
-  layout.assignment =
-      ordered(std::move(sets), kept, layout.copies, static_cast<uint32_t>(members.size()));
   layout.members = std::move(members);
+  const std::vector<Member> data = data_members(layout.members);
+  if (data.size() == layout.members.size() || data.size() < kCopiesBesideArbiter) {
+    layout.assignment = assignment_over(previous, layout.members, partitions, layout.copies);
+  } else {
+    layout.assignment = assignment_over(previous, data, partitions, kCopiesBesideArbiter);
+    for (std::vector<uint16_t>& replicas : layout.assignment)
+      for (uint16_t& index : replicas)
+        index = static_cast<uint16_t>(layout.find(data[index].id) - layout.members.data());
+    add_arbiters(previous, layout);
+  }
   fill_tenures(previous, epoch, layout);
   return layout;
 }

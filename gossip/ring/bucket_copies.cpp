@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <string_view>
+#include <utility>
 
 #include "gossip/ring/topology.h"
 #include "proto/protocol.h"
@@ -21,7 +22,9 @@ using Zones = std::map<std::string_view, uint32_t>;
 
 uint32_t bucket_copies(const std::vector<Member>& members) {
   Zones zones;
-  for (const Member& member : members) ++zones[member.zone];
+  bool has_arbiter = false;  // a partition has one at most
+  for (const Member& member : members)
+    if (!member.arbiter || !std::exchange(has_arbiter, true)) ++zones[member.zone];
   uint32_t room = 0;
   for (const auto& [zone, size] : zones)
     room += zones.size() < kZonesThatSpread ? size : std::min(size, kPerZoneMax);
@@ -45,7 +48,7 @@ void add_bucket_copies(const Layout& before, uint32_t epoch, Layout& layout) {
     for (uint16_t member : order) {
       const Member& node = layout.members[member];
       const bool has = std::find(replicas.begin(), replicas.end(), member) != replicas.end();
-      if (has || in_zone[node.zone] >= most || replicas.size() == wanted) continue;
+      if (has || node.arbiter || in_zone[node.zone] >= most || replicas.size() == wanted) continue;
       replicas.push_back(member);
       layout.since[buckets].push_back(before.tenure(buckets, node.id).value_or(epoch));
       ++in_zone[node.zone];

@@ -4,10 +4,14 @@
 
 namespace covey {
 
+bool can_have_columns(const Layout& layout, PartitionId partition) {
+  return layout.assignment[partition].size() == kColumns && layout.arbiter(partition) == nullptr;
+}
+
 void number_columns(const Layout& before, Layout& layout) {
   std::vector<std::vector<uint8_t>> all(layout.partitions());
   for (PartitionId p = 0; p < layout.partitions(); ++p) {
-    if (layout.assignment[p].size() != kColumns) continue;
+    if (!can_have_columns(layout, p)) continue;
     std::vector<uint8_t>& columns = all[p];
     for (const NodeId& node : layout.replicas(p))
       columns.push_back(column_of(before, p, node).value_or(kColumns));
@@ -33,11 +37,15 @@ std::optional<uint8_t> column_of(const LayoutState& state, PartitionId partition
                                  const NodeId& node) {
   const std::optional<uint8_t> now = column_of(state.current, partition, node);
   if (!state.next || !state.next->tenure(partition, node)) return now;
+  const Member* arbiter = state.next->arbiter(partition);
+  if (arbiter != nullptr && arbiter->id == node) return now;
   const std::optional<uint8_t> next = column_of(*state.next, partition, node);
   return now == next || !state.current.tenure(partition, node) ? next : std::nullopt;
 }
 
-bool is_needed_for_columns(const LayoutState& state, PartitionId partition, const NodeId& node) {
+bool is_needed_for_blocks(const LayoutState& state, PartitionId partition, const NodeId& node) {
+  const ReplicaSets sets = replica_sets(state, partition);
+  if (sets.has_arbiter()) return sets.changes() && node != sets.next_arbiter;
   if (!state.current.has_columns()) return false;
   const std::optional<uint8_t> now = column_of(state.current, partition, node);
   return !state.current.tenure(partition, node) || now != column_of(*state.next, partition, node);

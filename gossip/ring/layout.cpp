@@ -33,6 +33,17 @@ const Member* Layout::find(const NodeId& id) const {
   return at != members.end() && at->id == id ? &*at : nullptr;
 }
 
+const Member* Layout::arbiter(PartitionId partition) const {
+  if (partition >= assignment.size() || assignment[partition].size() < kCopiesMax) return nullptr;
+  const Member* found = nullptr;
+  for (const uint16_t index : assignment[partition]) {
+    if (!members[index].arbiter) continue;
+    if (found != nullptr) return nullptr;
+    found = &members[index];
+  }
+  return found;
+}
+
 std::optional<uint32_t> Layout::tenure(PartitionId partition, const NodeId& node) const {
   if (partition >= assignment.size()) return std::nullopt;
   const auto& replicas = assignment[partition];
@@ -61,6 +72,16 @@ bool LayoutState::recovers(const LayoutState& old, const NodeId& node) const {
 
 bool LayoutState::has_departed(const NodeId& node) const { return has_node(departed, node); }
 
+const Member* LayoutState::member(const NodeId& node) const {
+  const Member* now = current.find(node);
+  return now != nullptr || !next ? now : next->find(node);
+}
+
+const GatewayNode* LayoutState::gateway(const NodeId& node) const {
+  const auto found = std::ranges::find(gateways, node, &GatewayNode::id);
+  return found == gateways.end() ? nullptr : &*found;
+}
+
 bool LayoutState::replaced(const NodeId& node) const {
   if (!next) return false;
   const Member* old = current.find(node);
@@ -74,6 +95,22 @@ std::vector<NodeId> ReplicaSets::all() const {
   std::vector<NodeId> nodes = current;
   for (const NodeId& node : next)
     if (!has_node(nodes, node)) nodes.push_back(node);
+  if (has_arbiter())
+    std::ranges::stable_partition(nodes, [this](const NodeId& node) { return keeps_blocks(node); });
+  return nodes;
+}
+
+bool ReplicaSets::keeps_blocks_now(const NodeId& node) const {
+  return has_node(current, node) && node != arbiter;
+}
+
+bool ReplicaSets::keeps_blocks(const NodeId& node) const {
+  return keeps_blocks_now(node) || (has_node(next, node) && node != next_arbiter);
+}
+
+std::vector<NodeId> ReplicaSets::data_nodes() const {
+  std::vector<NodeId> nodes = all();
+  std::erase_if(nodes, [this](const NodeId& node) { return !keeps_blocks(node); });
   return nodes;
 }
 
@@ -83,7 +120,7 @@ bool ReplicaSets::quorum(const std::vector<NodeId>& yes) const {
 
 bool ReplicaSets::changes() const {
   if (next.empty()) return false;
-  return current.size() != next.size() ||
+  return current.size() != next.size() || arbiter != next_arbiter ||
          std::any_of(next.begin(), next.end(),
                      [this](const NodeId& node) { return !has_node(current, node); });
 }
@@ -91,7 +128,10 @@ bool ReplicaSets::changes() const {
 ReplicaSets replica_sets(const LayoutState& state, PartitionId partition) {
   ReplicaSets sets;
   sets.current = state.current.replicas(partition);
-  if (state.next) sets.next = state.next->replicas(partition);
+  if (const Member* arbiter = state.current.arbiter(partition)) sets.arbiter = arbiter->id;
+  if (!state.next) return sets;
+  sets.next = state.next->replicas(partition);
+  if (const Member* arbiter = state.next->arbiter(partition)) sets.next_arbiter = arbiter->id;
   return sets;
 }
 

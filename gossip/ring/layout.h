@@ -21,8 +21,17 @@ struct Member {
   std::string name;  // the operator's name for the box; unique in a layout
   std::string zone;
   uint64_t capacity_bytes = 0;
+  bool arbiter = false;  // its role; Layout::arbiter() says where it acts as one
   bool operator==(const Member&) const = default;
 };
+
+// A node that serves S3 and is no member. The layout names it, so that it gets new secrets.
+struct GatewayNode {
+  NodeId id;
+  std::string name;
+  bool operator==(const GatewayNode&) const = default;
+};
+inline constexpr size_t kGatewaysMax = 64;
 
 // One complete assignment. Immutable once made.
 struct Layout {
@@ -34,7 +43,7 @@ struct Layout {
   // bootstrap). A node that left and came back has a new tenure. So a node that was off meanwhile
   // knows that its old data is outdated.
   std::vector<std::vector<uint32_t>> since;
-  // For each index of `assignment`, where a partition has three replicas: that replica's column
+  // For each index of `assignment`, where a partition has three data nodes: that replica's column
   // (columns.h). Empty until the cluster first codes objects.
   std::vector<std::vector<uint8_t>> columns;
   bool operator==(const Layout&) const = default;
@@ -44,6 +53,9 @@ struct Layout {
   // In ring order: requests for a partition are routed to the first live one.
   std::vector<NodeId> replicas(PartitionId partition) const;
   const Member* find(const NodeId& id) const;
+  // nullptr: all replicas keep blocks. So does an arbiter beside fewer than two data nodes, since
+  // a write needs two disks.
+  const Member* arbiter(PartitionId partition) const;
   // The epoch since which `node` is a replica of the partition; nullopt: it is not a replica.
   std::optional<uint32_t> tenure(PartitionId partition, const NodeId& node) const;
   // Partitions with fewer replicas than `copies`: the others were lost (recovery.h).
@@ -76,10 +88,14 @@ struct LayoutState {
   // in a recovery, the newest last. They never come back under these ids.
   std::vector<FormerCluster> former;
   std::vector<NodeId> lost;
+  std::vector<GatewayNode> gateways;
   bool operator==(const LayoutState&) const = default;
 
   bool joint() const { return next.has_value(); }
   bool has_departed(const NodeId& node) const;
+  // In either layout. nullptr: it is no member.
+  const Member* member(const NodeId& node) const;
+  const GatewayNode* gateway(const NodeId& node) const;
   // Whether this cluster was recovered from the cluster of `old`, and `node` was not given up.
   bool recovers(const LayoutState& old, const NodeId& node) const;
   // Whether `next` has another node of this node's name, which takes its place
@@ -93,12 +109,19 @@ struct LayoutState {
 // joint.
 struct ReplicaSets {
   std::vector<NodeId> current;
-  std::vector<NodeId> next;  // empty unless joint
-  // Every replica of either set, current first, each once.
+  std::vector<NodeId> next;                               // empty unless joint
+  std::optional<NodeId> arbiter = {}, next_arbiter = {};  // among `current`; among `next`
+  // Every replica of either set, each once: current first, and arbiters last.
   std::vector<NodeId> all() const;
+  bool has_arbiter() const { return arbiter || next_arbiter; }
+  // Whether the node is a data node in either set; in the current one.
+  bool keeps_blocks(const NodeId& node) const;
+  bool keeps_blocks_now(const NodeId& node) const;
+  // all() without the arbiters.
+  std::vector<NodeId> data_nodes() const;
   // `yes` holds a majority of current and, while joint, of next.
   bool quorum(const std::vector<NodeId>& yes) const;
-  // Whether data has to move: the layout is joint, and the two sets differ.
+  // Whether data has to move: the layout is joint, and the two sets or their roles differ.
   bool changes() const;
 };
 // `yes` holds more than half of `set`.
@@ -109,8 +132,8 @@ ReplicaSets replica_sets(const LayoutState& state, PartitionId partition);
 // Assigns `partitions` partitions to `members`, spread over as many zones as the copies allow,
 // weighted by capacity (error <= 5 % of ideal) and moving no more than 1.1 x the minimum from
 // `previous` (nullptr: none). Replicas that are new get the tenure `epoch`: that of the joint
-// state. Errors: kInvalid (no members, duplicate id or name, zero capacity, more than kNodesMax
-// members).
+// state. With an arbiter, each partition gets two data nodes and one arbiter. Errors: kInvalid (no
+// members, duplicate id or name, zero capacity, more than kNodesMax members).
 Result<Layout> assign_layout(const Layout* previous, std::vector<Member> members,
                              uint32_t partitions, uint32_t epoch = 0);
 

@@ -9,6 +9,8 @@
 // Format 5 stands for 4 where the buckets' partition has more than `copies` replicas: releases that
 // do not know that refuse it. Format 6 stands for both where the layouts have columns: there a
 // partition with three replicas is followed by their columns, a byte each.
+// Format 7 has roles: a byte after `joint` says whether there are columns, one after each member
+// whether it is an arbiter, and `varint gateways | (id | name)*` follows the recovery.
 // Decoding accepts only what encoding makes: sorted unique members, distinct indices in range.
 #include <xxhash.h>
 
@@ -28,6 +30,7 @@ namespace {
 constexpr uint8_t kFormat = 4;
 constexpr uint8_t kFormatWithBucketCopies = 5;
 constexpr uint8_t kFormatWithColumns = 6;
+constexpr uint8_t kFormatWithRoles = 7;
 constexpr uint8_t kFormatWithoutRecovery = 2;
 constexpr uint8_t kFormatWithoutLevel = 3;
 constexpr size_t kChecksumBytes = 8;
@@ -40,7 +43,7 @@ void write_ids(Writer& w, const std::vector<NodeId>& ids) {
   for (const NodeId& id : ids) w.raw(id.view());
 }
 
-void write_layout(Writer& w, const Layout& layout) {
+void write_layout(Writer& w, const Layout& layout, uint8_t format) {
   w.u64(layout.version);
   w.u8(static_cast<uint8_t>(layout.copies));
   w.varint(layout.members.size());
@@ -49,6 +52,7 @@ void write_layout(Writer& w, const Layout& layout) {
     w.bytes(member.name);
     w.bytes(member.zone);
     w.u64(member.capacity_bytes);
+    if (format == kFormatWithRoles) w.u8(member.arbiter ? 1 : 0);
   }
   w.varint(layout.assignment.size());
   for (size_t p = 0; p < layout.assignment.size(); ++p) {
@@ -66,7 +70,7 @@ Error malformed(std::string what) {
   return Error{ErrorCode::kCorrupt, "layout record is malformed: " + std::move(what), {}};
 }
 
-Result<std::vector<Member>> read_members(Reader& r) {
+Result<std::vector<Member>> read_members(Reader& r, uint8_t format) {
   uint64_t count = r.varint();
   if (!r.ok() || count == 0 || count > kNodesMax)
     return tl::unexpected<Error>(malformed("member count"));
@@ -77,14 +81,16 @@ Result<std::vector<Member>> read_members(Reader& r) {
     auto id = NodeId::from_bytes(r.raw(NodeId::kSize));
     std::string_view name = r.bytes(), zone = r.bytes();
     member.capacity_bytes = r.u64();
-    if (!r.ok() || !id || name.size() > kLabelBytesMax || zone.size() > kLabelBytesMax ||
-        member.capacity_bytes == 0 || !names.insert(name).second)
+    const uint8_t arbiter = format == kFormatWithRoles ? r.u8() : 0;
+    if (!r.ok() || !id || arbiter > 1 || name.size() > kLabelBytesMax ||
+        zone.size() > kLabelBytesMax || member.capacity_bytes == 0 || !names.insert(name).second)
       return tl::unexpected<Error>(malformed("member"));
     if (!members.empty() && !(members.back().id < *id))
       return tl::unexpected<Error>(malformed("members out of order"));
     member.id = *id;
     member.name = name;
     member.zone = zone;
+    member.arbiter = arbiter == 1;
     members.push_back(std::move(member));
   }
   return members;
@@ -116,21 +122,33 @@ Status read_recovery(Reader& r, LayoutState& state) {
   return {};
 }
 
-Result<std::vector<uint8_t>> read_columns(Reader& r, size_t replicas) {
+Status read_gateways(Reader& r, LayoutState& state) {
+  const uint64_t count = r.varint();
+  if (!r.ok() || count > kGatewaysMax) return tl::unexpected<Error>(malformed("gateways"));
+  for (uint64_t i = 0; i < count; ++i) {
+    const auto id = NodeId::from_bytes(r.raw(NodeId::kSize));
+    const std::string_view name = r.bytes();
+    if (!r.ok() || !id || name.size() > kLabelBytesMax || state.gateway(*id) != nullptr)
+      return tl::unexpected<Error>(malformed("gateway"));
+    state.gateways.push_back({*id, std::string(name)});
+  }
+  return {};
+}
+
+Result<std::vector<uint8_t>> read_columns(Reader& r) {
   constexpr uint8_t kAll[kColumns] = {0, 1, 2};
-  if (replicas != kColumns) return {};
   std::vector<uint8_t> columns{r.u8(), r.u8(), r.u8()};
   if (!std::is_permutation(columns.begin(), columns.end(), kAll))
     return tl::unexpected<Error>(malformed("columns"));
   return columns;
 }
 
-Result<Layout> read_layout(Reader& r, uint8_t format) {
+Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
   Layout layout;
   const bool counted = format > kFormatWithoutRecovery;
   layout.version = r.u64();
   layout.copies = r.u8();
-  TRY(layout.members, read_members(r));
+  TRY(layout.members, read_members(r, format));
   if (layout.copies == 0 || layout.copies > kCopiesMax || layout.copies > layout.members.size())
     return tl::unexpected<Error>(malformed("copies"));
   const uint64_t least = counted ? 1 + kReplicaBytesMin : layout.copies * kReplicaBytesMin;
@@ -157,8 +175,9 @@ Result<Layout> read_layout(Reader& r, uint8_t format) {
       replicas.push_back(index);
       layout.since[p].push_back(static_cast<uint32_t>(since));
     }
-    if (format != kFormatWithColumns) continue;
-    TRY(layout.columns.emplace_back(), read_columns(r, count));
+    if (has_columns) layout.columns.emplace_back();
+    if (!has_columns || !can_have_columns(layout, static_cast<PartitionId>(p))) continue;
+    TRY(layout.columns.back(), read_columns(r));
   }
   if (!r.ok()) return tl::unexpected<Error>(malformed("assignment"));
   return layout;
@@ -173,6 +192,12 @@ bool has_bucket_copies(const LayoutState& state) {
 
 uint8_t format_of(const LayoutState& state) {
   CHECK(!state.next || state.next->has_columns() == state.current.has_columns());
+  const auto has_arbiter = [](const Layout& layout) {
+    return std::ranges::any_of(layout.members, &Member::arbiter);
+  };
+  if (!state.gateways.empty() || has_arbiter(state.current) ||
+      (state.next && has_arbiter(*state.next)))
+    return kFormatWithRoles;
   if (state.current.has_columns()) return kFormatWithColumns;
   return has_bucket_copies(state) ? kFormatWithBucketCopies : kFormat;
 }
@@ -190,18 +215,22 @@ Error outdated_release(uint32_t level, uint32_t known) {
 std::string encode_layout_state(const LayoutState& state) {
   std::string out;
   Writer w(out);
-  w.u8(format_of(state));
+  const uint8_t format = format_of(state);
+  w.u8(format);
   w.u32(state.level);
   w.raw(state.cluster.view());
   w.u32(state.epoch);
   w.u8(state.next ? 1 : 0);
-  write_layout(w, state.current);
-  if (state.next) write_layout(w, *state.next);
+  if (format == kFormatWithRoles) w.u8(state.current.has_columns() ? 1 : 0);
+  write_layout(w, state.current, format);
+  if (state.next) write_layout(w, *state.next, format);
   write_ids(w, state.departed);
   w.varint(state.former.size());
   for (const FormerCluster& before : state.former)
     w.raw(before.cluster.view()), w.u32(before.epoch);
   write_ids(w, state.lost);
+  if (format == kFormatWithRoles) w.varint(state.gateways.size());
+  for (const GatewayNode& gateway : state.gateways) w.raw(gateway.id.view()), w.bytes(gateway.name);
   w.u64(XXH3_64bits(out.data(), out.size()));
   return out;
 }
@@ -214,7 +243,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   LayoutState state;
   const uint8_t format = r.u8();
   if (format >= kFormat) state.level = r.u32();
-  if (format > kFormatWithColumns)
+  if (format > kFormatWithRoles)
     return tl::unexpected<Error>(outdated_release(state.level, kClusterLevel));
   if (format < kFormatWithoutRecovery) return tl::unexpected<Error>(malformed("format"));
   if (sum.u64() != XXH3_64bits(body.data(), body.size()))
@@ -222,22 +251,26 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   auto cluster = ClusterId::from_bytes(r.raw(ClusterId::kSize));
   state.epoch = r.u32();
   uint8_t joint = r.u8();
-  if (!r.ok() || !cluster || state.epoch == 0 || state.level == 0 || joint > 1)
+  const uint8_t columns = format == kFormatWithRoles ? r.u8() : format == kFormatWithColumns;
+  if (!r.ok() || !cluster || state.epoch == 0 || state.level == 0 || joint > 1 || columns > 1)
     return tl::unexpected<Error>(malformed("header"));
   state.cluster = *cluster;
-  TRY(state.current, read_layout(r, format));
+  TRY(state.current, read_layout(r, format, columns == 1));
   if (joint) {
-    TRY(Layout next, read_layout(r, format));
+    TRY(Layout next, read_layout(r, format, columns == 1));
     if (next.partitions() != state.current.partitions())
       return tl::unexpected<Error>(malformed("partition counts differ"));
     state.next = std::move(next);
   }
-  if (std::max(format, kFormat) != format_of(state))
-    return tl::unexpected<Error>(malformed("replicas"));
   TRY(state.departed, read_ids(r, kDepartedMax, "departed"));
   if (format >= kFormatWithoutLevel) {
     TRY_STATUS(read_recovery(r, state));
   }
+  if (format == kFormatWithRoles) {
+    TRY_STATUS(read_gateways(r, state));
+  }
+  if (std::max(format, kFormat) != format_of(state))
+    return tl::unexpected<Error>(malformed("replicas"));
   if (!r.done()) return tl::unexpected<Error>(malformed("trailing bytes"));
   return state;
 }

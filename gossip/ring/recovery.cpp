@@ -61,6 +61,9 @@ Remains remains_without(const LayoutState& state, const std::vector<NodeId>& los
       ++remains.gone;
     else if (!sets.quorum(left))
       ++remains.no_quorum;
+    const auto has_bodies = [&sets](const NodeId& node) { return sets.keeps_blocks_now(node); };
+    if (sets.has_arbiter() && !left.empty() && std::ranges::none_of(left, has_bodies))
+      ++remains.no_bodies;
   }
   return remains;
 }

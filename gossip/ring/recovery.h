@@ -17,6 +17,7 @@ inline constexpr uint32_t kRecoveryEpochs = 1'000'000;
 struct Remains {
   uint32_t gone = 0;       // no copy is left
   uint32_t no_quorum = 0;  // some are, but no quorum: the newest writes may have been on the others
+  uint32_t no_bodies = 0;  // of these, only the arbiter is left
 };
 Remains remains_without(const LayoutState& state, const std::vector<NodeId>& lost);
 

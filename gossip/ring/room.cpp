@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "gossip/ring/arbiters.h"
+
 namespace covey {
 namespace {
 
@@ -14,19 +16,21 @@ std::vector<uint64_t> capacities(const Layout& layout) {
   return bytes;
 }
 
-// How many partitions with objects each member has. What the buckets' partition has beyond `copies`
-// is for their rows (bucket_copies.h).
+// Of how many partitions each member keeps the objects. What the buckets' partition has beyond
+// `copies` is for their rows (bucket_copies.h).
 std::vector<uint64_t> held(const Layout& layout) {
   std::vector<uint64_t> held(layout.members.size());
-  for (const auto& replicas : layout.assignment)
+  for (PartitionId p = 0; p < layout.partitions(); ++p) {
+    const std::vector<uint16_t>& replicas = layout.assignment[p];
     for (size_t i = 0; i < std::min<size_t>(replicas.size(), layout.copies); ++i)
-      ++held[replicas[i]];
+      if (&layout.members[replicas[i]] != layout.arbiter(p)) ++held[replicas[i]];
+  }
   return held;
 }
 
 std::set<std::string> zones_of(const Layout& layout) {
   std::set<std::string> zones;
-  for (const Member& member : layout.members) zones.insert(member.zone);
+  for (const Member& member : data_members(layout.members)) zones.insert(member.zone);
   return zones;
 }
 
@@ -46,7 +50,8 @@ std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& b
 std::optional<Room> room_of(const Layout& layout) { return room_of(layout, capacities(layout)); }
 
 std::optional<Growth> one_more_box(const Layout& layout) {
-  std::vector<uint64_t> sizes = capacities(layout);
+  std::vector<uint64_t> sizes;
+  for (const Member& member : data_members(layout.members)) sizes.push_back(member.capacity_bytes);
   if (sizes.empty()) return std::nullopt;
   std::nth_element(sizes.begin(), sizes.begin() + static_cast<ptrdiff_t>(sizes.size() / 2),
                    sizes.end());
@@ -75,10 +80,10 @@ std::optional<Growth> one_more_box(const Layout& layout) {
 std::optional<LoneBox> lone_box(const Layout& layout) {
   const std::set<std::string> zones = zones_of(layout);
   auto room = room_of(layout);
-  if (!room || zones.size() < 2 || zones.size() > layout.copies) return std::nullopt;
+  if (!room || zones.size() < 2 || zones.size() > block_copies(layout)) return std::nullopt;
   const Member& first = layout.members[room->full_first];
-  auto same_zone = std::count_if(layout.members.begin(), layout.members.end(),
-                                 [&first](const Member& one) { return one.zone == first.zone; });
+  const auto same_zone =
+      std::ranges::count(data_members(layout.members), first.zone, &Member::zone);
   if (same_zone > 1 || held(layout)[room->full_first] < layout.partitions()) return std::nullopt;
   std::vector<uint64_t> bytes = capacities(layout);
   bytes[room->full_first] = UINT64_MAX;

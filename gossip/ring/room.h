@@ -22,7 +22,7 @@ std::optional<Room> room_of(const Layout& layout);  // with the members' capacit
 
 // The room after adding one more box of the usual size, in the zone where it adds most.
 struct Growth {
-  uint64_t capacity_bytes = 0;  // of the new box: the median of all boxes
+  uint64_t capacity_bytes = 0;  // of the new box: the median of the data nodes
   std::string zone;             // empty: a new zone
   uint64_t bytes = 0;           // the room with that box
 };

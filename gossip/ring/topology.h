@@ -32,6 +32,8 @@ class Topology {
   virtual bool has_distances_of(const NodeId&) const { return has_distances(); }
   // False: all distances are 0.
   virtual bool has_distances() const { return false; }
+  // A gateway may be switched off for good, so it must never have the only copy of a write.
+  virtual bool is_gateway() const { return false; }
 };
 
 // Where the keys of one bucket's index shard live: hash(bucket, shard) modulo the partitions. Fixed

@@ -90,6 +90,13 @@ void Gossip::send_unsealed(Address to, std::string bytes) {
   });
 }
 
+void Gossip::ask_unsealed(Address to, std::string bytes) {
+  loop_.post([this, to = std::move(to), bytes = std::move(bytes)] {
+    if (running_) net_.send(to, bytes);
+    if (running_ && connections_) connections_->ask(to, bytes);
+  });
+}
+
 void Gossip::forget(NodeId id) {
   loop_.post([this, id] {
     swim_.forget(id);

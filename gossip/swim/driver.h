@@ -64,6 +64,8 @@ class Gossip {
   void set_secrets(std::vector<std::string> secrets);
   // As it is, not sealed.
   void send_unsealed(Address to, std::string bytes);
+  // The same by UDP and by TCP, for a question that has to arrive.
+  void ask_unsealed(Address to, std::string bytes);
   void start();
   void update_meta(MemberMeta meta);
   void set_seeds(std::vector<Address> seeds);

@@ -10,6 +10,7 @@
 #include "base/async/net.h"
 #include "base/core/codec.h"
 #include "base/core/ids.h"
+#include "gossip/swim/node_role.h"
 
 namespace covey {
 
@@ -47,6 +48,7 @@ struct MemberMeta {
   std::map<uint32_t, uint16_t> distances;
   // Further names and addresses at which its ports may be reached.
   std::vector<std::string> hosts;
+  NodeRole role = NodeRole::kData;  // that its settings ask for
   bool operator==(const MemberMeta&) const = default;
 };
 

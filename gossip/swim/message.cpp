@@ -1,5 +1,7 @@
 #include "gossip/swim/message.h"
 
+#include <algorithm>
+
 #include "base/core/check.h"
 #include "base/core/codec.h"
 
@@ -54,6 +56,8 @@ bool read_meta(Reader& r, MemberMeta& m) {
   if (hosts > kMemberHostsMax) return false;
   for (size_t i = 0; i < hosts; ++i)
     if (!read_text(r, m.hosts.emplace_back())) return false;
+  // A role of a later release gets no share here.
+  if (!r.done()) m.role = std::min(static_cast<NodeRole>(r.u8()), NodeRole::kGateway);
   return r.ok();
 }
 
@@ -84,6 +88,7 @@ std::string encode_meta(const MemberMeta& m) {
   for (const auto& [member, ms] : m.distances) w.u32(member), w.u16(ms);
   w.u8(static_cast<uint8_t>(m.hosts.size()));
   for (const std::string& host : m.hosts) w.bytes(host);
+  if (m.role != NodeRole::kData) w.u8(static_cast<uint8_t>(m.role));
   return out;
 }
 

@@ -11,8 +11,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kSecretIdBytes = 8;
-
 std::string_view next_line(std::string_view& text) {
   std::string_view line = take_item(text, '\n');
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.remove_suffix(1);

@@ -41,7 +41,8 @@ struct SecretRing {
   SecretRing settled_down() const;  // REQUIRES: active
 };
 
-// The name of a secret, 8 bytes that reveal nothing of it.
+// The name of a secret, which reveals nothing of it.
+inline constexpr size_t kSecretIdBytes = 8;
 std::string secret_id(const ClusterSecret& secret);
 // The 32 bytes, for code that derives keys of its own.
 std::string raw_secret(const ClusterSecret& secret);

@@ -18,6 +18,7 @@ ActiveSegment::ActiveSegment(Runtime runtime, SegmentFiles& files, const Segment
                              Tier tier)
     : runtime_(runtime),
       files_(files),
+      options_(options),
       segment_bytes_(options.segment_bytes),
       ballast_(runtime.disk, files.dirs(), segment_bytes_) {
   for (size_t dir = 0; dir < options.dirs.size(); ++dir)
@@ -70,6 +71,17 @@ Task<void> ActiveSegment::close() {
   if (!cut) log_warn("a finished segment keeps its unused space: {}", to_string(cut.error()));
 }
 
+// Whether another segment would. The ring limits what a data node gets, but not an arbiter.
+bool ActiveSegment::takes_room_of_rows(const DiskSpace& space) const {
+  if (!options_.is_arbiter) return false;
+  const uint64_t set = options_.capacity_bytes;
+  const uint64_t capacity = set == 0 ? space.total_bytes : std::min(set, space.total_bytes);
+  uint64_t taken = segment_bytes_;
+  for (const auto& [id, segment] : files_.all()) taken += segment.missing ? 0 : segment.end;
+  return space.free_bytes < capacity / kArbiterRowsShare + segment_bytes_ ||
+         (set > 0 && taken > set - set / kArbiterRowsShare);
+}
+
 // In the directory with the most room. A put leaves the ballast alone and needs it there.
 Task<Status> ActiveSegment::next(bool move) {
   std::vector<std::pair<uint64_t, size_t>> dirs;  // free bytes, number
@@ -78,6 +90,7 @@ Task<Status> ActiveSegment::next(bool move) {
     const bool scarce =
         space && space->free_bytes < space->total_bytes / kLeftToMetadataShare + segment_bytes_;
     if (scarce && !move && elsewhere_ && elsewhere_()) continue;
+    if (!move && space && takes_room_of_rows(*space)) continue;
     dirs.emplace_back(space ? space->free_bytes : 0, dir);
   }
   std::sort(dirs.rbegin(), dirs.rend());

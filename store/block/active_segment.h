@@ -42,11 +42,13 @@ class ActiveSegment {
   bool tight() const { return tight_; }
 
  private:
+  bool takes_room_of_rows(const DiskSpace& space) const;
   Task<Status> next(bool move);
   Task<Status> make(size_t dir, bool of_ballast);
 
   Runtime runtime_;
   SegmentFiles& files_;
+  const SegmentOptions& options_;
   uint64_t segment_bytes_;
   std::vector<size_t> dirs_;  // of its tier
   std::function<bool()> elsewhere_;

@@ -68,7 +68,8 @@ void BlockDebts::announce_settled(const BlockKey& key, const Replicas& replicas)
   message.ids.push_back(key.id);
   message.epoch = replicas.epoch;
   const std::string head = encode_block_message(message);
-  for (const NodeId& node : replicas.others) peers_.tell(node, PeerService::kBlock, head);
+  for (const NodeId& node : replicas.others)
+    if (replicas.sets.keeps_blocks(node)) peers_.tell(node, PeerService::kBlock, head);
   settled(message);
 }
 
@@ -169,8 +170,8 @@ Task<Result<size_t>> BlockDebts::settle_all() {
   co_return done;
 }
 
-// Makes sure that every replica has the block. True: settled. `away`: replicas that did not answer
-// in this round; they are not asked again, and the others get their copies meanwhile.
+// Makes sure that every data node has the block. True: settled. `away`: replicas that did not
+// answer in this round; they are not asked again, and the others get their copies meanwhile.
 Task<Result<bool>> BlockDebts::settle(BlockKey key, std::shared_ptr<std::set<NodeId>> away,
                                       bool announce) {
   if (!segments_.index().has(key)) {  // dropped, or set aside: nothing to give
@@ -180,6 +181,7 @@ Task<Result<bool>> BlockDebts::settle(BlockKey key, std::shared_ptr<std::set<Nod
   const Replicas replicas = replicas_of(topology_, key.home);
   bool all = true;
   for (const NodeId& node : replicas.others) {
+    if (!replicas.sets.keeps_blocks(node)) continue;
     if (away->contains(node) || !topology_.alive(node)) {
       all = false;
       continue;
@@ -190,6 +192,8 @@ Task<Result<bool>> BlockDebts::settle(BlockKey key, std::shared_ptr<std::set<Nod
     if (!brought.is(ErrorCode::kConflict)) away->insert(node);
     all = false;
   }
+  if (all && !replicas.self_in && replicas.sets.has_arbiter())
+    all = co_await transfer_.is_on_data_nodes(key);
   if (!all || topology_.layout()->epoch != replicas.epoch) co_return false;
   if (!replicas.self_in) {  // it came late, or back with a recovery: others hold the partition now
     std::vector<BlockKey> one;

@@ -2,6 +2,7 @@
 // it. The debt is a row beside the block's place, so a crash loses both or neither. What stays owed
 // is delivered by any node that has the block: it asks the others and sends what they lack.
 // A writer that has left a slow line out has the block forwarded at once.
+// Nothing is owed to an arbiter.
 //
 // Loop thread only.
 #pragma once
@@ -41,7 +42,7 @@ class BlockDebts {
   bool forward(BlockKey key, uint32_t bytes, const NodeId& for_node);
   // The block's copies are on their way. The job helps only if they take long.
   void postpone(const BlockKey& key);
-  // Tells all replicas, this node among them, that they all have the block.
+  // Tells all data nodes of the partition, and this node, that they all have the block.
   void announce_settled(const BlockKey& key, const Replicas& replicas);
 
   // Looks after the debts that are old enough.

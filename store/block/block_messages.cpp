@@ -58,6 +58,7 @@ std::string encode_block_message(const BlockMessage& m) {
       break;
     case BlockMessageKind::kHas:
     case BlockMessageKind::kRefused:
+    case BlockMessageKind::kVerify:
     case BlockMessageKind::kSettled:
       w.varint(m.ids.size());
       for (const BlockId& id : m.ids) write_id(w, id);
@@ -100,6 +101,7 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
       break;
     case BlockMessageKind::kHas:
     case BlockMessageKind::kRefused:
+    case BlockMessageKind::kVerify:
     case BlockMessageKind::kSettled: {
       uint64_t count = r.varint();
       if (count > kBlockIdsMax) return fail(ErrorCode::kInvalid, "too many blocks in one message");

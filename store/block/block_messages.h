@@ -35,6 +35,10 @@ enum class BlockMessageKind : uint8_t {
                      // as far as the block goes
   kForward = 12,     // id, size: the node is to bring the block to the replicas that lack it now.
                      // Errors: kOverloaded (too many such blocks wait for its line)
+  // From kRolesLevel on.
+  kVerify = 13,  // ids, epoch. Reply: one byte for each, '1': the node has read its copy just now,
+                 // or is covered by those that it has read, or the version is refused for good.
+                 // kStale: the node has another epoch
 };
 
 // What a node has of a block. The last two are of coded versions only (coverage.h).

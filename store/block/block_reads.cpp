@@ -40,7 +40,7 @@ BlockReads::BlockReads(Runtime runtime, Scope& scope, const Topology& topology,
 uint32_t BlockReads::read_step(PartitionId home, BlockId id) const {
   if (segments_.options().reads_whole_blocks) return kBlockBytesMax;
   const bool ours = coverage_.is_possible() ? segments_.index().has({home, id})
-                                            : replicas_of(topology_, home).self_in;
+                                            : replicas_of(topology_, home).self_keeps_blocks;
   return ours ? kLocalReadBytes : static_cast<uint32_t>(kBlockBytesMax);
 }
 
@@ -50,7 +50,7 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
   auto local = co_await segments_.get(key, offset, size, by);
   if (local) co_return std::move(local->bytes);
   if (local.is(ErrorCode::kInvalid)) co_return tl::unexpected<Error>(std::move(local).error());
-  const bool ours = replicas_of(topology_, home).self_in;
+  const bool ours = replicas_of(topology_, home).self_keeps_blocks;
   BlockMessage message;
   message.kind = BlockMessageKind::kGet;
   message.home = home;
@@ -69,6 +69,17 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
   co_return read;
 }
 
+Task<Result<Blob>> BlockReads::fetch(BlockKey key, TimePoint deadline) {
+  BlockMessage message;
+  message.kind = BlockMessageKind::kFetch;
+  message.home = key.home;
+  message.id = key.id;
+  message.size = kBlockBytes;  // for the hedge
+  Result<Blob> read = co_await read_elsewhere(key.home, message, false, deadline);
+  if (!read.is(ErrorCode::kNotFound) || !coverage_.is_possible()) co_return read;
+  co_return co_await read_elsewhere(key.home, std::move(message), false, deadline);
+}
+
 Task<bool> BlockReads::lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) {
   const auto lost = co_await restorer_.lost_of(home, std::move(ids), deadline);
   co_return lost && !lost->empty();
@@ -83,11 +94,10 @@ Task<Result<Blob>> BlockReads::compute(BlockMessage message, Gather<Result<Blob>
   if (!has_come(reads)) block = co_await restorer_.compute(key, deadline, for_client);
   computing_.release();
   if (!block) co_return tl::unexpected<Error>(std::move(block).error());
+  if (message.kind == BlockMessageKind::kFetch) co_return std::move(block->payload);
   if (message.offset + uint64_t{message.size} > block->payload.size())
     co_return fail(ErrorCode::kInvalid, "beyond the block's end");
-  const Blob piece = block->payload.slice(message.offset, message.size);
-  // A short piece must not keep the whole block in memory.
-  co_return 2 * piece.size() < block->payload.size() ? Blob::copy(piece.view()) : piece;
+  co_return part_of_block(block->payload, message.offset, message.size);
 }
 
 // `sources` are asked in their order, and this node stands for compute(). It comes before those
@@ -112,12 +122,21 @@ Task<bool> BlockReads::is_worth_waiting(std::vector<NodeId> silent, BlockKey key
 
 Task<Result<Blob>> BlockReads::read_at(NodeId node, BlockMessage message,
                                        Gather<Result<Blob>> reads, TimePoint deadline) {
-  const uint32_t size = message.size;
   const TimePoint began = runtime_.clock.now();
   std::function<bool()> is_wanted = [&reads] { return !has_come(reads); };
-  auto read = co_await transfer_.read(node, std::move(message), deadline, std::move(is_wanted));
-  if (read) times_.answered(node, size, runtime_.clock.now() - began);
-  co_return read;
+  Blob bytes;
+  if (message.kind == BlockMessageKind::kFetch) {
+    const BlockKey key{message.home, message.id};
+    const Urgency for_client;
+    CO_TRY(FetchedBlock block,
+           co_await transfer_.fetch(node, key, deadline, for_client, std::move(is_wanted)));
+    bytes = std::move(block.payload);
+  } else {
+    CO_TRY(bytes,
+           co_await transfer_.read(node, std::move(message), deadline, std::move(is_wanted)));
+  }
+  times_.answered(node, static_cast<uint32_t>(bytes.size()), runtime_.clock.now() - began);
+  co_return bytes;
 }
 
 // Whether pieces come steadily from one of the sources.
@@ -131,7 +150,7 @@ bool BlockReads::is_moving(const std::vector<NodeId>& sources, BlockKey key) con
 Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage message, bool ours,
                                               TimePoint deadline) {
   const BlockKey key{home, message.id};
-  std::vector<NodeId> nodes = nearest_first(topology_, replicas_of(topology_, home).others);
+  std::vector<NodeId> nodes = block_sources(topology_, replicas_of(topology_, home));
   if (coverage_.is_cut(key) || nodes.empty())
     coverage_.keeper_first(key, nodes), add_computing(nodes, 0);
   Gather<Result<Blob>> reads;

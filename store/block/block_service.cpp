@@ -7,6 +7,7 @@
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
 #include "base/core/human.h"
+#include "store/block/verify.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -37,8 +38,11 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
   peers.serve(PeerService::kBlock, *this);
   segments.damaged().on_damaged([this](const BlockKey& key) { repairs_.add(key); });
   segments.compaction().needs = [this](const BlockKey& key) {
-    return replicas_of(topology_, key.home).self_in && !coverage_.is_covered(key);
+    return replicas_of(topology_, key.home).self_keeps_blocks && !coverage_.is_covered(key);
   };
+  if (!segments.options().cache.dir.empty())
+    cache_ = std::make_unique<BlockCache>(segments.options().cache, runtime, kv, memory.copies,
+                                          std::bind_front(&BlockReads::fetch, &reads_));
 }
 
 Levels BlockService::levels() const {
@@ -63,6 +67,7 @@ Task<Status> BlockService::put_any_copy(PartitionId home, BlockId id, BlockOwner
 
 Task<Result<Blob>> BlockService::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
                                      TimePoint deadline, CheckedBy by) {
+  if (cache_ && topology_.is_gateway()) return cache_->get({home, id}, offset, size, deadline);
   return reads_.get(home, id, offset, size, deadline, by);
 }
 
@@ -95,6 +100,8 @@ Blocks::Usage BlockService::usage() const {
   usage.quarantined = segments_.damaged().quarantined();
   usage.to_repair = repairs_.size();
   usage.repaired = repairs_.repaired();
+  usage.written_bytes_per_hour = writes_.pace().bytes_per_hour(runtime_.clock.now());
+  if (cache_) usage.cache = cache_->usage();
   return usage;
 }
 
@@ -137,6 +144,12 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
         reply.head += refused ? '1' : '0';
       }
       co_return reply;
+    case BlockMessageKind::kVerify: {
+      if (message.epoch != topology_.layout()->epoch)
+        co_return fail(ErrorCode::kStale, "this node has another layout");
+      CO_TRY(reply.head, co_await verify_copies(segments_, coverage_, message.home, message.ids));
+      co_return reply;
+    }
     case BlockMessageKind::kFetch: {
       CO_TRY(auto record, co_await segments_.read_record(key));
       message.owner = record.first.owner;
@@ -219,6 +232,7 @@ std::vector<Job> BlockService::jobs() {
   all.push_back(repairs_.job());
   all.push_back(debts_.job());
   for (Job* one : {&compaction, &space, &files}) all.push_back(std::move(*one));
+  if (cache_) all.push_back(cache_->job());
   if (!segments_.has_slow_dirs()) return all;
   Job& eviction = all.emplace_back();
   eviction.name = "slow-disks";

@@ -1,6 +1,7 @@
 // BlockService: blocks replicated over the replicas of their home partition. It answers the other
 // nodes' questions about blocks and joins the parts, each of which has a header: block_writes.h,
-// block_reads.h, block_debts.h, repair_queue.h, block_transfer.h, coverage.h, pair_restorer.h.
+// block_reads.h, block_debts.h, repair_queue.h, block_transfer.h, coverage.h, pair_restorer.h,
+// block_cache.h.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include "base/core/level.h"
 #include "gossip/ring/topology.h"
 #include "proto/peers.h"
+#include "store/block/block_cache.h"
 #include "store/block/block_debts.h"
 #include "store/block/block_messages.h"
 #include "store/block/block_reads.h"
@@ -85,6 +87,7 @@ class BlockService : public Blocks, public PeerHandler {
   BlockWrites writes_;
   BlockReads reads_;
   PieceServer pieces_;
+  std::unique_ptr<BlockCache> cache_;  // null: none is set
   DiskSpace space_;
 };
 

@@ -18,10 +18,11 @@ constexpr Duration kDoubtAnswer = std::chrono::milliseconds(1000);
 // A question that is answered by one byte for each block.
 Task<Result<std::vector<Holding>>> ask_of_each(Peers& peers, NodeId node, BlockMessageKind kind,
                                                PartitionId home, std::vector<BlockId> ids,
-                                               TimePoint deadline) {
+                                               TimePoint deadline, uint32_t epoch = 0) {
   BlockMessage message;
   message.kind = kind;
   message.home = home;
+  message.epoch = epoch;
   size_t asked = ids.size();
   message.ids = std::move(ids);
   PeerMessage request;
@@ -74,6 +75,26 @@ Task<Result<std::vector<Holding>>> BlockTransfer::held_at(NodeId node, Partition
   return ask_of_each(peers_, node, BlockMessageKind::kHas, home, std::move(ids), deadline);
 }
 
+Task<Result<std::vector<Holding>>> BlockTransfer::verified_at(NodeId node, PartitionId home,
+                                                              std::vector<BlockId> ids,
+                                                              TimePoint deadline) {
+  return ask_of_each(peers_, node, BlockMessageKind::kVerify, home, std::move(ids), deadline,
+                     topology_.layout()->epoch);
+}
+
+Task<bool> BlockTransfer::is_on_data_nodes(BlockKey key) {
+  const Replicas replicas = replicas_of(topology_, key.home);
+  const std::vector<NodeId> nodes = replicas.sets.data_nodes();
+  const std::vector<BlockId> one(1, key.id);
+  for (const NodeId& node : nodes) {
+    if (!topology_.alive(node)) co_return false;
+    const auto held =
+        co_await verified_at(node, key.home, one, runtime_.clock.after(kBringTimeout));
+    if (!held || !is_covered(held->front())) co_return false;
+  }
+  co_return topology_.layout()->epoch == replicas.epoch;
+}
+
 Task<Result<bool>> BlockTransfer::refused_at(NodeId node, BlockKey key, TimePoint deadline) {
   std::vector<BlockId> one;
   one.push_back(key.id);
@@ -122,13 +143,13 @@ Task<Result<Blob>> BlockTransfer::read(NodeId node, BlockMessage get, TimePoint 
 }
 
 Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimePoint deadline,
-                                                Urgency urgency) {
+                                                Urgency urgency, std::function<bool()> is_wanted) {
   BlockMessage ask;
   ask.kind = BlockMessageKind::kFetch;
   ask.home = key.home;
   ask.id = key.id;
   if (lines_.needs_pieces(from, urgency)) {
-    PieceOptions options{urgency, deadline - runtime_.clock.now()};
+    PieceOptions options{urgency, deadline - runtime_.clock.now(), std::move(is_wanted)};
     CO_TRY(PieceTransfer::Fetched got,
            co_await pieces_.fetch(from, std::move(ask), std::move(options)));
     FetchedBlock fetched{key, std::move(got.owner), std::move(got.bytes), {}};

@@ -56,6 +56,12 @@ class BlockTransfer {
   // at most kBlockIdsMax ids.
   Task<Result<std::vector<Holding>>> held_at(NodeId node, PartitionId home,
                                              std::vector<BlockId> ids, TimePoint deadline);
+  // As held_at(), for a node that is about to drop one of few copies: see kVerify. Errors: kStale,
+  // those of Peers::call.
+  Task<Result<std::vector<Holding>>> verified_at(NodeId node, PartitionId home,
+                                                 std::vector<BlockId> ids, TimePoint deadline);
+  // Whether all data nodes say so of the block, in one epoch.
+  Task<bool> is_on_data_nodes(BlockKey key);
   // Whether the node has refused the block's version for good. Errors: kInvalid (its binary does
   // not know the question), those of Peers::call.
   Task<Result<bool>> refused_at(NodeId node, BlockKey key, TimePoint deadline);
@@ -73,7 +79,8 @@ class BlockTransfer {
                           std::function<bool()> is_wanted);
   // A copy of the node's block. Errors: kNotFound, kCorrupt, kOverloaded, those of Peers::call.
   Task<Result<FetchedBlock>> fetch(NodeId from, BlockKey key, TimePoint deadline,
-                                   Urgency urgency = kInBackground);
+                                   Urgency urgency = kInBackground,
+                                   std::function<bool()> is_wanted = {});
   // Makes it this node's own; durable when it completes. Errors: kStale (refused here), kNoSpace,
   // kOverloaded, kIo.
   Task<Status> keep(FetchedBlock fetched);

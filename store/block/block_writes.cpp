@@ -33,7 +33,8 @@ BlockWrites::BlockWrites(Runtime runtime, Scope& scope, MemoryBudget& memory, Pe
       topology_(topology),
       segments_(segments),
       transfer_(transfer),
-      debts_(debts) {}
+      debts_(debts),
+      pace_(runtime.clock.now()) {}
 
 void BlockWrites::send(std::vector<NodeId> nodes, const BlockMessage& message, const Blob& payload,
                        TimePoint deadline, const std::shared_ptr<Delivery>& delivery) {
@@ -153,6 +154,22 @@ Task<bool> BlockWrites::quorum_answers(ReplicaSets sets, std::vector<NodeId> hav
   co_return sets.quorum(there);
 }
 
+// Takes the arbiters out, and returns them, if the data nodes that are alive make a quorum.
+std::vector<NodeId> BlockWrites::leave_out_arbiters(const ReplicaSets& sets,
+                                                    std::vector<NodeId>& nodes) const {
+  std::vector<NodeId> live, arbiters;
+  if (!sets.has_arbiter()) return arbiters;
+  for (const NodeId& node : nodes) {
+    if (!sets.keeps_blocks(node))
+      arbiters.push_back(node);
+    else if (topology_.alive(node))
+      live.push_back(node);
+  }
+  if (!sets.quorum(live)) return {};
+  std::erase_if(nodes, [&](const NodeId& node) { return has_node(arbiters, node); });
+  return arbiters;
+}
+
 // Takes those nodes out that are behind a slow line and that the quorum does not need, and returns
 // them. Those stay that would have the block first.
 std::vector<NodeId> BlockWrites::leave_out_slow(const ReplicaSets& sets, std::vector<NodeId>& nodes,
@@ -195,6 +212,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   std::vector<NodeId> now, later;
   for (const NodeId& node : sets.all()) (trailing_.behind(node) ? later : now).push_back(node);
   if (!sets.quorum(now)) now = sets.all(), later.clear();
+  for (const NodeId& arbiter : leave_out_arbiters(sets, now)) later.push_back(arbiter);
   delivery->left_out = leave_out_slow(sets, now, payload.size(), delivery->place.first_to);
   later.insert(later.end(), delivery->left_out.begin(), delivery->left_out.end());
   send(std::move(now), message, payload, deadline, delivery);
@@ -212,7 +230,9 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
     bool refused = false;
     for (; seen < copies.answers().size(); ++seen) {
       const Status& answer = copies.answers()[seen].reply;
-      if (!answer) last = answer.error(), refused = true;
+      // A full disk is what the operator has to hear of, whoever else is down.
+      if (!answer && last.code != ErrorCode::kNoSpace) last = answer.error();
+      refused = refused || !answer;
     }
     if (refused) send(std::exchange(later, {}), message, payload, deadline, delivery);
     if (copies.complete() || (delivery->any && hopeless(*delivery))) break;
@@ -242,7 +262,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   if (delivery->any) {
     delivery->few = true;
     if (!copies.who(succeeded).empty()) co_return Status();
-    if (!has_node(sets.all(), peers_.self()))
+    if (!has_node(sets.all(), peers_.self()) && !topology_.is_gateway())
       co_return co_await debts_.put_here(std::move(message), std::move(payload));
   }
   bool known = last.code == ErrorCode::kNoSpace || last.code == ErrorCode::kOverloaded ||
@@ -287,32 +307,37 @@ Task<Status> BlockWrites::put(PartitionId home, BlockId id, BlockOwner owner, Bl
   for (const NodeId& node : delivery->copies.silent()) trailing_.add(node, bytes);
   leave_behind(*delivery, !written);
   CO_TRY_STATUS(std::move(written));
+  pace_.add(delivery->began, bytes);
   if (delivery->few) co_return Status();
   std::vector<NodeId> have = delivery->copies.who(succeeded);
   const bool slow_one_lacks_it = std::ranges::any_of(replicas.others, [&](const NodeId& node) {
     const bool slow = has_node(delivery->left_out, node) || transfer_.lines().is_slow(node);
-    return slow && !has_node(have, node) && topology_.alive(node);
+    return slow && !has_node(have, node) && topology_.alive(node) &&
+           replicas.sets.keeps_blocks(node);
   });
   if (slow_one_lacks_it)
     scope_.spawn(have_forwarded(std::move(have), key, static_cast<uint32_t>(bytes)));
-  else if (delivery->copies.asked() == replicas.all.size())
+  else if (replicas.sets.has_arbiter() || delivery->copies.asked() == replicas.all.size())
     scope_.spawn(await_rest(delivery->copies, std::move(replicas), key));
   co_return Status();
 }
 
 bool BlockWrites::is_paced(PartitionId home) const {
   Replicas replicas = replicas_of(topology_, home);
+  (void)leave_out_arbiters(replicas.sets, replicas.all);
   std::erase_if(replicas.all, [this](const NodeId& node) {
     return transfer_.lines().holds_clients_back(node) || !topology_.alive(node);
   });
   return topology_.layout()->level >= kSlowLinesLevel && !replicas.sets.quorum(replicas.all);
 }
 
-// When every replica has the block nobody owes anything; otherwise the debts stay. They also stay
+// When every data node has the block nobody owes anything; otherwise the debts stay. They also stay
 // where another layout has been adopted: its replicas may be others.
 Task<void> BlockWrites::await_rest(Gather<Status> copies, Replicas replicas, BlockKey key) {
   co_await copies.rest();
-  if (copies.who(succeeded).size() < replicas.all.size()) co_return;
+  const std::vector<NodeId> have = copies.who(succeeded);
+  for (const NodeId& node : replicas.all)
+    if (!has_node(have, node) && replicas.sets.keeps_blocks(node)) co_return;
   debts_.announce_settled(key, replicas);
 }
 

@@ -4,6 +4,8 @@
 // (trailing.h) is left out unless it is needed. The rest is a debt (block_debts.h), so the writer
 // may die, and either of the first two replicas.
 //
+// An arbiter gets a block only when a data node is down, late or full.
+//
 // A block crosses only those slow lines that the majority needs. A node that has it forwards it to
 // the other replicas.
 //
@@ -25,6 +27,7 @@
 #include "store/block/blocks.h"
 #include "store/block/segment_store.h"
 #include "store/block/trailing.h"
+#include "store/block/write_pace.h"
 #include "store/quorum/gather.h"
 #include "store/quorum/replicas.h"
 
@@ -42,6 +45,7 @@ class BlockWrites {
   bool is_paced(PartitionId home) const;
   // Copies whose writers have gone on.
   const TrailingCopies& trailing() const { return trailing_; }
+  const WritePace& pace() const { return pace_; }
 
  private:
   // Of the copies that a node took from here.
@@ -71,6 +75,7 @@ class BlockWrites {
                       std::shared_ptr<Delivery> delivery);
   Task<Status> send_copy(NodeId node, BlockMessage message, Blob payload, TimePoint deadline,
                          std::shared_ptr<Delivery> delivery);
+  std::vector<NodeId> leave_out_arbiters(const ReplicaSets& sets, std::vector<NodeId>& nodes) const;
   std::vector<NodeId> leave_out_slow(const ReplicaSets& sets, std::vector<NodeId>& nodes,
                                      size_t bytes, const std::optional<NodeId>& first_to) const;
   std::vector<NodeId> moving(const Delivery& delivery) const;
@@ -98,6 +103,7 @@ class BlockWrites {
   std::map<NodeId, TimePoint> forwards_full_until_;
   uint64_t copies_sent_ = 0;
   TrailingCopies trailing_;
+  WritePace pace_;
 };
 
 }  // namespace covey

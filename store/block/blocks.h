@@ -57,6 +57,18 @@ struct PlaceInBody {
   std::function<void(const NodeId&)> on_copy = {};
 };
 
+// Bytes [offset, offset + size) of a whole block. A short piece does not keep the block in memory.
+inline Blob part_of_block(const Blob& block, uint32_t offset, uint32_t size) {
+  const Blob piece = block.slice(offset, size);
+  return 2 * piece.size() < block.size() ? Blob::copy(piece.view()) : piece;
+}
+
+struct CacheUsage {
+  uint64_t size_bytes = 0, used_bytes = 0;
+  uint64_t hit_bytes = 0, fetched_bytes = 0;  // since the start
+  std::string error;                          // why it keeps no blocks; empty: it does
+};
+
 class Blocks {
  public:
   virtual ~Blocks() = default;
@@ -72,6 +84,7 @@ class Blocks {
 
   // The same for available buckets: if no quorum answers, one durable copy is enough. This node
   // keeps that copy even if it is not a replica, and owes it to the replicas until all have it.
+  // A gateway keeps none.
   virtual Task<Status> put_any_copy(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
                                     TimePoint deadline, PlaceInBody place = {}) {
     return put(home, id, std::move(owner), std::move(payload), deadline, std::move(place));
@@ -103,10 +116,12 @@ class Blocks {
     uint64_t reclaimable_bytes = 0;  // deleted, not yet compacted
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;
-    uint64_t copies_owed = 0;  // blocks that some replica still has to get
-    uint64_t quarantined = 0;  // since start
-    uint64_t to_repair = 0;    // blocks whose copy here is bad or missing, to be fetched
-    uint64_t repaired = 0;     // since start
+    uint64_t copies_owed = 0;             // blocks that some replica still has to get
+    uint64_t quarantined = 0;             // since start
+    uint64_t to_repair = 0;               // blocks whose copy here is bad or missing, to be fetched
+    uint64_t repaired = 0;                // since start
+    uint64_t written_bytes_per_hour = 0;  // by this node's clients (write_pace.h)
+    std::optional<CacheUsage> cache;
   };
   virtual Usage usage() const = 0;
 };

@@ -150,6 +150,8 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
     return segments_.index().refused_for_good(key.id.version).value_or(false);
   };
   bool done = !replicas.self_in || given_back() || !is_needed(key);
+  // An arbiter needs a block that it has lost only while a data node lacks it.
+  if (!done && !replicas.self_keeps_blocks) done = co_await transfer_.is_on_data_nodes(key);
   size_t lacking = 0, damaged = 0, refusing = 0;
   for (const NodeId& node : replicas.others) {
     if (done || !topology_.alive(node)) continue;

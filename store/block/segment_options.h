@@ -21,6 +21,15 @@ enum class Tier : uint8_t { kFast, kSlow };
 // A body below this size stays on a fast disk: a slow one would seek for longer than it reads.
 inline constexpr uint32_t kSlowBodyBytesMin = 256 * kKiB;
 
+// An arbiter's blocks leave this part of its capacity to rows. Without room for these it could not
+// vote, and nothing would be served.
+inline constexpr uint64_t kArbiterRowsShare = 8;
+
+struct CacheOptions {
+  std::string dir;  // empty: there is no cache
+  uint64_t bytes = 0;
+};
+
 struct SegmentOptions {
   std::vector<std::string> dirs;           // data directories; segments stand in DIR/segments
   std::set<size_t> slow_dirs;              // by their numbers in `dirs`; never the first
@@ -32,6 +41,9 @@ struct SegmentOptions {
   bool reads_whole_blocks = false;
   // While less of a fast disk is free, bodies go from there to the slow ones.
   uint64_t evict_below_percent = 20;
+  bool is_arbiter = false;
+  uint64_t capacity_bytes = 0;  // of an arbiter; 0: all of its disks
+  CacheOptions cache;
   // When a file was last written, for segments from before there was a slow folder. 0: not known.
   std::function<int64_t(const std::string& path)> written_ms;
   // Called when the disk failed. Its state is unknown then: main() ends the process.

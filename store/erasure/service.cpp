@@ -5,6 +5,7 @@
 #include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
+#include "gossip/ring/columns.h"
 #include "store/block/block_rows.h"
 #include "store/quorum/replicas.h"
 
@@ -187,7 +188,7 @@ Result<ErasureService::Work> ErasureService::look_at(PartitionId home, const Ver
 
 Task<Status> ErasureService::visit(PartitionId home, bool works) {
   const Replicas replicas = replicas_of(deps_.topology, home);
-  if (!replicas.self_in) co_return co_await forget_rows_of(home);
+  if (!replicas.self_keeps_blocks) co_return co_await forget_rows_of(home);
   auto is_live = [this](const NodeId& node) { return deps_.topology.alive(node); };
   bool tells = !works && *std::find_if(replicas.all.begin(), replicas.all.end(), is_live) ==
                              deps_.topology.self();
@@ -218,7 +219,7 @@ Task<Status> ErasureService::visit(PartitionId home, bool works) {
     }
   }
   if (works) co_return co_await cut_prepared(home);
-  if (replicas.sets.current.size() != kColumns) fresh.codable_bytes = 0;
+  if (!can_have_columns(deps_.topology.layout()->current, home)) fresh.codable_bytes = 0;
   counted_[home] = fresh;
   co_return Status();
 }
@@ -288,12 +289,12 @@ Task<Status> ErasureService::follow_hints() {
   co_return Status();
 }
 
-// Of a partition that this node has left, once its blocks are handed over.
+// Of a partition that this node has left, or is the arbiter of, once its blocks are handed over.
 Task<Status> ErasureService::forget_rows_of(PartitionId home) {
   counted_[home] = {};
   for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
     while (deps_.blocks.segments().index().bytes_of(home) == 0 &&
-           !replicas_of(deps_.topology, home).self_in) {
+           !replicas_of(deps_.topology, home).self_keeps_blocks) {
       WriteBatch batch;
       auto rows = deps_.kv.scan(block_row_prefix(table, home), block_row_prefix(table, home + 1));
       for (; rows->valid() && batch.ops().size() < kErasureBlocksAtOnce; rows->next())

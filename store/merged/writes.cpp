@@ -61,6 +61,8 @@ Task<Result<std::string>> MergedWrites::mutate(RegisterKey key, Mutation mutatio
                 reply.is(ErrorCode::kOverloaded);
     if (!next) co_return tl::unexpected<Error>(std::move(reply).error());
   }
+  if (topology_.is_gateway())
+    co_return fail(ErrorCode::kUnavailable, "no replica of this key answers the gateway");
   co_return co_await coordinate(std::move(key), std::move(mutation), deadline);
 }
 

@@ -49,6 +49,7 @@ enum class TableId : uint8_t {
   kBlockRepairs = 0x44,  // store/block: as kBlockDebts: blocks that this node lacks and looks for
   kCoded = 0x45,         // store/block: home u16 BE, version id -> CodedRow
   kCopyClasses = 0x46,   // store/erasure: home u16 BE, version id, holder -> owner, storage class
+  kCache = 0x47,         // store/block: as kBlockIndex, of the blocks in a gateway's cache
   kNode =
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };

@@ -60,6 +60,7 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kRefused:
     case TableId::kCoded:
     case TableId::kCopyClasses:
+    case TableId::kCache:
     case TableId::kBlockRepairs: return {.exists = true, .of_blocks = true};
 
     // Garbage is purged by the partition that its rows name, hints when they are handed over.

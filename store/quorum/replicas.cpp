@@ -14,6 +14,8 @@ Replicas seen_from(const NodeId& self, uint32_t epoch, ReplicaSets sets) {
   replicas.all = replicas.sets.all();
   replicas.others = replicas.all;
   replicas.self_in = std::erase(replicas.others, self) > 0;
+  replicas.self_keeps_blocks =
+      replicas.self_in && (!replicas.sets.has_arbiter() || replicas.sets.keeps_blocks(self));
   return replicas;
 }
 
@@ -54,6 +56,15 @@ std::vector<NodeId> nearest_first(const Topology& topology, std::vector<NodeId> 
                        [&topology](const NodeId& node) { return topology.alive(node); });
 }
 
+std::vector<NodeId> block_sources(const Topology& topology, const Replicas& at) {
+  std::vector<NodeId> nodes = nearest_first(topology, at.others);
+  if (at.sets.has_arbiter())
+    std::ranges::stable_partition(nodes, [&](const NodeId& node) {
+      return at.sets.keeps_blocks(node) && topology.alive(node);
+    });
+  return nodes;
+}
+
 Distance distance_of(const Topology& topology) {
   constexpr Duration kUsualMax = std::chrono::milliseconds(150), kMax = std::chrono::seconds(2);
   Duration farthest{0};
@@ -72,10 +83,12 @@ bool has_distant_member(const Topology& topology) {
 }
 
 bool is_first_live_member(const Topology& topology) {
-  std::optional<NodeId> first;
-  for (const NodeId& node : members_of(topology.layout()->current))
-    if (topology.alive(node) && (!first || node < *first)) first = node;
-  return first == topology.self();
+  const auto layout = topology.layout();
+  for (const bool arbiter : {false, true})
+    for (const Member& member : layout->current.members)
+      if (member.arbiter == arbiter && topology.alive(member.id))
+        return member.id == topology.self();
+  return false;
 }
 
 }  // namespace covey

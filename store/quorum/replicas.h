@@ -12,10 +12,11 @@ namespace covey {
 
 struct Replicas {
   uint32_t epoch = 0;
-  ReplicaSets sets;            // sets.quorum() says whether enough have answered
-  std::vector<NodeId> all;     // of both sets while the layout is joint, each once
-  std::vector<NodeId> others;  // `all` without this node
-  bool self_in = false;        // this node is one of them
+  ReplicaSets sets;                // sets.quorum() says whether enough have answered
+  std::vector<NodeId> all;         // of both sets while the layout is joint, each once
+  std::vector<NodeId> others;      // `all` without this node
+  bool self_in = false;            // this node is one of them
+  bool self_keeps_blocks = false;  // and no arbiter
 
   // Whether this node is the only replica.
   bool alone() const { return self_in && others.empty(); }
@@ -30,6 +31,7 @@ Replicas all_members(const Topology& topology);
 // The members of one layout alone, for a decision about the layout itself.
 std::vector<NodeId> members_of(const Layout& layout);
 // Whether this node does the work that one member does for all. For a moment two may think so.
+// Arbiters are small, and come last.
 bool is_first_live_member(const Topology& topology);
 
 // What time limits have to allow for the farthest member.
@@ -40,6 +42,10 @@ struct Distance {
 Distance distance_of(const Topology& topology);
 // Whether some member is at a distant site.
 bool has_distant_member(const Topology& topology);
+
+// The other replicas in the order in which they are asked for a block: as nearest_first(), but an
+// arbiter, which seldom has it, comes after the data nodes that are alive.
+std::vector<NodeId> block_sources(const Topology& topology, const Replicas& at);
 
 // Sorts nodes by how early they should be asked: this node first, then nodes that are alive, in the
 // same zone, and quick to answer. `alive` may know more than gossip.

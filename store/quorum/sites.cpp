@@ -45,6 +45,7 @@ bool is_quorum_far(const Topology& topology, const Replicas& at) {
 std::vector<NodeId> holder_order(const Topology& topology, const Replicas& at) {
   std::vector<NodeId> order = at.all;
   auto end = order.end();
+  while (at.sets.has_arbiter() && !at.sets.keeps_blocks(*std::prev(end))) --end;
   for (const auto distance_of : {quorum_distance, farthest_distance}) {
     Duration limit = Duration::max();
     for (auto node = order.begin(); node != end; ++node)

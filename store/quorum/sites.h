@@ -19,7 +19,7 @@ bool is_quorum_far(const Topology& topology, const Replicas& at);
 
 // The replicas in the order in which they are asked to hold the partition. That is the ring's
 // order, but a replica comes last if its quorum is much farther away than that of another one.
-// A replica in the middle, such as a relay, comes before those at the ends.
+// A replica in the middle, such as a relay, comes before those at the ends. An arbiter stays last.
 std::vector<NodeId> holder_order(const Topology& topology, const Replicas& at);
 
 }  // namespace covey

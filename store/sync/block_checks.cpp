@@ -13,7 +13,11 @@ void BlockChecks::note(PartitionId partition, Losses began, bool lacking, const 
   check.error = done || goes_on ? "" : done.error().message;
   if (!done && !lacking) return;
   check.state = lacking ? State::kLacking : State::kComplete;
-  check.losses = began;
+  check.losses = began, check.as_arbiter = false;
+}
+
+void BlockChecks::note_as_arbiter(PartitionId partition, bool lacking) {
+  checks_[partition] = {lacking ? State::kLacking : State::kComplete, losses(partition), "", true};
 }
 
 bool BlockChecks::was_lacking(PartitionId partition) const {
@@ -27,6 +31,9 @@ BlockChecks::State BlockChecks::state(PartitionId partition) const {
   const Check& check = found == checks_.end() ? kNone : found->second;
   const Losses now = losses(partition);
   if (check.state == State::kLacking || now.blocks != check.losses.blocks) return State::kLacking;
+  if (check.as_arbiter &&
+      replica_sets(*topology_.layout(), partition).keeps_blocks_now(topology_.self()))
+    return State::kUnchecked;
   return now.files == check.losses.files ? check.state : State::kUnchecked;
 }
 

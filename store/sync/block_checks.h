@@ -3,7 +3,8 @@
 // A partition is complete when a catch-up (block_repair.h) has found every block here that its
 // objects need, and this node has lost none of its blocks since that catch-up began. A complete
 // replica may still lack a later write that it has not acknowledged. So a quorum of complete
-// replicas has every acknowledged block, or both other blocks of its pair.
+// replicas has every acknowledged block, or both other blocks of its pair. That holds
+// with an arbiter, too, which drops only what all data nodes have.
 //
 // Nothing of this is stored: after a start no partition is complete.
 //
@@ -34,6 +35,8 @@ class BlockChecks {
   // A catch-up has ended with `done`. `began`: losses() at its start. `lacking`: it has met a block
   // that it could not get.
   void note(PartitionId partition, Losses began, bool lacking, const Status& done);
+  // The same of an arbiter. It says nothing once this node has to keep the blocks.
+  void note_as_arbiter(PartitionId partition, bool lacking);
   // This node gives the partition up.
   void forget(PartitionId partition) { checks_.erase(partition); }
 
@@ -49,6 +52,7 @@ class BlockChecks {
     State state = State::kUnchecked;
     Losses losses;
     std::string error;  // of the last catch-up
+    bool as_arbiter = false;
   };
   State state(PartitionId partition) const;
 

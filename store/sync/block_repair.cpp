@@ -124,8 +124,20 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   const Replicas replicas = replicas_of(topology_, partition);
   if (!replicas.self_in)
     co_return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
-  std::vector<NodeId> all = nearest_first(topology_, replicas.others);
-  const size_t near = count_near(all, topology_);
+  if (!replicas.self_keeps_blocks) {
+    CO_TRY(std::vector<BlockKey> lost, blocks_.repairs().waiting(partition));
+    const auto is_alive = [this](const NodeId& node) { return topology_.alive(node); };
+    if (!lost.empty() && std::ranges::all_of(replicas.others, is_alive)) {
+      WaitingRepairs queue(runtime_, kv_, blocks_, partition);
+      CO_TRY_STATUS(co_await queue.give_up_unneeded(std::move(lost)));
+      CO_TRY(lost, blocks_.repairs().waiting(partition));
+    }
+    checks_.note_as_arbiter(partition, !lost.empty());
+    co_return Report();
+  }
+  std::vector<NodeId> all = block_sources(topology_, replicas);
+  size_t near = count_near(all, topology_);
+  while (near > 1 && !replicas.sets.keeps_blocks(all[near - 1])) --near;
   // They take turns with the lists, from partition to partition, and share in the blocks.
   if (near > 1) std::rotate(all.begin(), all.begin() + partition % near, all.begin() + near);
   CatchUp run{partition, replicas.epoch, deadline, std::move(all), near, {}};
@@ -167,6 +179,14 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
   if (silent > 0 &&
       std::cmp_equal(silent, std::count_if(run.others.begin(), run.others.end(), is_awaited)))
     co_return fail(ErrorCode::kUnavailable, "no other replica of the partition answers");
+  // The arbiter's list is not enough for a new data node.
+  const ReplicaSets sets = replicas_of(topology_, partition).sets;
+  const auto has_listed = [&](const NodeId& node) {
+    return sets.keeps_blocks_now(node) && run.place->blocks[node].whole;
+  };
+  if (sets.arbiter && !sets.keeps_blocks_now(topology_.self()) &&
+      std::ranges::none_of(run.others, has_listed))
+    co_return fail(ErrorCode::kUnavailable, "no data node of the partition answers");
   if (silent == 0) {
     Status settled = co_await queue.give_up_unneeded(std::move(waiting));
     if (!settled)

@@ -9,6 +9,8 @@
 // Of a version that other replicas have cut down, this one takes only its column
 // (store/block/coverage.h).
 //
+// An arbiter fetches nothing. It is complete while it lacks none of the blocks that it was given.
+//
 // Blocks that are written meanwhile come by themselves, as debts of the nodes that take them under
 // this layout epoch. Only lists of such nodes count. So this works for a replica of the current
 // layout, for one of the next, and for one that was away.
@@ -55,7 +57,7 @@ class BlockRepair {
   // else), kStale (the layout changed meanwhile), kTimeout, kNoSpace, kCorrupt, kIo.
   Task<Result<Report>> catch_up(PartitionId partition, TimePoint deadline);
 
-  // Drops this node's blocks of a partition that it is no replica of, each after all replicas had
+  // Drops this node's blocks of a partition that it is no replica of, each after all data nodes had
   // it. Errors: kInvalid (it is a replica), kUnavailable (a replica does not answer; some may be
   // dropped), kStale (the layout changed meanwhile).
   Task<Status> purge(PartitionId partition, TimePoint deadline) {

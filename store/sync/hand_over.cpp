@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/async/work_budget.h"
+#include "base/core/human.h"
+#include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/quorum/replicas.h"
 
@@ -11,6 +13,10 @@ namespace {
 
 constexpr size_t kHandedAtOnce = 1024;
 constexpr Duration kHeldAnswerWithin = std::chrono::seconds(10);
+constexpr size_t kVerifiedAtOnce = 8;  // each is read, perhaps from a slow card
+constexpr Duration kArbiterLookEvery = std::chrono::seconds(5);
+// Of one partition in one pass. It ends a pass soon enough for a node that stops.
+constexpr Duration kArbiterStep = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -51,19 +57,81 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
   co_return Status();
 }
 
+// Who must have a block before this node drops it. While a data node is replaced, every write needs
+// the arbiter. It would fill up if it waited for the node that is gone.
+std::vector<NodeId> HandOver::takers(const Replicas& at) const {
+  std::vector<NodeId> nodes = at.sets.data_nodes();
+  if (SEEDED_BUG("arbiter-one-yes") && at.self_in) nodes.resize(1);
+  if (at.sets.next_arbiter != topology_.self()) return nodes;
+  const auto state = topology_.layout();
+  std::erase_if(nodes, [&](const NodeId& node) {
+    return !has_node(at.sets.next, node) && state->has_departed(node) && !topology_.alive(node);
+  });
+  return nodes;
+}
+
+Job HandOver::arbiter_job() {
+  Job job;
+  job.name = "arbiter";
+  job.pass = [this](Scope& scope) { return empty_arbiter(scope); };
+  job.pause = every(kArbiterLookEvery);
+  job.due = [this] {
+    const auto state = topology_.layout();
+    const auto is_arbiter_of = [this](const Layout& layout) {
+      const Member* self = layout.find(topology_.self());
+      return self != nullptr && self->arbiter;
+    };
+    return is_arbiter_of(state->next ? *state->next : state->current);
+  };
+  job.progress = [this] {
+    JobProgress progress;
+    if (arbiter_bytes_ > 0)
+      progress.doing = human_size(arbiter_bytes_) + " of blocks wait for the data nodes";
+    return progress;
+  };
+  return job;
+}
+
+Task<Status> HandOver::empty_arbiter(Scope& scope) {
+  uint64_t left = 0;
+  const uint32_t partitions = topology_.layout()->current.partitions();
+  for (PartitionId p = 0; p < partitions && !scope.stop_requested(); ++p) {
+    if (blocks_.segments().index().bytes_of(p) == 0) continue;
+    const Replicas at = replicas_of(topology_, p);
+    // One that leaves hands its blocks over when the next layout has begun.
+    const auto& arbiter = at.sets.next.empty() ? at.sets.arbiter : at.sets.next_arbiter;
+    if (at.self_keeps_blocks || arbiter != topology_.self()) continue;
+    // Until then nothing can be dropped, and the debts bring the copies.
+    const auto is_alive = [this](const NodeId& node) { return topology_.alive(node); };
+    if (std::ranges::all_of(takers(at), is_alive)) {
+      const Status done = co_await purge(p, runtime_.clock.after(kArbiterStep));
+      if (!done) log_debug("blocks of partition {} stay: {}", p, to_string(done.error()));
+    }
+    left += blocks_.segments().index().bytes_of(p);
+  }
+  arbiter_bytes_ = left;
+  co_return Status();
+}
+
 // Who does not answer, or takes no block, keeps this node from dropping anything, but not the
 // others from getting what they lack: it may be all that is left of it.
 Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
   const Replicas at = replicas_of(topology_, partition);
-  if (at.self_in) co_return fail(ErrorCode::kInvalid, "this node is a replica of the partition");
-  std::vector<NodeId> replicas = at.all;
+  if (at.self_keeps_blocks)
+    co_return fail(ErrorCode::kInvalid, "this node is a replica of the partition");
+  std::vector<NodeId> replicas = takers(at);
+  // Beside an arbiter only two copies remain, so both are read first.
+  const bool verified = at.sets.has_arbiter();
+  const size_t at_once = verified ? kVerifiedAtOnce : kHandedAtOnce;
   Status all;
   std::optional<BlockId> after;
   for (bool more = true; more;) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
-           blocks_.segments().index().list(partition, after, kHandedAtOnce));
-    more = found.size() == kHandedAtOnce;
-    if (found.empty()) break;
+           blocks_.segments().index().list(partition, after, at_once));
+    more = found.size() == at_once;
+    if (found.empty() || replicas.empty()) break;
+    if (verified && runtime_.clock.now() >= deadline)
+      co_return fail(ErrorCode::kTimeout, "there was more to hand over than time allowed");
     after = found.back().id;
     std::vector<BlockId> ids;
     std::vector<BlockKey> keys;
@@ -72,7 +140,10 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
       keys.push_back({partition, one.id});
     }
     for (size_t i = replicas.size(); i-- > 0 && !SEEDED_BUG("layout-purge-unasked");) {
-      Status given = co_await give(partition, ids, replicas[i], deadline);
+      // After a failure nothing is dropped in this pass, so nothing has to be read.
+      Task<Status> giving = verified && all ? give_verified(partition, ids, replicas[i])
+                                            : give(partition, ids, replicas[i], deadline);
+      Status given = co_await std::move(giving);
       if (given) continue;
       all = std::move(given);
       replicas.erase(replicas.begin() + static_cast<ptrdiff_t>(i));  // not in this pass again
@@ -83,6 +154,22 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
     CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys)));
   }
   co_return all;
+}
+
+// As give(). That a block was brought is no proof: the node may have refused it for a while.
+Task<Status> HandOver::give_verified(PartitionId partition, std::vector<BlockId> ids, NodeId node) {
+  for (const bool brings : {true, false}) {
+    CO_TRY(const std::vector<Holding> held,
+           co_await blocks_.transfer().verified_at(node, partition, ids,
+                                                   runtime_.clock.after(kHeldAnswerWithin)));
+    std::vector<BlockId> lacking;
+    for (size_t i = 0; i < ids.size(); ++i)
+      if (!is_covered(held[i])) lacking.push_back(ids[i]);
+    if (lacking.empty()) co_return Status();
+    ids = std::move(lacking);
+    if (brings) (void)co_await give(partition, ids, node, runtime_.clock.after(kArbiterStep));
+  }
+  co_return fail(ErrorCode::kUnavailable, "a data node has no good copy of a block yet");
 }
 
 // The node is covered for the blocks when it completes.

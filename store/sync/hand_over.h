@@ -1,13 +1,16 @@
-// HandOver: letting go of blocks. What a node that leaves a partition asks of those that stay, and
-// what one that stays alone makes sure of before.
+// HandOver: letting go of blocks. What an arbiter, or a node that leaves a partition, asks of the
+// data nodes, and what one that stays alone makes sure of before.
 //
 // Loop thread only.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <vector>
 
+#include "base/async/jobs.h"
 #include "store/block/block_service.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 
@@ -19,6 +22,8 @@ class HandOver {
 
   // As BlockRepair::purge.
   Task<Status> purge(PartitionId partition, TimePoint deadline);
+  // Gives an arbiter's blocks to the data nodes, and drops them.
+  Job arbiter_job();
   // Reads all blocks of the partition, if this node is to keep it alone. Call it again: it goes on
   // where it was. Errors: kStale (the layout changed), kTimeout, kCorrupt, kIo.
   Task<Status> verify_if_alone(PartitionId partition, TimePoint deadline);
@@ -29,13 +34,17 @@ class HandOver {
     std::optional<BlockId> last;
     bool whole = false;
   };
+  Task<Status> empty_arbiter(Scope& scope);
+  std::vector<NodeId> takers(const Replicas& at) const;
   Task<Status> give(PartitionId partition, std::vector<BlockId> ids, NodeId node,
                     TimePoint deadline);
+  Task<Status> give_verified(PartitionId partition, std::vector<BlockId> ids, NodeId node);
 
   Runtime runtime_;
   const Topology& topology_;
   BlockService& blocks_;
   std::map<PartitionId, Verified> verified_;
+  uint64_t arbiter_bytes_ = 0;  // at the last look
 };
 
 }  // namespace covey

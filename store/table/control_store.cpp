@@ -20,6 +20,7 @@ constexpr Duration kSyncEvery = std::chrono::seconds(10);
 constexpr Duration kDistantSyncEvery = std::chrono::seconds(60);  // while nothing changes
 constexpr Duration kSyncTimeout = std::chrono::seconds(4);
 constexpr Duration kDigestTimeout = std::chrono::seconds(3);
+constexpr Duration kGatewayPushWithin = std::chrono::seconds(1);
 constexpr Duration kStalePause = std::chrono::milliseconds(100);
 constexpr Duration kConfirmPause = std::chrono::milliseconds(20);  // between comparisons
 constexpr size_t kRowsMax = 100000;
@@ -173,6 +174,12 @@ Task<Status> ControlStore::push(rows::ControlRow row, TimePoint deadline) {
   Scope pushes;
   for (const NodeId& member : members.others)
     acks.ask(pushes, member, peers_.call(member, PeerService::kControl, message, deadline));
+  // They do not count, but a key that was deleted is to be refused there at once, too.
+  const auto layout = topology_.layout();
+  const TimePoint soon = std::min(deadline, runtime_.clock.after(kGatewayPushWithin));
+  for (const GatewayNode& gateway : layout->gateways)
+    if (gateway.id != peers_.self() && topology_.alive(gateway.id))
+      acks.ask(pushes, gateway.id, peers_.call(gateway.id, PeerService::kControl, message, soon));
   co_await pushes.join();
   std::vector<NodeId> have =
       acks.who([](const Result<PeerMessage>& ack) { return ack.has_value(); });

@@ -102,8 +102,8 @@ def status_of(error):
 
 
 class LocalCluster:
-    def __init__(self, name, nodes=3, zones=None, settings=(), ports=PORTS, netns=False, capacity="10GiB"):
-        """With `netns` each node has a network namespace of its own, so that links can be cut (nemesis.py)."""
+    def __init__(self, name, nodes=3, zones=None, settings=(), ports=PORTS, netns=False, capacity="10GiB", arbiter=None):
+        """With `netns` each node has a network namespace of its own, so that links can be cut (nemesis.py). `arbiter`: which node is one."""
         self.dir = tempfile.mkdtemp(prefix=f"covey-{name}-")
         self.base, self.ports_lock = (3900, None) if netns else take_ports(ports)
         self.netns = netns
@@ -112,6 +112,7 @@ class LocalCluster:
         self.zones = zones or nodes
         self.settings = settings
         self.capacity = capacity  # of each node: not more than its disk has
+        self.arbiter = arbiter
         self.env = {}
         self.mounts = []
         self.keep = False  # the folder, after down()
@@ -131,6 +132,8 @@ class LocalCluster:
         options += ["--capacity", self.capacity, *(["--netns"] if self.netns else [])]
         for line in self.settings:
             options += ["--set", line]
+        if self.arbiter:
+            options += ["--set-for", str(self.arbiter), 'role = "arbiter"']
         self.tool("up", *options, *(["--covey", covey] if covey else []))
         with open(os.path.join(self.dir, "cluster.env")) as f:
             self.env = dict(line.rstrip("\n").split("=", 1) for line in f)

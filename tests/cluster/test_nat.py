@@ -273,3 +273,36 @@ def test_invitations_work_with_the_last_release(old):
         done = lab.set_up(2, "join", token)
         assert done.returncode == 0, done.stderr
         assert (lab.home(2) / "secret").read_text() == (lab.home(1) / "secret").read_text()
+
+
+@pytest.mark.long
+def test_two_homes_and_a_rented_arbiter():
+    with NatLab(round_trip_ms=40, options={0: ["--arbiter"]}) as lab:
+        exchange(lab)
+        with recorded(lab) as clients:
+            lab.kill(2)
+            clients.serve(0, 1)
+            lab.start(2)
+            clients.serve(*lab.sites)
+        lab.wait("the arbiter has no blocks", lambda: lab.status(0)["arbiters"][0]["block_bytes"] == 0)
+        assert problem(lab, 0, "only-relay")
+
+
+@pytest.mark.long
+def test_a_second_pass_through_a_gateway_moves_no_body(tmp_path):
+    with FirstBox(0, behind_nat=(1,), round_trip_ms=40, options={1: ["--gateway", "--cache", tmp_path, "1GB"]}) as lab:
+        assert lab.join(1, 0).returncode == 0
+        bodies = {f"sample{n}": os.urandom(2_000_000) for n in range(10)}
+        with lab.inside(0):
+            for key, body in bodies.items():
+                lab.client(tries=10).put_object(Bucket=lab.bucket, Key=key, Body=body)
+        lab.wait("the gateway serves", lambda: any(node["role"] == "gateway" for node in lab.status(1)["nodes"]))
+        moved = []
+        for _ in range(2):
+            before = lab.sent()[0]
+            with lab.inside(1):
+                for key, body in bodies.items():
+                    assert lab.client(tries=10).get_object(Bucket=lab.bucket, Key=key)["Body"].read() == body
+            moved.append(lab.sent()[0] - before)
+        print(f"bytes on the line: {moved}")
+        assert moved[0] >= 20_000_000 and moved[1] < 500_000

@@ -20,9 +20,10 @@ OWN_NAMES = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/resolv.conf"
 class NatLab(Lab):
     """Site 0 can be dialled, by PUBLIC_NAME. With `wireguard` the others have a tunnel to it, and none to each other."""
 
-    def __init__(self, behind_nat=(1, 2), wireguard=False, ipv6=False, firewall="", round_trip_ms=0, **more):
+    def __init__(self, behind_nat=(1, 2), wireguard=False, ipv6=False, firewall="", round_trip_ms=0, options=None, **more):
         super().__init__(**more)
         self.behind_nat, self.wireguard, self.ipv6, self.first_firewall = behind_nat, wireguard, ipv6, firewall
+        self.options = options or {}  # of `covey init` or `covey join`, by site
         self.round_trip_ms = round_trip_ms  # from the start, as real nodes meet it
         self.public = "2001:db8:1::1" if ipv6 else self.address(0)
 
@@ -120,7 +121,7 @@ class NatLab(Lab):
         """covey init or covey join. Returns what the command did."""
         self.home(site).mkdir(exist_ok=True)
         advertise = ["--advertise", f"10.9.0.{site + 1}"] if self.wireguard else ["--advertise", PUBLIC_NAME] * (site == 0 and not self.ipv6)
-        return self.covey(site, *command, "--name", f"box{site}", "--zone", f"site{site}", *advertise)
+        return self.covey(site, *command, "--name", f"box{site}", "--zone", f"site{site}", *advertise, *self.options.get(site, ()))
 
     def found(self, site):
         self.set_up(site, "init").check_returncode()

@@ -21,12 +21,13 @@ function meaning() {
   if (lacksPath) return t("Some boxes have no connection to each other. Nothing is deleted. The list below says what to do.");
   if (status.summary.startsWith("UNAVAILABLE")) return t("Too few boxes answer to read or write everything. Nothing is deleted. Start {boxes}.", { boxes: names(away) });
   if (status.problems.some(({ kind }) => kind === "import-unfinished")) return t("Do not switch the old store off: the import is not finished.");
+  if (status.serves_all && status.problems.some(({ kind }) => kind === "one-copy")) return t("The other boxes serve your files, but older ones have only one copy now. Bring {boxes} back.", { boxes: names(away) });
   if (status.serves_all && away.length > 0) return t("The other boxes serve your files. Bring {boxes} back before anything else fails.", { boxes: names(away) });
   if (status.serves_all && status.summary.startsWith("recovering")) return t("Your files are all there. A box fetches what it has missed.");
   if (!status.healthy) return t("Something is broken. The list below says what to do.");
   if (status.layout.copies === 1) return t("There is only one copy of your files. With three boxes any one of them may die.");
   if (!status.fully_replicated) return t("Your files are all there. Some copies are still being written.");
-  return t("Your data is safe: every file is kept on {n} boxes.", { n: status.layout.copies });
+  return t("Your data is safe: every file is kept on {n} boxes.", { n: status.layout.object_copies });
 }
 
 function hero() {

@@ -5,8 +5,8 @@ import { h } from "../core/view.js";
 import { details, english } from "./parts.js";
 
 export function petalOf(box) {
-  if (!box.answers) return "away";
-  return box.role === "member" && box.partitions_behind === 0 ? "" : "joins";
+  if (!box.answers) return box.role === "gateway" ? "unknown" : "away";
+  return ["member", "gateway"].includes(box.role) && box.partitions_behind === 0 ? "" : "joins";
 }
 
 // The mark: one petal for each box. Petals get thinner as they get more.
@@ -18,16 +18,17 @@ export function mark(petals) {
 }
 
 export function clusterMark({ status, me, watch }) {
-  const petals = status?.nodes.filter((box) => box.role !== "out").map(petalOf) ?? Array(3).fill(me.healthy ? "" : "unknown");
+  const petals = status?.nodes.filter((box) => !["out", "gateway"].includes(box.role)).map(petalOf) ?? Array(3).fill(me.healthy ? "" : "unknown");
   return mark(watch.error ? petals.fill("unknown") : petals);
 }
 
-// Nothing for a member that is well.
+// Nothing for a data node that is well.
 export function stateOf(box) {
+  if (box.role === "gateway") return h("span.soft", box.answers ? t("gateway") : t("gateway, off"));
   if (!box.answers) return h("span.broken", t("does not answer"));
   const out = box.partitions_to_hand_over > 0 ? t("hands over its data") : t("has left");
   const text = { joins: t("joins"), leaves: t("leaves"), waits: t("waits to join"), out }[box.role] ?? (box.partitions_behind > 0 && t("catches up"));
-  return text && h("span.moving", text);
+  return text ? h("span.moving", text) : box.arbiter && h("span.soft", t("arbiter"));
 }
 
 export const gauge = (share) =>

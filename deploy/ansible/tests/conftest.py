@@ -51,6 +51,7 @@ class Site:
         self.vip = self.machines.net.address(100)
         self.inventory = os.path.join(folder, "hosts.yml")
         self.settings, self.more = {}, {}
+        self.own = {}  # variables of single machines, by name
         self.write_inventory()
 
     def write_inventory(self, settings=None, **more):
@@ -64,7 +65,7 @@ class Site:
 
     def host(self, machine):
         """What the inventory says of it. The last one encrypts its folders, where this kernel can."""
-        said = {"ansible_host": machine.address, "disk": machine.device, "covey_settings": self.settings}
+        said = {"ansible_host": machine.address, "disk": machine.device, "covey_settings": self.settings, **self.own.get(machine.name, {})}
         if machine is self.machines.all[-1] and os.path.exists("/sys/fs/ext4/features/encryption"):
             said["covey_settings"] = {**self.settings, "encrypt_folders": True}
             said["covey_meta_dir"] = "/srv/covey/meta"  # overlayfs, below which the system stands here, cannot encrypt

@@ -234,6 +234,22 @@ def test_a_box_leaves_and_comes_back(site, tmp_path):
 
 
 @pytest.mark.long
+def test_a_box_becomes_an_arbiter_and_a_gateway(site):
+    def run_with(playbook, *options, **own):
+        site.own["node3"] = own
+        site.write_inventory()
+        site.play(playbook, *options)
+        return site.machines.all[0].ssh("covey status").stdout
+
+    assert "alive, arbiter" in run_with("site", covey_role="arbiter")
+    run_with("remove", "-e", "box=node3", "-e", "covey_fewer_copies=true")
+    gateway = {"covey_role": "gateway", "covey_cache_dir": "/srv/cache", "covey_cache_size": "100MB"}
+    assert "gateway node3: its cache holds" in run_with("add", "-e", "box=node3", **gateway)
+    assert not any(site.play("site").values())
+    assert "any one of 3 nodes may fail" in run_with("site")
+
+
+@pytest.mark.long
 def test_a_backup_has_all_that_cannot_be_made_again(site):
     site.client().put_object(Bucket="photos", Key="kept", Body=b"for ever")
     site.play("backup", "-e", "buckets=photos")

@@ -17,8 +17,8 @@ constexpr const char* kNames[] = {
     "clock-jump", "clock-drift", "other-release", "upgrade",   "disk-away", "older-disk"};
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
-constexpr const char* kChanges[] = {"join",    "drain", "return",   "remove-dead",
-                                    "replace", "zone",  "capacity", "revert"};
+constexpr const char* kChanges[] = {"join", "drain",    "return", "remove-dead", "replace",
+                                    "zone", "capacity", "revert", "role"};
 static_assert(std::size(kChanges) == static_cast<size_t>(Change::kCount));
 
 SimNetworkFaults draw_network(SimRng& rng) {
@@ -61,7 +61,7 @@ void draw_changes(SimRng rng, const std::string& only, Knobs& knobs) {
   if (!one && !only.empty() && only != "layout") return;
   if (!drawn) return;
   for (size_t i = 0, count = 1 + rng.below(4); i < count; ++i) {
-    auto which = static_cast<Change>(rng.below(std::size(kChanges)));
+    auto which = static_cast<Change>(rng.below(static_cast<uint64_t>(Change::kRole)));
     if (one) which = static_cast<Change>(named - std::begin(kChanges));
     // Before anything else there is nothing to return from or to take back.
     bool second = which == Change::kReturn || which == Change::kRevert;
@@ -172,6 +172,20 @@ void draw_sites(SimRng rng, Knobs& knobs) {
   knobs.links.settings.tidy_pause *= 3;
 }
 
+void draw_roles(SimRng rng, const std::string& only, Knobs& knobs) {
+  RoleKnobs& roles = knobs.roles;
+  roles.drawn = knobs.nodes >= 3 && (rng.chance(0.15) || only == "role");
+  if (!roles.drawn) return;
+  if (rng.chance(0.8)) roles.arbiter = rng.below(knobs.nodes);
+  for (uint64_t flips = knobs.changes.empty() ? 0 : rng.below(3); flips > 0; --flips) {
+    const auto at = static_cast<std::ptrdiff_t>(rng.below(knobs.changes.size()));
+    knobs.changes.insert(knobs.changes.begin() + at, Change::kRole);
+  }
+  if (roles.arbiter && rng.chance(0.5)) return;
+  roles.gateway = knobs.machines++;
+  if (rng.chance(0.8)) roles.cache_bytes = (rng.chance(0.5) ? 64 : 8192) * kKiB;
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -248,6 +262,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_import(SimRng(seed).split("import"), only, knobs);
   draw_erasure(SimRng(seed).split("forms"), only, knobs);
   draw_sites(SimRng(seed).split("sites"), knobs);
+  draw_roles(SimRng(seed).split("roles"), only, knobs);
   return knobs;
 }
 
@@ -302,6 +317,13 @@ std::string ErasureKnobs::describe() const {
                      crowded ? ", crowded" : "");
 }
 
+std::string RoleKnobs::describe() const {
+  std::string text = arbiter ? fmt::format(", n{} is an arbiter", *arbiter) : "";
+  if (gateway)
+    text += fmt::format(", n{} is a gateway with a cache of {} KiB", *gateway, cache_bytes / kKiB);
+  return text;
+}
+
 std::string Knobs::describe() const {
   std::string text = fmt::format(
       "{} nodes, {} zones, {} clients x {} operations on {} keys{}; loss {:.2f}, "
@@ -319,6 +341,7 @@ std::string Knobs::describe() const {
                         repair_bandwidth > 0 ? " with a limit for repair" : "");
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (nat) text += ", two behind NAT";
+  text += roles.describe();
   if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";
   if (lose_majority) text += ", in the end most nodes are lost";

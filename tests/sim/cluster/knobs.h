@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,7 @@ enum class Change : uint8_t {
   kZone,        // a node moves to another zone
   kCapacity,    // a node gets a larger or a smaller disk
   kRevert,      // a change under way is taken back
+  kRole,        // a data node becomes an arbiter, or the other way; only with RoleKnobs
   kCount,
 };
 const char* change_name(Change change);
@@ -119,6 +121,15 @@ struct ErasureKnobs {
   std::string describe() const;
 };
 
+// Nodes that are no data nodes.
+struct RoleKnobs {
+  bool drawn = false;
+  std::optional<size_t> arbiter;  // the machine that begins as one
+  std::optional<size_t> gateway;  // one more machine
+  uint64_t cache_bytes = 0;       // of the gateway; 0: it has no cache
+  std::string describe() const;
+};
+
 struct Knobs {
   // ---- the cluster
   size_t nodes = 3;
@@ -128,6 +139,7 @@ struct Knobs {
   size_t sites = 1;           // the machines are dealt out to them
   Duration between_sites{0};  // one way
   bool nat = false;           // only site 0 can be dialled, and relays for the two others
+  RoleKnobs roles;
   // ---- the load
   size_t clients = 3;
   size_t operations = 12;  // of each client

@@ -27,7 +27,7 @@ struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
-  bool with_sites = false, with_nat = false;
+  bool with_sites = false, with_nat = false, with_roles = false;
   std::string fault, bug;
 };
 
@@ -59,6 +59,8 @@ Args parse(int argc, char** argv) {
       args.with_sites = true;
     } else if (arg == "--with-nat") {
       args.with_nat = true;
+    } else if (arg == "--with-roles") {
+      args.with_roles = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -67,7 +69,7 @@ Args parse(int argc, char** argv) {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
                    "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites] "
-                   "[--with-nat]\n",
+                   "[--with-nat] [--with-roles]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -82,7 +84,7 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
     const Knobs knobs = Knobs::draw(seed, args.fault);
     if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
         (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1) &&
-        (!args.with_nat || knobs.nat))
+        (!args.with_nat || knobs.nat) && (!args.with_roles || knobs.roles.drawn))
       return seed;
   }
 }

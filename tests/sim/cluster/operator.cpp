@@ -20,6 +20,20 @@ Task<void> restart_slowly(SimNode& node, SimLoop& loop) {
 
 }  // namespace
 
+bool run_until_joined(World& world, const std::function<bool()>& done, Duration within) {
+  SimLoop& loop = world.loop;
+  if (!world.knobs.roles.drawn) return loop.run_until(done, within);
+  for (const TimePoint until = loop.after(within); !loop.run_until(done, 10 * kLookEvery);) {
+    if (loop.now() >= until) return false;
+    for (SimNode* node : world.in_service()) {
+      if (!node->serving() || node->config.role != NodeRole::kArbiter) continue;
+      LayoutEdit wish{.add = {node->id.hex()}, .accepted = true};
+      (void)loop.run(node->now()->cluster().planner().apply(std::move(wish)));
+    }
+  }
+  return true;
+}
+
 Operator::Operator(World& world, SimRng rng)
     : world_(world), rng_(rng), keys_rng_(rng.split("keys")) {
   for (Change change : world_.knobs.changes)
@@ -82,7 +96,7 @@ void Operator::drain() {
 
 void Operator::bring_back() {
   for (auto& node : world_.nodes) {
-    if (node->wanted || node->life() == 0) continue;
+    if (node->wanted || node->life() == 0 || node->config.role == NodeRole::kGateway) continue;
     world_.trace.line("n{} comes back", node->number);
     node->in_service = node->wanted = true;
     if (node->off()) node->start();
@@ -124,8 +138,13 @@ void Operator::revise(Change change) {
                                              node->capacity_bytes / 2);
     return;
   }
-  node->config.zone = "z" + std::to_string(rng_.below(world_.knobs.zones + 1));
-  world_.trace.line("n{} moves to zone {}", node->number, node->config.zone);
+  NodeRole& role = node->config.role;
+  if (change == Change::kRole)
+    role = role == NodeRole::kData ? NodeRole::kArbiter : NodeRole::kData;
+  else
+    node->config.zone = "z" + std::to_string(rng_.below(world_.knobs.zones + 1));
+  world_.trace.line("n{} is in zone {} with role {}", node->number, node->config.zone,
+                    role_name(role));
   restarts_.spawn(restart_slowly(*node, world_.loop));
 }
 
@@ -159,8 +178,12 @@ Task<void> Operator::keep(Scope& scope) {
       bool replaced = node.wanted && node.id != member.id;  // its heir takes its place by itself
       if (!node.wanted && !replaced) wish.remove.push_back(member.id.hex());
     }
-    for (SimNode* node : world_.in_service())
-      if (node->wanted && state->has_departed(node->id)) wish.add.push_back(node->id.hex());
+    for (SimNode* node : world_.in_service()) {
+      const bool may_wait = node->config.role == NodeRole::kArbiter && !state->member(node->id) &&
+                            wish.remove.empty() && rng_.chance(0.3);
+      if (node->wanted && (state->has_departed(node->id) || may_wait))
+        wish.add.push_back(node->id.hex());
+    }
     if (!wish.remove.empty() || !wish.add.empty() || rng_.chance(0.1))
       co_await ask(std::move(wish));
   }
@@ -240,6 +263,8 @@ std::string Operator::why_not() const {
     if (!member) continue;
     ++members;
     if (member->zone != node->config.zone) return name + " is in another zone";
+    if (member->arbiter != (node->config.role == NodeRole::kArbiter))
+      return name + " has another role";
     if (member->capacity_bytes != node->capacity_bytes) return name + " has another capacity";
   }
   if (members != state->current.members.size()) return "a node that is gone is a member";

@@ -6,6 +6,9 @@
 
 namespace covey::sim {
 
+// Runs until `done`. Meanwhile the operator agrees to an arbiter that waits for that.
+bool run_until_joined(World& world, const std::function<bool()>& done, Duration within);
+
 class Operator {
  public:
   Operator(World& world, SimRng rng);

@@ -46,6 +46,10 @@ class Placement {
     return nodes;
   }
 
+  bool keeps_blocks(const SimNode& node, PartitionId partition) const {
+    return replica_sets(state_, partition).keeps_blocks_now(node.id);
+  }
+
   Rows rows_of(SimNode& node) {
     Incarnation& at = *node.now();
     Rows rows;
@@ -112,7 +116,8 @@ class Placement {
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i)
       for (SimNode* node : replicas(extent.home())) {
         BlockKey key{extent.home(), {VersionId{*version}, static_cast<uint32_t>(i)}};
-        if (!node->now()->storage().blocks().service().coverage().is_covered(key))
+        if (keeps_blocks(*node, extent.home()) &&
+            !node->now()->storage().blocks().service().coverage().is_covered(key))
           complain(*node, fmt::format("block {} {} of partition {} is missing",
                                       key.id.version.hex(), i, extent.home()));
       }
@@ -123,6 +128,7 @@ class Placement {
   void look_at_profile(const BlockKey& first, const WantedProfile& use) {
     partition_ = first.home;
     for (SimNode* node : replicas(first.home)) {
+      if (!keeps_blocks(*node, first.home)) continue;
       SegmentStore& segments = node->now()->storage().blocks().service().segments();
       const std::optional<uint8_t> column = column_of(state_, first.home, node->id);
       const bool coded = use.profile.coded && column;
@@ -150,12 +156,14 @@ class Placement {
 
   void look_at_others() {
     for (SimNode* node : world_.in_service()) {
-      if (has_node(state_.current.replicas(partition_), node->id)) continue;
+      if (keeps_blocks(*node, partition_)) continue;
       auto empty = partition_is_empty(node->now()->kv(), partition_);
-      if (!empty || !*empty) complain(*node, "rows are left, and it is no replica");
+      if (!has_node(state_.current.replicas(partition_), node->id) && (!empty || !*empty))
+        complain(*node, "rows are left, and it is no replica");
       auto blocks = node->now()->storage().blocks().service().segments().index().list(
           partition_, std::nullopt, 1);
-      if (!blocks || !blocks->empty()) complain(*node, "blocks are left, and it is no replica");
+      if (!blocks || !blocks->empty())
+        complain(*node, "blocks are left, and it is no data node of it");
     }
   }
 

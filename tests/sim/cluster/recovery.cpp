@@ -4,6 +4,7 @@
 
 #include "tests/sim/cluster/at_rest.h"
 #include "tests/sim/cluster/client.h"
+#include "tests/sim/cluster/operator.h"
 
 namespace covey::sim {
 namespace {
@@ -40,7 +41,7 @@ std::vector<SimNode*> MajorityLoss::draw_lost(SimRng& from) {
     const size_t left = 1 + from.below((up.size() - 1) / 2);
     std::vector<SimNode*> lost(up.begin() + static_cast<std::ptrdiff_t>(left), up.end());
     const Remains remains = remains_without(*state, ids_of(lost));
-    if (remains.gone == 0 && remains.no_quorum > 0) return lost;
+    if (remains.gone == 0 && remains.no_bodies == 0 && remains.no_quorum > 0) return lost;
   }
   return {};
 }
@@ -120,7 +121,8 @@ void MajorityLoss::run() {
     node->in_service = node->wanted = true;
     node->start();
   }
-  if (!world_.loop.run_until([this] { return whole(); }, kRecoverWithin))
+  if (!run_until_joined(
+          world_, [this] { return whole(); }, kRecoverWithin))
     return world_.complain("new nodes do not join the recovered cluster");
   world_.trace.line("recovered");
   AtRest(world_).converge();

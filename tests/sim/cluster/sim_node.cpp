@@ -30,6 +30,7 @@ MemberMeta Incarnation::meta() const {
   MemberMeta meta;
   meta.name = node_.config.name;
   meta.zone = node_.config.zone;
+  meta.role = node_.config.role;
   meta.version = "sim";
   meta.level = node_.release;
   meta.gossip = gossip_address(node_.number);

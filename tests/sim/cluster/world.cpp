@@ -39,6 +39,13 @@ constexpr Duration kChangeWithin = 15min;
 constexpr Duration kChangeLook = 1s;
 constexpr uint64_t kSmallBacklogBytes = 2 * kKiB;
 
+void make_gateway(SimNode& node, uint64_t cache_bytes) {
+  node.in_service = true;
+  node.config.role = NodeRole::kGateway;
+  node.config.cache_bytes = cache_bytes;
+  if (cache_bytes > 0) node.config.cache_dir = "/cache";
+}
+
 }  // namespace
 
 World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
@@ -73,6 +80,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     SimNode::Place place{i, knobs.machines, knobs.zones, knobs.partitions};
     nodes.push_back(std::make_unique<SimNode>(net, wires, rng, trace, place));
     nodes.back()->in_service = nodes.back()->wanted = i < knobs.nodes;
+    if (i == knobs.roles.arbiter) nodes.back()->config.role = NodeRole::kArbiter;
+    if (i == knobs.roles.gateway) make_gateway(*nodes.back(), knobs.roles.cache_bytes);
     // Boxes that are bought later come with the newest.
     if (i >= knobs.nodes && knobs.has(Fault::kUpgrade)) nodes.back()->release = kSimNewestRelease;
     if (knobs.reclaim) nodes.back()->config.reclaim_delay = knobs.reclaim_delay;
@@ -210,13 +219,15 @@ bool World::formed() const {
     if (!node->serving()) return false;
     auto state = node->now()->cluster().layout();
     if (state->joint() || state->current.members.size() != knobs.nodes) return false;
+    if (knobs.roles.gateway && state->gateways.empty()) return false;
   }
   return true;
 }
 
 bool World::form() {
   for (SimNode* node : in_service()) node->start();
-  if (!loop.run_until([this] { return formed(); }, kFormWithin)) {
+  if (!run_until_joined(
+          *this, [this] { return formed(); }, kFormWithin)) {
     complain("the cluster does not form");
     return false;
   }

@@ -241,3 +241,29 @@ TEST_CASE("a node of an earlier release is not believed to reach one behind NAT"
   boxes.nodes[1].detours.emplace();
   EXPECT(boxes.without(0).reasons.at(0) == "n3 would have no path to a majority, and answer 503");
 }
+
+TEST_CASE("beside an arbiter, nothing is called served while the data node lacks blocks") {
+  ThreeBoxes boxes;
+  boxes.layout.current.members[2].arbiter = boxes.nodes[2].arbiter = true;
+  boxes.nodes[2].wanted_role = NodeRole::kArbiter;
+  EXPECT(boxes.health().summary == "healthy: any one of 3 nodes may fail");
+  EXPECT((boxes.without(0).with_one_copy == 8 && boxes.without(2).with_one_copy == 0));
+  boxes.nodes[2].block_bytes = 1000;
+  EXPECT_FALSE(boxes.without(2).reasons.empty());
+
+  boxes.nodes[1].state = "dead";
+  EXPECT((boxes.health().serves_all && boxes.problem("one-copy")));
+  boxes.nodes[0].gaps.lacking = {3};
+  EXPECT_FALSE(boxes.health().serves_all);
+}
+
+TEST_CASE("what is broken on a gateway is a warning for the cluster") {
+  ThreeBoxes boxes;
+  NodeView& gateway = boxes.nodes.emplace_back();
+  gateway.id.bytes[0] = 4, gateway.name = "gpu", gateway.role = "gateway", gateway.state = "alive";
+  Problem& full = boxes.tell(3, "disk-full", Severity::kBroken, "its disk is full");
+  full.refuses_writes = full.elsewhere = true;
+  EXPECT(boxes.health().summary == "healthy: any one of 3 nodes may fail; 1 warning");
+  full.elsewhere = false;
+  EXPECT_FALSE(boxes.health().healthy);
+}

@@ -6,7 +6,9 @@ using namespace covey;
 
 namespace {
 
-CardOptions card() { return {"pi2", "attic", "covey2-token", "ssh-ed25519 AAAA me@desk\n", ""}; }
+CardOptions card() {
+  return {"pi2", "attic", {"--arbiter"}, "covey2-token", "ssh-ed25519 AAAA me@desk\n", ""};
+}
 bool has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
@@ -19,8 +21,10 @@ TEST_CASE("a card's file names the box, lets its owner in, and joins") {
   EXPECT(has(text, "hostname: \"pi2\"\n"));
   EXPECT(has(text, "ssh_authorized_keys:\n  - \"ssh-ed25519 AAAA me@desk\"\n"));
   EXPECT(has(text, "systemctl, enable, --now, --no-block, ssh]\n"));
-  EXPECT(has(text, "covey join \"$1\" --name \"$2\" --zone \"$3\" --serve"));
-  EXPECT(has(text, "    - \"covey2-token\"\n    - \"pi2\"\n    - \"attic\"\n"));
+  EXPECT(has(text, "covey join \"$@\" --serve"));
+  EXPECT(has(text,
+             "    - \"covey2-token\"\n    - --name\n    - \"pi2\"\n    - \"--zone\"\n    - "
+             "\"attic\"\n    - \"--arbiter\"\n"));
   EXPECT_FALSE(has(text, "packages:"));
 
   CardOptions plain = card();

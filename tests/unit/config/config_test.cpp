@@ -21,6 +21,7 @@ TEST_CASE("the template is a valid configuration, also with everything in it act
     size_t end = text.find('\n', at);
     std::string line = text.substr(at, end - at);
     if (line.size() > 1 && line[0] == '#' && line[1] != ' ') line.erase(0, 1);
+    if (line.starts_with("role =")) line = "role = \"gateway\"";  // only that has a cache
     active += line + "\n";
     at = end + 1;
   }

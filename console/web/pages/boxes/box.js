@@ -16,6 +16,7 @@ function loss(check) {
 function verdict(box, asked) {
   const { value: check, error } = asked;
   const say = (look, text) => h("p.verdict", { class: look }, text), no = say("broken", t("No. Do not unplug {name} now.", box));
+  if (!box.answers && box.role === "gateway") return [say("soft", t("{name} is off.", box)), h("p", t("It is a gateway: only its own clients need it."))];
   if (!box.answers) return [say("broken", t("{name} does not answer.", box)), h("p", t("Check its power and network. It catches up by itself when it is back."))];
   if (error) return failure(error);  // an old "yes" must not stay
   // A box that has just left still hands over, which only the next status tells.
@@ -25,8 +26,17 @@ function verdict(box, asked) {
   if (!check.safe) return [no, h("p", loss(check)), check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
   return [say("well", t("Yes. {name} may be unplugged.", box)),
     h("p", !check.partitions ? t("It holds no data that counts.") : t("The other boxes serve everything meanwhile, and it catches up by itself."), " ",
+      check.with_one_copy > 0 && [t("Older files have only one copy until then."), " "],
       check.no_further_failure > 0 && t("Until it is back, no other box may fail.")),
     box.self && h("p.soft", t("This page comes from that box. Open the console of another one meanwhile."))];
+}
+
+function roleOf(box) {
+  const arbiter = session.status.arbiters?.find(({ name }) => name === box.name), { cache } = box;
+  return [
+    arbiter && h("p", t("It is an arbiter. While a box with data is down, it has room for {size} of new files.", { size: size(arbiter.room_bytes) }), " ",
+      arbiter.lasts_s !== undefined && t("At the pace of the last day that lasts about {n} hour.|At the pace of the last day that lasts about {n} hours.", { n: Math.round(arbiter.lasts_s / 360) / 10 })),
+    cache && h("div.stack", h("h3", t("Cache")), usage(cache.used_bytes, cache.size_bytes))];
 }
 
 export function boxPanel(id, replace, signal) {
@@ -48,13 +58,14 @@ export function boxPanel(id, replace, signal) {
 
   const ways = (box) => h("p.line",
     may("ChangeLayout") && box.role === "member" && button(box.answers ? t("Move everything off {name}", box) : t("Go on without {name}", box), change({ remove: [id] }, t("Take it out of the cluster"))),
+    may("ChangeLayout") && box.role === "gateway" && button(t("Take it out of the cluster"), change({ remove: [id] }, t("Take it out of the cluster"))),
     may("ChangeLayout") && ["waits", "out"].includes(box.role) && box.answers && button(t("Let it join"), change({ add: [id] }, t("Move data onto it"))),
     may("InviteNode") && box.member && button(t("Replace it with a new box"), () => replace(box)));
 
   return (box) => {
     const known = activity.value?.[id];
     return h("div.sheet.stack.wide", { key: id, tabindex: -1, autofocus: true },
-      h("div.stack", { "aria-live": "polite" }, verdict(box, check)), ways(box), outcome(act),
+      h("div.stack", { "aria-live": "polite" }, verdict(box, check)), roleOf(box), ways(box), outcome(act),
       known && h("div.stack", h("h3", t("Disks")), h("p.soft.small", t("These figures count all files on the disk, also those of other programs.")),
         known.disks.map((disk) => h("div", h("code", disk.folder), usage(disk.size_bytes - disk.free_bytes, disk.size_bytes)))),
       known && details(t("Jobs"), h("ul.dense", known.jobs.filter((job) => jobTitle(job.name) || job.error || job.total_bytes > 0).map((job) => jobRow(job)))));

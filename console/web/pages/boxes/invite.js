@@ -6,7 +6,7 @@ import { action } from "../../core/tasks.js";
 import { h } from "../../core/view.js";
 import qrcode from "../../lib/qrcode.js";
 import { stateOf } from "../../ui/cluster.js";
-import { button, command, icon, outcome, plainHttpNote, quiet, section, shellWord } from "../../ui/parts.js";
+import { button, command, details, icon, outcome, plainHttpNote, quiet, section, shellWord } from "../../ui/parts.js";
 
 const VALID_S = 3600, QUIET_ZONE = 4;
 
@@ -25,9 +25,9 @@ export function invitation() {
   let made = null;
 
   // A dead box is replaced by one that joins under its name. A live one stays until the new one has joined.
-  const invite = (old) => act.run(async () => {
+  const invite = (old, role = old?.arbiter && "--arbiter") => act.run(async () => {
     const { token } = await api("invite", { expires_s: VALID_S });
-    const text = ["covey join", token, old && !old.answers && `--name ${shellWord(old.name)}`, old && `--zone ${shellWord(old.zone)}`, "--serve"].filter(Boolean).join(" ");
+    const text = ["covey join", token, old && !old.answers && `--name ${shellWord(old.name)}`, old && `--zone ${shellWord(old.zone)}`, role, "--serve"].filter(Boolean).join(" ");
     made = { text, old, qr: qrOf(text), ends: now() + VALID_S * 1000, before: session.status.nodes.map((box) => box.id) };
   });
 
@@ -49,7 +49,12 @@ export function invitation() {
     if (made?.ends < now()) made = null;
     return section(made?.old ? t("Replace {name}", made.old) : t("Add a box"), outcome(act),
       made ? steps(made) : h("p.soft", t("A new box gets its share of the data while everything is served.")),
-      made ? quiet(t("Close"), () => (made = null)) : button([icon("add"), t("Invite a box")], () => invite(null), { class: "first" }));
+      made ? quiet(t("Close"), () => (made = null)) : button([icon("add"), t("Invite a box")], () => invite(null), { class: "first" }),
+      !made && details(t("A box without a share"),
+        h("p", t("An arbiter is a small third box beside two that have disks. Every file is then kept twice, and any one box may die.")),
+        h("p", button(t("Invite an arbiter"), () => invite(null, "--arbiter"))),
+        h("p", t("A gateway serves S3 where it is needed, such as beside a GPU. It may be switched off.")),
+        h("p", button(t("Invite a gateway"), () => invite(null, "--gateway")))));
   }
 
   return { view, replace: invite };

@@ -44,7 +44,7 @@ TEST_CASE("a replica keeps its column through every change, and the layout its b
         EXPECT(then.has_value() == (sets.next.size() == kColumns));
         if (before && then) EXPECT(before == then);
         EXPECT(column_of(state, p, node) == (stays && !before ? std::nullopt : then));
-        EXPECT(is_needed_for_columns(state, p, node) == (!stays || before != then));
+        EXPECT(is_needed_for_blocks(state, p, node) == (!stays || before != then));
       }
     }
     state.current = *std::exchange(state.next, std::nullopt);

@@ -7,6 +7,9 @@ covey_version: ""
 
 covey_name: "{{ inventory_hostname }}"
 covey_zone: default
+covey_role: data
+covey_cache_dir: /var/lib/covey/cache
+covey_cache_size: ""
 covey_address: >-
   {{ ansible_host if ansible_host | default('') is match('^([0-9.]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*)$')
      else ansible_facts['default_ipv4']['address'] | default(ansible_facts['default_ipv6']['address']) }}

@@ -27,6 +27,20 @@ argument_specs:
         type: str
         default: default
         description: Where the box stands. Copies are spread over zones, so give each site its own.
+      covey_role:
+        type: str
+        default: data
+        choices: [data, arbiter, gateway]
+        description: >-
+          An arbiter is a small box that votes beside two data nodes. A gateway only serves S3, and cannot be the first box of a new cluster.
+      covey_cache_size:
+        type: str
+        default: ""
+        description: How much a gateway keeps of what it has read, such as 200GB. By default nothing.
+      covey_cache_dir:
+        type: str
+        default: /var/lib/covey/cache
+        description: Where it keeps that.
       covey_address:
         type: str
         description: >-

@@ -24,6 +24,13 @@
     covey_silent: "{{ covey_secret_anywhere.results | selectattr('unreachable', 'defined') | map(attribute='item') }}"
   when: covey_founder == inventory_hostname
 
+- name: Stop where a gateway would have to found the cluster
+  ansible.builtin.assert:
+    that: covey_role != 'gateway'
+    fail_msg: The first box of the play founds the cluster, and a gateway cannot. Put another box before {{ inventory_hostname }} in the inventory.
+    quiet: true
+  when: covey_founder == inventory_hostname and not covey_cluster_exists
+
 - name: Found the cluster, where there is none
   ansible.builtin.command: covey init
   args:

@@ -49,6 +49,16 @@
   failed_when: not covey_placed
   when: covey_wants_place
 
+- name: Take the role that the inventory names
+  ansible.builtin.command: covey layout apply --yes --no-wait
+  register: covey_role_taken
+  until: covey_role_taken.rc == 0 or 'nothing to change' in covey_role_taken.stderr
+  retries: "{{ covey_wait | int // 5 }}"
+  delay: 5
+  changed_when: covey_role_taken.rc == 0
+  failed_when: covey_role_taken.rc != 0 and 'nothing to change' not in covey_role_taken.stderr
+  when: covey_wants_role
+
 - name: Wait until the cluster is healthy
   ansible.builtin.include_tasks: healthy.yml
   when: not ansible_check_mode

@@ -7,7 +7,9 @@
 
 - name: Move its data to the others
   ansible.builtin.command: covey node remove {{ covey_leaver }}{{ ' --yes' if covey_fewer_copies | bool else '' }}
-  when: covey_leaver in (covey_layout.stdout | from_json).current.members | map(attribute='name')
+  when: >-
+    covey_leaver in ((covey_layout.stdout | from_json).current.members + (covey_layout.stdout | from_json).gateways | default([]))
+    | map(attribute='name')
   changed_when: true
   timeout: "{{ covey_moving }}" # it goes on by itself
 

@@ -1,4 +1,4 @@
-# Waits until the cluster is healthy, this box is a member, and no data moves any more. Ends without an error if that does not come.
+# Waits until the cluster is healthy, this box is a member or a gateway, and no data moves any more. Ends without an error if that does not come.
 - name: Wait for a healthy cluster
   ansible.builtin.command: covey status --json
   register: covey_status

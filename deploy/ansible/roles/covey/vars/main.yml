@@ -34,8 +34,11 @@ covey_data_dirs: >-
 covey_slow_dirs: >-
   {{ covey_disks | selectattr('tier', 'defined') | selectattr('tier', 'eq', 'slow')
      | map(attribute='path') | map('regex_replace', '/*$', '/covey') | list }}
+covey_has_cache: "{{ covey_role == 'gateway' and covey_cache_size | length > 0 }}"
 # Folders that the package does not know.
-covey_own_folders: "{{ (covey_data_dirs + [covey_meta_dir]) | reject('match', '/var/lib/covey/') | list }}"
+covey_own_folders: >-
+  {{ (covey_data_dirs + [covey_meta_dir] + ([covey_cache_dir] if covey_has_cache else []))
+     | reject('match', '/var/lib/covey/') | list }}
 
 # Names as well: the kernel encrypts the folders, under a key that lies beside the cluster's secret.
 covey_encrypts: "{{ covey_settings.encrypt_folders | default(false) | bool }}"
@@ -60,6 +63,8 @@ covey_all_settings: >-
       's3_listen': '0.0.0.0:' ~ covey_s3_port, 'gossip_listen': '0.0.0.0:' ~ covey_gossip_port,
       'rpc_listen': '0.0.0.0:' ~ covey_rpc_port}
      | combine({'tls_certificate': '/etc/covey/tls.crt', 'tls_key': '/etc/covey/tls.key'} if covey_tls_certificate else {})
+     | combine({} if covey_role == 'data' else {'role': covey_role})
+     | combine({'cache_dir': covey_cache_dir, 'cache_size': covey_cache_size} if covey_has_cache else {})
      | combine(covey_settings) }}
 
 # Where S3 is: for clients, for a copy of buckets to the machine that runs Ansible, and on the box itself.
@@ -94,14 +99,19 @@ covey_needs_restart: >-
 # Of the answer of `covey status --json`. Each is one expression, since older releases of Ansible read every variable that a condition names.
 covey_healthy: >-
   {{ covey_status.rc == 0 and not (covey_status.stdout | from_json).layout.changing and
-     (covey_status.stdout | from_json).nodes | selectattr('self') | map(attribute='member') | first }}
+     (covey_status.stdout | from_json).nodes | selectattr('self') | map(attribute='role') | first in ['member', 'gateway'] }}
 covey_summary: >-
   {{ (covey_status.stdout | from_json).summary if covey_status.stdout else
      covey_status.stderr | default('`covey status` ended with ' ~ covey_status.rc, true) }}
-# A member that has the name of this box is another one, or this box was taken out.
+# A member that has the name of this box is another one, or this box was taken out. An arbiter or a gateway may wait for a yes.
 covey_wants_place: >-
   {{ not ansible_check_mode and
      (covey_status.stdout | from_json).nodes | selectattr('self') | rejectattr('member') | list | length > 0 and
-     (covey_status.stdout | from_json).nodes
-     | selectattr('name', 'equalto', covey_name) | selectattr('role', 'in', ['member', 'out']) | list | length > 0 }}
-covey_placed: "{{ covey_place.status == 200 or 'is a member already' in covey_place.json.message | default('') }}"
+     (covey_role != 'data' or (covey_status.stdout | from_json).nodes
+      | selectattr('name', 'equalto', covey_name) | selectattr('role', 'in', ['member', 'out']) | list | length > 0) }}
+# This box is a member, and the inventory has the other of the two roles of members for it.
+covey_wants_role: >-
+  {{ not ansible_check_mode and covey_role != 'gateway' and
+     (covey_status.stdout | from_json).nodes | selectattr('self') | selectattr('member') | selectattr('arbiter', 'defined')
+     | selectattr('arbiter', 'ne', covey_role == 'arbiter') | list | length > 0 }}
+covey_placed: "{{ covey_place.status == 200 or covey_place.json.message | default('') is search('is a (member|gateway) already') }}"

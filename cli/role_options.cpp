@@ -1,0 +1,48 @@
+#include "cli/role_options.h"
+
+#include <filesystem>
+
+#include "cli/client.h"
+#include "config/config.h"
+
+namespace covey {
+
+Result<RoleSettings> RoleOptions::settings() const {
+  RoleSettings chosen;
+  if (arbiter || gateway)
+    chosen.role = role_name(arbiter ? NodeRole::kArbiter : NodeRole::kGateway);
+  if (cache.empty()) return chosen;
+  if (!gateway) return usage_error("only a gateway has a cache: add --gateway");
+  if (cache.size() != 2 || cache[0].empty() || parse_size(cache[1]).value_or(0) < kCacheBytesMin)
+    return usage_error(
+        "--cache takes a folder and a size of at least 16MiB: --cache /mnt/nvme/cache 200GB");
+  std::error_code error;
+  chosen.cache_dir = std::filesystem::absolute(cache[0], error).lexically_normal();
+  chosen.cache_size = cache[1];
+  return chosen;
+}
+
+std::vector<std::string> RoleOptions::arguments() const {
+  std::vector<std::string> given = cache;
+  if (!cache.empty()) given.insert(given.begin(), "--cache");
+  if (arbiter || gateway) given.insert(given.begin(), arbiter ? "--arbiter" : "--gateway");
+  return given;
+}
+
+void add_arbiter_option(Command command, RoleOptions& options) {
+  command.option("--arbiter", options.arbiter,
+                 "a small box that votes beside two data nodes, and keeps objects only while one "
+                 "of them is down");
+}
+
+void add_role_options(Command command, RoleOptions& options) {
+  add_arbiter_option(command, options);
+  command
+      .option("--gateway", options.gateway,
+              "a box that serves S3, keeps no share and may be switched off")
+      .excludes("--arbiter")
+      .pair("--cache", options.cache, "DIR SIZE",
+            "a gateway keeps the blocks that it has read in this folder, up to this size");
+}
+
+}  // namespace covey

@@ -1,0 +1,26 @@
+#include "store/block/verify.h"
+
+namespace covey {
+
+Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& coverage,
+                                        PartitionId home, std::vector<BlockId> ids) {
+  const BlockIndex& index = segments.index();
+  std::string answers;
+  for (const BlockId& id : ids) {
+    const BlockKey key{home, id};
+    std::vector<BlockId> to_read(1, id);
+    if (coverage.is_possible() && !index.has(key))
+      for (const BlockId& other : others_of(id)) to_read.push_back(other);
+    for (const BlockId& one : to_read) {
+      const BlockKey copy{home, one};
+      if (!index.has(copy)) continue;
+      const auto read = co_await segments.read_record(copy);
+      if (!read && index.has(copy)) co_return tl::unexpected<Error>(read.error());
+    }
+    CO_TRY(const bool given_back, index.refused_for_good(id.version));
+    answers += given_back || coverage.is_covered(key) ? '1' : '0';
+  }
+  co_return answers;
+}
+
+}  // namespace covey
