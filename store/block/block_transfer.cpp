@@ -201,9 +201,15 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
   co_return covered_by(*pushed);
 }
 
+// Never more than the other node holds: the pieces of a block that waits for memory there would
+// fill the line's window, and stop the block that has the memory.
 size_t BlockTransfer::sending_limit() const {
-  size_t members = topology_.layout()->current.members.size();
-  return std::max(kSendingBytesMin, memory_.copies.limit() / std::max<size_t>(1, members - 1));
+  const auto layout = topology_.layout();
+  size_t senders = layout->current.members.size() - 1;
+  for (const GatewayNode& gateway : layout->gateways)
+    senders += topology_.alive(gateway.id) ? 1 : 0;
+  const size_t all = memory_.copies.limit();
+  return std::max(std::min(kSendingBytesMin, all), all / std::max<size_t>(1, senders));
 }
 
 MemoryShare& BlockTransfer::sending_to(NodeId node) {

@@ -45,7 +45,8 @@ argument_specs:
         type: str
         description: >-
           The name or address at which the other boxes reach this one. By default ansible_host, else the address of its default route.
-          Behind NAT the default works, if another box can be dialled. Or name the router, which then passes covey_gossip_port and covey_rpc_port on without changing them.
+          Behind NAT the default works, if another box can be dialled.
+          Or name the router, which then passes covey_gossip_port and covey_rpc_port on without changing them.
       covey_s3_port:
         type: int
         default: 3900
