@@ -187,6 +187,9 @@ Task<void> NetworkApi::ask(NodePaths& node) {
 
 Task<Result<api::Network>> NetworkApi::show() {
   std::vector<NodeView> views = co_await sources_.view.collect();
+  // A gateway that is off needs no path.
+  std::erase_if(views,
+                [](const NodeView& one) { return one.role == "gateway" && !one.reachable(); });
   std::ranges::sort(views, [](const NodeView& a, const NodeView& b) {
     const int order = ::strverscmp(a.zone.c_str(), b.zone.c_str());
     return (order != 0 ? order : ::strverscmp(a.name.c_str(), b.name.c_str())) < 0;

@@ -109,6 +109,7 @@ def test_it_may_be_off(cluster, gateway, tmp_path):
     status = cluster.status(1)
     assert status["summary"] == "healthy: any one of 3 nodes may fail" and status["problems"] == []
     assert "off, gateway" in cluster.covey(1, "status").stdout
+    assert cluster.covey(1, "status", "--network").returncode == 0
     namesake = covey("join", token(cluster), "--gateway", "--dir", tmp_path / "other", "--name", gateway.name)
     assert namesake.returncode == 1 and "another box of the cluster is called" in namesake.stderr
     done = cluster.covey(1, "node", "remove", gateway.name)
