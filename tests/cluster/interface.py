@@ -28,9 +28,12 @@ LABELS_VARY = ("covey_problem",)
 VALUES = {
     "name": ['"pi-1.home_A"'],
     "zone": ['"attic"'],
+    "role": ['"gateway"', '"data"', '"arbiter"'],
     "capacity": ['"100MB"', "100000000", '"200GB"', '"1TB"', '"1.5TiB"', '"900TB"'],
     "meta_dir": ['"meta"', '"/var/lib/covey/meta"'],
     "data_dirs": ['["data"]', '["/mnt/a", "/mnt/b"]', '["data", { path = "/mnt/usb", tier = "slow" }]'],
+    "cache_dir": ['"/mnt/nvme/covey-cache"'],
+    "cache_size": ['"200GB"'],
     "journal": ['"data"', '"meta"'],
     "secret_file": ['"secret"'],
     "secret_file_key": ['"credential:covey"', '"fd:3"'],
@@ -79,6 +82,7 @@ VALUES = {
 }
 # Settings that are not taken without these.
 TOGETHER = {
+    "cache_dir": ["cache_size", "role"], "cache_size": ["cache_dir", "role"],
     "tls_certificate": ["tls_key"], "tls_key": ["tls_certificate"],
     "kms_url": ["kms_token_file"], "kms_token_file": ["kms_url"], "kms_ca": ["kms_url", "kms_token_file"],
     "kms_certificate": ["kms_key", "kms_url", "kms_token_file"], "kms_key": ["kms_certificate", "kms_url", "kms_token_file"],
