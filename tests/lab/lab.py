@@ -154,6 +154,12 @@ class Lab:
         with self.inside(site):
             return subprocess.run(self.command(site, *args), capture_output=True, text=True, check=check, **more)
 
+    def start_local_reads(self):
+        done = self.covey(0, "local-reads", "on")
+        if done.returncode:
+            raise RuntimeError(f"covey local-reads on: {done.stderr}")
+        time.sleep(2)  # the setting reaches the other nodes within a second
+
     def status(self, site):
         said = self.covey(site, "status", "--json").stdout
         return {"healthy": False, "nodes": [], "problems": []} | json.loads(said or "{}")

@@ -1,12 +1,16 @@
 """How long each kind of request waits for other sites. tests/bench/round-trips prints the figures."""
 import collections
 import concurrent.futures
+import contextlib
 import os
+import threading
 import time
 
 KIB = 1 << 10
 VERSIONED = "versions"
 WARM_UP = 16  # requests of each kind at each site that do not count
+READ_EVERY_S = 0.1
+LEASES_AFTER_S = 2
 
 
 class Requests:
@@ -54,8 +58,31 @@ class Requests:
         }
 
 
-def measure(lab, sites, times, only_basic=False, warm_up=WARM_UP):
-    """Seconds by kind of request. A client at each of the sites makes one request at a time, all in one bucket."""
+@contextlib.contextmanager
+def steady_readers(lab):
+    """Every site lists both buckets again and again. A listing reads all partitions of its bucket, so it keeps all their leases."""
+    stop = threading.Event()
+
+    def read(site, s3):
+        with lab.inside(site):
+            while not stop.wait(READ_EVERY_S):
+                for bucket in (lab.bucket, VERSIONED):
+                    s3.list_objects_v2(Bucket=bucket, MaxKeys=1)
+
+    with concurrent.futures.ThreadPoolExecutor(len(lab.sites)) as pool:
+        readers = pool.map(read, lab.sites, [lab.client() for _ in lab.sites])
+        try:
+            time.sleep(LEASES_AFTER_S)
+            yield
+        finally:
+            stop.set()
+        list(readers)  # raises what a reader raised
+
+
+def measure(lab, sites, times, only_basic=False, warm_up=WARM_UP, beside=contextlib.nullcontext):
+    """Seconds by kind of request. A client at each of the sites makes one request at a time, all in one bucket.
+
+    `beside(lab)` is a context for what else happens meanwhile."""
     if not only_basic:
         with lab.inside(0):
             lab.client().create_bucket(Bucket=VERSIONED)
@@ -70,6 +97,6 @@ def measure(lab, sites, times, only_basic=False, warm_up=WARM_UP):
                     if number >= 0:
                         taken[name].append(requests.seconds)
 
-    with concurrent.futures.ThreadPoolExecutor() as pool:
+    with beside(lab), concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(work, sites, [Requests(lab) for _ in sites]))
     return taken
