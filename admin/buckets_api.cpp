@@ -3,6 +3,7 @@
 #include "admin/classes_api.h"
 #include "admin/rules.h"
 #include "admin/sizes.h"
+#include "proto/protocol.h"
 #include "s3gw/ops/names.h"
 #include "s3gw/ops/new_bucket.h"
 #include "s3gw/ops/text.h"
@@ -31,7 +32,8 @@ api::Bucket describe_bucket(const BucketState& bucket, const Users& users) {
                     .public_ = is_public(bucket) && !restricted,
                     .storage_class = bucket.storage_class,
                     .keeps_versions = bucket.versioning == Versioning::kEnabled,
-                    .locks_new_objects = bucket.lock.mode != Retention::kNone};
+                    .locks_new_objects = bucket.lock.mode != Retention::kNone,
+                    .stale_reads = bucket.stale_reads};
   for (const auto& [user, grant] : bucket.grants)
     shown.grants.push_back(
         {user, users.display_name(user).value_or(""), grant.read, grant.write, grant.owner});
@@ -51,6 +53,7 @@ BucketsApi::BucketsApi(AdminRegistry& admin, const AdminCore& core, SizeBook& si
   admin.on(api::kGrantBucket, &BucketsApi::grant, this);
   admin.on(api::kSetBucketQuota, &BucketsApi::set_quota, this);
   admin.on(api::kSetBucketClass, &BucketsApi::set_class, this);
+  admin.on(api::kSetStaleReads, &BucketsApi::set_stale_reads, this);
   admin.on(api::kListConflicts, &BucketsApi::conflicts, this);
   admin.metrics.emplace_back([this](MetricText& out) {
     if (const SizesRef known = sizes_.latest()) tell_sizes(out, *known);
@@ -155,6 +158,19 @@ Task<Result<api::Bucket>> BucketsApi::set_class(api::BucketClass request) {
          about_bucket(name, storage_class_named(request.storage_class)));
   if (kept == "STANDARD") kept.reset();
   auto bucket = co_await core_.buckets.set(name, kStorageClassSetting, kept, core_.soon());
+  co_return shown(name, std::move(bucket));
+}
+
+Task<Result<api::Bucket>> BucketsApi::set_stale_reads(api::StaleReads request) {
+  const std::string& name = request.bucket;
+  CO_TRY_STATUS(check_level(core_.topology, kLocalReadsLevel, "stale reads"));
+  CO_TRY(const BucketRef before, co_await find(name));
+  if (before->space.available)
+    co_return fail(ErrorCode::kInvalid,
+                   "bucket " + name + " is available: a site that is cut off reads it already");
+  std::optional<std::string> kept;
+  if (request.on) kept = "1";
+  auto bucket = co_await core_.buckets.set(name, kStaleReadsSetting, kept, core_.soon());
   co_return shown(name, std::move(bucket));
 }
 

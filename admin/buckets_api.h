@@ -21,6 +21,7 @@ class BucketsApi {
   Task<Result<api::Bucket>> grant(api::GrantChange request);
   Task<Result<api::Bucket>> set_quota(api::BucketQuota request);
   Task<Result<api::Bucket>> set_class(api::BucketClass request);
+  Task<Result<api::Bucket>> set_stale_reads(api::StaleReads request);
   Task<Result<std::vector<api::Conflict>>> conflicts(api::ByBucket request);
 
   Task<Result<BucketRef>> find(std::string name);

@@ -10,6 +10,9 @@ void tell_requests(MetricText& out, const RequestCounters& requests) {
   for (const One& one : requests.all())
     for (const auto& [status, count] : one.counter->statuses())
       out.line({{"operation", one.counter->name()}, {"code", std::to_string(status)}}, count);
+  out.add("covey_s3_stale_answers_total",
+          "Answers from this site's own copy, while it reached no majority.",
+          requests.stale_answers);
   out.family("covey_s3_received_bytes_total", "Bodies of S3 requests.");
   for (const One& one : requests.all())
     out.line({{"operation", one.counter->name()}}, one.counter->bytes_in());

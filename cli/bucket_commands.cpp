@@ -43,6 +43,10 @@ Exit run_bucket_quota(const Cli& cli, const std::string& bucket, const QuotaOpti
   return cli.show(api::kSetBucketQuota, {bucket, quota}, print_bucket);
 }
 
+Exit run_stale_reads(const Cli& cli, const std::string& bucket, const std::string& state) {
+  return cli.show(api::kSetStaleReads, {bucket, state == "on"}, print_bucket);
+}
+
 }  // namespace
 
 void print_bucket(const api::Bucket& bucket) {
@@ -55,6 +59,8 @@ void print_bucket(const api::Bucket& bucket) {
   if (!bucket.versions.empty()) fmt::print("  {}\n", bucket.versions);
   if (!bucket.storage_class.empty())
     fmt::print("  new objects get the class {}\n", bucket.storage_class);
+  if (bucket.stale_reads)
+    fmt::print("  a site that is cut off reads its own copy, which may be old\n");
   if (!bucket.log.empty()) fmt::print("  requests are logged {}\n", bucket.log);
   for (const std::string& rule : bucket.rules) fmt::print("  rule {}\n", rule);
 }
@@ -109,6 +115,13 @@ void add_bucket_commands(Command root) {
           named.bucket, run_bucket_quota, named.bucket, limits);
   add_quota_options(quota, limits)
       .example("covey bucket quota photos --bytes 10G --objects 100000");
+  auto& state = root.arguments<std::string>();
+  add("stale-reads", "let a site that is cut off read its own copy of a bucket, instead of 503",
+      named.bucket, run_stale_reads, named.bucket, state)
+      .example("covey bucket stale-reads registry on")
+      .option("state", state, "`on`: such answers may be old, and have the header x-covey-stale")
+      .required()
+      .one_of({"on", "off"});
 }
 
 }  // namespace covey

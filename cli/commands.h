@@ -21,6 +21,7 @@ void add_secret_commands(Command root);
 void add_key_commands(Command root);
 void add_bucket_commands(Command root);
 void add_class_commands(Command root);
+void add_local_reads_commands(Command root);
 void add_kms_commands(Command root);
 void add_user_commands(Command root);
 void add_access_commands(Command root);
@@ -34,5 +35,7 @@ void print_bucket(const api::Bucket& bucket);
 std::string change_progress(const api::LayoutChange& change);
 // The lines of `covey status` about coded objects and slow disks; each ends with a newline.
 std::string forms_text(const api::ClusterStatus& status);
+// A line for `covey status`. Empty: they are off, and would save little.
+std::string local_reads_text(const api::LocalReads& reads);
 
 }  // namespace covey

@@ -66,6 +66,7 @@ void print_status(const Cli& cli, const api::ClusterStatus& status) {
   for (const api::Node& node : status.nodes)
     if (node.cache) print_cache(node.name, *node.cache);
   fmt::print("{}", forms_text(status));
+  if (status.local_reads) fmt::print("{}", local_reads_text(*status.local_reads));
   for (auto print_lines : cli.status_lines) print_lines(status);
   if (!status.problems.empty()) fmt::print("\n");
   for (const api::Problem& problem : status.problems) print_problem(problem, status.now_ms);

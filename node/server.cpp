@@ -477,7 +477,7 @@ Task<void> Server::stop() {
   log_debug("stopping: {} tasks", scope_.running());
   co_await scope_.join();
   log_debug("stopping: events");
-  if (storage_) co_await storage_->stop_events();
+  if (storage_) co_await storage_->take_leave();
   log_debug("stopping: cluster");
   if (storage_) storage_->request_stop();
   if (cluster_started_) co_await cluster_->stop();

@@ -6,6 +6,7 @@
 #include "features/replication/core/service.h"
 #include "store/erasure/service.h"
 #include "store/meta/node_rows.h"
+#include "store/table/local_reads_setting.h"
 
 namespace covey {
 
@@ -80,6 +81,11 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   accounts_ = std::make_unique<Accounts>(runtime_, kv_, peers_, topology_);
   const std::vector<std::string> secrets = raw_secrets(secrets_);
   CO_TRY_STATUS(accounts_->open(secrets));
+  auto follow_switch = [this](std::string_view) {
+    rows_->registers().local_reads().leases().set_enabled(are_local_reads_on(accounts_->tables()));
+  };
+  follow_switch({});
+  accounts_->tables().on_change(kLocalReadsTable, follow_switch);
   accounts_->sealed().push_back(&targets_.emplace(accounts_->tables(), secrets));
   accounts_->sealed().push_back(&link_table_.emplace(accounts_->tables(), secrets));
   accounts_->sealed().push_back(&import_table_.emplace(accounts_->tables(), secrets));
@@ -172,6 +178,11 @@ Task<void> Storage::stop_events() {
   if (imports_) imports_->request_stop();
   if (links_) co_await links_->stop();
   if (events_) co_await events_->stop();
+}
+
+Task<void> Storage::take_leave() {
+  if (accounts_) co_await rows_->registers().local_reads().leases().give_back();
+  co_await stop_events();
 }
 
 void Storage::request_stop() {

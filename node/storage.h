@@ -68,8 +68,9 @@ class Storage {
   // Readers of queues and watchers get their answers now, so that their requests end. Requests that
   // wait for a slow line end at the deadline.
   void end_waiting(TimePoint deadline);
-  // Saves how far events and links are. Call it while the other nodes are still reached.
-  Task<void> stop_events();
+  // Gives read leases back, and saves how far events and links are. Call it while the other nodes
+  // are still reached.
+  Task<void> take_leave();
   Task<void> stop();
 
   MemoryBudget& memory() { return memory_; }
@@ -97,6 +98,7 @@ class Storage {
   }
 
  private:
+  Task<void> stop_events();
   Task<Status> bring_blocks(PartitionId partition, TimePoint deadline);
 
   Runtime runtime_;

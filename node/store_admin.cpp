@@ -3,6 +3,7 @@
 #include "admin/buckets_api.h"
 #include "admin/classes_api.h"
 #include "admin/encryption_api.h"
+#include "admin/local_reads_api.h"
 #include "admin/metrics.h"
 #include "admin/policies_api.h"
 #include "admin/users_api.h"
@@ -27,6 +28,7 @@ void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const 
   parts.make<BucketsApi>(core, objects.sizes(), storage.rows().conflicts());
   parts.make<EncryptionApi>(core, store, objects.rewrapper());
   parts.make<ClassesApi>(core, storage.erasure().classes());
+  parts.make<LocalReadsApi>(core, storage.rows().registers().local_reads());
 
   auto is_importing = [&storage] { return storage.imports().current() != nullptr; };
   add_events_admin(parts, core, storage.events());

@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // (docs/internals/adr/0012-levels.md). This is the highest level that this release knows; it also
 // knows all lower levels. Messages, fields and rows that an older release would not understand get
 // the next number. They are sent and stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 11;
+inline constexpr uint32_t kClusterLevel = 12;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -35,6 +35,7 @@ inline constexpr uint32_t kErasureLevel = 8;  // bodies may be coded (adr/0020-e
 inline constexpr uint32_t kSlowLinesLevel = 9;
 // A write across sites takes one round trip (adr/0026-one-round-trip.md).
 inline constexpr uint32_t kOneRoundTripLevel = 10;
-inline constexpr uint32_t kRolesLevel = 11;  // arbiters and gateways (adr/0028-roles.md)
+inline constexpr uint32_t kRolesLevel = 11;       // arbiters and gateways (adr/0028-roles.md)
+inline constexpr uint32_t kLocalReadsLevel = 12;  // read leases (adr/0029-local-reads.md)
 
 }  // namespace covey

@@ -38,6 +38,8 @@ class Clock {
   virtual ~Clock() = default;
   virtual TimePoint now() const = 0;
   virtual WallTime wall_now() const = 0;
+  // Like now(), from another zero, but it goes on while the machine is suspended.
+  virtual TimePoint since_boot() const { return now(); }
   // Runs `fn` on the loop at `at` or soon after, unless cancelled before. Loop thread only.
   virtual TimerId schedule(TimePoint at, std::function<void()> fn) = 0;
   // Nothing happens if the timer has run already. Loop thread only.

@@ -121,6 +121,12 @@ void UvLoop::drain() {
 
 TimePoint UvLoop::now() const { return {static_cast<int64_t>(uv_hrtime())}; }
 
+TimePoint UvLoop::since_boot() const {
+  timespec ts;
+  clock_gettime(CLOCK_BOOTTIME, &ts);
+  return {static_cast<int64_t>(ts.tv_sec) * 1'000'000'000 + ts.tv_nsec};
+}
+
 WallTime UvLoop::wall_now() const {
   timespec ts;
   clock_gettime(CLOCK_REALTIME, &ts);

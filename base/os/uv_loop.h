@@ -51,6 +51,7 @@ class UvLoop final : public Loop, public Clock {
 
   TimePoint now() const override;
   WallTime wall_now() const override;
+  TimePoint since_boot() const override;
   TimerId schedule(TimePoint at, std::function<void()> fn) override;
   void cancel(TimerId timer) override { timers_.remove(timer); }
 

@@ -37,6 +37,7 @@ class ClusterClock final : public Clock {
 
   TimePoint now() const override { return own_.now(); }
   WallTime wall_now() const override;
+  TimePoint since_boot() const override { return own_.since_boot(); }
   TimerId schedule(TimePoint at, std::function<void()> fn) override {
     return own_.schedule(at, std::move(fn));
   }

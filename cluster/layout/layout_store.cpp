@@ -110,7 +110,8 @@ Result<bool> data_empty(Kv& kv) {
     TRY(bool empty, nothing_in(kv, first, last));
     if (!empty) return false;
   }
-  return true;
+  TRY(const auto has_granted, kv.get(node_row_key(kLeasesRow)));
+  return !has_granted;
 }
 
 }  // namespace covey

@@ -49,7 +49,8 @@ Task<Status> store_progress(Kv& kv, uint32_t epoch, std::string bytes);
 
 // No register row is stored here. Errors: kCorrupt, kIo.
 Result<bool> registers_empty(Kv& kv);
-// Nor anything else of what clients stored: no attachment, no block.
+// Nor anything else of what clients stored: no attachment, no block. And no read lease was granted,
+// which a change of the layout would have to wait for.
 Result<bool> data_empty(Kv& kv);
 
 }  // namespace covey

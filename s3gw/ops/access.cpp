@@ -98,11 +98,13 @@ bool hides_missing(const Call& call, const Error& error) {
 }
 
 static Task<Result<ObjectFacts>> read_facts(Call& call, OpenBucket bucket, Question what) {
+  if (call.only_reads()) bucket.read_locally();
   GetRequest request;
   request.bucket = bucket;
   request.key = what.key;
   request.version = what.version;
   auto got = co_await call.store().head(std::move(request), call.soon());
+  call.judged_on_stale |= bucket.was_stale();
   if (got) co_return ObjectFacts{got->info.owner, got->info.acl, std::move(got->info.tags)};
   if (is_missing(got.error()) && !may_hear_of(call, what.key, *bucket))
     co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
@@ -118,6 +120,7 @@ Status check_terms(const Call& call, const BucketState& bucket,
 Task<Result<OpenBucket>> open_state(Call& call, BucketRef state, AccessRequest wish) {
   Terms terms = terms_of(call, wish.expected_owner_header);
   const AskerRef asker = wish.asker ? wish.asker : call.asker;
+  call.judged_on_stale |= state->stale;
   CO_TRY_STATUS(check(terms, asker->who, *state));
   std::vector<Answered> all;
   all.reserve(wish.asks.size());
@@ -134,8 +137,10 @@ Task<Result<OpenBucket>> open_state(Call& call, BucketRef state, AccessRequest w
     CO_TRY_STATUS(outcome(decision));
     all.push_back({std::move(what), by_object ? object : std::nullopt});
   }
-  co_return OpenBucket(std::move(state), permit_of(asker, std::move(terms), std::move(all)),
-                       origin_of(asker.get()));
+  OpenBucket opened(std::move(state), permit_of(asker, std::move(terms), std::move(all)),
+                    origin_of(asker.get()));
+  if (call.only_reads()) opened.read_locally();
+  co_return opened;
 }
 
 OpenBucket open_permitted(BucketRef state, const Asker& asker, OpenBucket::Permit permit) {
@@ -153,9 +158,13 @@ Task<bool> policies_changed(Call& call) {
   co_return changed;
 }
 
+Task<Result<BucketRef>> find_bucket(Call& call, std::string name, Freshness freshness) {
+  const ReadMode mode = call.only_reads() ? ReadMode::kStale : ReadMode::kQuorum;
+  return call.store().buckets().find(std::move(name), call.soon(), freshness, mode);
+}
+
 Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness freshness) {
-  CO_TRY(BucketRef state,
-         co_await call.store().buckets().find(std::move(name), call.soon(), freshness));
+  CO_TRY(BucketRef state, co_await find_bucket(call, std::move(name), freshness));
   const auto& wait = call.gateway.settings().wait_until_open;
   if (!state->import.closed) co_return state;
   if (!wait) co_return closed_for_import(*state);
@@ -164,14 +173,14 @@ Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness
 
 Task<bool> may_have_old_id(Call& call, std::string bucket, std::string version) {
   if (!is_old_id(version)) co_return false;
-  const auto state = co_await call.store().buckets().find(std::move(bucket), call.soon());
+  const auto state = co_await find_bucket(call, std::move(bucket));
   // Where the bucket cannot be read now, the request fails for that reason.
   co_return state ? (*state)->has_old_ids : !state.is(ErrorCode::kNoSuchBucket);
 }
 
 Task<Result<OpenBucket>> open_bucket(Call& call, AccessRequest wish) {
   std::string name = wish.bucket;
-  Result<BucketRef> found = co_await call.store().buckets().find(name, call.soon(), wish.freshness);
+  Result<BucketRef> found = co_await find_bucket(call, name, wish.freshness);
   if (found && (*found)->import.closed)
     found = co_await find_open_bucket(call, name, wish.freshness);
   CO_TRY(BucketRef state, std::move(found));
@@ -181,7 +190,7 @@ Task<Result<OpenBucket>> open_bucket(Call& call, AccessRequest wish) {
   bool changed = co_await policies_changed(call);
   if (wish.freshness != Freshness::kNow) {
     const uint64_t before = state->generation;
-    CO_TRY(state, co_await call.store().buckets().find(name, call.soon(), Freshness::kNow));
+    CO_TRY(state, co_await find_bucket(call, name, Freshness::kNow));
     changed |= state->generation != before;
   }
   if (!changed) co_return opened;

@@ -62,6 +62,7 @@ struct Call {
   std::vector<std::pair<std::string, std::string>> error_elements;  // <Key>, <ArgumentName>, ...
   std::vector<std::pair<std::string, std::string>> error_headers;   // ETag of a 304 or 412, ...
   bool has_old_id = false;       // ?versionId is in another store's form, which its bucket may have
+  bool judged_on_stale = false;  // the rights or the website were read without a quorum
   bool changes_iam = false;      // for the audit log
   bool for_minio_admin = false;  // its client reads errors as JSON
   std::string log_reason;        // `reason` in the logs, if the request succeeds
@@ -69,6 +70,7 @@ struct Call {
   ObjectStore& store() { return gateway.store(); }
   const std::string& user() const { return who.identity.user_id; }
   bool head() const { return http.method == "HEAD"; }
+  bool only_reads() const { return http.method == "GET" || head(); }
   // The first query parameter of that name; nullptr when absent.
   const std::string* param(std::string_view name) const;
   std::string param_or_empty(std::string_view name) const {
@@ -139,7 +141,11 @@ struct AccessRequest {
   Freshness freshness = Freshness::kCached;
   AskerRef asker = nullptr;  // null: the call's
 };
-// The bucket's state, once no import keeps it closed. Errors: kNoSuchBucket, kUnavailable.
+// The bucket's state. A GET or HEAD reads it locally, if it may. Errors: kNoSuchBucket,
+// kUnavailable.
+Task<Result<BucketRef>> find_bucket(Call& call, std::string name,
+                                    Freshness freshness = Freshness::kCached);
+// The same, once no import keeps it closed. Errors: kNoSuchBucket, kUnavailable.
 Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness freshness);
 // Whether a version of the bucket may have this id, which is none of Covey's.
 Task<bool> may_have_old_id(Call& call, std::string bucket, std::string version);

@@ -155,8 +155,7 @@ Task<void> add_cors_headers(Call& call, HttpResponse& reply) {
   const std::string origin = call.header_or_empty("origin");
   if (origin.empty() || call.bucket_name.empty() || call.http.method == "OPTIONS") co_return;
   // As the store knows it by now: the request may have met a newer state than it was opened in.
-  auto found =
-      co_await call.store().buckets().find(call.bucket_name, call.soon(), Freshness::kCached);
+  auto found = co_await find_bucket(call, call.bucket_name);
   BucketRef bucket = found ? std::move(*found) : nullptr;
   if (!bucket && call.bucket) bucket = call.bucket.state();
   if (!bucket) co_return;

@@ -222,6 +222,12 @@ static std::string new_request_id(Rng& rng) {
   return id;
 }
 
+void Gateway::mark_if_stale(const Call& call, HttpResponse& reply) {
+  if (!(call.judged_on_stale || call.bucket.was_stale()) || reply.status >= 500) return;
+  reply.set("x-covey-stale", "true");
+  ++counters_.stale_answers;
+}
+
 static void set_common_headers(HttpResponse& reply, const std::string& request_id) {
   reply.set("x-amz-request-id", request_id);
   reply.set("x-amz-id-2", request_id);
@@ -248,8 +254,7 @@ void Gateway::log_failure(const Call& call, const Error& error) {
 // A bucket's log has those, too, who were kept out of the bucket.
 static Task<void> find_closed_bucket(Call& call) {
   if (call.bucket || call.bucket_name.empty()) co_return;
-  auto found =
-      co_await call.store().buckets().find(call.bucket_name, call.soon(), Freshness::kCached);
+  auto found = co_await find_bucket(call, call.bucket_name);
   if (found) call.bucket = OpenBucket(std::move(*found));
 }
 
@@ -364,6 +369,7 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
     if (!call.bucket_name.empty()) {
       HttpResponse page = co_await serve_website(call);
       set_common_headers(page, call.request_id);
+      mark_if_stale(call, page);
       if (request.method == "HEAD") without_body(page);
       report_on(call, nullptr, page);
       co_return page;
@@ -380,6 +386,7 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
   // again after it (it waits for ever, even when the body it held back was empty).
   if (reply.status >= 400 && request.header("expect")) reply.close = true;
   set_common_headers(reply, call.request_id);
+  mark_if_stale(call, reply);
   if (request.header("origin")) co_await add_cors_headers(call, reply);
   if (request.method == "HEAD") without_body(reply);
   if (reply.status == 403 && settings_.watcher) co_await find_closed_bucket(call);

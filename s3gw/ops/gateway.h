@@ -111,6 +111,7 @@ class Gateway : public HttpHandler {
   const RequestCounters& counters() const { return counters_; }
 
  private:
+  void mark_if_stale(const Call& call, HttpResponse& reply);
   void log_failure(const Call& call, const Error& error);
   // Has the answer counted, and told to the watcher if it wants to hear of it. `error`: null when
   // it went well. The last use of `call`.

@@ -57,6 +57,8 @@ class RequestCounters {
   // Those that were asked for.
   const std::vector<One>& all() const { return all_; }
 
+  uint64_t stale_answers = 0;  // with x-covey-stale
+
  private:
   std::vector<One> all_;
 };

@@ -284,13 +284,12 @@ Task<HttpResponse> serve_website(Call& call) {
   if (!path) refused = s3_error(S3Code::kInvalidURI).value();
   if (refused) co_return error_page(call, *refused, answer_of(*refused, false));
   while (true) {
-    auto bucket =
-        co_await call.store().buckets().find(call.bucket_name, call.soon(), Freshness::kCached);
+    auto bucket = co_await find_bucket(call, call.bucket_name);
     if (!bucket) co_return error_page(call, bucket.error(), answer_of(bucket.error(), false));
+    call.judged_on_stale |= (*bucket)->stale;
     HttpResponse page = co_await serve_state(call, **bucket, *path);
     // Whoever reads objects hears of a newer state: the site may be another one by now.
-    auto now =
-        co_await call.store().buckets().find(call.bucket_name, call.soon(), Freshness::kCached);
+    auto now = co_await find_bucket(call, call.bucket_name);
     if (!now || (*now)->generation == (*bucket)->generation) co_return page;
   }
 }

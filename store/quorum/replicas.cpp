@@ -21,6 +21,17 @@ Replicas seen_from(const NodeId& self, uint32_t epoch, ReplicaSets sets) {
 
 }  // namespace
 
+NodeMask Replicas::mask_of(const NodeId& node) const {
+  const auto found = std::ranges::find(all, node);
+  return found == all.end() ? NodeMask{0} : static_cast<NodeMask>(1U << (found - all.begin()));
+}
+
+NodeMask Replicas::mask_of(const std::vector<NodeId>& nodes) const {
+  NodeMask mask = 0;
+  for (const NodeId& node : nodes) mask |= mask_of(node);
+  return mask;
+}
+
 Replicas replicas_of(const Topology& topology, PartitionId partition) {
   std::shared_ptr<const LayoutState> layout = topology.layout();
   return seen_from(topology.self(), layout->epoch, replica_sets(*layout, partition));

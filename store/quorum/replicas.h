@@ -10,6 +10,8 @@
 
 namespace covey {
 
+using NodeMask = uint16_t;  // bit i stands for Replicas::all[i]
+
 struct Replicas {
   uint32_t epoch = 0;
   ReplicaSets sets;                // sets.quorum() says whether enough have answered
@@ -21,6 +23,13 @@ struct Replicas {
   // Whether this node is the only replica.
   bool alone() const { return self_in && others.empty(); }
   bool has(const NodeId& node) const { return has_node(all, node); }
+  // Nodes that are no replicas are left out.
+  NodeMask mask_of(const NodeId& node) const;
+  NodeMask mask_of(const std::vector<NodeId>& nodes) const;
+  // Whether `nodes` include all the read lease holders in `named`.
+  bool covers(NodeMask named, const std::vector<NodeId>& nodes) const {
+    return named == 0 || (named & ~mask_of(nodes)) == 0;
+  }
 };
 
 // The replicas of the partition. If the layout has no such partition there are none, so that no

@@ -30,6 +30,14 @@ Task<std::optional<NearAnswer>> FarProposals::learn(NodeId partner, RegisterKey 
   co_return NearAnswer{partner, ballot, summary_of(*reply)};
 }
 
+// A third replica with a read lease may lack the row. The holder's answer waits for it.
+bool FarProposals::names_only_these(const Proposal& proposal, PartitionId partition,
+                                    NodeMask named) const {
+  if (named == 0 || SEEDED_BUG("lease-early-answer")) return true;
+  const auto at = calls_.replicas(partition);
+  return at && (*at)->epoch == proposal.epoch && (*at)->covers(named, {proposal.holder});
+}
+
 Task<void> FarProposals::stored(NodeId from, Request notice) {
   const auto found = open_.find(notice.number);
   if (found == open_.end()) co_return;
@@ -43,6 +51,7 @@ Task<void> FarProposals::stored(NodeId from, Request notice) {
   read.fence = proposal.fence;
   for (int looks = 1; !SEEDED_BUG("register-answer-without-partner"); ++looks) {
     const std::optional<Reply> here = co_await near_.ask(proposal.partner, read);
+    if (here && !names_only_these(proposal, read.key.partition, here->named)) co_return;
     if (here && here->entry.rank == notice.above) break;
     if (!here || looks == kPartnerLooksMax) co_return;
     co_await calls_.pause(kPartnerLookPause);

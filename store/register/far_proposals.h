@@ -31,6 +31,8 @@ class FarProposals {
   Task<void> stored(NodeId from, Request notice);
 
  private:
+  bool names_only_these(const Proposal& proposal, PartitionId partition, NodeMask named) const;
+
   ReplicaCalls& calls_;
   NearReplica& near_;
   std::map<uint64_t, Proposal> open_;

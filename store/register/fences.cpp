@@ -1,6 +1,9 @@
 #include "store/register/fences.h"
 
 #include "base/async/backoff.h"
+#include "base/core/seeded_bug.h"
+#include "store/register/attempt.h"
+#include "store/register/full_quorum.h"
 
 namespace covey {
 
@@ -30,6 +33,13 @@ Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadlin
     // The bucket's row is written already, so a disk that is behind is waited for.
     if (!raised.is(ErrorCode::kOverloaded) || !calls_.in_time(deadline - 2 * kBusyPause)) break;
     co_await calls_.pause(kBusyPause);
+  }
+  const NodeMask named = named_in(replies.answers());
+  if (raised && named != 0 && !SEEDED_BUG("lease-fence-on-majority")) {
+    Majority majority{replies.who(said_yes), named};
+    const bool full =
+        co_await await_lease_holders(calls_, at, partition, std::move(majority), replies, deadline);
+    if (!full) raised = tl::unexpected<Error>(no_quorum());
   }
   // The bucket has changed, whether or not a quorum was heard in time.
   if (owed_ < kFencesOwedMax && replies.who(said_yes).size() < replies.asked()) {

@@ -54,11 +54,19 @@ void Holdings::heard(const RegisterKey& key, const Ballot& ballot) {
   if (it != holdings_.end() && it->second.ballot < ballot) it->second.held = false;
 }
 
-void Holdings::promised(PartitionId partition, const Ballot& ballot) {
+void Holdings::promised(PartitionId partition, const Ballot& ballot, const Clock& clock) {
   Holding& holding = holdings_[partition];
+  if (holding.rival < ballot) holding.rival = ballot, holding.rival_since = clock.now();
   ++holding.promises;
   if (holding.ballot < ballot) holding.held = false;
   saw(ballot);
+}
+
+std::optional<TimePoint> Holdings::promised_since(PartitionId partition,
+                                                  const Ballot& ballot) const {
+  const auto it = holdings_.find(partition);
+  if (it == holdings_.end() || it->second.rival != ballot) return std::nullopt;
+  return it->second.rival_since;
 }
 
 uint64_t Holdings::promises(PartitionId partition) const {

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "base/async/clock.h"
 #include "store/register/acceptor.h"
 #include "store/register/held_event_streams.h"
 #include "store/register/learnt.h"
@@ -41,7 +42,9 @@ class Holdings {
   // A row of this ballot stands somewhere: whoever wrote it took the partition over.
   void heard(const RegisterKey& key, const Ballot& ballot);
   // This replica promised the ballot, or took a row under it, for another node.
-  void promised(PartitionId partition, const Ballot& ballot);
+  void promised(PartitionId partition, const Ballot& ballot, const Clock& clock);
+  // When it first did so for this ballot. nullopt: that is not the last of another node.
+  std::optional<TimePoint> promised_since(PartitionId partition, const Ballot& ballot) const;
   // How often it did so since it started.
   uint64_t promises(PartitionId partition) const;
 
@@ -54,6 +57,8 @@ class Holdings {
     bool held = false, open = false;
     uint64_t seq = 0;
     uint64_t promises = 0;
+    Ballot rival;
+    TimePoint rival_since;
   };
 
   const TableSet& tables_;

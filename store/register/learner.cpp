@@ -7,6 +7,7 @@
 
 #include "base/core/seeded_bug.h"
 #include "store/register/attempt.h"
+#include "store/register/full_quorum.h"
 
 namespace covey {
 
@@ -56,7 +57,10 @@ KeyState state_of(const Replicas& at, const Replies& replies, const Heard& heard
     const bool collected = gone && !reply.present && reply.floor >= rank;
     return same || collected;
   });
-  state.on_quorum = at.sets.quorum(equal);
+  const bool full = !state.present || state.entry.committed ||
+                    at.covers(named_in(replies.answers()), equal) ||
+                    SEEDED_BUG("lease-learnt-on-majority");
+  state.on_quorum = full && at.sets.quorum(equal);
   state.chosen = state.entry.committed || state.on_quorum;
   if (!state.chosen) state.companions = highest.companions;  // else they are chosen, too
   return state;
@@ -76,6 +80,9 @@ struct Stand {
     if (top->entry.rank != row.entry.rank) return;
     if (!has_node(same, node)) same.push_back(node);
     committed = committed || row.entry.committed;
+  }
+  bool is_chosen(const Replicas& at, NodeMask named) const {
+    return committed || (at.sets.quorum(same) && at.covers(named, same));
   }
 };
 
@@ -238,7 +245,7 @@ Task<Result<Learner::Rows>> Learner::learn_rows(PartitionId partition, Ballot ba
     for (auto& [key, row] : rows) {
       if (cut && key > end) break;
       if (learnt.exist.size() == range.limit) co_return learnt;
-      const bool chosen = row.committed || at->sets.quorum(row.same);
+      const bool chosen = row.is_chosen(*at, named_in(answers));
       if (!row.top->entry.tombstone) learnt.exist.push_back({std::string(key), row.top->entry.row});
       if (!chosen) learnt.in_doubt.push_back(*row.top);
     }
@@ -281,7 +288,7 @@ Task<Result<Learner::Changes>> Learner::learn_changes(StreamName stream, Ballot 
     if (learnt.reach < position) break;
     const Stand& row = rows[key];
     learnt.all.push_back(
-        {position, std::string(key), row.top->entry, row.committed || at->sets.quorum(row.same)});
+        {position, std::string(key), row.top->entry, row.is_chosen(*at, named_in(answers))});
   }
   co_return learnt;
 }

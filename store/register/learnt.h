@@ -15,8 +15,8 @@ inline constexpr size_t kLearntKeysMax = 8192;
 struct KeyState {
   bool present = false;
   Entry entry;
-  bool chosen = false;     // committed, or a quorum reported its rank
-  bool on_quorum = false;  // a quorum reported its rank
+  bool chosen = false;     // committed, or a full quorum reported its rank
+  bool on_quorum = false;  // a quorum reported its rank; a full one, unless it is committed
   Rank floor;
   Ballot ballot;  // under which it was learnt
   // What goes along when it is sent again: of a state in doubt, the rows it was accepted with.

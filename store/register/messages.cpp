@@ -167,6 +167,11 @@ bool read_want(Reader& r, Request& q) {
   return want <= static_cast<uint8_t>(Want::kAll);
 }
 
+bool read_partitions(Reader& r, Request& q) {
+  while (r.ok() && !r.done()) q.partitions.push_back(r.u16());
+  return r.ok();
+}
+
 bool complete(const Request& accept) {
   return accept.entry.companions.empty() ? accept.companions.empty()
                                          : belong(accept.entry, accept.companions);
@@ -181,7 +186,9 @@ bool read_rest(Reader& r, Request& q) {
       return read_entry(r, q.entry) && read_attachments(r, q.attachments) &&
              read_fence(r, q.fence) && (q.repair = r.u8() != 0, true) &&
              (r.done() || read_companions(r, q.companions)) && complete(q);
+    case Verb::kReadLeased:
     case Verb::kRead: return read_want(r, q) && read_fence(r, q.fence);
+    case Verb::kRangeLeased:
     case Verb::kRange: return read_range(r, q) && read_fence(r, q.fence);
     case Verb::kCommitted: return read_notices(r, q.notices);
     case Verb::kPutAttachments: return read_attachments(r, q.attachments) && read_fence(r, q.fence);
@@ -197,6 +204,10 @@ bool read_rest(Reader& r, Request& q) {
     case Verb::kStored:
       q.from_boot = r.u32(), q.number = r.varint(), q.above = read_rank(r), q.body = r.bytes();
       return true;
+    case Verb::kLease: return q.from_boot = r.u32(), q.number = r.varint(), read_partitions(r, q);
+    case Verb::kConfirm: return q.end = r.bytes(), q.digest = r.u64(), read_fence(r, q.fence);
+    case Verb::kRevoke: return q.holders = r.u16(), true;
+    case Verb::kForget: return true;
   }
   return false;
 }
@@ -233,7 +244,8 @@ void write_visits(Writer& w, const Reply& reply) {
   for (const Visit& visit : reply.visits) {
     w.bytes(visit.key);
     write_rank(w, visit.rank);
-    w.u8(static_cast<uint8_t>((visit.live ? 1 : 0) | (visit.skipped ? 2 : 0)));
+    w.u8(static_cast<uint8_t>((visit.live ? 1 : 0) | (visit.skipped ? 2 : 0) |
+                              (visit.in_doubt ? 4 : 0)));
     w.bytes(visit.row);
   }
 }
@@ -251,6 +263,7 @@ bool read_visits(Reader& r, Reply& reply) {
     uint8_t flags = r.u8();
     visit.live = flags & 1;
     visit.skipped = flags & 2;
+    visit.in_doubt = flags & 4;
     visit.row = std::string(r.bytes());
     reply.visits.push_back(std::move(visit));
   }
@@ -258,7 +271,7 @@ bool read_visits(Reader& r, Reply& reply) {
 }
 
 constexpr uint8_t kHasText = 1, kHasVisits = 2, kHasAttachments = 4, kHasState = 8, kHasFloor = 16,
-                  kHasCompanions = 32;
+                  kHasCompanions = 32, kHasNamed = 64;
 
 }  // namespace
 
@@ -274,7 +287,8 @@ std::string encode_request(const Request& q) {
   write_key(w, q.key);
   if (across_sites) write_across_sites(w, q);
   switch (q.verb) {
-    case Verb::kPing: break;
+    case Verb::kPing:
+    case Verb::kForget: break;
     case Verb::kPrepare:
     case Verb::kLearn: write_ballot(w, q.ballot); break;
     case Verb::kAccept:
@@ -282,7 +296,9 @@ std::string encode_request(const Request& q) {
       w.u8(q.repair ? 1 : 0);
       if (!q.companions.empty()) write_companions(w, q.companions);
       break;
+    case Verb::kReadLeased:
     case Verb::kRead: w.u8(static_cast<uint8_t>(q.want)), write_fence(w, q.fence); break;
+    case Verb::kRangeLeased:
     case Verb::kRange: write_range(w, q), write_fence(w, q.fence); break;
     case Verb::kCommitted:
       w.varint(q.notices.size());
@@ -307,6 +323,12 @@ std::string encode_request(const Request& q) {
     case Verb::kStored:
       w.u32(q.from_boot), w.varint(q.number), write_rank(w, q.above), w.bytes(q.body);
       break;
+    case Verb::kLease:
+      w.u32(q.from_boot), w.varint(q.number);
+      for (const PartitionId partition : q.partitions) w.u16(static_cast<uint16_t>(partition));
+      break;
+    case Verb::kConfirm: w.bytes(q.end), w.u64(q.digest), write_fence(w, q.fence); break;
+    case Verb::kRevoke: w.u16(q.holders); break;
   }
   return out;
 }
@@ -346,7 +368,9 @@ std::string encode_reply(const Reply& reply) {
   w.u8(static_cast<uint8_t>((reply.text ? kHasText : 0) | (visits ? kHasVisits : 0) |
                             (reply.attachments.empty() ? 0 : kHasAttachments) |
                             (reply.present ? kHasState : 0) | (floor ? kHasFloor : 0) |
-                            (reply.companions.empty() ? 0 : kHasCompanions)));
+                            (reply.companions.empty() ? 0 : kHasCompanions) |
+                            (reply.named != 0 ? kHasNamed : 0)));
+  if (reply.named != 0) w.u16(reply.named);
   if (floor) write_rank(w, reply.floor);
   if (reply.present) write_state(w, reply);
   if (reply.text) w.bytes(*reply.text);
@@ -375,6 +399,7 @@ Result<Reply> decode_reply(std::string_view bytes) {
       break;
     case Answer::kYes: {
       uint8_t has = r.u8();
+      if (has & kHasNamed) reply.named = r.u16();
       if (has & kHasFloor) reply.floor = read_rank(r);
       if (has & kHasState) good = good && read_state(r, reply);
       if (has & kHasText) reply.text = std::string(r.bytes());

@@ -40,6 +40,14 @@ enum class Verb : uint8_t {
   // From kOneRoundTripLevel on, to a gateway: the row of its proposal (`from_boot`, `number`) is
   // durable on the holder's replica. `above` is the row's rank, `body` the table's reply.
   kStored = 16,
+  // From kLocalReadsLevel on. To a grantor:
+  kLease = 17,    // all `partitions` on which the sender wants a lease of it
+  kConfirm = 18,  // the store keys [key.key, end) have this `digest` at the sender
+  kRevoke = 19,   // the leases of `holders` are not renewed; Yes when they have run out
+  // To a lease holder:
+  kForget = 20,  // it drops its confirmations in the partition
+  kReadLeased = 21,
+  kRangeLeased = 22,
 };
 
 enum class Want : uint8_t { kRank = 0, kRow = 1, kRowInline = 2, kAll = 3 };
@@ -77,6 +85,10 @@ struct Request {
   std::optional<NearAnswer> near;  // kPropose
   bool wants_stored = false;       // kPropose: the gateway listens for kStored
   std::vector<CommitNotice> notices;
+  // Read leases. kLease is numbered like a proposal.
+  std::vector<PartitionId> partitions;
+  NodeMask holders = 0;
+  uint64_t digest = 0;
   // Ranges: begin is key.key.
   std::string end;
   std::string stop;  // the walk ends after this key; empty: at `end`
@@ -101,8 +113,9 @@ enum class Answer : uint8_t {
 struct Visit {
   std::string key;
   Rank rank;
-  bool live = false;
-  bool skipped = false;  // the walk went on behind the common prefix of this key
+  bool live = false;      // to kConfirm: it is no committed tombstone
+  bool skipped = false;   // the walk went on behind the common prefix of this key
+  bool in_doubt = false;  // not known to be committed
   std::string row;
 };
 
@@ -113,6 +126,7 @@ struct Reply {
   Rank floor;          // of a missing key; to a proposal with `up_to`: the holder's last rank
   bool never = false;  // of a Nack to an Accept: the replica has never accepted this very row
   bool present = false;
+  NodeMask named = 0;      // of a Yes: the replicas that may hold a read lease of this one
   bool has_entry = false;  // else only rank, tombstone and committed of `entry` are set
   Entry entry;
   // To a Learn, and to a Read of all: what an entry in doubt names. They do not belong() to it if

@@ -8,6 +8,7 @@
 #include "base/async/together.h"
 #include "base/core/limits.h"
 #include "base/core/seeded_bug.h"
+#include "store/register/full_quorum.h"
 #include "store/register/walk.h"
 
 namespace covey {
@@ -18,21 +19,6 @@ constexpr Duration kRangeRetryPause = std::chrono::milliseconds(5);
 constexpr Duration kRangeStep = std::chrono::milliseconds(1500);
 constexpr Duration kRangeHedgeAfter = std::chrono::milliseconds(100);
 constexpr size_t kReadsAtOnce = 32;
-
-Request request_of(const RangeQuery& query) {
-  Request q;
-  q.verb = Verb::kRange;
-  q.key.table = query.table;
-  q.key.partition = query.partition;
-  q.key.key = query.begin;
-  q.end = query.end;
-  q.limit = query.limit + 1;  // one more tells whether the page is the last
-  q.delimiter = query.delimiter;
-  q.delimiter_from = static_cast<uint32_t>(query.delimiter_from);
-  q.with_hidden = query.with_hidden;
-  q.fence = query.fence;
-  return q;
-}
 
 // Adds live rows in key order, folding them; knows where to go on.
 class PageMaker {
@@ -87,11 +73,16 @@ RangePage page_of(const RangeQuery& query, Reply walk) {
   return std::move(maker.page);
 }
 
+// A row is chosen if a full quorum has it, committed or not.
+void clear_doubts(Reply& walk) {
+  for (Visit& visit : walk.visits) visit.in_doubt = false;
+}
+
 // What the lists of two say of a key.
 struct Both {
   const Visit* mine = nullptr;
   const Visit* theirs = nullptr;
-  bool differ() const { return !mine || !theirs || mine->rank != theirs->rank; }
+  bool differ() const { return !mine || !theirs || mine->rank != theirs->rank || mine->in_doubt; }
 };
 using BothLists = std::map<std::string_view, Both>;
 
@@ -111,6 +102,30 @@ std::vector<std::string> differing(const BothLists& keys, std::string_view begin
 }
 
 }  // namespace
+
+Request RangeReader::request_of(const RangeQuery& query) {
+  Request q;
+  q.verb = Verb::kRange;
+  q.key.table = query.table;
+  q.key.partition = query.partition;
+  q.key.key = query.begin;
+  q.end = query.end;
+  q.limit = query.limit + 1;  // one more tells whether the page is the last
+  q.delimiter = query.delimiter;
+  q.delimiter_from = static_cast<uint32_t>(query.delimiter_from);
+  q.with_hidden = query.with_hidden;
+  q.fence = query.fence;
+  return q;
+}
+
+Task<Result<RangePage>> RangeReader::settle_doubts(RangeQuery query, Reply walk,
+                                                   TimePoint deadline) {
+  if (std::ranges::none_of(walk.visits, &Visit::in_doubt))
+    co_return page_of(query, std::move(walk));
+  Reply same = walk;
+  co_return co_await settle_range(std::move(query), std::move(walk), std::move(same),
+                                  &KeyReader::read, deadline);
+}
 
 Task<Attempt<Reply>> RangeReader::walk_of(NodeId node, Request query, TimePoint deadline) {
   Reply reply = co_await calls_.ask(node, std::move(query), deadline);
@@ -191,8 +206,12 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
     (theirs.digest == mine->digest && !theirs.cut ? agree : differ).push_back(node);
     answered.push_back(node);
   }
-  if (at->sets.quorum(agree) || SEEDED_BUG("register-listing-unsettled"))
-    co_return page_of(query, std::move(*mine));
+  const NodeMask named =
+      SEEDED_BUG("lease-plain-listing") ? 0 : mine->named | named_in(walks->answers());
+  if (at->sets.quorum(agree) || SEEDED_BUG("register-listing-unsettled")) {
+    if (at->covers(named, agree)) co_return page_of(query, std::move(*mine));
+    co_return co_await settle_doubts(std::move(query), std::move(*mine), deadline);
+  }
   // Too few answered: a key that none of these has may still be there (while joint, one replica of
   // the new set that differs is no quorum of the old one).
   const bool enough = at->sets.quorum(answered) || SEEDED_BUG("register-listing-below-quorum");
@@ -202,6 +221,7 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
   // are agreed.
   auto theirs = co_await merged_walk(std::move(differ), std::move(request), until);
   if (!theirs) co_return tl::unexpected<Setback>(std::move(theirs.error()));
+  if (at->covers(named | theirs->named, answered)) clear_doubts(*mine);
   co_return co_await settle_range(std::move(query), std::move(*mine), std::move(*theirs),
                                   &KeyReader::read, deadline);
 }
@@ -231,6 +251,7 @@ Task<Result<RangePage>> RangeReader::range_left(RangeQuery query, TimePoint dead
   request.limit = UINT64_MAX;
   auto theirs = co_await merged_walk(std::move(others), std::move(request), until);
   if (!theirs) co_return page_of(query, std::move(*mine));
+  clear_doubts(*mine);
   co_return co_await settle_range(std::move(query), std::move(*mine), std::move(*theirs),
                                   &KeyReader::read_left, deadline);
 }
@@ -247,6 +268,7 @@ Task<Attempt<Reply>> RangeReader::merged_walk(std::vector<NodeId> nodes, Request
   for (const NodeId& node : nodes) {
     const Reply* walk = replies.from(node);
     if (!walk || !said_yes(*walk)) co_return try_again();
+    all.named |= walk->named;
     if (walk->cut && (!all.cut || walk->last < all.last)) {
       all.cut = true;
       all.last = walk->last;

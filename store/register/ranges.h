@@ -17,6 +17,11 @@ class RangeReader {
   // As KeyReader::read_left.
   Task<Result<RangePage>> range_left(RangeQuery query, TimePoint deadline);
 
+  // The kRange for a page.
+  static Request request_of(const RangeQuery& query);
+  // The page of a walk whose committed rows may be shown. The others are read one by one.
+  Task<Result<RangePage>> settle_doubts(RangeQuery query, Reply walk, TimePoint deadline);
+
  private:
   using ReadKey = Task<Result<ReadResult>> (KeyReader::*)(RegisterKey, bool, Fence, TimePoint);
   Task<Attempt<RangePage>> range_once(RangeQuery query, ReplicasRef at, TimePoint deadline);

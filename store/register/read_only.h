@@ -25,12 +25,18 @@ class ReadOnlyRegisters final : public Registers {
   }
   Task<Result<ReadResult>> read(RegisterKey key, bool with_inline, Fence fence,
                                 TimePoint deadline) override {
-    if (on_) return registers_.read_left(std::move(key), with_inline, fence, deadline);
+    if (on_)
+      return registers_.local_reads().read_left(std::move(key), with_inline, fence, deadline);
     return registers_.read(std::move(key), with_inline, fence, deadline);
   }
   Task<Result<RangePage>> range(RangeQuery query, TimePoint deadline) override {
-    if (on_) return registers_.range_left(std::move(query), deadline);
+    if (on_) return registers_.local_reads().range_left(std::move(query), deadline);
     return registers_.range(std::move(query), deadline);
+  }
+  Task<Result<ReadResult>> read_as(ReadMode mode, RegisterKey key, bool with_inline, Fence fence,
+                                   TimePoint deadline) override {
+    if (on_) return read(std::move(key), with_inline, fence, deadline);
+    return registers_.read_as(mode, std::move(key), with_inline, fence, deadline);
   }
   Task<Status> put_attachments(PartitionId partition, std::vector<Attachment> rows, Fence fence,
                                TimePoint deadline) override {

@@ -4,6 +4,7 @@
 
 #include "base/core/seeded_bug.h"
 #include "store/register/attachments.h"
+#include "store/register/full_quorum.h"
 
 namespace covey {
 
@@ -107,7 +108,10 @@ KeyReader::Judged KeyReader::judge(const Replicas& at, const Replies& replies) {
     judged.committed = judged.committed || (same && reply.entry.committed);
     if (same || (gone && !reply.present)) judged.agree.push_back(node);
   }
-  judged.decided = at.sets.quorum(judged.agree);
+  judged.named = named_in(replies.answers());
+  const bool full = judged.missing || judged.committed || at.covers(judged.named, judged.agree) ||
+                    SEEDED_BUG("lease-plain-read");
+  judged.decided = full && at.sets.quorum(judged.agree);
   if (gone && judged.decided) judged.missing = true;
   return judged;
 }
@@ -133,7 +137,8 @@ Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
     for (; asked < count; ++asked) calls_.ask(replies, order[asked], head, until);
   };
   ask_until(at->sets.next.empty() ? order.size() / 2 + 1 : order.size());
-  if (here) calls_.ask_self(replies, replica_.acceptor().read(wanted.key, full, wanted.fence));
+  request.want = full;
+  if (here) calls_.ask_self(replies, replica_.decide(request));
 
   const TimePoint hedge = calls_.clock().after(kHedgeAfter);
   Judged judged;
@@ -244,8 +249,9 @@ Task<Attempt<ReadResult>> KeyReader::relay(Wanted wanted, ReplicasRef at, Judged
   for (const NodeId& node : at->others)
     if (!agrees(node)) calls_.ask(replies, node, head, until);
   if (at->self_in && !agrees(calls_.self())) calls_.ask_self(replies, request);
+  std::vector<NodeId> yes;
   while (true) {
-    std::vector<NodeId> yes = replies.who(said_yes);
+    yes = replies.who(said_yes);
     yes.insert(yes.end(), judged.agree.begin(), judged.agree.end());
     if (at->sets.quorum(yes)) break;
     const bool refused =
@@ -260,6 +266,12 @@ Task<Attempt<ReadResult>> KeyReader::relay(Wanted wanted, ReplicasRef at, Judged
     // A higher ballot is promised there: whoever writes this partition settles the key.
     if (refused) (void)co_await router_.settle(std::move(wanted.key), below(judged.rank), until);
     co_return try_again();
+  }
+  if (const NodeMask named = judged.named | named_in(replies.answers()); !at->covers(named, yes)) {
+    Majority majority{std::move(yes), named};
+    const bool full = co_await await_lease_holders(calls_, at, wanted.key.partition,
+                                                   std::move(majority), replies, wanted.deadline);
+    if (!full) co_return try_again();
   }
   notices_.add(wanted.key, request.entry);
   co_return co_await result_of(std::move(wanted), std::move(*found));

@@ -27,7 +27,6 @@ class KeyReader {
   Task<Result<ReadResult>> read_left(RegisterKey key, bool with_inline, Fence fence,
                                      TimePoint deadline);
 
- private:
   struct Wanted {
     RegisterKey key;
     bool with_inline = false;
@@ -35,6 +34,10 @@ class KeyReader {
     TimePoint deadline;
     bool first_try = true;
   };
+  // What a replica's Yes with the row means. An inline body that it lacks is fetched.
+  Task<Result<ReadResult>> result_of(Wanted wanted, Reply reply);
+
+ private:
   // What the answers so far say.
   struct Judged {
     bool decided = false;
@@ -42,6 +45,7 @@ class KeyReader {
     bool committed = false;
     Rank rank;
     std::vector<NodeId> agree;
+    NodeMask named = 0;
     NodeId highest_at;
   };
   static Judged judge(const Replicas& at, const Replies& replies);
@@ -51,7 +55,6 @@ class KeyReader {
   // The row from a replica that has it.
   Task<Attempt<Reply>> fetch(RegisterKey key, Judged judged, Want want, Fence fence,
                              TimePoint deadline);
-  Task<Result<ReadResult>> result_of(Wanted wanted, Reply reply);
 
   ReplicaCalls& calls_;
   Replica& replica_;

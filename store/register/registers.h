@@ -21,8 +21,10 @@
 #include "proto/peers.h"
 #include "store/meta/keyspace.h"
 #include "store/meta/kv.h"
+#include "store/quorum/replicas.h"
 #include "store/register/guard.h"
 #include "store/register/rank.h"
+#include "store/register/read_mode.h"
 
 namespace covey {
 
@@ -59,10 +61,11 @@ struct Mutation {
   std::optional<Ballot> up_to;
   // No replica takes the row before this block is on a quorum. REQUIRES: SiteShortcuts::holder.
   std::optional<BlockUnderWay> block;
-  // For a proposal from another site. `on_stored` gets the row's rank and the table's reply when
-  // the row is durable on the holder's replica, unless it is chosen by then.
+  // For a proposal from another site. `on_stored` gets the row's rank, the table's reply and the
+  // named lease holders when the row is durable on the holder's replica, unless it is chosen by
+  // then.
   std::optional<NearAnswer> near;
-  std::function<void(const Rank&, const std::string&)> on_stored;
+  std::function<void(const Rank&, const std::string&, NodeMask)> on_stored;
 };
 
 // Companions are rows that are written only together with the row of one key, their head: rows of
@@ -223,6 +226,7 @@ struct ReadResult {
   // The rank of the row or tombstone, which rises with each write. Zero for a missing key, after
   // its tombstone was removed, and in tables without ballots.
   Rank rank;
+  bool stale = false;  // no quorum answered (ReadMode::kStale)
 };
 
 struct RangeQuery {
@@ -237,6 +241,7 @@ struct RangeQuery {
   size_t delimiter_from = 0;
   bool with_hidden = false;  // hidden rows are items like others
   Fence fence;
+  ReadMode mode = ReadMode::kQuorum;  // as in Registers::read_as
 };
 struct RangeItem {
   std::string key;  // or, for a prefix, the key up to and including the delimiter
@@ -247,7 +252,8 @@ struct RangePage {
   std::vector<RangeItem>
       items;  // sorted; every item agreed by a quorum or settled by a register read
   bool truncated = false;
-  std::string next;  // where to go on (inclusive) when truncated
+  std::string next;    // where to go on (inclusive) when truncated
+  bool stale = false;  // as in ReadResult
 };
 
 // For requests of several steps. Both answer nullopt unless the partition has a replica at this
@@ -278,6 +284,11 @@ class Registers {
 
   // Linearizable per key: a page shows exactly what a read of each key would show. Errors: as read.
   virtual Task<Result<RangePage>> range(RangeQuery query, TimePoint deadline) = 0;
+  // As read, for clients. Background work must not use it: that would keep leases alive.
+  virtual Task<Result<ReadResult>> read_as(ReadMode mode, RegisterKey key, bool with_inline,
+                                           Fence fence, TimePoint deadline) {
+    return read(std::move(key), with_inline, fence, deadline);
+  }
 
   // Durable on a quorum of the partition, before the row that names them is written.
   virtual Task<Status> put_attachments(PartitionId partition, std::vector<Attachment> rows,

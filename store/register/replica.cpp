@@ -12,9 +12,10 @@ Task<Reply> Replica::answer(Request request) {
   if (request.verb == Verb::kRange) co_return co_await range(std::move(request));
   Acceptor::Outcome outcome = decide(request);
   if (outcome.reply.answer == Answer::kYes) {
-    if (request.verb == Verb::kPrepare) holdings_.promised(request.key.partition, request.ballot);
+    if (request.verb == Verb::kPrepare)
+      holdings_.promised(request.key.partition, request.ballot, clock_);
     if (request.verb == Verb::kAccept)
-      holdings_.promised(request.key.partition, request.entry.rank.ballot);
+      holdings_.promised(request.key.partition, request.entry.rank.ballot, clock_);
   }
   Reply reply = co_await finish(std::move(outcome));
   if (!request.repair || reply.answer != Answer::kError || reply.code != ErrorCode::kTooLarge)
@@ -44,7 +45,14 @@ std::vector<Attachment> Replica::lacking(PartitionId partition, std::vector<Atta
   return all;
 }
 
-Acceptor::Outcome Replica::decide(const Request& q) {
+// A lease that is granted later is confirmed against rows that include this one.
+Acceptor::Outcome Replica::decide(const Request& request) {
+  Acceptor::Outcome out = outcome_of(request);
+  if (out.reply.answer == Answer::kYes) out.reply.named = grants_.named(request.key.partition);
+  return out;
+}
+
+Acceptor::Outcome Replica::outcome_of(const Request& q) {
   switch (q.verb) {
     case Verb::kPrepare: {
       Acceptor::Outcome out = acceptor_.prepare(q.key.partition, q.ballot);
@@ -119,6 +127,7 @@ Task<Reply> Replica::range(Request query) {
   rows_walked_ += walker.rows_read();
   Walk& walk = walker.result();
   Reply reply;
+  reply.named = grants_.named(query.key.partition);
   reply.digest = walk.digest;
   reply.visits = std::move(walk.visits);
   reply.cut = walk.cut;

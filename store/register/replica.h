@@ -6,6 +6,7 @@
 
 #include "base/async/runtime.h"
 #include "store/register/acceptor.h"
+#include "store/register/grants.h"
 #include "store/register/holdings.h"
 #include "store/register/placement.h"
 #include "store/register/walk.h"
@@ -22,12 +23,13 @@ class Replica {
  public:
   // Everything outlives it.
   Replica(Runtime& runtime, Kv& kv, const TableSet& tables, Placement& placement,
-          Holdings& holdings)
+          Holdings& holdings, LeaseGrants& grants)
       : clock_(runtime.clock),
         loop_(runtime.loop),
         kv_(kv),
         placement_(placement),
         holdings_(holdings),
+        grants_(grants),
         acceptor_(kv, tables) {}
 
   // What another node asks. A promise to it ends what this node holds. Completes when what the
@@ -86,6 +88,7 @@ class Replica {
   uint64_t rows_walked() const { return rows_walked_; }
 
  private:
+  Acceptor::Outcome outcome_of(const Request& request);
   Task<Reply> range(Request query);
   std::vector<Attachment> lacking(PartitionId partition, std::vector<Attachment> all);
   // kStale: this node has adopted another epoch, or is no replica.
@@ -96,6 +99,7 @@ class Replica {
   Kv& kv_;
   Placement& placement_;
   Holdings& holdings_;
+  LeaseGrants& grants_;
   Acceptor acceptor_;
   WalkLimits walk_limits_;
   uint64_t rows_walked_ = 0;

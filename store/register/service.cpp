@@ -41,7 +41,10 @@ Reply reply_of(Result<std::string> result) {
 // Sends kStored for a proposal. It is a call, because a hint would wait for the next frame.
 auto stored_notifier(ReplicaCalls& calls, const NodeId& gateway, const Request& proposal) {
   return [&calls, gateway, key = proposal.key, boot = proposal.from_boot, number = proposal.number](
-             const Rank& rank, const std::string& reply) {
+             const Rank& rank, const std::string& reply, NodeMask named) {
+    // The gateway sees only its own replica and this one. Another lease holder may lack the row.
+    const auto at = calls.replicas(key.partition);
+    if (!(at && (*at)->covers(named, {gateway})) && !SEEDED_BUG("lease-early-answer")) return;
     Request notice;
     notice.verb = Verb::kStored;
     notice.key = key;
@@ -82,7 +85,8 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       boot_(boot),
       placement_(topology),
       holdings_(tables_, topology.self(), boot),
-      replica_(runtime, kv, tables_, placement_, holdings_),
+      grants_(clock_, kv, placement_, scope_),
+      replica_(runtime, kv, tables_, placement_, holdings_, grants_),
       calls_(runtime, topology, peers, placement_, replica_, holdings_, scope_),
       near_(calls_),
       notices_(clock_, placement_, peers, replica_, scope_),
@@ -91,7 +95,9 @@ RegisterService::RegisterService(Runtime& runtime, Kv& kv, Topology& topology, P
       streams_(calls_, replica_, holdings_, holder_),
       router_(calls_, near_, peers, replica_, holder_, topology, boot),
       reader_(calls_, replica_, holdings_, notices_, router_, tables_),
-      ranges_(calls_, reader_) {
+      ranges_(calls_, reader_),
+      leases_(calls_, replica_, kv, scope_, boot),
+      local_reads_(calls_, near_, leases_, reader_, ranges_) {
   // A row above the rank that a proposal names would leave the proposal's outcome unknown.
   replica_.on_chosen = [this](const RegisterKey& key, const Rank& rank) {
     const RegisterTable* table = tables_.find(key.table);
@@ -109,6 +115,7 @@ Task<Result<std::unique_ptr<RegisterService>>> RegisterService::open(
 
 Task<void> RegisterService::stop() {
   scope_.request_stop();
+  leases_.set_enabled(false);
   co_await scope_.join();
 }
 
@@ -129,7 +136,17 @@ Task<Result<ReadResult>> RegisterService::read(RegisterKey key, bool with_inline
 }
 
 Task<Result<RangePage>> RegisterService::range(RangeQuery query, TimePoint deadline) {
-  return ranges_.range(std::move(query), calls_.allowing_for_distance(deadline));
+  deadline = calls_.allowing_for_distance(deadline);
+  if (local_reads_.applies(query.mode)) return local_reads_.range(std::move(query), deadline);
+  return ranges_.range(std::move(query), deadline);
+}
+
+Task<Result<ReadResult>> RegisterService::read_as(ReadMode mode, RegisterKey key, bool with_inline,
+                                                  Fence fence, TimePoint deadline) {
+  deadline = calls_.allowing_for_distance(deadline);
+  if (local_reads_.applies(mode))
+    return local_reads_.read(mode, std::move(key), with_inline, fence, deadline);
+  return reader_.read(std::move(key), with_inline, fence, deadline);
 }
 
 Task<Status> RegisterService::put_attachments(PartitionId partition, std::vector<Attachment> rows,
@@ -214,6 +231,8 @@ Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage messag
     case Verb::kStored:
       if (request->from_boot == boot_) co_await router_.far().stored(from, std::move(*request));
       break;
+    case Verb::kLease: reply = co_await grants_.grant(from, std::move(*request)); break;
+    case Verb::kForget: leases_.forget(request->key.partition); break;
     case Verb::kPropose: reply = co_await serve_proposal(from, std::move(*request)); break;
     default: reply = co_await serve_placed(from, std::move(*request));
   }
@@ -255,9 +274,18 @@ Task<Reply> RegisterService::serve_placed(NodeId from, Request request) {
     co_return other(Answer::kEpoch, (*at)->epoch);
   if (!(*at)->self_in)
     co_return refuse(ErrorCode::kUnavailable, "this node is no replica of the partition");
-  const bool to_holder = request.verb == Verb::kPropose || request.verb == Verb::kLookUp ||
-                         request.verb == Verb::kSettle;
-  if (to_holder) co_return co_await serve_holder(from, std::move(request));
+  switch (request.verb) {
+    case Verb::kPropose:
+    case Verb::kLookUp:
+    case Verb::kSettle: co_return co_await serve_holder(from, std::move(request));
+    case Verb::kConfirm: co_return answer_confirmation(kv_, replica_.acceptor(), request);
+    case Verb::kRevoke:
+      co_return co_await grants_.revoke(*at, request.key.partition, request.holders);
+    case Verb::kReadLeased: co_return leases_.read(request.key, request.want, request.fence);
+    case Verb::kRangeLeased: co_return co_await leases_.range(std::move(request));
+    case Verb::kAccept: leases_.count_write(request.key.partition); break;
+    default: break;
+  }
   co_return co_await replica_.answer(std::move(request));
 }
 

@@ -5,6 +5,7 @@
 //   holder.h    holds partitions and writes their keys
 //   router.h    brings a mutation to the partition's holder
 //   reader.h    reads a key, ranges.h lists keys
+//   local_reads.h  reads without a quorum: under the leases of leases.h and grants.h, or stale
 //   event_stream_holder.h  reads the changes of buckets with subscribers
 //
 // Loop thread only.
@@ -16,6 +17,7 @@
 #include "base/core/level.h"
 #include "store/register/event_stream_holder.h"
 #include "store/register/fences.h"
+#include "store/register/local_reads.h"
 #include "store/register/proposals.h"
 #include "store/register/ranges.h"
 
@@ -36,7 +38,7 @@ class RegisterService final : public Registers, public PeerHandler {
   Task<void> stop();
 
   // The topology adopted another layout epoch.
-  void on_epoch_change() { holdings_.drop_all(); }
+  void on_epoch_change() { holdings_.drop_all(), leases_.drop_all(); }
   // While it stands by, this node neither serves nor writes any register: kUnavailable. For a start
   // of which it is not known yet whether the disk forgot something.
   void stand_by(bool stands_by) { placement_.stand_by(stands_by); }
@@ -45,6 +47,8 @@ class RegisterService final : public Registers, public PeerHandler {
   Task<Result<ReadResult>> read(RegisterKey key, bool with_inline, Fence fence,
                                 TimePoint deadline) override;
   Task<Result<RangePage>> range(RangeQuery query, TimePoint deadline) override;
+  Task<Result<ReadResult>> read_as(ReadMode mode, RegisterKey key, bool with_inline, Fence fence,
+                                   TimePoint deadline) override;
   Task<Status> put_attachments(PartitionId partition, std::vector<Attachment> rows, Fence fence,
                                TimePoint deadline) override;
   Task<Result<std::string>> read_attachment(PartitionId partition, VersionId owner,
@@ -54,19 +58,12 @@ class RegisterService final : public Registers, public PeerHandler {
   SiteShortcuts* shortcuts() override { return spans_sites(calls_.topology()) ? &near_ : nullptr; }
   Result<LocalState> local(const RegisterKey& key) override;
 
-  // Without a quorum (KeyReader::read_left); read_only.h is the door to it.
-  Task<Result<ReadResult>> read_left(RegisterKey key, bool with_inline, Fence fence,
-                                     TimePoint deadline) {
-    return reader_.read_left(std::move(key), with_inline, fence, deadline);
-  }
-  Task<Result<RangePage>> range_left(RangeQuery query, TimePoint deadline) {
-    return ranges_.range_left(std::move(query), deadline);
-  }
-
   // The partition's holder makes the key's state one that a quorum (of both sets while joint)
   // reports under one rank, and a rank above `above` unless the key is missing there. Errors:
   // kUnavailable.
   Task<Status> settle_key(RegisterKey key, Rank above, TimePoint deadline);
+  LocalReads& local_reads() { return local_reads_; }
+
   // What anti-entropy does here.
   Replica& replica() { return replica_; }
   Acceptor& acceptor() { return replica_.acceptor(); }
@@ -93,6 +90,7 @@ class RegisterService final : public Registers, public PeerHandler {
   Scope scope_;
   Placement placement_;
   Holdings holdings_;
+  LeaseGrants grants_;
   Replica replica_;
   ReplicaCalls calls_;
   NearReplica near_;
@@ -103,6 +101,8 @@ class RegisterService final : public Registers, public PeerHandler {
   Router router_;
   KeyReader reader_;
   RangeReader ranges_;
+  ReadLeases leases_;
+  LocalReads local_reads_;
   ProposalBook proposed_;  // to this node
   size_t in_flight_ = 0;
 };

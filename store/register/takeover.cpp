@@ -9,6 +9,9 @@ namespace covey {
 namespace {
 constexpr Duration kTakeOverStep = std::chrono::milliseconds(1000);
 
+// For a look-up, its barrier, and the write again.
+constexpr int kRivalRoundTrips = 6;
+
 bool has_stream_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
 }  // namespace
 
@@ -73,6 +76,17 @@ Task<Status> Takeovers::learn_streams(PartitionId partition, Ballot ballot, Time
   }
 }
 
+// Each new request would overtake the rival at once, and a write that it has to look up would never
+// end.
+TimePoint Takeovers::end_of_rivals_turn(const Replicas& at, PartitionId partition,
+                                        const Ballot& promised) const {
+  const std::optional<TimePoint> since = holdings_.promised_since(partition, promised);
+  for (const NodeId& node : at.others)
+    if (since && node_tag(node) == promised.node)
+      return *since + kRivalRoundTrips * calls_.topology().distance(calls_.self(), node);
+  return {};
+}
+
 Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, TimePoint deadline) {
   Error error = no_quorum();
   while (calls_.in_time(deadline)) {
@@ -88,6 +102,11 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
                      std::string(kDamagedPromise));
     }
     if (!own) co_return tl::unexpected<Error>(own.error());
+    const TimePoint turn_ends = end_of_rivals_turn(*at, partition, own->promised);
+    if (calls_.clock().now() < turn_ends && turn_ends < deadline) {
+      co_await calls_.clock().sleep(turn_ends - calls_.clock().now());
+      continue;
+    }
     holdings_.saw(own->promised);
     holdings_.saw(own->floor.ballot);
     const Ballot ballot = holdings_.next_ballot(at->epoch);

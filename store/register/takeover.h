@@ -31,6 +31,9 @@ class Takeovers {
     Ballot ballot;
     bool has_streams = false;  // a replica of the quorum has stream rows
   };
+  // Until when this node leaves the partition to a rival at another site that has just taken it.
+  TimePoint end_of_rivals_turn(const Replicas& at, PartitionId partition,
+                               const Ballot& promised) const;
   Task<Result<Promised>> prepare(PartitionId partition, TimePoint deadline);
   Task<Status> take_over(PartitionId partition, TimePoint deadline);
   Task<Status> learn_streams(PartitionId partition, Ballot ballot, TimePoint deadline);

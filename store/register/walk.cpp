@@ -77,7 +77,8 @@ inline void RangeWalk::visit(KvIterator& it, const EntryView& row) {
     const bool with_row = query_.range_want == RangeWant::kRows && live && fold == 0;
     const std::string_view bytes = with_row ? row.row : std::string_view();
     row_bytes_ += bytes.size() + key.size();
-    walk_.visits.push_back({std::string(key), row.rank, live, fold > 0, std::string(bytes)});
+    walk_.visits.push_back(
+        {std::string(key), row.rank, live, fold > 0, !row.committed, std::string(bytes)});
   }
   walk_.last.assign(key);
   if (live && ++live_ == query_.limit) {

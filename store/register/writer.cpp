@@ -7,6 +7,7 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/register/attachments.h"
+#include "store/register/full_quorum.h"
 
 namespace covey {
 
@@ -145,9 +146,15 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline, OnStored on
   while (waits && !at->sets.quorum(replies.who(said_yes))) {
     if (on_stored && (has_node(replies.who(said_yes), calls_.self()) ||
                       SEEDED_BUG("register-answer-before-stored")))
-      std::exchange(on_stored, {})();
+      std::exchange(on_stored, {})(named_in(replies.answers()));
     if (!replies.who(said_nack).empty()) until = calls_.within(kAfterNack, until);
     waits = co_await calls_.more(replies, until);
+  }
+  if (const NodeMask named = named_in(replies.answers()); waits && named != 0) {
+    if (SEEDED_BUG("lease-committed-early")) notices_.add(accept.key, accept.entry);
+    Majority majority{replies.who(said_yes), named};
+    waits =
+        co_await await_lease_holders(calls_, at, partition, std::move(majority), replies, deadline);
   }
   if (!waits) {
     result = without_quorum(std::move(result), *at, replies);

@@ -42,7 +42,7 @@ class RowWriter {
   // attachments, fence, repair and guard are set. REQUIRES: the key's turn is held; entry.rank is
   // fresh, under a ballot held a moment ago. `on_stored`: the row is durable here, and not chosen
   // yet.
-  using OnStored = std::function<void()>;
+  using OnStored = std::function<void(NodeMask named)>;
   Task<SendResult> replicate(Request&& accept, TimePoint deadline, OnStored on_stored = {});
   // Whether a guard saves a round trip between sites, and is likely to hold.
   bool may_guard(PartitionId partition) const;

@@ -29,6 +29,10 @@ Settler::Settler(Clock& clock, Kv& kv, RegisterService& registers, SyncPeers& pe
 Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint deadline) {
   Session session{partition, {}, deadline};
   CO_TRY(session.at, peers_.place(partition));
+  // The new replicas would not name the holders of read leases.
+  if (!session.at.sets.next.empty()) {
+    CO_TRY_STATUS(co_await registers_.local_reads().outlast_leases(partition, deadline));
+  }
   WorkBudget budget(clock_, nullptr, kSyncLimits);
   SettleReport report;
   report.partition = partition;

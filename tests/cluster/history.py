@@ -29,12 +29,13 @@ METHODS = {GET: "GET", PUT: "PUT", CREATE: "PUT", SWAP: "PUT", DELETE: "DELETE"}
 
 class Clients:
     """Steady clients, each on one node, until stop(). `impossible` collects answers that no history allows.
-    `in_parts`: how many of the writes that are no SWAP are multipart uploads."""
+    `in_parts`: how many of the writes that are no SWAP are multipart uploads.
+    `readers`: one more client on each node only reads, so often that the node keeps its read leases."""
 
-    def __init__(self, cluster, bucket, seed, per_node=2, keys=6, pause=0.03, nodes=None, prefix="", in_parts=0.0):
+    def __init__(self, cluster, bucket, seed, per_node=2, keys=6, pause=0.03, nodes=None, prefix="", in_parts=0.0, readers=False):
         self.cluster, self.bucket, self.seed, self.pause = cluster, bucket, seed, pause
         self.keys = [f"{prefix}key-{n}" for n in range(keys)]
-        self.per_node, self.in_parts = per_node, in_parts
+        self.per_node, self.in_parts, self.readers = per_node, in_parts, readers
         self.body_of = {}  # ETag of an upload in parts -> MD5 of its bytes
         self.writes = 0  # acknowledged
         self.origin = time.monotonic()
@@ -48,9 +49,9 @@ class Clients:
             self.add_node(k)
 
     def add_node(self, k):
-        for _ in range(self.per_node):
+        for work in [self.work] * self.per_node + [self.keep_reading] * self.readers:
             number = len(self.threads)
-            thread = threading.Thread(target=self.work, args=(number, k), daemon=True)
+            thread = threading.Thread(target=work, args=(number, k), daemon=True)
             self.threads.append(thread)
             thread.start()
 
@@ -83,6 +84,14 @@ class Clients:
                 op = self.one(client, kind, key, expected, body, number)
             down = op.said.startswith(NOT_SENT)
             time.sleep(NODE_DOWN_PAUSE_S if down else rng.random() * 2 * self.pause)
+        client.close()
+
+    def keep_reading(self, number, k):
+        rng = random.Random(f"{self.seed}/client {number}")
+        client = PlainClient(self.cluster, k, CLIENT_PATIENCE_S)
+        while not self.stopping.is_set():
+            op = self.one(client, GET, rng.choice(self.keys), "", b"", number)
+            time.sleep(NODE_DOWN_PAUSE_S if op.said.startswith(NOT_SENT) else rng.random() * 0.02)
         client.close()
 
     def one(self, client, kind, key, expected, body, number):

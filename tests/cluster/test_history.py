@@ -14,6 +14,7 @@ from nemesis import Nemesis
 pytestmark = pytest.mark.long
 SECONDS = 25 if LONG == 1 else 60
 runs = pytest.mark.parametrize("run", range(LONG))
+reads = pytest.mark.parametrize("local_reads", ["off", "on"])
 
 
 def seed_of_run():
@@ -30,13 +31,27 @@ def tell_refusals(clients, nemesis):
         print(f"  {op.ended - op.sent:.2f} s  {op}, ended {op.ended:.2f}")
 
 
+def clients_of(cluster, bucket, seed, local_reads):
+    wait_until("a bucket can be made", lambda: cluster.client(1).create_bucket(Bucket=bucket))
+    wait_until(f"local reads are {local_reads}", lambda: cluster.covey(1, "local-reads", local_reads).returncode == 0)
+    if local_reads == "off":
+        return Clients(cluster, bucket, seed)
+    clients = Clients(cluster, bucket, seed, per_node=1, pause=0.1, readers=True)
+    try:
+        for k in cluster.nodes:
+            wait_until(f"node {k} reads under leases", lambda k=k: cluster.metrics(k)['local_reads_total{answered_by="lease"}'] > 20)
+    except AssertionError:
+        clients.stop()
+        raise
+    return clients
+
+
 @runs
-def test_a_random_history_is_linearizable(five, run):
+@reads
+def test_a_random_history_is_linearizable(five, run, local_reads):
     five.heal()
     seed = seed_of_run()
-    bucket = f"history-{run}"
-    wait_until("a bucket can be made", lambda: five.client(1).create_bucket(Bucket=bucket))
-    clients = Clients(five, bucket, seed)
+    clients = clients_of(five, f"history-{run}-{local_reads}", seed, local_reads)
     nemesis = Nemesis(five, seed, clients.now)
     try:
         nemesis.run(SECONDS)
@@ -97,11 +112,11 @@ def may_be_unplugged(cluster, k):
 
 
 @runs
-def test_the_layout_changes_meanwhile(three, run):
+@reads
+def test_the_layout_changes_meanwhile(three, run, local_reads):
     """From three nodes to five; one is drained, one dies and is removed; all the time links part and nodes hang."""
     seed = seed_of_run()
-    wait_until("a bucket can be made", lambda: three.client(1).create_bucket(Bucket="history"))
-    clients = Clients(three, "history", seed)
+    clients = clients_of(three, "history", seed, local_reads)
     nemesis = Nemesis(three, seed, clients.now, long=(0.5, 3.0), quiet=(2.0, 4.0))
     enough = threading.Event()
     pool = ThreadPoolExecutor(1)

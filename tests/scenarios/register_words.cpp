@@ -55,6 +55,12 @@ std::string words(const Request& request, const NodeLetters& letters) {
     case Verb::kReadAttachment: return "Read an attachment";
     case Verb::kFence: return "Fence generation " + std::to_string(request.fence.generation);
     case Verb::kRange: return "List a range";
+    case Verb::kLease: return "Ask for leases";
+    case Verb::kConfirm: return "Confirm a range";
+    case Verb::kRevoke: return "Revoke leases";
+    case Verb::kForget: return "Forget the confirmations";
+    case Verb::kReadLeased: return "Read under a lease";
+    case Verb::kRangeLeased: return "List under a lease";
     case Verb::kLearnPositions: return "Learn positions under " + words(request.ballot, letters);
     case Verb::kLearnRows: return "Learn rows under " + words(request.ballot, letters);
   }

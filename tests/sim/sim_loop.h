@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <type_traits>
 #include <unordered_map>
@@ -90,15 +91,27 @@ class SimClock : public Clock {
   TimerId schedule(TimePoint at, std::function<void()> fn) override {
     // Rounded up, so that `at` has come when it runs.
     Duration wait = rate_ == 1 ? at - base_ : scaled(at - base_, 1 / rate_) + Duration(2);
-    return loop_.schedule(loop_base_ + wait, std::move(fn));
+    if (!may_pause) return loop_.schedule(loop_base_ + wait, std::move(fn));
+    auto id = std::make_shared<TimerId>();
+    return *id = loop_.schedule(loop_base_ + wait, [this, id, fn = std::move(fn)] {
+      if (!paused_) return fn();
+      overdue_.emplace(*id, fn);
+    });
   }
+  // The process is stopped: time goes on, and no timer runs. REQUIRES: may_pause.
+  void pause() { paused_ = true; }
+  void resume() {
+    paused_ = false;
+    while (!overdue_.empty()) overdue_.extract(overdue_.begin()).mapped()();
+  }
+  bool may_pause = false;  // set it before the first timer
   // From now on this clock makes `rate` seconds of one second.
   void drift(double rate) {
     base_ = now();
     loop_base_ = loop_.now();
     rate_ = rate;
   }
-  void cancel(TimerId timer) override { loop_.cancel(timer); }
+  void cancel(TimerId timer) override { loop_.cancel(timer), overdue_.erase(timer); }
 
   void jump_wall(Duration d) { offset_ms_ += d.count() / 1'000'000; }
   void set_wall_offset(Duration d) { offset_ms_ = d.count() / 1'000'000; }
@@ -112,6 +125,8 @@ class SimClock : public Clock {
   TimePoint loop_base_, base_;
   double rate_ = 1;
   int64_t offset_ms_ = 0;
+  bool paused_ = false;
+  std::map<TimerId, std::function<void()>> overdue_;
 };
 
 }  // namespace covey

@@ -3,7 +3,8 @@
 namespace covey {
 
 Task<Status> follow_rules(Call& call, Events& events, BucketRef bucket) {
-  if (bucket->consistency != Consistency::kStrong) co_return Status();
+  // A stale state may never have been chosen.
+  if (bucket->consistency != Consistency::kStrong || bucket->stale) co_return Status();
   co_return co_await events.follow(std::move(bucket), call.soon());
 }
 

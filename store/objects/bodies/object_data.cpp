@@ -20,7 +20,10 @@ ObjectData::Source ObjectData::source_of(const HeadAt& head) {
 
 Task<Error> ObjectData::why_missing(Source source, Error error, TimePoint deadline) {
   if (error.code != ErrorCode::kNotFound) co_return error;
-  auto now = co_await heads_.find(source.bucket, source.key, source.asked_version, false, deadline);
+  // Only a quorum may say that data is lost.
+  OpenBucket bucket(source.bucket.state());
+  auto now =
+      co_await heads_.find(std::move(bucket), source.key, source.asked_version, false, deadline);
   // Replicas that gave a partition away lack its data as well.
   const bool same_place = rows_.layout_epoch() == source.epoch;
   if (now && now->row.version() == source.version && same_place) {

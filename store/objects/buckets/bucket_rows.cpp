@@ -27,8 +27,8 @@ Task<Result<OpenBucket>> BucketRows::writable(OpenBucket at, TimePoint deadline)
 }
 
 Task<Status> BucketRows::refresh(OpenBucket& at, TimePoint deadline) {
-  CO_TRY(BucketRef now,
-         co_await directory_.find(at->name, Freshness::kNow, step(runtime_.clock, deadline)));
+  CO_TRY(BucketRef now, co_await directory_.find(at->name, Freshness::kNow,
+                                                 step(runtime_.clock, deadline), at.read_mode()));
   co_return at.renew(std::move(now));
 }
 
@@ -63,7 +63,8 @@ Task<Result<ReadResult>> BucketRows::read(OpenBucket& at, RegisterKey key, bool 
                                           TimePoint deadline) {
   const TimePoint until = step(runtime_.clock, deadline);
   for (int tries = 0;; ++tries) {
-    auto reply = co_await of(at).read(key, with_inline, fence_of(*at), until);
+    auto reply = co_await of(at).read_as(at.read_mode(), key, with_inline, fence_of(*at), until);
+    if (reply && reply->stale) at.note_stale();
     if (!reply.is(ErrorCode::kStale) || tries == kStaleRetriesMax) co_return reply;
     CO_TRY_STATUS(co_await refresh(at, until));
   }
@@ -73,7 +74,9 @@ Task<Result<RangePage>> BucketRows::range(OpenBucket& at, RangeQuery query, Time
   const TimePoint until = step(runtime_.clock, deadline);
   for (int tries = 0;; ++tries) {
     query.fence = fence_of(*at);
+    query.mode = at.read_mode();
     auto reply = co_await of(at).range(query, until);
+    if (reply && reply->stale) at.note_stale();
     if (!reply.is(ErrorCode::kStale) || tries == kStaleRetriesMax) co_return reply;
     CO_TRY_STATUS(co_await refresh(at, until));
   }

@@ -74,8 +74,9 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   co_return made;
 }
 
-Task<Result<BucketRef>> Buckets::find(std::string name, TimePoint deadline, Freshness freshness) {
-  return directory_.find(std::move(name), freshness, step(runtime_.clock, deadline));
+Task<Result<BucketRef>> Buckets::find(std::string name, TimePoint deadline, Freshness freshness,
+                                      ReadMode mode) {
+  return directory_.find(std::move(name), freshness, step(runtime_.clock, deadline), mode);
 }
 
 Task<Result<std::vector<BucketRef>>> Buckets::all(TimePoint deadline) {

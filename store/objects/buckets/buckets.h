@@ -51,7 +51,8 @@ class Buckets {
   // kBucketAlreadyOwnedByYou, kBucketAlreadyExists. The gateway checks the rules for names.
   Task<Result<BucketRef>> create(NewBucket bucket, TimePoint deadline);
   Task<Result<BucketRef>> find(std::string name, TimePoint deadline,
-                               Freshness freshness = Freshness::kCached);
+                               Freshness freshness = Freshness::kCached,
+                               ReadMode mode = ReadMode::kQuorum);
   Task<Status> remove(std::string name, TimePoint deadline);  // kBucketNotEmpty
   // Every bucket, by name.
   Task<Result<std::vector<BucketRef>>> all(TimePoint deadline);

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "proto/protocol.h"
 #include "proto/rows.pb.h"
 #include "proto/sorted_bytes.h"
 
@@ -10,6 +11,7 @@ namespace {
 
 constexpr size_t kKnownBucketsMax = 10000;
 constexpr Duration kKnownFor = std::chrono::seconds(2);
+constexpr Duration kSettingKnownFor = std::chrono::seconds(30);
 constexpr const char* kPublished = "available-buckets";
 
 }  // namespace
@@ -41,18 +43,46 @@ BucketRef bucket_from_row(std::string name, const rows::BucketRow& row, uint32_t
   return made;
 }
 
-Task<Result<rows::BucketRow>> BucketDirectory::row(std::string name, TimePoint deadline) {
+// nullptr: the bucket does not allow stale reads, or this site knows none of that name.
+static BucketRef stale_state(std::string name, const ReadResult& read, uint32_t partitions) {
+  rows::BucketRow row;
+  if (!read.row || !row.ParseFromString(*read.row) || !row.settings().contains(kStaleReadsSetting))
+    return nullptr;
+  auto state = std::make_shared<BucketState>(*bucket_from_row(std::move(name), row, partitions));
+  state->stale = true;
+  return state;
+}
+
+// A stale read gives up on slow replicas early, so other buckets are spared it.
+bool BucketDirectory::may_allow_stale(const std::string& name) const {
+  if (topology_.layout()->level < kLocalReadsLevel) return false;
+  const auto it = known_.find(name);
+  return it == known_.end() || it->second.state->stale_reads ||
+         runtime_.clock.now() - it->second.read > kSettingKnownFor;
+}
+
+Task<Result<ReadResult>> BucketDirectory::read(const std::string& name, ReadMode mode,
+                                               TimePoint deadline) {
   RegisterKey key = bucket_key(name, topology_.layout()->current.partitions());
-  CO_TRY(ReadResult read, co_await registers_.read(std::move(key), false, Fence{}, deadline));
+  return registers_.read_as(mode, std::move(key), false, Fence{}, deadline);
+}
+
+Task<Result<rows::BucketRow>> BucketDirectory::row(std::string name, TimePoint deadline) {
+  Result<ReadResult> found = co_await read(name, ReadMode::kQuorum, deadline);
+  co_return row_of(name, std::move(found));
+}
+
+Result<rows::BucketRow> BucketDirectory::row_of(const std::string& name, Result<ReadResult> found) {
+  TRY(const ReadResult read, std::move(found));
   if (!read.row) {
     forget(name);
-    co_return fail(ErrorCode::kNoSuchBucket, "no such bucket");
+    return fail(ErrorCode::kNoSuchBucket, "no such bucket");
   }
   rows::BucketRow row;
   if (!row.ParseFromString(*read.row))
-    co_return fail(ErrorCode::kCorrupt, "a bucket row does not decode");
+    return fail(ErrorCode::kCorrupt, "a bucket row does not decode");
   remember(name, row);
-  co_return row;
+  return row;
 }
 
 BucketRef BucketDirectory::remember(const std::string& name, const rows::BucketRow& row) {
@@ -66,7 +96,7 @@ BucketRef BucketDirectory::remember(const std::string& name, const rows::BucketR
 }
 
 Task<Result<BucketRef>> BucketDirectory::find(std::string name, Freshness freshness,
-                                              TimePoint deadline) {
+                                              TimePoint deadline, ReadMode mode) {
   if (freshness == Freshness::kCached) {
     auto it = known_.find(name);
     if (it != known_.end() && runtime_.clock.now() - it->second.read < kKnownFor)
@@ -76,7 +106,14 @@ Task<Result<BucketRef>> BucketDirectory::find(std::string name, Freshness freshn
   if (everywhere && freshness == Freshness::kCached) {
     co_return remember(name, *everywhere);
   }
-  auto row = co_await this->row(name, deadline);
+  if (mode == ReadMode::kStale && !may_allow_stale(name)) mode = ReadMode::kLocal;
+  Result<ReadResult> found = co_await read(name, mode, deadline);
+  if (found && found->stale) {
+    BucketRef state = stale_state(name, *found, topology_.layout()->current.partitions());
+    if (state) co_return state;
+    found = co_await read(name, ReadMode::kLocal, deadline);
+  }
+  auto row = row_of(name, std::move(found));
   bool cut_off = row.is(ErrorCode::kUnavailable) || row.is(ErrorCode::kTimeout);
   if (cut_off && everywhere) {
     co_return remember(name, *everywhere);

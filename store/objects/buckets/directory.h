@@ -37,7 +37,9 @@ class BucketDirectory {
                   ControlTables* control)
       : runtime_(runtime), registers_(registers), topology_(topology), control_(control) {}
 
-  Task<Result<BucketRef>> find(std::string name, Freshness freshness, TimePoint deadline);
+  // A stale state is returned only of a bucket that allows it.
+  Task<Result<BucketRef>> find(std::string name, Freshness freshness, TimePoint deadline,
+                               ReadMode mode = ReadMode::kQuorum);
   // The row itself, from the register: for changes.
   Task<Result<rows::BucketRow>> row(std::string name, TimePoint deadline);
   // The state that the row describes: the one that is known already if nothing changed.
@@ -49,6 +51,10 @@ class BucketDirectory {
   void forget(const std::string& name) { known_.erase(name); }
 
  private:
+  bool may_allow_stale(const std::string& name) const;
+  // Remembers what was read.
+  Result<rows::BucketRow> row_of(const std::string& name, Result<ReadResult> found);
+  Task<Result<ReadResult>> read(const std::string& name, ReadMode mode, TimePoint deadline);
   std::optional<rows::BucketRow> published(const std::string& name) const;
   struct Known {
     BucketRef state;

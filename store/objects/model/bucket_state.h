@@ -19,6 +19,7 @@
 #include "store/objects/model/lifecycle.h"
 #include "store/objects/model/lock.h"
 #include "store/objects/model/quota.h"
+#include "store/register/read_mode.h"
 
 namespace covey {
 
@@ -71,6 +72,8 @@ inline constexpr uint64_t kKeepRemovedMsMax = 100 * 365 * 86'400'000ull;
 
 // The class of new objects whose client names none. S3 clients do not see it.
 inline constexpr const char* kStorageClassSetting = "storage-class";
+// "1": a site that is cut off reads its own copy. S3 clients do not see it.
+inline constexpr const char* kStaleReadsSetting = "stale-reads";
 // The settings for imports (features/import/core). S3 clients see neither.
 inline constexpr const char* kImportSetting = "import";      // a BucketImport
 inline constexpr const char* kImportedSetting = "imported";  // "1": an import has made the bucket
@@ -96,6 +99,7 @@ struct BucketState {
   std::string region;
   Consistency consistency = Consistency::kStrong;
   bool deleting = false;                // its deletion has begun; the next write cancels that
+  bool stale = false;                   // it was read while no quorum answered
   std::map<std::string, Grant> grants;  // by user id
   std::map<std::string, std::string>
       settings;  // sub-resource name ("tagging", "cors", ...) -> its stored document
@@ -119,6 +123,7 @@ struct BucketState {
   bool replicates = false;    // it has kReplicationSetting
   bool linked = false;        // that, or kLinkedSetting
   Duration keep_removed{0};
+  bool stale_reads = false;  // it has kStaleReadsSetting
   BucketImport import;
   bool imported = false;     // it has kImportedSetting
   bool has_old_ids = false;  // that, or kLinkedSetting: versions may have the ids of another store
@@ -163,6 +168,18 @@ class OpenBucket {
   Cause cause() const { return cause_; }
   void set_cause(Cause cause) { cause_ = cause; }
 
+  // For a client's request that changes nothing. Copies of this object share was_stale().
+  void read_locally() {
+    read_mode_ = ReadMode::kLocal;
+    if (state_->stale_reads) was_stale_ = std::make_shared<bool>(false);
+  }
+  ReadMode read_mode() const {
+    return was_stale_ && state_->stale_reads ? ReadMode::kStale : read_mode_;
+  }
+  void note_stale() { *was_stale_ = true; }  // REQUIRES: read_mode() is kStale
+  // Whether the request has read a row that may be old.
+  bool was_stale() const { return was_stale_ && *was_stale_; }
+
   // Replaces the state by a newer one. Errors: kNoSuchBucket (the name belongs to another bucket
   // now), or those of `permit`.
   Status renew(BucketRef now) {
@@ -171,6 +188,7 @@ class OpenBucket {
     if (request_) {
       if (Status allowed = request_->permit(*now); !allowed) return allowed;
     }
+    if (now->stale) note_stale();
     state_ = std::move(now);
     return {};
   }
@@ -183,7 +201,9 @@ class OpenBucket {
   };
   BucketRef state_;
   std::shared_ptr<const Request> request_;  // shared: requests are copied
+  std::shared_ptr<bool> was_stale_;
   Cause cause_ = Cause::kRequest;
+  ReadMode read_mode_ = ReadMode::kQuorum;
 };
 
 }  // namespace covey

@@ -54,8 +54,23 @@ Task<void> Client::run() {
     auto think = static_cast<uint64_t>(world_.knobs.think_max.count()) + 1;
     co_await world_.loop.sleep(Duration(static_cast<int64_t>(rng_.below(think))));
     At at = world_.pick(rng_);
-    if (at) co_await operate(std::move(at));
+    if (at) co_await operate(at);
+    if (at && world_.knobs.local_reads) co_await keep_reading(std::move(at));
   }
+}
+
+// A node holds leases only while it reads more than the others write.
+Task<void> Client::keep_reading(At at) {
+  for (uint64_t reads = rng_.below(8); reads > 0; --reads) {
+    co_await world_.loop.sleep(std::chrono::milliseconds(rng_.below(60)));
+    if (!at->dead()) (void)co_await read(at, random_key(), true);
+  }
+}
+
+OpenBucket Client::for_reading() const {
+  OpenBucket bucket(world_.bucket);
+  bucket.read_locally();
+  return bucket;
 }
 
 Task<void> Client::operate(At at) {
@@ -220,14 +235,21 @@ Task<void> Client::remove(At at, std::string key, bool conditional) {
 Task<bool> Client::read(At at, std::string key, bool head_only) {
   KeyOp op = begin(at, KeyOp::Kind::kRead);
   if (head_only) op.note += " head";
+  const OpenBucket bucket = for_reading();
   GetRequest request;
-  request.bucket = world_.bucket;
+  request.bucket = bucket;
   request.key = key;
   Result<GetResult> got = fail(ErrorCode::kInvalid);
   if (head_only) {
     got = co_await at->objects().head(std::move(request), deadline(at));
   } else {
     got = co_await at->objects().get(std::move(request), deadline(at));
+  }
+  // Every answer without this mark has to fit the history.
+  if (bucket.was_stale()) {
+    ++world_.counts.stale_reads;
+    if (got && !head_only) (void)co_await read_body(at, &*got, got->info.etag);
+    co_return false;
   }
   Status status;
   if (!got) {
@@ -281,14 +303,16 @@ Task<Status> Client::read_body(At at, GetResult* got, std::string etag) {
 Task<bool> Client::list(At at, std::string prefix, size_t limit) {
   std::string after;
   for (bool more = true; more;) {
+    const OpenBucket bucket = for_reading();
     ListRequest request;
-    request.bucket = world_.bucket;
+    request.bucket = bucket;
     request.prefix = prefix;
     request.limit = limit;
     request.after = after;
     KeyOp op = begin(at, KeyOp::Kind::kReadEtag);
     auto page = co_await at->objects().list(std::move(request), deadline(at));
-    if (at->dead()) co_return false;
+    world_.counts.stale_reads += bucket.was_stale() ? 1 : 0;
+    if (at->dead() || bucket.was_stale()) co_return false;
     if (!page) {
       bool fair = page.is(ErrorCode::kUnavailable) || page.is(ErrorCode::kOverloaded) ||
                   (page.is(ErrorCode::kCorrupt) && world_.knobs.has(Fault::kRot));

@@ -24,6 +24,9 @@ class Client {
  private:
   using At = std::shared_ptr<Incarnation>;
   Task<void> operate(At at);
+  Task<void> keep_reading(At at);
+  // The bucket as the gateway opens it for a GET.
+  OpenBucket for_reading() const;
   Task<void> remove(At at, std::string key, bool conditional);
   Task<void> copy(At at, std::string from, std::string to);
   Task<void> touch(At at, std::string key);

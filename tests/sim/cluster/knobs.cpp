@@ -263,6 +263,9 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_erasure(SimRng(seed).split("forms"), only, knobs);
   draw_sites(SimRng(seed).split("sites"), knobs);
   draw_roles(SimRng(seed).split("roles"), only, knobs);
+  SimRng reads = SimRng(seed).split("local reads");
+  knobs.local_reads = knobs.nodes >= 2 && reads.chance(0.25);
+  knobs.stale_reads = knobs.local_reads && reads.chance(0.4);
   return knobs;
 }
 
@@ -342,6 +345,7 @@ std::string Knobs::describe() const {
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (nat) text += ", two behind NAT";
   text += roles.describe();
+  if (local_reads) text += stale_reads ? ", local and stale reads" : ", local reads";
   if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";
   if (lose_majority) text += ", in the end most nodes are lost";

@@ -140,6 +140,8 @@ struct Knobs {
   Duration between_sites{0};  // one way
   bool nat = false;           // only site 0 can be dialled, and relays for the two others
   RoleKnobs roles;
+  bool local_reads = false;  // clients read several times in a row, under leases
+  bool stale_reads = false;  // their bucket allows them
   // ---- the load
   size_t clients = 3;
   size_t operations = 12;  // of each client

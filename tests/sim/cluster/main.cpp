@@ -27,7 +27,7 @@ struct Args {
   uint64_t seeds = 0, first = 1;
   Trace::Print print = Trace::Print::kNothing;
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
-  bool with_sites = false, with_nat = false, with_roles = false;
+  bool with_sites = false, with_nat = false, with_roles = false, with_leases = false;
   std::string fault, bug;
 };
 
@@ -61,6 +61,8 @@ Args parse(int argc, char** argv) {
       args.with_nat = true;
     } else if (arg == "--with-roles") {
       args.with_roles = true;
+    } else if (arg == "--with-leases") {
+      args.with_leases = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -69,7 +71,7 @@ Args parse(int argc, char** argv) {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
                    "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites] "
-                   "[--with-nat] [--with-roles]\n",
+                   "[--with-nat] [--with-roles] [--with-leases]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -84,7 +86,8 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
     const Knobs knobs = Knobs::draw(seed, args.fault);
     if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
         (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1) &&
-        (!args.with_nat || knobs.nat) && (!args.with_roles || knobs.roles.drawn))
+        (!args.with_nat || knobs.nat) && (!args.with_roles || knobs.roles.drawn) &&
+        (!args.with_leases || knobs.local_reads))
       return seed;
   }
 }
@@ -153,6 +156,8 @@ int run(const Args& args) {
   for (const auto& [name, used] : c.most)
     std::printf(" %s %llu", name.c_str(), static_cast<Unsigned>(used));
   std::printf("\n");
+  std::printf("%llu reads were answered under a lease, and %llu were stale\n",
+              static_cast<Unsigned>(c.leased_reads), static_cast<Unsigned>(c.stale_reads));
   std::printf("subscribers heard %llu events\n", static_cast<Unsigned>(c.events));
   std::printf("links made %llu requests; at the end %llu versions from other sites read\n",
               static_cast<Unsigned>(c.link_requests), static_cast<Unsigned>(c.replicas));

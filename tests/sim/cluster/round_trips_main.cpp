@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/core/log.h"
+#include "store/table/local_reads_setting.h"
 #include "tests/sim/cluster/bodies.h"
 #include "tests/sim/cluster/seeded_sodium.h"
 #include "tests/sim/cluster/sim_node.h"
@@ -17,14 +18,14 @@ using namespace std::chrono_literals;
 
 constexpr Duration kRoundTrip = 100ms;
 constexpr int kKeysToWarmUp = 40, kKeysMeasured = 16;  // a bucket has 8 shards
-constexpr int kOutages = 8;
+constexpr int kOutages = 8, kFlappingSeeds = 8;
 constexpr size_t kSmall = 4 * kKiB, kOneBlock = 16 * kKiB;
 
 class Sites {
  public:
   // The nodes are dealt out to the sites. Without `zones`, the operator has named none.
-  Sites(size_t nodes, size_t sites, bool zones)
-      : rng_(1),
+  Sites(size_t nodes, size_t sites, bool zones, uint64_t seed = 1)
+      : rng_(seed),
         trace_(loop_, Trace::Print::kNothing),
         net_(loop_, rng_.split("net")),
         wires_(net_) {
@@ -111,13 +112,17 @@ class Sites {
   }
 
   // The third site loses its line again and again. What it has sent meanwhile arrives late.
-  bool a_flapping_site_fails_no_put() {
+  bool a_flapping_site_fails_no_put(bool holds_leases) {
     Scope writers;
     size_t failures = 0;
+    if (holds_leases) switch_leases_on();
+    for (int i = 0; holds_leases && i < 4; ++i)
+      writers.spawn(keep_listing(writers, *nodes_[2]->now(), i % 2 == 0 ? plain_ : versioned_));
     for (size_t node : {0, 1})
       for (const BucketRef& bucket : {plain_, versioned_})
         for (size_t bytes : {size_t{500}, kOneBlock})
           writers.spawn(keep_writing(writers, *nodes_[node]->now(), bucket, bytes, failures));
+    loop_.run_for(3s);  // the first write makes the key for bodies, and asks every node for that
     for (int outage = 0; outage < kOutages; ++outage) {
       const TimePoint until = loop_.after(std::chrono::milliseconds(1000 + rng_.below(10'000)));
       for (size_t i : {0, 1})
@@ -127,10 +132,88 @@ class Sites {
     }
     writers.request_stop();
     loop_.run(writers.join());
-    return failures == 0;
+    return failures == 0 && (leased_reads(2) > 0) == holds_leases;
+  }
+
+  // Also of keys that the node has not read before. An idle cluster then has no leases.
+  bool reads_stay_at_home() {
+    switch_leases_on();
+    for (int i = 0; i < kKeysToWarmUp; ++i) put(plain_, std::to_string(i), kSmall);
+    loop_.run_for(5s);
+    double slowest = 0;
+    for (through_ = 0; through_ < nodes_.size(); ++through_) {
+      take_leases();
+      list(), slowest = std::max(slowest, last_);
+      for (int i = 0; i < kKeysToWarmUp; ++i)
+        get(std::to_string(i)), slowest = std::max(slowest, last_);
+    }
+    loop_.run_for(kLeaseIdle + 1s);
+    size_t leases = 0;
+    for (auto& node : nodes_)
+      leases += node->now()->storage().rows().registers().local_reads().leases().held();
+    fmt::print("{} nodes with local reads: {:.2f}; {} leases when idle\n", nodes_.size(), slowest,
+               leases);
+    return slowest < 0.1 && leases == 0;
+  }
+
+  // Node 1 is far from the two others, and has read the bucket once.
+  bool writers_get_rid_of_an_unused_lease() {
+    switch_leases_on();
+    put(plain_, "key", kSmall);
+    loop_.run_for(5s);
+    through_ = 1, take_leases(), through_ = 0;
+    int slow = 0;
+    for (int i = 0; i < 100; ++i) put(plain_, "key", kSmall), slow += last_ > 0.5 ? 1 : 0;
+    fmt::print("{} of 100 PUTs waited for the far lease holder\n", slow);
+    return slow > 0 && slow < 20;
+  }
+
+  // Node 1 is far from the two others. If it stops in good order, it has given its leases back.
+  bool a_lost_lease_holder_delays_one_write(bool in_order) {
+    switch_leases_on();
+    put(plain_, "key", kSmall);
+    loop_.run_for(5s);
+    through_ = 1, take_leases(), through_ = 0;
+    if (in_order) loop_.run(nodes_[1]->stop());
+    for (size_t i : {0, 2}) net_.cut_both(nodes_[i]->id, nodes_[1]->id);
+    put(plain_, "key", kSmall);
+    const double first = last_;
+    put(plain_, "key", kSmall);
+    fmt::print("PUTs after a lease holder is gone: {:.2f}, then {:.2f}\n", first, last_);
+    return last_ < 0.3 &&
+           (in_order ? first < 0.3 : first > 10 && first <= kLeaseTime / kRoundTrip + 1);
   }
 
  private:
+  void switch_leases_on() {
+    CHECK(loop_.run(switch_local_reads(at().storage().accounts().tables(), true, soon()))
+              .has_value());
+    loop_.run_for(1s);
+  }
+  uint64_t leased_reads(size_t node) {
+    return nodes_[node]->now()->storage().rows().registers().local_reads().counts().leased;
+  }
+  void take_leases() { list(), loop_.run_for(1s); }
+  static ListRequest listing_of(const BucketRef& bucket, size_t limit) {
+    ListRequest request;
+    request.bucket = bucket, request.limit = limit;
+    request.bucket.read_locally();
+    return request;
+  }
+  void list() { done(at().objects().list(listing_of(plain_, 1000), soon())); }
+  void get(const std::string& key) {
+    GetRequest request;
+    request.bucket = plain_, request.key = key;
+    request.bucket.read_locally();
+    done(at().objects().get(std::move(request), soon()));
+  }
+  Task<void> keep_listing(Scope& scope, Incarnation& node, BucketRef bucket) {
+    while (!scope.stop_requested()) {
+      (void)co_await node.objects().list(listing_of(bucket, 1), node.clock().after(10s));
+      co_await loop_.sleep(50ms);
+    }
+  }
+
   Task<void> keep_writing(Scope& scope, Incarnation& node, BucketRef bucket, size_t bytes,
                           size_t& failures) {
     while (!scope.stop_requested()) {
@@ -253,6 +336,14 @@ int main() {
   const bool far_box = all_meet_goals(3, 2, false);
   const bool copies = Sites(3, 3, true).copies_what_a_quorum_has() &&
                       Sites(3, 3, true).copies_that_are_cut_off_leave_nothing();
-  const bool flaps = Sites(3, 3, true).a_flapping_site_fails_no_put();
-  return three_sites && five_nodes && far_box && copies && flaps ? 0 : 1;
+  bool flaps = true;
+  for (uint64_t seed = 1; seed <= kFlappingSeeds; ++seed)
+    for (const bool holds_leases : {false, true})
+      flaps = Sites(3, 3, true, seed).a_flapping_site_fails_no_put(holds_leases) && flaps;
+  const bool reads =
+      Sites(3, 3, true).reads_stay_at_home() && Sites(5, 3, true).reads_stay_at_home();
+  const bool leases = Sites(3, 2, false).writers_get_rid_of_an_unused_lease() &&
+                      Sites(3, 2, false).a_lost_lease_holder_delays_one_write(false) &&
+                      Sites(3, 2, false).a_lost_lease_holder_delays_one_write(true);
+  return three_sites && five_nodes && far_box && copies && flaps && reads && leases ? 0 : 1;
 }

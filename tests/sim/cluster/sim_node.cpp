@@ -188,7 +188,7 @@ Task<void> Incarnation::wind_up(bool in_order) {
   serving_ = false;
   scope_.request_stop();
   co_await scope_.join();
-  if (storage_) co_await storage_->stop_events();
+  if (storage_) co_await storage_->take_leave();
   if (storage_) storage_->request_stop();
   if (cluster_started_) co_await cluster_->stop();
   if (storage_) co_await storage_->stop();
@@ -202,6 +202,7 @@ Task<void> Incarnation::wind_up(bool in_order) {
   if (!cluster_started_) co_return;  // its storage may not be open
   Blocks::Usage usage = storage_->blocks().service().usage();
   node_.bad_copies += usage.quarantined, node_.fetched_copies += usage.repaired;
+  node_.leased_reads += storage_->rows().registers().local_reads().counts().leased;
 }
 
 SimNode::SimNode(SimNetwork& the_net, SimWires& the_wires, SimRng& rng, Trace& the_trace,

@@ -148,7 +148,7 @@ class SimNode {
   MemoryRows rows;  // what LMDB holds
   uint64_t power_cuts = 0, kills = 0;
   // Of processes that have ended: copies of blocks found bad, and those fetched in their place.
-  uint64_t bad_copies = 0, fetched_copies = 0;
+  uint64_t bad_copies = 0, fetched_copies = 0, leased_reads = 0;
 
  private:
   friend class Incarnation;

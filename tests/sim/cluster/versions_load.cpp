@@ -92,6 +92,8 @@ Task<void> VersionsLoad::run() {
         co_await read(at, key, version);
       }
     }
+    for (size_t back = 0; world_.knobs.local_reads && back < std::min(told.size(), kRecent); ++back)
+      if (!at->dead()) co_await read(at, key, told[told.size() - 1 - back]);
   }
 }
 
@@ -192,6 +194,7 @@ Task<void> VersionsLoad::read(At at, std::string key, std::string version) {
   sight.link = *link_of(version);
   GetRequest request;
   request.bucket = bucket_;
+  request.bucket.read_locally();
   request.key = key;
   request.version = version;
   auto got = co_await at->objects().head(std::move(request), at->clock().after(kVersionsDeadline));
@@ -210,6 +213,7 @@ Task<void> VersionsLoad::read_newest(At at, std::string key) {
   ChainSight sight = begin(ChainKind::kNewest);
   GetRequest request;
   request.bucket = bucket_;
+  request.bucket.read_locally();
   request.key = key;
   auto got = co_await at->objects().head(std::move(request), at->clock().after(kVersionsDeadline));
   sight.returned_ns = world_.loop.now().ns;

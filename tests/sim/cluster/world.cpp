@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "store/table/local_reads_setting.h"
 #include "tests/sim/cluster/at_rest.h"
 #include "tests/sim/cluster/available_load.h"
 #include "tests/sim/cluster/client.h"
@@ -206,6 +207,7 @@ bool World::run() {
   loop.run_until_idle();
   for (const auto& node : nodes) {
     counts.power_cuts += node->power_cuts, counts.kills += node->kills;
+    counts.leased_reads += node->leased_reads;
     counts.misdirected += node->host.disk.misdirected();
     counts.bad_copies += node->bad_copies, counts.fetched_copies += node->fetched_copies;
   }
@@ -232,8 +234,15 @@ bool World::form() {
     return false;
   }
   trace.line("formed");
-  auto made = loop.run(nodes[0]->now()->objects().buckets().create(
-      {kSimBucket, "owner", "us-east-1"}, nodes[0]->now()->clock().after(10s)));
+  Incarnation& first = *nodes[0]->now();
+  if (knobs.local_reads) {
+    ControlTables& tables = first.storage().accounts().tables();
+    (void)loop.run(switch_local_reads(tables, true, first.clock().after(10s)));  // it will spread
+  }
+  NewBucket wanted{kSimBucket, "owner", "us-east-1"};
+  if (knobs.stale_reads) wanted.settings[kStaleReadsSetting] = "1";
+  auto made =
+      loop.run(first.objects().buckets().create(std::move(wanted), first.clock().after(10s)));
   if (!made) complain("no bucket can be made: " + to_string(made.error()));
   if (made) bucket = *made;
   if (made && knobs.versions) {

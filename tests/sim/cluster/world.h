@@ -22,6 +22,7 @@ struct Counts {
   uint64_t ok = 0, refused = 0, missing = 0, not_done = 0, unknown = 0;
   uint64_t cut_off = 0;  // of all: answered in time on the minority's side
   uint64_t power_cuts = 0, kills = 0;
+  uint64_t leased_reads = 0, stale_reads = 0;
   uint64_t events = 0;  // that subscribers heard
   uint64_t link_requests = 0,
            replicas = 0;  // between sites; versions from another site, in the end
@@ -40,6 +41,7 @@ struct Counts {
     ok += other.ok, refused += other.refused, missing += other.missing;
     not_done += other.not_done, unknown += other.unknown, cut_off += other.cut_off;
     power_cuts += other.power_cuts, kills += other.kills, events += other.events;
+    leased_reads += other.leased_reads, stale_reads += other.stale_reads;
     link_requests += other.link_requests, replicas += other.replicas;
     switches += other.switches, old_reads += other.old_reads;
     compared += other.compared, imported += other.imported;

@@ -28,7 +28,7 @@ RegisterKey ChainClients::head_of(const Name& name) {
 }
 
 Task<void> ChainClients::client(SimRng rng) {
-  const size_t count = 6 + rng.below(10);
+  const size_t count = (6 + rng.below(10)) * stretch;
   for (size_t i = 0; i < count; ++i) {
     co_await loop_.sleep(milliseconds(rng.below(250)));
     RegisterNode& node = *nodes_[rng.below(nodes_.size())];
@@ -60,8 +60,7 @@ Task<bool> ChainClients::put(std::shared_ptr<RegisterIncarnation> at, Name name,
   sight.called_ns = loop_.now().ns;
   Mutation m = ChainTable::put(sight.link.value);
   m.operation = rng->id<OperationId>();
-  auto done =
-      co_await at->service->mutate(head_of(name), std::move(m), loop_.after(kChainPatience));
+  auto done = co_await at->service->mutate(head_of(name), std::move(m), at->after(kChainPatience));
   sight.returned_ns = loop_.now().ns;
   settle(sight, done, at->crashed);
   const bool good = !sight.clean && !sight.unknown;
@@ -79,8 +78,7 @@ Task<void> ChainClients::remove(std::shared_ptr<RegisterIncarnation> at, Name na
   sight.called_ns = loop_.now().ns;
   Mutation m = ChainTable::remove(link);
   m.operation = rng->id<OperationId>();
-  auto done =
-      co_await at->service->mutate(head_of(name), std::move(m), loop_.after(kChainPatience));
+  auto done = co_await at->service->mutate(head_of(name), std::move(m), at->after(kChainPatience));
   sight.returned_ns = loop_.now().ns;
   if (!at->crashed && done.is(ErrorCode::kNotFound)) {
     sight.kind = ChainKind::kNotThere;
@@ -94,7 +92,7 @@ Task<void> ChainClients::look(std::shared_ptr<RegisterIncarnation> at, Name name
   ChainSight sight;
   sight.link = link;
   sight.called_ns = loop_.now().ns;
-  auto there = co_await has_link(*at->service, head_of(name), link, loop_.after(kChainPatience));
+  auto there = co_await has_link(*at->service, head_of(name), link, at->after(kChainPatience));
   sight.returned_ns = loop_.now().ns;
   if (!there || at->crashed) co_return;
   sight.kind = *there ? ChainKind::kThere : ChainKind::kNotThere;
@@ -105,8 +103,8 @@ Task<void> ChainClients::list(std::shared_ptr<RegisterIncarnation> at, Name name
   ChainSight sight;
   sight.kind = ChainKind::kNewest;
   sight.called_ns = loop_.now().ns;
-  auto newest =
-      co_await at->service->read(head_of(name), false, Fence{}, loop_.after(kChainPatience));
+  auto newest = co_await at->service->read_as(ReadMode::kLocal, head_of(name), false, Fence{},
+                                              at->after(kChainPatience));
   sight.returned_ns = loop_.now().ns;
   if (!newest || at->crashed) co_return;
   if (newest->row) sight.link = ChainLink::of(*newest->row);
@@ -121,8 +119,7 @@ Task<void> ChainClients::end(std::shared_ptr<RegisterIncarnation> at, SimRng rng
       for (int tries = 0; tries < kLastTries && !written; ++tries)
         written = co_await put(at, name, &rng);
       if (!written) complain_("a chain cannot be written after the faults ended");
-      auto links =
-          co_await list_chain(*at->service, head_of(name), loop_.after(4 * kChainPatience));
+      auto links = co_await list_chain(*at->service, head_of(name), at->after(4 * kChainPatience));
       if (!links) {
         complain_("a chain cannot be listed after the faults ended: " + to_string(links.error()));
         continue;

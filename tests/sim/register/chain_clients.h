@@ -25,6 +25,8 @@ class ChainClients {
   Task<void> end(std::shared_ptr<RegisterIncarnation> at, SimRng rng);
   uint64_t links() const { return static_cast<uint64_t>(values_); }
 
+  size_t stretch = 1;  // as of Clients
+
  private:
   using Name = std::pair<PartitionId, int>;
   static RegisterKey head_of(const Name& name);

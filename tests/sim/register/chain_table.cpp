@@ -110,13 +110,15 @@ Task<Result<std::vector<ChainLink>>> list_chain(Registers& registers, RegisterKe
 
 Task<Result<bool>> has_link(Registers& registers, RegisterKey head, ChainLink link,
                             TimePoint deadline) {
-  CO_TRY(ReadResult newest, co_await registers.read(head, false, Fence{}, deadline));
+  CO_TRY(ReadResult newest,
+         co_await registers.read_as(ReadMode::kLocal, head, false, Fence{}, deadline));
   if (!newest.row) co_return false;
   const ChainLink now = ChainLink::of(*newest.row);
   if (now == link || now.order <= link.order) co_return now == link;
   RegisterKey behind{ChainTable::kLinks, head.partition,
                      ChainTable::link_key(head.key, link.order)};
-  CO_TRY(ReadResult row, co_await registers.read(std::move(behind), false, Fence{}, deadline));
+  CO_TRY(ReadResult row,
+         co_await registers.read_as(ReadMode::kLocal, std::move(behind), false, Fence{}, deadline));
   co_return row.row&& ChainLink::of(*row.row) == link;
 }
 

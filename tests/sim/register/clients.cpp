@@ -38,7 +38,7 @@ void Clients::check_fence(PartitionId p, const Fence& fence, uint64_t stood, boo
 }
 
 Task<void> Clients::client(SimRng rng) {
-  size_t count = 6 + rng.below(10);
+  size_t count = (6 + rng.below(10)) * stretch;
   for (size_t i = 0; i < count; ++i) {
     co_await loop_.sleep(milliseconds(rng.below(250)));
     RegisterNode& node = *nodes_[rng.below(nodes_.size())];
@@ -67,6 +67,18 @@ Task<void> Clients::client(SimRng rng) {
   }
 }
 
+Task<void> Clients::reader(RegisterNode& node, SimRng rng) {
+  for (const TimePoint end = loop_.after(std::chrono::seconds(8)); loop_.now() < end;) {
+    co_await loop_.sleep(milliseconds(rng.below(100)));
+    const auto p = static_cast<PartitionId>(rng.below(kSimPartitions));
+    if (!node.now) continue;
+    if (rng.chance(0.8))
+      co_await read(node.now, p, static_cast<int>(rng.below(kSimKeys)), &rng);
+    else
+      co_await list(node.now, p, 1 + rng.below(3), rng.chance(0.5), &rng);
+  }
+}
+
 Mutation Clients::mutation_of(const HistoryOp& op) const {
   switch (op.kind) {
     case Kind::kCreate: return NumberTable::create(op.value);
@@ -85,7 +97,7 @@ Task<bool> Clients::write(std::shared_ptr<RegisterIncarnation> at, PartitionId p
   const Fence fence = m.fence;
   const uint64_t stood = history_.fence_stands[p];
   op.called_ns = loop_.now().ns;
-  auto done = co_await at->service->mutate(key_of(p, index), std::move(m), loop_.after(kPatience));
+  auto done = co_await at->service->mutate(key_of(p, index), std::move(m), at->after(kPatience));
   op.returned_ns = loop_.now().ns;
   if (op.returned_ns - op.called_ns > kOverrunNs) complain_("a write overran its deadline");
   op.note = done ? "ok" : to_string(done.error());
@@ -122,7 +134,8 @@ Task<bool> Clients::read(std::shared_ptr<RegisterIncarnation> at, PartitionId p,
   op.called_ns = loop_.now().ns;
   const Fence fence = fence_of(p, rng);
   const uint64_t stood = history_.fence_stands[p];
-  auto read = co_await at->service->read(key_of(p, index), true, fence, loop_.after(kPatience));
+  auto read = co_await at->service->read_as(ReadMode::kLocal, key_of(p, index), true, fence,
+                                            at->after(kPatience));
   op.returned_ns = loop_.now().ns;
   if (at->crashed) co_return false;
   if (read || read.is(ErrorCode::kStale)) check_fence(p, fence, stood, !read);
@@ -149,12 +162,13 @@ Task<bool> Clients::list(std::shared_ptr<RegisterIncarnation> at, PartitionId p,
   query.end = "z";
   query.limit = limit;
   query.fence = fence_of(p, rng);
+  query.mode = ReadMode::kLocal;
   if (fold) query.delimiter = "/";
   std::string last;
   for (int pages = 0; pages < kPagesMax; ++pages) {
     const int64_t called = loop_.now().ns;
     const uint64_t stood = history_.fence_stands[p];
-    auto page = co_await at->service->range(query, loop_.after(kPatience));
+    auto page = co_await at->service->range(query, at->after(kPatience));
     if (at->crashed) co_return false;
     if (page || page.is(ErrorCode::kStale)) check_fence(p, query.fence, stood, !page);
     if (!page) {
@@ -203,7 +217,7 @@ Task<bool> Clients::raise_fence(std::shared_ptr<RegisterIncarnation> at, Partiti
   Fence fence;
   fence.bucket.bytes[0] = static_cast<uint8_t>(p + 1);
   fence.generation = ++history_.fence_asked[p];
-  Status done = co_await at->service->fence(p, fence, loop_.after(kPatience));
+  Status done = co_await at->service->fence(p, fence, at->after(kPatience));
   if (done && !at->crashed)
     history_.fence_stands[p] = std::max(history_.fence_stands[p], fence.generation);
   co_return done.has_value();

@@ -27,6 +27,8 @@ class Clients {
   // One client: some operations on random keys through random nodes.
   Task<void> client(SimRng rng);
 
+  // Reads through one node, so often that it keeps its leases.
+  Task<void> reader(RegisterNode& node, SimRng rng);
   // True if the operation succeeded.
   Task<bool> write(std::shared_ptr<RegisterIncarnation> at, PartitionId p, int index, HistoryOp op,
                    SimRng* rng);
@@ -42,6 +44,7 @@ class Clients {
   const std::string& last_error() const { return last_error_; }
 
   bool hides = false;  // about half of the deletions leave a hidden row
+  size_t stretch = 1;  // clients work for so many times as long
 
  private:
   RegisterKey key_of(PartitionId p, int index) const;

@@ -10,10 +10,17 @@ using std::chrono::milliseconds;
 
 namespace {
 constexpr int kChainClients = 3;
+
+RegisterCluster::Options with_drawn_sites(RegisterCluster::Options options) {
+  options.bound = true;
+  options.sites = SimRng(options.seed).split("sites").chance(0.5);
+  return options;
+}
 }  // namespace
 
 RegisterCluster::RegisterCluster(Options options)
     : options_(options), rng_(options.seed), net_(loop_, rng_.split("net")) {
+  if (options.leases) options = options_ = with_drawn_sites(options);
   size_t nodes = rng_.chance(0.05) ? 1 : 3 + rng_.below(3);
   if (options.rollback) nodes = 3;
   layout_ = first_layout(nodes);
@@ -27,6 +34,9 @@ RegisterCluster::RegisterCluster(Options options)
     if (short_walks)
       node->walk_limits = {.page_rows = 2 + walks.below(8), .run_rows = 1 + walks.below(2)};
     node->witnessed = options.rollback;
+    node->holds_leases = node->host.clock.may_pause = options.leases;
+    // The extremes that leases allow for.
+    if (options.leases) node->host.clock.drift(0.9 + 0.1 * static_cast<double>(rng_.below(3)));
     nodes_.push_back(std::move(node));
   }
   for (size_t i = 0; options.sites && i < nodes_.size(); ++i) {
@@ -41,6 +51,7 @@ RegisterCluster::RegisterCluster(Options options)
   clients_ = std::make_unique<Clients>(loop_, nodes_, history_, rng_.chance(0.5), say);
   clients_->hides = short_walks;
   chains_ = std::make_unique<ChainClients>(loop_, nodes_, std::move(say));
+  if (options.leases) clients_->stretch = chains_->stretch = 3;
 }
 
 bool RegisterCluster::run() {
@@ -49,6 +60,8 @@ bool RegisterCluster::run() {
   Scope clients, faults, changes;
   size_t count = 3 + rng_.below(4);
   for (size_t i = 0; i < count; ++i) clients.spawn(clients_->client(rng_.split("client")));
+  for (size_t i = 0; options_.leases && i < nodes_.size(); ++i)
+    if (rng_.chance(0.6)) clients.spawn(clients_->reader(*nodes_[i], rng_.split("reader")));
   faults.spawn(break_things(rng_.split("faults")));
   if (rng_.chance(0.6)) changes.spawn(change_layouts(rng_.split("layout")));
   SimRng step_rng = rng_.split("sync");
@@ -73,7 +86,7 @@ bool RegisterCluster::run() {
 }
 
 bool RegisterCluster::end_and_judge() {
-  for (auto& node : nodes_) loop_.run(node->stop_all());
+  for (auto& node : nodes_) loop_.run(node->stop_all()), history_.leased += node->leased_reads();
   loop_.run_until_idle();
   for (auto& [key, ops] : history_.keys) {
     if (Linearizer(ops).check()) continue;

@@ -25,6 +25,7 @@ class RegisterCluster {
     bool quiet = false;     // says nothing of violations: a seeded bug is looked for
     bool bound = false;     // proposals name a ballot, as from kSlowLinesLevel on
     bool sites = false;     // the nodes believe that they are far apart, at kOneRoundTripLevel
+    bool leases = false;    // clients read under leases; nodes pause, and their clocks drift
   };
   explicit RegisterCluster(Options options);
 
@@ -44,6 +45,7 @@ class RegisterCluster {
   // ---- faults.cpp
   Task<void> break_things(SimRng rng);
   void one_fault(SimRng& rng);
+  Task<void> pause(RegisterNode& node, Duration length);
 
   // ---- rollback.cpp
   bool run_rollback();

@@ -31,11 +31,11 @@ Task<void> Comparing::run(SimRng rng) {
 
 Task<void> Comparing::one_step(std::shared_ptr<RegisterIncarnation> at, PartitionId p, bool collect,
                                Duration within) {
-  auto report = co_await at->sync->catch_up(p, loop_.after(within));
+  auto report = co_await at->sync->catch_up(p, at->after(within));
   if (!report) co_return;
   history_.pulled += report->rows_pulled;
   if (!collect) co_return;
-  auto dropped = co_await at->sync->collect_tombstones(p, loop_.after(within));
+  auto dropped = co_await at->sync->collect_tombstones(p, at->after(within));
   if (dropped) history_.collected += *dropped;
 }
 
@@ -48,8 +48,8 @@ Task<void> Comparing::settle(uint32_t epoch, SimRng& rng) {
       if (!node || node->epoch() != epoch) continue;
       auto at = node->now;
       // New replicas need not have caught up: what they lack is written again.
-      if (rng.chance(0.5)) (void)co_await at->sync->catch_up(p, loop_.after(milliseconds(800)));
-      auto report = co_await at->sync->settle(p, loop_.after(milliseconds(1500)));
+      if (rng.chance(0.5)) (void)co_await at->sync->catch_up(p, at->after(milliseconds(800)));
+      auto report = co_await at->sync->settle(p, at->after(milliseconds(1500)));
       settled = report && report->done && report->epoch == epoch && !at->crashed;
     }
   }
@@ -59,7 +59,7 @@ bool Comparing::converge() {
   for (int round = 0; round < kConvergeRounds; ++round) {
     for (auto& node : nodes_)
       for (PartitionId p = 0; p < kSimPartitions; ++p)
-        (void)loop_.run(node->now->sync->catch_up(p, loop_.after(std::chrono::seconds(20))));
+        (void)loop_.run(node->now->sync->catch_up(p, node->now->after(std::chrono::seconds(20))));
     bool same = true;
     for (PartitionId p = 0; p < kSimPartitions; ++p) same = same && replicas_agree(p);
     if (same) return true;

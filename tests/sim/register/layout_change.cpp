@@ -31,6 +31,7 @@ std::shared_ptr<LayoutState> RegisterCluster::first_layout(size_t nodes) {
   layout->epoch = 1;
   if (options_.bound) layout->level = kSlowLinesLevel;
   if (options_.sites) layout->level = kOneRoundTripLevel;
+  if (options_.leases) layout->level = kLocalReadsLevel;
   layout->current.version = 1;
   size_t copies = rng_.chance(0.1) ? 1 : std::min<size_t>(nodes, 3);
   if (options_.rollback) copies = nodes;
@@ -49,7 +50,7 @@ std::shared_ptr<LayoutState> RegisterCluster::first_layout(size_t nodes) {
 Task<void> RegisterCluster::change_layouts(SimRng rng) {
   size_t count = 1 + rng.below(kChangesMax);
   for (size_t i = 0; i < count; ++i) {
-    co_await loop_.sleep(milliseconds(rng.below(1500)));
+    co_await loop_.sleep(milliseconds(rng.below(options_.leases ? 4000 : 1500)));
     co_await change_layout(rng);
     ++history_.layouts;
   }
@@ -99,7 +100,8 @@ Task<void> RegisterCluster::spread(std::shared_ptr<const LayoutState> layout, Si
   layout_ = layout;
   // A few learn of it late, perhaps after the next one.
   for (auto& node : nodes_) {
-    Duration after = milliseconds(rng.chance(0.3) ? rng.below(1500) : rng.below(60));
+    Duration after =
+        milliseconds(rng.chance(0.3) ? rng.below(options_.leases ? 2000 : 1500) : rng.below(60));
     adopting_.spawn(adopt_later(*node, layout, after));
   }
   while (!adopted(*layout)) co_await loop_.sleep(milliseconds(20));
@@ -118,7 +120,9 @@ Task<void> RegisterCluster::settle_all(SimRng& rng) {
       RegisterNode* node = some_node(nodes_, rng);
       if (!node || node->epoch() != layout_->epoch) continue;
       auto at = node->now;
-      Status done = co_await at->service->fence(p, fence, loop_.after(milliseconds(800)));
+      Status done = co_await at->service->fence(p, fence, at->after(milliseconds(800)));
+      if (done)
+        done = co_await at->service->local_reads().outlast_leases(p, at->after(milliseconds(800)));
       fenced = done.has_value() && !at->crashed;
     }
     for (int index = 0; index < kSimKeys; ++index) {

@@ -1,4 +1,4 @@
-//   register_sim --seeds N --seed FIRST [--trace] [--rollback] [--bound] [--sites]
+//   register_sim --seeds N --seed FIRST [--trace] [--rollback] [--bound] [--sites] [--leases]
 //   register_sim_seeded --bug NAME --seeds N     looks for the first seed that catches a seeded bug
 #include <cstdio>
 #include <cstdlib>
@@ -13,7 +13,7 @@ using ull = unsigned long long;
 
 struct Arguments {
   ull seeds = 200, first = 1;
-  bool trace = false, rollback = false, bound = false, sites = false;
+  bool trace = false, rollback = false, bound = false, sites = false, leases = false;
   std::string bug;
 };
 
@@ -28,6 +28,7 @@ Arguments parse(int argc, char** argv) {
     if (arg == "--rollback") args.rollback = true;
     if (arg == "--bound") args.bound = true;
     if (arg == "--sites") args.sites = true;
+    if (arg == "--leases") args.leases = true;
   }
   return args;
 }
@@ -37,12 +38,12 @@ int run_all(const Arguments& args, const char* program) {
   covey::History all;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
     covey::RegisterCluster cluster(
-        {seed, args.trace, args.rollback, false, args.bound, args.sites});
+        {seed, args.trace, args.rollback, false, args.bound, args.sites, args.leases});
     if (!cluster.run()) {
       ++bad;
-      std::printf("replay: %s --seed %llu --seeds 1 --trace%s%s%s\n", program, seed,
+      std::printf("replay: %s --seed %llu --seeds 1 --trace%s%s%s%s\n", program, seed,
                   args.rollback ? " --rollback" : "", args.bound ? " --bound" : "",
-                  args.sites ? " --sites" : "");
+                  args.sites ? " --sites" : "", args.leases ? " --leases" : "");
       std::fflush(stdout);
     }
     const covey::History& one = cluster.history();
@@ -50,6 +51,7 @@ int run_all(const Arguments& args, const char* program) {
     all.refused += one.refused, all.stale += one.stale, all.pages += one.pages;
     all.links += one.links, all.forgot += one.forgot, all.layouts += one.layouts,
         all.pulled += one.pulled, all.collected += one.collected;
+    all.leased += one.leased;
   }
   std::printf(
       "%llu seeds, %llu bad; operations: %llu ok, %llu refused, %llu unknown, %llu failed, %llu "
@@ -60,7 +62,9 @@ int run_all(const Arguments& args, const char* program) {
       args.seeds, bad, (ull)all.ok, (ull)all.refused, (ull)all.unknown, (ull)all.failed,
       (ull)all.stale, (ull)all.links, (ull)all.pages, (ull)all.layouts, (ull)all.pulled,
       (ull)all.collected, (ull)all.forgot);
-  return bad == 0 ? 0 : 1;
+  if (args.leases) std::printf("%llu reads were answered under a lease\n", (ull)all.leased);
+  const bool untried = args.leases && args.seeds >= 10 && all.leased == 0;
+  return bad == 0 && !untried ? 0 : 1;
 }
 
 #ifdef COVEY_SEEDED_BUGS
@@ -68,7 +72,7 @@ int look_for(const Arguments& args) {
   covey::seeded_bug = args.bug;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
     covey::RegisterCluster cluster(
-        {seed, args.trace, args.rollback, !args.trace, args.bound, args.sites});
+        {seed, args.trace, args.rollback, !args.trace, args.bound, args.sites, args.leases});
     if (cluster.run()) continue;
     std::printf("%s: caught after %llu seeds (seed %llu)\n", args.bug.c_str(),
                 seed - args.first + 1, seed);

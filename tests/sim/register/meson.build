@@ -7,6 +7,7 @@ register_sim_seeded = executable('register_sim_seeded', 'main.cpp', cpp_args: '-
 test('register_sim', register_sim, args: ['--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_bound', register_sim, args: ['--bound', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_sites', register_sim, args: ['--sites', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
+test('register_leases', register_sim, args: ['--leases', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_rollback', register_sim, args: ['--rollback', '--seeds', '100', '--seed', '1'], suite: 'sim', timeout: 600)
 if get_option('b_sanitize') == 'none'
   test('register_bug_witness-believes-all', register_sim_seeded,

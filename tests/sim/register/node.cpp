@@ -39,6 +39,7 @@ Task<void> RegisterNode::start() {
   CHECK(service.has_value());
   one->service = std::move(*service);
   one->service->replica().limit_walks(walk_limits);
+  one->service->local_reads().leases().set_enabled(holds_leases);
   peers.serve(PeerService::kRegister, *one->service);
   one->sync = std::make_unique<RowSync>(one->runtime, *one->kv, *one->service, topology, peers);
   peers.serve(PeerService::kSync, one->sync->server());
@@ -56,7 +57,8 @@ Task<void> RegisterNode::start() {
 }
 
 Peers& RegisterNode::peers_of(RegisterIncarnation& one, uint64_t recovered) {
-  one.peers = std::make_unique<SimPeers>(net_, id_);
+  one.peers = std::make_unique<SimPeers>(net_, id_, host.clock);
+  one.peers->up();
   if (!witnessed) return *one.peers;
   Witness::Start start{++boots_, recovered, boots_ == 1};
   one.witness = std::make_unique<Witness>(one.runtime, *one.kv, *one.peers, start);
@@ -80,6 +82,12 @@ void RegisterNode::crash() {
   now->sync->stop();
   zombies_.spawn(now->service->stop());
   now = nullptr;
+}
+
+uint64_t RegisterNode::leased_reads() const {
+  uint64_t reads = 0;
+  for (const auto& one : all_) reads += one->service->local_reads().counts().leased;
+  return reads;
 }
 
 Task<void> RegisterNode::stop_all() {

@@ -29,6 +29,9 @@ struct RegisterIncarnation {
   bool forgot = false;
   std::unique_ptr<RegisterService> service;
   std::unique_ptr<RowSync> sync;
+
+  // A deadline by this node's clock.
+  TimePoint after(Duration d) const { return runtime.clock.after(d); }
 };
 
 class RegisterNode {
@@ -51,6 +54,7 @@ class RegisterNode {
 
   const NodeId& id() const { return id_; }
   bool up() const { return now != nullptr; }
+  uint64_t leased_reads() const;
 
   // The disk as it is now, to be put back later. REQUIRES (restore): down.
   struct Backup {
@@ -62,7 +66,8 @@ class RegisterNode {
   void restore(const Backup& backup);
 
   WalkLimits walk_limits;
-  bool witnessed = false;                    // a witness stands before the network
+  bool witnessed = false;  // a witness stands before the network
+  bool holds_leases = false;
   bool gone = false;                         // it forgot, so it never starts again
   std::shared_ptr<RegisterIncarnation> now;  // nullptr while down
   SimHost host;

@@ -1,0 +1,54 @@
+// local-reads: read leases for the cluster.
+#include "cli/commands.h"
+#include "cli/print.h"
+
+namespace covey {
+namespace {
+
+void print_local_reads(const api::LocalReads& reads) {
+  fmt::print("{}",
+             reads.on || reads.majority_ms > 0 ? local_reads_text(reads) : "local reads are off\n");
+}
+
+void print_switched_on(const api::LocalReads& /*reads*/) {
+  fmt::print(
+      "local reads are on\n"
+      "  A node that clients read from answers from its own disk, and writes wait for that node.\n"
+      "  If it dies, they wait up to 3 s. Do not pause a virtual machine together with its clock:\n"
+      "  it could answer with old data for 2 s afterwards.\n");
+}
+
+}  // namespace
+
+std::string local_reads_text(const api::LocalReads& reads) {
+  if (reads.on)
+    return fmt::format("local reads are on: {} of this node's {} reads needed no quorum\n",
+                       reads.leased_reads, reads.leased_reads + reads.quorum_reads);
+  if (reads.majority_ms == 0) return {};
+  return fmt::format(
+      "local reads are off: each read at {} waits {} ms for a majority. To save that: covey "
+      "local-reads on\n",
+      reads.farthest, reads.majority_ms);
+}
+
+void add_local_reads_commands(Command root) {
+  Command group =
+      root.group("local-reads", "let each site answer GET, HEAD and LIST from its own disk");
+  group
+      .add("on", "switch read leases on for the cluster; reads still see the last write",
+           showing(api::kEnableLocalReads, print_switched_on))
+      .json()
+      .example("covey local-reads on");
+  group
+      .add("off", "let every read ask a majority, as at first",
+           showing(api::kDisableLocalReads, print_local_reads))
+      .json()
+      .example("covey local-reads off");
+  group
+      .add("show", "show whether they are on, and what they save this node",
+           showing(api::kGetLocalReads, print_local_reads))
+      .json()
+      .example("covey local-reads show");
+}
+
+}  // namespace covey
