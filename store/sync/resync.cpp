@@ -16,6 +16,8 @@ constexpr Duration kStep = std::chrono::seconds(5);
 // were.
 constexpr Duration kBlocksStep = std::chrono::seconds(8);
 constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests first
+// An empty partition moves no data. It only waits for round trips, so many are checked at once.
+constexpr size_t kEmptyAtOnce = 16;
 // Blocks that are lost for good are looked for until their objects are deleted. The pause is this
 // multiple of the time that a try takes.
 constexpr int kRefetchRests = 20;
@@ -23,11 +25,12 @@ constexpr int kRefetchRests = 20;
 constexpr int64_t kObjectsPerPause = 100'000, kPausesMax = 12;
 constexpr int kComparisonsAfterChange = 2;  // they collect its tombstones
 
-// 0 while they are not counted.
-int64_t objects_in(UsageRows& usage, PartitionId partition) {
+// nullopt while they are not counted.
+std::optional<int64_t> objects_in(UsageRows& usage, PartitionId partition) {
+  const auto buckets = usage.of(partition);
+  if (!buckets) return std::nullopt;
   int64_t objects = 0;
-  if (const auto buckets = usage.of(partition))
-    for (const auto& [bucket, used] : *buckets) objects += used.objects;
+  for (const auto& [bucket, used] : *buckets) objects += used.objects;
   return objects;
 }
 
@@ -104,9 +107,13 @@ Task<Status> Resync::look(Scope& scope) {
   co_await compare_roots();
   co_await check_resting();
   if (scope.stop_requested()) co_return Status();
-  while (running_ < settings_.at_once && next_due()) {
+  while (running_ < settings_.at_once && next_due(false)) {
     ++running_;
-    work_.spawn(worker());
+    work_.spawn(worker(false));
+  }
+  while (running_empty_ < kEmptyAtOnce && topology_.has_distances() && next_due(true)) {
+    ++running_empty_;
+    work_.spawn(worker(true));
   }
   const bool settled = runtime_.clock.now() - adopted_ >= settings_.purge_after;
   if (settled && running_ == 0 && !left_.empty()) co_await purge_left();
@@ -288,23 +295,25 @@ Task<void> Resync::compare_roots() {
 
 // ---- doing it
 
-std::optional<PartitionId> Resync::next_due() const {
+std::optional<PartitionId> Resync::next_due(bool only_empty) const {
   TimePoint now = runtime_.clock.now();
   for (bool urgent : {true, false})
     for (const auto& [partition, state] : states_)
-      if (state.due && !state.running && state.behind == urgent && now >= state.not_before)
+      if (state.due && !state.running && state.behind == urgent && now >= state.not_before &&
+          (!only_empty || (!state.behind && state.blocks_due &&
+                           objects_in(registers_.acceptor().usage(), partition) == 0)))
         return partition;
   return std::nullopt;
 }
 
-Task<void> Resync::worker() {
+Task<void> Resync::worker(bool only_empty) {
   while (!work_.stop_requested()) {
-    std::optional<PartitionId> partition = next_due();
+    std::optional<PartitionId> partition = next_due(only_empty);
     if (!partition) break;
     states_[*partition].running = true;
     co_await work(*partition);
   }
-  --running_;
+  --(only_empty ? running_empty_ : running_);
 }
 
 Task<void> Resync::work(PartitionId partition) {
@@ -364,7 +373,7 @@ Task<void> Resync::work(PartitionId partition) {
     const Duration rest = kRefetchRests * (state.compared - began);
     state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);
   }
-  state.objects = objects_in(registers_.acceptor().usage(), partition);
+  state.objects = objects_in(registers_.acceptor().usage(), partition).value_or(0);
 }
 
 Task<void> Resync::purge_left() {

@@ -101,8 +101,10 @@ class Resync {
   Task<SameRoots> same_roots(std::vector<PartitionId> partitions);
   Task<void> check_resting();
   Task<void> compare_roots();
-  std::optional<PartitionId> next_due() const;
-  Task<void> worker();
+  // `only_empty`: one that has no objects here, nor on a quorum, and whose blocks are to be
+  // checked.
+  std::optional<PartitionId> next_due(bool only_empty) const;
+  Task<void> worker(bool only_empty);
   Task<void> work(PartitionId partition);
   Task<void> purge_left();
   bool replica_of(PartitionId partition) const;
@@ -123,7 +125,7 @@ class Resync {
   std::map<NodeId, uint64_t> connections_;  // to the nodes of `alive_`, at the last look
   std::vector<CommitNotice> missed_;
   TimePoint missed_since_, resting_checked_;
-  size_t running_ = 0;
+  size_t running_ = 0, running_empty_ = 0;
   Scope work_;
 };
 

@@ -24,7 +24,7 @@ constexpr size_t kSmall = 4 * kKiB, kOneBlock = 16 * kKiB;
 class Sites {
  public:
   // The nodes are dealt out to the sites. Without `zones`, the operator has named none.
-  Sites(size_t nodes, size_t sites, bool zones, uint64_t seed = 1)
+  Sites(size_t nodes, size_t sites, bool zones, uint64_t seed = 1, uint32_t partitions = 16)
       : rng_(seed),
         trace_(loop_, Trace::Print::kNothing),
         net_(loop_, rng_.split("net")),
@@ -35,7 +35,7 @@ class Sites {
       return machine_of(from) % sites == machine_of(to) % sites ? Duration(0) : kRoundTrip / 2;
     };
     for (size_t i = 0; i < nodes; ++i) {
-      const SimNode::Place place{i, nodes, zones ? sites : 1, 16};
+      const SimNode::Place place{i, nodes, zones ? sites : 1, partitions};
       nodes_.push_back(std::make_unique<SimNode>(net_, wires_, rng_, trace_, place));
       nodes_.back()->journal_file_bytes = 4 * kMiB;
       nodes_.back()->resync_every = ResyncSettings().every;
@@ -109,6 +109,19 @@ class Sites {
     }
     if (!good) fmt::print("a copy that was cut off did not fail in time, or left a reference\n");
     return good;
+  }
+
+  // Until then the cluster is not healthy. Most partitions of a new one are empty.
+  bool checks_its_blocks_soon_after_a_start() {
+    put(plain_, "key", kOneBlock);
+    loop_.run(nodes_[2]->stop());
+    nodes_[2]->start();
+    const TimePoint began = loop_.now();
+    do loop_.run_for(1s);
+    while (!has_checked_its_blocks(*nodes_[2]) && loop_.now() - began < 5min);
+    const int64_t round_trips = (loop_.now() - began) / kRoundTrip;
+    fmt::print("the blocks are checked {} round trips after a start\n", round_trips);
+    return round_trips < 200;
   }
 
   // The third site loses its line again and again. What it has sent meanwhile arrives late.
@@ -185,6 +198,10 @@ class Sites {
   }
 
  private:
+  static bool has_checked_its_blocks(SimNode& node) {
+    return node.serving() &&
+           node.now()->storage().blocks().repair().checks().gaps().unchecked.empty();
+  }
   void switch_leases_on() {
     CHECK(loop_.run(switch_local_reads(at().storage().accounts().tables(), true, soon()))
               .has_value());
@@ -345,5 +362,7 @@ int main() {
   const bool leases = Sites(3, 2, false).writers_get_rid_of_an_unused_lease() &&
                       Sites(3, 2, false).a_lost_lease_holder_delays_one_write(false) &&
                       Sites(3, 2, false).a_lost_lease_holder_delays_one_write(true);
-  return three_sites && five_nodes && far_box && copies && flaps && reads && leases ? 0 : 1;
+  const bool start = Sites(3, 3, true, 1, 256).checks_its_blocks_soon_after_a_start();
+  return start && three_sites && five_nodes && far_box && copies && flaps && reads && leases ? 0
+                                                                                             : 1;
 }
