@@ -280,6 +280,8 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
   if (std::ranges::any_of(nodes, may_run))
     problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile,
                     "only if the others can never be started again: see docs/operate/recovery.md"};
+  if (down > 1 && std::ranges::count_if(nodes, &NodeView::answers) == 1)
+    problem.next.insert(problem.next.begin(), "this node reaches no other one: check its own line");
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));

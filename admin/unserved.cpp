@@ -40,6 +40,8 @@ Unserved unserved_of(const Layout& layout, const std::vector<PartitionId>& lost,
     for (uint32_t shard = 0; shard < space.shards; ++shard)
       shares += holds(lost, shard_partition(space.bucket, shard, space.partitions));
     if (shares > 0) unserved.buckets.push_back({(*buckets)[i]->name, shares, space.shards});
+    if ((*buckets)[i]->stale_reads && (shares > 0 || unserved.no_requests))
+      unserved.stale.push_back((*buckets)[i]->name);
   }
   std::sort(unserved.buckets.begin(), unserved.buckets.end(), [](const auto& a, const auto& b) {
     return std::tuple(b.shares, std::string_view(a.name)) <
@@ -67,9 +69,12 @@ std::string Unserved::keys() const {
 }
 
 std::string Unserved::what() const {
-  if (!no_requests) return keys() + " can be neither read nor written";
-  return fmt::format("no bucket{} can be read, written or listed",
-                     some_available ? " except the available ones" : "");
+  std::string text = no_requests ? fmt::format("no bucket{} can be read, written or listed",
+                                               some_available ? " except the available ones" : "")
+                                 : keys() + " can be neither read nor written";
+  if (stale.size() == 1) text += ", apart from stale reads of bucket " + stale[0];
+  if (stale.size() > 1) text += fmt::format(", apart from stale reads of {} buckets", stale.size());
+  return text;
 }
 
 api::Unserved to_api(const Unserved& unserved) {

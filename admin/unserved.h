@@ -22,6 +22,7 @@ struct Unserved {
   bool no_requests = false;  // names and settings of buckets are out of reach, too
   bool some_available =
       false;  // buckets that are served all the same: adr/0005-available-buckets.md
+  std::vector<std::string> stale;  // buckets that lack a quorum, and allow stale reads
 
   bool any() const { return partitions > 0; }
   // Some requests for what is there are refused, as far as anybody knows.

@@ -139,6 +139,7 @@ def test_a_site_that_is_cut_off_reads_its_own_copy_where_the_bucket_allows_it(cl
     assert "reads its own copy" in succeeds(cluster, "bucket", "stale-reads", "registry", "on")
     wait_until("it has all copies", lambda: cluster.covey(1, "node", "check", "node1").returncode == 0)
     assert answer(reader.get_object, Bucket="registry", Key="key") == (200, None)
+    assert cluster.covey(3, "bucket", "list").returncode == 0  # status knows the setting from here on
     cut_off(cluster, 3)
     served(writer.put_object, Bucket="registry", Key="key", Body=b"new")
     served(writer.put_object, Bucket="registry", Key="later", Body=b"new")
@@ -151,6 +152,7 @@ def test_a_site_that_is_cut_off_reads_its_own_copy_where_the_bucket_allows_it(cl
         assert answer(reader.head_bucket, Bucket="registry") == (200, "true")
     reads_are_stale()
     assert cluster.metrics(3)["s3_stale_answers_total"] == 5
+    wait_until("status says so", lambda: "apart from stale reads of bucket registry" in cluster.covey(3, "status").stdout)
     nobody = cluster.client(3, signature_version=UNSIGNED)
     assert answer(nobody.get_object, Bucket="registry", Key="later") == (403, "true")
     assert answer(reader.get_object, Bucket="locks", Key="key") == (503, None)

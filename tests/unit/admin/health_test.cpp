@@ -90,12 +90,13 @@ TEST_CASE("the health of a cluster in one sentence") {
   REQUIRE(of_kind(alone, "no-quorum"));
   EXPECT(of_kind(alone, "no-quorum")->refuses_reads);
   // First what brings everything back; giving nodes up comes last.
-  REQUIRE(of_kind(alone, "no-quorum")->next.size() == 4);
-  EXPECT(of_kind(alone, "no-quorum")->next[1].find("seeds = [\"192.168.2.5:3901\"]") !=
+  REQUIRE(of_kind(alone, "no-quorum")->next.size() == 5);
+  EXPECT(of_kind(alone, "no-quorum")->next[0].ends_with("check its own line"));
+  EXPECT(of_kind(alone, "no-quorum")->next[2].find("seeds = [\"192.168.2.5:3901\"]") !=
          std::string::npos);
-  EXPECT(of_kind(alone, "no-quorum")->next[3].find("covey recover n2 n3") != std::string::npos);
+  EXPECT(of_kind(alone, "no-quorum")->next[4].find("covey recover n2 n3") != std::string::npos);
   cut[0].seed.clear();  // the others know its address
-  EXPECT(of_kind(health_of(&three, cut), "no-quorum")->next.size() == 3);
+  EXPECT(of_kind(health_of(&three, cut), "no-quorum")->next.size() == 4);
   EXPECT(alone.problems[1].since.ms == 0);  // when it is noticed
   EXPECT(alone.problems[2].since.ms == kNow.ms - 5000);
 

@@ -88,6 +88,18 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
   EXPECT(to_api(health.unserved).all == true);
 }
 
+TEST_CASE("stale reads are named where they stand in for a quorum") {
+  auto registry = std::make_shared<BucketState>(*bucket("registry", 2));
+  registry->stale_reads = true;
+  const std::vector<BucketRef> buckets{bucket("logs", 1), registry};
+  const LayoutState state = five({partition_of(buckets[0], 3)});
+  const Health some = judge_unserved(state, &buckets);
+  EXPECT(some.unserved.what().ends_with("of bucket logs can be neither read nor written"));
+  EXPECT(no_quorum(some)->next.at(0) == "start the nodes that do not answer");
+  EXPECT(judge_unserved(state, &buckets, true).unserved.what() ==
+         "no bucket can be read, written or listed, apart from stale reads of bucket registry");
+}
+
 TEST_CASE("many buckets are counted, and partitions without keys trouble nobody") {
   std::vector<BucketRef> buckets;
   for (int n = 1; n <= 40; ++n) buckets.push_back(bucket("b" + std::to_string(n), n));
