@@ -94,6 +94,7 @@ Task<Reply> LeaseGrants::revoke(ReplicasRef at, PartitionId partition, NodeMask 
   // The mask means other nodes under another epoch.
   while (placement_.epoch() == at->epoch) {
     if ((named(partition) & nodes) == 0 || SEEDED_BUG("lease-revoked-at-once")) co_return Reply();
+    if (forgot_ && SEEDED_BUG("lease-revoke-after-restart")) co_return Reply();
     const bool slept = co_await scope_.sleep(clock_, kLookAtGrantsEvery);
     if (!slept) break;
   }

@@ -134,10 +134,14 @@ Task<void> ReadLeases::renew(NodeId grantor, Request request) {
   if (SEEDED_BUG("lease-counts-from-arrival")) until = now + kLeaseTime;
   for (const PartitionId partition : request.partitions) {
     const auto found = leases_.find(partition);
-    if (found == leases_.end() || request.number < found->second.first_request) continue;
+    if (found == leases_.end()) continue;
+    if (request.number < found->second.first_request && !SEEDED_BUG("lease-grant-after-drop"))
+      continue;
     TimePoint& held_until = found->second.grants.at(grantor);
     // In a gap the grantor may have answered a write without naming this node.
-    if (held_until <= now && !SEEDED_BUG("lease-keeps-confirmed")) forget(found->second);
+    if (held_until <= now && !SEEDED_BUG("lease-keeps-confirmed") &&
+        !SEEDED_BUG("lease-asked-before"))
+      forget(found->second);
     held_until = std::max(held_until, until);
     start_confirming(partition);
   }
@@ -182,7 +186,7 @@ Task<void> ReadLeases::confirm_wanted(PartitionId partition) {
     const auto found = leases_.find(partition);
     if (found == leases_.end() || found->second.wanted.empty()) break;
     Lease& lease = found->second;
-    if (!is_valid(lease)) break;
+    if (!is_valid(lease) && !SEEDED_BUG("lease-asked-before")) break;
     auto first = lease.wanted.extract(lease.wanted.begin());
     std::string begin = std::move(first.key());
     Wanted wanted = std::move(first.mapped());
@@ -244,7 +248,8 @@ std::string ReadLeases::reach(const Lease& lease, const std::string& begin,
   if (!is_valid(lease)) return begin;
   if (SEEDED_BUG("lease-unconfirmed")) return "\xff";
   const auto lowest = lease.generations.find(fence.bucket);
-  if (lowest == lease.generations.end() || fence.generation < lowest->second) return begin;
+  if (lowest == lease.generations.end()) return begin;
+  if (fence.generation < lowest->second && !SEEDED_BUG("lease-any-generation")) return begin;
   return lease.confirmed.reach(begin);
 }
 

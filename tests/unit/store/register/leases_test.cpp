@@ -149,6 +149,37 @@ bool a_release_arrived_late() {
   return t.alone() != kOld;
 }
 
+// A has taken the lease back, and does not hear that C wants the next one.
+bool a_grant_arrived_after_the_release() {
+  Leased t;
+  t.fate = [](int, int to, bool, Verb) { return to == Three::kC ? Delays(in_ms(800)) : Delays(); };
+  t.loop.run_for(kRenewEvery);
+  t.fate = nullptr;
+  t.leases().drop_all();
+  t.loop.run_for(milliseconds(10));
+  t.fate = [](int, int to, bool reply, Verb verb) {
+    const bool is_lost = verb == (to == Three::kC ? Verb::kAccept : Verb::kLease);
+    return !reply && is_lost ? Delays(lost()) : Delays();
+  };
+  t.take_lease();
+  t.loop.run_for(milliseconds(800));
+  t.put(Three::kA, kNew);
+  return t.alone() != kOld;
+}
+
+bool a_write_came_before_the_grant() {
+  Leased t(false);
+  t.fate = [](int, int to, bool reply, Verb verb) -> Delays {
+    if (!reply && verb == Verb::kLease) return in_ms(500);
+    return to == Three::kC && !reply ? Delays(lost()) : Delays();
+  };
+  t.take_lease();
+  t.put(Three::kA, kNew);
+  t.loop.run_for(milliseconds(600));
+  EXPECT(t.leases().held() == 1);
+  return t.alone() != kOld;
+}
+
 // A and B have the row, and its writer still waits for C. `sees` tells a client of the row.
 bool another_client_saw_it(const std::function<bool(Leased&)>& sees) {
   Leased t;
@@ -223,6 +254,17 @@ bool missed_a_fence(bool under_lease) {
 bool missed_a_fence_under_the_lease() { return missed_a_fence(true); }
 bool missed_a_fence_before_the_lease() { return missed_a_fence(false); }
 
+bool only_a_later_generation_was_confirmed() {
+  Leased t(false);
+  t.lose({Verb::kFence});
+  t.fence.generation = 2;
+  EXPECT(t.loop.run(t.at(Three::kA).fence(0, t.fence, t.soon())));
+  t.take_lease();
+  EXPECT(t.alone() == kOld);
+  t.fence.generation = 1;
+  return !t.alone();
+}
+
 // B sees that A and itself have the row.
 bool a_gateway_at_a_third_site_wrote() {
   Leased t;
@@ -265,8 +307,11 @@ constexpr std::array kStories{
     Story{"lease-in-doubt", has_a_row_in_doubt},
     Story{"lease-keeps-confirmed", renewed_after_a_gap},
     Story{"lease-grantor-forgets", the_grantor_restarted},
+    Story{"lease-revoke-after-restart", the_grantor_restarted},
     Story{"lease-counts-from-arrival", grants_arrived_late},
     Story{"lease-late-request", a_release_arrived_late},
+    Story{"lease-grant-after-drop", a_grant_arrived_after_the_release},
+    Story{"lease-asked-before", a_write_came_before_the_grant},
     Story{"lease-plain-read", a_reader_saw_it},
     Story{"lease-committed-early", a_reader_saw_it},
     Story{"lease-plain-listing", a_listing_saw_it},
@@ -276,6 +321,7 @@ constexpr std::array kStories{
     Story{"lease-tombstone-is-missing", a_deleted_row_arrived_late},
     Story{"lease-fence-on-majority", missed_a_fence_under_the_lease},
     Story{"lease-fence-unconfirmed", missed_a_fence_before_the_lease},
+    Story{"lease-any-generation", only_a_later_generation_was_confirmed},
     Story{"lease-early-answer", a_gateway_at_a_third_site_wrote},
     Story{"lease-epoch-forgets-grants", missed_a_joint_layout},
     Story{"lease-outlives-layout", the_partition_was_settled},
