@@ -99,8 +99,9 @@ Task<void> ReplicaCalls::pause(Duration min) {
   co_await scope_.sleep(runtime_.clock, min + random);
 }
 
-Task<void> ReplicaCalls::back_off() {
-  const Duration most = kBackOffMin + kBackOffRoundTripsMax * distance(clock().now()).round_trip;
+Task<void> ReplicaCalls::back_off(Duration step) {
+  step = std::max(step, distance(clock().now()).round_trip);
+  const Duration most = kBackOffMin + kBackOffRoundTripsMax * step;
   const Duration random(
       static_cast<int64_t>(runtime_.rng.below(static_cast<uint64_t>(most.count()))));
   co_await scope_.sleep(runtime_.clock, kBackOffMin + random);

@@ -107,7 +107,8 @@ class ReplicaCalls {
   // Before another try: between `min` and twice that.
   Task<void> pause(Duration min);
   // Before another try against a rival holder: at times so long that the rival can finish.
-  Task<void> back_off();
+  // `step`: what one of its steps takes, if that is more than a round trip.
+  Task<void> back_off(Duration step = {});
 
  private:
   static constexpr int kRoundTripsMax = 8;  // of one operation

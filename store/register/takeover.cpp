@@ -11,6 +11,7 @@ constexpr Duration kTakeOverStep = std::chrono::milliseconds(1000);
 
 // For a look-up, its barrier, and the write again.
 constexpr int kRivalRoundTrips = 6;
+constexpr int kStepsInDeadline = 12;  // so a back-off takes half of the time that is left at most
 
 bool has_stream_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
 }  // namespace
@@ -115,6 +116,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     request.key.partition = partition;
     request.ballot = ballot;
     Replies replies;
+    const TimePoint began = calls_.clock().now();
     Status done = co_await calls_.on_quorum(at, std::move(request),
                                             calls_.within(kTakeOverStep, deadline), replies);
     // Another node may have gone above it meanwhile; then this replica has promised that.
@@ -123,7 +125,10 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
       co_return Promised{ballot, !replies.who(has_stream_rows).empty()};
     if (!done) error = done.error();
     if (error.code == ErrorCode::kNoSpace || error.code == ErrorCode::kCorrupt) break;
-    co_await calls_.back_off();
+    // The rival's promises take as long as these. On slow disks that is far more than a round trip.
+    const TimePoint ended = calls_.clock().now();
+    const Duration step = std::min(ended - began, (deadline - ended) / kStepsInDeadline);
+    co_await calls_.back_off(done ? step : Duration::zero());
   }
   co_return fail(error.code, error.message);
 }

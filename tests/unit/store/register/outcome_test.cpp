@@ -358,3 +358,20 @@ TEST_CASE("a fence that no quorum confirmed in time still reaches every replica"
   old.fence.generation = 1;
   EXPECT(three.loop.run(three.write(Three::kA, old)).is(ErrorCode::kStale));
 }
+
+TEST_CASE("two nodes that take each other for dead both get their writes done on slow disks") {
+  for (const int sync_ms : {10, 30, 100}) {
+    CAPTURE(sync_ms);
+    Three three;
+    for (auto& node : three.nodes) node->host.disk.faults.sync_latency = milliseconds(sync_ms);
+    three.holds(Three::kA), three.holds(Three::kB);
+    for (int round = 0; round < 20; ++round) {
+      std::optional<Result<std::string>> at_a, at_b;
+      Scope writes;
+      writes.spawn(three.write_into(Three::kA, NumberTable::put(1), &at_a));
+      writes.spawn(three.write_into(Three::kB, NumberTable::put(2), &at_b));
+      three.loop.run(writes.join());
+      for (const auto& written : {*at_a, *at_b}) EXPECT(!written.is(ErrorCode::kUnavailable));
+    }
+  }
+}
