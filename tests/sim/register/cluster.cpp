@@ -131,15 +131,14 @@ bool RegisterCluster::heal_and_check() {
   for (auto& node : nodes_) {
     if (node->gone) continue;
     // A layout change may be under way, and goes on while this is checked.
-    if (!loop_.run(last_words(node->now))) return false;
+    if (!loop_.run(last_words(node->now, rng_.split("last")))) return false;
   }
   if (chains_run_) loop_.run(chains_->end(nodes_[rng_.below(nodes_.size())]->now, SimRng(8)));
   history_.links = chains_->links();
   return good_;
 }
 
-Task<bool> RegisterCluster::last_words(std::shared_ptr<RegisterIncarnation> at) {
-  SimRng rng(7);
+Task<bool> RegisterCluster::last_words(std::shared_ptr<RegisterIncarnation> at, SimRng rng) {
   for (PartitionId p = 0; p < kSimPartitions; ++p) {
     for (int index = 0; index < kSimKeys; ++index) {
       bool read = co_await clients_->read(at, p, index, &rng);

@@ -40,7 +40,7 @@ class RegisterCluster {
   bool heal_and_check();
   // Stops the nodes and looks at every key's history. False: something was violated, now or before.
   bool end_and_judge();
-  Task<bool> last_words(std::shared_ptr<RegisterIncarnation> at);
+  Task<bool> last_words(std::shared_ptr<RegisterIncarnation> at, SimRng rng);
 
   // ---- faults.cpp
   Task<void> break_things(SimRng rng);
