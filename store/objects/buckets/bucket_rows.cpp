@@ -8,6 +8,11 @@ namespace covey {
 
 static constexpr int kStaleRetriesMax = 4;
 
+// Not kStale: callers take that for a change of their object.
+static tl::unexpected<Error> keeps_changing() {
+  return fail(ErrorCode::kUnavailable, "the bucket's settings keep changing: try again");
+}
+
 Task<Result<OpenBucket>> BucketRows::writable(OpenBucket at, TimePoint deadline) {
   if (!at->deleting || at->space.available) co_return at;
   // A deletion that is under way loses to this write, and one that its gateway did not finish is
@@ -50,7 +55,8 @@ Task<Result<std::string>> BucketRows::mutate(OpenBucket& at, RegisterKey key, Bo
       until = step(runtime_.clock, deadline);
       continue;
     }
-    if (!reply.is(ErrorCode::kStale) || tries >= kStaleRetriesMax) co_return reply;
+    if (!reply.is(ErrorCode::kStale)) co_return reply;
+    if (tries >= kStaleRetriesMax) co_return keeps_changing();
     if (at->space.available) {
       CO_TRY_STATUS(co_await bucket_register_.reopen(at->name, until));
     }
@@ -65,7 +71,8 @@ Task<Result<ReadResult>> BucketRows::read(OpenBucket& at, RegisterKey key, bool 
   for (int tries = 0;; ++tries) {
     auto reply = co_await of(at).read_as(at.read_mode(), key, with_inline, fence_of(*at), until);
     if (reply && reply->stale) at.note_stale();
-    if (!reply.is(ErrorCode::kStale) || tries == kStaleRetriesMax) co_return reply;
+    if (!reply.is(ErrorCode::kStale)) co_return reply;
+    if (tries >= kStaleRetriesMax) co_return keeps_changing();
     CO_TRY_STATUS(co_await refresh(at, until));
   }
 }
@@ -77,7 +84,8 @@ Task<Result<RangePage>> BucketRows::range(OpenBucket& at, RangeQuery query, Time
     query.mode = at.read_mode();
     auto reply = co_await of(at).range(query, until);
     if (reply && reply->stale) at.note_stale();
-    if (!reply.is(ErrorCode::kStale) || tries == kStaleRetriesMax) co_return reply;
+    if (!reply.is(ErrorCode::kStale)) co_return reply;
+    if (tries >= kStaleRetriesMax) co_return keeps_changing();
     CO_TRY_STATUS(co_await refresh(at, until));
   }
 }
@@ -87,7 +95,8 @@ Task<Status> BucketRows::put_attachments(OpenBucket& at, PartitionId partition,
   const TimePoint until = step(runtime_.clock, deadline);
   for (int tries = 0;; ++tries) {
     auto reply = co_await of(at).put_attachments(partition, rows, fence_of(*at), until);
-    if (!reply.is(ErrorCode::kStale) || tries == kStaleRetriesMax) co_return reply;
+    if (!reply.is(ErrorCode::kStale)) co_return reply;
+    if (tries >= kStaleRetriesMax) co_return keeps_changing();
     CO_TRY_STATUS(co_await refresh(at, until));
   }
 }
