@@ -31,7 +31,8 @@ test('http_loops', programs['unit_s3gw'], args: '--source-file=*/http/*', env: [
 if get_option('b_sanitize') == 'none'
   # These scenarios again, with the bugs that they show.
   foreach name, sources : {
-    'register_seeded': ['store/register/companions_test.cpp', 'store/register/leases_test.cpp', 'store/register/outcome_test.cpp'],
+    'register_seeded': ['store/register/companions_test.cpp', 'store/register/leases_test.cpp', 'store/register/outcome_test.cpp',
+                        'store/register/sites_test.cpp'],
     'events_seeded': ['features/events/holder_test.cpp'],
   }
     test(name, executable('unit_' + name, sources, cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,

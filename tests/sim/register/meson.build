@@ -14,7 +14,7 @@ if get_option('b_sanitize') == 'none'
        args: ['--rollback', '--bug', 'witness-believes-all', '--seeds', '1500'], suite: ['sim', 'long'], timeout: 600)
   test('register_bug_proposal-unbound', register_sim_seeded,
        args: ['--bound', '--bug', 'register-proposal-unbound', '--seeds', '1500'], suite: ['sim', 'long'], timeout: 600)
-  foreach bug : ['guard-unchecked', 'guarded-holder-first', 'seen-unpromised', 'answer-before-stored', 'answer-without-partner']
+  foreach bug : ['guard-unchecked', 'guarded-holder-first', 'answer-before-stored', 'answer-without-partner']
     test('register_bug_' + bug, register_sim_seeded, args: ['--sites', '--bug', 'register-' + bug, '--seeds', '10000'],
          suite: ['sim', 'long'], timeout: 600)
   endforeach

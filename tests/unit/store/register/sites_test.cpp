@@ -1,5 +1,6 @@
 // Writes across sites (protocol.md, "Across sites"): A holds the partition, and a round trip takes
 // 100 ms.
+#include "base/core/seeded_bug.h"
 #include "proto/protocol.h"
 #include "tests/unit/store/register/three.h"
 
@@ -76,6 +77,25 @@ TEST_CASE("a holder whose replica has missed a row does not write over it") {
                .is(ErrorCode::kPreconditionFailed));
     for (int name : {Three::kA, Three::kB, Three::kC}) EXPECT(three.read(name) == 5);
   }
+}
+
+// B says that the key is missing, and takes a row before it promises A's next ballot.
+bool trusts_an_answer_under_an_old_ballot() {
+  ThreeSites three;
+  Mutation create = NumberTable::create(7);
+  create.near = NearAnswer{three.node(Three::kB).id(), Ballot{1, 1, 0, 0}, {{}, {}, true}};
+  three.put_without_a(5);
+  three.warm_up();
+  return !three.loop.run(three.write(Three::kA, create)).is(ErrorCode::kPreconditionFailed);
+}
+
+TEST_CASE("a partner's answer counts only under the holder's ballot") {
+  EXPECT_FALSE(trusts_an_answer_under_an_old_ballot());
+#ifdef COVEY_SEEDED_BUGS
+  seeded_bug = "register-seen-unpromised";
+  EXPECT(trusts_an_answer_under_an_old_ballot());
+  seeded_bug = {};
+#endif
 }
 
 TEST_CASE("a holder whose replica has missed a row refuses no condition that holds") {
