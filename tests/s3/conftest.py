@@ -112,7 +112,7 @@ def remove(client, bucket):
             code = error.response["Error"]["Code"]
             if code == "NoSuchBucket":
                 return
-            if code != "BucketNotEmpty" or time.monotonic() > until:
+            if code not in ("BucketNotEmpty", "SlowDown") or time.monotonic() > until:  # a write overtook the deletion
                 raise
 
 
