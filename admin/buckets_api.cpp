@@ -176,7 +176,7 @@ Task<Result<api::Bucket>> BucketsApi::set_stale_reads(api::StaleReads request) {
 
 Task<Result<std::vector<api::Conflict>>> BucketsApi::conflicts(api::ByBucket request) {
   CO_TRY(const BucketRef bucket, co_await find(request.bucket));
-  CO_TRY(const auto events, conflicts_.list(kConflictEventsMax));
+  CO_TRY(const auto events, co_await conflicts_.read(kConflictEventsMax));
   std::vector<api::Conflict> lost;
   for (const ConflictEvent& event : events) {
     if (event.bucket() != bucket->id) continue;

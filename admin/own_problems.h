@@ -29,6 +29,8 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
 // `dirs`: the data folders that cannot be read, each with its error.
 std::vector<Problem> folder_problems(const std::string& node,
                                      const std::map<std::string, std::string>& dirs);
+std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits& waits,
+                                        TimePoint now);
 std::vector<Problem> cache_problems(const std::string& node, const std::string& dir,
                                     const std::optional<CacheUsage>& cache);
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available);

@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "admin/own_problems.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 #include "box/data_owner.h"
@@ -52,6 +53,7 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   options.fatal = [this](const Error& error) {
     error.code == ErrorCode::kCorrupt ? met_damage(error) : fatal_(error);
   };
+  options.waits = &disk_waits_;
   options.may_archive = [this] { return !snapshots_ || snapshots_->may_archive(); };
   const bool unchecked = check_note_.begin_unchecked();
   options.check = !unchecked, options.check_as_read = options.folds_later = unchecked;
@@ -119,15 +121,18 @@ Task<void> LocalMetadata::close() {
 }
 
 std::vector<Problem> LocalMetadata::problems() const {
+  std::vector<Problem> problems =
+      slow_disk_problems(config_.name, disk_waits_, runtime_.clock.now());
   Snapshots::Progress snapshots = snapshots_->progress();
-  if (snapshots.trouble.empty()) return {};
+  if (snapshots.trouble.empty()) return problems;
   Problem problem;
   problem.kind = "no-metadata-copy", problem.node = config_.name;
   problem.what = fmt::format("node {}: its metadata is not kept for a rebuild: {}", config_.name,
                              snapshots.trouble);
   problem.means = "nothing is lost; if all nodes lost their metadata, some could not be rebuilt";
   problem.next = {"covey meta snapshot"};
-  return {problem};
+  problems.push_back(std::move(problem));
+  return problems;
 }
 
 }  // namespace covey

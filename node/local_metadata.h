@@ -37,6 +37,8 @@ class LocalMetadata {
   const NodeIdentity& identity() const { return identity_; }
   const Witness::Start& this_start() const { return start_; }
   Kv& kv() { return *kv_; }
+  // Of the metadata, and of blocks, too.
+  DiskWaits& disk_waits() { return disk_waits_; }
   Verifier& verifier() { return *verifier_; }
   Snapshots& snapshots() { return *snapshots_; }
   // The metadata was found damaged (says how). It is known at the latest after close().
@@ -58,6 +60,7 @@ class LocalMetadata {
   Witness::Start start_;
   std::optional<std::string> damaged_;
   bool started_ = false;
+  DiskWaits disk_waits_{runtime_.clock};
   std::unique_ptr<Kv> kv_;
   std::unique_ptr<Verifier> verifier_;
   std::unique_ptr<Snapshots> snapshots_;

@@ -23,6 +23,19 @@ void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes
     out.line({{"disk", disk.folders.front()}}, disk.space.free_bytes);
 }
 
+void tell_waits(MetricText& out, Duration longest_turn, const DiskWaits& disks) {
+  auto seconds = [](Duration time) { return std::chrono::duration<double>(time).count(); };
+  out.add(
+      "covey_loop_longest_turn_seconds",
+      "The longest time in which this node could answer nobody, in the last one or two minutes.",
+      seconds(longest_turn));
+  Duration longest{0};
+  for (const auto& [folder, wait] : disks.recent()) longest = std::max(longest, wait.took);
+  out.add("covey_disk_longest_wait_seconds",
+          "The longest sync or metadata read of the last ten minutes; 0: none took 0.25 s.",
+          seconds(longest));
+}
+
 void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets) {
   out.add("covey_access_log_dropped_lines_total",
           "Lines that are missing, because the disk was too slow for them.", requests.dropped());

@@ -13,6 +13,7 @@ namespace covey {
 // `capacity_bytes`: what this node offers.
 void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes,
                 const BoxSpace& space);
+void tell_waits(MetricText& out, Duration longest_turn, const DiskWaits& disks);
 // `buckets`: null before S3 is served.
 void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets);
 void tell_rows(MetricText& out, Storage& storage);

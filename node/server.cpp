@@ -198,6 +198,7 @@ void Server::open_cluster() {
   options.unfit = [this] {
     return witness_->start_check().unfit() ? witness_->start_check().waits() : std::string();
   };
+  options.disk_waits = &local_.disk_waits();
   options.on_retired = [this] { look_who_votes(); };
   options.last_known = [this](const NodeId& node) { return known_->last_known(node); };
   cluster_ =
@@ -211,6 +212,7 @@ void Server::open_cluster() {
 Task<Status> Server::open_storage() {
   StorageTuning tuning;
   tuning.written_ms = written_ms;
+  tuning.disk_waits = &local_.disk_waits();
   storage_ = std::make_unique<Storage>(runtime_, jobs_, config_, secrets_, local_.kv(), *witness_,
                                        *cluster_, local_.this_start().boot, std::move(tuning));
   CO_TRY_STATUS(co_await storage_->open(disk_failed));
@@ -453,6 +455,7 @@ void Server::tell_metrics(MetricText& out) {
              disks_->space(storage_->blocks().service().usage()));
   out.add("covey_gossip_refused_datagrams_total", "Datagrams that were not sealed by a member.",
           gossip_.gossip().refused_datagrams());
+  tell_waits(out, loop_.longest_turn(), local_.disk_waits());
   tell_logs(out, *request_log_, bucket_logs_.get());
   if (s3_) tell_requests(out, s3_->counters());
   if (s3_) s3_->tell_metrics(out);

@@ -66,6 +66,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.capacity_bytes = config_.capacity_bytes;
   segments.cache = {config_.cache_dir, config_.cache_bytes};
   segments.written_ms = tuning_.written_ms;
+  segments.waits = tuning_.disk_waits;
   segments.segment_bytes = tuning_.segment_bytes;
   segments.align_from_bytes = tuning_.align_from_bytes;
   segments.fatal = std::move(fatal);

@@ -43,7 +43,8 @@ struct StorageTuning {
   size_t unsettled_max = kUnsettledMax;  // RowSync's
   Duration erasure_pause = std::chrono::seconds(10);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
-  decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
+  decltype(SegmentOptions::written_ms) written_ms;
+  DiskWaits* disk_waits = nullptr;  // simulated files have no times
   LinkSettings links;
   ImportSettings imports;
 };

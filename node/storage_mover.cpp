@@ -48,7 +48,8 @@ Task<Result<std::vector<uint64_t>>> StorageMover::sizes() {
   for (PartitionId p = 0; p < topology_.layout()->current.partitions(); ++p) {
     // Small objects have no blocks, and blocks of uploads no object yet.
     int64_t objects = 0;
-    if (auto usage = registers_.acceptor().usage().of(p))
+    const auto usage = co_await registers_.acceptor().usage().read(p);
+    if (usage)
       for (const auto& [bucket, held] : *usage) objects += held.bytes;
     // Coded objects take half of their size here.
     if (topology_.layout()->current.has_columns()) objects /= 2;

@@ -30,7 +30,9 @@ enum class PeerService : uint8_t {
   kLink = 13,       // reports of links: features/replication/core
   kErasure = 14,    // who has its column of a coded version: store/erasure
   kRelay = 15,      // tunnels between nodes that cannot dial each other: peer/grpc
+  kSlowDisks = 16,  // news of a disk that is slow: cluster/layout
 };
+inline constexpr size_t kPeerServicesMax = 32;
 
 // A message: a small head (serialized by the service's own encoding) and, for blocks, a body that
 // is never copied.

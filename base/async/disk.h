@@ -32,9 +32,6 @@ class File {
 
   // Exactly `size_bytes` at `offset`, or what there is up to the end of the file. Errors: kIo.
   virtual Task<Result<Blob>> read(uint64_t offset, size_t size_bytes) = 0;
-  // The same on the calling thread, for small reads that are probably cached (a thread hop costs
-  // more).
-  virtual Result<Blob> read_now(uint64_t offset, size_t size_bytes) = 0;
   // As read(), of what nobody is likely to read again soon: it takes no room in the page cache from
   // what is, and comes from the disk itself where that is possible.
   virtual Task<Result<Blob>> read_once(uint64_t offset, size_t size_bytes) = 0;

@@ -29,7 +29,6 @@ class OsFile final : public File {
   ~OsFile() override;
 
   Task<Result<Blob>> read(uint64_t offset, size_t size_bytes) override;
-  Result<Blob> read_now(uint64_t offset, size_t size_bytes) override;
   Task<Result<Blob>> read_once(uint64_t offset, size_t size_bytes) override;
   Task<Status> write(uint64_t offset, std::vector<Blob> pieces) override;
   Task<Status> sync() override;
@@ -49,6 +48,7 @@ class OsFile final : public File {
   // No more than there is, so that a wrong length from a corrupt record allocates nothing.
   size_t available(uint64_t offset, size_t size_bytes) const;
   // Reads into buffer[got, size_bytes), which belongs at `offset` + got of the file.
+  Result<Blob> read_now(uint64_t offset, size_t size_bytes);
   Result<Blob> read_rest(Buffer buffer, size_t got, uint64_t offset, size_t size_bytes);
   // These block; they run on the pool.
   Status write_blocking(uint64_t offset, const std::vector<Blob>& pieces);

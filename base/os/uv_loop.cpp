@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/core/check.h"
 
@@ -45,9 +46,13 @@ UvLoop::UvLoop(std::string name) : name_(std::move(name)) {
   busy_ = make_handle<uv_idle_t>(this, [this](uv_idle_t* h) { return uv_idle_init(&loop_, h); });
   timer_ =
       make_handle<uv_timer_t>(this, [this](uv_timer_t* h) { return uv_timer_init(&loop_, h); });
-  uv_prepare_start(before_.get(), [](uv_prepare_t* h) { owner(h)->drain(); });
+  uv_prepare_start(before_.get(), [](uv_prepare_t* h) {
+    owner(h)->drain();
+    owner(h)->end_turn();
+  });
   uv_check_start(after_.get(), [](uv_check_t* h) {
     owner(h)->sleeping_.store(false, std::memory_order_relaxed);
+    owner(h)->end_turn();
   });
 }
 
@@ -94,6 +99,16 @@ void UvLoop::post(std::function<void()> fn) {
     posted_.push_back(std::move(fn));
   }
   if (sleeping_.load() && sleeping_.exchange(false)) uv_async_send(wake_.get());
+}
+
+// libuv has noted the time before the timers, and again when epoll returned.
+void UvLoop::end_turn() {
+  const uint64_t began_ms = uv_now(&loop_), now_ms = std::max(began_ms, uv_hrtime() / 1'000'000);
+  if (now_ms >= minute_ends_ms_) {
+    longest_before_ms_ = std::exchange(longest_turn_ms_, 0);
+    minute_ends_ms_ = now_ms + 60'000;
+  }
+  longest_turn_ms_ = std::max(longest_turn_ms_, now_ms - began_ms);
 }
 
 void UvLoop::drain() {

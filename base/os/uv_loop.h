@@ -4,6 +4,7 @@
 
 #include <uv.h>
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <functional>
@@ -55,7 +56,14 @@ class UvLoop final : public Loop, public Clock {
   TimerId schedule(TimePoint at, std::function<void()> fn) override;
   void cancel(TimerId timer) override { timers_.remove(timer); }
 
+  // The longest time in which the loop could answer nobody, of the last minute or two. Loop thread
+  // only.
+  Duration longest_turn() const {
+    return std::chrono::milliseconds(std::max(longest_turn_ms_, longest_before_ms_));
+  }
+
  private:
+  void end_turn();
   void drain();  // before the loop waits: runs what was posted
   void fire();   // the uv timer: runs what is due
   void arm(TimePoint at);
@@ -78,6 +86,7 @@ class UvLoop final : public Loop, public Clock {
 
   std::vector<std::function<void()>> running_;  // taken from posted_; loop thread only
   size_t next_ = 0;                             // first of running_ that has not run
+  uint64_t longest_turn_ms_ = 0, longest_before_ms_ = 0, minute_ends_ms_ = 0;
   std::thread thread_;
 };
 

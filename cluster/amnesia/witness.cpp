@@ -9,9 +9,10 @@
 namespace covey {
 namespace {
 
-// Status and pings tell nothing that anybody relies on.
+// Status, pings and hints of slow disks tell nothing that anybody relies on.
 bool relied_upon(PeerService service) {
-  return service != PeerService::kWitness && service != PeerService::kAdmin;
+  return service != PeerService::kWitness && service != PeerService::kAdmin &&
+         service != PeerService::kSlowDisks;
 }
 
 // A node that may have forgotten answers no one; layouts are passed on all the same (its vote on

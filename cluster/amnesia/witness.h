@@ -87,7 +87,7 @@ class Witness final : public Peers {
   const Topology* topology_ = nullptr;
   std::map<NodeId, std::shared_ptr<Vet>> vets_;
   std::map<NodeId, uint64_t> refused_;  // sessions told in the log already
-  std::array<std::unique_ptr<Door>, 16> doors_;
+  std::array<std::unique_ptr<Door>, kPeerServicesMax> doors_;
   Scope scope_;
   StartCheck start_check_;
 };

@@ -28,7 +28,8 @@ Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
       levels_(options_.meta.level, options_.level_pause, runtime.clock, layouts_, gossip_,
               changes_),
       recovery_(runtime, layouts_, calls_, gossip_, roster_, standing_, changes_, options_.unfit),
-      mover_(runtime, kv, *this) {
+      mover_(runtime, kv, *this),
+      slow_disks_(runtime.clock, peers, *this, options_.disk_waits) {
   layouts_.knows_level(options_.meta.level);
   peers.serve(PeerService::kLayout, layouts_);
   layouts_.on_enter(
@@ -75,6 +76,7 @@ Task<Status> Cluster::start() {
   standing_.announce();
   mover_.start(scope_);
   scope_.spawn(run());
+  scope_.spawn(slow_disks_.run(scope_));
   co_return Status();
 }
 
@@ -85,6 +87,7 @@ bool Cluster::is_gateway() const {
 
 Task<void> Cluster::stop() {
   scope_.request_stop();
+  slow_disks_.wake();
   wake_.set();
   ready_.set();
   co_await scope_.join();

@@ -32,6 +32,7 @@
 #include "cluster/layout/mover.h"
 #include "cluster/layout/other_clusters.h"
 #include "cluster/layout/recover.h"
+#include "cluster/layout/slow_disks.h"
 
 namespace covey {
 
@@ -55,6 +56,7 @@ struct ClusterOptions {
   std::function<void()> on_retired;
   // Where a member gossiped before this node started. May be empty.
   GossipView::LastKnown last_known;
+  DiskWaits* disk_waits = nullptr;  // of this node; it outlives the cluster
 };
 
 class Cluster final : public GossipTopology {
@@ -81,6 +83,8 @@ class Cluster final : public GossipTopology {
 
   std::shared_ptr<const LayoutState> layout() const override { return layouts_.state(); }
   bool is_gateway() const override;
+  DiskWait disk_wait(const NodeId& node) const override { return slow_disks_.of(node); }
+  std::optional<TimePoint> patient_until() const override { return slow_disks_.patient_until(); }
 
   // What this node says of itself.
   Announcement& own() { return own_; }
@@ -118,6 +122,7 @@ class Cluster final : public GossipTopology {
   LevelRise levels_;
   Recovery recovery_;
   Mover mover_;
+  SlowDisks slow_disks_;
 };
 
 }  // namespace covey

@@ -60,6 +60,7 @@ Task<Status> LayoutRegister::adopt_in_turn(LayoutState chosen) {
   if (state_ && chosen.epoch <= state_->epoch) co_return Status();
   if (chosen.level > knows_level_)
     co_return tl::unexpected<Error>(outdated_release(chosen.level, knows_level_));
+  co_await load_layout_rows(kv_);
   CO_TRY(PartitionSet leaving, co_await enter_and_leave(chosen));
   CO_TRY_STATUS(co_await store_layout(kv_, chosen, std::move(leaving)));
 
@@ -126,6 +127,7 @@ Task<Result<LayoutReply>> LayoutRegister::answer(LayoutRequest request) {
   CO_TRY(LayoutState base, decode_layout_state(request.base));
   const uint32_t epoch = base.epoch;
   CO_TRY_STATUS(co_await adopt_in_turn(std::move(base)));
+  co_await load_layout_rows(kv_);
   bool votes = request.ask == LayoutAsk::kPrepare || request.ask == LayoutAsk::kAccept;
   if (request.ask == LayoutAsk::kEmpty && !state_->joint()) {
     LayoutReply reply = own_state();

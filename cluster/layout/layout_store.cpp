@@ -104,6 +104,11 @@ Result<bool> registers_empty(Kv& kv) {
   return heads ? nothing_in(kv, TableId::kVersions, TableId::kVersions) : Result<bool>(false);
 }
 
+Task<void> load_layout_rows(Kv& kv) {
+  co_await kv.load_rows(node_row_key("layout"), node_row_key("layout\xff"));
+  co_await kv.load([&] { (void)data_empty(kv); });
+}
+
 Result<bool> data_empty(Kv& kv) {
   for (auto [first, last] : {std::pair(TableId::kHeads, TableId::kAttachments),
                              std::pair(TableId::kBlockIndex, TableId::kBlockIndex)}) {

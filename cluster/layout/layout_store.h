@@ -52,5 +52,7 @@ Result<bool> registers_empty(Kv& kv);
 // Nor anything else of what clients stored: no attachment, no block. And no read lease was granted,
 // which a change of the layout would have to wait for.
 Result<bool> data_empty(Kv& kv);
+// Brings into memory what the functions of this file look up (Kv::load).
+Task<void> load_layout_rows(Kv& kv);
 
 }  // namespace covey

@@ -4,8 +4,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "base/async/clock.h"
+#include "base/async/disk_waits.h"
 #include "base/core/ids.h"
 #include "gossip/ring/layout.h"
 
@@ -32,6 +34,11 @@ class Topology {
   virtual bool has_distances_of(const NodeId&) const { return has_distances(); }
   // False: all distances are 0.
   virtual bool has_distances() const { return false; }
+  // Zero, unless the node has just said that a disk of it is slow.
+  virtual DiskWait disk_wait(const NodeId&) const { return {}; }
+  // Until when requests go on beyond their deadlines, because a disk is slow and a majority is
+  // alive.
+  virtual std::optional<TimePoint> patient_until() const { return std::nullopt; }
   // A gateway may be switched off for good, so it must never have the only copy of a write.
   virtual bool is_gateway() const { return false; }
 };

@@ -11,7 +11,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kServices = 16;
 constexpr size_t kTrailerBytesMax = 64;  // what cluster/amnesia adds
 constexpr Duration kRenewPoll = std::chrono::milliseconds(10);
 // How often a node that is reached through a tunnel is tried on the better routes.
@@ -235,7 +234,7 @@ class GrpcPeersImpl final : public GrpcPeers {
 
   Task<Result<PeerMessage>> dispatch(PeerService service, NodeId from, PeerMessage request) {
     auto index = static_cast<size_t>(service);
-    PeerHandler* handler = index < kServices ? handlers_[index] : nullptr;
+    PeerHandler* handler = index < kPeerServicesMax ? handlers_[index] : nullptr;
     if (!handler)
       co_return fail(ErrorCode::kUnavailable,
                      "this node does not answer peer service " + std::to_string(index));
@@ -308,7 +307,7 @@ class GrpcPeersImpl final : public GrpcPeers {
   std::shared_ptr<const TlsMaterial> tls_;
   uint64_t secrets_change_ = 0, links_made_ = 0;
   size_t renewing_ = 0;  // connections with older secrets that are still there
-  std::array<PeerHandler*, kServices> handlers_{};
+  std::array<PeerHandler*, kPeerServicesMax> handlers_{};
   std::unordered_map<NodeId, std::unique_ptr<Link>> links_;
   std::set<NodeId> improving_;                  // nodes for which improve() runs
   std::unordered_map<NodeId, size_t> running_;  // requests of each peer

@@ -39,6 +39,10 @@ class ActiveSegment {
 
   uint64_t id() const { return id_; }  // 0: there is none
   const std::shared_ptr<File>& file() const { return file_; }
+  // The data directory of the segment, or the first of its tier.
+  const std::string& folder() const {
+    return options_.dirs[files_.contains(id_) ? files_.at(id_).dir : dirs_.front()];
+  }
   bool tight() const { return tight_; }
 
  private:

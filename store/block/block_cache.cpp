@@ -81,7 +81,8 @@ Task<Result<Blob>> BlockCache::get(BlockKey key, uint32_t offset, uint32_t size,
 }
 
 Task<Result<Blob>> BlockCache::read(BlockKey key, uint32_t offset, uint32_t size) {
-  CO_TRY(const std::optional<KvValue> row, kv_.get(block_row_key(TableId::kCache, key)));
+  CO_TRY(const std::optional<KvValue> row,
+         co_await kv_.read([&] { return kv_.get(block_row_key(TableId::kCache, key)); }));
   const std::optional<CachePlace> place = row ? decode_cache_place(row->bytes) : std::nullopt;
   if (!place || !files_.contains(place->file)) co_return fail(ErrorCode::kNotFound);
   auto opened = co_await runtime_.disk.open(path_of(place->file), Disk::Open::kRead);
@@ -211,6 +212,7 @@ Task<Status> BlockCache::erase_stale_places(Scope& scope) {
   gone_bytes_ = 0;
   std::string begin = table_begin(TableId::kCache);
   for (bool more = true; more && !scope.stop_requested();) {
+    co_await kv_.load_rows(begin, table_end(TableId::kCache), kCachePlacesAtOnce);
     WriteBatch batch;
     auto rows = kv_.scan(begin, table_end(TableId::kCache));
     for (size_t seen = 0; rows->valid() && seen < kCachePlacesAtOnce; ++seen, rows->next()) {

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 #include "store/quorum/replicas.h"
 
@@ -141,6 +142,7 @@ Task<Result<size_t>> BlockDebts::settle_all() {
   uint64_t count = 0;
   std::string begin = table_begin(TableId::kBlockDebts);
   std::string end = table_end(TableId::kBlockDebts);
+  co_await kv_.load_rows(begin, end);
   auto rows = kv_.scan(begin, end);
   TimePoint now = runtime_.clock.now();
   for (; rows->valid(); rows->next()) {
@@ -174,6 +176,7 @@ Task<Result<size_t>> BlockDebts::settle_all() {
 // answer in this round; they are not asked again, and the others get their copies meanwhile.
 Task<Result<bool>> BlockDebts::settle(BlockKey key, std::shared_ptr<std::set<NodeId>> away,
                                       bool announce) {
+  (void)co_await read_place(segments_.index(), key);
   if (!segments_.index().has(key)) {  // dropped, or set aside: nothing to give
     pay(key);
     co_return true;

@@ -28,6 +28,9 @@ class BlockIndex {
  public:
   BlockIndex(Kv& kv, SegmentFiles& files) : kv_(kv), files_(files) {}
 
+  // The look-ups below block for a cold row. block_loads.h has what does not.
+  Kv& kv() const { return kv_; }
+
   bool has(const BlockKey& key) const;
   // nullopt: no such block here. Errors: kCorrupt, kIo.
   Result<std::optional<BlockPlace>> find(const BlockKey& key) const;

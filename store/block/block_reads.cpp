@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -39,7 +40,7 @@ BlockReads::BlockReads(Runtime runtime, Scope& scope, const Topology& topology,
 
 uint32_t BlockReads::read_step(PartitionId home, BlockId id) const {
   if (segments_.options().reads_whole_blocks) return kBlockBytesMax;
-  const bool ours = coverage_.is_possible() ? segments_.index().has({home, id})
+  const bool ours = coverage_.is_possible() ? has_warm_place(segments_.index(), {home, id})
                                             : replicas_of(topology_, home).self_keeps_blocks;
   return ours ? kLocalReadBytes : static_cast<uint32_t>(kBlockBytesMax);
 }
@@ -150,6 +151,7 @@ bool BlockReads::is_moving(const std::vector<NodeId>& sources, BlockKey key) con
 Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage message, bool ours,
                                               TimePoint deadline) {
   const BlockKey key{home, message.id};
+  if (ours || coverage_.is_possible()) co_await load_block(segments_.index(), key);
   std::vector<NodeId> nodes = block_sources(topology_, replicas_of(topology_, home));
   if (coverage_.is_cut(key) || nodes.empty())
     coverage_.keeper_first(key, nodes), add_computing(nodes, 0);

@@ -7,6 +7,7 @@
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
 #include "base/core/human.h"
+#include "store/block/block_loads.h"
 #include "store/block/verify.h"
 #include "store/quorum/replicas.h"
 
@@ -24,6 +25,7 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
     : runtime_(runtime),
       scope_(scope),
       memory_(memory),
+      kv_(kv),
       topology_(topology),
       segments_(segments),
       transfer_(runtime, scope, memory, peers, topology, segments),
@@ -80,10 +82,12 @@ uint32_t BlockService::read_step(PartitionId home, BlockId id) const {
 }
 
 Task<Status> BlockService::drop_local(PartitionId home, VersionId version) {
-  return segments_.drop(home, version);
+  co_await load_version(segments_.index(), home, version);
+  co_return co_await segments_.drop(home, version);
 }
 
 Task<bool> BlockService::await_copy(BlockKey key, TimePoint deadline) {
+  (void)co_await read_place(segments_.index(), key);
   if (!segments_.index().has(key) && !scope_.stop_requested())
     co_await transfer_.arrivals().await(key, deadline);
   co_return !scope_.stop_requested() && segments_.index().has(key);
@@ -132,6 +136,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       co_return reply;
     }
     case BlockMessageKind::kHas:
+      co_await load_blocks(segments_.index(), message.home, message.ids);
       for (const BlockId& id : message.ids)
         reply.head += static_cast<char>(holding_of({message.home, id}));
       if (reply.head == "0" && message.id == message.ids[0]) {
@@ -139,12 +144,14 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       }
       co_return reply;
     case BlockMessageKind::kRefused:
+      co_await load_blocks(segments_.index(), message.home, message.ids);
       for (const BlockId& id : message.ids) {
         CO_TRY(bool refused, segments_.index().refused_for_good(id.version));
         reply.head += refused ? '1' : '0';
       }
       co_return reply;
     case BlockMessageKind::kVerify: {
+      co_await load_blocks(segments_.index(), message.home, message.ids);
       if (message.epoch != topology_.layout()->epoch)
         co_return fail(ErrorCode::kStale, "this node has another layout");
       CO_TRY(reply.head, co_await verify_copies(segments_, coverage_, message.home, message.ids));
@@ -161,7 +168,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
     case BlockMessageKind::kSettled: debts_.settled(message); co_return reply;
     case BlockMessageKind::kListCut:
     case BlockMessageKind::kList: {
-      CO_TRY(reply.head, serve_list(message));
+      CO_TRY(reply.head, co_await kv_.read([&] { return serve_list(message); }));
       co_return reply;
     }
   }
@@ -176,8 +183,9 @@ Task<Result<std::string>> BlockService::store_copy(BlockMessage put, Blob payloa
     co_return fail(ErrorCode::kCorrupt, "a block changed on its way");
   CO_TRY_STATUS(co_await debts_.put_here(std::move(put), std::move(payload)));
   std::string answer;
-  if (coverage_.is_possible() && holding_of(key) == Holding::kUncovered)
-    answer = static_cast<char>(Holding::kUncovered);
+  if (!coverage_.is_possible()) co_return answer;
+  co_await load_block(segments_.index(), key);
+  if (holding_of(key) == Holding::kUncovered) answer = static_cast<char>(Holding::kUncovered);
   co_return answer;
 }
 

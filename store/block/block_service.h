@@ -77,6 +77,7 @@ class BlockService : public Blocks, public PeerHandler {
   Runtime runtime_;
   Scope& scope_;
   MemoryBudget& memory_;
+  Kv& kv_;
   const Topology& topology_;
   SegmentStore& segments_;
   BlockTransfer transfer_;

@@ -112,7 +112,9 @@ Task<Result<PeerMessage>> BlockTransfer::call_whole(NodeId node, const BlockMess
   request.body = std::move(body);
   const TimePoint began = runtime_.clock.now();
   auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
-  lines_.whole_body_took(node, runtime_.clock.now() - began);
+  // The time of a slow disk says nothing of the line.
+  if (topology_.disk_wait(node).any == Duration(0))
+    lines_.whole_body_took(node, runtime_.clock.now() - began);
   co_return reply;
 }
 
@@ -232,7 +234,7 @@ Level BlockTransfer::sending() const {
 Task<std::vector<NodeId>> BlockTransfer::who_answers(std::vector<NodeId> nodes, BlockKey key) {
   Scope scope;
   Gather<Result<std::vector<Holding>>> asked;
-  const std::vector<BlockId> ids(1, key.id);
+  const std::vector<BlockId> ids;  // none, so that the answer needs no disk
   const TimePoint until = runtime_.clock.after(kDoubtAnswer + distance_of(topology_).beyond_usual);
   for (const NodeId& node : nodes)
     if (node != peers_.self()) asked.ask(scope, node, held_at(node, key.home, ids, until));

@@ -65,7 +65,7 @@ class BlockTransfer {
   // Whether the node has refused the block's version for good. Errors: kInvalid (its binary does
   // not know the question), those of Peers::call.
   Task<Result<bool>> refused_at(NodeId node, BlockKey key, TimePoint deadline);
-  // Who of them answers a question about the block now, which waits behind no block.
+  // Who of them answers a question now, which waits behind no block and for no disk.
   Task<std::vector<NodeId>> who_answers(std::vector<NodeId> nodes, BlockKey key);
 
   // The following go in pieces where the line needs it. The time until their deadline then counts

@@ -249,6 +249,11 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
       send(std::exchange(later, {}), message, payload, deadline, delivery);
       continue;
     }
+    if (waits_for_disks(sets, *delivery)) {
+      doubt = runtime_.clock.after(kLookAtPiecesEvery);
+      deadline = std::max(deadline, doubt);
+      continue;
+    }
     TimePoint now_is = runtime_.clock.now();
     if (now_is < doubt || now_is >= deadline) break;
     doubt = now_is + kDoubtAfter;  // from when they are asked: one may be cut off right after it
@@ -269,6 +274,18 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
                last.code == ErrorCode::kStale;
   co_return fail(known ? last.code : ErrorCode::kUnavailable,
                  "too few copies of a block could be written: " + last.message);
+}
+
+// Whether the missing copies are on nodes that say that their disks are slow.
+bool BlockWrites::waits_for_disks(const ReplicaSets& sets, const Delivery& delivery) const {
+  if (runtime_.clock.now() - delivery.began >= kDiskPatience) return false;
+  std::vector<NodeId> nodes = delivery.copies.who(succeeded);
+  const bool has_none = nodes.empty();
+  for (const NodeId& node : delivery.copies.silent()) {
+    const Duration wait = topology_.disk_wait(node).any;
+    if (wait > Duration(0) && wait < kDiskPatience) nodes.push_back(node);
+  }
+  return delivery.any ? has_none && !nodes.empty() : sets.quorum(nodes);
 }
 
 // There is a copy, and nobody who is worth waiting for has still to answer.

@@ -88,6 +88,7 @@ class BlockWrites {
   void end_lost_turns(const NodeId& node, TimePoint as_of);
   void leave_behind(Delivery& delivery, bool all);
   bool may_still_take(const NodeId& node, const Delivery& delivery) const;
+  bool waits_for_disks(const ReplicaSets& sets, const Delivery& delivery) const;
   bool hopeless(const Delivery& delivery) const;
 
   Runtime runtime_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 
 namespace covey {
 
@@ -118,6 +119,7 @@ Task<Status> Compaction::rescue(File& file, RecordWalk::Record record) {
     TRY(const bool given_back, index_.refused_for_good(key.id.version));
     return !given_back && files_.holds(place) && needs && needs(key);
   };
+  co_await load_block(index_, key);
   CO_TRY(bool lacking, is_lacking());
   if (!lacking) co_return Status();
   CO_TRY(const Blob payload,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/codec.h"
+#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 
 namespace covey {
@@ -95,6 +96,7 @@ bool Coverage::has_column(PartitionId home, const VersionId& version, uint32_t p
 // Who has all copies needs none, and may just have got them back. Some blocks may be here already:
 // other nodes bring what they owe.
 Task<Status> Coverage::adopt(PartitionId home, std::vector<BlockList::Item> cut) {
+  for (const BlockList::Item& one : cut) co_await load_version(index_, home, one.id.version);
   WriteBatch batch;
   for (const BlockList::Item& one : cut) {
     const VersionId& version = one.id.version;

@@ -68,6 +68,7 @@ Task<Result<uint64_t>> DamagedBlocks::report_all(std::function<bool(const BlockP
   std::string end = table_end(TableId::kBlockIndex);
   uint64_t lost = 0;
   for (bool more = true; more;) {
+    co_await kv_.load_rows(begin, end, kRowsAtOnce);
     BlockIndex::Placed found;
     auto rows = kv_.scan(begin, end);
     for (size_t seen = 0; rows->valid() && seen < kRowsAtOnce; rows->next(), ++seen) {

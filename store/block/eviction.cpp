@@ -45,6 +45,12 @@ Task<Result<std::vector<bool>>> Eviction::crowded_dirs() {
 Task<Result<bool>> Eviction::evict_one() {
   if (!tiers_.has_slow()) co_return false;
   CO_TRY(const std::vector<bool> crowded, co_await crowded_dirs());
+  auto look_ups = [this] {
+    for (const auto& [id, segment] : files_.all())
+      if (segment.used_ms == 0 && tiers_.of_dir(segment.dir) == Tier::kFast)
+        (void)kv_.get(SegmentFiles::use_key(id));
+  };
+  co_await kv_.load(look_ups);
   CO_TRY_STATUS(note_reads());
   const std::pair<const uint64_t, Segment>* coldest = nullptr;
   for (const auto& one : files_.all()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/block/block_loads.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -28,6 +29,7 @@ bool PairRestorer::may_come_back(PartitionId home, const NodeId& node) const {
 // REQUIRES: at most kBlockIdsMax ids.
 Task<Result<std::vector<BlockId>>> PairRestorer::nowhere(PartitionId home, std::vector<BlockId> ids,
                                                          TimePoint deadline) {
+  co_await load_blocks(segments_.index(), home, ids);
   std::erase_if(ids, [&](const BlockId& id) { return segments_.index().has({home, id}); });
   for (const NodeId& node : nearest_first(topology_, replicas_of(topology_, home).others)) {
     if (ids.empty()) break;
@@ -104,6 +106,7 @@ Task<Result<FetchedBlock>> PairRestorer::compute(BlockKey key, TimePoint deadlin
 }
 
 Task<Result<FetchedBlock>> PairRestorer::obtain(BlockKey key, TimePoint deadline) {
+  co_await load_block(segments_.index(), key);
   const std::array<BlockId, 2> others = others_of(key.id);
   const bool both_here = std::all_of(others.begin(), others.end(), [&](const BlockId& id) {
     return segments_.index().has({key.home, id});

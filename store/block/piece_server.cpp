@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/crc32c.h"
+#include "store/block/block_loads.h"
 
 namespace covey {
 namespace {
@@ -32,9 +33,10 @@ Task<Result<std::shared_ptr<PieceServer::Assembly>>> PieceServer::assembly_of(Na
 Task<Result<PeerMessage>> PieceServer::take(NodeId from, BlockMessage message, Blob piece) {
   // This wait counts as delay of the line, so the other node sends less at once.
   if (message.background) co_await lines_.wait_for_limit(from, LineWay::kIn, piece.size());
+  const BlockKey key{message.home, message.id};
+  if (message.background) (void)co_await read_place(segments_.index(), key);
   const TimePoint came = clock_.now();
   const Name name(from, message.transfer);
-  const BlockKey key{message.home, message.id};
   PieceAnswer answer;
   PeerMessage reply;
   if (message.background && !assemblies_.contains(name)) {
@@ -107,7 +109,7 @@ Task<Result<PeerMessage>> PieceServer::give(NodeId to, BlockMessage message) {
   if (message.background) co_await lines_.wait_for_limit(to, LineWay::kOut, message.size);
   const TimePoint began = clock_.now();
   const BlockKey key{message.home, message.id};
-  CO_TRY(const std::optional<BlockPlace> place, segments_.index().find(key));
+  CO_TRY(const std::optional<BlockPlace> place, co_await read_place(segments_.index(), key));
   if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
   PieceAnswer answer;
   PeerMessage reply;

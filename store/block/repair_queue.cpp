@@ -6,6 +6,7 @@
 #include "base/async/together.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 #include "store/quorum/replicas.h"
 
@@ -95,6 +96,7 @@ Task<Status> RepairQueue::repair_round() {
   all_at_ = runtime_.clock.after(kAgain);
   std::vector<BlockKey> keys;
   uint64_t count = 0;
+  co_await kv_.load_rows(table_begin(TableId::kBlockRepairs), table_end(TableId::kBlockRepairs));
   auto rows = kv_.scan(table_begin(TableId::kBlockRepairs), table_end(TableId::kBlockRepairs));
   for (; rows->valid(); rows->next()) {
     const BlockKey key = decode_block_row_key(rows->key()).value_or(BlockKey{});
@@ -145,6 +147,7 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
   std::optional<Arrivals::Turn> turn =
       co_await transfer_.arrivals().take_turn(key, runtime_.clock.after(kFetchTimeout));
   if (!turn) co_return Status();  // it stays in the queue
+  co_await load_block(segments_.index(), key);
   const Replicas replicas = replicas_of(topology_, key.home);
   auto given_back = [&] {
     return segments_.index().refused_for_good(key.id.version).value_or(false);

@@ -31,6 +31,10 @@ class RepairQueue {
   void add(const BlockKey& key);
   // Those of a partition that are still to be repaired. Errors: kCorrupt, kIo.
   Result<std::vector<BlockKey>> waiting(PartitionId home) const;
+  // The same through Kv::read.
+  Task<Result<std::vector<BlockKey>>> read_waiting(PartitionId home) const {
+    return kv_.read([this, home] { return waiting(home); });
+  }
   // nullopt: it is not in the queue. Errors: kCorrupt, kIo.
   Result<std::optional<WallTime>> wanted_since(const BlockKey& key) const;
   // These are of no use to anybody: no replica has them and no row names them.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/async/disk.h"
+#include "base/async/disk_waits.h"
 #include "base/core/limits.h"
 #include "base/core/result.h"
 
@@ -48,6 +49,7 @@ struct SegmentOptions {
   std::function<int64_t(const std::string& path)> written_ms;
   // Called when the disk failed. Its state is unknown then: main() ends the process.
   std::function<void(const Error&)> fatal;
+  DiskWaits* waits = nullptr;  // hears of writes; may be null
 
   Tier tier_of(size_t dir) const { return slow_dirs.contains(dir) ? Tier::kSlow : Tier::kFast; }
 };

@@ -4,6 +4,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/seeded_bug.h"
+#include "store/block/block_loads.h"
 
 namespace covey {
 namespace {
@@ -16,13 +17,14 @@ constexpr int kFailedReadsMax = 3;
 Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t offset, uint32_t size,
                                                        CheckedBy by) {
   for (int tries = 0;; ++tries) {
-    CO_TRY(std::optional<BlockPlace> place, index_.find(key));
+    CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
     if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
     if (offset + static_cast<uint64_t>(size) > place->payload_bytes)
       co_return fail(ErrorCode::kInvalid, "beyond the block's end");
     if (files_.contains(place->segment)) files_.at(place->segment).was_read = true;
     Result<Blob> bytes = co_await read_at(*place, offset, size, by);
     if (bytes) co_return Stored{std::move(*bytes), place->payload_bytes};
+    co_await load_block(index_, key);
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(bytes).error()));
   }
 }
@@ -83,10 +85,10 @@ Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uin
 }
 
 Task<Result<RecordHead>> SegmentReader::head_of(BlockKey key) {
-  CO_TRY(std::optional<BlockPlace> place, index_.find(key));
+  CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
   if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
   CO_TRY(std::shared_ptr<File> file, co_await files_.file(place->segment));
-  CO_TRY(Blob bytes, file->read_now(place->start, place->head_bytes));
+  CO_TRY(Blob bytes, co_await file->read(place->start, place->head_bytes));
   auto head = decode_record_head(bytes.view(), place->segment);
   if (!head) co_return fail(ErrorCode::kCorrupt, "a record's head is bad");
   co_return std::move(*head);
@@ -111,10 +113,11 @@ Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace pl
 
 Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::read_record(BlockKey key) {
   for (int tries = 0;; ++tries) {
-    CO_TRY(std::optional<BlockPlace> place, index_.find(key));
+    CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
     if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
     auto record = co_await record_at(*place, key);
     if (record) co_return std::move(*record);
+    co_await load_block(index_, key);
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(record).error()));
   }
 }

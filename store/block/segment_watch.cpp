@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 
 namespace covey {
 namespace {
@@ -65,8 +66,9 @@ Task<void> SegmentWatch::look_into(size_t dir) {
 }
 
 Task<Result<uint64_t>> SegmentWatch::follow_changes() {
+  if (files_.changes() == counted_) co_return 0;
+  co_await load_all_places(index_);
   const uint64_t changes = files_.changes();
-  if (changes == counted_) co_return 0;
   CO_TRY_STATUS(index_.count_all());
   CO_TRY(const uint64_t missing, co_await damaged_.report_missing());
   if (missing == 0) log_info("segment files went or came back; no block is missing now");

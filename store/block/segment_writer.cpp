@@ -28,6 +28,7 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
                                 std::vector<uint32_t> chunk_crcs) {
   CHECK(payload.size() <= kBlockBytesMax);
   if (failed_) co_return fail(ErrorCode::kIo, "the disk failed");
+  co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has(key); });
   CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
   CO_TRY_STATUS(index_.may_be_named(key.id.version));
   if (waiting_.size() >= kWaitingMax)
@@ -113,8 +114,10 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
   while (next < group.size()) {
     Status ready = fail(ErrorCode::kIo, "the disk failed");
     // After a failed sync nobody knows what the next one would say.
-    if (!failed_)
+    if (!failed_) {
+      const DiskWaits::Timer timer(options_.waits, active_.folder(), DiskWaits::Kind::kWrite);
       ready = co_await active_.ready(group[next]->payload.size(), group[next]->compacts);
+    }
     if (ready.is(ErrorCode::kIo)) disk_failed(ready.error());
     if (!ready) {
       for (; next < group.size(); ++next) {
@@ -157,6 +160,7 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
     if (unsynced) {
       written = co_await file->write(begin, std::move(pieces));
     } else {
+      const DiskWaits::Timer timer(options_.waits, active_.folder(), DiskWaits::Kind::kWrite);
       written = co_await file->write_sync(begin, std::move(pieces));
     }
     if (written.is(ErrorCode::kNoSpace)) {  // a file system that cannot preallocate

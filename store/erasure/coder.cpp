@@ -1,6 +1,7 @@
 #include "store/erasure/coder.h"
 
 #include "base/core/seeded_bug.h"
+#include "store/block/block_loads.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -43,6 +44,7 @@ Task<Status> Coder::bring_here(BlockKey key) {
 }
 
 Task<Status> Coder::prepare(PartitionId home, Coding coding) {
+  co_await load_version(index(), home, coding.version);
   const uint32_t epoch = topology_.layout()->epoch;
   if (has_column(home, epoch, coding)) co_return Status();
   for (uint32_t pair = 0; pair < coding.pairs; ++pair) {
@@ -76,6 +78,7 @@ Task<Result<std::string>> Coder::ask(NodeId node, ErasureMessage message) {
 }
 
 Task<Result<uint64_t>> Coder::cut(PartitionId home, std::vector<Coding> codings, bool tells) {
+  for (const Coding& one : codings) co_await load_version(index(), home, one.version);
   const Replicas replicas = replicas_of(topology_, home);
   ErasureMessage message{ErasureMessage::Kind::kHasColumn, home, replicas.epoch,
                          std::move(codings)};

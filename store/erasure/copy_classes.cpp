@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 #include "store/objects/tables/keys.h"
 #include "store/quorum/replicas.h"
@@ -20,7 +21,7 @@ Task<void> CopyClasses::tell() {
   std::set<NodeId> silent;
   for (auto& [home, copies] : all) {
     const Replicas replicas = replicas_of(topology_, home);
-    if (replicas.self_in) (void)keep(home, copies);
+    if (replicas.self_in) (void)co_await keep(home, copies);
     for (size_t at = 0; at < copies.size(); at += kErasureItemsMax) {
       ErasureMessage message{ErasureMessage::Kind::kCopyClasses, home};
       message.copies.assign(copies.data() + at,
@@ -38,17 +39,18 @@ Task<void> CopyClasses::tell() {
 }
 
 // Only beside blocks: the row goes when they go.
-Status CopyClasses::keep(PartitionId home, const std::vector<CopyClass>& copies) {
+Task<Status> CopyClasses::keep(PartitionId home, std::vector<CopyClass> copies) {
+  for (const CopyClass& one : copies) co_await load_version(index_, home, one.version);
   WriteBatch batch;
   for (const CopyClass& one : copies) {
     if (!index_.first_of(home, one.version)) continue;
     std::string key = version_row_key(TableId::kCopyClasses, home, one.version);
     key.append(one.holder.view());
     std::string value = std::string(one.owner.view()) + one.storage_class;
-    TRY(const std::optional<KvValue> known, kv_.get(key));
+    CO_TRY(const std::optional<KvValue> known, kv_.get(key));
     if (!known || known->bytes != value) batch.put(std::move(key), std::move(value));
   }
-  return batch.empty() ? Status() : kv_.write_unlogged(std::move(batch));
+  co_return batch.empty() ? Status() : kv_.write_unlogged(std::move(batch));
 }
 
 Result<std::vector<std::string>> CopyClasses::of(PartitionId home, const VersionId& version) {

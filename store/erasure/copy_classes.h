@@ -29,7 +29,7 @@ class CopyClasses {
   Task<void> tell();
 
   // ---- where its blocks are. Errors: as Kv.
-  Status keep(PartitionId home, const std::vector<CopyClass>& copies);
+  Task<Status> keep(PartitionId home, std::vector<CopyClass> copies);
   // The classes of the copies that use the version. Errors: as Kv.
   Result<std::vector<std::string>> of(PartitionId home, const VersionId& version);
 

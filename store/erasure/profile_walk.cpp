@@ -32,31 +32,31 @@ void ProfileWalk::add_extent(const rows::Extent& extent, const std::string& stor
   if (wanted != profiles_.end()) wanted->second.add(profile, static_cast<uint32_t>(last + 1));
 }
 
-Status ProfileWalk::add_object(std::string_view row, bool available) {
+Task<Status> ProfileWalk::add_object(std::string_view row, bool available) {
   rows::HeadRow head;
   if (!head.ParseFromArray(row.data(), static_cast<int>(row.size())))
-    return fail(ErrorCode::kCorrupt, "a head does not decode");
-  if (head.inline_body()) return {};
+    co_return fail(ErrorCode::kCorrupt, "a head does not decode");
+  if (head.inline_body()) co_return Status();
   StorageProfile profile = classes_.profile_of(head.storage_class());
   if (available) profile.coded = false;  // a site that is cut off has to read alone
   for (const rows::Extent& extent : head.extents())
     add_extent(extent, head.storage_class(), profile);
   for (int i = 0; i < head.chunk_offset_size(); ++i) {
-    TRY(const std::optional<KvValue> stored,
-        kv_.get(attachment_store_key(home_, version_or_none(head.version()),
-                                     manifest_suffix(head, static_cast<uint32_t>(i)))));
+    const std::string key = attachment_store_key(home_, version_or_none(head.version()),
+                                                 manifest_suffix(head, static_cast<uint32_t>(i)));
+    CO_TRY(const std::optional<KvValue> stored, co_await kv_.read([&] { return kv_.get(key); }));
     rows::ManifestChunk chunk;
     if (!stored || !chunk.ParseFromString(stored->bytes)) continue;  // it may still come
     for (const rows::ManifestPart& part : chunk.parts())
       for (const rows::Extent& extent : part.extents())
         add_extent(extent, head.storage_class(), profile);
   }
-  return {};
+  co_return Status();
 }
 
 // True: there are more.
-Result<bool> ProfileWalk::read_some(TableId table, std::string& from) {
-  std::vector<std::string> objects;
+Result<bool> ProfileWalk::read_some(TableId table, std::string& from,
+                                    std::vector<std::string>& objects) {
   auto rows = kv_.scan(from, prefix_end(register_store_prefix(table, home_)));
   for (size_t seen = 0; rows->valid() && seen < kProfileRowsAtOnce; rows->next(), ++seen) {
     TRY(const EntryView entry, view_entry(rows->value()));
@@ -72,10 +72,6 @@ Result<bool> ProfileWalk::read_some(TableId table, std::string& from) {
   TRY_STATUS(rows->status());
   const bool more = rows->valid();
   if (more) from = rows->key();
-  rows.reset();
-  for (const std::string& row : objects) {
-    TRY_STATUS(add_object(row, traits_of(table).joined));
-  }
   return more;
 }
 
@@ -84,15 +80,22 @@ Task<Status> ProfileWalk::run(const Scope& scope) {
     std::string from = register_store_prefix(table, home_);
     for (bool more = true; more;) {
       if (scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
-      CO_TRY(more, read_some(table, from));
+      co_await kv_.load_rows(from, prefix_end(register_store_prefix(table, home_)),
+                             kProfileRowsAtOnce);
+      std::vector<std::string> objects;
+      CO_TRY(more, read_some(table, from, objects));
+      for (const std::string& row : objects) {
+        CO_TRY_STATUS(co_await add_object(row, traits_of(table).joined));
+      }
       if (copies_.is_full()) co_await copies_.tell();
       if (more) co_await loop_.yield();
     }
   }
   size_t seen = 0;
-  for (auto& [version, wanted] : profiles_) {
-    CO_TRY(const std::vector<std::string> classes, copies_.of(home_, version));
-    for (const std::string& name : classes) wanted.add(classes_.profile_of(name), 0);
+  for (auto& one : profiles_) {
+    CO_TRY(const std::vector<std::string> classes,
+           co_await kv_.read([&] { return copies_.of(home_, one.first); }));
+    for (const std::string& name : classes) one.second.add(classes_.profile_of(name), 0);
     if (++seen % kProfileRowsAtOnce == 0) co_await loop_.yield();
   }
   co_return Status();

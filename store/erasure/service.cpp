@@ -6,6 +6,7 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "gossip/ring/columns.h"
+#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 #include "store/quorum/replicas.h"
 
@@ -39,9 +40,12 @@ ErasureService::ErasureService(Deps deps)
 
 Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
   CO_TRY(ErasureMessage message, decode_erasure_message(request.head));
+  const BlockIndex& index = deps_.blocks.segments().index();
   PeerMessage reply;
   switch (message.kind) {
     case ErasureMessage::Kind::kHasColumn:
+      for (const Coding& one : message.codings)
+        co_await load_version(index, message.home, one.version);
       for (const Coding& one : message.codings)
         reply.head += coder_.has_column(message.home, message.epoch, one) ? '1' : '0';
       co_return reply;
@@ -49,7 +53,7 @@ Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
       if (hints_.size() < kCodingHintsMax) hints_.push_back(std::move(message));
       co_return reply;
     case ErasureMessage::Kind::kCopyClasses: {
-      CO_TRY_STATUS(copies_.keep(message.home, message.copies));
+      CO_TRY_STATUS(co_await copies_.keep(message.home, message.copies));
       co_return reply;
     }
   }
@@ -156,7 +160,7 @@ Task<Result<bool>> ErasureService::next_versions(PartitionId home, std::optional
   while (profiles.size() < kErasureVersionsAtOnce) {
     if (deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
     CO_TRY(const std::vector<BlockIndex::Listed> some,
-           segments.index().list(home, after, kErasureBlocksAtOnce));
+           co_await read_places(segments.index(), home, after, kErasureBlocksAtOnce));
     for (const BlockIndex::Listed& one : some)
       if (one.id.index > 0 || (single_blocks && one.bytes >= kSlowBodyBytesMin))
         profiles[one.id.version];
@@ -202,10 +206,11 @@ Task<Status> ErasureService::visit(PartitionId home, bool works) {
       CO_TRY_STATUS(co_await walk.run(deps_.scope));
     }
     size_t seen = 0;
-    for (const auto& [version, wanted] : profiles) {
+    for (const auto& one : profiles) {
       if (++seen % kPreparedMax == 0) co_await deps_.runtime.loop.yield();
       if (changed_ || deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
-      CO_TRY(const Work work, look_at(home, version, wanted));
+      CO_TRY(const Work work,
+             co_await deps_.kv.read([&] { return look_at(home, one.first, one.second); }));
       const ErasurePlan& plan = work.plan;
       (plan.is_cut ? fresh.freed_bytes : fresh.codable_bytes) += plan.half_bytes;
       // At least a byte, so that the partition is visited.
@@ -293,6 +298,7 @@ Task<Status> ErasureService::follow_hints() {
 Task<Status> ErasureService::forget_rows_of(PartitionId home) {
   counted_[home] = {};
   for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
+    co_await deps_.kv.load_rows(block_row_prefix(table, home), block_row_prefix(table, home + 1));
     while (deps_.blocks.segments().index().bytes_of(home) == 0 &&
            !replicas_of(deps_.topology, home).self_keeps_blocks) {
       WriteBatch batch;

@@ -37,6 +37,10 @@ class ConflictLog {
   void add(ConflictEvent event, WriteBatch& batch);
   // The newest first. Errors: kCorrupt, kIo.
   Result<std::vector<ConflictEvent>> list(size_t limit) const;
+  // The same through Kv::read.
+  Task<Result<std::vector<ConflictEvent>>> read(size_t limit) const {
+    return kv_.read([this, limit] { return list(limit); });
+  }
   uint64_t lost() const { return lost_; }        // since this process started
   uint64_t dropped() const { return dropped_; }  // likewise
 

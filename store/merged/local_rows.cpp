@@ -67,6 +67,21 @@ Result<LocalRows::Known> LocalRows::known(const RegisterKey& key, const Replicas
   return known;
 }
 
+Task<bool> LocalRows::load(RegisterKey key, std::string row) {
+  return kv_.load([this, key = std::move(key), row = std::move(row)] {
+    const auto bucket = BucketId::from_bytes(std::string_view(key.key).substr(0, BucketId::kSize));
+    if (bucket) (void)is_closed(*bucket);
+    const Result<Known> here = known(key, replicas_of(topology_, key.partition));
+    if (!here) return;
+    Entry entry;
+    for (const std::string& one : {encode_merged(here->row), row}) {
+      entry.row = one;
+      if (!one.empty()) registers_.replica().look_up_replaced(key, entry);
+    }
+    (void)attachments(key, encode_merged(here->row));
+  });
+}
+
 Result<uint64_t> LocalRows::new_actor(PartitionId partition, WriteBatch& batch) {
   uint64_t actor = runtime_.rng.next() | 1;
   std::string value;
@@ -224,7 +239,8 @@ Task<Result<bool>> LocalRows::live_here(BucketId bucket) {
     std::string end = prefix_end(begin.key);
     bool cut = true;
     while (cut) {
-      CO_TRY(std::vector<MergedItem> items, rows_here(begin, end, kListKeysMax, cut));
+      CO_TRY(std::vector<MergedItem> items,
+             co_await kv_.read([&] { return rows_here(begin, end, kListKeysMax, cut); }));
       for (const MergedItem& item : items) {
         CO_TRY(MergedRow row, decode_merged(item.row));
         for (const Sibling& one : row.siblings)
@@ -239,7 +255,21 @@ Task<Result<bool>> LocalRows::live_here(BucketId bucket) {
 
 // ---- answers
 
+void LocalRows::look_up(const MergedRequest& q) {
+  bool cut = false;
+  if (q.verb == MergedVerb::kRead) (void)known(q.key, replicas_of(topology_, q.key.partition));
+  if (q.verb == MergedVerb::kRange) (void)rows_here(q.key, q.end, q.limit, cut);
+  if (q.verb != MergedVerb::kReadAttachment) return;
+  for (const Attachment& one : q.attachments)
+    (void)kv_.get(attachment_store_key(q.key.partition, one.owner, one.suffix));
+}
+
 Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
+  if (q.verb == MergedVerb::kMerge) {
+    co_await load(q.key, q.row);
+  } else {
+    co_await kv_.load([&] { look_up(q); });
+  }
   MergedReply reply;
   Replicas at = replicas_of(topology_, q.key.partition);
   reply.replica = at.self_in;

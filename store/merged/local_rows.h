@@ -37,6 +37,9 @@ class LocalRows {
     bool stored = false;
   };
   Result<Known> known(const RegisterKey& key, const Replicas& at);
+  // Loads what known(), is_closed(), store() and attachments() look up for the key (Kv::load).
+  // `row`: an encoded row that is about to be joined, or empty.
+  Task<bool> load(RegisterKey key, std::string row = {});
   // What is stored here of the attachments that the row names.
   Result<std::vector<Attachment>> attachments(const RegisterKey& key, std::string_view row);
   // No node takes writes to the bucket any more.
@@ -62,6 +65,7 @@ class LocalRows {
   Task<Result<MergedReply>> answer(MergedRequest request);
 
  private:
+  void look_up(const MergedRequest& request);
   Status merge_here(const MergedRequest& request, WriteBatch& batch);
   void drop_unnamed(const RegisterKey& key, const MergedRow& before, const MergedRow& now,
                     WriteBatch& batch) const;

@@ -58,12 +58,15 @@ Task<Status> RowDelivery::pass(Scope& scope) {
 Task<Status> RowDelivery::hand_over(Scope& scope) {
   if (runtime_.clock.now() >= count_hints_at_) {
     count_hints_at_ = runtime_.clock.after(kCountHintsEvery);
+    co_await kv_.load_rows(table_begin(TableId::kHints), table_end(TableId::kHints));
     CO_TRY_STATUS(local_.count_hints());
   }
   std::vector<std::string> keys;
+  const std::string begin = next_hint_.empty() ? std::string(1, kFirstHint) : next_hint_;
+  const std::string end(1, kFirstHint + 1);
+  co_await kv_.load_rows(begin, end, kHintsPerRound);
   {
-    auto rows = kv_.scan(next_hint_.empty() ? std::string(1, kFirstHint) : next_hint_,
-                         std::string(1, kFirstHint + 1));
+    auto rows = kv_.scan(begin, end);
     for (; rows->valid() && keys.size() < kHintsPerRound; rows->next())
       keys.emplace_back(rows->key());
     CO_TRY_STATUS(rows->status());
@@ -81,6 +84,7 @@ Task<Status> RowDelivery::hand_over(Scope& scope) {
 
 // Erased when a majority of the replicas has it, and every one that is up: they see to the others.
 Task<Status> RowDelivery::hand_over_one(std::string hint, RegisterKey key) {
+  co_await local_.load(key);
   CO_TRY(auto kept, kv_.get(hint));
   if (!kept) co_return Status();
   CO_TRY(Hint one, decode_hint(kept->bytes));
@@ -149,6 +153,7 @@ Task<void> RowDelivery::pay_owed(NodeId node) {
     if (rows == owed_.end() || rows->second.empty()) co_return;
     auto [partition, row_place] = *rows->second.begin();
     RegisterKey key{static_cast<TableId>(row_place[0]), partition, row_place.substr(1)};
+    co_await local_.load(key);
     Replicas at = replicas_of(topology_, partition);
     auto here = local_.known(key, at);
     bool drop = !here || !at.self_in || !at.has(node);

@@ -50,6 +50,9 @@ Task<Status> MergedRows::spread(RegisterKey key, TimePoint deadline) {
   MergedRequest question;
   question.key = key;
   CO_TRY(MergedCalls::Gathered seen, co_await calls_.gather(std::move(question), deadline));
+  co_await local_.load(key);
+  for (const MergedReply& reply : seen.replies)
+    for (const MergedItem& item : reply.items) co_await local_.load(key, item.row);
   Replicas at = replicas_of(topology_, key.partition);
   CO_TRY(LocalRows::Known here, local_.known(key, at));
   for (const MergedReply& reply : seen.replies) {

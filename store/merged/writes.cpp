@@ -106,6 +106,7 @@ Task<Result<std::string>> MergedWrites::coordinate(RegisterKey key, Mutation mut
   MergedRequest question;
   question.key = key;
   CO_TRY(MergedCalls::Gathered seen, co_await calls_.gather(std::move(question), deadline));
+  co_await local_.load(key);
   // From here to the write nothing suspends: no other write of this node comes in between.
   Replicas at = replicas_of(topology_, key.partition);
   auto bucket = BucketId::from_bytes(std::string_view(key.key).substr(0, BucketId::kSize));

@@ -8,7 +8,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "base/async/clock.h"
 #include "base/async/task.h"
 #include "base/core/result.h"
 #include "store/meta/mem_table.h"
@@ -21,6 +23,14 @@ struct FoldPosition {
   uint64_t sequence = 0;
   uint64_t generation = 0;
 };
+
+// What a look-up did not find in memory. Only the target that has noted it understands it.
+struct ColdRow {
+  std::string key;
+  char database = 0;
+  bool reads_on = false;  // a cursor came to it, and will need the rows that follow
+};
+inline tl::unexpected<Error> row_is_cold() { return fail(ErrorCode::kOverloaded, "a cold row"); }
 
 // Rows in order, each verified. Lives on the loop thread, never across a co_await.
 class FoldCursor {
@@ -52,6 +62,11 @@ class FoldTarget {
   // nullopt: absent, as far as can be checked (adr/0001-absence.md). Errors: kCorrupt, kIo.
   virtual Result<std::optional<std::string>> get(std::string_view key) = 0;
   virtual std::unique_ptr<FoldCursor> cursor() = 0;
+  // Until it is called with null, get() and cursors do not wait for the disk. They add the row to
+  // `cold` instead, and fail with row_is_cold().
+  virtual void note_cold_rows(std::vector<ColdRow>* cold, TimePoint now) = 0;
+  // Reads the row into memory. Several calls may be under way.
+  virtual Task<void> load(ColdRow row) = 0;
   // Durable once complete. Rows may arrive in several transactions; the position is in the last
   // one, so after a crash in between the journal is replayed over them. Errors: kNoSpace (a part
   // may be there, the position is not: try again later), kIo (stop).

@@ -8,6 +8,7 @@
 
 #include "base/core/check.h"
 #include "base/core/log.h"
+#include "base/core/round.h"
 #include "base/core/seeded_bug.h"
 
 namespace covey {
@@ -37,6 +38,10 @@ Task<Status> JournalFiles::open_folder(std::string dir, bool foreign,
     CO_TRY(std::optional<JournalHeader> header, decode_journal_header(start.view()));
     if (header) {
       found.header = *header;
+      // An earlier generation that came so far has written everything before.
+      const uint64_t late = round_down(options_.file_bytes / 8 * 7, kJournalSectorBytes);
+      CO_TRY(const Blob sector, co_await found.file->read(late, kJournalSectorBytes));
+      if (sector.view().find_first_not_of('\0') != std::string_view::npos) found.written = late;
       last_generation_ = std::max(last_generation_, header->generation);
       used.push_back(std::move(found));
       continue;

@@ -45,6 +45,7 @@ struct JournalFile {
   std::unique_ptr<File> file;
   JournalHeader header;
   uint64_t used = 0;     // bytes of its header and records, as recovery found them
+  uint64_t written = 0;  // bytes from its start that are known to have been written once
   bool foreign = false;  // stands in another folder: never written
 };
 

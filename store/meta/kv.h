@@ -7,6 +7,9 @@
 // called, before it is durable: later decisions must see earlier ones. Code that sends a value to
 // another node first awaits durable() with the version of that value.
 //
+// Cold rows: get() and scan() block the loop if a row is not in memory. So a node that serves makes
+// its look-ups through read(), or calls load() before them.
+//
 // Failure: an I/O error or a failed sync ends the process with a message (the state of the disk is
 // unknown then). A full disk fails write() with kNoSpace before anything of the batch is visible.
 //
@@ -20,6 +23,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "base/async/clock.h"
@@ -104,6 +109,30 @@ class Kv {
   virtual Result<std::optional<KvValue>> get(std::string_view key) = 0;
   virtual std::unique_ptr<KvIterator> scan(std::string begin, std::string end) = 0;
 
+  static constexpr TimePoint kNoDeadline{INT64_MAX};
+  // Runs `look_ups` again and again, until all rows that it asks for are in memory. In the runs
+  // before, get() and scan() fail for a cold row, which another thread then reads. So `look_ups`
+  // must change nothing but its own results, and wake no task. Its last run is in the turn in which
+  // the Task completes; with warm rows that is the first one. False: the deadline came first.
+  template <class LookUps>
+  Task<bool> load(LookUps look_ups, TimePoint deadline = kNoDeadline) {
+    return run_loaded(std::move(look_ups), deadline);
+  }
+  // The same, with the result of the last run.
+  template <class LookUps, class T = std::invoke_result_t<LookUps>>
+  Task<T> read(LookUps look_ups) {
+    std::optional<T> result;
+    co_await load([&] { result.emplace(look_ups()); });
+    co_return std::move(*result);
+  }
+  // One run of `look_ups` as in load(), for code that cannot wait. False: it has met a cold row.
+  virtual bool is_loaded(const std::function<void()>& look_ups) {
+    look_ups();
+    return true;
+  }
+  // Loads the first rows of [begin, end), for a scan that has side effects or no limit.
+  Task<void> load_rows(std::string begin, std::string end, size_t limit = SIZE_MAX);
+
   // Atomic; visible when the Task is awaited, before it suspends; durable when the Task completes.
   // Errors: kNoSpace, kOverloaded (too much waits for the disk), kTooLarge (a key, a value or the
   // batch): nothing was done. kIo: the process is ending, the outcome is unknown.
@@ -144,6 +173,13 @@ class Kv {
   // Waits for background work; afterwards the store may be destroyed. Writes that were awaited are
   // durable already; call fold() before for a fast next start. REQUIRES: no write is under way.
   virtual Task<void> close() { co_return; }
+
+ private:
+  // As load(). This one is for a store that has all rows in memory.
+  virtual Task<bool> run_loaded(std::function<void()> look_ups, TimePoint) {
+    look_ups();
+    co_return true;
+  }
 };
 
 }  // namespace covey

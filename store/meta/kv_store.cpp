@@ -59,6 +59,7 @@ KvStore::KvStore(KvOptions options, Runtime runtime, FoldTarget& target)
       upkeep_(runtime.loop, scope_, files_, durability_, relief_, options_.may_archive),
       rows_(options_, runtime, scope_, target, files_, journal_, upkeep_, durability_, relief_),
       room_(runtime.clock, scope_, target),
+      cold_(options_, runtime, scope_, target),
       folded_(runtime, target, rows_, durability_) {
   // Whatever waits fits into one spare file, so one spare is always enough to take it.
   options_.batch_bytes_max =
@@ -247,8 +248,12 @@ Task<void> KvStore::commit_groups() {
     GroupQueue::Group group = queue_.take();
     const size_t bytes = group.bytes();
     const KvVersion last = group.last();
-    Status written =
-        co_await journal_.append(std::move(group.record), group.first_sequence, group.batches);
+    Status written;
+    {
+      const DiskWaits::Timer timer(options_.waits, files_.options().dir, DiskWaits::Kind::kWrite);
+      written =
+          co_await journal_.append(std::move(group.record), group.first_sequence, group.batches);
+    }
     queue_.written(bytes);
     if (!written) {
       durability_.stop(written.error());

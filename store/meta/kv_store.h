@@ -4,7 +4,7 @@
 //
 // Its parts: group_queue.h and durability.h (group commit), journal.h and journal_upkeep.h,
 // unfolded_rows.h (tables and folding), relief.h and room_watch.h (a slow or full disk),
-// folded_reads.h (snapshots and checks).
+// cold_reads.h (rows that are not in memory), folded_reads.h (snapshots and checks).
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/async/runtime.h"
+#include "store/meta/cold_reads.h"
 #include "store/meta/durability.h"
 #include "store/meta/fold_target.h"
 #include "store/meta/folded_reads.h"
@@ -38,6 +39,9 @@ class KvStore : public Kv {
 
   Result<std::optional<KvValue>> get(std::string_view key) override;
   std::unique_ptr<KvIterator> scan(std::string begin, std::string end) override;
+  bool is_loaded(const std::function<void()>& look_ups) override {
+    return cold_.missed_by(look_ups).empty();
+  }
   Task<Status> write(WriteBatch batch) override;
   Status write_unlogged(WriteBatch batch) override;
   bool busy() const override;
@@ -56,6 +60,9 @@ class KvStore : public Kv {
   Task<void> close() override;
 
  private:
+  Task<bool> run_loaded(std::function<void()> look_ups, TimePoint deadline) override {
+    return cold_.load(std::move(look_ups), deadline);
+  }
   Status admit(const WriteBatch& batch, size_t bytes) const;
   void refused();
   void start_commit();
@@ -73,6 +80,7 @@ class KvStore : public Kv {
   JournalUpkeep upkeep_;
   UnfoldedRows rows_;
   RoomWatch room_;
+  ColdReads cold_;
   FoldedReads folded_;
   GroupQueue queue_;
   bool committing_ = false, closing_ = false;

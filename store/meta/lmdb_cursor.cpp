@@ -1,9 +1,13 @@
 #include "store/meta/lmdb_cursor.h"
 
-#include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
 
 namespace covey {
+namespace {
+
+RowKind kind_at(size_t level) { return level == 0 ? RowKind::kRoot : RowKind::kLong; }
+
+}  // namespace
 
 void LmdbCursor::corrupt(const char* how) {
   stop_at(std::move(row_corrupt(view_of(at_), how).value()));
@@ -23,21 +27,33 @@ bool LmdbCursor::in_namespace(size_t level) const {
 
 // REQUIRES: the Lmdb has paths.
 bool LmdbCursor::check_path(size_t level, std::string_view lmdb_key, bool walking) {
-  using Reason = LmdbPaths::Reason;
-  Result<std::string> last = lmdb_.paths_->check(level == 0 ? RowKind::kRoot : RowKind::kLong,
-                                                 lmdb_key, walking ? Reason::kWalk : Reason::kKey);
+  Result<std::string> last = lmdb_.check_path(reader_, kind_at(level), lmdb_key, walking);
   if (last) checked_to_[level] = std::move(*last);
   if (!last) stop_at(last.error());
   return last.has_value();
 }
 
+bool LmdbCursor::is_in_memory(size_t level, std::string_view lmdb_key, bool walking) {
+  const Result<const char*> last =
+      lmdb_.residency_.check_path(reader_.shared->map, kind_at(level), lmdb_key, walking);
+  if (last) warm_to_[level] = *last;
+  if (!last) stop_at(last.error());
+  return last.has_value();
+}
+
 int LmdbCursor::step(size_t level) {
+  walks_ = true;
   MDB_cursor* cursor = reader_.cursors[level];
   if (lmdb_.unchecked()) {
     const int rc = mdb_cursor_get(cursor, &at_, nullptr, MDB_GET_CURRENT);
     if (rc != MDB_SUCCESS) return rc;
     if (view_of(at_) >= checked_to_[level] && !check_path(level, view_of(at_), true))
       return MDB_CORRUPTED;
+  }
+  if (avoids_disk_ && keys_[level] == warm_to_[level]) {
+    const int rc = mdb_cursor_get(cursor, &at_, nullptr, MDB_GET_CURRENT);
+    if (rc != MDB_SUCCESS) return rc;
+    if (!is_in_memory(level, std::string(view_of(at_)) + '\0', true)) return MDB_CORRUPTED;
   }
   return mdb_cursor_get(cursor, &at_, &data_, MDB_NEXT);
 }
@@ -46,6 +62,8 @@ int LmdbCursor::find(size_t level, std::string_view rest) {
   probe_ = name_space_[level];
   probe_.append(rest.substr(0, level == 0 ? kRootChunkBytes : kLongChunkBytes));
   if (lmdb_.unchecked() && !check_path(level, probe_, false)) return MDB_CORRUPTED;
+  if (avoids_disk_ && !is_in_memory(level, probe_, false)) return MDB_CORRUPTED;
+  walks_ = false;
   if (probe_.empty()) return mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_FIRST);
   at_ = val_of(probe_);
   return mdb_cursor_get(reader_.cursors[level], &at_, &data_, MDB_SET_RANGE);
@@ -76,7 +94,11 @@ void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
       continue;
     }
     std::string_view lmdb_key = view_of(at_), stored = view_of(data_);
-    if (!row_intact(level == 0 ? RowKind::kRoot : RowKind::kLong, lmdb_key, stored))
+    keys_[level] = lmdb_key.data();
+    if (avoids_disk_ && !lmdb_.residency_.check_value(reader_.shared->map, kind_at(level), lmdb_key,
+                                                      stored, walks_))
+      return stop_at(row_is_cold().value());
+    if (!row_intact(kind_at(level), lmdb_key, stored))
       return corrupt("its checksum does not match");
     if (level == 0 && !last_.empty() && lmdb_key <= last_) return corrupt("a page is out of order");
     if (level == 0) last_ = lmdb_key;

@@ -15,10 +15,13 @@ class LmdbCursor final : public FoldCursor {
  public:
   // `gone` is called when it is destroyed.
   LmdbCursor(Lmdb& lmdb, LmdbReader reader, std::function<void()> gone = {})
-      : lmdb_(lmdb), reader_(reader), gone_(std::move(gone)) {}
+      : lmdb_(lmdb),
+        reader_(std::move(reader)),
+        gone_(std::move(gone)),
+        avoids_disk_(reader_.shared && lmdb.residency_.is_noting()) {}
   LmdbCursor(Lmdb& lmdb, Error error) : lmdb_(lmdb), error_(std::move(error)) {}
   ~LmdbCursor() override {
-    if (reader_.txn) lmdb_.release(reader_);
+    if (reader_.txn) lmdb_.readers_->release(std::move(reader_));
     if (gone_) gone_();
   }
 
@@ -38,6 +41,7 @@ class LmdbCursor final : public FoldCursor {
   int find(size_t level, std::string_view rest);
   int step(size_t level);
   bool check_path(size_t level, std::string_view lmdb_key, bool walking);
+  bool is_in_memory(size_t level, std::string_view lmdb_key, bool walking);
   bool in_namespace(size_t level) const;
   void corrupt(const char* how);
   void stop_at(Error error);
@@ -45,6 +49,8 @@ class LmdbCursor final : public FoldCursor {
   Lmdb& lmdb_;
   LmdbReader reader_;
   std::function<void()> gone_;
+  const bool avoids_disk_ = false;
+  bool walks_ = false;  // the last move was a step
   std::optional<Error> error_;
   size_t level_ = 0;
   MDB_val at_{}, data_{};               // of the cursor of level_
@@ -53,8 +59,10 @@ class LmdbCursor final : public FoldCursor {
   std::string prefix_;  // the chunks above level_
   std::string long_key_;
   std::string probe_;
-  std::string checked_to_[kKeyLevels];  // what LmdbPaths::check has returned last
-  std::string_view last_;               // the LMDB key before, at level 0: rows must ascend
+  std::string checked_to_[kKeyLevels];    // what LmdbPaths::check has returned last
+  const char* keys_[kKeyLevels] = {};     // where the key of each cursor stands
+  const char* warm_to_[kKeyLevels] = {};  // what LmdbResidency::check_path has returned last
+  std::string_view last_;                 // the LMDB key before, at level 0: rows must ascend
   bool valid_ = false;
   std::string_view key_, value_;
 };

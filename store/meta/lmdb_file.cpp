@@ -17,8 +17,6 @@ namespace {
 
 // LMDB 0.9's file, on machines of 64 bits and little-endian.
 static_assert(sizeof(size_t) == 8 && std::endian::native == std::endian::little);
-constexpr size_t kPageHeaderBytes = 16;
-constexpr size_t kNodeHeaderBytes = 8;
 constexpr size_t kMetaBytes = 24 + 2 * LmdbTree::kBytes + 16;
 constexpr uint32_t kLmdbMagic = 0xBEEFC0DE, kDataVersion = 1;
 constexpr uint16_t kBranch = 0x01, kLeaf = 0x02, kOverflow = 0x04, kMetaPage = 0x08;
@@ -30,32 +28,18 @@ constexpr uint64_t kReadAheadBytes = kMiB;
 
 size_t even(size_t n) { return (n + 1) & ~size_t{1}; }
 
-size_t node_offset(const LmdbPage& page, size_t i) {
-  return load_native<uint16_t>(page.bytes.data() + kPageHeaderBytes + 2 * i);
-}
-
-// What a node's header says, which is not known to be true.
-struct NodeHeader {
-  NodeHeader(const char* at, bool leaf)
-      : flags(load_native<uint16_t>(at + 4)),
-        key_bytes(load_native<uint16_t>(at + 6)),
-        size(load_native<uint32_t>(at) | (leaf ? 0 : uint64_t{flags} << 32)) {
-    if (leaf) value_bytes = flags & LmdbNode::kLongValue ? sizeof(uint64_t) : size;
-  }
-  uint16_t flags, key_bytes;
-  uint64_t size, value_bytes = 0;
-};
-
 }  // namespace
 
+LmdbNode LmdbNode::parse(const char* at, bool leaf) {
+  const auto flags = load_native<uint16_t>(at + 4), key_bytes = load_native<uint16_t>(at + 6);
+  const uint64_t size = load_native<uint32_t>(at) | (leaf ? 0 : uint64_t{flags} << 32);
+  const uint64_t value_bytes = !leaf ? 0 : flags & kLongValue ? sizeof(uint64_t) : size;
+  const char* key = at + kLmdbNodeHeaderBytes;
+  return {flags, size, {key, key_bytes}, {key + key_bytes, value_bytes}};
+}
+
 LmdbNode LmdbPage::node(size_t i) const {
-  const char* at = bytes.data() + node_offset(*this, i);
-  const NodeHeader header(at, leaf);
-  const char* key = at + kNodeHeaderBytes;
-  return {header.flags,
-          header.size,
-          {key, header.key_bytes},
-          {key + header.key_bytes, header.value_bytes}};
+  return LmdbNode::parse(bytes.data() + lmdb_node_offset(bytes.data(), i), leaf);
 }
 
 tl::unexpected<Error> LmdbFile::damaged(uint64_t page, std::string_view how) const {
@@ -100,9 +84,9 @@ LmdbTree LmdbTree::parse(const char* at) {
 }
 
 Result<LmdbFile::State> LmdbFile::read_state(uint64_t at, size_t number) const {
-  char bytes[kPageHeaderBytes + kMetaBytes];
+  char bytes[kLmdbPageHeaderBytes + kMetaBytes];
   TRY_STATUS(read(bytes, sizeof bytes, at));
-  const char* body = bytes + kPageHeaderBytes;
+  const char* body = bytes + kLmdbPageHeaderBytes;
   if (load_native<uint16_t>(bytes + 10) != kMetaPage || load_native<uint32_t>(body) != kLmdbMagic)
     return damaged(number, "this is no meta page");
   State meta;
@@ -178,9 +162,9 @@ Result<LmdbPage> LmdbFile::page(uint64_t number, bool leaf) const {
   if (load_native<uint64_t>(header) != number) return damaged(number, "it bears another number");
   if (load_native<uint16_t>(header + 10) != (leaf ? kLeaf : kBranch))
     return damaged(number, "it is of another kind");
-  if (lower <= kPageHeaderBytes || lower % 2 != 0 || lower > upper || upper > state_.page_bytes)
+  if (lower <= kLmdbPageHeaderBytes || lower % 2 != 0 || lower > upper || upper > state_.page_bytes)
     return damaged(number, "its bounds are impossible");
-  page.nodes = (lower - kPageHeaderBytes) / 2;
+  page.nodes = lmdb_node_count(header);
   TRY_STATUS(check_nodes(page));
   return page;
 }
@@ -191,11 +175,11 @@ Status LmdbFile::check_nodes(const LmdbPage& page) const {
   std::vector<std::pair<size_t, size_t>> spans;  // begin, end
   spans.reserve(page.nodes);
   for (size_t i = 0; i < page.nodes; ++i) {
-    const size_t at = node_offset(page, i);
-    if (at < upper || at + kNodeHeaderBytes > page.bytes.size())
+    const size_t at = lmdb_node_offset(page.bytes.data(), i);
+    if (at < upper || at + kLmdbNodeHeaderBytes > page.bytes.size())
       return damaged(page.number, "a row stands outside of its page");
-    const NodeHeader header(page.bytes.data() + at, page.leaf);
-    const uint64_t bytes = kNodeHeaderBytes + header.key_bytes + header.value_bytes;
+    const LmdbNode node = page.node(i);
+    const uint64_t bytes = kLmdbNodeHeaderBytes + node.key.size() + node.value.size();
     if (bytes > page.bytes.size() - at)
       return damaged(page.number, "a row is longer than its page");
     spans.emplace_back(at, at + even(bytes));
@@ -212,23 +196,24 @@ Status LmdbFile::check_nodes(const LmdbPage& page) const {
 
 Result<uint64_t> LmdbFile::long_value_at(const LmdbPage& page, const LmdbNode& node) const {
   const auto first = load_native<uint64_t>(node.value.data());
-  if (first >= pages_ || (kPageHeaderBytes - 1 + node.size) / state_.page_bytes >= pages_ - first)
+  if (first >= pages_ ||
+      (kLmdbPageHeaderBytes - 1 + node.size) / state_.page_bytes >= pages_ - first)
     return damaged(page.number, "a value stands beyond the file's end");
   return first;
 }
 
 Result<uint32_t> LmdbFile::read_long_value(uint64_t first_page, uint64_t bytes,
                                            std::string& value) const {
-  char header[kPageHeaderBytes];
+  char header[kLmdbPageHeaderBytes];
   TRY_STATUS(read(header, sizeof header, first_page * state_.page_bytes));
   const auto pages = load_native<uint32_t>(header + 12);
   if (load_native<uint64_t>(header) != first_page ||
       load_native<uint16_t>(header + 10) != kOverflow ||
-      pages < (kPageHeaderBytes - 1 + bytes) / state_.page_bytes + 1 ||
+      pages < (kLmdbPageHeaderBytes - 1 + bytes) / state_.page_bytes + 1 ||
       first_page + pages - 1 > state_.last_page)
     return damaged(first_page, "it is not the long value that it should be");
   value.resize(bytes);
-  TRY_STATUS(read(value.data(), bytes, first_page * state_.page_bytes + kPageHeaderBytes));
+  TRY_STATUS(read(value.data(), bytes, first_page * state_.page_bytes + kLmdbPageHeaderBytes));
   return pages;
 }
 

@@ -17,6 +17,8 @@
 namespace covey {
 
 inline constexpr size_t kLmdbTreeLevelsMax = 32;
+inline constexpr size_t kLmdbPageHeaderBytes = 16;
+inline constexpr size_t kLmdbNodeHeaderBytes = 8;
 
 // What LMDB records of a tree.
 struct LmdbTree {
@@ -30,6 +32,8 @@ struct LmdbTree {
 
 struct LmdbNode {
   static constexpr uint16_t kLongValue = 0x01, kDatabase = 0x02;
+  // What the node's header says, which is not known to be true.
+  static LmdbNode parse(const char* at, bool leaf);
 
   uint16_t flags = 0;
   uint64_t size = 0;  // of the value; in a branch: the page below
@@ -52,6 +56,15 @@ T load_native(const char* at) {
   T value;
   std::memcpy(&value, at, sizeof value);
   return value;
+}
+
+// What a page's header says.
+inline size_t lmdb_node_count(const char* page) {
+  const size_t lower = load_native<uint16_t>(page + 12);
+  return lower < kLmdbPageHeaderBytes ? 0 : (lower - kLmdbPageHeaderBytes) / 2;
+}
+inline size_t lmdb_node_offset(const char* page, size_t i) {
+  return load_native<uint16_t>(page + kLmdbPageHeaderBytes + 2 * i);
 }
 
 class LmdbFile {

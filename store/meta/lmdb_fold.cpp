@@ -24,7 +24,7 @@ constexpr size_t kMapGrowthsMax = 16;  // per fold: each doubles the map
 constexpr std::string_view kNamespaceKey = "next namespace";
 
 struct FoldedInto {
-  MDB_dbi rows, longs, meta;
+  LmdbDatabases databases;
   LmdbPaths* unchecked;  // may be null
 };
 
@@ -33,9 +33,9 @@ class FoldTransaction {
  public:
   FoldTransaction(MDB_txn* txn, const FoldedInto& into)
       : txn_(txn),
-        rows_(into.rows),
-        long_(into.longs),
-        meta_(into.meta),
+        rows_(into.databases.rows),
+        long_(into.databases.longs),
+        meta_(into.databases.meta),
         unchecked_(into.unchecked) {}
 
   int apply(std::string_view key, const std::optional<std::string>& value) {
@@ -154,57 +154,71 @@ int failed_commit(MDB_env* env, const LmdbSpace& space, int rc) {
   return rc;
 }
 
-int fold_rows(MDB_env* env, LmdbSpace& space, const FoldedInto& into, const MemTable& table,
+// One transaction, from `at` on. Moves `at` if it was committed.
+template <class Iterator>
+int fold_some(MDB_env* env, LmdbSpace& space, const FoldedInto& into, Iterator& at, Iterator end,
               FoldPosition position) {
-  auto at = table.rows().begin();
-  auto end = table.rows().end();
-  do {
-    space.top_up();
-    MDB_txn* txn = nullptr;
-    int rc = mdb_txn_begin(env, nullptr, 0, &txn);
-    if (rc != MDB_SUCCESS) return rc;
-    FoldTransaction transaction(txn, into);
-    for (size_t n = 0; rc == MDB_SUCCESS && at != end && n < kRowsPerTransaction; ++at, ++n)
-      rc = transaction.apply(at->first, at->second.value);
-    if (rc == MDB_SUCCESS && at == end) rc = transaction.store_position(position);
-    if (rc != MDB_SUCCESS) {
-      mdb_txn_abort(txn);
-      return rc;
-    }
-    rc = mdb_txn_commit(txn);
-    if (rc != MDB_SUCCESS) return failed_commit(env, space, rc);
-  } while (at != end);
   space.top_up();
+  MDB_txn* txn = nullptr;
+  int rc = mdb_txn_begin(env, nullptr, 0, &txn);
+  if (rc != MDB_SUCCESS) return rc;
+  FoldTransaction transaction(txn, into);
+  Iterator next = at;
+  for (size_t n = 0; rc == MDB_SUCCESS && next != end && n < kRowsPerTransaction; ++next, ++n)
+    rc = transaction.apply(next->first, next->second.value);
+  if (rc == MDB_SUCCESS && next == end) rc = transaction.store_position(position);
+  if (rc != MDB_SUCCESS) {
+    mdb_txn_abort(txn);
+    return rc;
+  }
+  rc = mdb_txn_commit(txn);
+  if (rc != MDB_SUCCESS) return failed_commit(env, space, rc);
+  at = next;
+  if (at == end) space.top_up();
   return MDB_SUCCESS;
 }
 
 }  // namespace
 
+// The loop gets each new state, because an older one would keep LMDB from using free pages.
 Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition position) {
-  int rc = MDB_SUCCESS;
-  for (size_t growths = 0; growths <= kMapGrowthsMax; ++growths) {
-    auto work = [this, table, position] {
-      return fold_rows(env_, *space_, {rows_, long_, meta_, unchecked()}, *table, position);
+  auto at = table->rows().begin();
+  const auto end = table->rows().end();
+  for (size_t growths = 0;;) {
+    LmdbReaders::State state;
+    auto work = [&] {
+      spent_.reset();
+      const int rc = fold_some(env_, *space_, {databases_, unchecked()}, at, end, position);
+      if (rc == MDB_SUCCESS) state = readers_->newest().value_or(nullptr);
+      return rc;
     };
-    rc = co_await writer_.run(std::move(work));
-    if (rc != MDB_MAP_FULL) break;
-    // On the loop thread: no write is under way, and no read transaction once the long cursor is
-    // gone.
-    growing_ = true;
-    while (long_cursor_) {
-      long_gone_.reset();
-      co_await long_gone_.wait();
+    const int rc = co_await writer_.run(std::move(work));
+    if (rc == MDB_SUCCESS) {
+      spent_ = readers_->replace(std::move(state));
+      if (at == end) co_return Status();
+    } else if (rc == MDB_MAP_FULL && growths++ < kMapGrowthsMax) {
+      CO_TRY_STATUS(co_await grow_map());
+    } else {
+      if (rc == MDB_CORRUPTED && paths_) {
+        CO_TRY_STATUS(paths_->damage());
+      }
+      co_return lmdb_error(rc, "folding");
     }
-    growing_ = false;
-    options_.map_bytes *= 2;
-    log_info("growing the metadata map to {} MiB", options_.map_bytes / kMiB);
-    int grown = mdb_env_set_mapsize(env_, options_.map_bytes);
-    if (grown != MDB_SUCCESS) co_return lmdb_error(grown, "growing the map");
   }
-  if (rc == MDB_CORRUPTED && paths_) {
-    CO_TRY_STATUS(paths_->damage());
+}
+
+// The map moves, so nothing may read it. REQUIRES: no write is under way.
+Task<Status> Lmdb::grow_map() {
+  growing_ = true;
+  while (long_cursor_ || loads_ > 0) {
+    reader_gone_.reset();
+    co_await reader_gone_.wait();
   }
-  co_return lmdb_error(rc, "folding");
+  growing_ = false;
+  readers_->replace(nullptr);
+  options_.map_bytes *= 2;
+  log_info("growing the metadata map to {} MiB", options_.map_bytes / kMiB);
+  co_return lmdb_error(mdb_env_set_mapsize(env_, options_.map_bytes), "growing the map");
 }
 
 Task<void> Lmdb::make_room() {
@@ -217,7 +231,7 @@ Task<void> Lmdb::make_room() {
 
 std::unique_ptr<FoldCursor> Lmdb::long_cursor() {
   CHECK(!long_cursor_);
-  auto reader = acquire();
+  auto reader = readers_->acquire();
   if (!reader) return std::make_unique<LmdbCursor>(*this, reader.error());
   long_cursor_ = true;
   std::function<void()> gone = [this] { long_cursor_gone(); };
@@ -232,9 +246,9 @@ class Lmdb::PinnedCheck final : public FoldCheck {
   ~PinnedCheck() override {
     if (passed_ && lmdb_.unchecked()) {
       lmdb_.paths_->end();
-      lmdb_.release(std::exchange(lmdb_.first_state_, {}));
+      lmdb_.readers_->release(std::exchange(lmdb_.first_state_, {}));
     }
-    lmdb_.release(reader_);
+    lmdb_.readers_->release(reader_);
     lmdb_.long_cursor_gone();
   }
   Result<bool> step(uint64_t bytes) override {
@@ -252,10 +266,10 @@ class Lmdb::PinnedCheck final : public FoldCheck {
 
 Result<std::unique_ptr<FoldCheck>> Lmdb::check() {
   CHECK(!long_cursor_);
-  TRY(LmdbReader reader, acquire());
+  TRY(LmdbReader reader, readers_->acquire());
   auto check = LmdbCheck::open(file_, mdb_txn_id(reader.txn));
   if (!check) {
-    release(reader);
+    readers_->release(reader);
     return tl::unexpected<Error>(check.error());
   }
   long_cursor_ = true;
@@ -266,7 +280,7 @@ Result<std::unique_ptr<FoldCheck>> Lmdb::check() {
 
 void Lmdb::long_cursor_gone() {
   long_cursor_ = false;
-  long_gone_.set();
+  reader_gone_.set();
 }
 
 Task<void> Lmdb::aside(std::function<void()> work) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/core/limits.h"
+#include "store/meta/fold_target.h"
 
 namespace covey {
 namespace {
@@ -58,19 +59,20 @@ Status LmdbPaths::damage() {
   return damage_;
 }
 
-Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key, Reason reason) {
+Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key, Reason reason,
+                                     const IsInMemory& is_in_memory) {
   const std::shared_lock shared(in_use_);
   if (!needed_) return std::string();
   TRY_STATUS(damage());
-  Result<std::string> last = check_around(kind, lmdb_key, reason);
-  if (last) return last;
+  Result<std::string> last =
+      check_around({kind, outline_.trees.at(kind), is_in_memory, {}}, lmdb_key, reason);
+  if (last || last.is(ErrorCode::kOverloaded)) return last;
   const std::lock_guard lock(mutex_);
   damage_ = tl::unexpected(last.error());
   return last;
 }
 
-Result<std::string> LmdbPaths::check_around(RowKind kind, std::string_view key, Reason reason) {
-  Path path{kind, outline_.trees.at(kind), {}};
+Result<std::string> LmdbPaths::check_around(Path path, std::string_view key, Reason reason) {
   if (path.tree.root == LmdbTree::kNoPage && path.tree.entries == 0) return std::string();
   if (path.tree.depth == 0 || path.tree.depth > kLmdbTreeLevelsMax)
     return file_->damaged(path.tree.root, "its tree has no possible depth");
@@ -78,16 +80,16 @@ Result<std::string> LmdbPaths::check_around(RowKind kind, std::string_view key, 
     TRY_STATUS(descend(path));
     path.turns.back().at = place_of(*path.turns.back().page, key);
   }
-  if (reason == Reason::kWalk && path.turns.size() > 1) {
+  if (reason == Reason::kWalk && !path.is_in_memory && path.turns.size() > 1) {
     const Turn& above = path.turns[path.turns.size() - 2];
     if (above.at % kPrefetchEvery == 0) file_->prefetch(*above.page, above.at + 1, kPrefetchLeaves);
   }
   const LmdbPage& leaf = *path.turns.back().page;
   const size_t at = path.turns.back().at;
   // A row whose key is damaged stands next to where its key belongs, or its page is out of order.
-  TRY_STATUS(at > 0 ? check_long_value(kind, leaf, at - 1) : check_beside(path, false));
+  TRY_STATUS(at > 0 ? check_long_value(path, at - 1) : check_beside(path, false));
   if (at < leaf.nodes) {
-    TRY_STATUS(check_long_value(kind, leaf, at));
+    TRY_STATUS(check_long_value(path, at));
   }
   if (at + 1 >= leaf.nodes) {
     TRY_STATUS(check_beside(path, true));
@@ -108,7 +110,7 @@ Status LmdbPaths::check_beside(Path path, bool right) {
     TRY_STATUS(descend(path));
     path.turns.back().at = right ? 0 : path.turns.back().page->nodes - 1;
   }
-  return check_long_value(path.kind, *path.turns.back().page, path.turns.back().at);
+  return check_long_value(path, path.turns.back().at);
 }
 
 // Adds the page that the last turn leads to.
@@ -116,13 +118,13 @@ Status LmdbPaths::descend(Path& path) {
   const bool leaf = path.turns.size() + 1 == path.tree.depth;
   const uint64_t number =
       path.turns.empty() ? path.tree.root : path.turns.back().page->node(path.turns.back().at).size;
-  TRY(std::shared_ptr<const LmdbPage> page, sound_page(path.kind, number, leaf));
+  TRY(std::shared_ptr<const LmdbPage> page, sound_page(path, number, leaf));
   TRY_STATUS(check_bounds(path, *page));
   path.turns.push_back({std::move(page)});
   return {};
 }
 
-Result<std::shared_ptr<const LmdbPage>> LmdbPaths::sound_page(RowKind kind, uint64_t number,
+Result<std::shared_ptr<const LmdbPage>> LmdbPaths::sound_page(const Path& path, uint64_t number,
                                                               bool leaf) {
   std::unique_lock lock(mutex_);
   if (auto kept = kept_.find(number); kept != kept_.end() && kept->second->leaf == leaf)
@@ -130,8 +132,9 @@ Result<std::shared_ptr<const LmdbPage>> LmdbPaths::sound_page(RowKind kind, uint
   lock.unlock();
   if (number < outline_.other_pages.size() && outline_.other_pages[number])
     return file_->damaged(number, "it is used twice, here as a page of a tree");
+  TRY_STATUS(may_read(path, number, file_->state().page_bytes));
   TRY(LmdbPage page, file_->page(number, leaf));
-  TRY_STATUS(check_rows(kind, page));
+  TRY_STATUS(check_rows(path.kind, page));
   lock.lock();
   if (kept_.size() * page.bytes.size() >= kKeptPagesBytesMax) kept_.clear();
   return kept_[number] = std::make_shared<LmdbPage>(std::move(page));
@@ -168,14 +171,23 @@ Status LmdbPaths::check_bounds(const Path& path, const LmdbPage& page) const {
   return {};
 }
 
-Status LmdbPaths::check_long_value(RowKind kind, const LmdbPage& leaf, size_t i) const {
+Status LmdbPaths::may_read(const Path& path, uint64_t first_page, uint64_t bytes) const {
+  if (!path.is_in_memory || first_page >= file_->pages()) return {};
+  return path.is_in_memory(first_page * file_->state().page_bytes, bytes) ? Status()
+                                                                          : row_is_cold();
+}
+
+// Of a row in the path's leaf.
+Status LmdbPaths::check_long_value(const Path& path, size_t i) const {
+  const LmdbPage& leaf = *path.turns.back().page;
   const LmdbNode node = leaf.node(i);
   if (node.flags != LmdbNode::kLongValue) return {};
   std::string value;
   TRY(const uint64_t first, file_->long_value_at(leaf, node));
+  TRY_STATUS(may_read(path, first, kLmdbPageHeaderBytes + node.size));
   if (const auto read = file_->read_long_value(first, node.size, value); !read)
     return tl::unexpected(read.error());
-  if (row_intact(kind, node.key, value)) return {};
+  if (row_intact(path.kind, node.key, value)) return {};
   return file_->damaged(leaf.number, "the checksum of a row does not match");
 }
 

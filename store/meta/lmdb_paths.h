@@ -8,6 +8,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -33,8 +34,11 @@ class LmdbPaths {
   // last key of its leaf: a cursor asks again before it steps on from that key or a later one.
   // Errors: kCorrupt, also for every key after the first damage.
   // kWalk: a cursor has come to the end of a leaf, so the next leaves are prefetched.
+  // `is_in_memory`: if given, it is asked before each read, and a no ends the check (kOverloaded).
   enum class Reason { kKey, kWalk };
-  Result<std::string> check(RowKind kind, std::string_view lmdb_key, Reason reason = Reason::kKey);
+  using IsInMemory = std::function<bool(uint64_t offset, uint64_t bytes)>;
+  Result<std::string> check(RowKind kind, std::string_view lmdb_key, Reason reason = Reason::kKey,
+                            const IsInMemory& is_in_memory = {});
   // What check() has found.
   Status damage();
 
@@ -46,17 +50,19 @@ class LmdbPaths {
   struct Path {
     RowKind kind;
     const LmdbTree& tree;
+    const IsInMemory& is_in_memory;
     std::vector<Turn> turns;  // from the root
   };
 
   LmdbPaths(std::shared_ptr<const LmdbFile> file, LmdbCheck::Outline outline);
-  Result<std::string> check_around(RowKind kind, std::string_view key, Reason reason);
+  Result<std::string> check_around(Path path, std::string_view key, Reason reason);
   Status check_beside(Path path, bool right);
   Status descend(Path& path);
-  Result<std::shared_ptr<const LmdbPage>> sound_page(RowKind kind, uint64_t number, bool leaf);
+  Result<std::shared_ptr<const LmdbPage>> sound_page(const Path& path, uint64_t number, bool leaf);
   Status check_rows(RowKind kind, const LmdbPage& page) const;
   Status check_bounds(const Path& path, const LmdbPage& page) const;
-  Status check_long_value(RowKind kind, const LmdbPage& leaf, size_t i) const;
+  Status check_long_value(const Path& path, size_t i) const;
+  Status may_read(const Path& path, uint64_t first_page, uint64_t bytes) const;
 
   const std::shared_ptr<const LmdbFile> file_;
   std::atomic<bool> needed_ = true;

@@ -7,12 +7,21 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/limits.h"
 #include "base/core/result.h"
 #include "store/meta/crc32c.h"
 
 namespace covey {
 
 inline constexpr size_t kRowCrcBytes = 4;
+inline constexpr size_t kLmdbKeyBytesMax = 511;
+inline constexpr size_t kNamespaceBytes = 8;
+// A key (or the rest of one) of this many bytes or more is cut: its first bytes name a namespace in
+// the database "long" where the rest stands.
+inline constexpr size_t kRootChunkBytes = kLmdbKeyBytesMax;
+inline constexpr size_t kLongChunkBytes = kLmdbKeyBytesMax - kNamespaceBytes;
+inline constexpr size_t kKeyLevels = 3;  // enough for kKvKeyBytesMax
+static_assert(kRootChunkBytes + 2 * kLongChunkBytes > kKvKeyBytesMax);
 // Of the row that says up to where the journal is folded.
 inline constexpr std::string_view kPositionKey = "position";
 enum class RowKind : char { kRoot = 'r', kLong = 'l', kMeta = 'm' };

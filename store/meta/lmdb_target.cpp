@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/core.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include "base/core/check.h"
 #include "base/core/codec.h"
 #include "base/core/ids.h"
+#include "base/core/round.h"
 #include "base/core/seeded_bug.h"
 #include "store/meta/lmdb_cursor.h"
 #include "store/meta/lmdb_paths.h"
@@ -48,6 +50,13 @@ Status make_folder(const std::string& folder) {
   return {};
 }
 
+// Threads and the heap need the rest of a limited address space.
+uint64_t map_bytes_allowed() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return UINT64_MAX;
+  return round_up(limit.rlim_cur / 8, 16 * kMiB);
+}
+
 }  // namespace
 
 Status lmdb_error(int rc, const char* doing) {
@@ -72,14 +81,13 @@ tl::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how) {
 }
 
 Lmdb::Lmdb(std::string file, LmdbOptions options, Pool& writer)
-    : file_(std::move(file)), options_(options), writer_(writer) {}
+    : file_(std::move(file)), options_(options), writer_(writer) {
+  options_.map_bytes = std::min(options_.map_bytes, map_bytes_allowed());
+}
 
 Lmdb::~Lmdb() {
-  if (first_state_.txn) release(first_state_);
-  for (LmdbReader& reader : idle_) {
-    for (MDB_cursor* cursor : reader.cursors) mdb_cursor_close(cursor);
-    mdb_txn_abort(reader.txn);
-  }
+  if (first_state_.txn) readers_->release(first_state_);
+  spent_.reset(), readers_.reset();
   if (env_) mdb_env_close(env_);
 }
 
@@ -100,8 +108,9 @@ Status Lmdb::open_env() {
     TRY(paths_, LmdbPaths::open(file_));
   }
   TRY_STATUS(open_at(file_));
+  readers_.emplace(env_, databases_);
   if (paths_) {
-    TRY(first_state_, acquire());
+    TRY(first_state_, readers_->acquire());
   }
   space_ = std::make_unique<LmdbSpace>(env_);
   space_->top_up();
@@ -136,9 +145,10 @@ Status Lmdb::open_at(const std::string& file) {
   }
   MDB_txn* txn = nullptr;
   TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, 0, &txn), "opening databases"));
-  int rc = mdb_dbi_open(txn, "rows", MDB_CREATE, &rows_);
-  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, "long", MDB_CREATE, &long_);
-  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, "meta", MDB_CREATE, &meta_);
+  int rc = mdb_dbi_open(txn, "rows", MDB_CREATE, &databases_.rows);
+  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, nullptr, 0, &databases_.main);
+  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, "long", MDB_CREATE, &databases_.longs);
+  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, "meta", MDB_CREATE, &databases_.meta);
   Status ready = rc == MDB_SUCCESS ? check_format(txn) : lmdb_error(rc, "opening databases");
   if (!ready) {
     mdb_txn_abort(txn);
@@ -149,13 +159,13 @@ Status Lmdb::open_at(const std::string& file) {
 
 Status Lmdb::check_format(MDB_txn* txn) {
   MDB_val key = val_of(kFormatKey), data;
-  int rc = mdb_get(txn, meta_, &key, &data);
+  int rc = mdb_get(txn, databases_.meta, &key, &data);
   if (rc == MDB_NOTFOUND) {
     std::string value;
     Writer(value).u32(kMetadataFormat);
     std::string row = checksummed_row(RowKind::kMeta, kFormatKey, value);
     data = val_of(row);
-    return lmdb_error(mdb_put(txn, meta_, &key, &data, 0), "storing the format");
+    return lmdb_error(mdb_put(txn, databases_.meta, &key, &data, 0), "storing the format");
   }
   TRY_STATUS(lmdb_error(rc, "reading the format"));
   if (!row_intact(RowKind::kMeta, kFormatKey, view_of(data)))
@@ -170,37 +180,12 @@ Status Lmdb::check_format(MDB_txn* txn) {
 
 LmdbPaths* Lmdb::unchecked() const { return paths_ && paths_->needed() ? paths_.get() : nullptr; }
 
-Result<LmdbReader> Lmdb::acquire() {
-  if (!idle_.empty()) {
-    LmdbReader reader = idle_.back();
-    idle_.pop_back();
-    int rc = mdb_txn_renew(reader.txn);
-    for (MDB_cursor* cursor : reader.cursors)
-      if (rc == MDB_SUCCESS) rc = mdb_cursor_renew(reader.txn, cursor);
-    if (rc == MDB_SUCCESS) return reader;
-    release(reader);
-    return fail(ErrorCode::kIo, lmdb_error(rc, "renewing a read").error().message);
-  }
-  LmdbReader reader;
-  TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &reader.txn), "beginning a read"));
-  for (size_t level = 0; level < kKeyLevels; ++level) {
-    int rc = mdb_cursor_open(reader.txn, level == 0 ? rows_ : long_, &reader.cursors[level]);
-    CHECK(rc == MDB_SUCCESS);
-  }
-  return reader;
-}
-
-void Lmdb::release(LmdbReader reader) {
-  mdb_txn_reset(reader.txn);
-  idle_.push_back(reader);
-}
-
 Result<std::optional<FoldPosition>> Lmdb::position() {
-  TRY(LmdbReader reader, acquire());
+  TRY(LmdbReader reader, readers_->acquire());
   MDB_val key = val_of(kPositionKey), data;
-  int rc = mdb_get(reader.txn, meta_, &key, &data);
+  int rc = mdb_get(reader.txn, databases_.meta, &key, &data);
   std::string stored = rc == MDB_SUCCESS ? std::string(view_of(data)) : "";
-  release(reader);
+  readers_->release(reader);
   if (rc == MDB_NOTFOUND) return std::optional<FoldPosition>();
   TRY_STATUS(lmdb_error(rc, "reading the journal position"));
   if (!row_intact(RowKind::kMeta, kPositionKey, stored))
@@ -214,19 +199,8 @@ Result<std::optional<FoldPosition>> Lmdb::position() {
 }
 
 RowSpace Lmdb::space() {
-  auto reader = acquire();
-  if (!reader) return {};
-  MDB_stat stat{};
-  uint64_t pages = 0;
-  for (MDB_dbi database : {rows_, long_, meta_}) {
-    mdb_stat(reader->txn, database, &stat);
-    pages += stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
-  }
-  release(*reader);
-  MDB_envinfo file{};
-  mdb_env_info(env_, &file);
-  const uint64_t all = uint64_t{file.me_last_pgno} + 1;
-  return {pages * stat.ms_psize, (all - std::min(all, pages)) * stat.ms_psize};
+  const Result<LmdbReaders::State> state = readers_->shared();
+  return state ? (*state)->space : RowSpace();
 }
 
 namespace {
@@ -261,6 +235,18 @@ Status check_absence(MDB_cursor* cursor, RowKind kind, std::string_view key, int
 
 }  // namespace
 
+Result<std::string> Lmdb::check_path(const LmdbReader& reader, RowKind kind,
+                                     std::string_view lmdb_key, bool walking) {
+  const auto reason = walking ? LmdbPaths::Reason::kWalk : LmdbPaths::Reason::kKey;
+  if (!reader.shared || !residency_.is_noting()) return paths_->check(kind, lmdb_key, reason);
+  Result<std::string> last =
+      paths_->check(kind, lmdb_key, reason, [&](uint64_t offset, uint64_t bytes) {
+        return residency_.has(reader.shared->map, offset, bytes);
+      });
+  if (last.is(ErrorCode::kOverloaded)) return residency_.note(kind, lmdb_key, walking);
+  return last;
+}
+
 Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string_view key) {
   std::string name_space, buffer;
   for (size_t level = 0; level < kKeyLevels; ++level) {
@@ -273,9 +259,12 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
       buffer.append(lmdb_key);
       lmdb_key = buffer;
     }
-    if (LmdbPaths* paths = unchecked()) {
-      TRY(const std::string last, paths->check(kind, lmdb_key));
+    if (unchecked()) {
+      TRY(const std::string last, check_path(reader, kind, lmdb_key, false));
     }
+    const LmdbMap& map = reader.shared->map;
+    if (residency_.is_noting() && !residency_.check_path(map, kind, lmdb_key, false))
+      return row_is_cold();
     MDB_val at = val_of(lmdb_key), data;
     MDB_cursor* cursor = reader.cursors[level];
     int rc = mdb_cursor_get(cursor, &at, &data, MDB_SET_RANGE);
@@ -284,6 +273,9 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
     if (rc == MDB_NOTFOUND || view_of(at) != lmdb_key) {
       TRY_STATUS(check_absence(cursor, kind, lmdb_key, rc, at, data));
       return std::optional<std::string>();
+    }
+    if (residency_.is_noting()) {
+      TRY_STATUS(residency_.check_value(map, kind, lmdb_key, view_of(data), false));
     }
     if (!row_intact(kind, lmdb_key, view_of(data)))
       return row_corrupt(lmdb_key, "its checksum does not match");
@@ -297,21 +289,39 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
 }
 
 Result<std::optional<std::string>> Lmdb::get(std::string_view key) {
-  TRY(LmdbReader reader, acquire());
+  TRY(LmdbReader reader, readers_->share());
   auto found = look_up(reader, key);
-  release(reader);
+  readers_->release(std::move(reader));
   if (found.is(ErrorCode::kCorrupt)) on_damage(found.error());
   return found;
 }
 
 std::unique_ptr<FoldCursor> Lmdb::cursor() {
-  auto reader = acquire();
+  auto reader = readers_->share();
   if (!reader) return std::make_unique<LmdbCursor>(*this, reader.error());
-  return std::make_unique<LmdbCursor>(*this, *reader);
+  return std::make_unique<LmdbCursor>(*this, std::move(*reader));
+}
+
+Task<void> Lmdb::load(ColdRow row) {
+  Result<LmdbReaders::State> shared = readers_->shared();
+  if (growing_ || !shared) co_return;
+  auto work = [paths = unchecked(), state = std::move(*shared), row = std::move(row)]() mutable {
+    const auto reason = row.reads_on ? LmdbPaths::Reason::kWalk : LmdbPaths::Reason::kKey;
+    // The look-up hears of damage when it is repeated.
+    const bool sound = !paths || paths->check(static_cast<RowKind>(row.database), row.key, reason);
+    if (sound) load_lmdb_pages(state->map, row);
+    state.reset();  // it may be the last owner
+    return true;
+  };
+  ++loads_;
+  Pool& pool = options_.loaders ? *options_.loaders : writer_;
+  (void)co_await pool.run(std::move(work));
+  --loads_;
+  reader_gone_.set();
 }
 
 Status Lmdb::verify() {
-  TRY(LmdbReader reader, acquire());
+  TRY(LmdbReader reader, readers_->acquire());
   Status result;
   for (size_t level = 0; level < 2 && result; ++level) {
     RowKind kind = level == 0 ? RowKind::kRoot : RowKind::kLong;
@@ -335,7 +345,7 @@ Status Lmdb::verify() {
                                                      "written: restore it or rebuild this node",
                                                      rows, stat.ms_entries));
   }
-  release(reader);
+  readers_->release(reader);
   return result;
 }
 

@@ -1,5 +1,5 @@
-// Lmdb: the FoldTarget on disk. LMDB runs fully synced; reads are on the loop thread in short
-// transactions, writes on one thread of their own. Databases, key encoding and row format:
+// Lmdb: the FoldTarget on disk. LMDB runs fully synced; reads are on the loop thread, writes on one
+// thread of their own. Databases, key encoding and row format:
 // docs/internals/formats/metadata.md.
 #pragma once
 
@@ -15,33 +15,21 @@
 #include "base/async/loop.h"
 #include "base/core/limits.h"
 #include "store/meta/fold_target.h"
+#include "store/meta/lmdb_readers.h"
 #include "store/meta/lmdb_space.h"
 #include "store/meta/row_space.h"
 
 namespace covey {
 
-inline constexpr size_t kLmdbKeyBytesMax = 511;
-inline constexpr size_t kNamespaceBytes = 8;
-// A key (or the rest of one) of this many bytes or more is cut: its first bytes name a namespace in
-// the database "long" where the rest stands.
-inline constexpr size_t kRootChunkBytes = kLmdbKeyBytesMax;
-inline constexpr size_t kLongChunkBytes = kLmdbKeyBytesMax - kNamespaceBytes;
-inline constexpr size_t kKeyLevels = 3;  // enough for kKvKeyBytesMax
-static_assert(kRootChunkBytes + 2 * kLongChunkBytes > kKvKeyBytesMax);
-
 struct LmdbOptions {
-  uint64_t map_bytes = 64 * kGiB;  // address space, not memory or disk; doubled when it is full
+  // Address space, not memory or disk: less under `ulimit -v`, and doubled when it is full.
+  uint64_t map_bytes = 64 * kGiB;
+  Pool* loaders = nullptr;  // for cold pages; it outlives the Lmdb. Null: the writer reads them
   // Pages are checked before LMDB reads them, until a check() has passed (lmdb_paths.h).
   bool check_as_read = false;
 };
 
 class LmdbPaths;
-
-// A read transaction with a cursor per level of the key encoding.
-struct LmdbReader {
-  MDB_txn* txn = nullptr;
-  MDB_cursor* cursors[kKeyLevels] = {};
-};
 
 class Lmdb : public FoldTarget {
  public:
@@ -54,6 +42,10 @@ class Lmdb : public FoldTarget {
   Result<std::optional<FoldPosition>> position() override;
   Result<std::optional<std::string>> get(std::string_view key) override;
   std::unique_ptr<FoldCursor> cursor() override;
+  void note_cold_rows(std::vector<ColdRow>* cold, TimePoint now) override {
+    residency_.note_in(growing_ ? nullptr : cold, now);
+  }
+  Task<void> load(ColdRow row) override;
   Task<Status> fold(std::shared_ptr<const MemTable> rows, FoldPosition position) override;
   RowSpace space();
   bool roomy() const override { return space_->roomy(); }
@@ -77,8 +69,10 @@ class Lmdb : public FoldTarget {
   Status create_file(const std::string& folder);
   Status open_at(const std::string& file);
   Status check_format(MDB_txn* txn);
-  Result<LmdbReader> acquire();
-  void release(LmdbReader reader);
+  Task<Status> grow_map();
+  // As LmdbPaths::check. Errors: also row_is_cold(). REQUIRES: there are paths.
+  Result<std::string> check_path(const LmdbReader& reader, RowKind kind, std::string_view lmdb_key,
+                                 bool walking);
   Result<std::optional<std::string>> look_up(LmdbReader& reader, std::string_view key);
   // Null: LMDB may read any page.
   LmdbPaths* unchecked() const;
@@ -88,11 +82,14 @@ class Lmdb : public FoldTarget {
   Pool& writer_;
   MDB_env* env_ = nullptr;
   std::unique_ptr<LmdbSpace> space_;
-  MDB_dbi rows_ = 0, long_ = 0, meta_ = 0;
-  std::vector<LmdbReader> idle_;  // reset transactions, kept for their slot
-  bool long_cursor_ = false;      // there is one
-  bool growing_ = false;          // the map is to be moved: no transaction may be under way
-  Event long_gone_;
+  LmdbDatabases databases_;
+  std::optional<LmdbReaders> readers_;
+  LmdbReaders::State spent_;  // the state before the shared one, until the writer ends it
+  LmdbResidency residency_;
+  size_t loads_ = 0;          // under way
+  bool long_cursor_ = false;  // there is one
+  bool growing_ = false;      // the map is to be moved: no transaction may be under way
+  Event reader_gone_;         // the long cursor, or a load
   std::unique_ptr<LmdbPaths> paths_;
   LmdbReader first_state_;  // keeps what paths_ reads
 };

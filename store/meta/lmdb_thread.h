@@ -1,4 +1,5 @@
-// LmdbThread: the one thread that writes to LMDB. Work runs in order; results go back to the loop.
+// LmdbThread: the one thread that writes to LMDB, or those that read its cold pages. Work begins in
+// order; results go back to the loop.
 #pragma once
 
 #include <condition_variable>
@@ -7,6 +8,7 @@
 #include <mutex>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "base/async/loop.h"
 
@@ -14,15 +16,17 @@ namespace covey {
 
 class LmdbThread : public Pool {
  public:
-  explicit LmdbThread(Loop& loop) : loop_(loop), thread_([this] { work(); }) {}
+  explicit LmdbThread(Loop& loop, size_t threads = 1) : loop_(loop) {
+    while (threads_.size() < threads) threads_.emplace_back([this] { work(); });
+  }
   // Finishes what was submitted.
   ~LmdbThread() override {
     {
       std::lock_guard lock(mutex_);
       stop_ = true;
     }
-    wake_.notify_one();
-    thread_.join();
+    wake_.notify_all();
+    for (std::thread& thread : threads_) thread.join();
   }
   void submit(std::function<void()> work, std::function<void()> done) override {
     {
@@ -52,7 +56,7 @@ class LmdbThread : public Pool {
   std::condition_variable wake_;
   std::deque<std::pair<std::function<void()>, std::function<void()>>> jobs_;
   bool stop_ = false;
-  std::thread thread_;
+  std::vector<std::thread> threads_;
 };
 
 }  // namespace covey

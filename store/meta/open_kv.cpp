@@ -11,10 +11,10 @@
 namespace covey {
 namespace {
 
-// A KvStore that owns its LMDB. The bases are destroyed in reverse: store, LMDB, thread.
+// A KvStore that owns its LMDB. The bases are destroyed in reverse: store, LMDB, threads.
 struct LocalParts {
-  explicit LocalParts(Loop& loop) : thread(loop) {}
-  LmdbThread thread;
+  explicit LocalParts(Loop& loop) : thread(loop), loaders(loop, kColdReadsAtOnce) {}
+  LmdbThread thread, loaders;
   std::unique_ptr<Lmdb> lmdb;
 };
 
@@ -71,6 +71,7 @@ Task<Result<std::unique_ptr<Kv>>> open_local_kv(KvOptions options, Runtime runti
   }
   LmdbOptions lmdb_options;
   lmdb_options.check_as_read = options.check_as_read;
+  lmdb_options.loaders = &parts->loaders;
   CO_TRY(parts->lmdb, Lmdb::open(options.dir + "/meta.mdb", lmdb_options, parts->thread));
   auto store = std::make_unique<LocalKv>(std::move(options), runtime, std::move(parts));
   Status opened = co_await store->open();

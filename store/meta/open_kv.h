@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/async/disk_waits.h"
 #include "base/async/runtime.h"
 #include "base/core/limits.h"
 #include "store/meta/fold_target.h"
@@ -33,6 +34,7 @@ struct KvOptions {
   // Called once when the disk failed. Its state is unknown then, so nothing more is acknowledged:
   // main() ends the process. Writes that wait fail with kIo.
   std::function<void(const Error&)> fatal;
+  DiskWaits* waits = nullptr;  // hears of commits and cold reads; may be null
 
   // Called once, later on the loop, when a look-up, a scan or verify() met damage in LMDB's file.
   std::function<void(const Error&)> damaged;
@@ -57,7 +59,7 @@ struct KvOptions {
 // kIo, kNoSpace. `target` and what `runtime` refers to outlive the store.
 Task<Result<std::unique_ptr<Kv>>> open_kv(KvOptions options, Runtime runtime, FoldTarget& target);
 
-// The same on real LMDB, with its writer thread, both owned by the store.
+// The same on real LMDB, with its threads, all owned by the store.
 Task<Result<std::unique_ptr<Kv>>> open_local_kv(KvOptions options, Runtime runtime);
 
 // Which full disk makes the store refuse writes that only add data, such as a put of a few KiB.

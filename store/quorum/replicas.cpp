@@ -86,6 +86,19 @@ Distance distance_of(const Topology& topology) {
   return {farthest, std::max(farthest, kUsualMax) - kUsualMax};
 }
 
+Duration quorum_disk_wait(const Topology& topology, const Replicas& at) {
+  auto wait_of = [&](const NodeId& node) { return topology.disk_wait(node).any; };
+  if (std::ranges::all_of(at.all, [&](const NodeId& node) { return wait_of(node) == Duration(0); }))
+    return Duration(0);
+  std::vector<NodeId> nodes = at.all, quorum;
+  std::ranges::stable_sort(nodes, {}, wait_of);
+  for (const NodeId& node : nodes) {
+    if (topology.alive(node)) quorum.push_back(node);
+    if (at.sets.quorum(quorum)) return wait_of(node);
+  }
+  return Duration(0);
+}
+
 bool has_distant_member(const Topology& topology) {
   const auto layout = topology.layout();
   return layout && std::ranges::any_of(layout->current.members, [&](const Member& member) {

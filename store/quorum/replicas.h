@@ -49,6 +49,8 @@ struct Distance {
   Duration beyond_usual{0};  // the part of it that the fixed limits have no room for
 };
 Distance distance_of(const Topology& topology);
+// How long the slowest disk of the quickest live quorum takes. Zero: no quorum needs a slow disk.
+Duration quorum_disk_wait(const Topology& topology, const Replicas& at);
 // Whether some member is at a distant site.
 bool has_distant_member(const Topology& topology);
 

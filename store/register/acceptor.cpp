@@ -95,17 +95,19 @@ std::optional<Acceptor::Outcome> Acceptor::fenced(PartitionId partition, const F
   return out;
 }
 
+bool has_event_streams(Kv& kv, PartitionId id) {
+  const std::string streams = register_store_prefix(TableId::kEventStreams, id);
+  auto it = kv.scan(streams, prefix_end(streams));
+  return it->valid() || !it->status();
+}
+
 Acceptor::Outcome Acceptor::prepare(PartitionId id, const Ballot& ballot) {
   Outcome out;
   auto state = partition(id, out.after);
   if (!state) return refusal(state.error());
   if (ballot < state->promised) return nack(state->promised, out.after);
   out.reply.promised = ballot;
-  {
-    const std::string streams = register_store_prefix(TableId::kEventStreams, id);
-    auto it = kv_.scan(streams, prefix_end(streams));
-    if (it->valid() || !it->status()) out.reply.text.emplace();
-  }
+  if (has_event_streams(kv_, id)) out.reply.text.emplace();
   if (ballot == state->promised) return out;
   history_.begin(id, state->promised);
   state->promised = ballot;

@@ -127,6 +127,8 @@ class Acceptor {
   Positions positions_;
 };
 
+// Whether the partition has stream rows here, or may have.
+bool has_event_streams(Kv& kv, PartitionId partition);
 // A failure of this replica as an answer.
 Acceptor::Outcome refusal(const Error& error);
 

@@ -17,7 +17,8 @@ Task<Result<std::string>> look_for_attachment(ReplicaCalls& calls, ReplicasRef a
   request.attachments.push_back({owner, std::move(suffix), {}});
   Error error{ErrorCode::kUnavailable, "no replica that answered has the attachment", {}};
   for (const NodeId& node : calls.nearest(*at)) {
-    Reply reply = co_await calls.ask(node, request, calls.within(kAttachmentReadStep, deadline));
+    Reply reply =
+        co_await calls.ask(node, request, calls.within(*at, kAttachmentReadStep, deadline));
     if (reply.answer == Answer::kYes && reply.text) co_return std::move(*reply.text);
     if (reply.answer == Answer::kYes) without.push_back(node);
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kCorrupt)
@@ -47,7 +48,7 @@ Task<Status> put_attachments(ReplicaCalls& calls, PartitionId partition,
   request.key.partition = partition;
   request.attachments = std::move(rows);
   request.fence = fence;
-  co_return co_await calls.on_quorum(at, std::move(request), deadline);
+  co_return co_await calls.on_quorum_patiently(at, std::move(request), deadline);
 }
 
 }  // namespace covey

@@ -1,6 +1,7 @@
 #include "store/register/calls.h"
 
 #include "store/register/attempt.h"
+#include "store/register/damage.h"
 
 namespace covey {
 
@@ -42,7 +43,11 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint 
                                      Replies replies) {
   request.epoch = at->epoch;
   ask_others(replies, *at, request, deadline);
-  if (at->self_in) ask_self(replies, replica_.decide(request));
+  if (at->self_in && request.verb == Verb::kPrepare) {
+    ask_self(replies, replica_.decide(request));
+  } else if (at->self_in) {
+    ask_self(replies, std::move(request));
+  }
   Error error = no_quorum();
   while (true) {
     for (const auto& [node, reply] : replies.answers()) {
@@ -60,6 +65,27 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint 
   }
 }
 
+Task<Status> ReplicaCalls::on_quorum_patiently(ReplicasRef at, Request request, TimePoint deadline,
+                                               Replies replies) {
+  while (true) {
+    const TimePoint until = extended(deadline);
+    Status done = co_await on_quorum(at, request, until, replies);
+    if (!done.is(ErrorCode::kUnavailable) || clock().now() < until || !in_time(deadline))
+      co_return done;
+  }
+}
+
+Task<Status> ReplicaCalls::load_as_holder(const Request& request, TimePoint deadline) {
+  while (true) {
+    const bool loaded = co_await replica_.load(request, clock().after(kFailOverAfter));
+    if (loaded) co_return Status();
+    const Result<ReplicasRef> at = replicas(request.key.partition);
+    if (!at || !in_time(deadline) || first(**at) != self_)
+      co_return fail(ErrorCode::kUnavailable, "a disk with metadata is too slow",
+                     std::string(kSlowMetadata));
+  }
+}
+
 bool ReplicaCalls::healthy(const NodeId& node) const {
   return node == self_ || (!suspects_.contains(node) && topology_.alive(node));
 }
@@ -71,8 +97,10 @@ std::vector<NodeId> ReplicaCalls::nearest(const Replicas& at) const {
 NodeId ReplicaCalls::first(const Replicas& at) const {
   std::vector<NodeId> by_distance;
   if (!at.alone() && spans_sites(topology_)) by_distance = holder_order(topology_, at);
-  for (const NodeId& node : by_distance.empty() ? at.all : by_distance)
-    if (healthy(node)) return node;
+  for (const bool needs_quick_reads : {true, false})
+    for (const NodeId& node : by_distance.empty() ? at.all : by_distance)
+      if (healthy(node) && (!needs_quick_reads || topology_.disk_wait(node).read < kFailOverAfter))
+        return node;
   for (const NodeId& node : at.all)
     if (!suspects_.contains(node)) return node;
   return at.all.front();

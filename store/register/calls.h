@@ -10,6 +10,7 @@
 #include "proto/peers.h"
 #include "store/quorum/gather.h"
 #include "store/quorum/sites.h"
+#include "store/register/deadlines.h"
 #include "store/register/replica.h"
 
 namespace covey {
@@ -29,12 +30,13 @@ struct SentUnder {
   Ballot ballot;  // zero: nothing is given up
 };
 
-class ReplicaCalls {
+class ReplicaCalls : public Deadlines {
  public:
   // Everything outlives it; `scope` joins who waits for an answer.
   ReplicaCalls(Runtime& runtime, const Topology& topology, Peers& peers, Placement& placement,
                Replica& replica, Holdings& holdings, Scope& scope)
-      : runtime_(runtime),
+      : Deadlines(runtime.clock, topology, scope),
+        runtime_(runtime),
         topology_(topology),
         peers_(peers),
         placement_(placement),
@@ -79,31 +81,26 @@ class ReplicaCalls {
   // kStale, kNoSpace, kUnavailable.
   Task<Status> on_quorum(ReplicasRef at, Request request, TimePoint deadline, Replies replies = {});
 
+  // The same for an operation that is only this. It asks again while slow disks put the deadline
+  // off.
+  Task<Status> on_quorum_patiently(ReplicasRef at, Request request, TimePoint deadline,
+                                   Replies replies = {});
+
   // ---- who answers
 
   bool healthy(const NodeId& node) const;
   // Did not answer in time: others are asked first until it does.
   void suspect(const NodeId& node);
   std::vector<NodeId> nearest(const Replicas& at) const;
-  // The first that is healthy: whoever is asked to write.
+  // Whoever is asked to write: the first that is healthy, and does not wait for its metadata.
   NodeId first(const Replicas& at) const;
 
-  // ---- time
+  // ---- waiting
 
-  // An operation may go on: its deadline has not come, and this node does not stop.
-  bool in_time(TimePoint deadline) const {
-    return runtime_.clock.now() < deadline && !scope_.stop_requested();
-  }
-  // The end of a step that takes at most `step` in one room.
-  TimePoint within(Duration step, TimePoint deadline = {INT64_MAX}) {
-    const TimePoint now = runtime_.clock.now();
-    return std::min(deadline, now + step + 2 * distance(now).round_trip);
-  }
-  // The caller's deadline, later where sites are so far apart that a request cannot meet it.
-  TimePoint allowing_for_distance(TimePoint deadline) {
-    return deadline + kRoundTripsMax * distance(runtime_.clock.now()).beyond_usual;
-  }
   Clock& clock() const { return runtime_.clock; }
+  // Replica::load for the partition's holder. It gives up when another replica can take its place.
+  // Errors: kUnavailable with kSlowMetadata.
+  Task<Status> load_as_holder(const Request& request, TimePoint deadline);
   // Before another try: between `min` and twice that.
   Task<void> pause(Duration min);
   // Before another try against a rival holder: at times so long that the rival can finish.
@@ -111,13 +108,7 @@ class ReplicaCalls {
   Task<void> back_off(Duration step = {});
 
  private:
-  static constexpr int kRoundTripsMax = 8;  // of one operation
   Task<void> probe(NodeId node);
-  const Distance& distance(TimePoint now) {
-    if (now >= distance_known_until_)
-      distance_ = distance_of(topology_), distance_known_until_ = now + std::chrono::seconds(1);
-    return distance_;
-  }
 
   Runtime& runtime_;
   const Topology& topology_;
@@ -128,8 +119,6 @@ class ReplicaCalls {
   Scope& scope_;
   const NodeId self_;
   std::set<NodeId> suspects_;
-  Distance distance_;
-  TimePoint distance_known_until_;
 };
 
 }  // namespace covey

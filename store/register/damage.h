@@ -1,4 +1,4 @@
-// What a replica whose own promise cannot be read says to itself: another one may be the holder.
+// What a replica that cannot read its own rows says to itself: another one may be the holder.
 #pragma once
 
 #include <string_view>
@@ -6,5 +6,6 @@
 namespace covey {
 
 inline constexpr std::string_view kDamagedPromise = "damaged-promise";  // Error::detail
+inline constexpr std::string_view kSlowMetadata = "slow-metadata";      // likewise
 
 }  // namespace covey

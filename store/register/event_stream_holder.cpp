@@ -77,7 +77,8 @@ Task<Result<ChangePage>> EventStreamHolder::own_page(StreamName stream, Ballot b
   if (!SEEDED_BUG("feed-passes-guarded")) {
     CO_TRY_STATUS(co_await await_writes(stream.partition, last, Writes::kGuarded, deadline));
   }
-  CO_TRY(Positions::Page read, replica_.acceptor().positions().read(stream, after, last, limit));
+  CO_TRY(Positions::Page read,
+         co_await replica_.acceptor().positions().read_loaded(stream, after, last, limit));
   const Rank newest = holdings_.last_rank(stream.partition);  // that a row of the page may have
   CO_TRY_STATUS(co_await await_writes(stream.partition, newest, Writes::kAll, deadline));
   if (SEEDED_BUG("feed-late")) last = holdings_.last_rank(stream.partition);

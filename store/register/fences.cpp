@@ -29,7 +29,7 @@ Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadlin
     CO_TRY(at, calls_.replicas(partition));
     request.epoch = at->epoch;
     replies = Replies();
-    raised = co_await calls_.on_quorum(at, request, deadline, replies);
+    raised = co_await calls_.on_quorum_patiently(at, request, deadline, replies);
     // The bucket's row is written already, so a disk that is behind is waited for.
     if (!raised.is(ErrorCode::kOverloaded) || !calls_.in_time(deadline - 2 * kBusyPause)) break;
     co_await calls_.pause(kBusyPause);

@@ -30,6 +30,7 @@ Request about_leases(Verb verb, const Replicas& at, PartitionId partition, NodeM
 
 Task<bool> await_lease_holders(ReplicaCalls& calls, ReplicasRef at, PartitionId partition,
                                Majority majority, Replies replies, TimePoint deadline) {
+  deadline = calls.extended(deadline);
   auto without = [&at](NodeMask mask, const std::vector<NodeId>& nodes) {
     return static_cast<NodeMask>(mask & ~at->mask_of(nodes));
   };

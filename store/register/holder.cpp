@@ -5,6 +5,7 @@
 
 #include "base/core/check.h"
 #include "base/core/seeded_bug.h"
+#include "store/register/damage.h"
 
 namespace covey {
 
@@ -45,12 +46,20 @@ Task<Result<std::string>> Holder::execute(RegisterKey key, Mutation mutation, Ti
   }
   std::string store_key = register_store_key(key);
   if (!turns_.try_take(store_key)) {
-    bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
+    bool turn = co_await take_turn(store_key, deadline);
     if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
   }
   auto done = co_await execute_locked(std::move(key), store_key, std::move(mutation), deadline);
   turns_.release(store_key);
   co_return done;
+}
+
+Task<bool> Holder::take_turn(std::string store_key, TimePoint deadline) {
+  while (true) {
+    const TimePoint until = calls_.extended(deadline);
+    const bool turn = co_await turns_.take(calls_.clock(), store_key, until);
+    if (turn || calls_.clock().now() < until || !calls_.in_time(deadline)) co_return turn;
+  }
 }
 
 Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string store_key,
@@ -85,12 +94,14 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
           co_await decide(*table, key, mutation, ballot, state, known != nullptr, deadline);
       if (!decided) {
         Setback& setback = decided.error();
+        if (setback.error.detail == kSlowMetadata) co_return tl::unexpected<Error>(setback.error);
         if (setback.again && setback.error.code != ErrorCode::kNoSpace) continue;
         if (!setback.again) holdings_.learnt.keep(store_key, std::move(state));
         co_return tl::unexpected<Error>(std::move(setback.error));
       }
       write = std::move(*decided);
     }
+    CO_TRY_STATUS(co_await load_write(key, write, mutation, deadline));
     if (mutation.block && !writer_.may_guard(key.partition)) co_return block_late();
     const std::optional<Rank> rank = holdings_.next_rank(key.partition, ballot);
     if (!rank) continue;
@@ -124,6 +135,27 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
     if (!written.error().again) break;
   }
   co_return tl::unexpected<Error>(std::move(error));
+}
+
+// Nothing may suspend between a write's rank and this replica's Accept, so its rows are loaded now.
+Task<Status> Holder::load_write(const RegisterKey& key, const RegisterTable::Write& write,
+                                const Mutation& mutation, TimePoint deadline) {
+  Request accept;
+  accept.verb = Verb::kAccept;
+  accept.key = key, accept.fence = mutation.fence;
+  accept.entry.tombstone = write.tombstone, accept.entry.row = write.row;
+  for (const RegisterTable::Write::Companion& row : write.companions) {
+    Companion one;
+    one.name = {row.table, row.key};
+    one.entry.tombstone = row.tombstone, one.entry.row = row.row;
+    accept.companions.push_back(std::move(one));
+  }
+  if (holdings_.streams.records(key)) {
+    const RegisterTable& table = *tables_.find(key.table);
+    const auto change = table.change_of(key.key, mutation, write, {}, calls_.clock().wall_now());
+    if (change) accept.companions.push_back({{change->table, change->key}, {}});
+  }
+  co_return co_await calls_.load_as_holder(accept, deadline);
 }
 
 Task<bool> Holder::learn_at_home(const RegisterTable& table, RegisterKey key,

@@ -104,16 +104,18 @@ bool may_be_collected(const std::vector<Replies::Answer>& answers, std::string_v
 // ---- one key
 
 Task<Result<KeyState>> Learner::learn(RegisterKey key, Ballot ballot, TimePoint deadline) {
-  CO_TRY(ReplicasRef at, calls_.replicas(key.partition));
-  if (at->epoch != ballot.epoch) {
-    holdings_.drop(key.partition, ballot);
-    co_return fail(ErrorCode::kStale, "the layout has changed");
-  }
   Request request;
   request.verb = Verb::kLearn;
-  request.epoch = at->epoch;
+  request.epoch = ballot.epoch;
   request.key = std::move(key);
   request.ballot = ballot;
+  CO_TRY_STATUS(co_await calls_.load_as_holder(request, deadline));
+  CO_TRY(ReplicasRef at, calls_.replicas(request.key.partition));
+  if (at->epoch != ballot.epoch) {
+    holdings_.drop(request.key.partition, ballot);
+    co_return fail(ErrorCode::kStale, "the layout has changed");
+  }
+  deadline = calls_.extended(deadline);
   Acceptor::Outcome own = replica_.decide(request);
   if (own.reply.answer == Answer::kNack) {
     holdings_.saw(own.reply.promised);
@@ -130,9 +132,12 @@ Task<Result<KeyState>> Learner::learn(RegisterKey key, Ballot ballot, TimePoint 
 // lost.
 Task<std::optional<KeyState>> Learner::learn_here(RegisterKey key, Ballot ballot,
                                                   std::optional<NearAnswer> near) {
-  const auto at = calls_.replicas(key.partition);
-  if (!at || (*at)->epoch != ballot.epoch) co_return std::nullopt;
-  Reply own = co_await replica_.finish(replica_.acceptor().learn(key, ballot));
+  Request request;
+  request.verb = Verb::kLearn, request.key = std::move(key), request.ballot = ballot;
+  const bool loaded = co_await replica_.load(request, calls_.clock().after(kFailOverAfter));
+  const auto at = calls_.replicas(request.key.partition);
+  if (!loaded || !at || (*at)->epoch != ballot.epoch) co_return std::nullopt;
+  Reply own = co_await replica_.finish(replica_.acceptor().learn(request.key, ballot));
   if (!said_yes(own) || (own.present && !own.entry.committed)) co_return std::nullopt;
   KeyState state;
   state.unconfirmed = summary_of(own);
@@ -195,6 +200,9 @@ Task<bool> Learner::again(const Request& request, NodeId node, Replies replies,
 
 Task<Result<std::vector<Replies::Answer>>> Learner::ask_rows(ReplicasRef at, Request request,
                                                              TimePoint deadline) {
+  CO_TRY_STATUS(co_await calls_.load_as_holder(request, deadline));
+  if (calls_.epoch() != at->epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
+  deadline = calls_.extended(deadline);
   Replies replies;
   calls_.ask_others(replies, *at, request, deadline);
   calls_.ask_self(replies, replica_.decide(request));

@@ -206,19 +206,26 @@ Task<std::optional<std::string>> ReadLeases::confirm_page(PartitionId partition,
   const std::string& needed_until = wanted.pages == 1 ? begin + '\0' : wanted.end;
   if (reach(*lease, begin, wanted.fence) >= needed_until) co_return std::nullopt;
   begin = std::min(lease->confirmed.reach(begin), wanted.end);
-  auto question = confirmation_of(kv_, partition, begin, lease->confirmed.next(begin, wanted.end));
-  if (!question) co_return std::nullopt;
+  const std::string until = lease->confirmed.next(begin, wanted.end);
+  auto question = co_await kv_.read([&] { return confirmation_of(kv_, partition, begin, until); });
+  lease = find(partition, round);
+  if (!question || !lease) co_return std::nullopt;
   question->epoch = lease->epoch, question->fence = wanted.fence;
 
   const std::string head = encode_request(*question);
   const TimePoint deadline = calls_.within(kConfirmStep);
   std::vector<NodeId> asked;
-  for (const auto& [node, until] : lease->grants) asked.push_back(node);
+  for (const auto& grant : lease->grants) asked.push_back(grant.first);
   if (SEEDED_BUG("lease-any-majority"))
     asked = {calls_.nearest(**calls_.replicas(partition)).back()};
   Replies replies;
   for (const NodeId& node : asked) calls_.ask(replies, node, head, deadline);
   co_await replies.rest();
+  auto look_ups = [&] {
+    for (const auto& [node, reply] : replies.answers())
+      (void)keys_behind(replica_.acceptor(), partition, reply);
+  };
+  co_await kv_.load(look_ups);
   lease = find(partition, round);
   if (!lease || replies.who(said_yes).size() < replies.asked()) co_return std::nullopt;
 

@@ -34,6 +34,8 @@ class ReadLeases {
   // Answer kReadLeased and kRangeLeased. Any answer but Yes means: ask a quorum. A miss asks for
   // the lease and the confirmation in the background. A range may have rows in doubt.
   Reply read(const RegisterKey& key, Want want, const Fence& fence);
+  // Before read(); as Replica::load.
+  Task<bool> load(const Request& read, TimePoint deadline) { return replica_.load(read, deadline); }
   Task<Reply> range(Request query);
   // Answers kForget.
   void forget(PartitionId partition);

@@ -7,6 +7,8 @@
 namespace covey {
 namespace {
 
+// Then a quorum is asked, which may have quicker disks.
+constexpr Duration kColdLeasedRead = std::chrono::milliseconds(20);
 constexpr Duration kQuorumPatience = std::chrono::seconds(1);  // of a read that may be stale
 
 }  // namespace
@@ -58,13 +60,14 @@ Task<Result<ReadResult>> LocalReads::read(ReadMode mode, RegisterKey key, bool w
   if (const std::optional<NodeId> holder = lease_holder(key.partition)) {
     const Want want = with_inline ? Want::kRowInline : Want::kRow;
     std::optional<Reply> reply;
+    Request request;
+    request.verb = Verb::kReadLeased;
+    request.epoch = calls_.epoch();
+    request.key = key, request.want = want, request.fence = fence;
     if (*holder == calls_.self()) {
-      reply = leases_.read(key, want, fence);
+      const bool loaded = co_await leases_.load(request, calls_.within(kColdLeasedRead));
+      if (loaded) reply = leases_.read(key, want, fence);
     } else {
-      Request request;
-      request.verb = Verb::kReadLeased;
-      request.epoch = calls_.epoch();
-      request.key = key, request.want = want, request.fence = fence;
       reply = co_await near_.ask(*holder, std::move(request));
     }
     if (reply && said_yes(*reply)) {

@@ -16,6 +16,12 @@ Status Replica::placed(PartitionId partition, uint32_t under) {
 
 Task<Result<std::vector<Merged>>> Replica::merge(PartitionId partition, uint32_t under,
                                                  std::vector<MergeRow> rows) {
+  auto look_ups = [&] {
+    KvVersion after = 0;
+    (void)acceptor_.partition(partition, after);
+    for (const MergeRow& row : rows) look_up_replaced(row.key, row.entry);
+  };
+  co_await kv_.load(look_ups);
   CO_TRY_STATUS(placed(partition, under));
   WriteBatch batch;
   std::vector<Merged> merged;
@@ -51,6 +57,10 @@ Task<Result<std::vector<Merged>>> Replica::merge(PartitionId partition, uint32_t
 
 Task<Status> Replica::merge_fences(PartitionId partition, uint32_t under,
                                    std::vector<Fence> fences) {
+  auto look_ups = [&] {
+    for (const Fence& fence : fences) (void)acceptor_.fenced(partition, fence);
+  };
+  co_await kv_.load(look_ups);
   CO_TRY_STATUS(placed(partition, under));
   WriteBatch batch;
   for (const Fence& fence : fences) {
@@ -65,6 +75,12 @@ Task<Status> Replica::merge_fences(PartitionId partition, uint32_t under,
 
 Task<Result<size_t>> Replica::collect(PartitionId partition, uint32_t under,
                                       std::vector<CommitNotice> tombstones) {
+  auto look_ups = [&] {
+    KvVersion after = 0;
+    (void)acceptor_.partition(partition, after);
+    for (const CommitNotice& one : tombstones) (void)kv_.get(register_store_key(one.key));
+  };
+  co_await kv_.load(look_ups);
   CO_TRY_STATUS(placed(partition, under));
   WriteBatch batch;
   CO_TRY(size_t dropped, acceptor_.collect(partition, tombstones, batch));

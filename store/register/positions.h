@@ -49,6 +49,14 @@ class Positions {
   // The first positions in (after, last]. Errors: kCorrupt.
   Result<Page> read(const StreamName& stream, const Rank& after, const Rank& last,
                     size_t limit) const;
+  // The same through Kv::read.
+  Task<Result<Page>> read_loaded(StreamName stream, Rank after, Rank last, size_t limit) const {
+    return kv_.read([=, this] { return read(stream, after, last, limit); });
+  }
+  // Before count(), as Kv::load.
+  Task<bool> load(StreamName stream, Rank after, size_t most) const {
+    return kv_.load([=, this] { (void)count(stream, after, most); });
+  }
   // How many positions follow `after`, up to `most`.
   size_t count(const StreamName& stream, const Rank& after, size_t most) const;
 

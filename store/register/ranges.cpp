@@ -179,7 +179,7 @@ Task<Result<RangePage>> RangeReader::range(RangeQuery query, TimePoint deadline)
 
 Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef at,
                                                  TimePoint deadline) {
-  const TimePoint until = calls_.within(kRangeStep, deadline);
+  const TimePoint until = calls_.within(*at, kRangeStep, deadline);
   std::vector<NodeId> order = calls_.nearest(*at);
   Request request = request_of(query);
   request.epoch = at->epoch;

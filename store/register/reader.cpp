@@ -38,9 +38,12 @@ Task<Result<ReadResult>> KeyReader::read(RegisterKey key, bool with_inline, Fenc
     if (tries > 0) co_await calls_.pause(kRetryPause);
     CO_TRY(ReplicasRef at, calls_.replicas(wanted.key.partition));
     if (at->alone()) {
-      const Want want = with_inline ? Want::kRowInline : Want::kRow;
-      Reply reply =
-          co_await replica_.finish(replica_.acceptor().read(wanted.key, want, wanted.fence));
+      Request request;
+      request.verb = Verb::kRead;
+      request.key = wanted.key, request.fence = wanted.fence;
+      request.want = with_inline ? Want::kRowInline : Want::kRow;
+      Reply reply = co_await replica_.answer(std::move(request));
+      if (!said_yes(reply) && at->epoch != calls_.epoch()) continue;
       if (is_stale(reply)) co_return bucket_changed();
       if (!said_yes(reply)) co_return fail(reply.code, reply.message, reply.detail);
       co_return co_await result_of(std::move(wanted), std::move(reply));
@@ -68,7 +71,7 @@ Task<Result<ReadResult>> KeyReader::read_left(RegisterKey key, bool with_inline,
   Replies replies;
   for (const NodeId& node : at->others)
     if (calls_.healthy(node)) calls_.ask(replies, node, head, until);
-  if (at->self_in) calls_.ask_self(replies, replica_.acceptor().read(key, request.want, fence));
+  if (at->self_in) calls_.ask_self(replies, std::move(request));
   while (!replies.complete()) {
     bool arrived = co_await calls_.more(replies, until);
     if (!arrived) break;
@@ -117,7 +120,7 @@ KeyReader::Judged KeyReader::judge(const Replicas& at, const Replies& replies) {
 }
 
 Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
-  const TimePoint until = calls_.within(kReadStep, wanted.deadline);
+  const TimePoint until = calls_.within(*at, kReadStep, wanted.deadline);
   const Want full = wanted.with_inline ? Want::kRowInline : Want::kRow;
   Request request;
   request.verb = Verb::kRead;
@@ -138,7 +141,7 @@ Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
   };
   ask_until(at->sets.next.empty() ? order.size() / 2 + 1 : order.size());
   request.want = full;
-  if (here) calls_.ask_self(replies, replica_.decide(request));
+  if (here) calls_.ask_self(replies, std::move(request));
 
   const TimePoint hedge = calls_.clock().after(kHedgeAfter);
   Judged judged;
@@ -221,7 +224,7 @@ Task<Attempt<Reply>> KeyReader::fetch(RegisterKey key, Judged judged, Want want,
 }
 
 Task<Attempt<ReadResult>> KeyReader::relay(Wanted wanted, ReplicasRef at, Judged judged) {
-  const TimePoint until = calls_.within(kReadStep, wanted.deadline);
+  const TimePoint until = calls_.within(*at, kReadStep, wanted.deadline);
   auto found = co_await fetch(wanted.key, judged, Want::kAll, wanted.fence, until);
   if (!found) co_return tl::unexpected<Setback>(std::move(found.error()));
   if (!belong(found->entry, found->companions)) co_return try_again();

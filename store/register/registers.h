@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/async/disk_waits.h"
 #include "base/async/runtime.h"
 #include "base/core/ids.h"
 #include "base/core/result.h"
@@ -27,6 +28,9 @@
 #include "store/register/read_mode.h"
 
 namespace covey {
+
+// Slow disks put the deadline of a call off by so much at most: the usual one is 4 s away.
+inline constexpr Duration kDeadlineExtensionMax = kDiskPatience - std::chrono::seconds(4);
 
 struct RegisterKey {
   TableId table{};

@@ -7,10 +7,30 @@
 #include "base/core/seeded_bug.h"
 
 namespace covey {
+namespace {
+
+Reply unavailable_here(std::string why) {
+  return refusal(Error{ErrorCode::kUnavailable, std::move(why), {}}).reply;
+}
+
+}  // namespace
 
 Task<Reply> Replica::answer(Request request) {
   if (request.verb == Verb::kRange) co_return co_await range(std::move(request));
-  Acceptor::Outcome outcome = decide(request);
+  const uint32_t epoch = placement_.epoch();
+  const bool took_part = placement_.of(request.key.partition).has_value();
+  const bool reads = only_reads(request.verb);
+  Acceptor::Outcome outcome;
+  auto look_ups = [&] {
+    if (reads) outcome = decide(request);
+    if (!reads) look_up(request);
+  };
+  const bool loaded = co_await kv_.load(look_ups, clock_.after(kDiskPatience));
+  if (!loaded) co_return unavailable_here("a disk with metadata is too slow");
+  // The partition may have left this node, and its rows may be gone.
+  if (placement_.epoch() != epoch || (took_part && !placement_.of(request.key.partition)))
+    co_return unavailable_here("the layout has changed");
+  if (!reads) outcome = decide(request);
   if (outcome.reply.answer == Answer::kYes) {
     if (request.verb == Verb::kPrepare)
       holdings_.promised(request.key.partition, request.ballot, clock_);
@@ -114,15 +134,20 @@ Task<Reply> Replica::range(Request query) {
   const uint32_t epoch = placement_.epoch();
   RangeWalk walker(kv_, acceptor_.dead_runs(), walk_limits_, query);
   while (true) {
-    if (auto refused = acceptor_.fenced(query.key.partition, query.fence))
-      co_return co_await finish(std::move(*refused));
-    const Result<bool> more = walker.step();
+    std::optional<Acceptor::Outcome> refused;
+    Result<bool> more = false;
+    // A step that meets a cold row keeps what it has found, and the next one goes on there.
+    auto step = [&] {
+      refused = acceptor_.fenced(query.key.partition, query.fence);
+      if (!refused) more = walker.step();
+    };
+    const bool loaded = co_await kv_.load(step, clock_.after(kDiskPatience));
+    if (!loaded) co_return unavailable_here("a disk with metadata is too slow");
+    if (placement_.epoch() != epoch) co_return unavailable_here("the layout has changed");
+    if (refused) co_return co_await finish(std::move(*refused));
     if (!more) co_return refusal(more.error()).reply;
     if (!*more) break;
     co_await loop_.yield();
-    // The partition may have left this node, and its rows may be gone.
-    if (placement_.epoch() != epoch)
-      co_return refusal(Error{ErrorCode::kUnavailable, "the layout has changed", {}}).reply;
   }
   rows_walked_ += walker.rows_read();
   Walk& walk = walker.result();

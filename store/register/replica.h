@@ -19,6 +19,9 @@ inline constexpr Duration kReliefMax = std::chrono::milliseconds(300);
 // A row leaves after the last piece of its block, so only a lost packet keeps it waiting.
 inline constexpr Duration kBlockFollowsWithin = std::chrono::seconds(1);
 
+// Whether a replica answers it without any change.
+bool only_reads(Verb verb);
+
 class Replica {
  public:
   // Everything outlives it.
@@ -27,6 +30,7 @@ class Replica {
       : clock_(runtime.clock),
         loop_(runtime.loop),
         kv_(kv),
+        tables_(tables),
         placement_(placement),
         holdings_(holdings),
         grants_(grants),
@@ -35,7 +39,14 @@ class Replica {
   // What another node asks. A promise to it ends what this node holds. Completes when what the
   // reply reports is durable.
   Task<Reply> answer(Request request);
-  // What this node asks of itself, in two steps: decided at once, then answered.
+  // What this node asks of itself, in three steps: loaded (Kv::load), decided at once, and
+  // answered.
+  Task<bool> load(const Request& request, TimePoint deadline) {
+    return kv_.load([this, &request] { look_up(request); }, deadline);
+  }
+  // The look-ups of Acceptor::accept and Acceptor::merge for one row, for Kv::load.
+  void look_up_replaced(const RegisterKey& key, const Entry& fresh);
+  Kv& kv() { return kv_; }
   Acceptor::Outcome decide(const Request& request);
   Task<Reply> finish(Acceptor::Outcome outcome);
   // Stores attachments ahead of their row, each in a batch of its own. A row that is written again
@@ -52,7 +63,8 @@ class Replica {
 
   // Hears of each row that this replica learns to be chosen, whoever wrote it.
   std::function<void(const RegisterKey&, const Rank&)> on_chosen = [](auto&, auto&) {};
-  // The rows are chosen.
+  // The rows are chosen. It blocks unless they were just written, or load() has got them as a
+  // Verb::kCommitted.
   void mark_committed(const std::vector<CommitNotice>& notices);
   // The disk is behind: a write waits for relief() first, before it looks anything up.
   bool behind() const { return kv_.busy(); }
@@ -88,6 +100,7 @@ class Replica {
   uint64_t rows_walked() const { return rows_walked_; }
 
  private:
+  void look_up(const Request& request);
   Acceptor::Outcome outcome_of(const Request& request);
   Task<Reply> range(Request query);
   std::vector<Attachment> lacking(PartitionId partition, std::vector<Attachment> all);
@@ -97,6 +110,7 @@ class Replica {
   Clock& clock_;
   Loop& loop_;
   Kv& kv_;
+  const TableSet& tables_;
   Placement& placement_;
   Holdings& holdings_;
   LeaseGrants& grants_;

@@ -16,7 +16,12 @@ constexpr Duration kPingEvery = std::chrono::milliseconds(200);
 constexpr int kBoundProposalsMax = 3;
 
 // What another node may spend on a request: less than is left here, so that its answer arrives.
-uint32_t budget_ms(Duration left) {
+// That node puts the deadline off by itself if disks are slow.
+uint32_t budget_ms(const ReplicaCalls& calls, TimePoint deadline) {
+  constexpr Duration kLateBudget = std::chrono::seconds(1);
+  const TimePoint now = calls.clock().now();
+  const Duration left =
+      std::max(deadline, std::min(calls.extended(deadline), now + kLateBudget)) - now;
   return static_cast<uint32_t>(left.count() * 9 / 10 / 1'000'000);
 }
 
@@ -24,9 +29,22 @@ uint32_t budget_ms(Duration left) {
 
 Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadline,
                                    Replies replies) {
-  calls_.ask(replies, to, std::move(head), deadline);
+  calls_.ask(replies, to, head, calls_.extended(deadline));
   co_await calls_.more(replies, calls_.within(kFailOverAfter, deadline));
-  while (replies.answers().empty() && calls_.in_time(deadline)) {
+  bool repeated = false;
+  while (calls_.in_time(deadline)) {
+    if (!replies.answers().empty()) {
+      // Slow disks have put the deadline off. The holder knows a proposal that comes again.
+      const Reply& first = replies.answers().front().reply;
+      if (first.answer != Answer::kError || first.code != ErrorCode::kTimeout ||
+          calls_.extended(deadline) == deadline)
+        break;
+      replies.answers().erase(replies.answers().begin());
+      co_await calls_.pause(kPingEvery);
+      repeated = true;
+      if (replies.answers().empty()) calls_.ask(replies, to, head, calls_.extended(deadline));
+      continue;
+    }
     // Slow or gone? A holder is left to finish while it answers pings.
     const Request ping;
     Reply pong = co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter));
@@ -41,7 +59,10 @@ Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadli
   bool lost = reply.answer == Answer::kError &&
               (reply.code == ErrorCode::kTimeout || reply.code == ErrorCode::kCancelled ||
                reply.code == ErrorCode::kCorrupt);
-  if (reply.answer == Answer::kError && reply.code == ErrorCode::kUnavailable)
+  // The refusal of a repetition says nothing of the first proposal.
+  lost = lost || (repeated && reply.answer == Answer::kError &&
+                  (reply.code == ErrorCode::kUnavailable || reply.code == ErrorCode::kOverloaded));
+  if (!lost && reply.answer == Answer::kError && reply.code == ErrorCode::kUnavailable)
     sent.delivered = false;
   sent.answered = !lost && sent.delivered;
   sent.reply = std::move(reply);
@@ -67,7 +88,7 @@ Request Router::proposal_of(const RegisterKey& key, const Mutation& mutation, ui
   request.attachments = mutation.attachments;
   request.fence = mutation.fence;
   request.guard.block = mutation.block;
-  request.budget_ms = budget_ms(deadline - calls_.clock().now());
+  request.budget_ms = budget_ms(calls_, deadline);
   if (bound && topology_.layout()->level >= kSlowLinesLevel && holder_.can_find(key, mutation)) {
     request.above = ranks_[key.partition];
     request.up_to = request.above.ballot;
@@ -83,6 +104,7 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
     if (to == calls_.self()) {
       if (replica_.behind()) co_await replica_.relief(deadline);
       auto done = co_await holder_.execute(key, mutation, deadline);
+      if (!done && done.error().detail == kSlowMetadata) continue;
       if (done || done.error().detail != kDamagedPromise) co_return done;
       auto other = std::find_if(at->others.begin(), at->others.end(),
                                 [this](const NodeId& node) { return calls_.healthy(node); });
@@ -143,7 +165,7 @@ Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried, R
   request.attachments.clear();
   for (const NodeId& node : at->all) {
     if (node == tried || !calls_.healthy(node)) continue;
-    if (calls_.clock().now() >= deadline) break;
+    if (calls_.clock().now() >= calls_.extended(deadline)) break;
     if (node == calls_.self()) {
       Mutation mutation;
       mutation.operation = request.operation;
@@ -151,7 +173,7 @@ Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried, R
       mutation.fence = request.fence;
       co_return co_await holder_.find(request.key, std::move(mutation), request.above, deadline);
     }
-    request.budget_ms = budget_ms(deadline - calls_.clock().now());
+    request.budget_ms = budget_ms(calls_, deadline);
     Sent sent = co_await propose(node, encode_request(request), deadline);
     if (!sent.answered) continue;
     Reply& reply = sent.reply;

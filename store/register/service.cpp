@@ -226,6 +226,7 @@ Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage messag
     case Verb::kCommitted:
       for (const CommitNotice& notice : request->notices)
         holdings_.heard(notice.key, notice.rank.ballot);
+      co_await replica_.load(*request, Kv::kNoDeadline);
       replica_.mark_committed(request->notices);
       co_return out;  // nobody waits for an answer
     case Verb::kStored:
@@ -260,6 +261,11 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, Request request) {
 }
 
 Task<Reply> RegisterService::serve_placed(NodeId from, Request request) {
+  // Replica::answer loads for the others.
+  if (request.guard.block || request.verb == Verb::kConfirm || request.verb == Verb::kReadLeased) {
+    const bool loaded = co_await replica_.load(request, clock_.after(kDiskPatience));
+    if (!loaded) co_return refuse(ErrorCode::kUnavailable, "a disk with metadata is too slow");
+  }
   if (request.verb == Verb::kAccept && request.guard.block && !replica_.is_overtaken(request)) {
     const bool stored =
         co_await replica_.completes_quorum(request.key.partition, *request.guard.block);

@@ -10,7 +10,7 @@ namespace covey {
 Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
   const RegisterKey head = head_of(key);
   const std::string store_key = register_store_key(head);
-  bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
+  bool turn = co_await take_turn(store_key, deadline);
   if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
   Status done = tl::unexpected<Error>(no_quorum());
   while (calls_.in_time(deadline)) {
@@ -43,7 +43,7 @@ Task<Result<std::optional<Entry>>> Holder::settle_change(RegisterKey key, Ballot
                                                          TimePoint deadline) {
   RegisterKey head = head_of(key);
   const std::string store_key = register_store_key(head);
-  bool turn = co_await turns_.take(calls_.clock(), store_key, deadline);
+  bool turn = co_await take_turn(store_key, deadline);
   if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
   auto settled = co_await settle_under(ballot, std::move(head), std::move(key), Rank{}, deadline);
   turns_.release(store_key);

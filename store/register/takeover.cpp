@@ -1,5 +1,7 @@
 #include "store/register/takeover.h"
 
+#include <utility>
+
 #include "base/core/seeded_bug.h"
 #include "store/register/attempt.h"
 #include "store/register/damage.h"
@@ -17,13 +19,20 @@ bool has_stream_rows(const Reply& promise) { return said_yes(promise) && promise
 }  // namespace
 
 Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) {
+  bool loaded = false;
   while (true) {
     std::optional<Ballot> held = holdings_.held(partition);
     if (held && held->epoch == calls_.epoch()) co_return *held;
     if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
+    if (!std::exchange(loaded, true)) {
+      Request prepare;
+      prepare.verb = Verb::kPrepare, prepare.key.partition = partition;
+      CO_TRY_STATUS(co_await calls_.load_as_holder(prepare, deadline));
+      continue;
+    }
     Takeover& one = takeovers_[partition];  // map nodes stay where they are
     if (one.under_way) {
-      co_await one.ended.wait_until(calls_.clock(), deadline);
+      co_await one.ended.wait_until(calls_.clock(), calls_.extended(deadline));
       continue;
     }
     one.under_way = true;
@@ -118,7 +127,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     Replies replies;
     const TimePoint began = calls_.clock().now();
     Status done = co_await calls_.on_quorum(at, std::move(request),
-                                            calls_.within(kTakeOverStep, deadline), replies);
+                                            calls_.within(*at, kTakeOverStep, deadline), replies);
     // Another node may have gone above it meanwhile; then this replica has promised that.
     auto now = replica_.acceptor().partition(partition, after);
     if (done && now && now->promised <= ballot && ballot.epoch == calls_.epoch())
@@ -127,7 +136,8 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     if (error.code == ErrorCode::kNoSpace || error.code == ErrorCode::kCorrupt) break;
     // The rival's promises take as long as these. On slow disks that is far more than a round trip.
     const TimePoint ended = calls_.clock().now();
-    const Duration step = std::min(ended - began, (deadline - ended) / kStepsInDeadline);
+    const Duration step =
+        std::min(ended - began, (calls_.extended(deadline) - ended) / kStepsInDeadline);
     co_await calls_.back_off(done ? step : Duration::zero());
   }
   co_return fail(error.code, error.message);

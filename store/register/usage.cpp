@@ -66,7 +66,7 @@ UsageRows::State& UsageRows::state_of(PartitionId partition) {
   if (!state.known) {
     auto row = kv_.get(counted_store_key(partition));
     state.counted = row && *row;
-    state.known = true;
+    state.known = !row.is(ErrorCode::kOverloaded);  // a cold row
   }
   return state;
 }
@@ -95,6 +95,12 @@ void UsageRows::replaced(const RegisterTable& table, const RegisterKey& key,
   if (!state.counted && store_key >= state.walked) return;
   auto bucket = BucketId::from_bytes(std::string_view(key.key).substr(0, BucketId::kSize));
   if (bucket) add(key.partition, *bucket, change, batch);
+}
+
+void UsageRows::look_up(const RegisterKey& key) {
+  (void)state_of(key.partition);
+  auto bucket = BucketId::from_bytes(std::string_view(key.key).substr(0, BucketId::kSize));
+  if (bucket) (void)kv_.get(usage_store_key(key.partition, *bucket));
 }
 
 void UsageRows::add(PartitionId partition, const BucketId& bucket, const Usage& change,
@@ -172,6 +178,19 @@ Status UsageRows::walk(PartitionId partition, State& state, size_t& left, WriteB
 }
 
 Task<Result<bool>> UsageRows::count_some(std::vector<PartitionId> partitions) {
+  auto look_ups = [&] {
+    size_t left = kUsageWalkRows;
+    for (PartitionId partition : partitions) {
+      const State& state = state_of(partition);
+      for (const RegisterTable* table : tables_.counted()) {
+        const std::string begin = register_store_prefix(table->id(), partition);
+        if (left == 0 || state.counted || state.walked >= prefix_end(begin)) continue;
+        auto rows = kv_.scan(std::max(begin, state.walked), prefix_end(begin));
+        for (; rows->valid() && left > 0; --left) rows->next();
+      }
+    }
+  };
+  co_await kv_.load(look_ups);
   WriteBatch batch;
   std::vector<PartitionId> walked;
   size_t left = kUsageWalkRows;

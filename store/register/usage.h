@@ -32,10 +32,20 @@ class UsageRows {
   // caller then adds the row and writes the batch at once.
   void replaced(const RegisterTable& table, const RegisterKey& key, std::string_view store_key,
                 const EntryView* old, const Entry& fresh, WriteBatch& batch);
+  // The look-ups of replaced(), for Kv::load.
+  void look_up(const RegisterKey& key);
 
   bool counted(PartitionId partition) { return state_of(partition).counted; }
   // By bucket. Errors: kUnavailable (not counted yet), kCorrupt.
   Result<std::map<BucketId, Usage>> of(PartitionId partition);
+  // The same through Kv::read.
+  Task<Result<std::map<BucketId, Usage>>> read(PartitionId partition) {
+    return kv_.read([this, partition] { return of(partition); });
+  }
+  // Loads what counted() and of() read, of all partitions.
+  Task<void> load() {
+    return kv_.load_rows(table_begin(TableId::kUsages), table_end(TableId::kUsages));
+  }
 
   // Goes on with the walk over partitions that are not counted yet. False: all of `partitions` are
   // counted. Errors: as Kv::write.

@@ -28,8 +28,12 @@ RangeWalk::RangeWalk(Kv& kv, DeadRuns& runs, const WalkLimits& limits, const Req
 }
 
 Result<bool> RangeWalk::step() {
-  if (next_ >= end_) return false;
-  auto it = kv_.scan(std::move(next_), end_);
+  if (next_ >= end_) {
+    walk_.digest ^= digested_;
+    return false;
+  }
+  auto it = kv_.scan(next_, end_);
+  const size_t visited_before = visited_;
   size_t dead_work = 0;  // live rows are limited by the size of the page
   while (goes_on(*it)) {
     TRY(const EntryView row, view_entry(it->value()));
@@ -43,6 +47,10 @@ Result<bool> RangeWalk::step() {
       dead_work += work;
     }
   }
+  // After a cold row the step is called again.
+  if (!it->status() && visited_ > visited_before)
+    next_ =
+        folded_ > 0 ? prefix_end(base_ + walk_.last.substr(0, folded_)) : base_ + walk_.last + '\0';
   TRY_STATUS(it->status());
   walk_.digest ^= digested_;
   return false;
@@ -80,7 +88,7 @@ inline void RangeWalk::visit(KvIterator& it, const EntryView& row) {
     walk_.visits.push_back(
         {std::string(key), row.rank, live, fold > 0, !row.committed, std::string(bytes)});
   }
-  walk_.last.assign(key);
+  walk_.last.assign(key), folded_ = fold;
   if (live && ++live_ == query_.limit) {
     walk_.cut = true;
   } else if (fold == 0) {
@@ -93,6 +101,7 @@ inline void RangeWalk::visit(KvIterator& it, const EntryView& row) {
 Result<size_t> RangeWalk::pass_dead(KvIterator& it) {
   constexpr size_t kJumpCostsRows = 16;
   const DeadRun* ahead = runs_.from(it.key());
+  folded_ = 0;
   DeadRun run;
   run.first = it.key(), run.digest_before = walk_.digest;
   for (; run.rows < limits_.run_rows && goes_on(it); it.next()) {

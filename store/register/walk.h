@@ -55,6 +55,7 @@ class RangeWalk {
   const std::string base_, end_;  // of store keys
   std::string next_;              // where the next step begins
   Walk walk_;
+  size_t folded_ = 0;  // bytes of the last key that are a common prefix; 0: none
   size_t visited_ = 0, jumped_ = 0, digested_ = 0, row_bytes_ = 0;
   size_t live_ = 0;  // items: live rows outside prefixes, and prefixes
 };

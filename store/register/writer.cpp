@@ -139,7 +139,7 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline, OnStored on
       co_return result;
     holdings_.drop(partition, result.rank.ballot);
   }
-  TimePoint until = calls_.within(kAcceptStep, deadline);
+  TimePoint until = calls_.within(*at, kAcceptStep, deadline);
   calls_.ask_others(replies, *at, accept, until, {partition, result.rank.ballot});
   bool waits = true;
   if (guarded) waits = co_await pass_guard(at, accept, replies, until);
@@ -228,8 +228,8 @@ Task<Status> RowWriter::learn_fence(RegisterKey key, Ballot ballot, Fence fence,
   Replies replies;
   Status asked;
   if (!at->alone())
-    asked = co_await calls_.on_quorum(at, std::move(request), calls_.within(kAcceptStep, deadline),
-                                      replies);
+    asked = co_await calls_.on_quorum(at, std::move(request),
+                                      calls_.within(*at, kAcceptStep, deadline), replies);
   if (asked.is(ErrorCode::kStale)) co_await raise_fence(partition, fence);
   if (!asked) co_return asked;
   if (fences_learnt_.size() >= kFencesLearntMax) fences_learnt_.clear();
@@ -246,8 +246,7 @@ Task<void> RowWriter::raise_fence(PartitionId partition, Fence missed) {
   request.key.partition = partition;
   request.fence = missed;
   ++request.fence.generation;
-  Acceptor::Outcome raised = replica_.decide(request);
-  const Reply done = co_await replica_.finish(std::move(raised));
+  const Reply done = co_await replica_.answer(std::move(request));
   if (done.answer != Answer::kYes) log_debug("a fence was not raised: {}", done.message);
 }
 
@@ -280,6 +279,14 @@ Task<SendResult> RowWriter::recommit(RegisterKey key, KeyState state, Ballot bal
   auto attachments = co_await attachments_of(key.partition, state, deadline);
   if (!attachments) {
     result.error = std::move(attachments.error());
+    co_return result;
+  }
+  Request rows;  // what the Accept will look up
+  rows.verb = Verb::kAccept;
+  rows.key = key, rows.fence = fence, rows.entry = state.entry, rows.companions = state.companions;
+  Status loaded = co_await calls_.load_as_holder(rows, deadline);
+  if (!loaded) {
+    result.error = std::move(loaded).error();
     co_return result;
   }
   const std::optional<Rank> rank = holdings_.next_rank(key.partition, ballot);

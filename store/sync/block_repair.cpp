@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/sync/waiting_repairs.h"
 
 namespace covey {
@@ -125,12 +126,12 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   if (!replicas.self_in)
     co_return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
   if (!replicas.self_keeps_blocks) {
-    CO_TRY(std::vector<BlockKey> lost, blocks_.repairs().waiting(partition));
+    CO_TRY(std::vector<BlockKey> lost, co_await blocks_.repairs().read_waiting(partition));
     const auto is_alive = [this](const NodeId& node) { return topology_.alive(node); };
     if (!lost.empty() && std::ranges::all_of(replicas.others, is_alive)) {
       WaitingRepairs queue(runtime_, kv_, blocks_, partition);
       CO_TRY_STATUS(co_await queue.give_up_unneeded(std::move(lost)));
-      CO_TRY(lost, blocks_.repairs().waiting(partition));
+      CO_TRY(lost, co_await blocks_.repairs().read_waiting(partition));
     }
     checks_.note_as_arbiter(partition, !lost.empty());
     co_return Report();
@@ -155,7 +156,7 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
 
 Task<Status> BlockRepair::run_through(CatchUp& run) {
   const PartitionId partition = run.partition;
-  CO_TRY(std::vector<BlockKey> waiting, blocks_.repairs().waiting(partition));
+  CO_TRY(std::vector<BlockKey> waiting, co_await blocks_.repairs().read_waiting(partition));
   WaitingRepairs queue(runtime_, kv_, blocks_, partition);
   size_t silent = 0;
   CO_TRY_STATUS(co_await from_all(run, silent));
@@ -163,8 +164,10 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
     CO_TRY_STATUS(co_await complete_cut(run));
   }
   CO_TRY_STATUS(co_await check_rows(run, silent));
-  CO_TRY(const bool has_needed,
-         queue.has_needed(silent > 0, knows_lost_objects && knows_lost_objects()));
+  auto needs_one = [&] {
+    return queue.has_needed(silent > 0, knows_lost_objects && knows_lost_objects());
+  };
+  CO_TRY(const bool has_needed, co_await kv_.read(needs_one));
   run.place->lacking = run.place->lacking || has_needed;
   if (run.unrestored && lacks({partition, *run.unrestored})) {
     run.place->lacking = true;
@@ -215,7 +218,10 @@ Task<Status> BlockRepair::complete_cut(CatchUp& run) {
   for (Walk& walk = run.place->own_cut; !walk.whole;) {
     CO_TRY_STATUS(still(run));
     const auto after = walk.after ? std::optional(walk.after->version) : std::nullopt;
-    CO_TRY(const auto rows, blocks_.coverage().rows(run.partition, after, kCutAtOnce));
+    auto next_rows = [&] { return blocks_.coverage().rows(run.partition, after, kCutAtOnce); };
+    CO_TRY(const auto rows, co_await kv_.read(next_rows));
+    for (const auto& one : rows)
+      co_await load_version(blocks_.segments().index(), run.partition, one.first);
     std::vector<Wanted> wanted;
     for (const auto& [version, row] : rows)
       for (uint32_t pair = 0; row.cut && pair < row.pairs; ++pair)
@@ -263,8 +269,12 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node) {
     CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
                                                                kListedAtOnce, until));
     std::vector<Wanted> wanted;
-    for (const BlockList::Item& item : list.items)
-      want(run.partition, {item.id, item.bytes}, wanted);
+    auto want_listed = [&] {
+      wanted.clear();
+      for (const BlockList::Item& item : list.items)
+        want(run.partition, {item.id, item.bytes}, wanted);
+    };
+    co_await kv_.load(want_listed);
     CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
     if (!list.items.empty()) walk.after = list.items.back().id;
     walk.whole = !list.more || list.items.empty();
@@ -289,6 +299,7 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
       if (batch.failed) batch.failed = fail(ErrorCode::kTimeout, "a block comes from elsewhere");
       break;
     }
+    co_await load_block(blocks_.segments().index(), key);
     if (!lacks(key)) {  // it has come from there
       no_longer_open(batch, one);
       continue;
@@ -406,10 +417,14 @@ Task<Status> BlockRepair::check_rows(CatchUp& run, size_t silent) {
   NamedBlocks names = run.place->names.value_or(NamedBlocks(kv_, run.partition));
   while (!names.done()) {
     CO_TRY_STATUS(still(run));
-    CO_TRY(NamedBlocks::Some some, names.next());
+    CO_TRY(NamedBlocks::Some some, co_await names.read_next());
     std::vector<Wanted> wanted;
     for (const NamedBlocks::Named& one : some.blocks) {
-      want(run.partition, {one.id, one.bytes}, wanted);
+      auto want_named = [&, before = wanted.size()] {
+        wanted.resize(before);
+        want(run.partition, {one.id, one.bytes}, wanted);
+      };
+      co_await kv_.load(want_named);
       if (wanted.size() < kBlockIdsMax - 1) continue;
       CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
       wanted.clear();
@@ -463,6 +478,9 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
     const Status restored = co_await fetch_all(run, topology_.self(), wanted);
     if (!restored) co_return restored;
   }
+  co_await kv_.load([&] {
+    for (const Wanted& one : wanted) (void)lacks({run.partition, one.id});
+  });
   std::erase_if(wanted, [&](const Wanted& one) { return !lacks({run.partition, one.id}); });
   if (wanted.empty()) co_return Status();
   run.place->lacking = run.place->lacking || of_objects;

@@ -38,6 +38,7 @@ Job BucketUsage::job() {
 Task<Status> BucketUsage::count(Scope& scope) {
   UsageRows& usage = registers_.acceptor().usage();
   for (bool more = true; more && !scope.stop_requested();) {
+    co_await usage.load();
     const uint32_t epoch = topology_.layout()->epoch;
     const uint64_t forgotten = usage.forgotten();
     std::vector<PartitionId> mine;
@@ -109,7 +110,7 @@ Task<Result<PeerMessage>> BucketUsage::serve(NodeId, PeerMessage message) {
       next = partition;
       break;
     }
-    auto found = registers_.acceptor().usage().of(partition);
+    auto found = co_await registers_.acceptor().usage().read(partition);
     if (!found) continue;  // another replica may know
     if (question.bucket) {
       auto one = found->extract(*question.bucket);

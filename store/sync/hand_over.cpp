@@ -6,6 +6,7 @@
 #include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
+#include "store/block/block_loads.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -37,7 +38,7 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
   WorkBudget budget(runtime_.clock);
   while (!so_far.whole) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
-           blocks_.segments().index().list(partition, so_far.last, kHandedAtOnce));
+           co_await read_places(blocks_.segments().index(), partition, so_far.last, kHandedAtOnce));
     for (const BlockIndex::Listed& one : found) {
       if (topology_.layout()->epoch != at.epoch)
         co_return fail(ErrorCode::kStale, "the layout changed: look at the partition again");
@@ -127,7 +128,7 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
   std::optional<BlockId> after;
   for (bool more = true; more;) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
-           blocks_.segments().index().list(partition, after, at_once));
+           co_await read_places(blocks_.segments().index(), partition, after, at_once));
     more = found.size() == at_once;
     if (found.empty() || replicas.empty()) break;
     if (verified && runtime_.clock.now() >= deadline)

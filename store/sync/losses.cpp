@@ -108,6 +108,7 @@ Task<Result<std::set<VersionId>>> Losses::manifests_with(std::set<VersionId> ver
   std::string next = table_begin(TableId::kAttachments), end = table_end(TableId::kAttachments);
   const char manifest = manifest_suffix(0)[0];
   for (bool more = true; more;) {
+    co_await kv_.load_rows(next, end, kRowsAtOnce);
     auto rows = kv_.scan(next, end);
     for (size_t looked = 0; rows->valid() && looked < kRowsAtOnce; ++looked, rows->next()) {
       std::string_view key = rows->key();
@@ -149,6 +150,7 @@ Task<Status> Losses::find_names() {
   for (TableId table : kObjectTables) {
     std::string next = table_begin(table), end = table_end(table);
     for (bool more = true; more && found.size() < kObjectsMax;) {
+      co_await kv_.load_rows(next, end, kRowsAtOnce);
       auto rows = kv_.scan(next, end);
       for (size_t looked = 0; rows->valid() && looked < kRowsAtOnce; ++looked, rows->next()) {
         next = std::string(rows->key()) + '\0';

@@ -8,7 +8,7 @@
 namespace covey {
 namespace {
 
-constexpr size_t kNamingRowsAtOnce = 64;  // every dozen may be a page that the disk has to bring
+constexpr size_t kNamingRowsAtOnce = 64;
 constexpr size_t kBlocksAtOnce = 8192;
 
 template <class Extents>
@@ -54,6 +54,13 @@ Status NamedBlocks::add(const NamedData& data, Some& some) const {
     if (found < object.chunks) some.unclear = true;
   }
   return {};
+}
+
+Task<Result<NamedBlocks::Some>> NamedBlocks::read_next() {
+  return kv_.read([this, table = table_, after = after_] {
+    table_ = table, after_ = after;
+    return next();
+  });
 }
 
 Result<NamedBlocks::Some> NamedBlocks::next() {

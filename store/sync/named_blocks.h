@@ -35,6 +35,8 @@ class NamedBlocks {
   // What the next rows name, a bounded number of them, perhaps nothing; done() says when no row is
   // left. A block may come more than once. Errors: kCorrupt, kIo.
   Result<Some> next();
+  // The same through Kv::read.
+  Task<Result<Some>> read_next();
   bool done() const { return table_ == kNamingTables.size(); }
   // Adds what `data` names, and its objects' manifests. Errors: kIo.
   Status add(const NamedData& data, Some& some) const;

@@ -75,15 +75,22 @@ Task<Result<std::set<VersionId>>> named_versions(Loop& loop, Kv& kv, SegmentStor
   };
   NamedBlocks rows(kv, home);
   while (!rows.done()) {
-    CO_TRY(NamedBlocks::Some some, rows.next());
+    CO_TRY(NamedBlocks::Some some, co_await rows.read_next());
     take(some);
     co_await loop.yield();
   }
   // A row leaves its table for the garbage in one step, so this comes after.
+  co_await kv.load_rows(table_begin(TableId::kGarbage), table_end(TableId::kGarbage));
   NamedBlocks::Some displaced;
-  CO_TRY_STATUS(add_garbage(kv, home, rows, displaced));
+  std::set<VersionId> referenced;
+  auto look_ups = [&]() -> Status {
+    displaced = {}, referenced.clear();
+    TRY_STATUS(add_garbage(kv, home, rows, displaced));
+    return add_referenced(kv, segments, home, suspects, referenced);
+  };
+  CO_TRY_STATUS(co_await kv.read(look_ups));
   take(displaced);
-  CO_TRY_STATUS(add_referenced(kv, segments, home, suspects, names));
+  names.merge(referenced);
   co_return unclear ? std::move(wanted) : std::move(names);
 }
 

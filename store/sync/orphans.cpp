@@ -4,6 +4,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/meta/refused.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
@@ -155,7 +156,7 @@ Task<Result<std::set<VersionId>>> Orphans::old_versions(PartitionId home) {
   std::optional<BlockId> after;
   for (bool more = true; more;) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
-           blocks_.segments().index().list(home, after, kSearchedAtOnce));
+           co_await read_places(blocks_.segments().index(), home, after, kSearchedAtOnce));
     more = found.size() == kSearchedAtOnce;
     for (const BlockIndex::Listed& one : found) {
       (one.written > since ? fresh : old).insert(one.id.version);
@@ -172,6 +173,7 @@ Task<Result<std::set<VersionId>>> Orphans::with_attachments(PartitionId home) {
   const std::string prefix = register_store_prefix(TableId::kAttachments, home);
   std::string begin = prefix;
   for (bool more = true; more;) {
+    co_await kv_.load_rows(begin, prefix_end(prefix), kSearchedAtOnce);
     auto rows = kv_.scan(begin, prefix_end(prefix));
     for (size_t looked = 0; rows->valid() && looked < kSearchedAtOnce; ++looked, rows->next()) {
       begin = std::string(rows->key()) + '\0';
@@ -206,6 +208,7 @@ Task<Status> Orphans::find_own_refusals() {
   std::string begin = table_begin(TableId::kRefused);
   std::string end = table_end(TableId::kRefused);
   for (bool more = true; more;) {
+    co_await kv_.load_rows(begin, end, kSearchedAtOnce);
     auto rows = kv_.scan(begin, end);
     for (size_t looked = 0; rows->valid() && looked < kSearchedAtOnce; ++looked, rows->next()) {
       begin = std::string(rows->key()) + '\0';
@@ -230,12 +233,12 @@ Task<Result<Orphans::Suspects>> Orphans::suspects(PartitionId home) {
   }
   CO_TRY(std::set<VersionId> objects, co_await with_attachments(home));
   // The only copy of an orphan may have been damaged. Its repair ends when the version is refused.
-  CO_TRY(const std::vector<BlockKey> lacking, blocks_.repairs().waiting(home));
+  CO_TRY(const std::vector<BlockKey> lacking, co_await blocks_.repairs().read_waiting(home));
   for (const BlockKey& block : lacking) objects.insert(block.id.version);
   if (old.empty() && objects.empty() && !own_.contains(home)) co_return Suspects();
   NamedBlocks names(kv_, home);
   while (!names.done()) {  // most are named by a row: those first, while it costs one walk
-    CO_TRY(NamedBlocks::Some some, names.next());
+    CO_TRY(NamedBlocks::Some some, co_await names.read_next());
     for (const NamedBlocks::Named& one : some.blocks)
       old.erase(one.id.version), objects.erase(one.id.version);
     for (const VersionId& object : some.objects) objects.erase(object);
@@ -249,6 +252,7 @@ Task<Result<Orphans::Suspects>> Orphans::suspects(PartitionId home) {
   for (const VersionId& version : old) {
     // What its first record says of it; without one the careful answer.
     bool part = true;
+    co_await load_version(blocks_.segments().index(), home, version);
     auto first = blocks_.segments().index().first_of(home, version);
     if (first) {
       auto head = co_await blocks_.segments().head_of({home, *first});
@@ -259,8 +263,18 @@ Task<Result<Orphans::Suspects>> Orphans::suspects(PartitionId home) {
   co_return left;
 }
 
+// The rows that a judgement of these versions looks up.
+Task<void> Orphans::load(PartitionId home, Suspects suspects) {
+  for (const Suspect& one : suspects) {
+    co_await load_version(blocks_.segments().index(), home, one.version);
+    const std::string attachments = attachment_store_key(home, one.version, "");
+    co_await kv_.load_rows(attachments, prefix_end(attachments));
+  }
+}
+
 // What this replica answers a judge. Where it answers kRefused its refusal is durable.
 Task<Result<std::vector<Orphans::Answer>>> Orphans::refuse(NodeId judge, Question question) {
+  co_await load(question.home, question.suspects);
   auto layout = topology_.layout();
   if (!layout || question.home >= layout->current.partitions())
     co_return fail(ErrorCode::kUnavailable, "this node has not joined the cluster yet");
@@ -313,6 +327,7 @@ void Orphans::forget_own(PartitionId home, const VersionId& version) {
 }
 
 Task<Status> Orphans::lift(NodeId judge, PartitionId home, Suspects suspects) {
+  co_await load(home, suspects);
   WriteBatch batch;
   std::string mine = encode_pending({judge, home});
   for (const Suspect& one : suspects) {
@@ -326,12 +341,13 @@ Task<Status> Orphans::lift(NodeId judge, PartitionId home, Suspects suspects) {
 
 // REQUIRES: every replica has refused these versions.
 Task<Status> Orphans::drop(PartitionId home, Suspects suspects) {
+  co_await load(home, suspects);
   for (const Suspect& one : suspects) {
     if (!blocks_.segments().index().refused(one.version))
       continue;  // lifted: a committed row names it
     // In the same turn as the look: whoever stores them again afterwards lifts the refusal.
     CO_TRY_STATUS(co_await drop_attachments(home, one.version));
-    CO_TRY_STATUS(co_await blocks_.drop_local(home, one.version));
+    CO_TRY_STATUS(co_await blocks_.segments().drop(home, one.version));
     forget_own(home, one.version);
   }
   co_return Status();
@@ -439,7 +455,7 @@ Task<Result<PeerMessage>> Orphans::serve(NodeId from, PeerMessage request) {
       co_return reply;
     }
     case Ask::kHints: {
-      CO_TRY(Answer any, hints_here());
+      CO_TRY(Answer any, co_await kv_.read([this] { return hints_here(); }));
       reply.head += static_cast<char>(any);
       co_return reply;
     }

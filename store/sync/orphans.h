@@ -78,6 +78,7 @@ class Orphans final : public PeerHandler {
   bool young(PartitionId home, const VersionId& version);
 
   Task<Result<std::vector<Answer>>> refuse(NodeId judge, Question question);
+  Task<void> load(PartitionId home, Suspects suspects);
   Task<Status> lift(NodeId judge, PartitionId home, Suspects suspects);
   Task<Status> drop(PartitionId home, Suspects suspects);
   Task<Result<std::vector<Answer>>> ask(NodeId node, Question question);

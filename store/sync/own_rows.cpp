@@ -9,15 +9,19 @@ Result<OwnRows::Page> OwnRows::page(PartitionId partition, const std::string& be
   Page page;
   RangeCutter cutter;
   bool committed = true;
+  Status looked_up;
   PartitionWalk walk(kv_, registers_.tables(), partition, behind);
   for (; walk.valid() && cutter.rows() < kSyncPageRows; walk.next()) {
     if (cutter.rows() % kRangeRowsMax == 0) page.committed.push_back(true);
     page.committed.back() = page.committed.back() && walk.committed();
     cutter.add(walk.place(), walk.hash());
     if (!attachments || walk.tombstone() || is_fence(walk.place())) continue;
-    TRY(bool lacks, lacks_attachments(partition, walk.place(), walk.value()));
-    if (lacks) page.incomplete.emplace_back(walk.place());
+    // It goes on after an error, so that Kv::read hears of all cold rows at once.
+    const Result<bool> lacks = lacks_attachments(partition, walk.place(), walk.value());
+    if (!lacks && looked_up) looked_up = tl::unexpected(lacks.error());
+    if (lacks.value_or(false)) page.incomplete.emplace_back(walk.place());
   }
+  TRY_STATUS(std::move(looked_up));
   TRY_STATUS(walk.status());
   page.whole = !walk.valid();
   page.ranges = cutter.finish(page.whole);

@@ -14,9 +14,7 @@
 namespace covey {
 
 inline constexpr size_t kSyncPageRows = 2048;  // in one comparison
-// Walked without letting others run. Few, since every dozen may be a page that the disk has to
-// bring.
-inline constexpr size_t kSyncWalkRows = 64;
+inline constexpr size_t kSyncWalkRows = 64;    // walked without letting others run
 
 class OwnRows {
  public:
@@ -41,6 +39,11 @@ class OwnRows {
                       size_t limit) const;
   // The answer to SyncVerb::kList.
   Result<SyncReply> list(const SyncRequest& request) const;
+  // Kv::read, for the three above and walk().
+  template <class LookUps>
+  auto read(LookUps look_ups) const {
+    return kv_.read(std::move(look_ups));
+  }
 
   // The attachments that a row needs.
   std::vector<AttachmentName> needed(const RegisterKey& key, const Entry& entry) const;

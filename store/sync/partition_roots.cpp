@@ -6,22 +6,27 @@ Task<Result<uint64_t>> PartitionRoots::of(PartitionId partition) {
   const uint64_t changes = registers_.replica().changes(partition);
   auto known = roots_.find(partition);
   if (known != roots_.end() && known->second.changes == changes) co_return known->second.digest;
-  uint64_t digest = 0;
-  std::string behind;
-  bool more = true;
-  while (more) {
-    {
-      PartitionWalk walk = own_.walk(partition, behind);
-      size_t walked = 0;
-      for (; walk.valid() && walked < kSyncWalkRows; walk.next(), ++walked) {
-        digest += walk.hash();
-        behind.assign(walk.place());
-      }
-      CO_TRY_STATUS(walk.status());
-      more = walk.valid();
+  struct Sum {
+    uint64_t digest = 0;
+    std::string behind;
+    bool more = true;
+  } sum;
+  auto add_some = [&]() -> Result<Sum> {
+    Sum next = sum;
+    PartitionWalk walk = own_.walk(partition, sum.behind);
+    for (size_t walked = 0; walk.valid() && walked < kSyncWalkRows; walk.next(), ++walked) {
+      next.digest += walk.hash();
+      next.behind.assign(walk.place());
     }
-    if (more) co_await loop_.yield();
+    TRY_STATUS(walk.status());
+    next.more = walk.valid();
+    return next;
+  };
+  while (sum.more) {
+    CO_TRY(sum, co_await own_.read(add_some));
+    if (sum.more) co_await loop_.yield();
   }
+  const uint64_t digest = sum.digest;
   if (registers_.replica().changes(partition) == changes) roots_[partition] = Root{changes, digest};
   co_return digest;
 }

@@ -38,6 +38,7 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
   std::set<VersionId> owners;
   for (TableId table : kJoinedTables) {
     std::string behind = hint_prefix(table, partition), end = prefix_end(behind);
+    co_await kv.load_rows(behind, end);
     {
       auto hints = kv.scan(behind, end);
       for (; hints->valid(); hints->next()) {
@@ -49,6 +50,7 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
     const std::string begin = register_store_prefix(table, partition);
     bool more = true;
     while (more) {
+      co_await kv.load_rows(begin, prefix_end(begin), kPurgeBatchRows);
       WriteBatch batch;
       std::vector<std::pair<std::string, std::string>> found;
       {
@@ -89,6 +91,7 @@ Task<Status> erase_rows(Kv& kv, std::string prefix, std::function<bool(const KvI
   std::string behind = prefix;
   const std::string end = prefix_end(prefix);
   for (bool more = true; more;) {
+    co_await kv.load_rows(behind, end, kPurgeBatchRows);
     WriteBatch batch;
     {
       auto rows = kv.scan(behind, end);
@@ -114,7 +117,7 @@ Task<Status> erase_rows(Kv& kv, std::string prefix, std::function<bool(const KvI
 Task<Status> purge_partition(Kv& kv, PartitionId partition, std::function<bool()> go_on) {
   // Whatever becomes of this: what the partition's buckets hold is no longer known.
   std::string counted = counted_store_key(partition);
-  CO_TRY(auto known, kv.get(counted));
+  CO_TRY(auto known, co_await kv.read([&] { return kv.get(counted); }));
   if (known) {
     WriteBatch batch;
     batch.erase(std::move(counted));

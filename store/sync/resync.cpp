@@ -99,6 +99,7 @@ Job Resync::job() {
 
 // What is due is worked on beside it: the next look does not wait for that.
 Task<Status> Resync::look(Scope& scope) {
+  co_await load_for_layout();
   follow_layout();
   follow_peers();
   follow_connections();
@@ -106,6 +107,7 @@ Task<Status> Resync::look(Scope& scope) {
   co_await bring_missed();
   co_await compare_roots();
   co_await check_resting();
+  if (topology_.has_distances() && next_due(false)) co_await registers_.acceptor().usage().load();
   if (scope.stop_requested()) co_return Status();
   while (running_ < settings_.at_once && next_due(false)) {
     ++running_;
@@ -127,6 +129,16 @@ Task<void> Resync::end_work() {
 }
 
 // ---- what is to be done
+
+// What follow_layout() looks up. The layout may change meanwhile.
+Task<bool> Resync::load_for_layout() {
+  return kv_.load([this] {
+    const std::shared_ptr<const LayoutState> layout = topology_.layout();
+    if (!layout || layout->epoch == epoch_) return;
+    for (PartitionId p = 0; p < layout->current.partitions(); ++p)
+      if (!replica_of(p)) (void)partition_is_empty(kv_, p);
+  });
+}
 
 void Resync::follow_layout() {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
@@ -227,7 +239,7 @@ Task<void> Resync::bring_missed() {
     missed_.insert(missed_.end(), fresh.rows.begin(), fresh.rows.end());
   std::map<PartitionId, std::vector<CommitNotice>> lacking;
   for (CommitNotice& row : ripe) {
-    auto lacks = registers_.acceptor().lacks(row);
+    auto lacks = co_await kv_.read([&] { return registers_.acceptor().lacks(row); });
     if (lacks && *lacks && replica_of(row.key.partition))
       lacking[row.key.partition].push_back(std::move(row));
   }
@@ -354,6 +366,8 @@ Task<void> Resync::work(PartitionId partition) {
     at->second.blocks_due = false;
   }
   if (complete) (void)co_await rows_.collect_tombstones(partition, deadline);
+  const auto objects =
+      co_await kv_.read([&] { return objects_in(registers_.acceptor().usage(), partition); });
   at = states_.find(partition);
   if (at == states_.end()) co_return;
   State& state = at->second;
@@ -373,7 +387,7 @@ Task<void> Resync::work(PartitionId partition) {
     const Duration rest = kRefetchRests * (state.compared - began);
     state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);
   }
-  state.objects = objects_in(registers_.acceptor().usage(), partition).value_or(0);
+  state.objects = objects.value_or(0);
 }
 
 Task<void> Resync::purge_left() {

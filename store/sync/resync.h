@@ -91,6 +91,7 @@ class Resync {
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();
+  Task<bool> load_for_layout();
   void follow_layout();
   void follow_peers();
   void follow_connections();

@@ -96,7 +96,7 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
   for (const NodeId& node : session.at.others) {
     places.clear();
     for (const CommitNotice& row : rows) {
-      CO_TRY(bool lacking, registers_.acceptor().lacks(row));
+      CO_TRY(bool lacking, co_await kv_.read([&] { return registers_.acceptor().lacks(row); }));
       if (lacking) places.push_back(place_of(row.key));
     }
     if (places.empty()) break;
@@ -109,7 +109,7 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
   if (!session.unsettled.empty()) co_await settle_rows(session);
   size_t left = 0;
   for (const CommitNotice& row : rows) {
-    CO_TRY(bool lacking, registers_.acceptor().lacks(row));
+    CO_TRY(bool lacking, co_await kv_.read([&] { return registers_.acceptor().lacks(row); }));
     left += lacking ? 1 : 0;
   }
   totals_.rows_pulled += session.report.rows_pulled;
@@ -120,11 +120,12 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
 
 Task<Status> RowCatchUp::compare_with(Session& session, NodeId node) {
   std::string behind;
+  auto own_page = [&] { return own_.page(session.partition, behind, session.check_attachments); };
   bool whole = false;
   while (!whole) {
     if (peers_.over(session.deadline))
       co_return fail(ErrorCode::kTimeout, "comparing took longer than it was given");
-    CO_TRY(OwnRows::Page page, own_.page(session.partition, behind, session.check_attachments));
+    CO_TRY(OwnRows::Page page, co_await kv_.read(own_page));
     whole = page.whole;
     SyncRequest request;
     request.verb = SyncVerb::kCompare;
@@ -172,7 +173,8 @@ Task<Status> RowCatchUp::bring_range(Session& session, NodeId node, std::string 
     if (theirs.cut && theirs.marks.empty())
       co_return fail(ErrorCode::kInvalid, "a list that ends before it begins");
     std::string end = theirs.cut ? theirs.marks.back().place : to;
-    CO_TRY(OwnRows::Marks mine, own_.marks(session.partition, behind, end, 4 * kSyncMarksMax));
+    auto own_marks = [&] { return own_.marks(session.partition, behind, end, 4 * kSyncMarksMax); };
+    CO_TRY(OwnRows::Marks mine, co_await kv_.read(own_marks));
     if (mine.cut) {
       end = mine.rows.back().place;
       std::erase_if(theirs.marks, [&end](const RowMark& mark) { return mark.place > end; });
@@ -290,7 +292,7 @@ Task<Status> RowCatchUp::complete_attachments(Session& session, PulledRow& row) 
     });
     if (here) continue;
     std::string store_key = attachment_store_key(session.partition, name.owner, name.suffix);
-    CO_TRY(auto stored, kv_.get(store_key));
+    CO_TRY(auto stored, co_await kv_.read([&] { return kv_.get(store_key); }));
     if (stored) continue;
     auto value = co_await registers_.read_attachment(session.partition, name.owner, name.suffix,
                                                      peers_.step(session.deadline));
@@ -304,7 +306,8 @@ Task<Status> RowCatchUp::complete_attachments(Session& session, PulledRow& row) 
 // Own rows whose attachments went to other replicas only.
 Task<Status> RowCatchUp::repair_attachments(Session& session, std::vector<std::string> places) {
   for (std::string& place : places) {
-    CO_TRY(auto stored, kv_.get(store_key_of(session.partition, place)));
+    const std::string store_key = store_key_of(session.partition, place);
+    CO_TRY(auto stored, co_await kv_.read([&] { return kv_.get(store_key); }));
     if (!stored) continue;
     PulledRow row;
     row.place = std::move(place);
@@ -370,7 +373,9 @@ Task<void> RowCatchUp::settle_rows(Session& session) {
     for (size_t n = 0; n < kSettlesAtOnce && next != session.unsettled.end(); ++next) {
       auto key = key_of(session.partition, next->first);
       if (!key || is_fence(next->first)) continue;
-      if (settled_here(session.partition, next->first, next->second)) continue;
+      const bool settled = co_await kv_.read(
+          [&] { return settled_here(session.partition, next->first, next->second); });
+      if (settled) continue;
       // In doubt: that row or a later one. Kept out by a floor: a later one.
       Rank above = next->second.floored ? next->second.seen : below(next->second.seen);
       scope.spawn(settle_row(std::move(*key), above, until, session.report));

@@ -5,6 +5,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/meta/node_rows.h"
 #include "store/quorum/replicas.h"
 
@@ -175,7 +176,9 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
   const uint64_t mine = begun_;
   PartitionId home = state_.home;
   for (bool more = true; more;) {
-    auto found = blocks_.segments().index().list(home, state_.done, kScrubbedAtOnce);
+    auto found =
+        co_await read_places(blocks_.segments().index(), home, state_.done, kScrubbedAtOnce);
+    if (begun_ != mine) co_return;
     if (!found) {
       log_warn("scrub: partition {} cannot be listed: {}", home, to_string(found.error()));
       break;

@@ -42,7 +42,8 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
   while (!whole) {
     if (peers_.over(deadline))
       co_return fail(ErrorCode::kTimeout, "settling took longer than it was given");
-    CO_TRY(OwnRows::Page page, own_.page(partition, behind, false));
+    CO_TRY(OwnRows::Page page,
+           co_await kv_.read([&] { return own_.page(partition, behind, false); }));
     whole = page.whole;
     SyncRequest request;
     request.verb = SyncVerb::kCompare;
@@ -90,8 +91,8 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
     request.partition = session.partition;
     request.behind = behind;
     request.to = to;
+    auto own = co_await kv_.read([&] { return own_.list(request); });
     TimePoint until = peers_.step(session.deadline);
-    auto own = own_.list(request);
     std::vector<SyncPeers::Answer> lists = co_await peers_.ask_others(session.at, request, until);
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))

@@ -38,10 +38,14 @@ Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
 Task<Result<SyncReply>> SyncServer::answer(SyncRequest request) {
   switch (request.verb) {
     case SyncVerb::kRoots: co_return co_await answer_roots(std::move(request));
-    case SyncVerb::kCompare: co_return answer_compare(request);
-    case SyncVerb::kList: co_return own_.list(request);
-    case SyncVerb::kPull: co_return answer_pull(request);
-    case SyncVerb::kProve: co_return answer_prove(request);
+    case SyncVerb::kCompare: co_return co_await kv_.read([&] { return answer_compare(request); });
+    case SyncVerb::kList: co_return co_await kv_.read([&] { return own_.list(request); });
+    case SyncVerb::kPull: {
+      CO_TRY(SyncReply reply, co_await kv_.read([&] { return answer_pull(request); }));
+      rows_served_ += reply.rows.size();
+      co_return reply;
+    }
+    case SyncVerb::kProve: co_return co_await kv_.read([&] { return answer_prove(request); });
     case SyncVerb::kReconnected: break;
   }
   co_return fail(ErrorCode::kInvalid, "an unknown sync message: upgrade this node");
@@ -109,7 +113,6 @@ Result<SyncReply> SyncServer::answer_pull(const SyncRequest& request) {
     }
     reply.rows.push_back(std::move(row));
   }
-  rows_served_ += reply.rows.size();
   return reply;
 }
 

@@ -13,23 +13,19 @@ Task<Result<TombstoneCollector::Found>> TombstoneCollector::find(PartitionId par
                                                                  Rank horizon) {
   Found found;
   std::string behind;
-  bool more = true;
-  while (more) {
-    {
-      PartitionWalk walk = own_.walk(partition, behind);
-      size_t walked = 0;
-      for (; walk.valid() && walked < kSyncWalkRows; walk.next(), ++walked) {
-        behind.assign(walk.place());
-        if (is_fence(behind)) continue;
-        found.highest = std::max(found.highest, walk.rank());
-        if (!walk.tombstone() || !walk.committed() || horizon < walk.rank()) continue;
-        if (found.rows.size() == kTombstonesMax) continue;
-        CO_TRY(RegisterKey key, key_of(partition, behind));
-        found.rows.push_back({std::move(key), walk.rank()});
-      }
-      CO_TRY_STATUS(walk.status());
-      more = walk.valid();
+  auto next_marks = [&] { return own_.marks(partition, behind, {}, kSyncWalkRows); };
+  for (bool more = true; more;) {
+    CO_TRY(const OwnRows::Marks marks, co_await own_.read(next_marks));
+    for (const RowMark& mark : marks.rows) {
+      behind = mark.place;
+      if (is_fence(behind)) continue;
+      found.highest = std::max(found.highest, mark.rank);
+      if (!mark.tombstone || !mark.committed || horizon < mark.rank) continue;
+      if (found.rows.size() == kTombstonesMax) continue;
+      CO_TRY(RegisterKey key, key_of(partition, behind));
+      found.rows.push_back({std::move(key), mark.rank});
     }
+    more = marks.cut;
     if (more) co_await loop_.yield();
   }
   co_return found;

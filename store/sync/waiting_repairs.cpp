@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/sync/named_versions.h"
 
 namespace covey {
@@ -42,6 +43,7 @@ Result<bool> WaitingRepairs::has_needed(bool one_is_silent, bool objects_are_los
 // what is still missing and no row names. What any row names, and be it a block reference only,
 // stays in the queue, and in sight, until it is given back.
 Task<Status> WaitingRepairs::give_up_unneeded(std::vector<BlockKey> waiting) {
+  for (const BlockKey& key : waiting) co_await load_block(blocks_.segments().index(), key);
   std::erase_if(waiting, [&](const BlockKey& key) { return blocks_.segments().index().has(key); });
   if (waiting.empty()) co_return Status();
   std::vector<SuspectVersion> suspects;

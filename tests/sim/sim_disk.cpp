@@ -48,6 +48,7 @@ Task<bool> SimDisk::delay(bool sync) {
   if (faults.latency_max > faults.latency_min)
     d += Duration(rng_.below(static_cast<uint64_t>((faults.latency_max - d).count()) + 1));
   if (sync) d += faults.sync_latency;
+  d = std::max(d, faults.stalls_until - loop_.now());
   if (d.count() > 0)
     co_await loop_.sleep(d);
   else

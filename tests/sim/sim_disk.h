@@ -23,6 +23,7 @@ struct SimDiskFaults {
   Duration latency_min{0};  // of every operation, uniform
   Duration latency_max{0};
   Duration sync_latency{0};  // on top, for sync, write_sync and sync_dir
+  TimePoint stalls_until;    // no operation ends before
   uint32_t fail_reads = 0;   // the next n fail with kIo
   uint32_t fail_writes = 0;  // the next n fail with kIo; a part may have been written
   // The next n fail with kIo. As in Linux, what they covered is still read, but no later sync makes

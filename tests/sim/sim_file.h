@@ -16,7 +16,7 @@ class SimFile : public File {
       : disk_(disk), path_(std::move(path)), inode_(std::move(inode)), epoch_(epoch) {}
 
   Task<Result<Blob>> read(uint64_t offset, size_t size_bytes) override;
-  Result<Blob> read_now(uint64_t offset, size_t size_bytes) override;
+  Result<Blob> read_now(uint64_t offset, size_t size_bytes);
   Task<Result<Blob>> read_once(uint64_t offset, size_t size_bytes) override;
   Task<Status> write(uint64_t offset, std::vector<Blob> pieces) override;
   Task<Status> sync() override;

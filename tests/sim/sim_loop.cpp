@@ -26,7 +26,9 @@ bool SimLoop::step() {
   due_ns_.erase(first->first.id);
   std::function<void()> fn = std::move(first->second);
   events_.erase(first);
+  in_turn_ = true;
   fn();
+  in_turn_ = false;
   return true;
 }
 

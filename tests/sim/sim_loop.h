@@ -33,6 +33,7 @@ class SimLoop : public Loop, public Clock {
   void jump_wall(Duration d) { jump_ms_ += d.count() / 1'000'000; }
 
   bool idle() const { return events_.empty(); }
+  bool is_in_turn() const { return in_turn_; }
   // Runs the next event, moving time to it. False if there is none.
   bool step();
   // Until no event is left. Aborts after `steps_max` (something reschedules itself for ever: use
@@ -75,6 +76,7 @@ class SimLoop : public Loop, public Clock {
   void finish(Scope& scope, size_t steps_max);
 
   TimePoint now_{1'000'000'000};
+  bool in_turn_ = false;
   int64_t jump_ms_ = 0;
   TimerId last_id_ = 0;
   std::map<Slot, std::function<void()>> events_;

@@ -78,6 +78,7 @@ Task<Status> Backlog::pass(Scope& scope) {
   // One walk in a pass: it may be long, and the other event streams have to be trimmed meanwhile.
   for (const auto& [name, stream] : streams_) {
     if (stream.counted && stream.replaced <= kReplacedTolerated + stream.positions / 4) continue;
+    co_await registers_.acceptor().positions().load(name, Rank(), kTrimPage);
     const bool is_long = registers_.acceptor().positions().count(name, {}, kTrimPage) == kTrimPage;
     CO_TRY_STATUS(co_await count(scope, name));
     if (is_long) break;
@@ -97,16 +98,18 @@ Task<Status> Backlog::find_streams() {
   for (TableId table : {TableId::kEventStreams, TableId::kPositions}) {
     std::string begin = table_begin(table);
     for (bool more = true; more;) {
-      {
+      // A run that meets a cold row keeps what it has found.
+      auto find_some = [&] {
         auto it = kv_.scan(begin, table_end(table));
         for (size_t n = 0; it->valid() && n < kStreamsFoundAtOnce; ++n, it->seek(begin)) {
           const std::string_view key = it->key().substr(0, kStorePrefixBytes + BucketId::kSize);
           streams_[stream_of(Reader(key.substr(1)).u16_be(), key.substr(kStorePrefixBytes))];
           begin = prefix_end(std::string(key));
         }
-        CO_TRY_STATUS(it->status());
         more = it->valid();
-      }
+        return it->status();
+      };
+      CO_TRY_STATUS(co_await kv_.read(find_some));
       co_await runtime_.loop.yield();
     }
   }
@@ -131,6 +134,12 @@ void Backlog::take_news() {
 Task<Status> Backlog::trim_all(Scope& scope) {
   auto next = streams_.begin();
   while (next != streams_.end() && !scope.stop_requested()) {
+    size_t loaded = 0;
+    for (auto one = next; one != streams_.end() && loaded < kStreamsFoundAtOnce; ++one) {
+      if (!one->second.changed && !one->second.awaits_mark) continue;
+      ++loaded;
+      co_await kv_.load([&] { look_up_trimmed(one->first); });
+    }
     WriteBatch batch;
     std::vector<Stream*> trimmed;
     for (size_t n = 0; next != streams_.end() && n < kStreamsFoundAtOnce; ++next) {
@@ -149,6 +158,21 @@ Task<Status> Backlog::trim_all(Scope& scope) {
     co_await runtime_.loop.yield();
   }
   co_return Status();
+}
+
+// The look-ups of trim(), for Kv::load. Only its first page: the rest was written lately.
+void Backlog::look_up_trimmed(const StreamName& name) const {
+  const Positions& positions = registers_.acceptor().positions();
+  const Rank floor = committed_floor(kv_, name).value_or(Rank());
+  Stream unused;
+  (void)look_at(name, unused), (void)positions.count(name, floor, 1);
+  const Result<Positions::Page> page = positions.read(name, {}, floor, kTrimPage);
+  for (size_t i = 0; page && i < page->all.size(); ++i) {
+    const Positions::At& at = page->all[i];
+    if (!at.row || at.row->committed) continue;
+    const std::string head = thing_of(at.key).value_or(Thing()).head;
+    (void)kv_.get(register_store_key({TableId::kHeads, name.partition, head}));
+  }
 }
 
 Result<bool> Backlog::trim(const StreamName& name, Stream& stream, WriteBatch& batch) {
@@ -235,7 +259,7 @@ Task<Status> Backlog::count(Scope& scope, StreamName name) {
   WriteBatch batch;
   for (bool more = true; more;) {
     if (scope.stop_requested()) co_return Status();
-    CO_TRY(Positions::Page page, positions.read(name, after, kLastRank, kTrimPage));
+    CO_TRY(Positions::Page page, co_await positions.read_loaded(name, after, kLastRank, kTrimPage));
     for (const Positions::At& at : page.all) {
       after = at.position;
       if (!at.row || (at.row->committed && at.position < at.row->rank)) {
@@ -282,7 +306,8 @@ Task<Status> Backlog::keep_limit() {
 }
 
 Task<Result<uint64_t>> Backlog::drop_oldest(StreamName name, uint64_t bytes) {
-  CO_TRY(Registers::LocalState local, registers_.local(name.key()));
+  CO_TRY(Registers::LocalState local,
+         co_await kv_.read([&] { return registers_.local(name.key()); }));
   CO_TRY(rows::EventStreamRow stream, parse_stream(local.row.value_or("")));
   const WallTime now = runtime_.clock.wall_now();
   rows::EventStreamRow named;
@@ -293,8 +318,8 @@ Task<Result<uint64_t>> Backlog::drop_oldest(StreamName name, uint64_t bytes) {
   uint64_t freed = 0;
   bool more = local.committed;
   for (size_t pages = 0; more && pages < kDropPagesMax; ++pages) {
-    CO_TRY(Positions::Page page,
-           registers_.acceptor().positions().read(name, last, kLastRank, kTrimPage));
+    CO_TRY(Positions::Page page, co_await registers_.acceptor().positions().read_loaded(
+                                     name, last, kLastRank, kTrimPage));
     more = page.cut;
     for (const Positions::At& at : page.all) {
       if (freed >= bytes || is_young(at, now)) {

@@ -119,6 +119,9 @@ Task<Status> StreamSaver::write_waiting(std::string name, Outbox::Row row, bool 
 }
 
 Task<Status> StreamSaver::save_cursors() {
+  if (state_.row().subscribers().empty())
+    co_await registers_.acceptor().positions().load(state_.name(),
+                                                    from_sortable(state_.row().floor()), 1);
   rows::EventStreamRow named;
   for (auto& [name, one] : state_.subscriptions()) {
     const rows::Subscriber* stored = find_subscriber(state_.row(), name);
@@ -150,6 +153,10 @@ Task<Status> StreamSaver::save_cursors() {
 }
 
 Task<Status> StreamSaver::end_subscribers() {
+  co_await registers_.replica().kv().load([this] {
+    for (const auto& [name, one] : state_.subscriptions())
+      (void)registers_.acceptor().positions().count(state_.name(), one.outbox.read(), 1);
+  });
   const int64_t now_ms = runtime_.clock.wall_now().ms;
   const Positions& positions = registers_.acceptor().positions();
   rows::EventStreamRow ended, rolled;

@@ -142,7 +142,8 @@ Task<Status> Subscriptions::pass(Scope& scope) {
     for (PartitionId partition : partitions_of(*bucket)) {
       const StreamName stream{partition, bucket->id};
       if (scope.stop_requested() || !registers_.streams().first(partition)) continue;
-      CO_TRY(Registers::LocalState local, registers_.local(stream.key()));
+      CO_TRY(Registers::LocalState local, co_await registers_.replica().kv().read(
+                                              [&] { return registers_.local(stream.key()); }));
       CO_TRY(rows::EventStreamRow now, parse_stream(local.row.value_or("")));
       if (!must_follow(now, wanted)) continue;
       Status followed = co_await follow_in(stream, wanted, soon());

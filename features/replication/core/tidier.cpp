@@ -82,6 +82,7 @@ Task<Result<bool>> Tidier::has_passed(const Dated& one, Duration age) {
 Task<Status> Tidier::forget_graves(Scope& scope) {
   Status worst;
   for (std::string next = table_begin(TableId::kGraves); !next.empty();) {
+    co_await deps_.kv.load_rows(next, table_end(TableId::kGraves), kTidyRowsAtOnce);
     CO_TRY(std::vector<Dated> old,
            find_dated(next, table_end(TableId::kGraves), deps_.settings.grave_time));
     std::vector<Task<Status>> writes;
@@ -143,6 +144,7 @@ Task<Status> Tidier::look_after_backup(Scope& scope, BucketRef bucket, TableId t
   while (!next.empty()) {
     const bool go_on = co_await scope.sleep(deps_.runtime.clock, kTidyBreath);
     if (!go_on) break;
+    co_await deps_.kv.load_rows(next, end, kTidyRowsAtOnce);
     CO_TRY(std::vector<Dated> old, find_dated(next, end, bucket->keep_removed));
     std::vector<Task<Status>> writes;
     for (Dated& version : old) writes.push_back(remove_version(bucket, std::move(version)));

@@ -1,6 +1,7 @@
 #include "store/objects/lifecycle/due_walk.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/core/codec.h"
 #include "store/objects/tables/keys.h"
@@ -28,7 +29,14 @@ DueWalk::DueWalk(Kv& kv, BucketRef bucket, Place place)
       versions_(shard_rows(TableId::kVersions, *bucket_, place)),
       prefixes_(lifecycle_prefixes(bucket_->lifecycle, false)) {}
 
-Result<std::vector<DueVersion>> DueWalk::page() {
+Task<Result<std::vector<DueVersion>>> DueWalk::page() {
+  return kv_.read([this, before = std::tuple(prefix_, next_, within_, seen_)] {
+    std::tie(prefix_, next_, within_, seen_) = before;
+    return walk_page();
+  });
+}
+
+Result<std::vector<DueVersion>> DueWalk::walk_page() {
   due_.clear();
   walked_ = 0;
   while (!done() && !full()) {

@@ -33,9 +33,9 @@ class DueWalk {
   // `kv` outlives it.
   DueWalk(Kv& kv, BucketRef bucket, Place place);
 
-  // Keeps nothing of the store in between. Empty and done(): there is no more. Errors: kCorrupt,
-  // kIo.
-  Result<std::vector<DueVersion>> page();
+  // Keeps nothing of the store in between, and goes through Kv::read. Empty and done(): there is no
+  // more. Errors: kCorrupt, kIo.
+  Task<Result<std::vector<DueVersion>>> page();
   bool done() const { return prefix_ == prefixes_.size(); }
   uint64_t seen() const { return seen_; }  // keys
 
@@ -48,6 +48,7 @@ class DueWalk {
   };
   bool full() const { return due_.size() >= kDueMax || walked_ >= kRowsMax; }
   std::string_view key_of(std::string_view head) const { return head.substr(heads_.size()); }
+  Result<std::vector<DueVersion>> walk_page();
   Status walk_heads(KvIterator& heads, KvIterator* past);
   Status look_at_key(std::string_view head, std::string_view row, KvIterator* past);
   // Whether there are any.

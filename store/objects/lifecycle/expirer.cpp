@@ -135,7 +135,7 @@ Task<Result<uint64_t>> Expirer::work(Scope& scope, Shard at) {
   uint64_t due = 0;
   WorkBudget budget(runtime_.clock, &scope, {.rest_min = kShortestRest});
   while (!walk.done() && !scope.stop_requested()) {
-    CO_TRY(std::vector<DueVersion> page, walk.page());
+    CO_TRY(std::vector<DueVersion> page, co_await walk.page());
     std::vector<Task<Status>> acts;
     for (DueVersion& one : page) acts.push_back(act(at.bucket, std::move(one)));
     due += acts.size();
@@ -209,9 +209,10 @@ Task<Status> Expirer::act(OpenBucket bucket, DueVersion due) {
 
 // ---- uploads
 
+constexpr size_t kUploadsAtOnce = 512;
+
 Result<std::vector<UploadInfo>> Expirer::due_uploads(const Shard& at, std::string& next,
                                                      const std::string& end) const {
-  constexpr size_t kUploadsAtOnce = 512;
   std::vector<UploadInfo> due;
   auto rows = kv_.scan(next, end);
   for (size_t n = 0; rows->valid() && n < kUploadsAtOnce; ++n, rows->next()) {
@@ -238,6 +239,7 @@ Task<Result<uint64_t>> Expirer::abort_uploads(Scope& scope, Shard at) {
     std::string next = table + upload_prefix(shard_prefix(at.bucket->id, at.number), prefix);
     const std::string end = prefix_end(next);
     while (!next.empty() && !scope.stop_requested()) {
+      co_await kv_.load_rows(next, end, kUploadsAtOnce);
       CO_TRY(std::vector<UploadInfo> due, due_uploads(at, next, end));
       found += due.size();
       for (const UploadInfo& upload : due) {

@@ -84,7 +84,7 @@ Result<std::vector<Reclaimer::Garbage>> Reclaimer::old_garbage() const {
 }
 
 Task<Result<size_t>> Reclaimer::pass() {
-  CO_TRY(std::vector<Garbage> found, old_garbage());
+  CO_TRY(std::vector<Garbage> found, co_await kv_.read([this] { return old_garbage(); }));
   uint64_t before = progress_.reclaimed;
   progress_.waiting = 0;
   manifest_ = {};
@@ -144,6 +144,7 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
   } else if (what == Verdict::kReclaim) {
     CO_TRY_STATUS(co_await release(std::move(extents)));
     std::string prefix = attachment_rows(garbage.row.partition(), version);
+    co_await kv_.load_rows(prefix, prefix_end(prefix));
     auto rows = kv_.scan(prefix, prefix_end(prefix));
     for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));
     rows.reset();
@@ -160,7 +161,8 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   bool joined = is_available(key.table);
   bool versions = key.table == TableId::kVersions || head.order() > 0;
   if (key.table == TableId::kVersions) key = {TableId::kHeads, key.partition, head_key_of(key.key)};
-  CO_TRY(Registers::LocalState now, rows_of(key.table).local(key));
+  CO_TRY(Registers::LocalState now,
+         co_await kv_.read([&] { return rows_of(key.table).local(key); }));
   if (now.row && joined) {
     CO_TRY(MergedRow row, decode_merged(*now.row));
     for (const Sibling& one : row.siblings)
@@ -253,7 +255,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
   // and are kept until then (docs/internals/adr/0005-available-buckets.md).
   RegisterKey key{static_cast<TableId>(garbage.table()), garbage.partition(), garbage.key()};
   Registers& rows = rows_of(key.table);
-  CO_TRY(Registers::LocalState now, rows.local(key));
+  CO_TRY(Registers::LocalState now, co_await kv_.read([&] { return rows.local(key); }));
   if (now.row && joined) {
     CO_TRY(MergedRow row, decode_merged(*now.row));
     for (const Sibling& one : row.siblings) {

@@ -14,7 +14,8 @@ namespace {
 
 constexpr size_t kUploadsPerPass = 4096;
 // A write that was under way when its upload was given up has come through or failed by then.
-constexpr std::chrono::milliseconds kLateHead = std::chrono::seconds(15);
+// Slow disks may put its deadline off at the gateway, and again at the holder.
+constexpr Duration kLateHead = std::chrono::seconds(15) + 2 * kDeadlineExtensionMax;
 
 }  // namespace
 
@@ -33,8 +34,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_ended(RegisterKey upload_key,
   // Given up because nobody could know whether its head had stood in between
   // (upload_completion.cpp). It may have, and been copied; a last attempt to write it may even have
   // won.
-  if (runtime_.clock.wall_now().ms - upload.ended_ms() < kLateHead.count())
-    co_return Verdict::kWait;
+  if (runtime_.clock.wall_now().ms - upload.ended_ms() < ms_of(kLateHead)) co_return Verdict::kWait;
   RegisterKey key{TableId::kHeads, upload_key.partition,
                   upload_key.key.substr(0, kShardPrefixBytes) + upload.key()};
   CO_TRY(ReadResult read, co_await rows.read(key, false, Fence{}, runtime_.clock.after(kStep)));
@@ -94,6 +94,7 @@ Task<Result<bool>> Reclaimer::named(Registers& from, PartitionId partition, rows
 Task<Status> Reclaimer::sweep_uploads() {
   std::vector<RegisterKey> keys;
   std::string prefix = table_begin(TableId::kUploads);
+  co_await kv_.load_rows(std::max(prefix, next_upload_), prefix_end(prefix), kUploadsPerPass);
   auto rows = kv_.scan(std::max(prefix, next_upload_), prefix_end(prefix));
   for (; rows->valid() && keys.size() < kUploadsPerPass; rows->next()) {
     Reader reader(rows->key());
@@ -105,7 +106,7 @@ Task<Status> Reclaimer::sweep_uploads() {
   next_upload_ = rows->valid() ? std::string(rows->key()) : std::string();
   rows.reset();
   for (RegisterKey& key : keys) {
-    CO_TRY(Registers::LocalState state, registers_.local(key));
+    CO_TRY(Registers::LocalState state, co_await kv_.read([&] { return registers_.local(key); }));
     rows::UploadRow upload;
     if (!state.row || !upload.ParseFromString(*state.row)) continue;
     if (upload.ended_ms() != 0 && !state.committed) {  // it may have ended in another way
@@ -151,6 +152,7 @@ Task<Status> Reclaimer::sweep_upload(RegisterKey key, rows::UploadRow upload) {
   Writer(prefix).u16_be(static_cast<uint16_t>(key.partition));
   size_t skip = prefix.size();
   prefix += upload.id();
+  co_await kv_.load_rows(prefix, prefix_end(prefix));
   auto rows = kv_.scan(prefix, prefix_end(prefix));
   for (; rows->valid(); rows->next()) {
     parts.emplace_back(
@@ -160,7 +162,8 @@ Task<Status> Reclaimer::sweep_upload(RegisterKey key, rows::UploadRow upload) {
   rows.reset();
   bool waits = false;
   for (auto& [kv_key, part_key] : parts) {
-    CO_TRY(Registers::LocalState state, registers_.local(part_key));
+    CO_TRY(Registers::LocalState state,
+           co_await kv_.read([&] { return registers_.local(part_key); }));
     rows::PartRow part;
     if (state.row && part.ParseFromString(*state.row)) {
       CO_TRY(Verdict verdict, co_await judge_ended(key, upload, part.version()));
@@ -197,6 +200,7 @@ Task<Status> Reclaimer::sweep_parts() {
   std::string table = table_begin(TableId::kParts);
   std::vector<RegisterKey> firsts;  // one part of each upload
   while (firsts.size() < kUploadsPerPass) {
+    co_await kv_.load_rows(std::max(table, next_part_), prefix_end(table), 1);
     auto rows = kv_.scan(std::max(table, next_part_), prefix_end(table));
     CO_TRY_STATUS(rows->status());
     if (!rows->valid()) {
@@ -211,11 +215,12 @@ Task<Status> Reclaimer::sweep_parts() {
     next_part_ = prefix_end(register_store_prefix(TableId::kParts, partition) + upload);
   }
   for (RegisterKey& first : firsts) {
-    CO_TRY(Registers::LocalState state, registers_.local(first));
+    CO_TRY(Registers::LocalState state, co_await kv_.read([&] { return registers_.local(first); }));
     rows::PartRow part;
     if (!state.row || !part.ParseFromString(*state.row)) continue;
     RegisterKey upload{TableId::kUploads, first.partition, part.upload()};
-    CO_TRY(Registers::LocalState known, registers_.local(upload));
+    CO_TRY(Registers::LocalState known,
+           co_await kv_.read([&] { return registers_.local(upload); }));
     if (known.row) continue;
     CO_TRY(ReadResult read, co_await registers_.read(std::move(upload), false, Fence{},
                                                      runtime_.clock.after(kStep)));
@@ -223,6 +228,7 @@ Task<Status> Reclaimer::sweep_parts() {
     // Their blocks go as orphans, unless the object has them (docs/internals/adr/0003-orphans.md).
     std::string prefix = register_store_prefix(TableId::kParts, first.partition) +
                          first.key.substr(0, UploadId::kSize);
+    co_await kv_.load_rows(prefix, prefix_end(prefix));
     WriteBatch batch;
     auto rows = kv_.scan(prefix, prefix_end(prefix));
     for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));

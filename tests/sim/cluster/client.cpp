@@ -130,7 +130,7 @@ void Client::check_promptness(const At& at, const KeyOp& op) {
   const Knobs& knobs = world_.knobs;
   bool same = op.improvements == world_.net.improvements() && !at->dead() && world_.cut_off(*at);
   if (!same || world_.net.faults.straggle > 0 || knobs.has(Fault::kSlowDisk) ||
-      knobs.has(Fault::kClog))
+      knobs.has(Fault::kStall) || knobs.has(Fault::kClog))
     return;
   int64_t since = op.called_ns;
   if (!op.cut_off) since = world_.net.worsened().ns;
@@ -154,6 +154,8 @@ bool Client::record(const At& at, const std::string& key, KeyOp op, const Status
   const Duration for_body = crawls ? kForCrawlingBody : kForBody;
   Duration most =
       kDeadline + kOverrun + (body ? for_body : Duration(0)) + (twice ? kDeadline : Duration(0));
+  if (world_.knobs.has(Fault::kSlowDisk) || world_.knobs.has(Fault::kStall))
+    most += (twice ? 2 : 1) * kDeadlineExtensionMax;
   if (op.returned_ns - op.called_ns > most.count())
     world_.complain("an operation overran its deadline: " + op.describe());
   if (!answer) op.note += " " + to_string(answer.error());
@@ -172,6 +174,10 @@ bool Client::record(const At& at, const std::string& key, KeyOp op, const Status
     if (!said) world_.complain("an odd error on " + key + ": " + op.describe());
     if (!said || (reads && said != Meaning::kMissing)) said = Meaning::kNotDone;
   }
+  if (world_.only_stalls && !op.first_key &&
+      (answer.is(ErrorCode::kUnavailable) || answer.is(ErrorCode::kTimeout) ||
+       answer.is(ErrorCode::kUnknownOutcome) || answer.is(ErrorCode::kOverloaded)))
+    world_.complain("a request did not wait for the disks: " + op.describe());
   if (said == Meaning::kUnknown) op.answer = KeyOp::Answer::kUnknown;
   if (said == Meaning::kRefused) op.answer = KeyOp::Answer::kRefused;
   if (said == Meaning::kMissing) op.answer = KeyOp::Answer::kMissing;

@@ -65,6 +65,7 @@ void Faults::strike(Fault fault) {
     case Fault::kCut:
     case Fault::kCutOneWay:
     case Fault::kClog: return strike_link(fault, node, other);
+    case Fault::kStall: return stall(rng_.chance(0.5) ? std::move(nodes) : std::vector{&node});
     case Fault::kClockJump: {
       auto ms = static_cast<int64_t>(rng_.below(7'200'000)) - 3'600'000;
       return node.host.clock.jump_wall(milliseconds(ms));
@@ -108,6 +109,14 @@ void Faults::strike_disk(Fault fault, SimNode& node) {
     case Fault::kRot: return rot(*world_.nodes[world_.knobs.victim]);
     default: return;
   }
+}
+
+// Never twice in a row, so that no request waits for more than two.
+void Faults::stall(const std::vector<SimNode*>& nodes) {
+  if (world_.loop.now() < next_stall_) return;
+  const TimePoint until = world_.loop.after(milliseconds(500 + rng_.below(11'500)));
+  for (SimNode* node : nodes) node->host.disk.faults.stalls_until = until;
+  next_stall_ = until + std::chrono::seconds(10);
 }
 
 void Faults::damage(Fault fault, SimNode& victim) {

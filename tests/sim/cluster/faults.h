@@ -14,6 +14,7 @@ class Faults {
  private:
   void strike(Fault fault);
   void strike_disk(Fault fault, SimNode& node);
+  void stall(const std::vector<SimNode*>& nodes);
   void damage(Fault fault, SimNode& victim);
   void strike_link(Fault fault, SimNode& node, SimNode& other);
   void mend();
@@ -26,6 +27,7 @@ class Faults {
 
   World& world_;
   SimRng rng_;
+  TimePoint next_stall_;
   Scope restarts_;
 };
 

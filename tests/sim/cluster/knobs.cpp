@@ -11,10 +11,11 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
 constexpr const char* kNames[] = {
-    "power",      "power-hard",  "power-later",   "power-all", "kill",      "restart",
-    "cut",        "cut-one-way", "clog",          "slow-disk", "bad-write", "bad-sync",
-    "bad-read",   "full-disk",   "bit-flip",      "misdirect", "cut-file",  "rot",
-    "clock-jump", "clock-drift", "other-release", "upgrade",   "disk-away", "older-disk"};
+    "power",         "power-hard", "power-later", "power-all",  "kill",
+    "restart",       "cut",        "cut-one-way", "clog",       "slow-disk",
+    "bad-write",     "bad-sync",   "bad-read",    "full-disk",  "bit-flip",
+    "misdirect",     "cut-file",   "rot",         "clock-jump", "clock-drift",
+    "other-release", "upgrade",    "disk-away",   "older-disk", "stall"};
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
 constexpr const char* kChanges[] = {"join", "drain",    "return", "remove-dead", "replace",
@@ -263,6 +264,11 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_erasure(SimRng(seed).split("forms"), only, knobs);
   draw_sites(SimRng(seed).split("sites"), knobs);
   draw_roles(SimRng(seed).split("roles"), only, knobs);
+  SimRng seeks = SimRng(seed).split("cold rows");
+  if (seeks.chance(0.2) || only == "stall") knobs.seek_max = microseconds(100 + seeks.below(3000));
+  knobs.only_stalls = only == "stall" && knobs.changes.empty();
+  // A journal that is full says SlowDown.
+  if (knobs.only_stalls) knobs.journal_file_bytes = 1 * kMiB;
   SimRng reads = SimRng(seed).split("local reads");
   knobs.local_reads = knobs.nodes >= 2 && reads.chance(0.25);
   knobs.stale_reads = knobs.local_reads && reads.chance(0.4);
@@ -343,6 +349,7 @@ std::string Knobs::describe() const {
     text += fmt::format(", uplinks of {} Mbit/s{}", network.uplink_bytes_per_second / 125'000,
                         repair_bandwidth > 0 ? " with a limit for repair" : "");
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
+  if (seek_max > Duration(0)) text += ", cold rows";
   if (nat) text += ", two behind NAT";
   text += roles.describe();
   if (local_reads) text += stale_reads ? ", local and stale reads" : ", local reads";

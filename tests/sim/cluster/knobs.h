@@ -43,6 +43,7 @@ enum class Fault : uint8_t {
   kUpgrade,       // a node restarts as a release of the next level, or as the older one again
   kDiskAway,      // a data folder leaves and may return (disks.h); on the machine of kBitFlip
   kOlderDisk,     // an older copy of a data folder takes its place for a while; on that machine
+  kStall,         // the disk of one node, or of all, does nothing for up to 12 s
   kCount,
 };
 const char* fault_name(Fault fault);
@@ -161,7 +162,9 @@ struct Knobs {
   uint64_t journal_file_bytes = 128 * kKiB;
   // In some seeds so small that blocks wait for each other.
   uint64_t memory_cap_bytes = 256 * kMiB;
-  Duration fold_pace{0};  // of each transaction of the metadata store, at most
+  bool only_stalls = false;  // no other fault, and no change of the layout
+  Duration seek_max{0};      // of a row that is not in memory; 0: all are
+  Duration fold_pace{0};     // of each transaction of the metadata store, at most
   // Clients of an available bucket, too (available_load.h). Not where a machine's data is lost for
   // ever or goes bad: of what it took while it was alone there is no other copy.
   bool available = false;

@@ -28,6 +28,7 @@ struct Args {
   Trace::Print print = Trace::Print::kNothing;
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
   bool with_sites = false, with_nat = false, with_roles = false, with_leases = false;
+  bool with_cold = false;  // and no look-up may block the loop
   std::string fault, bug;
 };
 
@@ -63,6 +64,8 @@ Args parse(int argc, char** argv) {
       args.with_roles = true;
     } else if (arg == "--with-leases") {
       args.with_leases = true;
+    } else if (arg == "--with-cold") {
+      args.with_cold = true;
     } else if (arg == "--bug" && more) {
       args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
@@ -71,7 +74,7 @@ Args parse(int argc, char** argv) {
       std::fprintf(stderr,
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
                    "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites] "
-                   "[--with-nat] [--with-roles] [--with-leases]\n",
+                   "[--with-nat] [--with-roles] [--with-leases] [--with-cold]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -87,7 +90,8 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
     if ((!args.with_links || knobs.links.sites > 0) && (!args.with_import || knobs.import.drawn) &&
         (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1) &&
         (!args.with_nat || knobs.nat) && (!args.with_roles || knobs.roles.drawn) &&
-        (!args.with_leases || knobs.local_reads))
+        (!args.with_leases || knobs.local_reads) &&
+        (!args.with_cold || knobs.seek_max > Duration(0)))
       return seed;
   }
 }
@@ -99,6 +103,7 @@ struct Totals {
 
 void run_seed(uint64_t seed, const Args& args, Totals& totals) {
   World world(seed, args.fault, args.print);
+  world.forbids_blocking = args.with_cold;
   bool good = world.run();
   if (args.twice) {
     World again(seed, args.fault, args.print);
@@ -113,6 +118,7 @@ void run_seed(uint64_t seed, const Args& args, Totals& totals) {
   if (good) return;
   ++totals.bad;
   std::string fault = args.fault.empty() ? "" : " --fault " + args.fault;
+  if (args.with_cold) fault += " --with-cold";
   std::printf("replay: tests/run sim --seed %llu%s --trace\n", static_cast<Unsigned>(seed),
               fault.c_str());
   std::fflush(stdout);
@@ -158,6 +164,7 @@ int run(const Args& args) {
   std::printf("\n");
   std::printf("%llu reads were answered under a lease, and %llu were stale\n",
               static_cast<Unsigned>(c.leased_reads), static_cast<Unsigned>(c.stale_reads));
+  std::printf("%llu look-ups blocked the loop\n", static_cast<Unsigned>(c.blocked));
   std::printf("subscribers heard %llu events\n", static_cast<Unsigned>(c.events));
   std::printf("links made %llu requests; at the end %llu versions from other sites read\n",
               static_cast<Unsigned>(c.link_requests), static_cast<Unsigned>(c.replicas));

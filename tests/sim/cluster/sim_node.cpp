@@ -45,7 +45,17 @@ Task<Status> Incarnation::open_metadata() {
   target_ =
       std::make_unique<MemoryTarget>(runtime_.loop, node_.rows, [this] { return disk_gone(); });
   if (node_.fold_pace > Duration(0)) target_->pace = [this] { return pace_fold(); };
+  if (node_.seek_max > Duration(0)) {
+    target_->cache.emplace(runtime_.clock);
+    target_->seek = [this] {
+      const auto most = static_cast<uint64_t>(node_.seek_max.count());
+      const Duration stall = node_.host.disk.faults.stalls_until - node_.host.loop.now();
+      const Duration own(static_cast<int64_t>(runtime_.rng.below(most)));
+      return node_.host.loop.sleep(dead_ ? Duration(0) : std::max(stall, own));
+    };
+  }
   KvOptions options;
+  options.waits = &disk_waits_;
   options.dir = node_.config.meta_dir;
   options.journal_file_bytes = node_.journal_file_bytes;
   // A fold covers several of the smaller files.
@@ -113,9 +123,11 @@ Task<Status> Incarnation::open_cluster() {
   options.meta = meta();
   options.has_seeds = !node_.config.seeds.empty();
   options.partitions = node_.place.partitions;
+  options.disk_waits = &disk_waits_;
   options.level_pause = kSimLevelPause;
   cluster_ = std::make_unique<Cluster>(std::move(options), runtime_, *kv_, *peers_, *membership_);
   StorageTuning tuning;
+  tuning.disk_waits = &disk_waits_;
   tuning.segment_bytes = kSimSegmentBytes;
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
@@ -152,9 +164,11 @@ Task<Status> Incarnation::boot() {
   peers_ = std::make_unique<SimPeers>(node_.net, id_, runtime_.clock);
   start_gossip();
   CO_TRY_STATUS(co_await open_cluster());
+  if (target_->cache) target_->cache->evict_all();
   peers_->up();
   cluster_started_ = true;
   CO_TRY_STATUS(co_await cluster_->start());
+  if (target_->cache) target_->cache->on_blocked = node_.on_blocked;  // a start may block
   if (cluster_->layout()) node_.on_layout(*cluster_->layout());
   scope_.spawn(serve_when_ready());
   co_return Status{};

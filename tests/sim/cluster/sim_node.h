@@ -72,6 +72,7 @@ class Incarnation final : public PeerHandler {
   Runtime runtime_;
   bool dead_ = false, serving_ = false, winding_up_ = false, cluster_started_ = false;
   uint64_t boot_ = 0, disk_crashes_ = 0;
+  DiskWaits disk_waits_{runtime_.clock};
   std::unique_ptr<MemoryTarget> target_;
   std::unique_ptr<Kv> kv_;
   std::unique_ptr<SimPeers> peers_;
@@ -135,6 +136,8 @@ class SimNode {
   bool wanted = false;               // as a member
   uint32_t release = kClusterLevel;  // the highest level that it knows
   uint64_t capacity_bytes;
+  Duration seek_max{0};  // of a cold row; 0: all rows are in memory
+  std::function<void(const std::string& row)> on_blocked;  // as PageCache::on_blocked
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
   size_t unsettled_max = kUnsettledMax;

@@ -47,6 +47,13 @@ void make_gateway(SimNode& node, uint64_t cache_bytes) {
   if (cache_bytes > 0) node.config.cache_dir = "/cache";
 }
 
+// The checks look at rows, too, between the turns of the loop.
+void look_up_blocked(World& world, const std::string& row) {
+  if (!world.loop.is_in_turn()) return;
+  ++world.counts.blocked;
+  if (world.forbids_blocking) world.complain("the loop waits for the cold row " + hex_encode(row));
+}
+
 }  // namespace
 
 World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
@@ -87,6 +94,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     if (i >= knobs.nodes && knobs.has(Fault::kUpgrade)) nodes.back()->release = kSimNewestRelease;
     if (knobs.reclaim) nodes.back()->config.reclaim_delay = knobs.reclaim_delay;
     nodes.back()->fold_pace = knobs.fold_pace;
+    nodes.back()->seek_max = knobs.seek_max;
+    nodes.back()->on_blocked = [this](const std::string& row) { look_up_blocked(*this, row); };
     nodes.back()->journal_file_bytes = knobs.journal_file_bytes;
     nodes.back()->resync_every = knobs.resync_every;
     nodes.back()->unsettled_max = knobs.unsettled_max;
@@ -285,12 +294,14 @@ void World::work(bool with_faults) {
   Faults trouble(*this, rng.split("faults"));
   Scope faults;
   if (with_faults) faults.spawn(trouble.run(faults));
+  only_stalls = knobs.only_stalls && with_faults;
   auto done = [&] {
     watch();
     return scope.running() == 0;
   };
   bool ended = loop.run_until(done, kWorkWithin);
   CHECK(ended);  // each operation has a deadline
+  only_stalls = false;
   faults.request_stop();
   ended = loop.run_until([&] { return faults.running() == 0; }, kWorkWithin);
   CHECK(ended);

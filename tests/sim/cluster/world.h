@@ -23,7 +23,8 @@ struct Counts {
   uint64_t cut_off = 0;  // of all: answered in time on the minority's side
   uint64_t power_cuts = 0, kills = 0;
   uint64_t leased_reads = 0, stale_reads = 0;
-  uint64_t events = 0;  // that subscribers heard
+  uint64_t blocked = 0;  // look-ups that waited for a cold row on the loop
+  uint64_t events = 0;   // that subscribers heard
   uint64_t link_requests = 0,
            replicas = 0;  // between sites; versions from another site, in the end
   // Imports that opened; bodies asked of old stores; versions that their check compared, and
@@ -42,6 +43,7 @@ struct Counts {
     not_done += other.not_done, unknown += other.unknown, cut_off += other.cut_off;
     power_cuts += other.power_cuts, kills += other.kills, events += other.events;
     leased_reads += other.leased_reads, stale_reads += other.stale_reads;
+    blocked += other.blocked;
     link_requests += other.link_requests, replicas += other.replicas;
     switches += other.switches, old_reads += other.old_reads;
     compared += other.compared, imported += other.imported;
@@ -114,6 +116,9 @@ class World {
   std::vector<std::string> keys;
   // As it was when it was made: a gateway may know no newer state, too.
   BucketRef bucket;
+  bool forbids_blocking = false;  // the seed fails if counts.blocked would rise
+  // The disks stall now, and nothing else goes wrong: no request may fail.
+  bool only_stalls = false;
 
  private:
   bool form();

@@ -8,6 +8,11 @@ namespace covey {
 namespace {
 
 constexpr size_t kFewRowsPerTransaction = 16;  // small, so that crashes fall between transactions
+constexpr size_t kRowsAhead = 8;
+// Rows go cold quickly, so that loads often have to wait. But a real page stays much longer, and so
+// does one that was loaded for a later look-up.
+constexpr Duration kColdForLoadAfter = std::chrono::seconds(2);
+constexpr Duration kColdAfter = std::chrono::minutes(3);
 
 tl::unexpected<Error> damaged_row(std::string_view key) {
   return fail(ErrorCode::kCorrupt,
@@ -16,21 +21,28 @@ tl::unexpected<Error> damaged_row(std::string_view key) {
 
 class MemoryCursor : public FoldCursor {
  public:
-  explicit MemoryCursor(const MemoryRows& rows) : rows_(rows), at_(rows_.rows.end()) {}
-  void seek(std::string_view key) override { at_ = rows_.rows.lower_bound(key); }
-  void next() override { ++at_; }
-  bool valid() const override { return at_ != rows_.rows.end() && !damaged(); }
+  explicit MemoryCursor(const MemoryRows& rows, PageCache* cache = nullptr)
+      : rows_(rows), cache_(cache), at_(rows_.rows.end()) {}
+  void seek(std::string_view key) override { at_ = rows_.rows.lower_bound(key), touch(false); }
+  void next() override { ++at_, touch(true); }
+  bool valid() const override { return !cold_ && at_ != rows_.rows.end() && !damaged(); }
   std::string_view key() const override { return at_->first; }
   std::string_view value() const override { return at_->second; }
   Status status() const override {
+    if (cold_) return row_is_cold();
     if (at_ != rows_.rows.end() && damaged()) return damaged_row(at_->first);
     return {};
   }
 
  private:
   bool damaged() const { return rows_.damaged.contains(at_->first); }
+  void touch(bool reads_on) {
+    cold_ = cold_ || (cache_ && at_ != rows_.rows.end() && !cache_->touch(at_->first, reads_on));
+  }
 
   const MemoryRows& rows_;
+  PageCache* cache_;
+  bool cold_ = false;
   std::map<std::string, std::string, std::less<>>::const_iterator at_;
 };
 
@@ -52,8 +64,29 @@ class MemoryCopyCursor : public FoldCursor {
 
 }  // namespace
 
+bool PageCache::touch(const std::string& row, bool reads_on) {
+  const auto used = used_.find(row);
+  const bool is_cold =
+      used == used_.end() || clock_.now() - used->second > (cold_ ? kColdForLoadAfter : kColdAfter);
+  if (is_cold && cold_) {
+    cold_->push_back({row, 0, reads_on});
+    return false;
+  }
+  if (is_cold) on_blocked(row);
+  bring(row);
+  return true;
+}
+
+Task<void> MemoryTarget::load(ColdRow row) {
+  co_await seek();
+  auto at = rows_.rows.lower_bound(row.key);
+  for (size_t n = row.reads_on ? kRowsAhead : 1; n > 0 && at != rows_.rows.end(); --n, ++at)
+    cache->bring(at->first);
+}
+
 Result<std::optional<std::string>> MemoryTarget::get(std::string_view key) {
   auto row = rows_.rows.lower_bound(key);
+  if (cache && row != rows_.rows.end() && !cache->touch(row->first, false)) return row_is_cold();
   if (row != rows_.rows.end() && rows_.damaged.contains(row->first)) return damaged_row(row->first);
   if (row != rows_.rows.end() && row->first == key) return std::optional<std::string>(row->second);
   if (row != rows_.rows.begin() && rows_.damaged.contains(std::prev(row)->first))
@@ -61,7 +94,9 @@ Result<std::optional<std::string>> MemoryTarget::get(std::string_view key) {
   return std::optional<std::string>();
 }
 
-std::unique_ptr<FoldCursor> MemoryTarget::cursor() { return std::make_unique<MemoryCursor>(rows_); }
+std::unique_ptr<FoldCursor> MemoryTarget::cursor() {
+  return std::make_unique<MemoryCursor>(rows_, cache ? &*cache : nullptr);
+}
 
 Task<Status> MemoryTarget::next_transaction() {
   if (pace) {
@@ -85,6 +120,11 @@ Task<Status> MemoryTarget::fold(std::shared_ptr<const MemTable> rows, FoldPositi
       rows_.rows[key] = *row.value;
     else
       rows_.rows.erase(key);
+    if (!cache) continue;
+    // The writer has read the page, and with it the row that follows.
+    cache->bring(key);
+    if (const auto next = rows_.rows.upper_bound(key); next != rows_.rows.end())
+      cache->bring(next->first);
   }
   co_await loop_.yield();
   if (dead_ && dead_()) co_return fail(ErrorCode::kIo, "the machine lost power");

@@ -46,9 +46,9 @@ Task<Status> write_and_read(Disk& disk, std::string dir) {
   EXPECT(file->size() == expected.size() + 10);
   CO_TRY(Blob all, co_await file->read(10, 1 << 20));
   EXPECT(all.view() == expected);
-  CO_TRY(Blob part, file->read_now(0, 12));
+  CO_TRY(Blob part, co_await file->read(0, 12));
   EXPECT(part.view() == std::string(10, '\0') + expected.substr(0, 2));
-  CO_TRY(Blob beyond, file->read_now(1ull << 40, 12));
+  CO_TRY(Blob beyond, co_await file->read(1ull << 40, 12));
   EXPECT(beyond.empty());
   CO_TRY_STATUS(co_await file->allocate(1 << 20));
   EXPECT(file->size() == 1 << 20);

@@ -100,8 +100,8 @@ TEST_CASE("faults: errors, full disk, bit flips, torn and misdirected writes") {
   EXPECT(torn.find('a') != std::string::npos);
   EXPECT(torn.find('c') != std::string::npos);
   t.host.disk.faults.fail_reads = 1;
-  EXPECT_FALSE(file->read_now(0, 1).has_value());
-  EXPECT(file->read_now(4000, 500)->size() == 96);
+  EXPECT_FALSE(t.loop.run(file->read(0, 1)).has_value());
+  EXPECT(t.loop.run(file->read(4000, 500))->size() == 96);
 }
 
 TEST_CASE("names: open modes, list, remove, truncate reads as zeros when grown") {

@@ -1,0 +1,198 @@
+// Rows that are not in memory: LMDB's pages, and Kv::load.
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/resource.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "store/meta/cold_reads.h"
+#include "store/meta/lmdb_target.h"
+#include "tests/unit/store/meta/helpers.h"
+#include "tests/unit/store/meta/temp_dir.h"
+
+using namespace covey;
+using namespace std::chrono_literals;
+
+namespace {
+
+// A file of several levels with long keys and long values, of which no page is in memory.
+struct ColdLmdb {
+  explicit ColdLmdb(bool check_as_read) : rng(1), host(loop, rng, "node") {
+    const std::string file = dir.path() + "/meta.mdb";
+    auto rows = std::make_shared<MemTable>();
+    for (int n = 0; n < 30'000; ++n) {
+      std::string key = n % 20 == 0 ? random_key(rng) : "key-" + std::to_string(rng.next());
+      all[key] = random_value(rng) + std::string(100, 'v');
+      rows->set(key, all[key], 1);
+    }
+    REQUIRE(loop.run(Lmdb::open(file, {}, host.pool).value()->fold(rows, {1, 1})).has_value());
+    const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    REQUIRE(::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0);
+    struct statfs about {};
+    REQUIRE(::fstatfs(fd, &about) == 0);
+    evicts = about.f_type != TMPFS_MAGIC;
+    ::close(fd);
+    lmdb = Lmdb::open(file, {.check_as_read = check_as_read}, host.pool).value();
+  }
+
+  // As Kv::load. No run may read a block of the disk.
+  void load(const std::function<void()>& look_ups) {
+    for (int round = 0; round < 2000; ++round) {
+      std::vector<ColdRow> cold;
+      const int64_t before = blocks_read();
+      lmdb->note_cold_rows(&cold, loop.now());
+      look_ups();
+      lmdb->note_cold_rows(nullptr, {});
+      if (blocks_read() != before) ++blocked;
+      if (cold.empty()) return;
+      loads += cold.size();
+      for (ColdRow& row : cold) loop.run(lmdb->load(std::move(row)));
+    }
+    FAIL("the rows never got warm");
+  }
+  static int64_t blocks_read() {
+    rusage used{};
+    ::getrusage(RUSAGE_THREAD, &used);
+    return used.ru_inblock;
+  }
+
+  SimLoop loop;
+  SimRng rng;
+  SimHost host;
+  TempDir dir;
+  std::map<std::string, std::string> all;
+  std::unique_ptr<Lmdb> lmdb;
+  bool evicts = false;
+  size_t loads = 0, blocked = 0;
+};
+
+// The test's own code may be paged in once or twice.
+constexpr size_t kOwnPageFaultsMax = 3;
+
+// A store whose rows are all cold, and whose disk takes a second for each.
+struct ColdKv : SimKv {
+  ColdKv() : SimKv(1) {
+    REQUIRE(start().has_value());
+    for (int n = 0; n < 100; ++n)
+      REQUIRE(loop.run(kv->write(one_put("row" + std::to_string(100 + n), "v"))).has_value());
+    REQUIRE(loop.run(kv->fold()).has_value());
+    target->cache.emplace(loop);
+    target->cache->on_blocked = [this](const std::string&) { ++blocked; };
+    target->seek = [this] { return loop.sleep(1s); };
+  }
+  Task<void> read_row(int n, std::vector<TimePoint>& ended) {
+    const std::string key = "row" + std::to_string(100 + n);
+    const auto row = co_await kv->read([&] { return kv->get(key); });
+    EXPECT((row && *row));
+    ended.push_back(loop.now());
+  }
+  int blocked = 0;
+};
+
+}  // namespace
+
+TEST_CASE("look-ups of cold pages fail without a read, and are right once the pages are loaded") {
+  for (const bool check_as_read : {false, true}) {
+    CAPTURE(check_as_read);
+    ColdLmdb t(check_as_read);
+    for (int n = 0; n < 600; ++n) {
+      const auto near =
+          t.all.lower_bound(n % 5 == 0 ? random_key(t.rng) : "key-" + std::to_string(t.rng.next()));
+      const std::string key = near == t.all.end() ? "z" : near->first + (n % 2 == 0 ? "" : "-not");
+      Result<std::optional<std::string>> found;
+      t.load([&] { found = t.lmdb->get(key); });
+      REQUIRE(found.has_value());
+      REQUIRE(*found == (t.all.contains(key) ? std::optional(t.all[key]) : std::nullopt));
+    }
+    EXPECT(t.blocked <= kOwnPageFaultsMax);
+    EXPECT((t.loads > 20 || !t.evicts));
+  }
+}
+
+TEST_CASE("a cursor stops before a cold page, and the pages ahead come together") {
+  for (const bool check_as_read : {false, true}) {
+    CAPTURE(check_as_read);
+    ColdLmdb t(check_as_read);
+    auto wanted = t.all.begin();
+    t.load([&] {
+      const auto cursor = t.lmdb->cursor();
+      for (cursor->seek(wanted->first); cursor->valid(); cursor->next()) {
+        REQUIRE((cursor->key() == wanted->first && cursor->value() == wanted->second));
+        if (++wanted == t.all.end()) break;
+      }
+    });
+    EXPECT(wanted == t.all.end());
+    EXPECT(t.blocked <= kOwnPageFaultsMax);
+    EXPECT((t.loads > 20 || !t.evicts));
+    EXPECT(t.loads < t.all.size() / 100);  // a leaf has some 25 rows
+  }
+}
+
+TEST_CASE("several cold rows are read at once, and a warm one waits for none of them") {
+  ColdKv t;
+  std::vector<TimePoint> ended;
+  t.loop.run(t.read_row(99, ended));
+  const TimePoint began = t.loop.now();
+  Scope scope;
+  for (int n = 0; n < 2 * static_cast<int>(kColdReadsAtOnce); ++n)
+    scope.spawn(t.read_row(n, ended));
+  scope.spawn(t.read_row(99, ended));
+  t.loop.run(scope.join());
+  EXPECT(ended[1] == began);
+  EXPECT(ended[1 + kColdReadsAtOnce] == began + 1s);
+  EXPECT(ended.back() == began + 2s);
+  EXPECT(t.blocked == 0);
+}
+
+TEST_CASE("a load ends at its deadline, and a cold row is never taken for a missing one") {
+  ColdKv t;
+  Result<std::optional<KvValue>> row;
+  auto look_up = [&] { row = t.kv->get("row150"); };
+  EXPECT_FALSE(t.kv->is_loaded(look_up));
+  EXPECT_FALSE(t.loop.run(t.kv->load(look_up, t.loop.after(100ms))));
+  EXPECT_FALSE(row.has_value());
+  t.loop.run_for(1s);  // the read went on
+  EXPECT(t.kv->is_loaded(look_up));
+  EXPECT((row && *row));
+}
+
+TEST_CASE("the rows of a range are loaded for a scan") {
+  ColdKv t;
+  t.loop.run(t.kv->load_rows("row120", "row160", 30));
+  auto rows = t.kv->scan("row120", "row160");
+  for (int n = 0; n < 30; ++n) rows->next();
+  EXPECT(rows->key() == "row150");
+  EXPECT(t.blocked == 0);
+  while (rows->valid()) rows->next();
+  EXPECT(t.blocked > 0);
+}
+
+TEST_CASE("a sync that takes long counts while it lasts, and a little longer") {
+  SimKv t(1);
+  DiskWaits waits(t.loop);
+  t.options.waits = &waits;
+  REQUIRE(t.start().has_value());
+  REQUIRE(t.loop.run(t.kv->write(one_put("quick", "v"))).has_value());
+  EXPECT(waits.now().any == 0s);
+  EXPECT(waits.recent().empty());
+  t.host.disk.faults.stalls_until = t.loop.after(10s);
+  Scope scope;
+  auto write = [](Kv& kv) -> Task<void> { (void)co_await kv.write(one_put("slow", "v")); };
+  scope.spawn(write(*t.kv));
+  t.loop.run_for(4s);
+  EXPECT(waits.now().any == 4s);
+  EXPECT(waits.now().read == 0s);
+  EXPECT(waits.recent().at("/meta/journal").until == t.loop.now());
+  t.loop.run_for(7s);
+  EXPECT(waits.now().any == 10s);
+  t.loop.run_for(2s);
+  EXPECT(waits.now().any == 0s);
+  EXPECT(waits.recent().at("/meta/journal").took == 10s);
+  t.loop.run_for(10min);
+  EXPECT(waits.recent().empty());
+  t.stop();
+}
