@@ -39,6 +39,8 @@ Task<Result<PeerMessage>> Examiner::report() {
     return examine(config, neighbours);
   };
   Findings findings = co_await thread.run(std::move(work));
+  if (const std::string cipher = sources_.cipher(); !cipher.empty())
+    Notes("cipher", findings).fine("new objects get " + cipher);
   const api::BoxReport own{
       .version = kCoveyVersion, .now_ms = sources_.own_clock().ms, .findings = to_api(findings)};
   co_return co_await peer_answer(api::write_json(own));

@@ -22,6 +22,8 @@ class Examiner {
     std::function<std::vector<Neighbour>()> neighbours;  // that are thought to live
     // What this box's own clock shows. The node's may be set right by the others'.
     std::function<WallTime()> own_clock;
+    // The cipher of new objects, and why. Empty while the node does not serve S3.
+    std::function<std::string()> cipher;
   };
   // `peers` outlives it.
   Examiner(AdminRegistry& admin, Runtime runtime, Peers& peers, Sources sources);

@@ -59,6 +59,11 @@ void tell_lines(MetricText& out, const Lines& lines) {
           std::chrono::duration<double>(std::max(sent.longest_wait, fetched.longest_wait)).count());
 }
 
+void tell_cipher(MetricText& out, const CipherChoice& choice) {
+  out.family("covey_cipher_info", "The cipher that this node gives to new objects.");
+  out.line({{"cipher", cipher_name(choice.cipher())}}, 1);
+}
+
 void tell_rows(MetricText& out, Storage& storage) {
   const RowSync::Totals sync = storage.rows().sync().totals();
   out.add("covey_sync_comparisons_total", "Partitions that were compared with other nodes.",

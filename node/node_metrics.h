@@ -16,6 +16,7 @@ void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes
 void tell_waits(MetricText& out, Duration longest_turn, const DiskWaits& disks);
 // `buckets`: null before S3 is served.
 void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets);
+void tell_cipher(MetricText& out, const CipherChoice& choice);
 void tell_rows(MetricText& out, Storage& storage);
 void tell_lines(MetricText& out, const Lines& lines);
 

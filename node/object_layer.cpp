@@ -15,7 +15,7 @@ ReclaimSettings reclaim_settings(const Config& config, Duration pause) {
 
 }  // namespace
 
-ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause)
+ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause, bool has_aes)
     : deps_(std::move(deps)),
       store_(deps_.runtime, deps_.scope, deps_.memory, deps_.rows.read_only(),
              deps_.blocks.service(), deps_.topology,
@@ -29,12 +29,14 @@ ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause)
       expirer_(deps_.runtime, deps_.kv, deps_.rows.read_only(), store_, deps_.topology,
                deps_.config.lifecycle_day),
       rewrapper_(deps_.runtime, store_, deps_.accounts.encryption(), deps_.accounts.tables(),
-                 deps_.topology) {
+                 deps_.topology),
+      cipher_choice_(deps_.runtime.clock, deps_.scope, deps_.accounts.tables(), deps_.topology,
+                     {.set = cipher_named(deps_.config.encryption), .has_aes = has_aes},
+                     [this](CipherKind cipher) { store_.encryption().cipher = cipher; }) {
   sizes_.asks_distant = [this] { return has_distant_member(deps_.topology); };
   store_.admission().quotas = &quotas_;
   store_.encryption().keys = &deps_.accounts.encryption();
   store_.encryption().always = deps_.config.encryption != "off";
-  store_.encryption().cipher = cipher_named(deps_.config.encryption).value_or(fastest_cipher());
   store_.data().on_lost = [this](ObjectName object) { losses_.object_lost(std::move(object)); };
   deps_.blocks.service().repairs().on_lost = [this](const BlockKey& block, WallTime since) {
     losses_.block_lost(block, since);

@@ -7,6 +7,7 @@
 #include "config/config.h"
 #include "node/block_layer.h"
 #include "node/row_layer.h"
+#include "store/crypt/cipher_choice.h"
 #include "store/objects/lifecycle/expirer.h"
 #include "store/objects/quotas/quotas.h"
 #include "store/objects/quotas/size_book.h"
@@ -32,8 +33,8 @@ class ObjectLayer {
     RowLayer& rows;
     Accounts& accounts;
   };
-  // `reclaim_pause`: ReclaimSettings::pause.
-  ObjectLayer(Deps deps, Duration reclaim_pause);
+  // `reclaim_pause`: ReclaimSettings::pause. `has_aes`: this node's processor.
+  ObjectLayer(Deps deps, Duration reclaim_pause, bool has_aes);
 
   Store& store() { return store_; }
   // Of what all buckets hold. Its job is its owner's to start.
@@ -43,6 +44,7 @@ class ObjectLayer {
   Reclaimer& reclaimer() { return reclaimer_; }
   Expirer& expirer() { return expirer_; }
   Rewrapper& rewrapper() { return rewrapper_; }
+  CipherChoice& cipher_choice() { return cipher_choice_; }
 
  private:
   Task<Result<Sizes>> look_at_sizes(TimePoint deadline);
@@ -55,6 +57,7 @@ class ObjectLayer {
   Reclaimer reclaimer_;
   Expirer expirer_;
   Rewrapper rewrapper_;
+  CipherChoice cipher_choice_;
 };
 
 }  // namespace covey

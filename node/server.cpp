@@ -239,7 +239,7 @@ Task<Status> Server::open_storage() {
   cluster_->on_adopt([this](const LayoutState& state) {
     Status kept = keep_level(config_, state.level);
     if (!kept) log_error("{}", kept.error().message);
-    storage_->rows().registers().on_epoch_change();
+    storage_->on_adopt(state);
     if (others_job_) others_job_->wake();
   });
   cluster_secrets_->keep_identity();  // under a secret that may be the right one
@@ -279,9 +279,10 @@ void Server::open_admin() {
                         UpkeepApi::Sources{local_.snapshots(), local_.verifier(), blocks.scrub(),
                                            blocks.service(), blocks.repair(), jobs_});
   parts.make<TraceApi>(clock_, *witness_, admin_->view(), *request_log_);
-  const Examiner::Sources box{[this] { return config_; }, nodes,
-                              [this] { return neighbours(gossip_.members(), *peers_); },
-                              [this] { return clock_.own_wall(); }};
+  const Examiner::Sources box{
+      [this] { return config_; }, nodes, [this] { return neighbours(gossip_.members(), *peers_); },
+      [this] { return clock_.own_wall(); },
+      [this] { return s3_ ? storage_->objects().cipher_choice().explain() : ""; }};
   parts.make<Examiner>(runtime_, *witness_, box);
   parts.on(api::kBeginReadOnly, &ReadOnlyMode::begin, read_only_.get());
   parts.on(api::kJoin, &Ending::join, &ending_);

@@ -106,6 +106,11 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   co_return Status{};
 }
 
+void Storage::on_adopt(const LayoutState& state) {
+  rows_->registers().on_epoch_change();
+  if (objects_) objects_->cipher_choice().choose(state);
+}
+
 Events& Storage::events() { return *events_; }
 
 Links& Storage::links() { return *links_; }
@@ -116,7 +121,8 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   objects_ =
       std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
                                                       topology_, *blocks_, *rows_, *accounts_},
-                                    tuning_.reclaim_pause);
+                                    tuning_.reclaim_pause, tuning_.has_aes);
+  objects_->cipher_choice().start();
   resync_ = std::make_unique<Resync>(runtime_, kv_, rows_->sync(), rows_->registers(),
                                      accounts_->tables(), topology_, tuning_.resync);
   resync_->catch_up_blocks = [this](PartitionId partition, TimePoint deadline) {

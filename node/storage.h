@@ -21,6 +21,7 @@
 #include "node/storage_mover.h"
 #include "peer/identity/secrets.h"
 #include "proto/peers.h"
+#include "store/crypt/aes_instructions.h"
 #include "store/objects/users/accounts.h"
 #include "store/sync/resync.h"
 
@@ -43,8 +44,9 @@ struct StorageTuning {
   size_t unsettled_max = kUnsettledMax;  // RowSync's
   Duration erasure_pause = std::chrono::seconds(10);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
-  decltype(SegmentOptions::written_ms) written_ms;
-  DiskWaits* disk_waits = nullptr;  // simulated files have no times
+  decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
+  DiskWaits* disk_waits = nullptr;
+  bool has_aes = has_aes_instructions();
   LinkSettings links;
   ImportSettings imports;
 };
@@ -62,6 +64,8 @@ class Storage {
   Task<Status> open(std::function<void(const Error&)> fatal);
   // Moves what this node keeps when the layout changes.
   DataMover& mover() { return *mover_; }
+  // Call it with each layout that the node adopts.
+  void on_adopt(const LayoutState& state);
   // What runs for long is to end soon: before those are joined who wait for it.
   void request_stop();
   // Begins what goes on in the background; the topology has a layout and the peers answer.

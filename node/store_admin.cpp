@@ -10,6 +10,7 @@
 #include "features/events/admin/events_feature.h"
 #include "features/import/admin/import_feature.h"
 #include "features/replication/admin/replication_feature.h"
+#include "node/node_metrics.h"
 #include "store/erasure/service.h"
 
 namespace covey {
@@ -21,6 +22,8 @@ void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const 
   ObjectStore& store = objects.store();
   admin.health().serve(objects.sizes());
   parts.metrics.emplace_back([&storage](MetricText& out) { tell_levels(out, storage.levels()); });
+  parts.metrics.emplace_back(
+      [&objects](MetricText& out) { tell_cipher(out, objects.cipher_choice()); });
   const AdminCore core{runtime.clock,      config,         topology, admin.health(), names,
                        storage.accounts(), store.buckets()};
   parts.make<UsersApi>(core, objects.sizes(), objects.quotas());

@@ -3,14 +3,10 @@
 #include <openssl/evp.h>
 #include <sodium.h>
 
-#if defined(__aarch64__)
-#include <asm/hwcap.h>
-#include <sys/auxv.h>
-#endif
-
 #include <algorithm>
 
 #include "base/core/check.h"
+#include "store/crypt/aes_instructions.h"
 #include "store/crypt/unsigned_bytes.h"
 #include "store/crypt/wide_gcm.h"
 
@@ -120,15 +116,7 @@ std::optional<CipherKind> cipher_named(std::string_view name) {
 }
 
 CipherKind fastest_cipher() {
-#if defined(__x86_64__)
-  const bool has_aes = __builtin_cpu_supports("aes") && __builtin_cpu_supports("pclmul");
-#elif defined(__aarch64__)
-  const unsigned long both = HWCAP_AES | HWCAP_PMULL;
-  const bool has_aes = (getauxval(AT_HWCAP) & both) == both;
-#else
-  const bool has_aes = false;
-#endif
-  return has_aes ? CipherKind::kAes256Gcm : CipherKind::kXChaCha20Poly1305;
+  return has_aes_instructions() ? CipherKind::kAes256Gcm : CipherKind::kXChaCha20Poly1305;
 }
 
 std::string keyed_hash(std::string_view text, const DataKey& key) {

@@ -93,6 +93,28 @@ void AtRest::converge() {
     world_.complain("the replicas do not converge after the faults ended: " + left);
 }
 
+// Empty: no node has one.
+std::string AtRest::wrong_cipher() {
+  const std::optional<size_t> weak = world_.knobs.without_aes;
+  for (SimNode* node : world_.in_service()) {
+    if (!node->serving()) continue;
+    const auto layout = node->now()->cluster().layout();
+    bool counts = node->number == weak;
+    for (const Member& member : layout->current.members)
+      counts |= !member.arbiter && machine_of(member.id) == weak;
+    for (const GatewayNode& gateway : layout->gateways) counts |= machine_of(gateway.id) == weak;
+    const CipherKind used = node->now()->storage().objects().store().encryption().cipher;
+    if (used != (counts ? CipherKind::kXChaCha20Poly1305 : CipherKind::kAes256Gcm))
+      return fmt::format("n{} gives new bodies {}", node->number, cipher_name(used));
+  }
+  return {};
+}
+
+void AtRest::agree_on_cipher() {
+  if (!world_.loop.run_until([this] { return wrong_cipher().empty(); }, kAgreeWithin))
+    world_.complain(wrong_cipher());
+}
+
 size_t AtRest::garbage(SimNode& node, bool describe) {
   size_t rows = 0;
   auto row = node.now()->kv().scan(table_begin(TableId::kGarbage), table_end(TableId::kGarbage));

@@ -22,6 +22,8 @@ class AtRest {
   void reclaim(size_t copies);
   // Every copy is read; what is bad is found, and the others' copies take its place.
   void scrub();
+  // Every node gives new bodies the cipher that suits the processors of the layout.
+  void agree_on_cipher();
   // After the clients have gone nothing may be left that waits for anything, or is kept for it.
   void check_idle();
   // Every node ends in good order, and serves again.
@@ -32,6 +34,7 @@ class AtRest {
 
  private:
   std::string not_converged();
+  std::string wrong_cipher();
   size_t garbage(SimNode& node, bool describe);
   size_t parts_left(SimNode& node);
   bool scrubbed() const;

@@ -272,6 +272,8 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   SimRng reads = SimRng(seed).split("local reads");
   knobs.local_reads = knobs.nodes >= 2 && reads.chance(0.25);
   knobs.stale_reads = knobs.local_reads && reads.chance(0.4);
+  SimRng processors = SimRng(seed).split("processors");
+  if (knobs.encrypt && processors.chance(0.3)) knobs.without_aes = processors.below(knobs.machines);
   return knobs;
 }
 
@@ -352,6 +354,7 @@ std::string Knobs::describe() const {
   if (seek_max > Duration(0)) text += ", cold rows";
   if (nat) text += ", two behind NAT";
   text += roles.describe();
+  if (without_aes) text += fmt::format(", n{} lacks AES", *without_aes);
   if (local_reads) text += stale_reads ? ", local and stale reads" : ", local reads";
   if (disks_leave) text += ", then all disks leave and return";
   if (two_dead) text += ", then two nodes die";

@@ -174,8 +174,9 @@ struct Knobs {
   LinkKnobs links;
   ImportKnobs import;
   ErasureKnobs erasure;
-  bool encrypt = false;  // all bodies; their key is rotated now and then
-  double huge = 0;       // bodies of several blocks; multipart uploads of several parts
+  bool encrypt = false;               // all bodies; their key is rotated now and then
+  std::optional<size_t> without_aes;  // the machine whose processor lacks it
+  double huge = 0;  // bodies of several blocks; multipart uploads of several parts
   // ---- what goes wrong
   SimNetworkFaults network;  // all the time: loss, duplication, delay (and so reordering)
   uint64_t repair_bandwidth = 0;

@@ -135,6 +135,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.unsettled_max = node_.unsettled_max;
   tuning.erasure_pause = node_.erasure_pause;
   tuning.evict_below_percent = node_.evict_below_percent;
+  tuning.has_aes = node_.has_aes;
   tuning.links = node_.links;
   tuning.imports = node_.imports;
   storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, *peers_,
@@ -153,7 +154,7 @@ Task<Status> Incarnation::open_cluster() {
   peers_->serve(PeerService::kControl, *control_gate_);
   peers_->serve(PeerService::kAdmin, *this);
   cluster_->on_adopt([this](const LayoutState& state) {
-    storage_->rows().registers().on_epoch_change();
+    storage_->on_adopt(state);
     node_.on_layout(state);
   });
   co_return Status{};

@@ -144,6 +144,7 @@ class SimNode {
   size_t dead_run_rows = WalkLimits().run_rows;
   Duration erasure_pause = StorageTuning().erasure_pause;
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;
+  bool has_aes = true;
   LinkSettings links;
   ImportSettings imports;
   Config config;

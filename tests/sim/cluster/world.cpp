@@ -109,6 +109,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     // The loops are not simulated, but with them the store reads whole blocks.
     nodes.back()->config.gateway_loops = nodes.size() == 3 ? 1 : 0;
     if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;
+    nodes.back()->has_aes = i != knobs.without_aes;
     if (!knobs.encrypt) nodes.back()->config.encryption = "off";
     if (knobs.erasure.drawn) nodes.back()->erasure_pause = knobs.erasure.pause;
     if (knobs.erasure.crowded) nodes.back()->evict_below_percent = 101;
@@ -451,6 +452,7 @@ void World::last_checks(ErasureLoad& erasure) {
   loop.run(look_at_everything());
   if (good_ && links_) links_->check();
   if (good_) AtRest(*this).converge();
+  if (good_) AtRest(*this).agree_on_cipher();
   if (good_ && available_) check_conditions_allowed();
   if (good_ && versions_) check_versions();
   if (good_ && events_) events_->check();
