@@ -15,9 +15,9 @@ BINARY = os.environ.get("COVEY", os.path.join(TREE, "build", "release", "node", 
 ENDS_WITHIN_S = 120  # ends a test that would wait for ever
 
 
-def covey(*args, stdin="", cwd=None):
-    """Runs a command; `stdin` is its input."""
-    return subprocess.run([BINARY, *map(str, args)], input=stdin, text=True, capture_output=True, timeout=ENDS_WITHIN_S,
+def covey(*args, stdin="", cwd=None, wrapper=()):
+    """Runs a command; `stdin` is its input. `wrapper` is a command that starts it, such as `env`."""
+    return subprocess.run([*wrapper, BINARY, *map(str, args)], input=stdin, text=True, capture_output=True, timeout=ENDS_WITHIN_S,
                           cwd=cwd, check=False)
 
 
@@ -55,6 +55,7 @@ class OwnNode:
             if name.strip() not in settings:
                 set_lines(self.config, **{name.strip(): value.strip()})
         self.process = None
+        self.wrapper = []  # as for covey(), from the next start on
 
     def __enter__(self):
         return self
@@ -73,7 +74,7 @@ class OwnNode:
 
     def launch(self):
         with open(os.path.join(self.dir, "log"), "ab") as log:
-            self.process = subprocess.Popen([BINARY, "--config", self.config, "serve"], stdin=subprocess.DEVNULL,
+            self.process = subprocess.Popen([*self.wrapper, BINARY, "--config", self.config, "serve"], stdin=subprocess.DEVNULL,
                                             stdout=subprocess.DEVNULL, stderr=log)
         return self
 
@@ -110,8 +111,8 @@ class OwnNode:
         self.signal(signal.SIGTERM)
         return self.process.wait(ENDS_WITHIN_S)
 
-    def covey(self, *args, stdin=""):
-        return covey("--config", self.config, *args, stdin=stdin)
+    def covey(self, *args, stdin="", wrapper=()):
+        return covey("--config", self.config, *args, stdin=stdin, wrapper=wrapper)
 
     def new_key(self, name):
         """Access key and secret."""
