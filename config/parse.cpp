@@ -10,6 +10,7 @@
 #include "base/core/text.h"
 #include "base/os/interfaces.h"
 #include "config/meant.h"
+#include "config/memory_cap.h"
 #include "config/setting.h"
 
 namespace covey {
@@ -271,6 +272,7 @@ Result<Config> parse_existing_config(std::string_view text, const std::string& p
   Config config;
   config.file = path;
   config.name = default_name();
+  config.memory_cap_bytes = usual_memory_cap(own_resources());
   take_settings(parsed.table(), written, config, errors);
   if (errors.lines.empty()) {
     make_absolute(config);

@@ -1,11 +1,12 @@
 // The table of settings. The parser, a reload, the file of `covey init` and the manual read it.
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "base/core/private_url.h"
 #include "base/core/text.h"
+#include "base/os/resources.h"
 #include "config/meant.h"
+#include "config/memory_cap.h"
 #include "config/own_addresses.h"
 #include "config/setting.h"
 #include "gossip/swim/member.h"
@@ -184,8 +185,10 @@ std::vector<Setting> node_settings() {
        "systemd) or \"fd:3\"",
        text(&Config::secret_file_key, valid_key_source)},
       {"memory_cap", by_default(R"("256MiB")"), kReload,
-       "Above this much memory, new requests are told to slow down.",
-       "a size of at least 64MiB, like \"256MiB\"", size(&Config::memory_cap_bytes, 64ull << 20)},
+       "Above this much memory, new requests are told to slow down. Unset, it is at most half of "
+       "the memory of the box or its cgroup.",
+       "a size of at least 64MiB, like \"256MiB\"",
+       size(&Config::memory_cap_bytes, kMemoryCapBytesMin)},
       {"gateway_loops", for_example("0"), kRestart,
        "Further threads that serve S3 connections. Unset: none below 8 cores, else one for every 4 "
        "cores, up to 8.",
@@ -329,7 +332,8 @@ std::vector<Setting> s3_settings() {
 std::vector<Setting> encryption_settings() {
   return {
       {"encryption", by_default(R"("auto")"), kRestart,
-       "The cipher of objects at rest. \"auto\" takes the one that is fastest here.",
+       "The cipher of objects at rest. \"auto\" takes AES unless a node of the cluster lacks the "
+       "instructions for it.",
        "\"auto\", \"aes-256-gcm\", \"xchacha20-poly1305\", or \"off\" (only where a client or a "
        "bucket asks for it)",
        one_of(&Config::encryption, {"auto", "aes-256-gcm", "xchacha20-poly1305", "off"})},
@@ -415,7 +419,7 @@ const Setting* find_setting(std::string_view name) {
 }
 
 uint64_t usual_gateway_loops() {
-  const uint64_t cores = std::thread::hardware_concurrency();
+  const uint64_t cores = own_resources().processors;
   return cores < 8 ? 0 : std::min<uint64_t>(cores / 4, 8);
 }
 

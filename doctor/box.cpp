@@ -8,7 +8,6 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysinfo.h>
 #include <sys/timex.h>
 #include <unistd.h>
 
@@ -17,8 +16,10 @@
 
 #include "base/core/limits.h"
 #include "base/os/address.h"
+#include "config/memory_cap.h"
 #include "config/own_addresses.h"
 #include "doctor/disks.h"
+#include "store/crypt/aes_instructions.h"
 
 namespace covey {
 namespace {
@@ -44,14 +45,11 @@ void addresses(const Config& config, Notes& notes) {
   notes.fine(std::move(seen));
 }
 
-void memory(const Config& config, Notes& notes) {
-  struct sysinfo info {};
-  ::sysinfo(&info);
-  uint64_t total = static_cast<uint64_t>(info.totalram) * info.mem_unit;
-  std::string seen = fmt::format("{} MiB, of which covey may take {} MiB beside the page cache",
-                                 total / kMiB, config.memory_cap_bytes / kMiB);
-  if (config.memory_cap_bytes <= total / 2) return notes.fine(std::move(seen));
-  notes.warning(std::move(seen), "lower `memory_cap` " + restart(config));
+void memory(const Config& config, Notes& notes) { judge_memory(own_resources(), config, notes); }
+
+void processors(const Config&, Notes& notes) {
+  notes.fine(fmt::format("{}, {} AES instructions", own_resources().processors,
+                         has_aes_instructions() ? "with" : "without"));
 }
 
 void open_files(const Config&, Notes& notes) {
@@ -130,6 +128,7 @@ struct BoxCheck {
 constexpr BoxCheck kBoxChecks[] = {
     {"clock", clock},
     {"memory", memory},
+    {"processors", processors},
     {"open files", open_files, BoxCheck::kRunning},  // the limit of a shell says nothing
     {"addresses", addresses, BoxCheck::kRunning},    // a shell may see more
     {"disk", disks},
@@ -148,6 +147,20 @@ void judge_clock(int state, Notes& notes) {
   if (state != TIME_ERROR) return notes.fine("set by a time service");
   notes.warning("no time service sets it: it will go wrong, and S3 refuses clients 15 minutes off",
                 "timedatectl set-ntp true    # or: apt-get install chrony");
+}
+
+void judge_memory(const Resources& own, const Config& config, Notes& notes) {
+  std::string seen = fmt::format(
+      "{} MiB{}, of which covey may take {} MiB beside the page cache", own.memory_bytes / kMiB,
+      own.cgroup_limits_memory ? " in its cgroup" : "", config.memory_cap_bytes / kMiB);
+  if (own.address_bytes != Resources::kUnlimited)
+    seen += fmt::format("; `ulimit -v` allows {} MiB of addresses", own.address_bytes / kMiB);
+  const uint64_t half = std::min(own.memory_bytes, own.address_bytes) / 2;
+  if (config.memory_cap_bytes <= half) return notes.fine(std::move(seen));
+  if (half >= kMemoryCapBytesMin)
+    return notes.warning(std::move(seen), "lower `memory_cap` " + restart(config));
+  notes.warning(std::move(seen),
+                fmt::format("give covey at least {} MiB", 2 * kMemoryCapBytesMin / kMiB));
 }
 
 Findings examine_box(const Config& config, bool runs) {

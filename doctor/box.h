@@ -2,6 +2,7 @@
 // disks, files.
 #pragma once
 
+#include "base/os/resources.h"
 #include "config/config.h"
 #include "doctor/finding.h"
 
@@ -12,5 +13,7 @@ Findings examine_box(const Config& config, bool runs);
 
 // What adjtimex() says of the clock. `state`: what it returned; negative, it is not permitted.
 void judge_clock(int state, Notes& notes);
+// Whether `memory_cap` fits into what the process may use.
+void judge_memory(const Resources& own, const Config& config, Notes& notes);
 
 }  // namespace covey

@@ -1,3 +1,4 @@
+#include "base/os/resources.h"
 #include "cli/cli.h"
 #include "features/events/cli/event_commands.h"
 #include "features/import/cli/import_commands.h"
@@ -6,6 +7,7 @@
 #include "node/tls_ciphers.h"
 
 int main(int argc, char** argv) {
+  covey::fit_thread_stacks();
   covey::prefer_fastest_tls_cipher();
   return covey::run_cli(
       argc, argv, covey::serve_node,

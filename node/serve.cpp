@@ -6,11 +6,11 @@
 #include <sodium.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "base/core/log.h"
 #include "base/os/os_disk.h"
 #include "base/os/os_rng.h"
+#include "base/os/resources.h"
 #include "base/os/scheduling.h"
 #include "base/os/signals.h"
 #include "base/os/uv_pool.h"
@@ -27,6 +27,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kDiskThreads = 4;
+constexpr uint64_t kCpuThreadsMax = 8;
 
 Task<void> wait_for(Event& event) { co_await event.wait(); }
 
@@ -63,10 +64,9 @@ int serve_node(const Config& settings) {
   CHECK(sodium_init() >= 0);
   set_log_level(config.log_level);
   for (const SettingWarning& one : config.warnings) log_warn("{}", one.message);
-  size_t cores = std::max(1u, std::thread::hardware_concurrency());
   UvLoop loop("covey");
   GrpcLibrary grpc;  // its threads post to the loop
-  UvPool cpu("cpu", std::min<size_t>(cores, 8)), io("disk", kDiskThreads);
+  UvPool cpu("cpu", std::min(own_resources().processors, kCpuThreadsMax)), io("disk", kDiskThreads);
   OsDisk disk(io);
   OsRng rng;
   int code = kExitOk;

@@ -14,11 +14,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string text_of_file(const char* path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 // Both files write a space as \040.
 std::string unescaped(const std::string& text) {
   std::string out;
@@ -38,19 +33,32 @@ bool is_below(const std::string& path, const std::string& point) {
 
 }  // namespace
 
+std::string text_of_file(const char* path) {
+  std::ifstream file(path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
 // "36 35 98:0 / /mnt rw,noatime master:1 - ext4 /dev/sda1 rw,errors=continue"
-Mount mount_in(std::string_view mounts, const std::string& path) {
-  Mount found;
+std::vector<Mount> all_mounts(std::string_view mounts) {
+  std::vector<Mount> all;
   std::istringstream lines{std::string(mounts)};
   for (std::string line; std::getline(lines, line);) {
     std::istringstream head(line), tail(line.substr(std::min(line.find(" - "), line.size())));
-    std::string skipped, point, options, own;
-    head >> skipped >> skipped >> skipped >> skipped >> point >> options;
-    point = unescaped(point);
-    if (!is_below(path, point) || point.size() < found.point.size()) continue;
-    tail >> skipped >> found.type >> found.source >> own;
-    found.point = point, found.options = "," + options + ",", found.own_options = "," + own + ",";
+    Mount& mount = all.emplace_back();
+    std::string skipped, root, point, options, own;
+    head >> skipped >> skipped >> skipped >> root >> point >> options;
+    tail >> skipped >> mount.type >> mount.source >> own;
+    mount.root = unescaped(root), mount.point = unescaped(point);
+    mount.options = "," + options + ",", mount.own_options = "," + own + ",";
   }
+  return all;
+}
+
+Mount mount_in(std::string_view mounts, const std::string& path) {
+  Mount found;
+  for (Mount& mount : all_mounts(mounts))
+    if (is_below(path, mount.point) && mount.point.size() >= found.point.size())
+      found = std::move(mount);
   return found;
 }
 

@@ -3,15 +3,19 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace covey {
 
 struct Mount {
   std::string point, type, source;  // "/mnt/usb", "ext4", "/dev/sda1"
+  std::string root;                 // the folder of the file system that shows at `point`
   std::string options;              // of this mount: ",rw,noatime,"
   std::string own_options;          // of the file system: ",rw,errors=remount-ro,"
 };
-// `path`: absolute, without links. `mounts`: as in /proc/self/mountinfo.
+// `mounts`: as in /proc/self/mountinfo.
+std::vector<Mount> all_mounts(std::string_view mounts);
+// `path`: absolute, without links.
 Mount mount_in(std::string_view mounts, const std::string& path);
 Mount mount_of(const std::string& path);
 
@@ -23,5 +27,8 @@ std::string missing_mount(const std::string& path);
 
 // Of a folder or file that is not there yet: the folder in which it will be made, without links.
 std::string standing(const std::string& path);
+
+// All of a file of the system, such as those in /proc. Empty if it cannot be read.
+std::string text_of_file(const char* path);
 
 }  // namespace covey

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/core/limits.h"
+#include "base/os/resources.h"
 
 namespace covey {
 namespace {
@@ -138,9 +139,7 @@ Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
 
 void LmdbFile::read_ahead() const {
   const uint64_t bytes = pages_ * state_.page_bytes;
-  const uint64_t memory = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
-                          static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-  if (bytes > memory / 4) return;
+  if (bytes > own_resources().memory_bytes / 4) return;
   std::vector<char> buffer(kReadAheadBytes);
   for (uint64_t at = 0; at < bytes; at += buffer.size())
     if (::pread(fd_, buffer.data(), buffer.size(), static_cast<off_t>(at)) <= 0) return;

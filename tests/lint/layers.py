@@ -42,8 +42,8 @@ INSIDE = {
         "import": {"events", "replication"},
     },
 }
-# The simulation runs these, and puts its own loop, disk and sockets in the place of base/os.
-SIMULATED = re.compile(r"base/(?!os/)|proto/|gossip/|store/|s3gw/(?!http/)|cluster/(layout|amnesia)/|features/\w+/(core|s3)/")
+# The simulation runs these, and puts its own loop, disk and sockets in the place of base/os. It has no files of LMDB.
+SIMULATED = re.compile(r"base/(?!os/)|proto/|gossip/|store/(?!meta/lmdb_\w+\.cpp)|s3gw/(?!http/)|cluster/(layout|amnesia)/|features/\w+/(core|s3)/")
 # The core of a feature stands on the store, and on the cores of other features.
 FEATURE_CORE = re.compile(r"features/\w+/core/")
 # gRPC is slow to compile and replaceable.

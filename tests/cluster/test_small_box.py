@@ -1,0 +1,83 @@
+"""A node that may use only a part of its box: in a cgroup, and under `ulimit -v`."""
+import json
+import os
+import pathlib
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from local import served
+from process import OwnNode, set_lines
+
+MIB = 1 << 20
+
+pytestmark = pytest.mark.skipif("memory_cap" in os.environ.get("COVEY_SET", ""), reason="sanitizers and emulators need more memory")
+
+
+def doctor_says(node, check):
+    [one] = [one for one in json.loads(node.covey("doctor", "--json").stdout)["findings"] if one["check"] == check]
+    return one["verdict"], one["what"]
+
+
+def work(node):
+    client = node.client(node.new_key("me"))
+    served(client.create_bucket, Bucket="pets")
+    body = os.urandom(8 * MIB)
+
+    def write_and_read(number):
+        served(client.put_object, Bucket="pets", Key=str(number), Body=body)
+        return served(client.get_object, Bucket="pets", Key=str(number))["Body"].read() == body
+
+    with ThreadPoolExecutor(8) as pool:
+        assert all(pool.map(write_and_read, range(16)))
+
+
+@pytest.fixture
+def limited():
+    """Makes a cgroup with a limit below the test's own, and one without a limit in it. Returns a command that enters the inner one."""
+    made = []
+
+    def make(controller, v1, v2):
+        groups = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
+        hierarchy = next((names for names in groups if controller in names.split(",")), "")
+        outer = pathlib.Path("/sys/fs/cgroup", hierarchy, groups[hierarchy].lstrip("/"), f"covey-test-{os.getpid()}")
+        file, limit = v1 if hierarchy else v2
+        try:
+            for folder in (outer, outer / "inner"):
+                if folder not in made:
+                    folder.mkdir()
+                    made.append(folder)
+            (outer / file).write_text(limit)
+        except OSError as e:
+            pytest.skip(f"no cgroup can be made: {e}")
+        return ["sh", "-c", 'echo $$ >"$0" && exec "$@"', outer / "inner" / "cgroup.procs"]
+
+    yield make
+    for folder in reversed(made):
+        folder.rmdir()
+
+
+def test_defaults_follow_the_cgroup(tmp_path, limited):
+    with OwnNode(tmp_path, broadcast="false") as node:
+        node.wrapper = [*limited("memory", ("memory.limit_in_bytes", "256M"), ("memory.max", "256M")),
+                        *limited("cpu", ("cpu.cfs_quota_us", "100000"), ("cpu.max", "100000"))]
+        node.start()
+        assert doctor_says(node, "memory") == ("fine", "256 MiB in its cgroup, of which covey may take 128 MiB beside the page cache")
+        assert doctor_says(node, "processors")[1].startswith("1, ")
+        names = [task.read_text() for task in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/comm")]
+        assert sum(name.startswith("cpu") for name in names) == 1
+        work(node)
+        set_lines(node.config, memory_cap='"200MiB"')
+        assert node.covey("reload").returncode == 0
+        assert doctor_says(node, "memory") == ("warning", "256 MiB in its cgroup, of which covey may take 200 MiB beside the page cache")
+
+
+@pytest.mark.parametrize("mebibytes", [1024, 2048])
+def test_few_addresses(tmp_path, mebibytes):
+    """With the threads of a large box, whose usual stacks alone would take all addresses."""
+    with OwnNode(tmp_path, broadcast="false", gateway_loops=8) as node:
+        node.wrapper = ["prlimit", f"--as={mebibytes * MIB}", f"--stack={64 * MIB}"]
+        node.start()
+        work(node)
+        assert doctor_says(node, "memory")[1].endswith(f"`ulimit -v` allows {mebibytes} MiB of addresses")
+        assert node.stop() == 0
