@@ -145,6 +145,8 @@ void LmdbFile::read_ahead() const {
     if (::pread(fd_, buffer.data(), buffer.size(), static_cast<off_t>(at)) <= 0) return;
 }
 
+void LmdbFile::read_at_random() const { (void)::posix_fadvise(fd_, 0, 0, POSIX_FADV_RANDOM); }
+
 void LmdbFile::prefetch(const LmdbPage& branch, size_t first_node, size_t count) const {
   for (size_t i = first_node; i < std::min(first_node + count, branch.nodes); ++i)
     if (const uint64_t page = branch.node(i).size; page < pages_)

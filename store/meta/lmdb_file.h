@@ -88,6 +88,8 @@ class LmdbFile {
   // Reads the whole file once in its order, so that a check finds it in memory: look-ups in the
   // order of the keys would be random to the disk. Does nothing when it is large for this machine.
   void read_ahead() const;
+  // From now on the kernel reads no more than is asked for.
+  void read_at_random() const;
   // Asks the disk for the pages below these nodes of a branch, all at once, and does not wait.
   void prefetch(const LmdbPage& branch, size_t first_node, size_t count) const;
   // Errors of these: kCorrupt.

@@ -38,6 +38,7 @@ LmdbPaths::LmdbPaths(std::shared_ptr<const LmdbFile> file, LmdbCheck::Outline ou
 Result<std::unique_ptr<LmdbPaths>> LmdbPaths::open(std::string file) {
   TRY(const std::shared_ptr<const LmdbFile> opened, LmdbFile::open(std::move(file), std::nullopt));
   TRY(LmdbCheck::Outline outline, LmdbCheck(opened).outline());
+  opened->read_at_random();  // or the read of a warm page could begin those of cold ones
   std::unique_ptr<LmdbPaths> paths(new LmdbPaths(opened, std::move(outline)));
   // LMDB would make a missing database anew, and empty.
   for (const RowKind kind : {RowKind::kRoot, RowKind::kLong, RowKind::kMeta})

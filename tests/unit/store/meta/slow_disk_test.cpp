@@ -1,4 +1,4 @@
-// Rows that are not in memory: LMDB's pages, and Kv::load.
+// The metadata on a slow disk: rows that are not in memory, and syncs that take long.
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/resource.h>
@@ -41,7 +41,8 @@ struct ColdLmdb {
 
   // As Kv::load. No run may read a block of the disk.
   void load(const std::function<void()>& look_ups) {
-    for (int round = 0; round < 2000; ++round) {
+    for (int round = 0;; ++round) {
+      REQUIRE(round < 2000);
       std::vector<ColdRow> cold;
       const int64_t before = blocks_read();
       lmdb->note_cold_rows(&cold, loop.now());
@@ -52,7 +53,6 @@ struct ColdLmdb {
       loads += cold.size();
       for (ColdRow& row : cold) loop.run(lmdb->load(std::move(row)));
     }
-    FAIL("the rows never got warm");
   }
   static int64_t blocks_read() {
     rusage used{};
@@ -195,4 +195,24 @@ TEST_CASE("a sync that takes long counts while it lasts, and a little longer") {
   t.loop.run_for(10min);
   EXPECT(waits.recent().empty());
   t.stop();
+}
+
+TEST_CASE("few records of a new journal go to space that was never written") {
+  KvOptions options = small_options();
+  options.journal_file_bytes = 1 * kMiB;
+  SimKv t(1, options);
+  REQUIRE(t.start().has_value());
+  const std::string file = "/meta/journal/journal-000001";
+  size_t first_writes = 0;
+  for (int n = 0; n < 200; ++n) {
+    const uint64_t before = t.host.disk.written_bytes(file);
+    REQUIRE(t.loop.run(t.kv->write(one_put("row" + std::to_string(n), "v"))).has_value());
+    first_writes += t.host.disk.written_bytes(file) > before ? 1 : 0;
+  }
+  EXPECT(first_writes > 0);
+  EXPECT(first_writes <= 8);
+  t.host.disk.crash();
+  t.stop();
+  REQUIRE(t.start().has_value());
+  EXPECT(value_of(*t.kv, "row199") == "v");
 }
