@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "base/async/beat.h"
 #include "base/async/memory_budget.h"
 #include "base/core/limits.h"
 #include "base/core/log.h"
@@ -14,8 +15,9 @@
 
 namespace covey {
 namespace {
-constexpr Duration kSampleEvery = std::chrono::milliseconds(100);
-constexpr Duration kGiveBackEvery = std::chrono::seconds(1);
+// No request is judged by an older sample. Without requests, each beat takes one.
+constexpr Duration kSampleAgeMax = std::chrono::milliseconds(100);
+constexpr Duration kGiveBackEvery = kBeat - kSampleAgeMax;  // so that no beat is left out
 }  // namespace
 
 uint64_t anonymous_bytes() {
@@ -32,15 +34,20 @@ uint64_t anonymous_bytes() {
   return std::strtoull(text + at + 8, nullptr, 10) * 1024;
 }
 
-void MemoryGuard::start() { sample(); }
+void MemoryGuard::start() { tick(); }
 
 void MemoryGuard::stop() {
   if (timer_ != 0) clock_.cancel(std::exchange(timer_, 0));
 }
 
+void MemoryGuard::tick() {
+  sample();
+  timer_ = clock_.schedule(on_beat(clock_.now(), kBeat), [this] { tick(); });
+}
+
 void MemoryGuard::sample() {
   uint64_t used = anonymous_bytes();
-  TimePoint now = clock_.now();
+  const TimePoint now = sampled_ = clock_.now();
   if (used > cap_bytes_ / 8 * 5 && now - given_back_ >= kGiveBackEvery) {
     return_free_memory();  // what the allocator keeps is most of what goes beyond the budget
     given_back_ = now;
@@ -52,7 +59,6 @@ void MemoryGuard::sample() {
              used >> 20, cap_bytes_ >> 20);
   over_ = over;
   short_ = used > cap_bytes_ / 8 * 7;
-  timer_ = clock_.schedule(clock_.after(kSampleEvery), [this] { sample(); });
 }
 
 HttpResponse MemoryGuard::slow_down(HttpRequest& request) {
@@ -64,6 +70,7 @@ HttpResponse MemoryGuard::slow_down(HttpRequest& request) {
 }
 
 Task<HttpResponse> MemoryGuard::handle(HttpRequest& request) {
+  if (clock_.now() - sampled_ >= kSampleAgeMax) sample();
   if (over_) co_return slow_down(request);
   constexpr auto kSmall = static_cast<int64_t>(MemoryBudget::kSmallBodyBytes);
   bool large = request.chunked || request.content_length > kSmall;

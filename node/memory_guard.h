@@ -31,6 +31,7 @@ class MemoryGuard final : public HttpHandler {
   uint64_t refused() const { return refused_; }
 
  private:
+  void tick();
   void sample();
   HttpResponse slow_down(HttpRequest& request);
 
@@ -39,7 +40,7 @@ class MemoryGuard final : public HttpHandler {
   uint64_t cap_bytes_;
   TimerId timer_ = 0;
   bool short_ = false, over_ = false;  // for large bodies, for every request
-  TimePoint given_back_;
+  TimePoint sampled_, given_back_;
   uint64_t refused_ = 0;
 };
 

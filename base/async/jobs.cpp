@@ -1,5 +1,6 @@
 #include "base/async/jobs.h"
 
+#include "base/async/beat.h"
 #include "base/core/log.h"
 
 namespace covey {
@@ -40,7 +41,8 @@ Task<void> Jobs::run(Scope& scope, Running& running) {
     running.woken_.reset();
     if (!job.due || job.due()) co_await pass(scope, running);
     running.view_.pause = job.pause();
-    co_await wait(running, running.view_.pause);
+    const TimePoint now = clock_.now();
+    co_await wait(running, on_beat(now, running.view_.pause) - now);
   }
   if (job.finish) co_await job.finish();
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/async/beat.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 
@@ -41,6 +42,7 @@ Task<void> StartCheck::run() {
   while (!scope_.stop_requested()) {
     auto layout = topology_->layout();
     TimePoint now = runtime_.clock.now();
+    bool settled = cleared();
     if (layout) {
       std::set<NodeId> members = all_members(*layout);
       members.erase(peers_.self());
@@ -49,6 +51,7 @@ Task<void> StartCheck::run() {
       });
       for (const NodeId& member : members) {
         Opinion& opinion = opinions_[member];
+        settled = settled && opinion.cleared;
         const bool rests = cleared() && opinion.cleared && topology_->is_distant(member);
         if (opinion.asking || now < opinion.next + (rests ? kDistantLater : Duration())) continue;
         opinion.asking = true;
@@ -56,7 +59,8 @@ Task<void> StartCheck::run() {
       }
       look_at_answers();
     }
-    (void)co_await scope_.sleep(runtime_.clock, kWitnessRetry);
+    const Duration pause = on_beat(now, settled ? kBeat : kWitnessRetry) - now;
+    (void)co_await scope_.sleep(runtime_.clock, pause);
   }
 }
 
@@ -79,7 +83,7 @@ Task<void> StartCheck::ask(NodeId member) {
   }
   opinion.answered = true;
   opinion.cleared = reply->cleared;
-  if (cleared()) opinion.next = runtime_.clock.after(kWitnessAgain);
+  if (cleared()) opinion.next = on_beat(runtime_.clock.now(), kWitnessAgain);
   conclude(member, *reply);
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/async/beat.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 
@@ -190,7 +191,8 @@ void Witness::hear(const WitnessRequest& request) {
 Task<void> Witness::tell_others() {
   uint64_t last_told = 0;
   for (int turn = 0;; ++turn) {
-    bool go_on = co_await scope_.sleep(runtime_.clock, kHeardEvery);
+    const TimePoint now = runtime_.clock.now();
+    bool go_on = co_await scope_.sleep(runtime_.clock, on_beat(now, kHeardEvery) - now);
     if (!go_on) co_return;
     auto layout = topology_->layout();
     // Much to tell is told less often.

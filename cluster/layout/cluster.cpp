@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/beat.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "proto/protocol.h"
@@ -98,11 +99,18 @@ Task<bool> Cluster::wait_ready(TimePoint deadline) {
   co_return layouts_.state() != nullptr;
 }
 
+// News wakes it at once. Only what follows news is in a hurry: joining, settling, a change.
 Task<void> Cluster::run() {
+  constexpr Duration kCalmAfter = std::chrono::seconds(10);
+  TimePoint calm_from = runtime_.clock.after(kCalmAfter);
   while (!scope_.stop_requested()) {
     co_await step();
     if (layouts_.state() && !ready_.is_set()) ready_.set();
-    (void)co_await wake_.wait_until(runtime_.clock, runtime_.clock.after(kClusterStep));
+    const TimePoint now = runtime_.clock.now();
+    const bool calm = now >= calm_from && layouts_.state() && !layouts_.state()->joint();
+    const TimePoint next = on_beat(now, calm ? kBeat : kClusterStep);
+    const bool woken = co_await wake_.wait_until(runtime_.clock, next);
+    if (woken) calm_from = runtime_.clock.after(kCalmAfter);
     wake_.reset();
   }
 }

@@ -1,6 +1,7 @@
 #include "cluster/layout/mover.h"
 
 #include "base/async/backoff.h"
+#include "base/async/beat.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 
@@ -80,7 +81,8 @@ Task<void> Mover::work(Scope& scope) {
     Step step;
     if (!state_ || !take(step)) {
       wake_.reset();
-      (void)co_await wake_.wait_until(runtime_.clock, runtime_.clock.after(kIdle));
+      const Duration pause = joint_ || !leaving_.empty() ? kIdle : kBeat;
+      (void)co_await wake_.wait_until(runtime_.clock, on_beat(runtime_.clock.now(), pause));
       continue;
     }
     const uint32_t epoch = epoch_;

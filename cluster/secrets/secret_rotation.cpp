@@ -11,7 +11,7 @@ namespace covey {
 namespace {
 
 using Phase = SecretRing::Phase;
-constexpr Duration kIdlePause = std::chrono::milliseconds(500);
+constexpr Duration kIdlePause = std::chrono::seconds(1);
 constexpr Duration kStepPause = std::chrono::milliseconds(200);
 constexpr Duration kAwayPause = std::chrono::seconds(1);
 constexpr Duration kAskTimeout = std::chrono::seconds(2);

@@ -6,8 +6,6 @@ namespace covey {
 namespace {
 
 constexpr Duration kRefusalLogInterval = std::chrono::seconds(30);
-// last_seen and rtt change all the time; they are shown this fresh.
-constexpr Duration kPublishInterval = std::chrono::seconds(1);
 constexpr size_t kCalledNetworksMax = 16;
 
 }  // namespace
@@ -46,7 +44,8 @@ void Gossip::start() {
   loop_.post([this] {
     running_ = true;
     net_.on_receive([this](const Address& from, std::string_view bytes) { received(from, bytes); });
-    tick();
+    ticked_ = clock_.now();
+    apply(swim_.tick(ticked_));
   });
 }
 
@@ -62,15 +61,22 @@ void Gossip::update_meta(MemberMeta meta) {
   loop_.post([this, meta = std::move(meta)] {
     swim_.update_meta(meta);
     publish();
+    plan_tick();
   });
 }
 
 void Gossip::set_seeds(std::vector<Address> seeds) {
-  loop_.post([this, seeds = std::move(seeds)] { swim_.set_seeds(seeds); });
+  loop_.post([this, seeds = std::move(seeds)] {
+    swim_.set_seeds(seeds);
+    plan_tick();
+  });
 }
 
 void Gossip::set_cluster(std::vector<NodeId> nodes) {
-  loop_.post([this, nodes = std::move(nodes)] { swim_.set_cluster(nodes); });
+  loop_.post([this, nodes = std::move(nodes)] {
+    swim_.set_cluster(nodes);
+    plan_tick();
+  });
 }
 
 void Gossip::allow_calls(bool allowed) {
@@ -101,12 +107,14 @@ void Gossip::forget(NodeId id) {
   loop_.post([this, id] {
     swim_.forget(id);
     publish();
+    plan_tick();
   });
 }
 
 void Gossip::fallback_acked(uint32_t sequence) {
   loop_.post([this, sequence] {
     if (running_) apply(swim_.fallback_acked(clock_.now(), sequence));
+    publish();
   });
 }
 
@@ -116,15 +124,19 @@ void Gossip::connected(NodeId node) {
   });
 }
 
-void Gossip::tick() {
+// Ticks that have nothing to do are left out, so that the thread of an idle node sleeps.
+void Gossip::plan_tick() {
   if (!running_) return;
-  TimePoint now = clock_.now();
-  apply(swim_.tick(now));
-  if (now >= next_publish_) {
-    next_publish_ = now + kPublishInterval;
+  const TimePoint at = std::max(ticked_ + Swim::kTick, swim_.idle_until(ticked_));
+  if (timer_ != 0 && at == next_tick_) return;
+  clock_.cancel(timer_);
+  next_tick_ = at;
+  timer_ = clock_.schedule(std::max(at, clock_.now()), [this] {
+    timer_ = 0;
+    ticked_ = clock_.now();
+    apply(swim_.tick(ticked_));
     publish();
-  }
-  timer_ = clock_.schedule(now + Swim::kTick, [this] { tick(); });
+  });
 }
 
 void Gossip::received(const Address& from, std::string_view bytes) {
@@ -136,6 +148,7 @@ void Gossip::received(const Address& from, std::string_view bytes) {
   if (!opened) return refuse(from, opened.error());
   if (opened->secret > 0 && on_other_secret_) on_other_secret_(secrets_[opened->secret]);
   apply(swim_.receive(clock_.now(), opened->sender, from, opened->plain));
+  publish();  // last_seen and rtt change with every datagram
 }
 
 void Gossip::send(const GossipTarget& target, std::string bytes) {
@@ -158,6 +171,7 @@ void Gossip::apply(SwimEffects effects) {
   if (effects.call && calls_allowed_ && networks_) call(*effects.call);
   if (on_fallback_)
     for (const auto& fallback : effects.fallback) on_fallback_(fallback.node, fallback.sequence);
+  plan_tick();
   if (!effects.changed) return;
   publish();
   if (on_change_) on_change_();

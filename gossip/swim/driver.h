@@ -84,7 +84,7 @@ class Gossip {
   uint64_t refused_datagrams() const { return refused_; }
 
  private:
-  void tick();
+  void plan_tick();
   void received(const Address& from, std::string_view bytes);
   void apply(SwimEffects effects);
   void send(const GossipTarget& target, std::string bytes);
@@ -106,9 +106,10 @@ class Gossip {
   std::function<void(const std::string&)> on_other_secret_;
   std::function<void(const Address&, std::string_view)> on_unsealed_;
   TimerId timer_ = 0;
+  TimePoint ticked_, next_tick_;
   bool running_ = false;
   std::atomic<uint64_t> refused_ = 0;
-  TimePoint next_refusal_log_, next_publish_;
+  TimePoint next_refusal_log_;
   mutable std::mutex mutex_;
   Members members_;  // guarded by mutex_
 };

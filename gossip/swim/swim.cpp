@@ -75,6 +75,7 @@ void Swim::send_state(SwimEffects& out, const GossipTarget& to, GossipKind kind)
 SwimEffects Swim::tick(TimePoint now) {
   SwimEffects out;
   members_.me().last_seen = now;
+  edited_ = false;
   if (leaving_) return out;
   if (probe_ && !probe_->asked_others && now >= probe_->ask_others_at) ask_others(out);
   if (probe_ && now >= probe_->ends_at) end_probe(now, out);
@@ -102,6 +103,22 @@ SwimEffects Swim::tick(TimePoint now) {
   call_for_others(now, out);
   out.changed = members_.take_changed();
   return out;
+}
+
+TimePoint Swim::idle_until(TimePoint now) const {
+  const bool suspects = std::ranges::any_of(members_.all(), [](const auto& one) {
+    return one.second.latest.state == MemberState::kSuspect;
+  });
+  if (suspects || !relays_.empty() || edited_) return now;
+  if (hears_too_few(now) != next_call_.has_value()) return now;
+  TimePoint until = std::min(next_push_pull_, next_rejoin_);
+  if (!probe_) until = std::min(until, next_probe_);
+  if (probe_) until = std::min(until, probe_->ends_at);
+  if (probe_ && !probe_->asked_others) until = std::min(until, probe_->ask_others_at);
+  if (members_.has_news()) until = std::min(until, next_gossip_);
+  if (next_call_) until = std::min(until, *next_call_);
+  if (!next_call_ && cluster_.size() > 1) until = std::min(until, silent_after());
+  return until;
 }
 
 void Swim::set_seeds(std::vector<Address> seeds) {
@@ -135,12 +152,15 @@ void Swim::rejoin(TimePoint now, SwimEffects& out) {
   }
 }
 
+TimePoint Swim::silent_after() const {
+  const Duration pause = any_distant(members_) ? config_.distant_probe_interval : Duration::zero();
+  return last_heard_ + pause + kSilentProbes * config_.probe_interval;
+}
+
 // Silence from all sides tells it long before each member is suspected.
 bool Swim::hears_too_few(TimePoint now) const {
   if (cluster_.empty()) return !seeds_.empty() && members_.live_count() < 2;
-  const Duration pause = any_distant(members_) ? config_.distant_probe_interval : Duration::zero();
-  const bool silence = now - last_heard_ > pause + kSilentProbes * config_.probe_interval;
-  if (silence) return cluster_.size() > 1;
+  if (now > silent_after()) return cluster_.size() > 1;
   return cluster_.size() > 1 && 2 * count_alive(members_, cluster_) <= cluster_.size();
 }
 

@@ -58,9 +58,11 @@ class Swim {
   Swim(const Swim&) = delete;
   Swim& operator=(const Swim&) = delete;
 
-  // Call about every kTick.
+  // Call about every kTick. Calls before idle_until() may be left out.
   static constexpr Duration kTick = std::chrono::milliseconds(100);
   SwimEffects tick(TimePoint now);
+  // Before this time tick() has nothing to do. Any other call may bring that time forward.
+  TimePoint idle_until(TimePoint now) const;
   // A message that opened under the cluster's key. Malformed ones are ignored. `from` is empty if
   // it came over the stream of calls.
   SwimEffects receive(TimePoint now, const NodeId& sender, const Address& from,
@@ -72,14 +74,14 @@ class Swim {
   // Tells everybody that this node goes on purpose.
   SwimEffects leave(TimePoint now);
   // What this node says of itself from now on.
-  void update_meta(MemberMeta meta) { members_.update_meta(std::move(meta)); }
+  void update_meta(MemberMeta meta) { members_.update_meta(std::move(meta)), edited_ = true; }
   // At most kGossipSeedsMax of them count.
   void set_seeds(std::vector<Address> seeds);
   // Who belongs to the cluster, this node included. While it hears no majority of them it calls for
   // the others: they may all have new addresses. Before that it calls while its seeds are silent.
   void set_cluster(std::vector<NodeId> nodes) { cluster_ = std::move(nodes); }
   // Drops a dead or departed member for good.
-  void forget(const NodeId& id) { members_.forget(id); }
+  void forget(const NodeId& id) { members_.forget(id), edited_ = true; }
 
   // All known nodes, self included, by id.
   std::vector<MemberView> members() const { return members_.views(); }
@@ -111,6 +113,7 @@ class Swim {
                    const GossipMessage& message, SwimEffects& out);
   void tick_relays(TimePoint now, SwimEffects& out);
   void rejoin(TimePoint now, SwimEffects& out);
+  TimePoint silent_after() const;
   bool hears_too_few(TimePoint now) const;
   std::vector<uint16_t> call_ports() const;
   void call_for_others(TimePoint now, SwimEffects& out);
@@ -126,6 +129,7 @@ class Swim {
   std::map<uint32_t, Relay> relays_;  // by our sequence
   uint32_t sequence_ = 0;
   bool leaving_ = false;
+  bool edited_ = false;  // by the owner, since the last tick, which reports the change
   TimePoint next_probe_, next_gossip_, next_push_pull_, next_distant_push_pull_, next_rejoin_;
   TimePoint next_seeds_;
   uint32_t spare_seed_rounds_ = 0;

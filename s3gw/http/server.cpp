@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "base/async/beat.h"
 #include "base/core/log.h"
 #include "s3gw/http/loop_thread.h"
 #include "s3gw/http/response.h"
@@ -216,7 +217,7 @@ void HttpServer::tick() {
   if (clock_ != &loop_) tick.clock_ahead_ms = clock_->wall_now().ms - loop_.wall_now().ms;
   here_.tick(tick);
   for (const auto& thread : threads_) thread->tick(tick);
-  ticker_ = loop_.schedule(loop_.after(kTick), [this] { this->tick(); });
+  ticker_ = loop_.schedule(on_beat(loop_.now(), kTick), [this] { this->tick(); });
 }
 
 Task<void> HttpServer::stop(TimePoint deadline) {

@@ -6,7 +6,7 @@
 namespace covey {
 namespace {
 
-constexpr Duration kVerifierTick = std::chrono::milliseconds(500);
+constexpr Duration kVerifierTick = std::chrono::seconds(1);
 // A pass takes at most this part of its interval, as far as the fastest pace allows.
 constexpr double kPartOfInterval = 0.5;
 

@@ -11,7 +11,7 @@
 namespace covey {
 namespace {
 
-constexpr Duration kImportJobEvery = std::chrono::milliseconds(500);
+constexpr Duration kImportJobEvery = std::chrono::seconds(1);
 constexpr Duration kHeldLooksEvery = std::chrono::milliseconds(100);
 constexpr size_t kHeldRequestsMax = 2000;
 

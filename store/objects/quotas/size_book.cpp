@@ -50,7 +50,8 @@ Job SizeBook::job() {
   job.due = [this] {
     const Duration seldom = asks_distant && asks_distant() ? kSeldomAtDistance : kSeldom;
     const Duration pause = clock_.now() < needed_until_ ? every() : std::max(seldom, every());
-    return ended_ == 0 || clock_.now() - tried_ >= pause;
+    // The last look ended just after a beat, so a whole pause would always be a beat too long.
+    return ended_ == 0 || clock_.now() - tried_ >= pause - kWhetherDue / 2;
   };
   return job;
 }

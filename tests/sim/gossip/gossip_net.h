@@ -34,6 +34,7 @@ class GossipNet {
   std::function<bool(int from, int to)> in_earshot = [](int, int) { return true; };
   bool has_streams = false;  // calls and their gossip pass, whatever `cut` and `loss` do
   uint64_t calls = 0, stream_datagrams = 0;
+  uint64_t ticks = 0;            // that had something to do, of all nodes
   uint64_t stray_datagrams = 0;  // to addresses that nobody has
 
   static NodeId id(int n) {
@@ -103,7 +104,10 @@ class GossipNet {
                                          flight.plain));
       } else {
         next_node->second.next_tick = now_ + Swim::kTick;
-        apply(next_node->first, next_node->second.swim->tick(now_));
+        Swim& swim = *next_node->second.swim;
+        if (now_ < swim.idle_until(now_)) continue;
+        ++ticks;
+        apply(next_node->first, swim.tick(now_));
       }
     }
     now_ = end;

@@ -58,6 +58,22 @@ TEST_CASE("a job runs at once, then again after each pause") {
   EXPECT(view.pause == 9s);
 }
 
+TEST_CASE("jobs that began at different times share their beats, and none pauses for longer") {
+  Background b;
+  std::vector<TimePoint> looks[2];
+  for (std::vector<TimePoint>& times : looks) {
+    b.loop.run_for(370ms);
+    Job job = b.counting();
+    job.due = [&b, &times] { return times.push_back(b.loop.now()), false; };
+    b.jobs.start(b.scope, std::move(job));
+  }
+  b.loop.run_for(20s);
+  REQUIRE((looks[0].size() == 3 && looks[1].size() == 3));
+  EXPECT(looks[0][1] == looks[1][1]);
+  EXPECT(looks[0][1] - looks[0][0] < 9s);
+  EXPECT(looks[0][2] - looks[0][1] == 9s);
+}
+
 TEST_CASE("a job may begin later, and is woken before its time") {
   Background b;
   Job later = b.counting();

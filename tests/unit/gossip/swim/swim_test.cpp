@@ -205,3 +205,14 @@ TEST_CASE(
   net.run(60s);
   for (int n : {0, 1}) EXPECT(net.state(n, 2) == MemberState::kDead);
 }
+
+TEST_CASE("while all is well a node needs less than one tick a second") {
+  GossipNet net(3);
+  for (int n = 0; n < 3; ++n) net.start(n), net.join(n, 3);
+  net.run(std::chrono::seconds(60));
+  REQUIRE(net.converged(3));
+  const uint64_t before = net.ticks;
+  net.run(std::chrono::seconds(100));
+  EXPECT(net.ticks - before < 3 * 100);
+  EXPECT(net.converged(3));
+}
