@@ -14,7 +14,6 @@ constexpr const char* kPathsAsked = "paths";
 constexpr Duration kPathsAnsweredWithin = std::chrono::seconds(3);
 // Below the time after which gRPC closes an idle connection, whose counters are then gone.
 constexpr Duration kTrafficCountedEvery = std::chrono::seconds(15);
-constexpr Duration kTrafficSavedEvery = std::chrono::hours(1);
 // A node that has just come back needs a few seconds for its tunnels.
 constexpr Duration kOutageLasts = std::chrono::seconds(10);
 
@@ -74,7 +73,7 @@ std::vector<api::NodePair> node_pairs(const std::vector<NodePaths>& nodes) {
 }
 
 NetworkApi::NetworkApi(AdminRegistry& admin, Sources sources)
-    : sources_(sources), saved_(sources.runtime.clock.now()) {
+    : sources_(sources), saves_(sources.runtime.clock.now()) {
   if (const auto stored = sources_.kv.get(node_row_key(kTrafficRow)); stored && *stored)
     traffic_.decode((*stored)->bytes);
   admin.on(api::kGetNetwork, &NetworkApi::show, this);
@@ -152,9 +151,9 @@ Task<void> NetworkApi::count() {
 
 Task<Status> NetworkApi::count_and_save(bool last) {
   co_await count();
-  const TimePoint now = sources_.runtime.clock.now();
-  if (traffic_.is_empty() || (!last && now - saved_ < kTrafficSavedEvery)) co_return Status();
-  saved_ = now;
+  const bool due = saves_.is_due(sources_.runtime.clock.now(), sources_.kv.durable_sequence(),
+                                 traffic_.counted_bytes());
+  if (traffic_.is_empty() || !(last || due)) co_return Status();
   WriteBatch batch;
   batch.put(node_row_key(kTrafficRow), traffic_.encode());
   batch.use_reserve();  // a few bytes

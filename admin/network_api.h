@@ -59,7 +59,7 @@ class NetworkApi {
   Sources sources_;
   Traffic traffic_;
   bool counting_ = false;
-  TimePoint saved_;
+  TrafficSaves saves_;
   std::map<NodeId, Outage> outages_;
   std::set<NodeId>
       dead_beside_relay_;  // a later failure of the relay does not explain their silence

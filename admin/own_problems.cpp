@@ -84,6 +84,22 @@ std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits
   return problems;
 }
 
+std::vector<Problem> scrub_problems(const std::string& node,
+                                    const std::optional<Scrub::Shortfall>& shortfall) {
+  if (!shortfall) return {};
+  Problem problem;
+  problem.kind = "scrub-hours-too-few", problem.node = node;
+  problem.what =
+      fmt::format("node {}: the scrub needs about {} for {}, and scrub_hours give it {} in {}",
+                  node, human_span(ms_of(shortfall->needed)), human_size(shortfall->bytes),
+                  human_span(ms_of(shortfall->allowed)), human_span(ms_of(shortfall->interval)));
+  problem.over = fmt::format("node {}: scrub_hours are enough for its data", node);
+  problem.means = "a damaged block is found later than scrub_interval says";
+  problem.next = {fmt::format("on {}, widen scrub_hours in covey.toml, then: covey reload", node),
+                  "or raise scrub_interval there, and restart the node"};
+  return {problem};
+}
+
 std::vector<Problem> vote_problems(const std::string& node, const std::string& waits) {
   if (waits.empty()) return {};
   Problem problem;

@@ -14,6 +14,7 @@
 #include "store/block/blocks.h"
 #include "store/line/lines.h"
 #include "store/merged/service.h"
+#include "store/sync/scrub.h"
 
 namespace covey {
 
@@ -33,6 +34,8 @@ std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits
                                         TimePoint now);
 std::vector<Problem> cache_problems(const std::string& node, const std::string& dir,
                                     const std::optional<CacheUsage>& cache);
+std::vector<Problem> scrub_problems(const std::string& node,
+                                    const std::optional<Scrub::Shortfall>& shortfall);
 std::vector<Problem> row_problems(const std::string& node, const MergedRows::Progress& available);
 std::vector<Problem> line_problems(const std::string& node, const Lines& lines);
 

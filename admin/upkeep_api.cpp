@@ -84,9 +84,9 @@ void UpkeepApi::tell_metadata(MetricText& out) const {
   out.add("covey_metadata_snapshots", "Snapshots of the metadata that are kept.", kept.kept.size());
   out.add("covey_metadata_archived_journal_bytes", "Closed journals that are kept for a rebuild.",
           kept.journal_bytes);
-  if (!kept.kept.empty())
-    add_time("covey_metadata_snapshot_timestamp_seconds", "When the last snapshot was made.",
-             kept.kept.back().covers.made_ms, "covey_metadata_snapshot_age_seconds");
+  add_time("covey_metadata_snapshot_timestamp_seconds",
+           "When the last snapshot was made, or found to be still current.", kept.current_ms,
+           "covey_metadata_snapshot_age_seconds");
 }
 
 }  // namespace covey

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -19,6 +21,17 @@ constexpr uint64_t kSoldAsMore = 10;
 uint64_t device_of(const std::string& folder) {
   struct stat info;
   return ::stat(folder.c_str(), &info) == 0 ? info.st_dev : 0;
+}
+
+std::string stamp_blocking(const std::string& folder) {
+  struct stat info;
+  if (::stat(folder.c_str(), &info) != 0) return {};
+  // A disk that was unplugged stays mounted, and stat() still answers for it.
+  const std::string device =
+      fmt::format("/sys/dev/block/{}:{}", major(info.st_dev), minor(info.st_dev));
+  return fmt::format("{} {} {} {}.{} {}.{}", device, ::access(device.c_str(), F_OK), info.st_ino,
+                     info.st_mtim.tv_sec, info.st_mtim.tv_nsec, info.st_ctim.tv_sec,
+                     info.st_ctim.tv_nsec);
 }
 
 }  // namespace
@@ -171,6 +184,11 @@ Problem DiskWatch::full_arbiter(const One& disk) const {
 int64_t written_ms(const std::string& path) {
   struct stat info;
   return ::stat(path.c_str(), &info) == 0 ? int64_t{info.st_mtime} * 1000 : 0;
+}
+
+Task<std::string> folder_stamp(Pool& pool, std::string folder) {
+  auto look = [&folder] { return stamp_blocking(folder); };
+  co_return co_await pool.run(std::move(look));
 }
 
 uint64_t offered_bytes(const Config& config, const DiskSpace& disks) {

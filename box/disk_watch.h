@@ -60,6 +60,10 @@ class DiskWatch {
 // When the file was last written, since 1970; 0: not known.
 int64_t written_ms(const std::string& path);
 
+// Changes when an entry of the folder comes or goes, and when the folder or its device is replaced
+// or leaves. The kernel answers from memory, so a disk that sleeps is not woken. Empty: not known.
+Task<std::string> folder_stamp(Pool& pool, std::string folder);
+
 // What this node offers: `capacity`, or what the disks of data_dirs have where that is less.
 uint64_t offered_bytes(const Config& config, const DiskSpace& disks);
 

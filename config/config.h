@@ -91,6 +91,7 @@ struct Config {
   uint64_t event_backlog_bytes = uint64_t{1} << 30;  // of changes that wait for subscribers
   std::chrono::seconds lifecycle_day = std::chrono::hours(24);  // the length of a day for rules
   std::chrono::seconds scrub_interval = std::chrono::hours(24 * 7);
+  DayHours scrub_hours;
   std::chrono::seconds metadata_check_interval = std::chrono::hours(1);
   std::chrono::seconds snapshot_interval = std::chrono::hours(24);
 

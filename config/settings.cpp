@@ -25,6 +25,9 @@ Field field_of(T Config::*member, std::function<std::optional<T>(const toml::nod
           [=](const Config& from, Config& to) { to.*member = from.*member; }};
 }
 
+constexpr const char* kHoursAllowed =
+    "two different times of the day, like \"08:00-22:00\", or \"all\"";
+
 bool valid_name(std::string_view text) { return is_word(text, "-_.", 63); }
 
 Field text(std::string Config::*member, std::function<bool(const std::string&)> valid) {
@@ -234,12 +237,15 @@ std::vector<Setting> disk_settings() {
       {"scrub_interval", by_default(R"("7d")"), kRestart,
        "Every block is read and verified once in this time.",
        "a time of at least an hour, like \"7d\"", duration(&Config::scrub_interval, 1h)},
+      {"scrub_hours", by_default(R"("all")"), kReload,
+       "When the scrub may read, in the node's time zone. A longer pass goes on the next day.",
+       kHoursAllowed, parsed(&Config::scrub_hours, parse_hours)},
       {"metadata_check_interval", by_default(R"("1h")"), kRestart,
        "All metadata is read and checked once in this time.",
        "a time of at least ten seconds, like \"1h\"",
        duration(&Config::metadata_check_interval, 10s)},
       {"snapshot_interval", by_default(R"("24h")"), kRestart,
-       "How often the metadata is copied to the first of data_dirs.",
+       "How often the metadata is copied to the first of data_dirs, if it has changed.",
        "a time of at least a minute, like \"24h\"", duration(&Config::snapshot_interval, 1min)},
   };
 }
@@ -273,8 +279,7 @@ std::vector<Setting> network_settings() {
        parsed(&Config::repair_bandwidth, parse_repair_bandwidth)},
       {"repair_bandwidth_hours", by_default(R"("all")"), kReload,
        "When repair_bandwidth holds, in the node's time zone. At other times there is no limit.",
-       "two different times of the day, like \"08:00-22:00\", or \"all\"",
-       parsed(&Config::repair_bandwidth_hours, parse_hours)},
+       kHoursAllowed, parsed(&Config::repair_bandwidth_hours, parse_hours)},
       {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart,
        "Where the node serves S3. 0.0.0.0 takes IPv6, too.",
        "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",

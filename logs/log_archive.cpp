@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <limits>
 #include <memory>
 
 #include "base/core/check.h"
@@ -137,15 +138,23 @@ std::vector<LogArchive::OldFile> LogArchive::files() const {
   return found;
 }
 
+void LogArchive::remove_expired(const ArchiveLimits& limits, WallTime now) {
+  if (oldest_ms_ == 0 || now.ms - oldest_ms_ > limits.age_max_ms) remove_old(limits, now);
+}
+
 void LogArchive::remove_old(const ArchiveLimits& limits, WallTime now) {
   const std::vector<OldFile> all = files();
   uint64_t bytes = 0;
   for (const OldFile& file : all) bytes += file.bytes;
+  oldest_ms_ = std::numeric_limits<int64_t>::max();
   for (const OldFile& file : all) {
     const bool old = now.ms - file.changed_ms > limits.age_max_ms;
-    if (!old && bytes <= limits.bytes_max) continue;
-    if (::unlink(path_of(file.number).c_str()) == 0) bytes -= file.bytes;
-    if (file.number == current_) current_ = 0;
+    const bool goes = old || bytes > limits.bytes_max;
+    if (goes && file.number == current_) current_ = 0;
+    if (goes && ::unlink(path_of(file.number).c_str()) == 0)
+      bytes -= file.bytes;
+    else
+      oldest_ms_ = std::min(oldest_ms_, file.changed_ms);
   }
 }
 

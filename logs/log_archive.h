@@ -31,7 +31,8 @@ class LogArchive {
 
   // All of the lines or none. Errors: kOverloaded (bytes_per_hour_max), kNoSpace, kIo.
   Status append(std::string_view lines, const ArchiveLimits& limits, WallTime now);
-  void remove_old(const ArchiveLimits& limits, WallTime now);
+  // Does not look at the disk, which may be asleep, before a file can have become too old.
+  void remove_expired(const ArchiveLimits& limits, WallTime now);
 
   struct Found {
     std::vector<std::string> lines;  // as they came, without line breaks
@@ -48,12 +49,14 @@ class LogArchive {
     int64_t changed_ms = 0;
   };
   std::vector<OldFile> files() const;  // the oldest first
+  void remove_old(const ArchiveLimits& limits, WallTime now);
   std::string path_of(int64_t number) const;
   Status write(std::string_view packed);
 
   const std::string folder_, name_;
-  int64_t current_ = 0;  // 0: none yet. What another process left may have been cut short
-  uint64_t size_ = 0;    // of it
+  int64_t current_ = 0;    // 0: none yet. What another process left may have been cut short
+  uint64_t size_ = 0;      // of it
+  int64_t oldest_ms_ = 0;  // no file was last changed before this; 0: not known
   int64_t hour_ = 0;
   uint64_t bytes_in_hour_ = 0;
 };

@@ -153,8 +153,8 @@ Task<Status> ObjectLog::pass() {
   if (clock_.now() >= next_expiry_) {
     next_expiry_ = clock_.after(kExpireFilesEvery);
     auto expire = [archives = archives_, now = clock_.wall_now()] {
-      archives->changes.remove_old(kOfChanges, now);
-      archives->reads.remove_old(kOfReads, now);
+      archives->changes.remove_expired(kOfChanges, now);
+      archives->reads.remove_expired(kOfReads, now);
       return true;
     };
     co_await pool_.run(std::move(expire));

@@ -9,6 +9,7 @@ constexpr int kOrphanDelays = 6;
 ScrubSettings scrub_settings(const Config& config) {
   ScrubSettings settings;
   settings.interval = config.scrub_interval;
+  settings.hours = [&config] { return config.scrub_hours; };
   return settings;
 }
 

@@ -216,6 +216,9 @@ Task<Status> Server::open_storage() {
   storage_ = std::make_unique<Storage>(runtime_, jobs_, config_, secrets_, local_.kv(), *witness_,
                                        *cluster_, local_.this_start().boot, std::move(tuning));
   CO_TRY_STATUS(co_await storage_->open(disk_failed));
+  storage_->blocks().watch().stamp_of = [this](std::string folder) {
+    return folder_stamp(runtime_.cpu, std::move(folder));
+  };
   CO_TRY_STATUS(check_secret(config_, local_.kv(), *storage_));
   external_keys_ =
       std::make_unique<ExternalKeys>(config_, clock_, storage_->accounts().encryption(), scope_);
@@ -429,6 +432,7 @@ std::vector<Problem> Server::problems() const {
   };
   const std::string& node = config_.name;
   add(folder_problems(node, storage_->blocks().watch().missing_dirs()));
+  add(scrub_problems(node, storage_->blocks().scrub().shortfall()));
   add(cache_problems(node, config_.cache_dir, storage_->blocks().service().usage().cache));
   add(failing_jobs_.problems(node));
   add(ending_.problems());

@@ -41,6 +41,7 @@ void Traffic::count(WallTime now, const std::vector<TcpCounters>& connections,
     if (one.bytes < last.bytes || one.segments < last.segments) continue;  // a counter has wrapped
     Line& line = lines_[node];
     line.month_bytes += one.bytes - last.bytes;
+    counted_bytes_ += one.bytes - last.bytes;
     line.segments += one.segments - last.segments;
     line.retransmitted += one.retransmitted - last.retransmitted;
     while (line.segments > kLossSegmentsMax) line.segments /= 2, line.retransmitted /= 2;
@@ -84,6 +85,15 @@ void Traffic::decode(std::string_view stored) {
     const uint64_t bytes = reader.u64();
     if (node && reader.ok()) lines_[NodeId{*node}].month_bytes = bytes;
   }
+}
+
+bool TrafficSaves::is_due(TimePoint now, uint64_t sequence, uint64_t counted_bytes) {
+  const bool in_use = std::exchange(sequence_, sequence) != sequence;
+  const bool heavy = counted_bytes - bytes_before_hour_ >= kHeavyBytes;
+  if (now - hour_began_ >= kEvery) hour_began_ = now, bytes_before_hour_ = counted_bytes;
+  if (now - saved_ < kEvery || !(in_use || heavy)) return false;
+  saved_ = hour_began_ = now, bytes_before_hour_ = counted_bytes;
+  return true;
 }
 
 }  // namespace covey

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "base/core/limits.h"
 #include "base/os/tcp_counters.h"
 #include "gossip/swim/member.h"
 
@@ -30,6 +31,9 @@ class Traffic {
   // The share of this node's recent TCP segments that it sent again. nullopt: too few were sent.
   std::optional<double> loss(const NodeId& node) const;
 
+  // Of TCP on all lines, since the start.
+  uint64_t counted_bytes() const { return counted_bytes_; }
+
   // The month's bytes, for the next start. docs/internals/formats/metadata.md has the form.
   std::string encode() const;
   // Ignores what it cannot read: the figures then begin at 0.
@@ -42,8 +46,25 @@ class Traffic {
     uint64_t segments = 0, retransmitted = 0;
   };
   uint32_t month_ = 0;
+  uint64_t counted_bytes_ = 0;
   std::map<NodeId, Line> lines_;
   std::map<uint64_t, std::pair<NodeId, TcpCounters>> connections_;  // as counted last
+};
+
+// When the counts are saved. A save writes to the journal, which would wake its disk. So it waits
+// for a moment at which the journal is in use anyway, or for heavy traffic. Pure.
+class TrafficSaves {
+ public:
+  static constexpr Duration kEvery = std::chrono::hours(1);
+  static constexpr uint64_t kHeavyBytes = 64 * kMiB;  // in kEvery; an idle node has far less
+
+  explicit TrafficSaves(TimePoint now) : saved_(now), hour_began_(now) {}
+  // Call after each count, and save if it says so. `sequence`: of the journal's last batch.
+  bool is_due(TimePoint now, uint64_t sequence, uint64_t counted_bytes);
+
+ private:
+  TimePoint saved_, hour_began_;
+  uint64_t sequence_ = 0, bytes_before_hour_ = 0;
 };
 
 }  // namespace covey

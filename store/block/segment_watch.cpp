@@ -19,7 +19,7 @@ constexpr size_t kSegmentsPerWatchPause = 2000, kWatchPausesMax = 12;
 Job SegmentWatch::job() {
   Job job;
   job.name = "segment-files";
-  job.pass = [this](Scope&) { return outcome_of(look()); };
+  job.pass = [this](Scope&) { return outcome_of(look_into_dirs(Listing::kChanged)); };
   job.pause = [this] {
     const size_t pauses =
         std::min(1 + files_.all().size() / kSegmentsPerWatchPause, kWatchPausesMax);
@@ -37,12 +37,26 @@ bool SegmentWatch::lacks_fast_dirs() const {
   return true;
 }
 
-Task<Result<uint64_t>> SegmentWatch::look() {
+Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
   if (std::exchange(looking_, true)) co_return 0;  // the scrub looks, too
-  for (size_t dir = 0; dir < options_.dirs.size(); ++dir) co_await look_into(dir);
+  for (size_t dir = 0; dir < options_.dirs.size(); ++dir) {
+    bool lists = true;
+    if (listing == Listing::kChanged && stamp_of) lists = co_await may_have_changed(dir);
+    if (lists) co_await look_into(dir);
+  }
   Result<uint64_t> missing = co_await follow_changes();
   looking_ = false;
   co_return missing;
+}
+
+// A folder is listed twice with each stamp. Its times are coarse, so a change just after the first
+// listing may leave the stamp as it was.
+Task<bool> SegmentWatch::may_have_changed(size_t dir) {
+  const std::string stamp = co_await stamp_of(files_.folder(dir));
+  Stamps& known = stamps_[dir];
+  const bool same = !stamp.empty() && stamp == known.last && stamp == known.before;
+  known.before = std::exchange(known.last, stamp);
+  co_return !same || missing_dirs_.contains(options_.dirs[dir]);
 }
 
 Task<void> SegmentWatch::look_into(size_t dir) {

@@ -34,8 +34,12 @@ class SegmentWatch {
   // Lists the data folders. If files went or came, it reports all blocks that are missing now, and
   // returns their number. A file that this node has no row of waits for the next start.
   // Errors: kCorrupt, kIo (of the index).
-  Task<Result<uint64_t>> look();
+  Task<Result<uint64_t>> look() { return look_into_dirs(Listing::kAll); }
+  // Looks every few seconds, and lists only folders that have changed: a listing may wake a disk.
   Job job();
+  // Tells without the disk whether a folder has changed, as folder_stamp() of box/disk_watch.h.
+  // Unset, or an empty stamp: the folder is listed each time.
+  std::function<Task<std::string>(std::string folder)> stamp_of;
   // Called after a look at which files went or came.
   std::function<void()> on_change;
 
@@ -47,6 +51,12 @@ class SegmentWatch {
   bool lacks_fast_dirs() const;
 
  private:
+  enum class Listing : uint8_t { kAll, kChanged };
+  struct Stamps {  // before the last two listings
+    std::string last, before;
+  };
+  Task<Result<uint64_t>> look_into_dirs(Listing listing);
+  Task<bool> may_have_changed(size_t dir);
   Task<void> look_into(size_t dir);
   Task<Result<uint64_t>> follow_changes();
 
@@ -57,6 +67,7 @@ class SegmentWatch {
   DamagedBlocks& damaged_;
   const Tiers& tiers_;
   std::map<std::string, std::string> missing_dirs_;
+  std::map<size_t, Stamps> stamps_;
   uint64_t counted_ = 0;  // changes() when the index was last counted
   bool looking_ = false;
 };

@@ -12,7 +12,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kKept = 2;
-constexpr Duration kSnapshotTick = std::chrono::milliseconds(500);
+constexpr Duration kSnapshotTick = std::chrono::seconds(1);
 // What is left free for others: a 20th of the file system, within these bounds.
 constexpr uint64_t kReserveMin = 192 * kMiB, kReserveMax = 4 * kGiB;
 constexpr uint64_t kJournalBytesMin = 64 * kMiB;
@@ -52,7 +52,12 @@ Task<Status> Snapshots::open() {
   co_return Status();
 }
 
+Snapshots::Written Snapshots::written() const {
+  return {kv_.durable_sequence(), kv_.journal_state().first_unarchived};
+}
+
 Task<Status> Snapshots::look() {
+  const Written before = written();
   CO_TRY(std::vector<std::string> names, co_await runtime_.disk.list(folders_.archive()));
   std::vector<Copy> copies;
   for (const std::string& name : names) {
@@ -69,6 +74,7 @@ Task<Status> Snapshots::look() {
   }
   copies_ = std::move(copies);
   CO_TRY(kept_, co_await list_snapshots(runtime_.disk, folders_.snapshots()));
+  looked_ = before;
   co_return Status();
 }
 
@@ -111,12 +117,18 @@ bool Snapshots::due() const {
   }
   enough = std::max(enough, 2 * kept_.back().covers.bytes);
   if (journal_bytes_since(kept_.back().covers.generation) >= enough) return true;
-  return std::chrono::milliseconds(*age_ms()) >= settings_.interval;
+  return is_old();
 }
 
-std::optional<int64_t> Snapshots::age_ms() const {
-  if (kept_.empty()) return std::nullopt;
-  return std::max<int64_t>(0, runtime_.clock.wall_now().ms - kept_.back().covers.made_ms);
+// REQUIRES: a snapshot is kept.
+bool Snapshots::is_old() const {
+  const int64_t current_ms = std::max(current_ms_, kept_.back().covers.made_ms);
+  return runtime_.clock.wall_now().ms - current_ms >= ms_of(settings_.interval);
+}
+
+// Unlogged rows do not count: a rebuild finds them again.
+bool Snapshots::lacks_nothing() const {
+  return !kept_.empty() && kept_.back().covers.sequence == kv_.durable_sequence();
 }
 
 Task<Status> Snapshots::prune(size_t snapshots) {
@@ -194,8 +206,10 @@ Job Snapshots::job() {
 // Looks whether one is due, and makes it.
 Task<Status> Snapshots::pass(Scope& scope) {
   next_look_ = runtime_.clock.after(settings_.check);
-  Status looked = co_await look();
+  Status looked;
+  if (asked_ || written() != looked_) looked = co_await look();
   co_await look_at_space();
+  if (lacks_nothing() && is_old()) current_ms_ = runtime_.clock.wall_now().ms;
   bool now = asked_ || due();
   if (!now || scope.stop_requested()) co_return looked;
   co_return co_await take();
@@ -206,6 +220,7 @@ Snapshots::Progress Snapshots::progress() const {
   progress.kept = kept_;
   progress.journal_bytes = journal_bytes_since(0);
   progress.running = running_ || asked_;
+  if (!kept_.empty()) progress.current_ms = std::max(current_ms_, kept_.back().covers.made_ms);
   progress.attempts = attempts_;
   progress.covered = covered();
   progress.trouble = trouble_;

@@ -1,14 +1,14 @@
 // Snapshots: keeps in a data directory what the metadata can be rebuilt from: verified snapshots,
 // and copies of the journals that were closed since (the store makes those, journal_archive.h).
 // The last two snapshots stay, and all journals since the older one, so that a damaged snapshot
-// costs nothing.
+// costs nothing. While nothing is written it leaves the disk alone, which may be asleep.
 //
 // Loop thread only.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/async/event.h"
@@ -70,20 +70,25 @@ class Snapshots {
     std::vector<SnapshotFile> kept;  // verified when they were made; the oldest first
     uint64_t journal_bytes = 0;      // of copies of closed journals
     bool running = false;            // or asked for
-    uint64_t attempts = 0;           // that have ended since the start
+    // When the newest snapshot was made, or was last found to lack nothing; 0: there is none.
+    int64_t current_ms = 0;
+    uint64_t attempts = 0;  // that have ended since the start
     // The metadata can be rebuilt from what is kept.
     bool covered = false;
     std::string trouble;  // why not, or why the last one failed; for people
   };
   Progress progress() const;
-  // Of the last one; nullopt: there is none.
-  std::optional<int64_t> age_ms() const;
 
  private:
   Task<Status> pass(Scope& scope);
+  // The last batch, and the next journal to be copied. The folders change only with these.
+  using Written = std::pair<uint64_t, uint64_t>;
+  Written written() const;
   Task<Status> look();
   Task<void> look_at_space();
   bool due() const;
+  bool is_old() const;
+  bool lacks_nothing() const;
   bool covered() const;
   uint64_t journal_bytes_since(uint64_t generation) const;
   Task<Status> prune(size_t snapshots);
@@ -102,6 +107,8 @@ class Snapshots {
   std::vector<SnapshotFile> kept_;
   std::vector<Copy> copies_;  // of journals, by generation
   TimePoint started_, not_before_, next_look_;
+  Written looked_;  // at the last look that succeeded
+  int64_t current_ms_ = 0;
   bool running_ = false, asked_ = false;
   uint64_t attempts_ = 0;
   bool short_of_space_ = false;

@@ -19,12 +19,13 @@ constexpr Duration kScrubLook = std::chrono::seconds(1);
 constexpr Duration kKeepEvery = std::chrono::seconds(60);
 constexpr Duration kCatchUpWithin = std::chrono::minutes(10);
 constexpr Duration kSleepMin = std::chrono::milliseconds(50);
-// A pass aims at this part of its interval; small stores are done sooner.
-constexpr double kPartOfInterval = 0.8;
-constexpr double kBytesPerSecondMin = 1.0 * kMiB, kBytesPerSecondMax = 64.0 * kMiB;
-// Of the time a read takes: at most a quarter of the disk's time, and half of it at full speed. A
-// busy disk answers slowly and so gets more rest.
-constexpr int kRest = 3, kRestFast = 1;
+// A burst reads this fast, or faster if a pass would take more than this part of its interval.
+constexpr double kBurstBytesPerSecond = 64.0 * kMiB, kPartOfInterval = 0.8;
+// Of the time a read takes: clients keep half of the disk's time. A busy disk answers slowly and so
+// gets more rest.
+constexpr int kScrubRest = 1;
+constexpr Duration kSpeedKnownAfter = std::chrono::minutes(5);  // of reading
+constexpr uint32_t kMinutesOfDay = 24 * 60;
 
 }  // namespace
 
@@ -54,7 +55,7 @@ Result<Scrub::State> Scrub::decode(const std::string& value) {
   State state;
   bool known = r.u8() == kFormat;
   uint8_t flags = r.u8();
-  state.paused = flags & 1, state.running = flags & 2, state.fast = flags & 4;
+  state.paused = flags & 1, state.running = flags & 2, state.asked = flags & 4;
   state.passes = r.varint(), state.checked_blocks = r.varint(), state.checked_bytes = r.varint();
   state.bad_blocks = r.varint();
   state.started_ms = static_cast<int64_t>(r.u64());
@@ -74,7 +75,7 @@ void Scrub::keep() {
   std::string value;
   Writer w(value);
   w.u8(kFormat);
-  w.u8(static_cast<uint8_t>(state_.paused | state_.running << 1 | state_.fast << 2 |
+  w.u8(static_cast<uint8_t>(state_.paused | state_.running << 1 | state_.asked << 2 |
                             state_.done.has_value() << 3));
   w.varint(state_.passes), w.varint(state_.checked_blocks), w.varint(state_.checked_bytes);
   w.varint(state_.bad_blocks);
@@ -100,9 +101,26 @@ Scrub::Progress Scrub::progress() const {
   return progress;
 }
 
-void Scrub::begin(bool fast) {
+std::optional<Scrub::Shortfall> Scrub::shortfall() const {
+  using Seconds = std::chrono::duration<double>;
+  const DayHours hours = settings_.hours();
+  const uint32_t minutes = (hours.until_minute + kMinutesOfDay - hours.from_minute) % kMinutesOfDay;
+  if (minutes == 0) return std::nullopt;  // all day
+  double speed = bytes_per_second();
+  if (read_for_ >= kSpeedKnownAfter && read_bytes_ > 0)
+    speed = static_cast<double>(read_bytes_) / Seconds(read_for_).count();
+  const uint64_t bytes = blocks_.segments().index().live_bytes();
+  const Seconds needed(static_cast<double>(bytes) / speed);
+  const Duration allowed = settings_.interval / kMinutesOfDay * minutes;
+  if (needed <= allowed) return std::nullopt;
+  const Seconds countable = std::min(needed, Seconds(Duration::max() / 2));
+  return Shortfall{bytes, std::chrono::duration_cast<Duration>(countable), allowed,
+                   settings_.interval};
+}
+
+void Scrub::begin(bool asked) {
   ++begun_;
-  state_.running = true, state_.fast = fast;
+  state_.running = true, state_.asked = asked;
   state_.checked_blocks = state_.checked_bytes = state_.bad_blocks = 0;
   state_.started_ms = runtime_.clock.wall_now().ms;
   state_.home = 0, state_.done.reset();
@@ -125,17 +143,24 @@ bool Scrub::due() const {
   return age >= interval || age < 0;  // the clock may have been set back
 }
 
+bool Scrub::may_read() const {
+  if (state_.paused) return false;
+  if (state_.running && state_.asked) return true;
+  return settings_.hours().contains(local_minute(runtime_.clock.wall_now()));
+}
+
 Job Scrub::job() {
   Job job;
   job.name = "scrub";
   job.pass = [this](Scope& scope) { return pass(scope); };
   job.pause = every(kScrubLook);
-  job.due = [this] { return !state_.paused && (state_.running || due()); };
+  job.due = [this] { return (state_.running || due()) && may_read(); };
   job.progress = [this] {
     JobProgress progress;
     progress.paused = state_.paused;
     if (!state_.running) return progress;
     progress.doing = "partition " + std::to_string(state_.home);
+    if (!state_.paused && !may_read()) progress.doing += ", waits for scrub_hours";
     progress.done = state_.checked_bytes, progress.total = blocks_.segments().index().live_bytes();
     progress.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
     return progress;
@@ -143,19 +168,18 @@ Job Scrub::job() {
   return job;
 }
 
-// From where the last one was, until all is verified or it is paused.
+// From where the last one was, until all is verified, it is paused or its hours end.
 Task<Status> Scrub::pass(Scope& scope) {
   if (!state_.running) begin(false);
-  WorkBudget budget(runtime_.clock, &scope, {.gather = kSleepMin});
-  while (!state_.paused && state_.home < topology_.layout()->current.partitions()) {
-    if (scope.stop_requested()) {
+  WorkBudget budget(runtime_.clock, &scope, {.rest_per_work = kScrubRest, .gather = kSleepMin});
+  while (state_.home < topology_.layout()->current.partitions()) {
+    if (scope.stop_requested() || !may_read()) {
       keep();
       co_return Status();
     }
     if (state_.home == 0 && !state_.done) co_await check_files();
     co_await check_partition(scope, budget);
   }
-  if (state_.paused) co_return Status();
   state_.running = false;
   ++state_.passes;
   state_.finished_ms = runtime_.clock.wall_now().ms;
@@ -171,7 +195,7 @@ Task<void> Scrub::check_files() {
   if (deleted) state_.checked_blocks += *deleted, state_.bad_blocks += *deleted;
 }
 
-// One partition from where it was, unless it is stopped, paused or begun again.
+// One partition from where it was, unless it is stopped, may not read on, or is begun again.
 Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
   const uint64_t mine = begun_;
   PartitionId home = state_.home;
@@ -186,14 +210,15 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
     more = found->size() == kScrubbedAtOnce;
     for (const BlockIndex::Listed& one : *found) {
       budget.begin();
+      const TimePoint began = runtime_.clock.now();
       co_await check_block({home, one.id}, one.bytes);
       if (begun_ != mine) co_return;
       state_.done = one.id;
-      budget.limits.rest_per_work = state_.fast ? kRestFast : kRest;
       budget.limits.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
       (void)co_await budget.rest(one.bytes);
       co_await runtime_.loop.yield();
-      if (begun_ != mine || state_.paused || scope.stop_requested()) co_return;
+      read_bytes_ += one.bytes, read_for_ += runtime_.clock.now() - began;
+      if (begun_ != mine || !may_read() || scope.stop_requested()) co_return;
       if (runtime_.clock.now() - kept_ > kKeepEvery) keep();
     }
   }
@@ -211,10 +236,9 @@ Task<void> Scrub::check_block(BlockKey key, uint32_t bytes) {
 }
 
 double Scrub::bytes_per_second() const {
-  if (state_.fast) return kBytesPerSecondMax;
   double total = static_cast<double>(blocks_.segments().index().live_bytes());
   double interval = std::chrono::duration<double>(settings_.interval).count();
-  return std::max(kBytesPerSecondMin, total / (interval * kPartOfInterval));
+  return std::max(kBurstBytesPerSecond, total / (interval * kPartOfInterval));
 }
 
 // What a reading of what is here cannot find: blocks that are not here and should be, such that

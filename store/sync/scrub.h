@@ -1,14 +1,16 @@
 // Scrub: reads and verifies every block of this node, partition by partition, and lets each
-// partition catch up with its other replicas. It is slow on purpose: a pass takes most of its
-// interval. Bad blocks are set aside and fetched again (RepairQueue::add). The position is
-// durable, so the scrub continues there after a restart.
+// partition catch up with its other replicas. A pass reads in one burst, or in one a day if its
+// hours end first, so that a hard disk can sleep in between. Bad blocks are set aside and fetched
+// again (RepairQueue::add). The position is durable, so the scrub continues there after a restart.
 //
 // Loop thread only.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 
+#include "base/async/day_hours.h"
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
 #include "base/async/work_budget.h"
@@ -20,6 +22,7 @@ namespace covey {
 
 struct ScrubSettings {
   Duration interval = std::chrono::hours(24 * 7);  // from the start of a pass to that of the next
+  std::function<DayHours()> hours = [] { return DayHours(); };  // in which it may read
 };
 
 class Scrub {
@@ -32,7 +35,7 @@ class Scrub {
   Status open();
   Job job();
 
-  // Begins a pass from the start, at once and at full speed; also ends a pause.
+  // Begins a pass from the start, at once and whatever the hours; also ends a pause.
   void start();
   // A pause lasts until start() or pause(false), even across restarts.
   void pause(bool paused);
@@ -47,9 +50,18 @@ class Scrub {
   };
   Progress progress() const;
 
+  // The hours of an interval are too few to read all blocks.
+  struct Shortfall {
+    uint64_t bytes = 0;              // to read
+    Duration needed{0}, allowed{0};  // for reading, in each interval
+    Duration interval{0};
+  };
+  // By the speed that was measured since the start; before that, by the highest speed.
+  std::optional<Shortfall> shortfall() const;
+
  private:
-  struct State {  // durable
-    bool paused = false, running = false, fast = false;
+  struct State {                                          // durable
+    bool paused = false, running = false, asked = false;  // asked: by start()
     uint64_t passes = 0, checked_blocks = 0, checked_bytes = 0, bad_blocks = 0;
     int64_t started_ms = 0, finished_ms = 0;
     PartitionId home = 0;         // under way
@@ -58,7 +70,8 @@ class Scrub {
 
   static Result<State> decode(const std::string& value);
   bool due() const;
-  void begin(bool fast);
+  bool may_read() const;
+  void begin(bool asked);
   void keep();
   Task<Status> pass(Scope& scope);
   double bytes_per_second() const;
@@ -76,6 +89,8 @@ class Scrub {
   State state_;
   uint64_t begun_ = 0;  // counts begin(): what was under way before ends itself
   TimePoint kept_;
+  uint64_t read_bytes_ = 0;  // since the start
+  Duration read_for_{0};     // for these, with the rests
 };
 
 }  // namespace covey

@@ -67,6 +67,7 @@ VALUES = {
     "reclaim_delay": ['"1s"', '"10m"'],
     "lifecycle_day": ['"1s"', '"24h"'],
     "scrub_interval": ['"1h"', '"7d"'],
+    "scrub_hours": ['"01:00-06:00"', '"22:00-06:00"', '"all"'],
     "repair_bandwidth": ['"256kbit"', '"5Mbit"', '"2MB"', '"unlimited"'],
     "repair_bandwidth_hours": ['"08:00-22:00"', '"22:00-06:00"', '"all"'],
     "metadata_check_interval": ['"10s"', '"1h"'],

@@ -220,6 +220,11 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   if (walks.chance(0.5)) knobs.dead_run_rows = 1 + walks.below(2);
   SimRng memory = SimRng(seed).split("memory");
   if (memory.chance(0.25)) knobs.memory_cap_bytes = (8 + memory.below(24)) * kMiB;
+  SimRng scrubs = SimRng(seed).split("scrubs");
+  if (scrubs.chance(0.2)) {
+    knobs.scrub_interval = std::chrono::seconds(10 + scrubs.below(50));
+    knobs.scrub_minutes = static_cast<uint32_t>(1 + scrubs.below(5));
+  }
   // From a fault every other operation to one in a while.
   auto pace = 0.2 + 0.1 * static_cast<double>(rng.below(30));
   auto think = static_cast<double>(knobs.think_max.count());
@@ -350,6 +355,8 @@ std::string Knobs::describe() const {
   if (network.uplink_bytes_per_second > 0)
     text += fmt::format(", uplinks of {} Mbit/s{}", network.uplink_bytes_per_second / 125'000,
                         repair_bandwidth > 0 ? " with a limit for repair" : "");
+  if (scrub_minutes > 0)
+    text += fmt::format(", a scrub every {} s for {} min", scrub_interval.count(), scrub_minutes);
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (seek_max > Duration(0)) text += ", cold rows";
   if (nat) text += ", two behind NAT";

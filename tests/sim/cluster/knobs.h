@@ -180,6 +180,8 @@ struct Knobs {
   // ---- what goes wrong
   SimNetworkFaults network;  // all the time: loss, duplication, delay (and so reordering)
   uint64_t repair_bandwidth = 0;
+  std::chrono::seconds scrub_interval{0};  // of scrubs among the faults
+  uint32_t scrub_minutes = 0;  // their hours end so long after the start; 0: no such scrubs
   std::vector<Fault> faults;
   Duration calm_max = std::chrono::milliseconds(1500);  // between two faults
   size_t victim = 0;  // the machine whose disk goes bad silently or is lost: other copies stay good

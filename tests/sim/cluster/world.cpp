@@ -106,6 +106,11 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->config.upload_expiry = knobs.upload_expiry;
     nodes.back()->config.memory_cap_bytes = knobs.memory_cap_bytes;
     nodes.back()->config.repair_bandwidth = knobs.repair_bandwidth;
+    if (knobs.scrub_minutes > 0) {
+      const uint32_t minute = local_minute(loop.wall_now());
+      nodes.back()->config.scrub_interval = knobs.scrub_interval;
+      nodes.back()->config.scrub_hours = {minute, (minute + knobs.scrub_minutes) % (24 * 60)};
+    }
     // The loops are not simulated, but with them the store reads whole blocks.
     nodes.back()->config.gateway_loops = nodes.size() == 3 ? 1 : 0;
     if (knobs.small_backlog) nodes.back()->config.event_backlog_bytes = kSmallBacklogBytes;

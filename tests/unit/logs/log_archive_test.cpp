@@ -3,6 +3,7 @@
 #include <sys/mount.h>
 
 #include <cerrno>
+#include <fstream>
 
 #include "base/os/os_rng.h"
 #include "tests/unit/logs/folder.h"
@@ -84,7 +85,14 @@ TEST_CASE("an archive keeps to its size, its age, and to what it may write in an
   EXPECT(archive.find("59 line", 1).lines.size() == 1);
   EXPECT(archive.find("10 line", 1).lines.empty());
 
-  archive.remove_old({small.bytes_max, 1000, 0}, {kArchiveNow.ms * 2});
+  // It does not look at the folder before its own files are old, so it misses this one.
+  const std::string stranger = folder.file("objects") + "/changes-000000000000001.gz";
+  std::ofstream(stranger) << "old";
+  const auto written = std::filesystem::last_write_time(stranger);
+  std::filesystem::last_write_time(stranger, written - std::chrono::years(20));
+  archive.remove_expired(small, kArchiveNow);
+  EXPECT(std::filesystem::exists(stranger));
+  archive.remove_expired({small.bytes_max, 1000, 0}, {kArchiveNow.ms * 2});
   EXPECT(bytes_in(folder) == 0);
 
   LogArchive reads(folder.file("objects"), "reads");

@@ -43,3 +43,21 @@ TEST_CASE("traffic outlasts a start with a wrong clock, and begins anew each mon
   EXPECT(after.bytes() == 3);
   EXPECT(Traffic::month_text(after.traffic.month()) == "2027-01");
 }
+
+TEST_CASE("traffic is saved hourly beside other writes or when it is heavy, and never while idle") {
+  TimePoint now;
+  TrafficSaves saves(now);
+  uint64_t sequence = 7, bytes = 0;
+  auto saves_in_day = [&](uint64_t batches_each_minute, uint64_t bytes_each_minute) {
+    int saved = 0;
+    for (int minute = 0; minute < 24 * 60; ++minute) {
+      now = now + std::chrono::minutes(1);
+      sequence += batches_each_minute, bytes += bytes_each_minute;
+      if (saves.is_due(now, sequence, bytes)) ++saved, ++sequence;
+    }
+    return saved;
+  };
+  EXPECT(saves_in_day(1, 0) == 24);
+  EXPECT(saves_in_day(0, 100 * kKiB) == 0);
+  EXPECT(saves_in_day(0, 100 * kMiB) == 24);
+}

@@ -8,6 +8,8 @@ namespace {
 constexpr const char* kSegmentsFolder = "/data/segments";
 constexpr uint32_t kStoredBytes = 200'000;
 
+Task<std::string> stamp_now(std::string stamp) { co_return stamp; }
+
 // One node with blocks 0 to 11 of version 1, in three segments.
 struct FilledNode {
   FilledNode() {
@@ -99,6 +101,36 @@ TEST_CASE("a disk that leaves and returns under a running node loses nothing") {
   at.fill(12, 13);
   EXPECT(at.readable(13) == 13);
   EXPECT(at.node.fatals == 0);
+}
+
+TEST_CASE("the watch lists a folder only if its stamp is new or unknown, and the scrub always") {
+  FilledNode at;
+  SegmentWatch& watch = at.node.store->watch();
+  std::string stamp = "first";
+  watch.stamp_of = [&stamp](std::string) { return stamp_now(stamp); };
+  const Job job = watch.job();
+  Scope scope;
+  auto misses_folder = [&] {
+    REQUIRE(at.loop.run(job.pass(scope)));
+    return watch.missing_dirs().contains("/data");
+  };
+  EXPECT_FALSE(misses_folder());
+  SimFiles::Folder away = at.disk().take_folder(kSegmentsFolder);
+  EXPECT(misses_folder());  // within the same tick of the folder's times
+  at.disk().put_folder(kSegmentsFolder, away);
+  EXPECT_FALSE(misses_folder());
+
+  for (const char* next : {"second", ""}) {
+    away = at.disk().take_folder(kSegmentsFolder);
+    EXPECT_FALSE(misses_folder());  // so it was not listed
+    stamp = next;
+    EXPECT(misses_folder());
+    at.disk().put_folder(kSegmentsFolder, away);
+    stamp = "back";
+    for (int looks = 0; looks < 2; ++looks) EXPECT_FALSE(misses_folder());
+  }
+  away = at.disk().take_folder(kSegmentsFolder);
+  EXPECT(at.loop.run(watch.look()).value_or(0) == 12);
 }
 
 TEST_CASE("a read that misses its file sets nothing aside") {

@@ -305,3 +305,29 @@ TEST_CASE("snapshots are made when they are due, the last two stay with their jo
   EXPECT(rows_of(*restored->kv) == t.model);
   t.end(*restored);
 }
+
+TEST_CASE("while nothing is written no snapshot is made or read, and the last one is current") {
+  Kept t(11);
+  SnapshotSettings settings;
+  settings.interval = std::chrono::hours(1);
+  settings.bytes_per_second = kFast;
+  Verifier verifier(t.host.runtime(), *t.kv, {});
+  Snapshots snapshots(t.host.runtime(), *t.kv, verifier, kFolders, settings);
+  REQUIRE(t.loop.run(snapshots.open()).has_value());
+  Scope scope;
+  Jobs jobs(t.loop);
+  jobs.start(scope, snapshots.job());
+  t.write(300);
+  t.loop.run_for(std::chrono::minutes(61));
+  EXPECT(snapshots.progress().attempts == 1);
+  const uint64_t read = t.host.disk.bytes_read(), written = t.host.disk.writes_started();
+  t.loop.run_for(std::chrono::hours(5));
+  EXPECT(t.host.disk.bytes_read() == read);
+  EXPECT(t.host.disk.writes_started() == written);
+  EXPECT(t.loop.wall_now().ms - snapshots.progress().current_ms <= ms_of(settings.interval));
+  t.write(1);
+  t.loop.run_for(std::chrono::minutes(61));
+  EXPECT(snapshots.progress().attempts == 2);
+  scope.request_stop();
+  t.loop.run(scope.join());
+}

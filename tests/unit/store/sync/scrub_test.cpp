@@ -1,4 +1,4 @@
-// The scrub finds every damaged copy, the repair queue replaces it; position, pause and pace.
+// The scrub finds every damaged copy, the repair queue replaces it; position, pace and hours.
 #include "store/sync/scrub.h"
 
 #include "tests/unit/store/block/block_cluster.h"
@@ -10,12 +10,13 @@ namespace {
 
 constexpr uint32_t kScrubbedBlocks = 60;
 constexpr uint32_t kScrubbedBytes = 20000;
+constexpr uint32_t kSlowBlocks = 40;
 
 struct ScrubNode {
-  explicit ScrubNode(BlockMember& member, Duration interval = std::chrono::hours(1))
+  explicit ScrubNode(BlockMember& member, ScrubSettings settings = {std::chrono::hours(1)})
       : repair(member.node.host.runtime(), *member.node.kv, member.topology, *member.service),
         scrub(member.node.host.runtime(), *member.node.kv, member.topology, *member.service, repair,
-              ScrubSettings{interval}),
+              std::move(settings)),
         loop(member.node.host.loop) {
     REQUIRE(scrub.open());
     jobs.start(scope, scrub.job());
@@ -51,6 +52,17 @@ struct ScrubCluster : BlockCluster {
       good += got && got->view() == BlockNode::payload(block(1, i), kScrubbedBytes);
     }
     return good;
+  }
+  // A pass of node 0 then reads for 20 minutes, and rests as long.
+  void fill_slow_disk() {
+    for (uint32_t i = 0; i < kSlowBlocks; ++i) REQUIRE(put(0, block(1, i), 200000));
+    loop.run_for(seconds(30));
+    SimDiskFaults& faults = nodes[0].node.host.disk.faults;
+    faults.latency_min = faults.latency_max = seconds(1200 / kSlowBlocks);
+  }
+  DayHours hours_from_now(uint32_t after_minutes, uint32_t minutes) {
+    const uint32_t from = local_minute(loop.wall_now()) + after_minutes;
+    return {from % (24 * 60), (from + minutes) % (24 * 60)};
   }
   void cut_short(size_t at, const std::string& path, uint64_t bytes) {
     auto file = loop.run(nodes[at].node.host.disk.open(path, Disk::Open::kReadWrite));
@@ -208,4 +220,59 @@ TEST_CASE("scrub: the slower the disk answers the more it rests") {
   EXPECT(c.loop.run_until([&] { return node.scrub.progress().passes == 1; }, seconds(6000)));
   double took = std::chrono::duration<double>(c.loop.now() - start).count();
   EXPECT(took > 0.2 * 2 * kLarge * 0.8);  // as much rest as work, though it is in a hurry
+}
+
+TEST_CASE("scrub: a pass is one burst, and nothing is read until the next one") {
+  ScrubCluster c(8);
+  for (uint32_t i = 0; i < 20; ++i) REQUIRE(c.put(0, block(1, i), 250000));
+  c.loop.run_for(seconds(30));
+  ScrubNode node(c.nodes[0]);
+  const SimDisk& disk = c.nodes[0].node.host.disk;
+  for (uint64_t pass = 1; pass <= 2; ++pass) {
+    const uint64_t before = disk.bytes_read();
+    c.loop.run_for(std::chrono::minutes(59));
+    EXPECT(disk.bytes_read() == before);
+    REQUIRE(c.loop.run_until([&] { return node.scrub.progress().running; }, seconds(120)));
+    c.loop.run_for(seconds(2));
+    EXPECT(node.scrub.progress().checked_blocks == 20);
+    REQUIRE(c.loop.run_until([&] { return node.scrub.progress().passes == pass; }, seconds(30)));
+  }
+}
+
+TEST_CASE("scrub: it reads only in its hours, goes on the next day, and says if they are too few") {
+  using std::chrono::hours, std::chrono::minutes;
+  ScrubCluster c(9);
+  c.fill_slow_disk();
+  DayHours allowed = c.hours_from_now(26 * 60, 30);
+  ScrubNode node(c.nodes[0], {hours(24), [&allowed] { return allowed; }});
+  c.loop.run_for(hours(26) - minutes(1));  // it has been due for two hours
+  EXPECT(node.scrub.progress().checked_blocks == 0);
+  EXPECT_FALSE(node.scrub.shortfall());  // the disk is not known to be slow yet
+  c.loop.run_for(minutes(33));
+  const uint64_t checked = node.scrub.progress().checked_blocks;
+  EXPECT((checked > kSlowBlocks / 2 && checked < kSlowBlocks));
+  EXPECT(node.jobs.list()[0].progress.doing.ends_with("waits for scrub_hours"));
+  const auto shortfall = node.scrub.shortfall();
+  REQUIRE(shortfall);
+  EXPECT(shortfall->allowed == minutes(30));
+  EXPECT((shortfall->needed > minutes(35) && shortfall->needed < minutes(50)));
+
+  const uint64_t read = c.nodes[0].node.host.disk.bytes_read();
+  c.loop.run_for(hours(23));
+  EXPECT(c.nodes[0].node.host.disk.bytes_read() == read);
+  REQUIRE(c.loop.run_until([&] { return node.scrub.progress().passes == 1; }, hours(1)));
+  EXPECT(node.scrub.progress().checked_blocks == kSlowBlocks);
+  allowed = c.hours_from_now(60, 60);
+  EXPECT_FALSE(node.scrub.shortfall());
+}
+
+TEST_CASE("scrub: a pass that an operator starts does not wait for the hours") {
+  ScrubCluster c(10);
+  c.fill();
+  const DayHours later = c.hours_from_now(5 * 60, 60);
+  ScrubNode node(c.nodes[0], {std::chrono::hours(1), [later] { return later; }});
+  node.scrub.start();
+  EXPECT(c.loop.run_until([&] { return node.scrub.progress().passes == 1; }, seconds(600)));
+  c.loop.run_for(std::chrono::minutes(70));
+  EXPECT(node.scrub.progress().passes == 1);  // the next one does
 }
