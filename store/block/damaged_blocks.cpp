@@ -68,6 +68,9 @@ Task<Result<uint64_t>> DamagedBlocks::report_all(std::function<bool(const BlockP
   std::string end = table_end(TableId::kBlockIndex);
   uint64_t lost = 0;
   for (bool more = true; more;) {
+    // The repair queue looks its rows up when it hears of a block.
+    co_await kv_.load_rows(table_begin(TableId::kBlockRepairs), table_end(TableId::kBlockRepairs),
+                           kRowsAtOnce);
     co_await kv_.load_rows(begin, end, kRowsAtOnce);
     BlockIndex::Placed found;
     auto rows = kv_.scan(begin, end);
