@@ -54,6 +54,9 @@ class DiskWaits {
     std::list<Begun>::iterator begun_;
   };
 
+  // Call it several times a second while a wait is under way. In a long gap the process stood
+  // still, which is not the disk's fault.
+  void tick();
   DiskWait now() const;
   struct Longest {
     Duration took{0};
@@ -66,7 +69,10 @@ class DiskWaits {
   Event begun;
 
  private:
+  Duration age_of(const Begun& wait) const;
+
   const Clock& clock_;
+  TimePoint ticked_;
   std::list<Begun> under_way_;  // the oldest first
   Longest last_write_, last_read_;
   std::map<std::string, Longest> by_folder_;

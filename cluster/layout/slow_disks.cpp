@@ -31,6 +31,7 @@ void SlowDisks::wake() {
 
 Task<void> SlowDisks::run(Scope& scope) {
   while (own_ && !scope.stop_requested()) {
+    own_->tick();
     const DiskWait wait = own_->now();
     if (wait.any > Duration(0)) {
       hear(peers_.self(), wait), tell_others(wait);

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/core.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +15,7 @@
 #include "base/core/ids.h"
 #include "base/core/round.h"
 #include "base/core/seeded_bug.h"
+#include "base/os/resources.h"
 #include "store/meta/lmdb_cursor.h"
 #include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
@@ -50,13 +50,6 @@ Status make_folder(const std::string& folder) {
   return {};
 }
 
-// Threads and the heap need the rest of a limited address space.
-uint64_t map_bytes_allowed() {
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return UINT64_MAX;
-  return round_up(limit.rlim_cur / 8, 16 * kMiB);
-}
-
 }  // namespace
 
 Status lmdb_error(int rc, const char* doing) {
@@ -82,7 +75,9 @@ tl::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how) {
 
 Lmdb::Lmdb(std::string file, LmdbOptions options, Pool& writer)
     : file_(std::move(file)), options_(options), writer_(writer) {
-  options_.map_bytes = std::min(options_.map_bytes, map_bytes_allowed());
+  // Threads and the heap need the rest of a limited address space.
+  if (const uint64_t limit = own_resources().address_bytes; limit / 8 < options_.map_bytes)
+    options_.map_bytes = round_up(limit / 8, 16 * kMiB);
 }
 
 Lmdb::~Lmdb() {

@@ -183,16 +183,26 @@ TEST_CASE("a sync that takes long counts while it lasts, and a little longer") {
   Scope scope;
   auto write = [](Kv& kv) -> Task<void> { (void)co_await kv.write(one_put("slow", "v")); };
   scope.spawn(write(*t.kv));
-  t.loop.run_for(4s);
+  auto run_for = [&](Duration time) {
+    for (; time > 0s; time -= kSlowDiskFrom) t.loop.run_for(kSlowDiskFrom), waits.tick();
+  };
+  run_for(4s);
   EXPECT(waits.now().any == 4s);
   EXPECT(waits.now().read == 0s);
   EXPECT(waits.recent().at("/meta/journal").until == t.loop.now());
-  t.loop.run_for(7s);
+  run_for(7s);
   EXPECT(waits.now().any == 10s);
   t.loop.run_for(2s);
   EXPECT(waits.now().any == 0s);
   EXPECT(waits.recent().at("/meta/journal").took == 10s);
   t.loop.run_for(10min);
+  EXPECT(waits.recent().empty());
+
+  // The process is stopped during a sync, and the disk gets no blame.
+  t.host.disk.faults.stalls_until = t.loop.after(10s);
+  scope.spawn(write(*t.kv));
+  t.loop.run_for(11s);
+  EXPECT(waits.now().any == 0s);
   EXPECT(waits.recent().empty());
   t.stop();
 }
