@@ -60,6 +60,7 @@ Task<void> ChangeLeader::look() {
 // The fast case: nothing to move. If a quorum of each partition's replicas held nothing when it
 // adopted the joint layout, and so refused everything older, nothing was ever chosen before.
 Task<bool> ChangeLeader::old_members_empty() {
+  co_await load_layout_rows(uses_.kv);
   LayoutState state = *uses_.layouts.state();
   std::vector<NodeId> old_nodes = uses_.roster.live_members();
   Result<bool> here = data_empty(uses_.kv);

@@ -169,7 +169,11 @@ Task<Status> Incarnation::boot() {
   peers_->up();
   cluster_started_ = true;
   CO_TRY_STATUS(co_await cluster_->start());
-  if (target_->cache) target_->cache->on_blocked = node_.on_blocked;  // a start may block
+  // A start may block. A zombie does not know the rows that the next process has folded.
+  if (target_->cache)
+    target_->cache->on_blocked = [this](const std::string& row) {
+      if (!dead_) node_.on_blocked(row);
+    };
   if (cluster_->layout()) node_.on_layout(*cluster_->layout());
   scope_.spawn(serve_when_ready());
   co_return Status{};
