@@ -144,11 +144,12 @@ Task<bool> BlockWrites::quorum_answers(ReplicaSets sets, std::vector<NodeId> hav
     if (taken == copies_taken_.end() || now - taken->second.at >= kStalledAfter)
       end_lost_turns(node, now);
   }
-  // Who has answered meanwhile is heard next; who takes other copies answers, too.
+  // Who has answered meanwhile is heard next; who takes other copies answers, too. A copy in pieces
+  // does not show that: it ends with its last lost piece, which may be seconds after its answer.
   for (const NodeId& node : waiting) {
     auto taken = copies_taken_.find(node);
     bool takes = taken != copies_taken_.end() && taken->second.at >= recently &&
-                 may_still_take(node, *delivery);
+                 !has_node(delivery->in_pieces, node) && may_still_take(node, *delivery);
     if (takes || !has_node(delivery->copies.silent(), node)) there.push_back(node);
   }
   co_return sets.quorum(there);
