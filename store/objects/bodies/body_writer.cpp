@@ -18,6 +18,9 @@ constexpr size_t kBlocksInFlight = 4;  // per body
 constexpr Duration kBlockWriteTimeout = std::chrono::seconds(50);
 // How long a client is paced before it is told to slow down.
 constexpr Duration kMemoryWait = std::chrono::seconds(20);
+// A row follows its block only so soon. The row's step begins then, and a node that is cut off has
+// to say so within 5 s.
+constexpr Duration kRowFollowsWithin = std::chrono::seconds(1);
 constexpr size_t kReadingBytes = 256 * kKiB;  // buffers of the socket beside the block they fill
 
 // Blocks of one body on their way to the replicas.
@@ -75,13 +78,17 @@ Task<void> put_pending(Runtime runtime, Blocks& blocks, std::optional<BodyCipher
                        BlockKey key, BlockOwner owner, ReadBlock block, NodeId holder,
                        std::shared_ptr<PendingBlock> pending) {
   PlaceInBody place{.first_to = holder};
-  place.on_sent = [pending] {
-    pending->sent = true;
-    if (pending->under_way) pending->row_may_follow.set();
+  auto let_row_follow = [pending, &clock = runtime.clock,
+                         until = runtime.clock.after(kRowFollowsWithin)] {
+    if (pending->sent && pending->under_way && clock.now() <= until) pending->row_may_follow.set();
   };
-  place.on_copy = [pending, version = key.id.version](const NodeId& node) {
+  place.on_sent = [pending, let_row_follow] {
+    pending->sent = true;
+    let_row_follow();
+  };
+  place.on_copy = [pending, let_row_follow, version = key.id.version](const NodeId& node) {
     if (!pending->under_way) pending->under_way = {version, node};
-    if (pending->sent) pending->row_may_follow.set();
+    let_row_follow();
   };
   Blob bytes = co_await as_stored(runtime.cpu, cipher, std::move(block), 0);
   pending->outcome = co_await blocks.put(key.home, key.id, std::move(owner), std::move(bytes),

@@ -12,7 +12,7 @@ namespace covey {
 struct PendingBlock {
   std::optional<BlockUnderWay> under_way;  // from its first durable copy on
   bool sent = false;                       // its last piece has left this site
-  Event row_may_follow;                    // both, or `ended`
+  Event row_may_follow;                    // both in time, or `ended`
   Event ended;
   Status outcome;  // of Blocks::put
 };
