@@ -216,17 +216,22 @@ size_t BlockTransfer::sending_limit() const {
 
 MemoryShare& BlockTransfer::sending_to(NodeId node) {
   const size_t limit = sending_limit();
-  std::unique_ptr<MemoryShare>& share = sending_[node];
+  auto& [share, former_limit] = sending_[node];
   if (!share) share = std::make_unique<MemoryShare>(runtime_.loop, runtime_.clock, limit);
-  if (share->limit() != limit) share->set_limit(limit);
+  if (former_limit > 0 && share->used() <= share->limit()) former_limit = 0;
+  if (share->limit() != limit) {
+    former_limit = std::max(former_limit, share->limit());
+    share->set_limit(limit);
+  }
   return *share;
 }
 
 Level BlockTransfer::sending() const {
   uint64_t sending = 0, limit = kBlockBytes;
-  for (const auto& [node, share] : sending_) {
-    if (share->used() < sending) continue;
-    sending = share->used(), limit = std::max(share->limit(), kBlockBytes);  // or one alone
+  for (const auto& [node, to] : sending_) {
+    if (to.share->used() < sending) continue;
+    sending = to.share->used();
+    limit = std::max({to.share->limit(), to.former_limit, kBlockBytes});  // or one block alone
   }
   return {"memory_sending_bytes", sending, limit};
 }

@@ -109,7 +109,12 @@ class BlockTransfer {
   Arrivals arrivals_;
   Lines lines_;
   PieceTransfer pieces_;
-  std::map<NodeId, std::unique_ptr<MemoryShare>> sending_;  // our part of their memory for copies
+  // Our part of a node's memory for copies.
+  struct Sending {
+    std::unique_ptr<MemoryShare> share;
+    size_t former_limit = 0;  // while copies are under way that a higher limit let go
+  };
+  std::map<NodeId, Sending> sending_;
 };
 
 }  // namespace covey
