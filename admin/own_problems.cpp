@@ -66,19 +66,21 @@ std::vector<Problem> line_problems(const std::string& node, const Lines& lines) 
 
 std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits& waits,
                                         TimePoint now) {
-  constexpr Duration kDiskWaitWorthTelling = std::chrono::seconds(5);
   std::vector<Problem> problems;
   for (const auto& [folder, wait] : waits.recent()) {
-    if (wait.took < kDiskWaitWorthTelling) continue;
+    if (wait.took < kDiskStallFrom) continue;
     const bool lasts = wait.until >= now;
     Problem& problem = problems.emplace_back();
     problem.kind = "disk-slow", problem.node = node, problem.disk = folder;
     problem.severity = lasts ? Severity::kWarning : Severity::kNote;
+    const bool hangs = lasts && wait.took >= kDiskPatience;
+    if (hangs) problem.severity = Severity::kBroken;
     problem.what =
         fmt::format("node {}: the disk of {} {} {}", node, folder,
                     lasts ? "has not answered for" : "lately took", human_span(ms_of(wait.took)));
     problem.over = fmt::format("node {}: the disk of {} is quick again", node, folder);
-    problem.means = "requests that need this disk wait for it, for up to a minute";
+    problem.means = hangs ? "requests that need this disk fail"
+                          : "requests that need this disk wait for it, for up to a minute";
     problem.next = {fmt::format("if it was not asleep, look for its errors: on {}: dmesg", node)};
   }
   return problems;

@@ -18,6 +18,21 @@ bool votes(const NodeView& node) {
   return !says("does-not-vote") && !says("given-up") && !says("outdated-release");
 }
 
+// Nobody knows whether a stall will end, so the node cannot stand in for another one meanwhile.
+bool stalls(const NodeView& node) {
+  return std::ranges::any_of(node.problems, [&node](const Problem& problem) {
+    return problem.kind == "disk-slow" && problem.node == node.name &&
+           problem.severity != Severity::kNote;
+  });
+}
+
+ServingNodes dependable_nodes(const std::vector<NodeView>& nodes) {
+  ServingNodes serving = serving_nodes(nodes);
+  for (const NodeView& node : nodes)
+    if (stalls(node)) serving.erase(node.id);
+  return serving;
+}
+
 // An available bucket acknowledges a write that only one node has.
 bool may_have_only_copy(const NodeView& box, const std::vector<BucketRef>* buckets) {
   const auto is_available = [](const BucketRef& bucket) { return bucket->space.available; };
@@ -31,6 +46,9 @@ void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, D
   if (!outage.no_quorum.empty())
     out.reasons.push_back(fmt::format(
         "{} of its partitions would have no quorum: no reads or writes", outage.no_quorum.size()));
+  for (const NodeView& node : nodes)
+    if (outage.any() && node.id != box && node.member && stalls(node))
+      out.reasons.push_back("a disk of node " + node.name + " does not answer");
   if (!outage.no_blocks.empty())
     out.reasons.push_back(fmt::format("objects in {} of its partitions could become unreadable: {}",
                                       outage.no_blocks.size(),
@@ -49,7 +67,7 @@ void add_path_reasons(const LayoutState& layout, const std::vector<NodeView>& no
     if (node.id == box || !node.member || !votes(node)) continue;
     std::set<NodeId> lost = out_of_reach(nodes, node, &box);
     if (lost.empty()) continue;
-    ServingNodes serving = serving_nodes(nodes);
+    ServingNodes serving = dependable_nodes(nodes);
     lost.insert(box);
     for (const NodeId& other : lost) serving.erase(other);
     Outage outage = outage_of(layout, serving);
@@ -114,7 +132,7 @@ std::string who_has_gaps(const std::vector<NodeView>& nodes,
 Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>& nodes,
                           const NodeId& box, const std::vector<BucketRef>* buckets) {
   Departure out;
-  out.outage = outage_without(layout, serving_nodes(nodes), box);
+  out.outage = outage_without(layout, dependable_nodes(nodes), box);
   add_outage_reasons(nodes, box, out);
   add_path_reasons(layout, nodes, box, out);
   out.with_one_copy = partitions_with_one_copy(layout.current, nodes, &box);

@@ -67,7 +67,8 @@ std::map<std::string, DiskWaits::Longest> DiskWaits::recent() const {
   std::erase_if(all, [now](const auto& one) { return now - one.second.until > kDiskWaitKept; });
   for (const Begun& one : under_way_)
     if (age_of(one) >= kSlowDiskFrom)
-      keep_longer(all[std::string(one.folder)], {age_of(one), now}, kDiskWaitKept);
+      keep_longer(all[std::string(one.folder)], {age_of(one), now},
+                  age_of(one) >= kDiskStallFrom ? Duration(0) : kDiskWaitKept);
   return all;
 }
 

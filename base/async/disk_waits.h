@@ -16,6 +16,8 @@ namespace covey {
 
 // A shorter wait fits into the fixed time limits, and counts as none.
 inline constexpr Duration kSlowDiskFrom = std::chrono::milliseconds(250);
+// A wait of this length is a stall, of which the operator hears.
+inline constexpr Duration kDiskStallFrom = std::chrono::seconds(5);
 // A request waits so long for disks. A disk that takes longer counts as failed.
 inline constexpr Duration kDiskPatience = std::chrono::seconds(60);
 // A step of a request waits for the sync that is under way, then for its own, which may be slower.
@@ -62,7 +64,8 @@ class DiskWaits {
     Duration took{0};
     TimePoint until;  // now, if it goes on
   };
-  // The longest wait of about the last ten minutes, for each folder that had a slow one.
+  // The longest wait of about the last ten minutes, for each folder that had a slow one. A stall
+  // that goes on comes before a longer one that is over.
   std::map<std::string, Longest> recent() const;
   bool is_idle() const { return under_way_.empty(); }
   // Set whenever a wait begins.

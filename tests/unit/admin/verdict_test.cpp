@@ -2,8 +2,10 @@
 
 #include "admin/failing_jobs.h"
 #include "admin/network_api.h"
+#include "admin/own_problems.h"
 #include "admin/paths.h"
 #include "admin/problem_messages.h"
+#include "tests/sim/sim_loop.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -115,6 +117,34 @@ TEST_CASE("a box that answers and does not vote is no part of a quorum") {
   EXPECT(boxes.without(0).outage.no_quorum.size() == 8);
   boxes.nodes[0].state = "dead";
   EXPECT(boxes.health().summary.starts_with("UNAVAILABLE"));
+}
+
+TEST_CASE("no box may go while the disk of another one stalls") {
+  ThreeBoxes boxes;
+  Problem& stall = boxes.tell(1, "disk-slow", Severity::kWarning, "node n2: a disk is slow");
+  EXPECT(boxes.without(0).outage.no_quorum.size() == 8);
+  EXPECT(std::ranges::count(boxes.without(0).reasons, "a disk of node n2 does not answer") == 1);
+  EXPECT(boxes.without(1).reasons.empty());
+  EXPECT(boxes.health().summary ==
+         "healthy: all 3 nodes are up, but 2 of them may not fail; 1 warning");
+  stall.severity = Severity::kNote;
+  EXPECT(boxes.without(0).reasons.empty());
+}
+
+TEST_CASE("a cluster with a disk that hangs is not healthy") {
+  SimLoop loop;
+  DiskWaits waits(loop);
+  const DiskWaits::Timer sync(&waits, "/data", DiskWaits::Kind::kWrite);
+  ThreeBoxes boxes;
+  auto is_healthy_after = [&](Duration more) {
+    for (const TimePoint end = loop.after(more); loop.now() < end; waits.tick())
+      loop.run_for(kSlowDiskFrom);
+    boxes.nodes[1].problems = slow_disk_problems("n2", waits, loop.now());
+    return boxes.health().healthy;
+  };
+  EXPECT(is_healthy_after(kDiskPatience / 2));
+  EXPECT_FALSE(is_healthy_after(kDiskPatience / 2));
+  EXPECT(boxes.health().summary.starts_with("not healthy: node n2: the disk of /data has not"));
 }
 
 TEST_CASE("a box with the only copy of a write has to stay") {

@@ -197,6 +197,14 @@ TEST_CASE("a sync that takes long counts while it lasts, and a little longer") {
   t.loop.run_for(2s);
   EXPECT(waits.now().any == 0s);
   EXPECT(waits.recent().at("/meta/journal").took == 10s);
+
+  // The next stall shows before it is as long as the last one.
+  t.host.disk.faults.stalls_until = t.loop.after(7s);
+  scope.spawn(write(*t.kv));
+  run_for(6s);
+  EXPECT(waits.recent().at("/meta/journal").until == t.loop.now());
+  run_for(2s);
+  EXPECT(waits.recent().at("/meta/journal").took == 10s);
   t.loop.run_for(10min);
   EXPECT(waits.recent().empty());
 
