@@ -67,9 +67,9 @@ class Holder {
   Task<bool> take_turn(std::string store_key, TimePoint deadline);
   Task<Result<std::string>> execute_locked(RegisterKey key, std::string store_key,
                                            Mutation mutation, TimePoint deadline);
-  // What can be known of a key that is not cached, without a round trip to another site.
   Task<Status> load_write(const RegisterKey& key, const RegisterTable::Write& write,
                           const Mutation& mutation, TimePoint deadline);
+  // What can be known of a key that is not cached, without a round trip to another site.
   Task<bool> learn_at_home(const RegisterTable& table, RegisterKey key, const Mutation& mutation,
                            Ballot ballot, KeyState& state);
   Task<Attempt<RegisterTable::Write>> decide(const RegisterTable& table, RegisterKey key,

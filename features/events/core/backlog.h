@@ -39,8 +39,8 @@ class Backlog {
   Task<Status> pass(Scope& scope);
   Task<Status> find_streams();
   void take_news();
-  // Adds the erasures to `batch`. False: the batch is full, and more is left.
   void look_up_trimmed(const StreamName& name) const;
+  // Adds the erasures to `batch`. False: the batch is full, and more is left.
   Result<bool> trim(const StreamName& name, Stream& stream, WriteBatch& batch);
   Result<bool> head_in_doubt(const StreamName& name, const Positions::At& at);
   Status look_at(const StreamName& name, Stream& stream) const;
