@@ -13,8 +13,6 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <set>
 
 #include "base/os/mounts.h"
@@ -49,10 +47,7 @@ std::vector<std::string> own_folders(const Config& config) {
   return all;
 }
 
-std::string file_text(const fs::path& file) {
-  std::ifstream in(file);
-  return {std::istreambuf_iterator<char>(in), {}};
-}
+std::string file_text(const fs::path& file) { return text_of_file(file.c_str()); }
 
 std::string folder_of(const std::string& file) { return fs::path(file).parent_path(); }
 

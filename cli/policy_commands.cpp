@@ -44,9 +44,9 @@ Result<std::string> read_document(const std::string& policy, const std::string& 
     return decode_saved_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
   }
   std::ifstream file(path, std::ios::binary);
-  std::string document(std::istreambuf_iterator<char>(file), {});
-  if (file.good() || file.eof()) return decode_saved_text(document);
-  return usage_error("cannot read " + path);
+  (void)file.peek();  // a folder opens, and fails here
+  if (file.fail()) return usage_error("cannot read " + path);
+  return decode_saved_text(std::string(std::istreambuf_iterator<char>(file), {}));
 }
 
 Exit run_policy_put(const Cli& cli, api::PolicyRequest request, const std::string& file) {

@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 
 namespace covey {
@@ -34,8 +33,9 @@ bool is_below(const std::string& path, const std::string& point) {
 }  // namespace
 
 std::string text_of_file(const char* path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();  // an iterator would throw when a read fails
+  return std::move(text).str();
 }
 
 // "36 35 98:0 / /mnt rw,noatime master:1 - ext4 /dev/sda1 rw,errors=continue"

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/core/human.h"
+#include "base/os/mounts.h"
 #include "s3gw/iam/json_text.h"
 
 namespace covey {
@@ -59,9 +59,7 @@ VaultToken::VaultToken(Clock& clock, std::string kms_url, std::string file, Ask 
 
 // Vault Agent replaces it, or an operator.
 bool VaultToken::file_changed() {
-  std::ifstream in(file_);
-  const std::string text{std::istreambuf_iterator<char>(in), {}};
-  const std::optional<size_t> now = std::hash<std::string>()(text);
+  const std::optional<size_t> now = std::hash<std::string>()(text_of_file(file_.c_str()));
   return std::exchange(hash_, now) != now;
 }
 

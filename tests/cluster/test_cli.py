@@ -102,6 +102,7 @@ def test_a_wrong_setting_is_named_with_file_line_and_what_is_allowed(tmp_path, l
 
 def test_no_settings_and_no_node(tmp_path):
     expect(covey("--config", tmp_path / "none.toml", "status"), USAGE, "cannot read", "covey init")
+    expect(covey("user", "policy", "put", "alice", "holidays", "--file", tmp_path), USAGE, "cannot read")
     expect(covey("init", "--dir", tmp_path, "--name", "x"), DONE)
     for command in (["status"], ["key", "list"], ["bucket", "list"], ["invite"], ["layout", "show"], ["node", "list"]):
         expect(covey("--config", tmp_path / "covey.toml", *command), NO_NODE, "no node answers", "covey serve")

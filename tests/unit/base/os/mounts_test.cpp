@@ -39,3 +39,9 @@ TEST_CASE("which file systems copy on write, and which of them can be told not t
     EXPECT(copy_on_write(other) == CopyOnWrite::kNever);
   EXPECT(copy_on_write_at("/nowhere/at/all") == CopyOnWrite::kNever);
 }
+
+TEST_CASE("a file that opens and cannot be read has no text") {
+  EXPECT(text_of_file("/proc/self/stat") != "");
+  EXPECT(text_of_file("/proc/self/mem") == "");
+  EXPECT(text_of_file("/proc") == "");
+}
