@@ -107,6 +107,7 @@ void LocalMetadata::start(Jobs& jobs) {
   if (damaged_) on_damage(*damaged_);
   jobs.start(scope_, snapshots_->job());
   jobs.start(scope_, verifier_->job());
+  jobs.start(scope_, compactor_.emplace(runtime_, lmdb_of(*kv_), config_.meta_dir).job());
 }
 
 Task<void> LocalMetadata::close() {

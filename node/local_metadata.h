@@ -15,6 +15,7 @@
 #include "config/config.h"
 #include "peer/identity/secrets.h"
 #include "report/problems.h"
+#include "store/meta/compactor.h"
 #include "store/meta/snapshots.h"
 
 namespace covey {
@@ -29,7 +30,7 @@ class LocalMetadata {
   // Opens both, or makes them at the first start. REQUIRES: the folders are there, and locked.
   // Errors: kCorrupt (also damaged()), kDenied (they are another node's), kIo, kNoSpace.
   Task<Status> open(const SecretRing& secrets);
-  // Begins to check the metadata and to copy it for a rebuild.
+  // Begins to check the metadata, to copy it for a rebuild, and to keep its file small.
   void start(Jobs& jobs);
   void request_stop() { scope_.request_stop(); }
   Task<void> close();
@@ -64,6 +65,7 @@ class LocalMetadata {
   std::unique_ptr<Kv> kv_;
   std::unique_ptr<Verifier> verifier_;
   std::unique_ptr<Snapshots> snapshots_;
+  std::optional<Compactor> compactor_;
   Scope scope_;
 };
 

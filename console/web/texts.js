@@ -49,6 +49,7 @@ export default {
   "Delivering copies": "Kopien nachliefern",
   "Saving the metadata": "Metadaten sichern",
   "Verifying the metadata": "Metadaten prüfen",
+  "Shrinking the metadata file": "Metadatendatei verkleinern",
   "Automatic deletion": "Automatisches Löschen",
   "{parts}, about {time} left": "{parts}, noch etwa {time}",
   "Comparing users and keys": "Benutzer und Schlüssel abgleichen",

@@ -86,10 +86,12 @@ class FoldTarget {
   virtual Result<std::unique_ptr<FoldCheck>> check() { return std::unique_ptr<FoldCheck>(); }
   // A look-up or a cursor (not a long one) met damage. On the loop thread, in the midst of it.
   std::function<void(const Error&)> on_damage = [](const Error&) {};
-  // Runs `work` where it may block.
+  // Runs `work` where it may block, beside the folds.
   virtual Task<void> aside(std::function<void()> work) = 0;
   // The long cursor must be destroyed soon: a fold waits for it.
   virtual bool wants_cursors_back() const { return false; }
+  // The long cursor should go on without a rest: the target grows because of it.
+  virtual bool wants_haste(uint64_t /*bytes_read*/) const { return false; }
 };
 
 }  // namespace covey

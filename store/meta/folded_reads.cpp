@@ -55,13 +55,17 @@ Task<Status> FoldedReads::verify_now(uint64_t bytes_per_second) {
   const uint64_t bytes = std::max(kVerifyStepBytesMin, bytes_per_second / kVerifyStepsPerSecond);
   WorkBudget budget(runtime_.clock, nullptr, {.bytes_per_second = bytes_per_second});
   budget.limits.rest_max = Duration(std::chrono::seconds(1)) / kVerifyStepsPerSecond;
-  while (check) {
+  for (uint64_t read = bytes; check; read += bytes) {
     Result<bool> done = false;
     std::function<void()> step = [&check, &done, bytes] { done = check->step(bytes); };
     co_await target_.aside(std::move(step));
     if (!done) co_return tl::unexpected<Error>(done.error());
     if (*done) break;
-    CO_TRY_STATUS(co_await budget.rest(bytes));
+    if (target_.wants_haste(read)) {
+      budget.begin();
+    } else {
+      CO_TRY_STATUS(co_await budget.rest(bytes));
+    }
     if (closing_ || durability_.failed() || target_.wants_cursors_back())
       co_return fail(ErrorCode::kOverloaded, "the check of the metadata was interrupted");
   }

@@ -10,6 +10,7 @@
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "store/meta/lmdb_check.h"
+#include "store/meta/lmdb_compaction.h"
 #include "store/meta/lmdb_cursor.h"
 #include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
@@ -21,6 +22,8 @@ namespace {
 // Bounds what one transaction keeps in memory: at worst a page per row.
 constexpr size_t kRowsPerTransaction = 2048;
 constexpr size_t kMapGrowthsMax = 16;  // per fold: each doubles the map
+// A long cursor tries to read so many bytes for each byte by which it lets the file grow.
+constexpr uint64_t kReadPerGrowth = 16;
 constexpr std::string_view kNamespaceKey = "next namespace";
 
 struct FoldedInto {
@@ -180,8 +183,17 @@ int fold_some(MDB_env* env, LmdbSpace& space, const FoldedInto& into, Iterator& 
 
 }  // namespace
 
-// The loop gets each new state, because an older one would keep LMDB from using free pages.
 Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition position) {
+  co_await turn_.acquire();
+  Status folded = folder_synced_;
+  if (folded) folded = co_await fold_here(table, position);
+  if (compaction_) co_await compaction_->follow(std::move(table), position, folded);
+  turn_.release();
+  co_return folded;
+}
+
+// The loop gets each new state, because an older one would keep LMDB from using free pages.
+Task<Status> Lmdb::fold_here(std::shared_ptr<const MemTable> table, FoldPosition position) {
   auto at = table->rows().begin();
   const auto end = table->rows().end();
   for (size_t growths = 0;;) {
@@ -207,14 +219,18 @@ Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition posi
   }
 }
 
-// The map moves, so nothing may read it. REQUIRES: no write is under way.
-Task<Status> Lmdb::grow_map() {
-  growing_ = true;
+Task<void> Lmdb::readers_ended() {
+  moving_ = true;
   while (long_cursor_ || loads_ > 0) {
     reader_gone_.reset();
     co_await reader_gone_.wait();
   }
-  growing_ = false;
+  moving_ = false;
+}
+
+// The map moves, so nothing may read it. REQUIRES: no write is under way.
+Task<Status> Lmdb::grow_map() {
+  co_await readers_ended();
   readers_->replace(nullptr);
   options_.map_bytes *= 2;
   log_info("growing the metadata map to {} MiB", options_.map_bytes / kMiB);
@@ -226,14 +242,16 @@ Task<void> Lmdb::make_room() {
     space_->top_up();
     return true;
   };
+  co_await turn_.acquire();  // a compaction replaces space_
   (void)co_await writer_.run(std::move(work));
+  turn_.release();
 }
 
 std::unique_ptr<FoldCursor> Lmdb::long_cursor() {
   CHECK(!long_cursor_);
   auto reader = readers_->acquire();
   if (!reader) return std::make_unique<LmdbCursor>(*this, reader.error());
-  long_cursor_ = true;
+  long_cursor_made();
   std::function<void()> gone = [this] { long_cursor_gone(); };
   return std::make_unique<LmdbCursor>(*this, *reader, std::move(gone));
 }
@@ -266,16 +284,28 @@ class Lmdb::PinnedCheck final : public FoldCheck {
 
 Result<std::unique_ptr<FoldCheck>> Lmdb::check() {
   CHECK(!long_cursor_);
+  // The file of this name may already be the new one of a compaction.
+  if (moving_) return fail(ErrorCode::kOverloaded, "the metadata file is being replaced");
   TRY(LmdbReader reader, readers_->acquire());
   auto check = LmdbCheck::open(file_, mdb_txn_id(reader.txn));
   if (!check) {
     readers_->release(reader);
     return tl::unexpected<Error>(check.error());
   }
-  long_cursor_ = true;
+  long_cursor_made();
   std::unique_ptr<FoldCheck> pinned =
       std::make_unique<PinnedCheck>(*this, reader, std::move(*check));
   return pinned;
+}
+
+void Lmdb::long_cursor_made() {
+  long_cursor_ = true;
+  unused_before_cursor_ = space().reusable_bytes;
+}
+
+// LMDB uses no page again that was freed after the oldest reader began.
+bool Lmdb::wants_haste(uint64_t bytes_read) const {
+  return space().reusable_bytes > unused_before_cursor_ + bytes_read / kReadPerGrowth;
 }
 
 void Lmdb::long_cursor_gone() {
@@ -288,7 +318,8 @@ Task<void> Lmdb::aside(std::function<void()> work) {
     work();
     return true;
   };
-  (void)co_await writer_.run(std::move(job));
+  Pool& pool = options_.loaders ? *options_.loaders : writer_;
+  (void)co_await pool.run(std::move(job));
 }
 
 }  // namespace covey

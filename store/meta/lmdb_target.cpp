@@ -1,57 +1,23 @@
 #include "store/meta/lmdb_target.h"
 
-#include <fcntl.h>
 #include <fmt/core.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "base/core/check.h"
 #include "base/core/codec.h"
 #include "base/core/ids.h"
 #include "base/core/round.h"
-#include "base/core/seeded_bug.h"
 #include "base/os/resources.h"
+#include "store/meta/lmdb_compaction.h"
 #include "store/meta/lmdb_cursor.h"
+#include "store/meta/lmdb_env.h"
 #include "store/meta/lmdb_paths.h"
 #include "store/meta/lmdb_row.h"
 
 namespace covey {
-namespace {
-
-constexpr uint32_t kMetadataFormat = 1;
-constexpr unsigned kReadersMax = 64;
-constexpr std::string_view kFormatKey = "format";
-
-Status sync_folder(const std::string& folder) {
-  int fd = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return fail(ErrorCode::kIo, "cannot open " + folder);
-  int rc = ::fsync(fd);
-  ::close(fd);
-  return rc == 0 ? Status() : fail(ErrorCode::kIo, "cannot sync " + folder);
-}
-
-// With its parents, durably.
-Status make_folder(const std::string& folder) {
-  std::filesystem::path missing = std::filesystem::absolute(folder).lexically_normal();
-  std::vector<std::filesystem::path> parents;
-  for (; !std::filesystem::exists(missing); missing = missing.parent_path())
-    parents.push_back(missing.parent_path());
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (error) return fail(ErrorCode::kIo, "cannot make " + folder + ": " + error.message());
-  for (const auto& parent : parents) {
-    TRY_STATUS(sync_folder(parent));
-  }
-  return {};
-}
-
-}  // namespace
-
 Status lmdb_error(int rc, const char* doing) {
   std::string text = fmt::format("LMDB, {}: {}", doing, mdb_strerror(rc));
   switch (rc) {
@@ -87,90 +53,22 @@ Lmdb::~Lmdb() {
 }
 
 Result<std::unique_ptr<Lmdb>> Lmdb::open(std::string file, LmdbOptions options, Pool& writer) {
-  std::unique_ptr<Lmdb> lmdb(new Lmdb(std::move(file), options, writer));
-  TRY_STATUS(lmdb->open_env());
+  std::unique_ptr<Lmdb> lmdb(new Lmdb(file, options, writer));
+  const uint64_t map_bytes = lmdb->options_.map_bytes;
+  TRY_STATUS(create_lmdb_file(file, map_bytes));
+  LmdbCompaction::remove_copy_of(file);
+  if (options.check_as_read) {
+    TRY(lmdb->paths_, LmdbPaths::open(file));
+  }
+  TRY(lmdb->env_, open_lmdb_env(file, map_bytes, lmdb->databases_));
+  lmdb->readers_ = std::make_unique<LmdbReaders>(lmdb->env_, lmdb->databases_);
+  if (lmdb->paths_) {
+    TRY(lmdb->first_state_, lmdb->readers_->acquire());
+  }
+  lmdb->space_ = std::make_unique<LmdbSpace>(lmdb->env_);
+  lmdb->space_->top_up();
+  TRY_STATUS(sync_lmdb_folder(file));
   return lmdb;
-}
-
-Status Lmdb::open_env() {
-  std::string folder = std::filesystem::path(file_).parent_path();
-  if (folder.empty()) folder = ".";
-  TRY_STATUS(make_folder(folder));
-  if (!std::filesystem::exists(file_) && !SEEDED_BUG("meta-created-in-place")) {
-    TRY_STATUS(create_file(folder));
-  }
-  if (options_.check_as_read) {
-    TRY(paths_, LmdbPaths::open(file_));
-  }
-  TRY_STATUS(open_at(file_));
-  readers_.emplace(env_, databases_);
-  if (paths_) {
-    TRY(first_state_, readers_->acquire());
-  }
-  space_ = std::make_unique<LmdbSpace>(env_);
-  space_->top_up();
-  return sync_folder(folder);
-}
-
-// Under another name until it is whole: a power cut while LMDB lays out its first pages leaves what
-// no LMDB opens.
-Status Lmdb::create_file(const std::string& folder) {
-  std::string fresh = file_ + ".new";
-  std::error_code error;
-  std::filesystem::remove(fresh, error);
-  if (error) return fail(ErrorCode::kIo, "cannot remove " + fresh + ": " + error.message());
-  TRY_STATUS(open_at(fresh));
-  mdb_env_close(std::exchange(env_, nullptr));
-  std::filesystem::remove(fresh + "-lock", error);
-  std::filesystem::rename(fresh, file_, error);
-  if (error) return fail(ErrorCode::kIo, "cannot rename " + fresh + ": " + error.message());
-  return sync_folder(folder);
-}
-
-Status Lmdb::open_at(const std::string& file) {
-  TRY_STATUS(lmdb_error(mdb_env_create(&env_), "creating an environment"));
-  mdb_env_set_maxdbs(env_, 8);
-  mdb_env_set_maxreaders(env_, kReadersMax);
-  TRY_STATUS(lmdb_error(mdb_env_set_mapsize(env_, options_.map_bytes), "setting the map size"));
-  // Never NOSYNC, NOMETASYNC or WRITEMAP. No read-ahead: look-ups are random.
-  unsigned flags = MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD;
-  if (int rc = mdb_env_open(env_, file.c_str(), flags, 0600); rc != MDB_SUCCESS) {
-    Status failed = lmdb_error(rc, "opening");
-    return fail(failed.code(), failed.error().message + " (" + file + ")");
-  }
-  MDB_txn* txn = nullptr;
-  TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, 0, &txn), "opening databases"));
-  int rc = mdb_dbi_open(txn, "rows", MDB_CREATE, &databases_.rows);
-  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, nullptr, 0, &databases_.main);
-  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, "long", MDB_CREATE, &databases_.longs);
-  if (rc == MDB_SUCCESS) rc = mdb_dbi_open(txn, "meta", MDB_CREATE, &databases_.meta);
-  Status ready = rc == MDB_SUCCESS ? check_format(txn) : lmdb_error(rc, "opening databases");
-  if (!ready) {
-    mdb_txn_abort(txn);
-    return ready;
-  }
-  return lmdb_error(mdb_txn_commit(txn), "opening databases");
-}
-
-Status Lmdb::check_format(MDB_txn* txn) {
-  MDB_val key = val_of(kFormatKey), data;
-  int rc = mdb_get(txn, databases_.meta, &key, &data);
-  if (rc == MDB_NOTFOUND) {
-    std::string value;
-    Writer(value).u32(kMetadataFormat);
-    std::string row = checksummed_row(RowKind::kMeta, kFormatKey, value);
-    data = val_of(row);
-    return lmdb_error(mdb_put(txn, databases_.meta, &key, &data, 0), "storing the format");
-  }
-  TRY_STATUS(lmdb_error(rc, "reading the format"));
-  if (!row_intact(RowKind::kMeta, kFormatKey, view_of(data)))
-    return row_corrupt(kFormatKey, "its checksum does not match");
-  uint32_t format = Reader(view_of(data).substr(kRowCrcBytes)).u32();
-  if (format != kMetadataFormat)
-    return fail(ErrorCode::kInvalid, fmt::format("{} has format {}, this version knows {}: start "
-                                                 "the version that wrote it",
-                                                 file_, format, kMetadataFormat));
-  return {};
 }
 
 LmdbPaths* Lmdb::unchecked() const { return paths_ && paths_->needed() ? paths_.get() : nullptr; }
@@ -193,7 +91,7 @@ Result<std::optional<FoldPosition>> Lmdb::position() {
   return std::optional<FoldPosition>(position);
 }
 
-RowSpace Lmdb::space() {
+RowSpace Lmdb::space() const {
   const Result<LmdbReaders::State> state = readers_->shared();
   return state ? (*state)->space : RowSpace();
 }
@@ -299,7 +197,7 @@ std::unique_ptr<FoldCursor> Lmdb::cursor() {
 
 Task<void> Lmdb::load(ColdRow row) {
   Result<LmdbReaders::State> shared = readers_->shared();
-  if (growing_ || !shared) co_return;
+  if (moving_ || !shared) co_return;
   auto work = [paths = unchecked(), state = std::move(*shared), row = std::move(row)]() mutable {
     const auto reason = row.reads_on ? LmdbPaths::Reason::kWalk : LmdbPaths::Reason::kKey;
     // The look-up hears of damage when it is repeated.

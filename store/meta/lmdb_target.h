@@ -24,11 +24,13 @@ namespace covey {
 struct LmdbOptions {
   // Address space, not memory or disk: less under `ulimit -v`, and doubled when it is full.
   uint64_t map_bytes = 64 * kGiB;
-  Pool* loaders = nullptr;  // for cold pages; it outlives the Lmdb. Null: the writer reads them
+  // For cold pages and long cursors; it outlives the Lmdb. Null: the writer reads them.
+  Pool* loaders = nullptr;
   // Pages are checked before LMDB reads them, until a check() has passed (lmdb_paths.h).
   bool check_as_read = false;
 };
 
+class LmdbCompaction;
 class LmdbPaths;
 
 class Lmdb : public FoldTarget {
@@ -43,32 +45,33 @@ class Lmdb : public FoldTarget {
   Result<std::optional<std::string>> get(std::string_view key) override;
   std::unique_ptr<FoldCursor> cursor() override;
   void note_cold_rows(std::vector<ColdRow>* cold, TimePoint now) override {
-    residency_.note_in(growing_ ? nullptr : cold, now);
+    residency_.note_in(moving_ ? nullptr : cold, now);
   }
   Task<void> load(ColdRow row) override;
   Task<Status> fold(std::shared_ptr<const MemTable> rows, FoldPosition position) override;
-  RowSpace space();
+  RowSpace space() const;
   bool roomy() const override { return space_->roomy(); }
   bool room_for_repair() const override { return space_->room_for_repair(); }
   Task<void> make_room() override;
   std::unique_ptr<FoldCursor> long_cursor() override;
   Result<std::unique_ptr<FoldCheck>> check() override;
   Task<void> aside(std::function<void()> work) override;
-  bool wants_cursors_back() const override { return growing_; }
+  bool wants_cursors_back() const override { return moving_; }
+  bool wants_haste(uint64_t bytes_read) const override;
 
   // Reads every row through LMDB and compares the numbers with what it counts. Blocks; for rebuilds
   // and tests. What may be damaged is looked at by LmdbCheck.
   Status verify();
 
  private:
+  friend class LmdbCompaction;
   friend class LmdbCursor;
   class PinnedCheck;
   Lmdb(std::string file, LmdbOptions options, Pool& writer);
+  void long_cursor_made();
   void long_cursor_gone();
-  Status open_env();
-  Status create_file(const std::string& folder);
-  Status open_at(const std::string& file);
-  Status check_format(MDB_txn* txn);
+  Task<Status> fold_here(std::shared_ptr<const MemTable> rows, FoldPosition position);
+  Task<void> readers_ended();
   Task<Status> grow_map();
   // As LmdbPaths::check. Errors: also row_is_cold(). REQUIRES: there are paths.
   Result<std::string> check_path(const LmdbReader& reader, RowKind kind, std::string_view lmdb_key,
@@ -83,13 +86,17 @@ class Lmdb : public FoldTarget {
   MDB_env* env_ = nullptr;
   std::unique_ptr<LmdbSpace> space_;
   LmdbDatabases databases_;
-  std::optional<LmdbReaders> readers_;
+  std::unique_ptr<LmdbReaders> readers_;
   LmdbReaders::State spent_;  // the state before the shared one, until the writer ends it
   LmdbResidency residency_;
-  size_t loads_ = 0;          // under way
-  bool long_cursor_ = false;  // there is one
-  bool growing_ = false;      // the map is to be moved: no transaction may be under way
-  Event reader_gone_;         // the long cursor, or a load
+  size_t loads_ = 0;                      // under way
+  bool long_cursor_ = false;              // there is one
+  bool moving_ = false;                   // the map is to be moved: no transaction may be under way
+  Event reader_gone_;                     // the long cursor, or a load
+  uint64_t unused_before_cursor_ = 0;     // bytes, when the long cursor was made
+  Semaphore turn_{1};                     // for a fold, or for a step of a compaction
+  LmdbCompaction* compaction_ = nullptr;  // under way
+  Status folder_synced_;  // after a compaction. If not, a power cut may bring the old file back
   std::unique_ptr<LmdbPaths> paths_;
   LmdbReader first_state_;  // keeps what paths_ reads
 };

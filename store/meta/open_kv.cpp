@@ -23,8 +23,9 @@ class LocalKv final : private std::unique_ptr<LocalParts>, public KvStore {
   LocalKv(KvOptions options, Runtime runtime, std::unique_ptr<LocalParts> parts)
       : std::unique_ptr<LocalParts>(std::move(parts)),
         KvStore(std::move(options), runtime, *(*this)->lmdb) {}
+  Lmdb& lmdb() { return *(*this)->lmdb; }
   RowSpace space() {
-    RowSpace space = (*this)->lmdb->space();
+    RowSpace space = lmdb().space();
     space.used_bytes += unfolded_bytes();
     return space;
   }
@@ -33,6 +34,8 @@ class LocalKv final : private std::unique_ptr<LocalParts>, public KvStore {
 }  // namespace
 
 RowSpace space_of(Kv& kv) { return static_cast<LocalKv&>(kv).space(); }
+
+Lmdb& lmdb_of(Kv& kv) { return static_cast<LocalKv&>(kv).lmdb(); }
 
 Task<Result<std::unique_ptr<Kv>>> open_kv(KvOptions options, Runtime runtime, FoldTarget& target) {
   auto store = std::make_unique<KvStore>(std::move(options), runtime, target);

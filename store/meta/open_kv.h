@@ -15,6 +15,8 @@
 
 namespace covey {
 
+class Lmdb;
+
 struct KvOptions {
   std::string dir;          // the metadata folder; LMDB's file is dir/meta.mdb
   std::string journal_dir;  // empty: dir/journal
@@ -71,5 +73,7 @@ KvFull full_disk(Kv& kv);
 
 // Counts rows that are only in the journal so far, too. REQUIRES: `kv` comes from open_local_kv().
 RowSpace space_of(Kv& kv);
+// REQUIRES: the same.
+Lmdb& lmdb_of(Kv& kv);
 
 }  // namespace covey

@@ -66,7 +66,11 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
       synced = at;
     }
     if (last) break;
-    CO_TRY_STATUS(co_await budget.rest(bytes));
+    if (target.wants_haste(at)) {
+      budget.begin();
+    } else {
+      CO_TRY_STATUS(co_await budget.rest(bytes));
+    }
   }
   snapshot.bytes = at;
   co_return Status();

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/core/codec.h"
+#include "store/meta/lmdb_compaction.h"
 
 namespace covey {
 namespace {
@@ -17,6 +18,8 @@ std::string name_of(size_t writer, uint64_t n) {
 }
 
 bool not_now(const Status& status) { return status.is(ErrorCode::kOverloaded); }
+
+constexpr size_t kShortLoadRounds = 4;  // such a load only shows that a store takes writes
 
 // Nothing was done.
 bool refused(const Status& status) { return not_now(status) || status.is(ErrorCode::kNoSpace); }
@@ -139,11 +142,25 @@ Task<void> writer(Load& load, size_t number) {
   }
 }
 
+Task<Status> go_on(uint64_t /*bytes*/) { co_return Status(); }
+
+// A compaction may fail. If the store cannot go on after that, the next fold says so.
+Task<void> compact_metadata(Load& load) {
+  co_await load.store.loop().sleep(std::chrono::milliseconds(1));
+  LmdbCompaction compaction(load.store.lmdb());
+  (void)co_await compaction.run(go_on);
+  const Status written = co_await replace(load, name_of(load.writers, 0), false, 0);
+  note(load, written);
+  const Status folded = co_await load.store.kv().fold();
+  note(load, folded);
+}
+
 }  // namespace
 
 void run_load(Load& load) {
   Scope scope;
   for (size_t number = 0; number < load.writers; ++number) scope.spawn(writer(load, number));
+  if (load.rounds > kShortLoadRounds) scope.spawn(compact_metadata(load));
   load.store.loop().run(scope.join());
 }
 

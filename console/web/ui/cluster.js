@@ -41,7 +41,7 @@ export const usage = (used, all) => h("div.disk", gauge(used / all), h("span", t
 export const jobTitle = (name) => ({
   scrub: t("Verifying every disk"), reclaim: t("Reclaiming deleted space"), repairs: t("Repairing copies"), resync: t("Fetching missing copies"),
   hints: t("Delivering copies"), snapshots: t("Saving the metadata"), "metadata-check": t("Verifying the metadata"), lifecycle: t("Automatic deletion"),
-  "control-tables": t("Comparing users and keys"), "size-book": t("Counting what buckets hold"),
+  "metadata-compaction": t("Shrinking the metadata file"), "control-tables": t("Comparing users and keys"), "size-book": t("Counting what buckets hold"),
 })[name];
 
 const progressRow = (title, done, all, text, still) =>

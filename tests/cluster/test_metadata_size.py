@@ -1,0 +1,46 @@
+"""The metadata file gives its room back by itself, while the node serves."""
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from local import LocalCluster, running, wait_until
+
+pytestmark = pytest.mark.long
+OBJECTS = 20_000  # of 4 KiB, whose bodies stand in the metadata
+
+
+@pytest.fixture(scope="module")
+def file_cluster(request):
+    yield from running(request, LocalCluster("metadata-size", nodes=1, settings=['reclaim_delay = "1s"']))
+
+
+def body_of(n):
+    return n.to_bytes(4, "big") * 1024
+
+
+def test_the_file_shrinks_after_a_mass_delete(cluster, bucket):
+    client, file = cluster.client(1), os.path.join(cluster.dir, "node1", "meta", "meta.mdb")
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda n: client.put_object(Bucket=bucket, Key=f"{n:05}", Body=body_of(n)), range(OBJECTS)))
+    assert cluster.covey(1, "meta", "snapshot").returncode == 0
+    full = os.path.getsize(file)
+    for first in range(0, OBJECTS, 1000):
+        client.delete_objects(Bucket=bucket, Delete={"Objects": [{"Key": f"{n:05}"} for n in range(first + 50, first + 1000)]})
+    kept = [n for n in range(OBJECTS) if n % 1000 < 50]
+
+    def writes_and_has_shrunk():
+        kept.append(kept[-1] + 1)
+        client.put_object(Bucket=bucket, Key=f"{kept[-1]:05}", Body=body_of(kept[-1]))
+        cluster.covey(1, "meta", "snapshot")  # folds the last deletions
+        return os.path.getsize(file) < full / 4
+
+    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=180)
+    wait_until("the old file is closed", lambda: "was compacted" in cluster.log(1))
+    folder = f"/proc/{cluster.pid(1)}/map_files"
+    assert "meta.mdb (deleted)" not in " ".join(os.path.realpath(os.path.join(folder, name)) for name in os.listdir(folder))
+    cluster.kill(1)
+    cluster.heal()
+    pages = client.get_paginator("list_objects_v2").paginate(Bucket=bucket)
+    assert [one["Key"] for page in pages for one in page["Contents"]] == [f"{n:05}" for n in kept]
+    for n in kept:
+        assert client.get_object(Bucket=bucket, Key=f"{n:05}")["Body"].read() == body_of(n)
