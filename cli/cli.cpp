@@ -176,11 +176,12 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
   add_invite_commands(root);
   root.add("version", "show the version and the highest cluster level that it supports",
            run_version);
-  for (auto add : {add_status_command, add_reload_command, add_trace_command, add_who_command,
-                   add_doctor_command, add_node_commands, add_repair_commands, add_meta_commands,
-                   add_layout_commands, add_recover_command, add_secret_commands, add_key_commands,
-                   add_bucket_commands, add_class_commands, add_local_reads_commands,
-                   add_kms_commands, add_user_commands, add_access_commands})
+  for (auto add :
+       {add_status_command, add_reload_command, add_trace_command, add_who_command,
+        add_doctor_command, add_bench_command, add_node_commands, add_repair_commands,
+        add_meta_commands, add_layout_commands, add_recover_command, add_secret_commands,
+        add_key_commands, add_bucket_commands, add_class_commands, add_local_reads_commands,
+        add_kms_commands, add_user_commands, add_access_commands})
     add(root);
   for (auto add : features) add(root);
   root.add("completion", "print a script with which a shell completes covey's commands",

@@ -12,6 +12,7 @@ void add_reload_command(Command root);
 void add_trace_command(Command root);
 void add_who_command(Command root);
 void add_doctor_command(Command root);
+void add_bench_command(Command root);
 void add_node_commands(Command root);
 void add_repair_commands(Command root);
 void add_meta_commands(Command root);

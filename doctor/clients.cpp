@@ -2,7 +2,6 @@
 #include "doctor/clients.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <future>
 #include <vector>
@@ -11,13 +10,6 @@ namespace covey {
 namespace {
 
 constexpr size_t kTrialPartBytes = 5 << 20;
-constexpr int kKnownWithin = 20, kKnownPauseMs = 250;  // a fresh key, behind a balancer
-
-std::string unexpected(const std::string& what, const SessionReply& reply) {
-  if (reply.status == 0) return reply.code;
-  return fmt::format("{} answered {}{}", what, reply.status,
-                     reply.code.empty() ? "" : " " + reply.code);
-}
 
 S3Request s3_request(std::string method, std::string key, std::string body = {}) {
   S3Request made;
@@ -173,33 +165,11 @@ std::string advice(const std::string& trouble) {
          "x-amz-* as they are; docs/guide/clients.md";
 }
 
-// A key that was just made may not be known at every node yet.
-SessionReply make_bucket(const S3Session& s3) {
-  SessionReply made;
-  for (int i = 0; i < kKnownWithin; ++i) {
-    made = s3.send(s3_request("PUT", ""));
-    if (made.code != "InvalidAccessKeyId") break;
-    ::usleep(kKnownPauseMs * 1000);
-  }
-  return made;
-}
-
-std::string remove_bucket(const S3Session& s3) {
-  SessionReply listed = s3.send(s3_request("GET", ""));
-  for (size_t at = 0; (at = listed.body.find("<Key>", at)) != std::string::npos; ++at) {
-    std::string key = listed.body.substr(at + 5, listed.body.find('<', at + 5) - at - 5);
-    for (size_t amp; (amp = key.find("&amp;")) != std::string::npos;) key.replace(amp, 5, "&");
-    (void)s3.send(s3_request("DELETE", key));
-  }
-  SessionReply gone = s3.send(s3_request("DELETE", ""));
-  return gone.status == 204 ? "" : unexpected("its removal", gone);
-}
-
 }  // namespace
 
 Findings try_clients(const S3Session& session) {
   Findings findings;
-  SessionReply made = make_bucket(session);
+  SessionReply made = session.make_bucket();
   if (made.status != 200) {
     std::string trouble = unexpected("making a bucket", made);
     Notes("S3", findings).bad(trouble, advice(trouble));
@@ -220,7 +190,7 @@ Findings try_clients(const S3Session& session) {
     else
       notes.bad(fmt::format("{} (needed by {})", trouble, kClientChecks[i].who), advice(trouble));
   }
-  if (std::string trouble = remove_bucket(session); !trouble.empty())
+  if (std::string trouble = session.remove_bucket(); !trouble.empty())
     Notes("S3", findings)
         .warning(
             fmt::format("the bucket {} could not be deleted: {}", session.access().bucket, trouble),

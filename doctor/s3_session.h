@@ -1,11 +1,13 @@
-// S3Session: signed requests to an endpoint, as a client sends them. Blocking; each request has its
-// own connection, so that any thread may send one.
+// S3Session: signed requests to an endpoint, as a client sends them. Blocking; any thread may
+// send one.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 
 #include "base/async/clock.h"
+#include "remote/client_connection.h"
 
 namespace covey {
 
@@ -27,6 +29,11 @@ struct SessionReply {
   std::map<std::string, std::string> headers;
 };
 
+// "PUT answered 403 AccessDenied", or why there was no answer.
+std::string unexpected(const std::string& what, const SessionReply& reply);
+// `stall`: the longest time in which no byte moves.
+HttpOptions session_options(Duration stall);
+
 class S3Session {
  public:
   struct Access {
@@ -38,9 +45,15 @@ class S3Session {
   explicit S3Session(Access access) : access_(std::move(access)) {}
 
   const Access& access() const { return access_; }
+  // On a connection of its own.
   SessionReply send(const S3Request& request) const;
+  // `body` stands for that of the request.
+  SessionReply send_on(ClientConnection& connection, const S3Request& request, Blob body) const;
   // GET of a URL that carries its signature, as a browser would follow it.
   SessionReply get_presigned(const std::string& key) const;
+  SessionReply make_bucket() const;
+  // With its objects. Returns what went wrong. `on_page` hears how many are gone.
+  std::string remove_bucket(const std::function<void(size_t)>& on_page = [](size_t) {}) const;
 
  private:
   Access access_;

@@ -18,6 +18,7 @@
 #include "box/metadata_place.h"
 #include "config/own_addresses.h"
 #include "doctor/examiner.h"
+#include "doctor/load_meter.h"
 #include "features/events/targets/sinks.h"
 #include "features/import/source/old_stores.h"
 #include "features/replication/carriers/carriers.h"
@@ -287,6 +288,12 @@ void Server::open_admin() {
       [this] { return clock_.own_wall(); },
       [this] { return s3_ ? storage_->objects().cipher_choice().explain() : ""; }};
   parts.make<Examiner>(runtime_, *witness_, box);
+  auto cipher = [this] {
+    return s3_ ? storage_->objects().cipher_choice().cipher() : fastest_cipher();
+  };
+  parts.make<LoadMeter>(
+      runtime_, *witness_,
+      LoadMeter::Sources{config_, blocks.service().transfer().lines(), nodes, cipher});
   parts.on(api::kBeginReadOnly, &ReadOnlyMode::begin, read_only_.get());
   parts.on(api::kJoin, &Ending::join, &ending_);
   parts.on(api::kGetBox, [this]() -> Result<api::Box> {

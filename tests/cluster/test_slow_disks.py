@@ -1,5 +1,6 @@
 """Disks that flush slowly or stall, with cold metadata: no client sees an error, and `covey status` names the disk."""
 import contextlib
+import json
 import os
 import subprocess
 import time
@@ -67,6 +68,16 @@ def test_slow_flushes_on_new_journals(cluster, bucket):
         for disk in cluster.disks.values():
             slow.enter_context(disk.slow(flush_s=0.2))
         list(pool.map(lambda n: put_and_get(clients[n % 3], bucket, n), range(90)))
+
+
+def test_the_benchmark_names_slow_disks(cluster):
+    with contextlib.ExitStack() as slow:
+        for disk in cluster.disks.values():
+            slow.enter_context(disk.slow(flush_s=0.05))
+        done = cluster.covey(1, "bench", "--seconds", "3", "--json", timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
+    small_put, small_get = ({use["part"] for use in one["uses"] if use["is_limit"]} for one in json.loads(done.stdout)["results"][:2])
+    assert "disk" in small_put and "network" not in small_put | small_get
 
 
 def test_one_disk_stalls(cluster, stored, bucket):

@@ -1,4 +1,5 @@
 """Three sites on home lines (tests/lab). These tests judge bytes and answers; tests/bench/lines shows the speeds."""
+import json
 import os
 import pathlib
 import statistics
@@ -51,6 +52,16 @@ def test_distant_sites_work_beside_one_of_the_last_release():
         assert {len(seconds) for seconds in answered.values()} == {16}
         assert trials.get(lab, 0, "1/7-copy") == trials.get(lab, 1, "1/7-block")
         assert lab.status(1)["layout"]["level"] == RELEASES[0]["level"]
+
+
+def test_the_benchmark_names_a_slow_line(lab):
+    lab.shape(10)
+    done = lab.covey(0, "bench", "--seconds", "5", "--clients", "4", "--json")
+    assert done.returncode == 0, done.stdout + done.stderr
+    small_put, _, large_put, _ = ({use["part"]: use for use in one["uses"]} for one in json.loads(done.stdout)["results"])
+    assert "round trip" in small_put["network"]["what"]
+    if not large_put["processor"]["is_limit"]:  # on a busy box every line looks slow, and none is named
+        assert large_put["network"]["is_limit"] and "its line to" in large_put["network"]["what"]
 
 
 def test_a_flapping_site_fails_no_put_at_the_others(lab):
