@@ -1,15 +1,15 @@
 // covey bench: small and large PUT and GET through this node, and what limits each.
 #include <unistd.h>
 
-#include <csignal>
 #include <set>
-#include <thread>
 
 #include "base/core/codec.h"
+#include "base/core/limits.h"
 #include "base/core/text.h"
 #include "base/os/os_rng.h"
 #include "base/os/uv_loop.h"
 #include "cli/commands.h"
+#include "cli/interruption.h"
 #include "cli/print.h"
 #include "cli/progress_line.h"
 #include "cli/terminal_text.h"
@@ -22,19 +22,12 @@ namespace {
 constexpr uint64_t kBenchSmallBytes = 4 * kKiB, kBenchLargeBytes = 4 * kMiB;
 constexpr uint64_t kBenchObjectsMax = 50'000, kBenchBytesMax = 2 * kGiB;  // of one size
 constexpr uint64_t kBenchRoomShare = 20;  // each size takes at most this part of the free room
+constexpr uint64_t kBenchRowBytes = 10 * kKiB;  // of a small object, whose body is in the metadata
 constexpr uint64_t kSmallClientsPerLarge = 4;
 
 struct BenchOptions {
   uint64_t seconds = 10, clients = 16;
 };
-
-volatile std::sig_atomic_t bench_interrupted = 0;
-
-// The first signal ends the load, and the clean-up follows. The second one ends the process.
-void interrupt_bench(int signal) {
-  bench_interrupted = 1;
-  std::signal(signal, SIG_DFL);
-}
 
 std::string load_name(const std::string& method, uint64_t bytes) {
   return bytes < kMiB ? fmt::format("{} {} KiB", method, bytes / kKiB)
@@ -53,10 +46,12 @@ class Bench {
   Result<S3Session> session() const;
   Status run_loads(uint64_t room_bytes);
   Status run_load(const std::string& method, BenchObjects& objects, uint64_t clients);
-  void remove_bucket();
+  void remove_bucket(const std::string& owner);
 
   const Config& config_;
   const BenchOptions options_;
+  Interruption interruption_;  // a signal ends the load, and the clean-up follows
+  std::set<std::string> members_;
   S3Session::Access access_;
   UvLoop clock_{"covey"};
   ProgressLine progress_{clock_};
@@ -66,22 +61,24 @@ Status Bench::run() {
   TRY(const api::ClusterStatus status, ask_node(config_, api::kGetStatus));
   if (!status.serves_all || !status.room)
     return fail(ErrorCode::kUnavailable, "the cluster does not serve everything; see covey status");
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, interrupt_bench);
+  for (const api::Node& node : status.nodes)
+    if (node.member) members_.insert(node.name);
   TRY(const api::KeyPair key, ask_node(config_, api::kCreateKey, {.name = "covey bench"}));
   access_ = {local_s3_endpoint(config_), key.access_key, key.secret_key, config_.region,
              fmt::format("covey-bench-{}-{}", status.now_ms, ::getpid())};
   access_.now = WallTime{status.now_ms};
   report.node = config_.name;
-  fmt::print(stderr, "4 loads of {} s through node {}, in the temporary bucket {}\n",
-             options_.seconds, terminal_text(config_.name), access_.bucket);
-  Status done;
-  if (const SessionReply made = S3Session(access_).make_bucket(); made.status == 200) {
-    done = run_loads(status.room->free_bytes);
-    remove_bucket();
-  } else {
-    done =
-        fail(ErrorCode::kUnavailable, unexpected("making a bucket", made) + "; see covey doctor");
-  }
+  const std::string begins =
+      fmt::format("4 loads of {} s through node {}, in the temporary bucket {}\n", options_.seconds,
+                  terminal_text(config_.name), access_.bucket);
+  std::fputs(begins.c_str(), stderr);  // fmt::print would abort on a closed pipe
+  const SessionReply made = S3Session(access_).make_bucket();
+  const Status done = made.status == 200
+                          ? run_loads(status.room->free_bytes)
+                          : fail(ErrorCode::kUnavailable,
+                                 unexpected("making a bucket", made) + "; see covey doctor");
+  // After a 503 the bucket may be there.
+  if (made.status == 200 || made.status == 503) remove_bucket(key.owner.user_id);
   // The key stays with a bucket that is left: only its owner can empty it.
   if (!report.left.empty() || !ask_node(config_, api::kDeleteKey, {key.access_key}))
     report.left.push_back("a key: covey key delete " + key.access_key);
@@ -98,12 +95,18 @@ Result<S3Session> Bench::session() const {
 
 Status Bench::run_loads(uint64_t room_bytes) {
   const uint64_t bytes_max = std::min(kBenchBytesMax, room_bytes / kBenchRoomShare);
-  if (bytes_max < kBenchLargeBytes)
+  uint64_t objects_max = kBenchObjectsMax;
+  TRY(const api::LoadList boxes, ask_node(config_, api::kGetLoad));
+  for (const api::BoxLoad& box : boxes.nodes)
+    if (members_.contains(box.node))
+      objects_max =
+          std::min(objects_max, box.metadata_free_bytes / kBenchRoomShare / kBenchRowBytes);
+  if (bytes_max < kBenchLargeBytes || objects_max == 0)
     return fail(ErrorCode::kNoSpace, "the cluster has too little room; see covey status");
   for (const uint64_t bytes : {kBenchSmallBytes, kBenchLargeBytes}) {
     std::string body;  // that no disk or line can compress
     for (OsRng rng; body.size() < bytes;) Writer(body).u64(rng.next());
-    BenchObjects objects{Blob::own(std::move(body)), std::min(kBenchObjectsMax, bytes_max / bytes)};
+    BenchObjects objects{Blob::own(std::move(body)), std::min(objects_max, bytes_max / bytes)};
     const uint64_t clients = bytes == kBenchSmallBytes
                                  ? options_.clients
                                  : std::max<uint64_t>(1, options_.clients / kSmallClientsPerLarge);
@@ -117,22 +120,21 @@ Status Bench::run_loads(uint64_t room_bytes) {
 
 Status Bench::run_load(const std::string& method, BenchObjects& objects, uint64_t clients) {
   TRY(const S3Session s3, session());
-  LoadSample before, after;
+  LoadSample before{.members = members_}, after;
   TRY(before.network, ask_node(config_, api::kGetNetwork));
-  TRY(before.boxes, ask_node(config_, api::kGetLoad));
   BenchClients load(clock_, s3, method, objects, clients);
+  // Both times while the clients run, or the wait for a node that hangs would count as idle.
+  TRY(before.boxes, ask_node(config_, api::kGetLoad));
   // On a slow line the first answer may take longer than the whole load.
   auto goes_on = [&] {
     return load.seconds() < static_cast<double>(options_.seconds) || load.answered() == 0;
   };
-  while (goes_on() && !load.has_ended() && !bench_interrupted) {
+  while (goes_on() && !load.has_ended()) {
     progress_.show(fmt::format("{}: {:.0f} of {} s, {}", load_name(method, objects.body.size()),
                                load.seconds(), options_.seconds,
                                human_count(load.answered(), "request")));
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    TRY_STATUS(interruption_.sleep(std::chrono::milliseconds(50)));
   }
-  if (bench_interrupted) return fail(ErrorCode::kCancelled, "the benchmark was interrupted");
-  // While the clients still run, or the idle end would count.
   TRY(after.boxes, ask_node(config_, api::kGetLoad));
   api::BenchResult result = load.stop();
   TRY(after.network, ask_node(config_, api::kGetNetwork));
@@ -145,13 +147,15 @@ Status Bench::run_load(const std::string& method, BenchObjects& objects, uint64_
   return {};
 }
 
-void Bench::remove_bucket() {
+void Bench::remove_bucket(const std::string& owner) {
   auto show = [this](size_t gone) { progress_.show(human_count(gone, "object") + " removed"); };
   const Result<S3Session> s3 = session();
   const std::string trouble = s3 ? s3->remove_bucket(show) : s3.error().message;
   if (!trouble.empty())
-    report.left.push_back(fmt::format("the bucket {} ({}): empty it, then covey bucket delete {}",
-                                      access_.bucket, trouble, access_.bucket));
+    report.left.push_back(
+        fmt::format("the bucket {0} ({1}): empty it with a key from `covey key create --user {2}`, "
+                    "then: covey bucket delete {0}",
+                    access_.bucket, trouble, owner));
 }
 
 void print_limits(const api::BenchResult& result) {
@@ -211,7 +215,7 @@ void add_bench_command(Command root) {
       .option("--seconds", options.seconds, "how long each of the four loads runs (default: 10)",
               300)
       .option("--clients", options.clients,
-              "small requests at once (default: 16); a quarter as many large ones", 256);
+              "small requests at once (default: 16); a quarter as many large ones", 200);
 }
 
 }  // namespace covey

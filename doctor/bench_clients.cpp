@@ -53,10 +53,10 @@ void BenchClients::run() {
     std::string failure = ask(connection, number);
     const std::lock_guard lock(mutex_);
     result_.seconds = seconds();
+    ++answered_;
     if (failure.empty()) {
       latencies_ms_.push_back(static_cast<float>(1000 * (result_.seconds - began)));
       if (writes) objects_.stored.push_back(number);
-      ++answered_;
     } else if (result_.failures++ == 0) {
       result_.first_failure = std::move(failure);
     }

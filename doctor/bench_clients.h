@@ -30,7 +30,7 @@ class BenchClients {
   ~BenchClients() { (void)stop(); }
 
   double seconds() const;
-  uint64_t answered() const { return answered_; }
+  uint64_t answered() const { return answered_; }  // also with a failure
   // All objects are written, or too many requests have failed.
   bool has_ended() const { return running_ == 0; }
   // Waits for the requests under way.

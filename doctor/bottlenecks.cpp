@@ -44,22 +44,31 @@ class Busiest {
   std::map<std::string, api::BenchUse> uses_;
 };
 
-double traffic_of(const std::string& node, const api::Network& network) {
+// Only over lines whose ends have answered both times.
+double traffic_of(const std::string& node, const api::Network& before, const api::Network& after) {
+  auto is_known = [](const api::NodePair& pair) {
+    return pair.a.way != "unknown" && pair.b.way != "unknown";
+  };
   double bytes = 0;
-  for (const api::NodePair& pair : network.pairs)
-    if (pair.a.node == node || pair.b.node == node) bytes += static_cast<double>(pair.month_bytes);
+  for (const api::NodePair& now : after.pairs)
+    for (const api::NodePair& was : before.pairs)
+      if (was.a.node == now.a.node && was.b.node == now.b.node && is_known(was) && is_known(now) &&
+          (now.a.node == node || now.b.node == node))
+        bytes += static_cast<double>(now.month_bytes - std::min(now.month_bytes, was.month_bytes));
   return bytes;
 }
 
-// To the farthest node of the nearest majority. 0: there is no other node.
-double majority_round_trip_ms(const std::string& node, const api::Network& network) {
+// To the farthest member of the nearest majority. 0: there is no other member.
+double majority_round_trip_ms(const std::string& node, const LoadSample& sample) {
   std::vector<uint64_t> trips;
-  for (const api::NodePair& pair : network.pairs)
-    if ((pair.a.node == node || pair.b.node == node) && pair.round_trip_us)
-      trips.push_back(*pair.round_trip_us);
+  if (sample.members.contains(node)) trips.push_back(0);
+  for (const api::NodePair& pair : sample.network.pairs)
+    for (const auto& [from, to] : {std::pair(&pair.a, &pair.b), {&pair.b, &pair.a}})
+      if (from->node == node && sample.members.contains(to->node) && pair.round_trip_us)
+        trips.push_back(*pair.round_trip_us);
   if (trips.empty()) return 0;
   std::ranges::sort(trips);
-  return static_cast<double>(trips[(trips.size() - 1) / 2]) / 1000;
+  return static_cast<double>(trips[std::min(trips.size() - 1, sample.members.size() / 2)]) / 1000;
 }
 
 // Returns whether they are a limit.
@@ -103,7 +112,7 @@ std::vector<api::BenchUse> bottlenecks(const std::string& gateway, const api::Be
                     fmt::format("its line to {} carried {}, and was", now.slow_line_nodes,
                                 bandwidth_text(now.slow_line_bytes_per_second)));
     // TLS between nodes has a cipher of about the same speed.
-    double bytes = traffic_of(now.node, after.network) - traffic_of(now.node, before.network);
+    double bytes = traffic_of(now.node, before.network, after.network);
     if (now.node == gateway && now.encrypts)
       bytes += static_cast<double>(result.requests * result.object_bytes);
     const double cipher_s = bytes / static_cast<double>(now.cipher_bytes_per_second);
@@ -114,7 +123,7 @@ std::vector<api::BenchUse> bottlenecks(const std::string& gateway, const api::Be
              "of its processors' time");
   }
   // A request that is faster than the round trip does not wait for it.
-  const double round_trip_ms = majority_round_trip_ms(gateway, before.network);
+  const double round_trip_ms = majority_round_trip_ms(gateway, before);
   if (round_trip_ms > 0 && result.median_ms >= round_trip_ms * kBusyFrom) {
     const double share = round_trip_ms / result.median_ms;
     uses.add("network", gateway, share, share >= kLargePartFrom,

@@ -1,6 +1,7 @@
 // What limited a load of `covey bench`, from the counters of all boxes before and after it. Pure.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@ namespace covey {
 struct LoadSample {
   api::LoadList boxes;
   api::Network network;
+  std::set<std::string> members;  // the nodes that vote
 };
 
 // `gateway`: the node that got the requests of `result`.

@@ -125,6 +125,8 @@ Task<Result<PeerMessage>> LoadMeter::report() {
     api::BoxLoad load;
     load.cipher_bytes_per_second = speed > 0 ? speed : cipher_speed(cipher);
     for (const std::string& folder : folders) add_disk(folder, load);
+    std::error_code error;
+    load.metadata_free_bytes = std::filesystem::space(folders.back(), error).available;
     add_box_ticks(load), add_interfaces(load);
     return load;
   };

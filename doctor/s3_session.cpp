@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <utility>
+
 #include "remote/s3_signing.h"
 
 namespace covey {
@@ -10,6 +12,7 @@ namespace {
 
 constexpr size_t kSessionAnswerBytesMax = 16 << 20;
 constexpr int kKnownWithin = 20, kKnownPauseMs = 250;  // a fresh key, behind a balancer
+constexpr int kRemovalTries = 5;
 constexpr int kPresignedValidS = 600;
 
 RequestSigner signer_of(const S3Session::Access& access) {
@@ -91,21 +94,31 @@ SessionReply S3Session::make_bucket() const {
 
 std::string S3Session::remove_bucket(const std::function<void(size_t)>& on_page) const {
   ClientConnection connection(session_options(std::chrono::seconds(60)));
+  auto insist = [this, &connection](const S3Request& request, const Blob& body) {
+    SessionReply reply = send_on(connection, request, body);
+    for (int tries = 1; reply.status == 503 && tries < kRemovalTries; ++tries) {
+      ::sleep(1);
+      reply = send_on(connection, request, body);
+    }
+    return reply;
+  };
+  std::string last_page;
   for (size_t removed = 0;; on_page(removed)) {
-    const SessionReply listed = send_on(connection, {.method = "GET"}, {});
+    const SessionReply listed = insist({.method = "GET"}, {});
+    if (listed.code == "NoSuchBucket") return "";
     if (listed.status != 200) return unexpected("its listing", listed);
     std::string objects;  // the keys stay escaped
     for (size_t at = 0; (at = listed.body.find("<Key>", at)) != std::string::npos; ++at, ++removed)
       objects += "<Object>" + listed.body.substr(at, listed.body.find("</Key>", at) - at) +
                  "</Key></Object>";
     if (objects.empty()) break;
+    if (std::exchange(last_page, objects) == objects) return "its objects are still listed";
     const SessionReply done =
-        send_on(connection, {.method = "POST", .query = {{"delete", ""}}},
-                Blob::own("<Delete><Quiet>true</Quiet>" + objects + "</Delete>"));
+        insist({.method = "POST", .query = {{"delete", ""}}},
+               Blob::own("<Delete><Quiet>true</Quiet>" + objects + "</Delete>"));
     if (done.status != 200) return unexpected("the removal of its objects", done);
-    if (done.body.find("<Error>") != std::string::npos) return "some of its objects are left";
   }
-  const SessionReply gone = send_on(connection, {.method = "DELETE"}, {});
+  const SessionReply gone = insist({.method = "DELETE"}, {});
   return gone.status == 204 ? "" : unexpected("its removal", gone);
 }
 

@@ -8,6 +8,7 @@
 #include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/meta/lmdb_compaction.h"
+#include "store/meta/snapshots.h"
 
 namespace covey {
 namespace {
@@ -15,7 +16,7 @@ namespace {
 // Folds alone can leave some tens of MiB unused.
 constexpr uint64_t kCompactFromBytes = 128 * kMiB;
 constexpr uint64_t kCompactBytesPerSecond = 16 * kMiB;
-constexpr uint64_t kCompactLeavesBytes = 256 * kMiB;  // free, for blocks and the journal
+constexpr uint64_t kCompactLeavesBytes = 64 * kMiB;  // beside the reserve, for what comes meanwhile
 constexpr Duration kCompactLookEvery = std::chrono::seconds(10);
 constexpr Duration kCompactPause = std::chrono::hours(1);  // spares a card
 
@@ -75,8 +76,8 @@ Task<Status> Compactor::after_step(WorkBudget& budget, uint64_t copied_bytes) {
 Task<Status> Compactor::check_room() {
   CO_TRY(const DiskSpace disk, co_await runtime_.disk.space(dir_));
   const RowSpace rows = lmdb_.space();
-  const uint64_t wanted =
-      rows.used_bytes - std::min(rows.used_bytes, copied_bytes_) + kCompactLeavesBytes;
+  const uint64_t wanted = rows.used_bytes - std::min(rows.used_bytes, copied_bytes_) +
+                          snapshot_reserve(disk.total_bytes) + kCompactLeavesBytes;
   if (disk.free_bytes >= wanted) co_return Status();
   co_return fail(ErrorCode::kNoSpace,
                  fmt::format("{} has {} free. With {} there, its metadata file would shrink by {}",

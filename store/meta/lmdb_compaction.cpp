@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <cstring>
+#include <filesystem>
 #include <utility>
 
+#include "base/os/mounts.h"
 #include "store/meta/lmdb_cursor.h"
 #include "store/meta/lmdb_env.h"
 #include "store/meta/lmdb_paths.h"
@@ -46,30 +47,44 @@ Task<Status> LmdbCompaction::run(AfterStep after_step) {
 Task<void> LmdbCompaction::follow(std::shared_ptr<const MemTable> rows, FoldPosition position,
                                   Status folded) {
   if (!follows_) co_return;
-  if (folded) folded = co_await copy_->fold(std::move(rows), position);
+  // LMDB fills its pages only while rows come at the end, so later rows wait for their step.
+  std::optional<std::string> end_key = next_key_;
+  if (folded) folded = co_await copy_->fold_here(std::move(rows), position, std::move(end_key));
   follows_ = folded.has_value();
   followed_ = std::move(folded);
 }
 
+// Blocks.
+Result<std::unique_ptr<Lmdb>> LmdbCompaction::open_copy(uint64_t map_bytes) const {
+  const std::string& file = lmdb_.file_;
+  std::error_code error;
+  if (std::filesystem::is_symlink(file, error) || mount_of(standing(file)).point == standing(file))
+    return fail(ErrorCode::kInvalid,
+                file + " cannot be replaced by a smaller file: link or mount its folder instead");
+  remove_copy_of(file);
+  return Lmdb::open(file + kCopyEnding, {.map_bytes = map_bytes}, lmdb_.writer_);
+}
+
 Task<Status> LmdbCompaction::copy_all(AfterStep after_step) {
-  auto open = [this, options = LmdbOptions{.map_bytes = lmdb_.options_.map_bytes}] {
-    remove_copy_of(lmdb_.file_);
-    return Lmdb::open(lmdb_.file_ + kCopyEnding, options, lmdb_.writer_);
-  };
+  auto open = [this, map_bytes = lmdb_.options_.map_bytes] { return open_copy(map_bytes); };
   CO_TRY(copy_, co_await lmdb_.writer_.run(std::move(open)));
   follows_ = true;
   while (true) {
     co_await lmdb_.turn_.acquire();
-    const Result<bool> is_last = co_await copy_some();
+    const Result<Step> step = co_await copy_some();
     lmdb_.turn_.release();
-    if (!is_last) co_return tl::unexpected<Error>(is_last.error());
-    if (*is_last) co_return Status();
+    if (!step) co_return tl::unexpected<Error>(step.error());
+    if (*step == Step::kDone) co_return Status();
+    while (*step == Step::kBehindCursor && lmdb_.long_cursor_) {
+      lmdb_.reader_gone_.reset();
+      co_await lmdb_.reader_gone_.wait();
+    }
     CO_TRY_STATUS(co_await after_step(bytes_));
   }
 }
 
-// Each step has a reader of its own. True: it was the last one. REQUIRES: it has the turn.
-Task<Result<bool>> LmdbCompaction::copy_some() {
+// Each step has a reader of its own. REQUIRES: it has the turn.
+Task<Result<LmdbCompaction::Step>> LmdbCompaction::copy_some() {
   if (!followed_) co_return tl::unexpected<Error>(followed_.error());
   CO_TRY(const std::optional<FoldPosition> position, lmdb_.position());
   if (!position) co_return fail(ErrorCode::kOverloaded, "no metadata has been folded yet");
@@ -79,7 +94,7 @@ Task<Result<bool>> LmdbCompaction::copy_some() {
   std::function<void()> read = [this, &from, &rows] {
     for (from->seek(next_key_); from->valid() && rows->bytes() < kCompactStepBytes; from->next())
       rows->set(std::string(from->key()), std::string(from->value()), 0);
-    if (from->valid()) next_key_ = from->key();
+    if (!rows->empty()) next_key_ = rows->rows().rbegin()->first + '\0';
   };
   co_await lmdb_.aside(std::move(read));
   CO_TRY_STATUS(from->status());
@@ -88,11 +103,12 @@ Task<Result<bool>> LmdbCompaction::copy_some() {
   const uint64_t before = copy_->space().used_bytes;
   CO_TRY_STATUS(co_await copy_->fold(std::move(rows), *position));
   bytes_ += std::max(before, copy_->space().used_bytes) - before;
-  if (!is_last) co_return false;
+  if (!is_last) co_return Step::kMore;
+  if (lmdb_.long_cursor_) co_return Step::kBehindCursor;  // a snapshot or check may end first
   follows_ = false;
   CO_TRY_STATUS(compare_counts());
   CO_TRY_STATUS(co_await take_place());
-  co_return true;
+  co_return Step::kDone;
 }
 
 // A damaged page can hide rows from a cursor, but not from LMDB's count.
@@ -110,27 +126,20 @@ Status LmdbCompaction::compare_counts() {
 // Both files have the same rows and position, so a power cut may leave either.
 Task<Status> LmdbCompaction::take_place() {
   Lmdb &lmdb = lmdb_, &copy = *copy_;
-  Status synced;
-  auto rename = [&from = copy.file_, &to = lmdb.file_, &synced]() -> Status {
-    if (std::rename(from.c_str(), to.c_str()) != 0)
-      return fail(ErrorCode::kIo, fmt::format("cannot rename {}: {}", from, std::strerror(errno)));
-    // The lock file holds nothing that outlives the process.
-    (void)std::rename((from + "-lock").c_str(), (to + "-lock").c_str());
-    synced = sync_lmdb_folder(to);
-    return {};
-  };
-  lmdb.moving_ = true;
-  const Status renamed = co_await lmdb.writer_.run(std::move(rename));
-  lmdb.moving_ = false;
-  if (!renamed) co_return renamed;
-  co_await lmdb.readers_ended();
+  auto replace = [&from = copy.file_, &to = lmdb.file_] { return replace_lmdb_file(from, to); };
+  is_replacing_ = true;
+  const LmdbReplaced replaced = co_await lmdb.writer_.run(std::move(replace));
+  if (replaced.status) co_await lmdb.readers_ended();
+  is_replacing_ = false;
+  if (replaced.is_in_doubt)
+    lmdb.file_in_doubt_ = fail(ErrorCode::kIo, replaced.status.error().message);
+  if (!replaced.status) co_return replaced.status;
   std::swap(lmdb.env_, copy.env_), std::swap(lmdb.databases_, copy.databases_);
   std::swap(lmdb.options_.map_bytes, copy.options_.map_bytes), std::swap(lmdb.space_, copy.space_);
   std::swap(lmdb.readers_, copy.readers_), std::swap(lmdb.spent_, copy.spent_);
   std::swap(lmdb.paths_, copy.paths_);  // they keep the old file open
   lmdb.residency_ = {};
-  lmdb.folder_synced_ = synced;
-  co_return synced;
+  co_return Status();
 }
 
 }  // namespace covey

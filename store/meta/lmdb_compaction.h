@@ -1,5 +1,5 @@
 // LmdbCompaction: gives unused room back. LMDB never shortens its file, so the rows are copied to a
-// new one, which then takes its place. Look-ups go on, and every fold goes to both files.
+// new one, which then takes its place. Look-ups go on, and folds also change what is copied.
 //
 // Loop thread only.
 #pragma once
@@ -28,16 +28,20 @@ class LmdbCompaction {
   Task<Status> run(AfterStep after_step);
   // Lmdb calls it after each fold, before it gives its turn up.
   Task<void> follow(std::shared_ptr<const MemTable> rows, FoldPosition position, Status folded);
+  bool is_replacing() const { return is_replacing_; }
 
  private:
   Task<Status> copy_all(AfterStep after_step);
-  Task<Result<bool>> copy_some();
+  enum class Step : uint8_t { kMore, kBehindCursor, kDone };
+  Result<std::unique_ptr<Lmdb>> open_copy(uint64_t map_bytes) const;
+  Task<Result<Step>> copy_some();
   Status compare_counts();
   Task<Status> take_place();
 
   Lmdb& lmdb_;
   std::unique_ptr<Lmdb> copy_;  // at the end it has the old file
   bool follows_ = false;        // the copy gets the folds
+  bool is_replacing_ = false;
   Status followed_;
   std::string next_key_;  // the copy has the rows before it
   uint64_t bytes_ = 0;

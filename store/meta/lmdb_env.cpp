@@ -4,11 +4,14 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <cstdio>
 #include <filesystem>
 #include <system_error>
 
 #include "base/core/codec.h"
 #include "base/core/seeded_bug.h"
+#include "base/os/blocking_files.h"
 #include "store/meta/lmdb_row.h"
 
 namespace covey {
@@ -21,14 +24,6 @@ constexpr std::string_view kFormatKey = "format";
 std::string lmdb_folder(const std::string& file) {
   const std::string folder = std::filesystem::path(file).parent_path();
   return folder.empty() ? "." : folder;
-}
-
-Status sync_folder(const std::string& folder) {
-  int fd = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return fail(ErrorCode::kIo, "cannot open " + folder);
-  int rc = ::fsync(fd);
-  ::close(fd);
-  return rc == 0 ? Status() : fail(ErrorCode::kIo, "cannot sync " + folder);
 }
 
 // With its parents, durably.
@@ -113,6 +108,20 @@ Status create_lmdb_file(const std::string& file, uint64_t map_bytes) {
   std::filesystem::rename(fresh, file, error);
   if (error) return fail(ErrorCode::kIo, "cannot rename " + fresh + ": " + error.message());
   return sync_lmdb_folder(file);
+}
+
+LmdbReplaced replace_lmdb_file(const std::string& from, const std::string& to) {
+  // Before the rename, because the process may be out of descriptors.
+  const Fd folder(::open(lmdb_folder(to).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (folder.value < 0) return {file_error("open", lmdb_folder(to))};
+  if (std::rename(from.c_str(), to.c_str()) != 0) {
+    const bool may_be_done = errno == EIO;
+    return {file_error("rename", from), may_be_done};
+  }
+  // The lock file holds nothing that outlives the process.
+  (void)std::rename((from + "-lock").c_str(), (to + "-lock").c_str());
+  if (::fsync(folder.value) != 0) return {file_error("sync", lmdb_folder(to)), true};
+  return {};
 }
 
 Result<MDB_env*> open_lmdb_env(const std::string& file, uint64_t map_bytes,

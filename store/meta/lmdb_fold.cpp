@@ -2,6 +2,7 @@
 // is copied once for all its new rows.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -185,7 +186,7 @@ int fold_some(MDB_env* env, LmdbSpace& space, const FoldedInto& into, Iterator& 
 
 Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition position) {
   co_await turn_.acquire();
-  Status folded = folder_synced_;
+  Status folded = file_in_doubt_;
   if (folded) folded = co_await fold_here(table, position);
   if (compaction_) co_await compaction_->follow(std::move(table), position, folded);
   turn_.release();
@@ -193,9 +194,10 @@ Task<Status> Lmdb::fold(std::shared_ptr<const MemTable> table, FoldPosition posi
 }
 
 // The loop gets each new state, because an older one would keep LMDB from using free pages.
-Task<Status> Lmdb::fold_here(std::shared_ptr<const MemTable> table, FoldPosition position) {
+Task<Status> Lmdb::fold_here(std::shared_ptr<const MemTable> table, FoldPosition position,
+                             std::optional<std::string> end_key) {
   auto at = table->rows().begin();
-  const auto end = table->rows().end();
+  const auto end = end_key ? table->rows().lower_bound(*end_key) : table->rows().end();
   for (size_t growths = 0;;) {
     LmdbReaders::State state;
     auto work = [&] {
@@ -285,7 +287,8 @@ class Lmdb::PinnedCheck final : public FoldCheck {
 Result<std::unique_ptr<FoldCheck>> Lmdb::check() {
   CHECK(!long_cursor_);
   // The file of this name may already be the new one of a compaction.
-  if (moving_) return fail(ErrorCode::kOverloaded, "the metadata file is being replaced");
+  if (compaction_ && compaction_->is_replacing())
+    return fail(ErrorCode::kOverloaded, "the metadata file is being replaced");
   TRY(LmdbReader reader, readers_->acquire());
   auto check = LmdbCheck::open(file_, mdb_txn_id(reader.txn));
   if (!check) {
@@ -300,12 +303,16 @@ Result<std::unique_ptr<FoldCheck>> Lmdb::check() {
 
 void Lmdb::long_cursor_made() {
   long_cursor_ = true;
-  unused_before_cursor_ = space().reusable_bytes;
+  before_cursor_ = space();
 }
 
 // LMDB uses no page again that was freed after the oldest reader began.
 bool Lmdb::wants_haste(uint64_t bytes_read) const {
-  return space().reusable_bytes > unused_before_cursor_ + bytes_read / kReadPerGrowth;
+  const RowSpace now = space();
+  // New rows and deleted rows are not the cursor's doing.
+  const uint64_t deleted =
+      before_cursor_.used_bytes - std::min(before_cursor_.used_bytes, now.used_bytes);
+  return now.reusable_bytes > before_cursor_.reusable_bytes + deleted + bytes_read / kReadPerGrowth;
 }
 
 void Lmdb::long_cursor_gone() {

@@ -70,7 +70,9 @@ class Lmdb : public FoldTarget {
   Lmdb(std::string file, LmdbOptions options, Pool& writer);
   void long_cursor_made();
   void long_cursor_gone();
-  Task<Status> fold_here(std::shared_ptr<const MemTable> rows, FoldPosition position);
+  // Only the rows before `end_key`, if there is one.
+  Task<Status> fold_here(std::shared_ptr<const MemTable> rows, FoldPosition position,
+                         std::optional<std::string> end_key = {});
   Task<void> readers_ended();
   Task<Status> grow_map();
   // As LmdbPaths::check. Errors: also row_is_cold(). REQUIRES: there are paths.
@@ -93,10 +95,11 @@ class Lmdb : public FoldTarget {
   bool long_cursor_ = false;              // there is one
   bool moving_ = false;                   // the map is to be moved: no transaction may be under way
   Event reader_gone_;                     // the long cursor, or a load
-  uint64_t unused_before_cursor_ = 0;     // bytes, when the long cursor was made
+  RowSpace before_cursor_;                // when the long cursor was made
   Semaphore turn_{1};                     // for a fold, or for a step of a compaction
   LmdbCompaction* compaction_ = nullptr;  // under way
-  Status folder_synced_;  // after a compaction. If not, a power cut may bring the old file back
+  Status
+      file_in_doubt_;  // an error: a start may find the other file of a compaction, so folds fail
   std::unique_ptr<LmdbPaths> paths_;
   LmdbReader first_state_;  // keeps what paths_ reads
 };

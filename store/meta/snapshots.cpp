@@ -17,11 +17,11 @@ constexpr Duration kSnapshotTick = std::chrono::seconds(1);
 constexpr uint64_t kReserveMin = 192 * kMiB, kReserveMax = 4 * kGiB;
 constexpr uint64_t kJournalBytesMin = 64 * kMiB;
 
-uint64_t reserve_of(uint64_t total_bytes) {
+}  // namespace
+
+uint64_t snapshot_reserve(uint64_t total_bytes) {
   return std::clamp(total_bytes / 20, kReserveMin, kReserveMax);
 }
-
-}  // namespace
 
 Task<Result<std::vector<SnapshotFile>>> list_snapshots(Disk& disk, std::string folder) {
   std::vector<SnapshotFile> found;
@@ -84,7 +84,7 @@ Task<void> Snapshots::look_at_space() {
   auto space = co_await runtime_.disk.space(folders_.top);
   if (!space) co_return;
   total_bytes_ = space->total_bytes;
-  short_of_space_ = space->free_bytes < reserve_of(space->total_bytes);
+  short_of_space_ = space->free_bytes < snapshot_reserve(space->total_bytes);
   if (!short_of_space_ || kept_.size() < kKept) co_return;
   Status pruned = co_await prune(1);
   if (!pruned) log_warn("an old metadata snapshot stays: {}", to_string(pruned.error()));
@@ -151,7 +151,7 @@ Task<Status> Snapshots::prune(size_t snapshots) {
 Task<Result<KvSnapshot>> Snapshots::make() {
   CO_TRY(DiskSpace space, co_await runtime_.disk.space(folders_.top));
   // How large it will be is not known before; the last one is a good guess.
-  uint64_t wanted = reserve_of(space.total_bytes) +
+  uint64_t wanted = snapshot_reserve(space.total_bytes) +
                     (kept_.empty() ? uint64_t{kMiB} : kept_.back().covers.bytes * 3 / 2);
   if (space.free_bytes < wanted)
     co_return fail(ErrorCode::kNoSpace,

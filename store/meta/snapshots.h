@@ -36,6 +36,9 @@ struct SnapshotFile {
 // What the folder holds, the oldest first; files whose header is damaged are left out.
 Task<Result<std::vector<SnapshotFile>>> list_snapshots(Disk& disk, std::string folder);
 
+// With less free space on a file system of this size, nothing new is kept for a rebuild.
+uint64_t snapshot_reserve(uint64_t total_bytes);
+
 struct SnapshotSettings {
   Duration interval = std::chrono::hours(24);
   Duration check = std::chrono::seconds(10);        // how often it is looked whether one is due

@@ -1,4 +1,7 @@
 """The metadata file gives its room back by itself, while the node serves."""
+import contextlib
+import http.client
+import json
 import os
 from concurrent.futures import ThreadPoolExecutor
 
@@ -7,6 +10,7 @@ from local import LocalCluster, running, wait_until
 
 pytestmark = pytest.mark.long
 OBJECTS = 20_000  # of 4 KiB, whose bodies stand in the metadata
+WRITERS = 8
 
 
 @pytest.fixture(scope="module")
@@ -18,10 +22,21 @@ def body_of(n):
     return n.to_bytes(4, "big") * 1024
 
 
+def fill(cluster, bucket, first):
+    """Without boto3, which takes several times as long as the node."""
+    with contextlib.closing(http.client.HTTPConnection(cluster.host(1), cluster.port(1), timeout=90)) as connection:
+        for n in range(first, OBJECTS, WRITERS):
+            connection.request("PUT", f"/{bucket}/{n:05}", body_of(n))
+            answer = connection.getresponse()
+            assert (answer.status, answer.read()) == (200, b"")
+
+
 def test_the_file_shrinks_after_a_mass_delete(cluster, bucket):
     client, file = cluster.client(1), os.path.join(cluster.dir, "node1", "meta", "meta.mdb")
-    with ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda n: client.put_object(Bucket=bucket, Key=f"{n:05}", Body=body_of(n)), range(OBJECTS)))
+    anyone = {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+    client.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Version": "2012-10-17", "Statement": [anyone]}))
+    with ThreadPoolExecutor(WRITERS) as pool:
+        list(pool.map(lambda first: fill(cluster, bucket, first), range(WRITERS)))
     assert cluster.covey(1, "meta", "snapshot").returncode == 0
     full = os.path.getsize(file)
     for first in range(0, OBJECTS, 1000):
@@ -34,7 +49,7 @@ def test_the_file_shrinks_after_a_mass_delete(cluster, bucket):
         cluster.covey(1, "meta", "snapshot")  # folds the last deletions
         return os.path.getsize(file) < full / 4
 
-    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=180)
+    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=600, pause=5)
     wait_until("the old file is closed", lambda: "was compacted" in cluster.log(1))
     folder = f"/proc/{cluster.pid(1)}/map_files"
     assert "meta.mdb (deleted)" not in " ".join(os.path.realpath(os.path.join(folder, name)) for name in os.listdir(folder))

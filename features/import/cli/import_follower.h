@@ -7,7 +7,7 @@
 
 #include "base/os/uv_loop.h"
 #include "cli/client.h"
-#include "features/import/cli/interruption.h"
+#include "cli/interruption.h"
 
 namespace covey {
 

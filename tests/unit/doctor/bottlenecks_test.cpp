@@ -17,6 +17,7 @@ struct TwoLoadedBoxes {
       after.boxes.nodes.push_back(box);
     }
     before.network.pairs = {{.a = {.node = "a"}, .b = {.node = "b"}, .round_trip_us = 300}};
+    before.members = {"a", "b"};
     after.network = before.network;
   }
   api::BoxLoad& box(size_t i) { return after.boxes.nodes[i]; }
@@ -63,6 +64,8 @@ TEST_CASE("the cipher is a limit only where the processors are busy") {
          "processor of a: the node took 100 % of its processors, and they were busy 100 % of the "
          "time. cipher of a: aes-256-gcm "
          "does 28.6 MiB/s, and took about 50 % of its processors' time. ");
+  t.before.network.pairs[0].b.way = "unknown";  // its traffic of the month was not told then
+  EXPECT(t.limits().find("cipher") == std::string::npos);
 }
 
 TEST_CASE("a round trip is a limit, unless requests are faster or far slower") {
@@ -70,6 +73,10 @@ TEST_CASE("a round trip is a limit, unless requests are faster or far slower") {
   t.before.network.pairs[0].round_trip_us = 63'000;
   EXPECT(t.limits() ==
          "network of a: a round trip to a majority takes 63.0 ms, which is 90 % of a request. ");
+  for (const char* gateway : {"g1", "g2"})
+    t.before.network.pairs.push_back(
+        {.a = {.node = gateway}, .b = {.node = "a"}, .round_trip_us = 100});
+  EXPECT(t.limits().starts_with("network of a: a round trip to a majority takes 63.0 ms"));
   for (const double median_ms : {2, 900}) {
     t.result.median_ms = median_ms;
     EXPECT(t.limits() == "");

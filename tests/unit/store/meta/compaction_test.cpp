@@ -101,6 +101,55 @@ TEST_CASE("a compaction shrinks the file, and keeps what is folded meanwhile") {
   t.expect_whole();
 }
 
+TEST_CASE("the copy's pages are full, also if later rows are written meanwhile") {
+  SparseFile t;
+  MemTable small;
+  for (uint64_t n = 0; n < 60000; ++n)
+    if (n % 7 != 0) t.set(small, n, std::string(100, 's'));
+  REQUIRE(t.loop.run(t.fold(std::move(small))).has_value());
+  REQUIRE(t.compact(take_next_step).has_value());
+  const uint64_t undisturbed = t.size();
+  auto write_last_row = [&t](uint64_t) {
+    MemTable last;
+    t.set(last, 89998, "the last row");
+    return t.fold(std::move(last));
+  };
+  REQUIRE(t.compact(write_last_row).has_value());
+  EXPECT(t.size() < undisturbed / 20 * 21);
+  t.expect_whole();
+}
+
+TEST_CASE("a compaction waits for a snapshot, and lets folds pass meanwhile") {
+  SparseFile t;
+  const uint64_t before = t.size();
+  auto snapshot = t.lmdb->long_cursor();
+  LmdbCompaction compaction(*t.lmdb);
+  auto compact = [](LmdbCompaction& it) -> Task<void> {
+    EXPECT((co_await it.run(take_next_step)).has_value());
+  };
+  Scope scope;
+  scope.spawn(compact(compaction));
+  t.loop.run_until_idle();
+  EXPECT_FALSE(t.lmdb->wants_cursors_back());
+  REQUIRE(t.loop.run(t.change_some()).has_value());
+  EXPECT(t.size() >= before);
+  snapshot.reset();
+  t.loop.run(scope.join());
+  EXPECT(t.size() < before / 3);
+  t.expect_whole();
+}
+
+TEST_CASE("a file that is a link is not replaced") {
+  SparseFile t;
+  const TempDir other;
+  t.lmdb.reset();
+  std::filesystem::rename(t.file, other.path() + "/rows");
+  std::filesystem::create_symlink(other.path() + "/rows", t.file);
+  t.open();
+  EXPECT(t.compact(take_next_step).is(ErrorCode::kInvalid));
+  EXPECT(std::filesystem::is_symlink(t.file));
+}
+
 TEST_CASE("a compaction that is given up leaves the file as it was, and no copy") {
   SparseFile t;
   const uint64_t before = t.size();
@@ -145,7 +194,7 @@ TEST_CASE("a long reader hurries only while the file grows because of it") {
   REQUIRE(t.compact(take_next_step).has_value());
   const auto cursor = t.lmdb->long_cursor();
   EXPECT_FALSE(t.lmdb->wants_haste(0));
-  for (int i = 0; i < 5; ++i) REQUIRE(t.loop.run(t.change_some()).has_value());
+  for (int i = 0; i < 10; ++i) REQUIRE(t.loop.run(t.change_some()).has_value());
   EXPECT(t.lmdb->wants_haste(kMiB));
   EXPECT_FALSE(t.lmdb->wants_haste(kGiB));
 }

@@ -1,4 +1,4 @@
-#include "features/import/cli/interruption.h"
+#include "cli/interruption.h"
 
 #include <fmt/format.h>
 #include <poll.h>
