@@ -41,7 +41,7 @@ def test_an_interrupted_run_cleans_up(cluster):
     config = os.path.join(cluster.dir, "node1", "covey.toml")
     with subprocess.Popen([program, "--config", config, "bench", "--seconds", "100", "--clients", "1"], stderr=subprocess.PIPE, text=True) as bench:
         wait_until("it has its bucket", lambda: names(cluster)["bucket"] != before["bucket"])
-        bench.send_signal(signal.SIGINT)
+        bench.send_signal(signal.SIGTERM)
         assert "interrupted" in bench.communicate(timeout=120)[1]
     assert bench.returncode == 1
     wait_until("nothing of the benchmark is left", lambda: names(cluster) == before)
