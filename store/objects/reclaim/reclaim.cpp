@@ -15,6 +15,8 @@ namespace covey {
 namespace {
 
 constexpr size_t kGarbagePerPass = 4096;
+// With the usual pause, clients could make garbage faster than it is settled.
+constexpr Duration kPauseBehind = std::chrono::seconds(1);
 
 std::string garbage_end(uint64_t stamp) {
   std::string key = table_begin(TableId::kGarbage);
@@ -47,7 +49,9 @@ Job Reclaimer::job() {
   job.name = "reclaim";
   job.pass = [this](Scope&) { return whole_pass(); };
   job.first_after = settings_.pause;
-  job.pause = every(settings_.pause);
+  job.pause = [this] {
+    return is_behind_ ? std::min(settings_.pause, kPauseBehind) : settings_.pause;
+  };
   job.progress = [this] {
     JobProgress progress;
     progress.doing = std::to_string(progress_.reclaimed) + " versions given back";
@@ -84,19 +88,23 @@ Result<std::vector<Reclaimer::Garbage>> Reclaimer::old_garbage() const {
 }
 
 Task<Result<size_t>> Reclaimer::pass() {
+  is_behind_ = false;
   CO_TRY(std::vector<Garbage> found, co_await kv_.read([this] { return old_garbage(); }));
   uint64_t before = progress_.reclaimed;
   progress_.waiting = 0;
   manifest_ = {};
+  size_t judged = 0;
   for (Garbage& garbage : found) {
     // One that cannot be judged now (no quorum, say) is met again in the next pass.
     Status settled = co_await settle(std::move(garbage));
+    ++judged;
     if (!settled) {
       ++progress_.waiting;
       log_debug("reclaiming one: {}", to_string(settled.error()));
       if (settled.is(ErrorCode::kUnavailable)) break;
     }
   }
+  is_behind_ = judged == kGarbagePerPass && progress_.waiting < judged / 2;
   co_return progress_.reclaimed - before;
 }
 

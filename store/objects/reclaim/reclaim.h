@@ -106,6 +106,7 @@ class Reclaimer {
   ReclaimSettings settings_;
   Manifest manifest_;  // read last in this pass: mostly an upload's parts are judged in a row
   std::string next_upload_, next_part_;  // where the next sweep goes on; empty: at the beginning
+  bool is_behind_ = false;               // the last pass has left garbage that is old enough
   Progress progress_;
 };
 

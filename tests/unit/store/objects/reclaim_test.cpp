@@ -201,3 +201,24 @@ TEST_CASE_FIXTURE(ReclaimFixture, "a version that was written again under a high
   run_reclaimer();
   EXPECT(reclaimer->progress().reclaimed > 0);
 }
+
+TEST_CASE_FIXTURE(ReclaimFixture, "a backlog of garbage does not wait for the usual pause") {
+  reclaimer =
+      std::make_unique<Reclaimer>(host.runtime(), *kv, registers, registers, blocks, garbage,
+                                  ReclaimSettings{.grace = std::chrono::seconds(1)});
+  rows::GarbageRow useless;
+  useless.set_row("no row");
+  WriteBatch batch;
+  for (uint64_t n = 0; n < 5000; ++n) {
+    std::string key = table_begin(TableId::kGarbage);
+    Writer(key).u64_be(garbage.stamp());
+    batch.put(key + std::to_string(n), useless.SerializeAsString());
+  }
+  REQUIRE(loop.run(kv->write(std::move(batch))).has_value());
+  loop.run(loop.sleep(kLong));
+  const Job job = reclaimer->job();
+  REQUIRE(loop.run(reclaimer->pass()).has_value());
+  EXPECT(job.pause() == std::chrono::seconds(1));
+  REQUIRE(loop.run(reclaimer->pass()).has_value());
+  EXPECT(job.pause() == std::chrono::seconds(30));
+}
