@@ -17,7 +17,7 @@ def invited(tab, button):
 def test_they_are_invited_and_shown(tab, tmp_path):
     with OwnNode(tmp_path / "gpu", made=[*invited(tab, "Invite a gateway"), "--cache", tmp_path / "cache", "1GB"], name="gpu") as gpu:
         gpu.start()
-        expect(tab.row("gpu")).to_contain_text("gateway", timeout=60_000)
+        expect(tab.row("gpu").first).to_contain_text("gateway", timeout=60_000)
         tab.click("May I unplug it?", within=tab.row("gpu"))
         tab.shows("Yes. gpu may be unplugged")
         tab.shows("Cache")
@@ -29,7 +29,7 @@ def test_they_are_invited_and_shown(tab, tmp_path):
         tab.click("Let it join")
         tab.shows("objects are kept in 2 copies, not in 3")
         tab.click("Move data onto it")
-        expect(tab.row("tiny")).to_contain_text("arbiter", timeout=120_000)
+        expect(tab.row("tiny").first).to_contain_text("arbiter", timeout=120_000)
         tab.shows("It is an arbiter. While a box with data is down, it has room for")
         tab.check_looks("boxes-arbiter")
         tab.click("May I unplug it?", within=tab.row("node2"))
