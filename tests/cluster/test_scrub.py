@@ -111,6 +111,15 @@ def test_damage_of_a_running_node_is_repaired(cluster, bucket):
     assert os.listdir(os.path.join(cluster.dir, "node3", "data", "quarantine"))
 
 
+def bytes_on_each(cluster):
+    """The last copies of a write may still be under way, which the status does not count at first."""
+    def totals():
+        return {repair(cluster, k, "status")["total_bytes"] for k in cluster.nodes}
+
+    wait_until("all nodes hold the same", lambda: len(totals()) == 1)
+    return totals().pop()
+
+
 def repair_all(cluster, k, live_bytes):
     """A pass of node K, until it has everything again: what it has live is LIVE_BYTES. Returns how many copies it found bad, and
     how long it took from the beginning of the pass, which no copy can have waited longer for."""
@@ -129,7 +138,7 @@ def test_thousands_of_flips_on_every_node_are_repaired(cluster, bucket):
     rng = random.Random(3)
     digests = fill(cluster, bucket, 100 * LONG, "flips", SMALL)
     for k in cluster.nodes:  # one after the other: of each block two good copies stay
-        live = repair(cluster, k, "status")["total_bytes"]
+        live = bytes_on_each(cluster)
         files = segments(cluster, k)
         flips = sum(flip(path, rng, 100 * LONG // len(files) + 1) for path in files)
         bad, took = repair_all(cluster, k, live)
@@ -144,7 +153,7 @@ def test_cut_and_lost_segments_are_repaired(cluster, bucket):
     digests = fill(cluster, bucket, 60 * LONG, "cuts")
     for round in range(3 * LONG):
         k = round % 3 + 1
-        live = repair(cluster, k, "status")["total_bytes"]
+        live = bytes_on_each(cluster)
         running = round // 3 % 2 == 1
         files = segments(cluster, k)
         if running:  # what is written to stays
