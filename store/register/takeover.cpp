@@ -16,6 +16,12 @@ constexpr int kRivalRoundTrips = 6;
 constexpr int kStepsInDeadline = 12;  // so a back-off takes half of the time that is left at most
 
 bool has_stream_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
+
+Request prepare_of(PartitionId partition) {
+  Request prepare;
+  prepare.verb = Verb::kPrepare, prepare.key.partition = partition;
+  return prepare;
+}
 }  // namespace
 
 Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) {
@@ -25,8 +31,7 @@ Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) 
     if (held && held->epoch == calls_.epoch()) co_return *held;
     if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
     if (!std::exchange(loaded, true)) {
-      Request prepare;
-      prepare.verb = Verb::kPrepare, prepare.key.partition = partition;
+      const Request prepare = prepare_of(partition);
       CO_TRY_STATUS(co_await calls_.load_as_holder(prepare, deadline));
       continue;
     }
@@ -100,6 +105,9 @@ TimePoint Takeovers::end_of_rivals_turn(const Replicas& at, PartitionId partitio
 Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, TimePoint deadline) {
   Error error = no_quorum();
   while (calls_.in_time(deadline)) {
+    Request request = prepare_of(partition);
+    // The tries may take a minute, in which the kernel evicts pages again.
+    CO_TRY_STATUS(co_await calls_.load_as_holder(request, deadline));
     CO_TRY(ReplicasRef at, calls_.replicas(partition));
     if (!at->self_in)
       co_return fail(ErrorCode::kUnavailable, "this node is no replica of the partition");
@@ -120,9 +128,6 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     holdings_.saw(own->promised);
     holdings_.saw(own->floor.ballot);
     const Ballot ballot = holdings_.next_ballot(at->epoch);
-    Request request;
-    request.verb = Verb::kPrepare;
-    request.key.partition = partition;
     request.ballot = ballot;
     Replies replies;
     const TimePoint began = calls_.clock().now();
