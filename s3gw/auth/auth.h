@@ -24,7 +24,7 @@
 
 namespace covey {
 
-class Md5Queue;
+class HashQueues;
 
 class Iam;          // store/iam/iam.h
 class SessionKeys;  // store/iam/session_keys.h
@@ -122,7 +122,7 @@ struct ChecksumPlan {
 // on the pool of `hashing`. Errors before the body is read (S3Code):
 // kInvalidRequest, kInvalidDigest, kMissingContentLength, ...
 Result<std::unique_ptr<BodySource>> open_body(HttpRequest& request, const Authenticated& who,
-                                              ChecksumPlan plan, Md5Queue& hashing);
+                                              ChecksumPlan plan, HashQueues& hashing);
 
 // The whole of a small body (XML, JSON, POST fields), verified like the above. Above `max_bytes`:
 // kMaxMessageLengthExceeded.

@@ -12,7 +12,7 @@
 #include "s3gw/auth/auth.h"
 #include "s3gw/auth/checksum_headers.h"
 #include "s3gw/auth/chunked.h"
-#include "s3gw/auth/md5_queue.h"
+#include "s3gw/auth/hash_queue.h"
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/errors/errors.h"
 
@@ -71,7 +71,8 @@ struct BodyHashes {
   }
 
   const Expected expect;
-  Md5 md5;
+  LaneDigest md5{md5_lanes()};
+  std::optional<LaneDigest> sha256_in_lanes;  // in place of sha256
   std::optional<Digest> sha256, checksum, crc64nvme;
   std::string previous;        // signature of the chunk before
   bool bad_signature = false;  // read after the jobs are done
@@ -82,11 +83,16 @@ struct BodyHashes {
 class SignedBody : public BodySource {
  public:
   // `hashing`: null for a body that is hashed by itself.
-  SignedBody(HttpBody& body, Expected expected, Pool& cpu, Md5Queue* hashing)
+  SignedBody(HttpBody& body, Expected expected, Pool& cpu, HashQueues* hashing)
       : body_(body), hashes_(std::make_shared<BodyHashes>(expected)), cpu_(cpu) {
     if (hashing && (expected.bytes < 0 || expected.bytes >= kLanesFromBytes))
-      upload_.emplace(*hashing);
+      upload_.emplace(hashing->md5);
     const Authenticated& who = hashes_->expect.who;
+    if (upload_ && hashing->uses_sha256 && who.payload == Payload::kSigned) {
+      sha256_upload_.emplace(hashing->sha256);
+      hashes_->sha256.reset();
+      hashes_->sha256_in_lanes.emplace(sha256_lanes());
+    }
     if (who.payload != Payload::kUnsigned && who.payload != Payload::kSigned) {
       decoder_ = std::make_unique<AwsChunkedDecoder>(hashes_->signed_chunks());
     }
@@ -131,7 +137,8 @@ class SignedBody : public BodySource {
     }
     if (h.bad_signature) co_return bad_signature();
     if (h.expect.who.payload == Payload::kSigned &&
-        hex_encode(h.sha256->finish()) != h.expect.who.payload_sha256) {
+        hex_encode(h.sha256 ? h.sha256->finish() : h.sha256_in_lanes->finish()) !=
+            h.expect.who.payload_sha256) {
       co_return invalid_body(
           "The provided 'x-amz-content-sha256' header does not match what was computed.",
           S3Code::kXAmzContentSHA256Mismatch);
@@ -217,6 +224,7 @@ class SignedBody : public BodySource {
     BodyHashes& h = *hashes_;
     if (piece.size() <= kInlineHashBytesMax && ends.size() <= kInlineChunksMax) {
       h.md5.update(piece.view());
+      if (h.sha256_in_lanes) h.sha256_in_lanes->update(piece.view());
       h.update_others(piece, ends);
       co_return;
     }
@@ -227,6 +235,10 @@ class SignedBody : public BodySource {
     if (upload_) upload_->submit(h.md5, piece, done);
     if (!upload_)
       cpu_.submit([shared = hashes_, piece] { shared->md5.update(piece.view()); }, done);
+    if (sha256_upload_) {
+      ++h.jobs;
+      sha256_upload_->submit(*h.sha256_in_lanes, piece, done);
+    }
     if (!h.has_others()) co_return;
     ++h.jobs;
     cpu_.submit(
@@ -275,7 +287,7 @@ class SignedBody : public BodySource {
   HttpBody& body_;
   std::shared_ptr<BodyHashes> hashes_;
   Pool& cpu_;
-  std::optional<Md5Queue::Upload> upload_;
+  std::optional<HashQueue::Upload> upload_, sha256_upload_;
   std::unique_ptr<AwsChunkedDecoder> decoder_;
   uint64_t received_ = 0;
 };
@@ -340,13 +352,13 @@ Result<Expected> read_expected(const HttpRequest& request, const Authenticated& 
 }  // namespace
 
 Result<std::unique_ptr<BodySource>> open_body(HttpRequest& request, const Authenticated& who,
-                                              ChecksumPlan plan, Md5Queue& hashing) {
+                                              ChecksumPlan plan, HashQueues& hashing) {
   TRY(Expected expected, read_expected(request, who));
   expected.crc64nvme =
       plan.crc64nvme_too && expected.compute && expected.compute->digest != DigestKind::kCrc64Nvme;
   if (!expected.compute) expected.compute = find_checksum_algorithm(plan.algorithm);
-  return std::unique_ptr<BodySource>(
-      std::make_unique<SignedBody>(*request.body, std::move(expected), hashing.pool(), &hashing));
+  return std::unique_ptr<BodySource>(std::make_unique<SignedBody>(
+      *request.body, std::move(expected), hashing.md5.pool(), &hashing));
 }
 
 Task<Result<std::string>> read_small_body(HttpRequest& request, Authenticated who, size_t max_bytes,

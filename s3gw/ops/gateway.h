@@ -9,7 +9,7 @@
 
 #include "base/async/runtime.h"
 #include "s3gw/auth/auth.h"
-#include "s3gw/auth/md5_queue.h"
+#include "s3gw/auth/hash_queue.h"
 #include "s3gw/http/http.h"
 #include "s3gw/ops/request_counters.h"
 #include "s3gw/ops/request_record.h"
@@ -103,7 +103,7 @@ class Gateway : public HttpHandler {
   HttpResponse refuse(HttpRequest& request, int status, std::string_view why) override;
 
   Runtime& runtime() { return runtime_; }
-  Md5Queue& hashing() { return hashing_; }
+  HashQueues& hashing() { return hashing_; }
   ObjectStore& store() { return store_; }
   Users& users() { return users_; }
   const Iam* iam() const { return settings_.accounts ? &settings_.accounts->iam() : nullptr; }
@@ -118,7 +118,7 @@ class Gateway : public HttpHandler {
   void report_on(Call& call, const Error* error, HttpResponse& reply);
 
   Runtime runtime_;
-  Md5Queue hashing_{runtime_.cpu, runtime_.clock};
+  HashQueues hashing_{runtime_.cpu, runtime_.clock};
   ObjectStore& store_;
   Users& users_;
   GatewaySettings settings_;

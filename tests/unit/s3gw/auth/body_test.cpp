@@ -1,9 +1,11 @@
 // open_body(): plain, signed and chunked bodies, with AWS's examples of chunk signatures.
 #include <memory>
 
+#include "base/core/ids.h"
 #include "s3gw/auth/auth.h"
-#include "s3gw/auth/md5_queue.h"
+#include "s3gw/auth/hash_queue.h"
 #include "s3gw/errors/errors.h"
+#include "store/objects/model/digest.h"
 #include "tests/unit/s3gw/auth/requests.h"
 #include "tests/unit/test.h"
 
@@ -91,7 +93,8 @@ Result<Read> receive(Upload& upload, size_t piece, size_t max_bytes = 1 << 20) {
   InlinePool pool;
   upload.request.body = &body;
   HeldClock clock;
-  Md5Queue hashing(pool, clock);
+  HashQueues hashing(pool, clock);
+  hashing.uses_sha256 = true;
   auto source = open_body(upload.request, upload.who, {}, hashing);
   if (!source) return fail(source.code(), source.error().message, source.error().detail);
   return run(read_all(**source, max_bytes));
@@ -181,6 +184,15 @@ TEST_CASE("a signed payload is what was signed") {
   EXPECT(body_refusal(upload) == "accepted");
   upload.body = "hellO";
   EXPECT(body_refusal(upload) == "XAmzContentSHA256Mismatch");
+}
+
+TEST_CASE("a large signed payload is checked in lanes, with its short last piece") {
+  Upload upload = plain(std::string((1 << 20) + 100, 'x'), {});
+  upload.who.payload = Payload::kSigned;
+  upload.who.payload_sha256 = hex_encode(digest(DigestKind::kSha256, upload.body));
+  EXPECT(body_refusal(upload, 65536) == "accepted");
+  upload.body.back() = 'y';
+  EXPECT(body_refusal(upload, 65536) == "XAmzContentSHA256Mismatch");
 }
 
 TEST_CASE("a large plain body comes in the sizes that were asked for") {

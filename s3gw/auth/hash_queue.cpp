@@ -1,4 +1,4 @@
-#include "s3gw/auth/md5_queue.h"
+#include "s3gw/auth/hash_queue.h"
 
 #include <algorithm>
 #include <mutex>
@@ -7,11 +7,11 @@
 
 namespace covey {
 
-class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
+class HashQueue::Pieces : public std::enable_shared_from_this<Pieces> {
  public:
-  Pieces(Pool& cpu, Clock& clock) : cpu_(cpu), clock_(clock) {}
+  Pieces(Pool& cpu, Clock& clock, size_t lanes) : cpu_(cpu), clock_(clock), lanes_(lanes) {}
 
-  void add(Md5& digest, Blob bytes, std::function<void()> done) {
+  void add(LaneDigest& digest, Blob bytes, std::function<void()> done) {
     {
       const std::lock_guard lock(mutex_);
       waiting_.push_back({{&digest, bytes.view()}, std::move(bytes), std::move(done)});
@@ -32,7 +32,7 @@ class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
   static constexpr size_t kStepBytes = 32 * kKiB;  // a new piece waits so long for its lane
 
   struct Piece {
-    Md5::Input left;
+    LaneDigest::Input left;
     Blob bytes;
     std::function<void()> done;
   };
@@ -55,7 +55,7 @@ class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
       });
       return;
     }
-    while (turns_ * kMd5LanesMax < count_) {
+    while (turns_ * lanes_ < count_) {
       ++turns_;
       auto turn = std::make_shared<Turn>();
       cpu_.submit([this, turn = turn.get()] { hash(*turn); },
@@ -68,13 +68,13 @@ class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
     for (bool through = false; !through;) {
       {
         const std::lock_guard lock(mutex_);
-        while (!waiting_.empty() && turn.size() < kMd5LanesMax)
+        while (!waiting_.empty() && turn.size() < lanes_)
           turn.splice(turn.end(), waiting_, waiting_.begin());
       }
-      std::array<Md5::Input, kMd5LanesMax> inputs;
+      std::array<LaneDigest::Input, kHashLanesMax> inputs;
       std::transform(turn.begin(), turn.end(), inputs.begin(),
                      [](const Piece& piece) { return piece.left; });
-      Md5::update_together({inputs.data(), turn.size()}, kStepBytes);
+      LaneDigest::update_together({inputs.data(), turn.size()}, kStepBytes);
       through = turn.empty();
       for (size_t i = 0; Piece & piece : turn) {
         piece.left = inputs[i++];
@@ -100,6 +100,7 @@ class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
 
   Pool& cpu_;
   Clock& clock_;
+  const size_t lanes_;    // of one turn
   TimePoint idle_until_;  // at the latest, for the sake of company
   bool has_timer_ = false;
   size_t count_ = 0, turns_ = 0;  // pieces that are not through; jobs on the pool
@@ -107,20 +108,21 @@ class Md5Queue::Pieces : public std::enable_shared_from_this<Pieces> {
   std::list<Piece> waiting_;  // under mutex_
 };
 
-Md5Queue::Md5Queue(Pool& cpu, Clock& clock) : pieces_(std::make_shared<Pieces>(cpu, clock)) {}
+HashQueue::HashQueue(Pool& cpu, Clock& clock, const LaneHash& hash)
+    : pieces_(std::make_shared<Pieces>(cpu, clock, hash.lanes)) {}
 
-Md5Queue::Upload::Upload(Md5Queue& queue)
+HashQueue::Upload::Upload(HashQueue& queue)
     : pieces_(queue.pieces_),
       seen_(pieces_->uploads.insert(pieces_->uploads.begin(), pieces_->now())) {}
 
-Md5Queue::Upload::~Upload() { pieces_->uploads.erase(seen_); }
+HashQueue::Upload::~Upload() { pieces_->uploads.erase(seen_); }
 
-void Md5Queue::Upload::submit(Md5& digest, Blob piece, std::function<void()> done) {
+void HashQueue::Upload::submit(LaneDigest& digest, Blob piece, std::function<void()> done) {
   *seen_ = pieces_->now();
   pieces_->uploads.splice(pieces_->uploads.begin(), pieces_->uploads, seen_);
   pieces_->add(digest, std::move(piece), std::move(done));
 }
 
-Pool& Md5Queue::pool() const { return pieces_->pool(); }
+Pool& HashQueue::pool() const { return pieces_->pool(); }
 
 }  // namespace covey
