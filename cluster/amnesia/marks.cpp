@@ -83,6 +83,12 @@ uint64_t Marks::own_sequence() const {
   return in_run ? run_first_ - 1 : durable;
 }
 
+Task<void> Marks::changed_after(uint64_t count) {
+  if (changes_ != count) co_return;
+  news_.reset();
+  co_await news_.wait();
+}
+
 Task<void> Marks::run(Scope& scope) {
   bool told = false, go_on = true;
   while (go_on) {

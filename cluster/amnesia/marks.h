@@ -45,15 +45,19 @@ class Marks {
   // Counts changes: equal counts, equal marks.
   uint64_t changes() const { return changes_; }
 
+  // Completes at the next change after `count`, or at wake().
+  Task<void> changed_after(uint64_t count);
+
   // Writes what was heard, until stop is requested.
   Task<void> run(Scope& scope);
   // Lets run() see that stop was requested.
-  void wake() { something_.set(); }
+  void wake() { something_.set(), news_.set(); }
 
  private:
   void changed() {
     ++changes_;
     if (!something_.is_set()) something_.set();
+    if (!news_.is_set()) news_.set();
   }
   Task<Status> save();
 
@@ -63,7 +67,7 @@ class Marks {
   std::unordered_map<NodeId, Mark> saved_;  // what is durable
   uint64_t changes_ = 0;
   KvVersion run_first_ = 0, run_last_ = 0;  // the last unbroken run of batches with marks alone
-  Event something_;
+  Event something_, news_;                  // for run(), and for changed_after()
 };
 
 }  // namespace covey

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/async/beat.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
 
@@ -190,15 +189,14 @@ void Witness::hear(const WitnessRequest& request) {
 
 Task<void> Witness::tell_others() {
   uint64_t last_told = 0;
-  for (int turn = 0;; ++turn) {
-    const TimePoint now = runtime_.clock.now();
-    bool go_on = co_await scope_.sleep(runtime_.clock, on_beat(now, kHeardEvery) - now);
+  // Much to tell is told less often.
+  for (Duration pause{0};; pause = (1 + marks_.all().size() / 16) * (kHeardEvery - kHeardAfter)) {
+    bool go_on = co_await scope_.sleep(runtime_.clock, pause);
+    if (go_on) co_await marks_.changed_after(last_told);
+    go_on = co_await scope_.sleep(runtime_.clock, kHeardAfter);
     if (!go_on) co_return;
     auto layout = topology_->layout();
-    // Much to tell is told less often.
-    const int every = 1 + static_cast<int>(marks_.all().size() / 16);
-    if (!layout || !start_check_.cleared() || turn % every != 0 || last_told == marks_.changes())
-      continue;
+    if (!layout || !start_check_.cleared()) continue;
     last_told = marks_.changes();
     WitnessRequest hint;
     hint.ask = WitnessAsk::kHeard;

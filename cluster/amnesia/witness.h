@@ -25,7 +25,10 @@
 
 namespace covey {
 
-inline constexpr Duration kHeardEvery = std::chrono::seconds(1);
+// The others are told after the answers to a write have come, and before they write their own notes
+// of it. So one write costs each node one note.
+inline constexpr Duration kHeardAfter = kMarksWithin / 2;
+inline constexpr Duration kHeardEvery = std::chrono::milliseconds(500);  // at most
 
 class Witness final : public Peers {
  public:

@@ -190,6 +190,24 @@ TEST_CASE("nodes that lost power all at once clear one another") {
   }
 }
 
+TEST_CASE("a write costs each node one note, also of what it hears from the others") {
+  WitnessCluster cluster(3);
+  cluster.start_all();
+  cluster.loop.run_for(5s);
+  const uint64_t before = cluster.at(1).kv->durable_sequence();
+  constexpr uint64_t kWrites = 20;
+  for (uint64_t i = 0; i < kWrites; ++i) {
+    WriteBatch own;
+    own.put("row", "of the holder");
+    REQUIRE(cluster.loop.run(cluster.at(0).kv->write(std::move(own))).has_value());
+    EXPECT((cluster.keep(0, 1) && cluster.keep(0, 2)));
+    cluster.loop.run_for(1s);
+    EXPECT(cluster.at(1).witness->marks().of(node_id(2)) ==
+           cluster.at(0).witness->marks().of(node_id(2)));
+  }
+  EXPECT(cluster.at(1).kv->durable_sequence() - before == 2 * kWrites);
+}
+
 TEST_CASE("a majority suffices, less does not, and one node needs nobody") {
   WitnessCluster cluster(3);
   cluster.start_all();
