@@ -260,7 +260,7 @@ std::string missing_at_start(const std::string& folder) {
       source = "UUID=" + link.path().filename().string();
   return fmt::format(
       "{} is not mounted when the box starts again, unless /etc/fstab has a line for it: {} {} {} "
-      "defaults,noatime,nofail 0 2",
+      "defaults,noatime,lazytime,nofail 0 2",
       mount.point, source, mount.point, mount.type);
 }
 

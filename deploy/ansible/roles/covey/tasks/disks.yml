@@ -21,7 +21,7 @@
   ansible.builtin.lineinfile:
     path: /etc/fstab
     regexp: '^\S+\s+{{ covey_disk.path | regex_escape }}\s'
-    line: "{{ covey_disk_token }} {{ covey_disk.path }} auto noatime,nofail 0 2"
+    line: "{{ covey_disk_token }} {{ covey_disk.path }} auto noatime,lazytime,nofail 0 2"
     create: true
     mode: "0644"
   loop: "{{ covey_disks }}"
