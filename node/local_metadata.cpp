@@ -107,7 +107,8 @@ void LocalMetadata::start(Jobs& jobs) {
   if (damaged_) on_damage(*damaged_);
   jobs.start(scope_, snapshots_->job());
   jobs.start(scope_, verifier_->job());
-  jobs.start(scope_, compactor_.emplace(runtime_, lmdb_of(*kv_), config_.meta_dir).job());
+  const Compactor::Troubles troubles{[this] { verifier_->ask(); }, fatal_};
+  jobs.start(scope_, compactor_.emplace(runtime_, lmdb_of(*kv_), config_.meta_dir, troubles).job());
 }
 
 Task<void> LocalMetadata::close() {

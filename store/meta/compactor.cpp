@@ -57,6 +57,8 @@ Task<Status> Compactor::pass(Scope& scope) {
   if (done) done = co_await compaction.run(std::move(go_on));
   running_ = false;
   not_before_ = runtime_.clock.after(kCompactPause);
+  if (!done && compaction.is_in_doubt()) troubles_.fatal(done.error());
+  if (done.is(ErrorCode::kCorrupt)) troubles_.check();
   if (!done) co_return done.is(ErrorCode::kCancelled) ? Status() : done;
   const RowSpace after = lmdb_.space();
   log_info("the metadata file was compacted from {} to {}",

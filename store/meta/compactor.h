@@ -19,9 +19,14 @@ bool is_worth_compacting(RowSpace space);
 
 class Compactor {
  public:
+  struct Troubles {
+    // The damage may be the copy's. A check tells whether the file in use has it.
+    std::function<void()> check;
+    std::function<void(const Error&)> fatal;  // as in KvOptions
+  };
   // Everything outlives it. `dir` holds LMDB's file.
-  Compactor(Runtime runtime, Lmdb& lmdb, std::string dir)
-      : runtime_(runtime), lmdb_(lmdb), dir_(std::move(dir)) {}
+  Compactor(Runtime runtime, Lmdb& lmdb, std::string dir, Troubles troubles)
+      : runtime_(runtime), lmdb_(lmdb), dir_(std::move(dir)), troubles_(std::move(troubles)) {}
 
   Job job();
 
@@ -33,6 +38,7 @@ class Compactor {
   Runtime runtime_;
   Lmdb& lmdb_;
   std::string dir_;
+  Troubles troubles_;
   TimePoint not_before_;
   bool running_ = false;
   uint64_t copied_bytes_ = 0;

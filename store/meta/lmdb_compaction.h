@@ -28,6 +28,8 @@ class LmdbCompaction {
   Task<Status> run(AfterStep after_step);
   // Lmdb calls it after each fold, before it gives its turn up.
   Task<void> follow(std::shared_ptr<const MemTable> rows, FoldPosition position, Status folded);
+  // It has failed so that nobody knows which file a start would find.
+  bool is_in_doubt() const { return !lmdb_.file_in_doubt_; }
   bool is_replacing() const { return is_replacing_; }
 
  private:

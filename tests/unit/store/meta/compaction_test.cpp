@@ -176,8 +176,12 @@ TEST_CASE("a copy that lacks rows does not take the place of the file") {
     pages.seekp(static_cast<std::streamoff>(at + 12)).write(one_less.data(), 2);
   }
   pages.close();
-  const Status done = t.compact(take_next_step);
+  bool asks_for_check = false;
+  Compactor compactor(t.host.runtime(), *t.lmdb, "/", {[&] { asks_for_check = true; }, nullptr});
+  Scope scope;
+  const Status done = t.loop.run(compactor.job().pass(scope));
   REQUIRE(done.is(ErrorCode::kCorrupt));
+  EXPECT(asks_for_check);
   EXPECT(done.error().message.find("were found in it") != std::string::npos);
   EXPECT(t.size() == before);
 }
