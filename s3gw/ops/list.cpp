@@ -107,7 +107,7 @@ void write_object(XmlWriter& xml, const Page& page, const ListedObject& info,
                   std::string_view element, OwnerWriter* owners,
                   const ListedVersion* version = nullptr) {
   std::string& out = xml.text();
-  out.append("<").append(element).append("><Key>");
+  RowText(out, element.size() + 8) << "<" << element << "><Key>";
   append_key(out, page, info.key);
   out.append("</Key>");
   if (version) {
@@ -116,10 +116,10 @@ void write_object(XmlWriter& xml, const Page& page, const ListedObject& info,
   }
   write_details(out, info);
   if (owners) owners->write(xml, "Owner", info.owner);
-  out.append("<StorageClass>");
-  out.append(info.storage_class.empty() ? "STANDARD" : info.storage_class);
-  out.append("</StorageClass></");
-  out.append(element).append(">");
+  const std::string_view name =
+      info.storage_class.empty() ? "STANDARD" : std::string_view(info.storage_class);
+  RowText(out, name.size() + element.size() + 32)
+      << "<StorageClass>" << name << "</StorageClass></" << element << ">";
 }
 
 void write_common_prefixes(XmlWriter& xml, const Page& page) {

@@ -2,6 +2,7 @@
 // per shard; all streams that have run dry are refilled at the same time (refill).
 #pragma once
 
+#include <cmath>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,9 +25,10 @@ struct ShardStream {
 };
 
 // How many items the first request to each shard asks for. A page is spread evenly over the shards;
-// asking for a little more than the share avoids most second requests.
+// asking for three standard deviations more than the share avoids most second requests.
 inline size_t first_share(size_t limit, size_t shards) {
-  return std::min(limit + 1, limit / shards * 5 / 4 + 24);
+  const size_t share = limit / shards;
+  return std::min(limit + 1, share + static_cast<size_t>(3 * std::sqrt(share)) + 4);
 }
 
 // The first key that a page of objects, versions or uploads may show. If the marker is a common
