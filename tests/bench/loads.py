@@ -10,6 +10,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
 from local import TREE  # noqa: E402
 
 BENCH = os.environ.get("S3_BENCH", os.path.join(TREE, "build", "release", "tests", "bench", "s3_bench"))
+# For OpenSSL and for Go. Garage does not use AES.
+WITHOUT_AES = {"OPENSSL_ia32cap": "~0x200000200000000:~0x0", "GODEBUG": "cpu.aes=off"}
 
 
 def load(cluster, **options):

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from cgroups import Cgroups
 from local import served
 from process import OwnNode, set_lines
 
@@ -34,27 +35,14 @@ def work(node):
 
 @pytest.fixture
 def limited():
-    """Makes a cgroup with a limit below the test's own, and one without a limit in it. Returns a command that enters the inner one."""
-    made = []
-
-    def make(controller, v1, v2):
-        groups = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
-        hierarchy = next((names for names in groups if controller in names.split(",")), "")
-        outer = pathlib.Path("/sys/fs/cgroup", hierarchy, groups[hierarchy].lstrip("/"), f"covey-test-{os.getpid()}")
-        file, limit = v1 if hierarchy else v2
+    def make(*how):
         try:
-            for folder in (outer, outer / "inner"):
-                if folder not in made:
-                    folder.mkdir()
-                    made.append(folder)
-            (outer / file).write_text(limit)
+            return cgroups.limit(*how)
         except OSError as e:
             pytest.skip(f"no cgroup can be made: {e}")
-        return ["sh", "-c", 'echo $$ >"$0" && exec "$@"', outer / "inner" / "cgroup.procs"]
 
-    yield make
-    for folder in reversed(made):
-        folder.rmdir()
+    with Cgroups() as cgroups:
+        yield make
 
 
 def test_defaults_follow_the_cgroup(tmp_path, limited):

@@ -61,9 +61,12 @@ class OldStore:
     def client(self, key):
         return s3_client(self.url, key, verify=self.ca)
 
-    def start(self):
+    def launch(self):
         with open(os.path.join(self.dir, "log"), "a") as log:
             self.process = subprocess.Popen(self.command(), env=self.env, cwd=self.dir, stdout=log, stderr=log)
+
+    def start(self):
+        self.launch()
         self.wait_ready()
 
     def wait_ready(self):
@@ -172,22 +175,30 @@ class SeaweedFs(OldStore):
 
 
 class Garage(OldStore):
+    engine, copies = "sqlite", 1
+
     def __init__(self):
         super().__init__()
         self.key = {"access_key": f"GK{secrets.token_hex(12)}", "secret_key": secrets.token_hex(32)}
-        self.is_set_up = False
+        self.is_set_up, self.rpc_secret = False, secrets.token_hex(32)
+
+    def members(self):
+        return [self]
+
+    def launch(self):
         self.env["GARAGE_CONFIG_FILE"] = self.write("garage.toml", f"""
             metadata_dir = "{self.dir}/meta"
             data_dir = "{self.dir}/data"
-            db_engine = "sqlite"
-            replication_factor = 1
+            db_engine = "{self.engine}"
+            replication_factor = {self.copies}
             rpc_bind_addr = "127.0.0.1:{self.port + 1}"
             rpc_public_addr = "127.0.0.1:{self.port + 1}"
-            rpc_secret = "{secrets.token_hex(32)}"
+            rpc_secret = "{self.rpc_secret}"
             [s3_api]
             s3_region = "us-east-1"
             api_bind_addr = "127.0.0.1:{self.port}"
             """)
+        super().launch()
 
     def command(self):
         return [program("garage"), "server"]
@@ -197,8 +208,12 @@ class Garage(OldStore):
 
     def wait_ready(self):
         if not self.is_set_up:
-            wait_until("Garage answers", lambda: self.garage("status", check=False).returncode == 0)
-            self.garage("layout", "assign", "--zone", "here", "--capacity", "10G", self.garage("node", "id", "--quiet").stdout[:16])
+            for zone, node in enumerate(self.members()):
+                wait_until("Garage answers", lambda node=node: node.garage("status", check=False).returncode == 0)
+                name = node.garage("node", "id", "--quiet").stdout.strip()
+                for earlier in self.members()[:zone]:
+                    earlier.garage("node", "connect", name)
+                self.garage("layout", "assign", "--zone", f"zone{zone}", "--capacity", "10G", name[:16])
             self.garage("layout", "apply", "--version", "1")
             self.garage("key", "import", "--yes", self.key["access_key"], self.key["secret_key"])
             self.garage("key", "allow", "--create-bucket", self.key["access_key"])
