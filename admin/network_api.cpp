@@ -219,6 +219,9 @@ void NetworkApi::tell(MetricText& out) {
       out.line({{"peer", member.meta.name}, {"way", way_of(sources_.links.path(member.id))}}, 1);
   out.add("covey_relayed_bytes_total", "Bytes that this node has passed on between other nodes.",
           sources_.links.relay_port().tunnels().relayed_bytes());
+  out.add("covey_data_connection_bytes_total",
+          "Bytes of encrypted blocks that this node has written or read at others without TLS.",
+          sources_.links.data_bytes());
 }
 
 }  // namespace covey

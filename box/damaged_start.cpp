@@ -59,7 +59,7 @@ Task<Result<bool>> DamagedStart::run() {
       "whether they can refill it",
       why_);
   auto rpc = parse_listen(config_.listen_rpc);
-  PeersOptions options{runtime_.loop, runtime_.clock, identity, secrets, *rpc};
+  PeersOptions options{*UvLoop::current(), identity, secrets, *rpc};
   options.relay_listen = relay_address(config_);
   peers_ = make_grpc_peers(std::move(options));
   CO_TRY_STATUS(peers_->start());

@@ -54,6 +54,7 @@ struct Config {
   std::string secret_file = "secret";
   std::string secret_file_key;     // SecretPlace::key_from
   std::vector<std::string> seeds;  // gossip addresses, host:port
+  bool tls_for_blocks = false;     // also for those that are encrypted at rest
   bool broadcast = true;           // looks for other nodes on its networks if it hears too few
   bool auto_layout = true;
   uint64_t repair_bandwidth = 0;  // bytes a second; 0: no limit

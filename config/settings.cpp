@@ -261,6 +261,10 @@ std::vector<Setting> network_settings() {
       {"broadcast", by_default("true"), kReload,
        "A node that hears too few others looks for them by a datagram to its networks.",
        "true or false", boolean(&Config::broadcast)},
+      {"tls_for_blocks", by_default("false"), kRestart,
+       "Blocks that are encrypted at rest take TLS to and from this node, too. That gives them "
+       "forward secrecy, and costs CPU time.",
+       "true or false", boolean(&Config::tls_for_blocks)},
       {"advertise", for_example(R"("192.168.1.8")"), kRestart,
        "The names or addresses at which other nodes reach this one. Unset: the node finds them "
        "out.",

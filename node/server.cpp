@@ -25,6 +25,7 @@
 #include "node/node_metrics.h"
 #include "node/node_views.h"
 #include "node/store_admin.h"
+#include "store/crypt/aes_instructions.h"
 #include "store/erasure/service.h"
 
 namespace covey {
@@ -102,8 +103,10 @@ Task<Status> Server::start() {
 
 Status Server::open_peers() {
   auto rpc = parse_listen(config_.listen_rpc);
-  PeersOptions options{loop_, loop_, local_.identity(), secrets_, *rpc};
+  PeersOptions options{loop_, local_.identity(), secrets_, *rpc};
   options.relay_listen = relay_address(config_);
+  options.data_connections = !config_.tls_for_blocks;
+  options.has_aes = has_aes_instructions();
   options.on_path_change = [this](NodeId node) {
     if (scope_.stop_requested()) return;
     if (peers_->connected(node)) gossip_.gossip().connected(node);

@@ -40,6 +40,8 @@ struct PeerMessage {
   std::string head;
   Blob body;
   bool body_back = false;  // in a request: the answer will have a body
+  // In a request: its body and the answer's are encrypted under a key that only members can know.
+  bool sealed = false;
 };
 
 // Serves one PeerService on this node.

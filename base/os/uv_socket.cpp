@@ -5,6 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -13,8 +14,7 @@
 namespace covey {
 namespace {
 
-constexpr int kAcceptBacklog = 128;
-constexpr int kUndeliveredMsMax = 20'000;
+constexpr auto kUndeliveredMax = std::chrono::seconds(20);
 constexpr Duration kOutOfFilesPause = std::chrono::milliseconds(100);
 
 struct SocketName {
@@ -67,7 +67,7 @@ Result<int> listen_on(const Address& address) {
   if (fd < 0) return socket_error(errno);
   set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-  if (::bind(fd, name.get(), name.size) == 0 && ::listen(fd, kAcceptBacklog) == 0) return fd;
+  if (::bind(fd, name.get(), name.size) == 0 && ::listen(fd, SOMAXCONN) == 0) return fd;
   const int error = errno;
   ::close(fd);
   return socket_error(error);
@@ -82,7 +82,7 @@ uint16_t local_port(int fd) {
 
 Socket::Socket(Sockets& owner, int fd) : owner_(owner), fd_(fd), closed_(owner.closed_) {
   set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-  set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kUndeliveredMsMax);
+  limit_undelivered(kUndeliveredMax);
   auto poll = std::make_unique<uv_poll_t>();
   if (uv_poll_init(owner.loop_.uv(), poll.get(), fd) == 0) {
     poll->data = this;
@@ -96,7 +96,7 @@ Socket::Socket(Sockets& owner, int fd) : owner_(owner), fd_(fd), closed_(owner.c
 Socket::~Socket() {
   owner_.open_.erase(this);
   poll_.reset();
-  ::close(fd_);
+  if (fd_ >= 0) ::close(fd_);
 }
 
 void Socket::watch() {
@@ -138,35 +138,80 @@ Task<Result<SocketRef>> Socket::accept() {
   }
 }
 
+Result<size_t> Socket::receive(std::span<char> into, int flags) {
+  const ssize_t size = ::recv(fd_, into.data(), into.size(), flags);
+  if (size > 0) return static_cast<size_t>(size);
+  if (size == 0) return fail(ErrorCode::kUnavailable, "the other side closed the connection");
+  if (errno != EAGAIN && errno != EINTR) return socket_error(errno);
+  return 0;
+}
+
 // It waits first, so that a busy socket leaves the others their turn.
 Task<Result<size_t>> Socket::read_some(std::span<char> into, TimePoint deadline) {
   for (;;) {
     CO_TRY_STATUS(co_await wait(UV_READABLE, deadline));
-    const ssize_t size = ::recv(fd_, into.data(), into.size(), 0);
-    if (size > 0) co_return static_cast<size_t>(size);
-    if (size == 0) co_return fail(ErrorCode::kUnavailable, "the other side closed the connection");
-    if (errno != EAGAIN && errno != EINTR) co_return socket_error(errno);
+    CO_TRY(const size_t size, receive(into));
+    if (size > 0) co_return size;
   }
+}
+
+Task<Result<char>> Socket::peek(TimePoint deadline) {
+  for (char next = 0;;) {
+    CO_TRY_STATUS(co_await wait(UV_READABLE, deadline));
+    CO_TRY(const size_t size, receive({&next, 1}, MSG_PEEK));
+    if (size > 0) co_return next;
+  }
+}
+
+Task<Status> Socket::fill(std::span<char> into, TimePoint deadline) {
+  while (!into.empty()) {
+    CO_TRY(const size_t size, receive(into));
+    into = into.subspan(size);
+    if (into.empty()) break;
+    CO_TRY_STATUS(co_await wait(UV_READABLE, deadline));
+  }
+  co_return Status();
 }
 
 Task<Result<std::string>> Socket::read(size_t size, TimePoint deadline) {
   std::string bytes(size, '\0');
-  for (std::span<char> rest(bytes); !rest.empty();) {
-    CO_TRY(const size_t got, co_await read_some(rest, deadline));
-    rest = rest.subspan(got);
-  }
+  CO_TRY_STATUS(co_await wait(UV_READABLE, deadline));
+  CO_TRY_STATUS(co_await fill(bytes, deadline));
   co_return bytes;
 }
 
 Task<Status> Socket::write(std::string_view bytes, TimePoint deadline) {
-  while (!bytes.empty()) {
-    const ssize_t size = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  co_return co_await write_parts({&bytes, 1}, deadline);
+}
+
+Task<Status> Socket::write_parts(std::span<std::string_view> parts, TimePoint deadline) {
+  for (;;) {
+    std::array<iovec, kSocketPartsMax> vectors{};
+    msghdr message{};
+    message.msg_iov = vectors.data();
+    for (const std::string_view part : parts)
+      vectors.at(message.msg_iovlen++) = {const_cast<char*>(part.data()), part.size()};
+    const ssize_t size = ::sendmsg(fd_, &message, MSG_NOSIGNAL);
     if (size < 0 && errno != EAGAIN && errno != EINTR) co_return socket_error(errno);
-    if (size > 0) bytes.remove_prefix(static_cast<size_t>(size));
-    if (bytes.empty()) break;
+    size_t sent = size < 0 ? 0 : static_cast<size_t>(size), left = 0;
+    for (std::string_view& part : parts) {
+      const size_t of_part = std::min(sent, part.size());
+      part.remove_prefix(of_part);
+      sent -= of_part, left += part.size();
+    }
+    if (left == 0) co_return Status();
     CO_TRY_STATUS(co_await wait(UV_WRITABLE, deadline));
   }
-  co_return Status();
+}
+
+void Socket::limit_undelivered(std::chrono::milliseconds most) const {
+  set_option(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(most.count()));
+}
+
+int Socket::release() {
+  closed_ = true;
+  poll_.reset();
+  return std::exchange(fd_, -1);
 }
 
 void Socket::close() {

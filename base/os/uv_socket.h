@@ -21,6 +21,8 @@ Result<int> listen_on(const Address& address);
 // The port of a bound socket. Any thread.
 uint16_t local_port(int fd);
 
+inline constexpr size_t kSocketPartsMax = 4;
+
 class Sockets;
 
 // One task at a time may read, and one may write. Errors: kTimeout, kUnavailable (closed or
@@ -36,15 +38,27 @@ class Socket : public std::enable_shared_from_this<Socket> {
   Task<Result<std::shared_ptr<Socket>>> accept();
   // At least one byte.
   Task<Result<size_t>> read_some(std::span<char> into, TimePoint deadline);
+  // The next byte, which stays unread.
+  Task<Result<char>> peek(TimePoint deadline);
+  // All of `into`. It does not wait for bytes that are there, and so leaves nobody else a turn.
+  Task<Status> fill(std::span<char> into, TimePoint deadline);
   Task<Result<std::string>> read(size_t size, TimePoint deadline);
   Task<Status> write(std::string_view bytes, TimePoint deadline);
+  // Uses `parts` up. REQUIRES: at most kSocketPartsMax of them.
+  Task<Status> write_parts(std::span<std::string_view> parts, TimePoint deadline);
   // Ends the operations that wait, and fails later ones. What was written still leaves.
   void close();
+  // The connection breaks when the other side takes nothing for so long. Default: 20 s.
+  void limit_undelivered(std::chrono::milliseconds most) const;
+  // Gives the descriptor to the caller. REQUIRES: no operation waits, and none follows.
+  int release();
   Address peer() const;
 
  private:
   friend class Sockets;
   Task<Status> wait(uv_poll_event event, TimePoint deadline);
+  // 0: nothing is there now.
+  Result<size_t> receive(std::span<char> into, int flags = 0);
   void watch();
 
   Sockets& owner_;

@@ -6,6 +6,7 @@
 
 #include "base/core/log.h"
 #include "base/core/node_names.h"
+#include "peer/data/data_server.h"
 #include "peer/grpc/link.h"
 
 namespace covey {
@@ -35,13 +36,15 @@ class GrpcPeersImpl final : public GrpcPeers {
   explicit GrpcPeersImpl(PeersOptions options)
       : options_(std::move(options)),
         transport_(options_.loop),
-        routes_(options_.loop, options_.clock, transport_, *this, scope_) {
+        routes_(options_.loop, options_.loop, transport_, *this, scope_),
+        sockets_(options_.loop),
+        data_(options_.loop, sockets_, scope_, std::bind_front(&GrpcPeersImpl::on_bulk, this)) {
     serve(PeerService::kRelay, routes_);
   }
   ~GrpcPeersImpl() override { CHECK(stopped_ || !started_); }
 
   NodeId self() const override { return options_.identity.id; }
-  uint16_t port() const override { return server_ ? server_->port() : 0; }
+  uint16_t port() const override { return port_; }
   void serve(PeerService service, PeerHandler& handler) override {
     handlers_.at(static_cast<size_t>(service)) = &handler;
   }
@@ -58,10 +61,22 @@ class GrpcPeersImpl final : public GrpcPeers {
     events.bulk = [this](NodeId from, BulkMessage request, std::function<void(BulkMessage)> reply) {
       on_bulk(from, std::move(request), std::move(reply));
     };
-    TRY(server_, transport_.listen(*tls_, options_.listen, routes_.local_server(),
-                                   options_.protocol, std::move(events)));
+    const Result<int> listener = listen_on(options_.listen);
+    if (!listener)
+      return fail(ErrorCode::kUnavailable,
+                  fmt::format("cannot listen for other nodes on {} ({}): is the port taken? Change "
+                              "`rpc_listen` in covey.toml",
+                              options_.listen.str(), listener.error().message));
+    port_ = local_port(*listener);
+    server_ = transport_.serve(*tls_, options_.protocol, std::move(events));
     started_ = true;
     routes_.port().start();
+    const RelayPort::Greeter greeter = std::bind_front(&GrpcPeersImpl::greet, this);
+    routes_.port().accept(*listener, greeter);
+    if (const Result<int> local = listen_on(routes_.local_server()))
+      routes_.port().accept(*local, greeter);
+    else
+      log_warn("cannot open a Unix socket: nodes that cannot dial this one do not reach it");
     const Status relays =
         options_.relay_listen ? routes_.port().listen(*options_.relay_listen) : Status();
     if (!relays)
@@ -88,6 +103,7 @@ class GrpcPeersImpl final : public GrpcPeers {
   }
   GossipConnections& gossip() override { return routes_; }
   RelayPort& relay_port() override { return routes_.port(); }
+  uint64_t data_bytes() const override { return data_bytes_; }
 
   Status set_secrets(const SecretRing& secrets) override {
     TRY(TlsMaterial tls, make_tls(options_.identity, secrets));
@@ -137,6 +153,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     if (std::exchange(stopping_, true)) co_return;
     scope_.request_stop();
     for (auto& [id, link] : links_) link->stop();
+    sockets_.close_all();
     for (auto& [id, link] : links_) co_await link->drained();
     if (server_) co_await server_->stop();
     co_await scope_.join();
@@ -146,9 +163,31 @@ class GrpcPeersImpl final : public GrpcPeers {
   }
 
  private:
+  // A connection to the port for calls, on the relay port's thread.
+  Task<void> greet(SocketRef socket, TimePoint deadline) {
+    const Result<char> first = co_await socket->peek(deadline);
+    if (!first) co_return;
+    if (*first != kDataMark) co_return server_->adopt(socket->release());
+    const auto greeting = co_await socket->read(1 + kTicketBytes, deadline);
+    if (greeting) data_.arrive(greeting->substr(1), socket->release());
+  }
+
+  Result<PeerMessage> grant_data(std::weak_ptr<FrameStream> stream, NodeId from,
+                                 std::string_view request) {
+    if (!options_.data_connections) return fail(ErrorCode::kUnavailable, "it has tls_for_blocks");
+    auto is_open = [stream = std::move(stream)] {
+      const auto alive = stream.lock();
+      return alive && alive->is_open();
+    };
+    PeerMessage answer;
+    TRY(answer.head, data_.grant(from, options_.has_aes && request.starts_with('\1'), is_open));
+    return answer;
+  }
+
   std::unique_ptr<Link> new_link(NodeId node) {
-    Dialer::Context context{routes_, options_.clock, tls_, options_.protocol};
-    return std::make_unique<Link>(std::move(context), node, ++links_made_ << 32);
+    Dialer::Context context{routes_, options_.loop, tls_, options_.protocol};
+    const DataOptions data{sockets_, options_.data_connections, options_.has_aes, data_bytes_};
+    return std::make_unique<Link>(std::move(context), data, node, ++links_made_ << 32);
   }
 
   // Returns the link that the node had before.
@@ -186,9 +225,9 @@ class GrpcPeersImpl final : public GrpcPeers {
     link->dialer().expect(links_[node]->path().route.value_or(PeerRoute()).kind);
     link->dialer().limit(worst);
     link->addresses_changed();
-    const TimePoint until = options_.clock.after(kRenewedWithin);
-    while (!link->up() && links_[node]->up() && options_.clock.now() < until && !stopping_)
-      co_await options_.clock.sleep(kRenewPoll);
+    const TimePoint until = options_.loop.after(kRenewedWithin);
+    while (!link->up() && links_[node]->up() && options_.loop.now() < until && !stopping_)
+      co_await options_.loop.sleep(kRenewPoll);
     link->dialer().limit(PeerRoute::Kind::kRelayed);
     co_return link;
   }
@@ -196,9 +235,9 @@ class GrpcPeersImpl final : public GrpcPeers {
   // Its calls may end first.
   Task<void> retire(std::unique_ptr<Link> link) {
     ++renewing_;
-    const TimePoint until = options_.clock.after(kRenewedDrain);
-    while (link->busy() && options_.clock.now() < until && !stopping_)
-      co_await options_.clock.sleep(kRenewPoll);
+    const TimePoint until = options_.loop.after(kRenewedDrain);
+    while (link->busy() && options_.loop.now() < until && !stopping_)
+      co_await options_.loop.sleep(kRenewPoll);
     link->stop();
     co_await link->drained();
     --renewing_;
@@ -218,7 +257,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     for (uint32_t tries = 0;; ++tries) {
       if (connection != links_[node]->connection()) tries = 0;
       connection = links_[node]->connection();
-      const bool go_on = co_await scope_.sleep(options_.clock, kTryBetterRoutes.pause(tries));
+      const bool go_on = co_await scope_.sleep(options_.loop, kTryBetterRoutes.pause(tries));
       const PeerPath now = links_[node]->path();
       if (!go_on || !now.up || !now.route->is_tunnel()) break;
       const uint64_t change = secrets_change_;
@@ -252,6 +291,9 @@ class GrpcPeersImpl final : public GrpcPeers {
       if (entry.kind() == wire::Entry::TELL) {
         if (scope_.running() < 2 * kPeerRequestsMax)
           scope_.spawn(hear(service, from, message_of(entry)));
+      } else if (entry.service() == kDataService) {
+        Result<PeerMessage> grant = grant_data(stream, from, entry.head());
+        send(*stream, reply_entry(entry.id(), grant));
       } else if (running_[from] >= kPeerRequestsMax) {
         Result<PeerMessage> refused = fail(ErrorCode::kOverloaded, "this node has too much to do");
         send(*stream, reply_entry(entry.id(), refused));
@@ -304,8 +346,11 @@ class GrpcPeersImpl final : public GrpcPeers {
   PeersOptions options_;
   Transport transport_;
   Routes routes_;
+  Sockets sockets_;  // of data connections
+  DataServer data_;
+  uint16_t port_ = 0;
   std::shared_ptr<const TlsMaterial> tls_;
-  uint64_t secrets_change_ = 0, links_made_ = 0;
+  uint64_t secrets_change_ = 0, links_made_ = 0, data_bytes_ = 0;
   size_t renewing_ = 0;  // connections with older secrets that are still there
   std::array<PeerHandler*, kPeerServicesMax> handlers_{};
   std::unordered_map<NodeId, std::unique_ptr<Link>> links_;

@@ -25,14 +25,15 @@ inline constexpr Duration kRenewedWithin = std::chrono::seconds(5);
 inline constexpr Duration kRenewedDrain = std::chrono::seconds(15);
 
 struct PeersOptions {
-  Loop& loop;
-  Clock& clock;
+  UvLoop& loop;
   NodeIdentity identity;
   SecretRing secrets;
   Address listen;                     // port 0: any
   uint32_t protocol = kPeerProtocol;  // tests have others
   // Takes tunnels and gossip over TCP. Without it, nodes that cannot be dialled need another relay.
   std::optional<Address> relay_listen = {};
+  bool data_connections = true;                     // false: sealed bodies take TLS, too
+  bool has_aes = false;                             // instructions
   std::function<void(NodeId)> on_path_change = {};  // a connection has come or gone
 };
 
@@ -45,6 +46,8 @@ class GrpcPeers : public Peers {
   virtual PeerPath path(NodeId node) const = 0;
   virtual GossipConnections& gossip() = 0;
   virtual RelayPort& relay_port() = 0;
+  // Of the bodies that this node's calls have moved over data connections.
+  virtual uint64_t data_bytes() const = 0;
   // Listens and answers. REQUIRES: every handler has been registered. Errors: kUnavailable (the
   // port is taken), kIo (OpenSSL).
   virtual Status start() = 0;
@@ -54,7 +57,7 @@ class GrpcPeers : public Peers {
   // (OpenSSL): nothing has changed then.
   virtual Status set_secrets(const SecretRing& secrets) = 0;
   // No connection to another node was made with secrets older than the newest. Waiting for it takes
-  // kRenewedWithin and kRenewedDrain at the most.
+  // kRenewedWithin and kRenewedDrain at the most, and 10 s for a data connection that just opens.
   virtual bool renewed() const = 0;
   virtual bool connected(NodeId node) const = 0;
   // Ends all calls, waits for the handlers. Call it before destruction.

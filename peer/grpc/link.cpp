@@ -38,7 +38,7 @@ Result<PeerMessage> result_of(wire::Entry& entry, Blob body) {
   return message;
 }
 
-Link::Link(Dialer::Context context, NodeId peer, uint64_t first_connection)
+Link::Link(Dialer::Context context, const DataOptions& data, NodeId peer, uint64_t first_connection)
     : clock_(context.clock),
       routes_(context.routes),
       peer_(peer),
@@ -47,7 +47,8 @@ Link::Link(Dialer::Context context, NodeId peer, uint64_t first_connection)
               {.up = [this] { on_up(); },
                .frame = std::bind_front(&Link::on_frame, this),
                .down = std::bind_front(&Link::on_down, this),
-               .failed = [this] { on_failure(); }}) {
+               .failed = [this] { on_failure(); }}),
+      bulk_(clock_, data, peer, std::bind_front(&Link::ask_for_data, this, data.has_aes)) {
   idle_.set();
   last_logged_ = clock_.now() - kLogEvery;
 }
@@ -96,7 +97,7 @@ void Link::on_down(const std::string& why, uint64_t sent_through) {
   if (watch_timer_ != 0) clock_.cancel(std::exchange(watch_timer_, 0));
   if (on_change) on_change();
   on_failure();
-  for (BulkCall* call : bulk_) call->cancel();
+  bulk_.end();
   fail_calls(why, sent_through);
 }
 
@@ -204,24 +205,21 @@ Task<Result<PeerMessage>> Link::stream_call(PeerService service, std::string hea
 
 Task<Result<PeerMessage>> Link::bulk_call(PeerService service, PeerMessage request,
                                           TimePoint deadline) {
-  Duration timeout = deadline - clock_.now();
-  if (timeout <= Duration::zero())
+  if (deadline <= clock_.now())
     co_return fail(ErrorCode::kUnavailable, "the deadline had passed before the call");
   BulkMessage message;
   message.entry = make_entry(wire::Entry::REQUEST, 0, service, std::move(request.head));
   message.body = std::move(request.body);
-  Event done;
-  std::optional<Result<BulkMessage>> reply;
-  auto finish = [&done, &reply](Result<BulkMessage> result) {
-    reply = std::move(result);
-    done.set();
-  };
-  auto call = dialer_.connection().opened.channels->call(std::move(message), timeout, finish);
-  bulk_.insert(call.get());
-  co_await done.wait();  // gRPC ends the call at its deadline
-  bulk_.erase(call.get());
-  if (!*reply) co_return tl::unexpected<Error>(std::move(reply->error()));
-  co_return result_of((*reply)->entry, std::move((*reply)->body));
+  CO_TRY(BulkMessage reply, co_await bulk_.call(dialer_.connection().opened, std::move(message),
+                                                request.sealed, deadline));
+  co_return result_of(reply.entry, std::move(reply.body));
+}
+
+Task<Result<std::string>> Link::ask_for_data(bool has_aes, TimePoint deadline) {
+  std::string request(1, has_aes ? 1 : 0);
+  CO_TRY(PeerMessage grant, co_await stream_call(static_cast<PeerService>(kDataService),
+                                                 std::move(request), deadline));
+  co_return std::move(grant.head);
 }
 
 void Link::tell(PeerService service, std::string head) {
@@ -241,13 +239,14 @@ void Link::stop() {
     if (*timer != 0) clock_.cancel(std::exchange(*timer, 0));
   dialer_.stop();
   if (on_change) on_change();
-  for (BulkCall* call : bulk_) call->cancel();
+  bulk_.end();
   fail_calls("this node is stopping", ~0ull);
   settled_.set();
 }
 
 Task<void> Link::drained() {
   co_await dialer_.drained();
+  co_await bulk_.drained();
   co_await idle_.wait();
 }
 

@@ -6,12 +6,12 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 #include "base/async/clock.h"
 #include "base/async/event.h"
 #include "base/async/scope.h"
+#include "peer/grpc/bulk_calls.h"
 #include "peer/grpc/dialer.h"
 #include "proto/peers.h"
 
@@ -32,7 +32,7 @@ bool of_another_secret(std::string_view why);
 class Link {
  public:
   // Its connections are numbered from above `first_connection` on.
-  Link(Dialer::Context context, NodeId peer, uint64_t first_connection);
+  Link(Dialer::Context context, const DataOptions& data, NodeId peer, uint64_t first_connection);
   ~Link();
 
   // The stream has come or gone. A link without it is only a trial, and logs nothing.
@@ -63,6 +63,7 @@ class Link {
   Task<Status> ready(TimePoint deadline);
   Task<Result<PeerMessage>> stream_call(PeerService service, std::string head, TimePoint deadline);
   Task<Result<PeerMessage>> bulk_call(PeerService service, PeerMessage request, TimePoint deadline);
+  Task<Result<std::string>> ask_for_data(bool has_aes, TimePoint deadline);
   void on_up();
   void on_frame(std::vector<wire::Entry> entries);
   void on_down(const std::string& why, uint64_t sent_through);
@@ -71,13 +72,14 @@ class Link {
   void ping();
   void watch(bool pinged);
   void look_at_silence(bool pinged, TimePoint due);
-  size_t in_flight() const { return pending_.size() + bulk_.size(); }
+  size_t in_flight() const { return pending_.size() + bulk_.count(); }
 
   Clock& clock_;
   Routes& routes_;
   NodeId peer_;
   uint64_t first_connection_;
   Dialer dialer_;
+  BulkCalls bulk_;
   bool stopped_ = false;
   TimePoint dialling_since_, last_logged_;
   std::string logged_failure_;
@@ -85,7 +87,6 @@ class Link {
 
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, Pending*> pending_;
-  std::unordered_set<BulkCall*> bulk_;
   TimerId tell_timer_ = 0, watch_timer_ = 0;
   bool heard_ = false;  // a frame, since watch()
   Event idle_;          // set while there are no callers

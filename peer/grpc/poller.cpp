@@ -2,9 +2,24 @@
 
 #include <pthread.h>
 
+#include <chrono>
+
 #include "base/core/check.h"
 
+// gRPC does not install the header of these. Its own threads for timers would wake about twice a
+// second for each core, also when no timer runs.
+void grpc_timer_manager_set_threading(bool enabled);
+void grpc_timer_manager_tick();
+void grpc_timer_consume_kick();
+
 namespace covey {
+namespace {
+
+// The timers are for connecting and keepalive, so they may be late. The loop ends calls on time.
+constexpr auto kTimersIdleEvery = std::chrono::milliseconds(1000);
+constexpr auto kTimersBusyEvery = std::chrono::milliseconds(20);
+
+}  // namespace
 
 Batch::Batch(Done done) : done_(std::move(done)) {}
 
@@ -52,6 +67,7 @@ void Batch::send_status(grpc_status_code code, std::string text) {
 Poller::Poller() {
   prepare_grpc();
   grpc_init();
+  grpc_timer_manager_set_threading(false);
   queue_ = grpc_completion_queue_create_for_next(nullptr);
   thread_ = std::thread([this] { poll(); });
 }
@@ -83,9 +99,15 @@ void Poller::finish(void* tag, bool ok) {
 
 void Poller::poll() {
   pthread_setname_np(pthread_self(), "peers");
-  while (true) {
-    const grpc_event event =
-        grpc_completion_queue_next(queue_, gpr_inf_future(GPR_CLOCK_MONOTONIC), nullptr);
+  for (std::chrono::steady_clock::time_point ticked;;) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - ticked >= kTimersBusyEvery) {
+      ticked = now;
+      grpc_timer_consume_kick();
+      grpc_timer_manager_tick();
+    }
+    const grpc_event event = grpc_completion_queue_next(
+        queue_, gpr_time_from_millis(kTimersIdleEvery.count(), GPR_TIMESPAN), nullptr);
     if (event.type == GRPC_QUEUE_SHUTDOWN) return;
     if (event.type == GRPC_OP_COMPLETE) finish(event.tag, event.success != 0);
   }

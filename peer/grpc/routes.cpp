@@ -72,7 +72,7 @@ std::vector<PeerRoute> Routes::list(const NodeId& node) const {
 Result<Routes::Opened> Routes::open(const NodeId& node, const PeerRoute& route,
                                     const TlsMaterial& tls, uint32_t protocol) {
   if (!route.is_tunnel())
-    return Opened{nullptr, transport_.dial(tls, node, route.address, protocol)};
+    return Opened{nullptr, route.address, transport_.dial(tls, node, route.address, protocol)};
   Tunnels::EntranceEvents events;
   events.dialled = [this, node, route](Ticket ticket) {
     loop_.post([this, node, route, ticket] { want_tunnel(node, route, ticket); });
@@ -81,7 +81,7 @@ Result<Routes::Opened> Routes::open(const NodeId& node, const PeerRoute& route,
     loop_.post([this, node, route, why] { note_failure(node, route, why); });
   };
   TRY(Tunnels::Entrance entrance, port_.tunnels().open_entrance(node, std::move(events)));
-  return Opened{std::move(entrance.keeps_open),
+  return Opened{std::move(entrance.keeps_open), entrance.address,
                 transport_.dial(tls, node, entrance.address, protocol)};
 }
 

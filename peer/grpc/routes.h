@@ -21,7 +21,7 @@ class Routes final : public PeerHandler, public GossipConnections {
   Routes(Loop& loop, Clock& clock, Transport& transport, Peers& peers, Scope& scope)
       : loop_(loop), clock_(clock), transport_(transport), peers_(peers), scope_(scope) {}
   RelayPort& port() { return port_; }
-  // gRPC's server has to listen here, too.
+  // Tunnels end here, so the node has to take calls here, too.
   const Address& local_server() const { return local_server_; }
 
   // The usual one first. False: nothing has changed.
@@ -34,6 +34,7 @@ class Routes final : public PeerHandler, public GossipConnections {
 
   struct Opened {
     std::shared_ptr<void> entrance;  // of a tunnel
+    Address address;                 // what is dialled: the node, or that entrance
     std::unique_ptr<PeerChannels> channels;
   };
   // Errors: kUnavailable.

@@ -2,12 +2,22 @@
 
 #include <grpc/grpc_security.h>
 #include <grpc/support/alloc.h>
+#include <unistd.h>
 
 #include "base/async/event.h"
 #include "base/core/log.h"
 #include "peer/grpc/stream.h"
 
 namespace covey {
+
+// The same as grpc_core::TcpServerFdHandler, whose header gRPC does not install. In the unnamed
+// namespace, the compiler would conclude that nothing implements it.
+class GrpcAcceptor {
+ public:
+  virtual ~GrpcAcceptor() = default;
+  virtual void take(int listener, int fd, grpc_byte_buffer* read_already) = 0;
+};
+
 namespace {
 
 constexpr int kPingIntervalMinMs = 500;      // how often a peer may ping us
@@ -16,6 +26,19 @@ constexpr int kServerKeepaliveMs = 120'000;  // above the client's, whose pings 
 constexpr int kServerKeepaliveTimeoutMs = 20'000;
 constexpr int kIdleConnectionMs = 120'000;  // without any call; links keep a stream open
 constexpr size_t kGrpcMemoryBytesMax = 96 * kMiB;
+
+// For a port of this name, gRPC listens nowhere. It puts an object that takes connections where the
+// setting of the same name points.
+constexpr const char* kExternalPort = "external:covey";
+
+grpc_arg acceptor_setting(GrpcAcceptor*& acceptor) {
+  static constexpr grpc_arg_pointer_vtable kBorrowed{
+      [](void* pointer) { return pointer; }, [](void*) {},
+      [](void* a, void* b) { return a == b              ? 0
+                                    : std::less()(a, b) ? -1
+                                                        : 1; }};
+  return {GRPC_ARG_POINTER, const_cast<char*>(kExternalPort), {.pointer = {&acceptor, &kBorrowed}}};
+}
 
 // Certificates for each handshake anew: gRPC asks before every one.
 class RenewedCredentials {
@@ -103,16 +126,15 @@ class Server final : public PeerServer {
         methods_(protocol),
         events_(std::move(events)),
         trust_(tls.ca_keys),
-        credentials_(tls),
-        local_credentials_(tls) {}
+        credentials_(tls) {}
 
-  Status start(const Address& listen, const Address& local) {
+  void start() {
     const GrpcOwned<grpc_resource_quota, grpc_resource_quota_unref> quota(
         grpc_resource_quota_create("peers"));
     grpc_resource_quota_resize(quota.get(), kGrpcMemoryBytesMax);
     std::vector<grpc_arg> settings{
         quota_setting(*quota),
-        number_setting(GRPC_ARG_ALLOW_REUSEPORT, 0),
+        acceptor_setting(acceptor_),
         number_setting(GRPC_ARG_KEEPALIVE_TIME_MS, kServerKeepaliveMs),
         number_setting(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kServerKeepaliveTimeoutMs),
         number_setting(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1),
@@ -126,24 +148,22 @@ class Server final : public PeerServer {
     const grpc_channel_args all{settings.size(), settings.data()};
     server_.reset(grpc_server_create(&all, nullptr));
     grpc_server_register_completion_queue(server_.get(), poller_.queue(), nullptr);
-    port_ = grpc_server_add_http2_port(server_.get(), listen.str().c_str(), credentials_.get());
-    if (port_ == 0)
-      return fail(ErrorCode::kUnavailable,
-                  "cannot listen for other nodes on " + listen.str() +
-                      ": is the port taken? Change `rpc_listen` in covey.toml");
-    const std::string uri = local_uri(local);
-    if (grpc_server_add_http2_port(server_.get(), uri.c_str(), local_credentials_.get()) == 0)
-      log_warn("cannot open a Unix socket: nodes that cannot dial this one do not reach it");
+    (void)grpc_server_add_http2_port(server_.get(), kExternalPort, credentials_.get());
+    CHECK(acceptor_ != nullptr);
     grpc_server_start(server_.get());
     await_call();
-    return {};
   }
 
-  uint16_t port() const override { return static_cast<uint16_t>(port_); }
+  void adopt(int fd) override {
+    const std::lock_guard lock(acceptor_mutex_);
+    if (acceptor_)
+      acceptor_->take(-1, fd, nullptr);
+    else
+      ::close(fd);
+  }
 
   void renew(const TlsMaterial& tls) override {
     credentials_.renew(tls);
-    local_credentials_.renew(tls);
     trust_.set(tls.ca_keys);
     std::lock_guard lock(mutex_);
     for (const auto& weak : streams_)
@@ -151,6 +171,10 @@ class Server final : public PeerServer {
   }
 
   Task<void> stop() override {
+    {
+      const std::lock_guard lock(acceptor_mutex_);
+      acceptor_ = nullptr;
+    }
     Event stopped;
     auto* tag = new Batch([&](Batch&, bool) { loop_.post([&stopped] { stopped.set(); }); });
     grpc_server_shutdown_and_notify(server_.get(), poller_.queue(), tag);
@@ -234,22 +258,21 @@ class Server final : public PeerServer {
   PeerMethods methods_;
   const ServerEvents events_;
   Trust trust_;
-  RenewedCredentials credentials_, local_credentials_;  // each listener fetches its own
+  RenewedCredentials credentials_;
   std::mutex mutex_;
   std::vector<std::weak_ptr<ServerStream>> streams_;  // guarded by mutex_
-  int port_ = 0;
+  std::mutex acceptor_mutex_;
+  GrpcAcceptor* acceptor_ = nullptr;  // guarded by acceptor_mutex_; null after stop()
   GrpcOwned<grpc_server, grpc_server_destroy> server_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<PeerServer>> start_peer_server(Loop& loop, Poller& poller,
-                                                      const TlsMaterial& tls, const Address& listen,
-                                                      const Address& local, uint32_t protocol,
-                                                      ServerEvents events) {
+std::unique_ptr<PeerServer> start_peer_server(Loop& loop, Poller& poller, const TlsMaterial& tls,
+                                              uint32_t protocol, ServerEvents events) {
   auto server = std::make_unique<Server>(loop, poller, tls, protocol, std::move(events));
-  TRY_STATUS(server->start(listen, local));
-  return std::unique_ptr<PeerServer>(std::move(server));
+  server->start();
+  return server;
 }
 
 }  // namespace covey

@@ -5,9 +5,7 @@
 
 namespace covey {
 
-Result<std::unique_ptr<PeerServer>> start_peer_server(Loop& loop, Poller& poller,
-                                                      const TlsMaterial& tls, const Address& listen,
-                                                      const Address& local, uint32_t protocol,
-                                                      ServerEvents events);
+std::unique_ptr<PeerServer> start_peer_server(Loop& loop, Poller& poller, const TlsMaterial& tls,
+                                              uint32_t protocol, ServerEvents events);
 
 }  // namespace covey

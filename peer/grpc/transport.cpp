@@ -16,10 +16,9 @@ std::unique_ptr<PeerChannels> Transport::dial(const TlsMaterial& tls, NodeId pee
   return open_channels(loop_, *poller_, tls, peer, address, protocol);
 }
 
-Result<std::unique_ptr<PeerServer>> Transport::listen(const TlsMaterial& tls,
-                                                      const Address& address, const Address& local,
-                                                      uint32_t protocol, ServerEvents events) {
-  return start_peer_server(loop_, *poller_, tls, address, local, protocol, std::move(events));
+std::unique_ptr<PeerServer> Transport::serve(const TlsMaterial& tls, uint32_t protocol,
+                                             ServerEvents events) {
+  return start_peer_server(loop_, *poller_, tls, protocol, std::move(events));
 }
 
 }  // namespace covey

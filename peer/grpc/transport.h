@@ -16,7 +16,7 @@
 #include "base/core/limits.h"
 #include "base/core/result.h"
 #include "peer/identity/identity.h"
-#include "proto/peer.pb.h"
+#include "proto/bulk_message.h"
 
 namespace covey {
 
@@ -32,6 +32,9 @@ inline constexpr uint32_t kPingService = 255;
 // Hints that either end of a stream may send, and that earlier releases ignore.
 inline constexpr uint32_t kGossipService = 254;    // a sealed datagram
 inline constexpr uint32_t kCallBackService = 253;  // from the called end: a ticket and a u16 port
+// Asks for a data connection. The request is one byte, 1 if the caller has AES instructions.
+// Earlier releases answer with an error.
+inline constexpr uint32_t kDataService = 252;
 using GossipReceiver = std::function<void(std::string datagram)>;  // runs on any thread
 
 // One end of a long-lived stream. Entries wait until the frame before them has been written.
@@ -56,11 +59,6 @@ struct StreamEvents {
   // The stream ended. Requests with ids <= `sent_through` may have reached the peer, others have
   // certainly not. No callback follows this one.
   std::function<void(std::string why, uint64_t sent_through)> down;
-};
-
-struct BulkMessage {
-  wire::Entry entry;  // its body field is empty
-  Blob body;
 };
 
 // A bulk call under way.
@@ -93,7 +91,8 @@ struct ServerEvents {
 class PeerServer {
  public:
   virtual ~PeerServer() = default;
-  virtual uint16_t port() const = 0;
+  // Takes a connection whose TLS handshake is still unread. Any thread.
+  virtual void adopt(int fd) = 0;
   // From now on handshakes use these, and nothing is taken from connections whose certificate they
   // do not trust: their streams end.
   virtual void renew(const TlsMaterial& tls) = 0;
@@ -111,15 +110,12 @@ class Transport {
   // REQUIRES: every stream is down, every bulk call is done, and the server has stopped.
   ~Transport();
 
-  // REQUIRES: before dial() and listen().
+  // REQUIRES: before dial() and serve().
   void on_gossip(GossipReceiver receiver);
   // `address` may be the local entrance of a tunnel (base/os/uv_socket.h).
   std::unique_ptr<PeerChannels> dial(const TlsMaterial& tls, NodeId peer, const Address& address,
                                      uint32_t protocol);
-  // Tunnels end at `local`. Errors: kUnavailable (`address` cannot be bound).
-  Result<std::unique_ptr<PeerServer>> listen(const TlsMaterial& tls, const Address& address,
-                                             const Address& local, uint32_t protocol,
-                                             ServerEvents events);
+  std::unique_ptr<PeerServer> serve(const TlsMaterial& tls, uint32_t protocol, ServerEvents events);
 
  private:
   Loop& loop_;

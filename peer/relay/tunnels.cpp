@@ -9,13 +9,13 @@ namespace {
 
 constexpr size_t kTunnelBufferBytes = 32 * kKiB;
 
+}  // namespace
+
 Ticket new_ticket() {
   Ticket ticket(kTicketBytes, '\0');
   randombytes_buf(ticket.data(), ticket.size());
   return ticket;
 }
-
-}  // namespace
 
 Address new_local_address() {
   return {kLocalSocketMark + ("covey-" + hex_encode(new_ticket())), 0};

@@ -1,11 +1,11 @@
 // Tunnels: byte pipes between two sockets that show the same ticket.
 //
-// A tunnel leads from gRPC's client in one node to gRPC's server in another one. The second node
+// A tunnel leads from a caller in one node to the socket for calls in another one. The second node
 // dials it, and a relay may stand in between. Each of these nodes joins two sockets:
 //
 //   caller:  its entrance      + the connection to the relay, or from the callee
 //   relay:   from the caller   + from the callee
-//   callee:  to relay or caller + its own gRPC server
+//   callee:  to relay or caller + its own local socket for calls
 //
 // Any thread, unless said otherwise.
 #pragma once
@@ -26,10 +26,12 @@ inline constexpr size_t kTicketBytes = 16;
 inline constexpr Duration kTunnelOpensWithin = std::chrono::seconds(6);
 // Above the interval of gRPC's keepalive pings.
 inline constexpr Duration kTunnelIdleMax = std::chrono::minutes(5);
-inline constexpr size_t kTunnelsMax = 256, kTunnelsOfNodeMax = 32;
+// A busy pair of nodes takes three: for its stream, for bodies in TLS, and for sealed blocks.
+inline constexpr size_t kTunnelsMax = 384, kTunnelsOfNodeMax = 48;
 
 // Random, good for one tunnel, and only sent through mutual TLS before it is used.
 using Ticket = std::string;
+Ticket new_ticket();
 // A name for a local socket that nobody can guess.
 Address new_local_address();
 

@@ -58,8 +58,8 @@ std::string BlockCache::path_of(uint64_t file) const {
   return options_.dir + "/" + cache_file_name(file);
 }
 
-Task<Result<Blob>> BlockCache::get(BlockKey key, uint32_t offset, uint32_t size,
-                                   TimePoint deadline) {
+Task<Result<Blob>> BlockCache::get(BlockKey key, uint32_t offset, uint32_t size, TimePoint deadline,
+                                   bool sealed) {
   if (!is_open_) (void)co_await open();
   Result<Blob> cached = co_await read(key, offset, size);
   if (cached) co_return cached;
@@ -70,7 +70,7 @@ Task<Result<Blob>> BlockCache::get(BlockKey key, uint32_t offset, uint32_t size,
   if (cached) co_return cached;
   CO_TRY(const MemoryLease lease,
          co_await memory_.acquire(kBlockBytes, runtime_.clock.after(allowed)));
-  CO_TRY(const Blob block, co_await fetch_(key, runtime_.clock.after(allowed)));
+  CO_TRY(const Blob block, co_await fetch_(key, runtime_.clock.after(allowed), sealed));
   if (offset + uint64_t{size} > block.size())
     co_return fail(ErrorCode::kInvalid, "beyond the block's end");
   usage_.fetched_bytes += block.size();

@@ -26,12 +26,13 @@ namespace covey {
 class BlockCache {
  public:
   // Brings a whole block from the replicas. Errors: as Blocks::get.
-  using Fetch = std::function<Task<Result<Blob>>(BlockKey key, TimePoint deadline)>;
+  using Fetch = std::function<Task<Result<Blob>>(BlockKey key, TimePoint deadline, bool sealed)>;
   // Everything outlives it. `memory` holds the blocks on their way to the disk.
   BlockCache(CacheOptions options, Runtime runtime, Kv& kv, MemoryShare& memory, Fetch fetch);
 
   // As Blocks::get. A miss fetches the whole block.
-  Task<Result<Blob>> get(BlockKey key, uint32_t offset, uint32_t size, TimePoint deadline);
+  Task<Result<Blob>> get(BlockKey key, uint32_t offset, uint32_t size, TimePoint deadline,
+                         bool sealed);
 
   const CacheUsage& usage() const { return usage_; }
   // Opens the folder, and erases the places of records whose files are gone.

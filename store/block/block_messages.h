@@ -58,6 +58,7 @@ struct BlockMessage {
   BlockOwner owner;
   uint32_t crc = 0;
   std::vector<uint32_t> chunk_crcs;  // not sent: what this node computed `crc` from, for its disk
+  bool sealed = false;               // not sent: as in PeerMessage
   uint32_t offset = 0, size = 0;
   std::vector<BlockId> ids;
   std::optional<BlockId> after;

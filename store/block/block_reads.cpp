@@ -46,7 +46,7 @@ uint32_t BlockReads::read_step(PartitionId home, BlockId id) const {
 }
 
 Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                                   TimePoint deadline, CheckedBy by) {
+                                   TimePoint deadline, CheckedBy by, bool sealed) {
   BlockKey key{home, id};
   auto local = co_await segments_.get(key, offset, size, by);
   if (local) co_return std::move(local->bytes);
@@ -58,6 +58,7 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
   message.id = id;
   message.offset = offset;
   message.size = size;
+  message.sealed = sealed;
   Result<Blob> read = co_await read_elsewhere(home, message, ours, deadline);
   // Between two questions a replica may have traded its copies for its column, or the other way.
   if (read.is(ErrorCode::kNotFound) && coverage_.is_possible()) {
@@ -70,8 +71,9 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
   co_return read;
 }
 
-Task<Result<Blob>> BlockReads::fetch(BlockKey key, TimePoint deadline) {
+Task<Result<Blob>> BlockReads::fetch(BlockKey key, TimePoint deadline, bool sealed) {
   BlockMessage message;
+  message.sealed = sealed;
   message.kind = BlockMessageKind::kFetch;
   message.home = key.home;
   message.id = key.id;
@@ -129,8 +131,8 @@ Task<Result<Blob>> BlockReads::read_at(NodeId node, BlockMessage message,
   if (message.kind == BlockMessageKind::kFetch) {
     const BlockKey key{message.home, message.id};
     const Urgency for_client;
-    CO_TRY(FetchedBlock block,
-           co_await transfer_.fetch(node, key, deadline, for_client, std::move(is_wanted)));
+    CO_TRY(FetchedBlock block, co_await transfer_.fetch(node, key, deadline, for_client,
+                                                        std::move(is_wanted), message.sealed));
     bytes = std::move(block.payload);
   } else {
     CO_TRY(bytes,

@@ -27,9 +27,9 @@ class BlockReads {
 
   // As the functions of Blocks with these names.
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                         TimePoint deadline, CheckedBy by);
+                         TimePoint deadline, CheckedBy by, bool sealed);
   // A whole block from the other nodes, for the cache. Errors: as get().
-  Task<Result<Blob>> fetch(BlockKey key, TimePoint deadline);
+  Task<Result<Blob>> fetch(BlockKey key, TimePoint deadline, bool sealed);
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline);
   uint32_t read_step(PartitionId home, BlockId id) const;
 

@@ -68,9 +68,10 @@ Task<Status> BlockService::put_any_copy(PartitionId home, BlockId id, BlockOwner
 }
 
 Task<Result<Blob>> BlockService::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                                     TimePoint deadline, CheckedBy by) {
-  if (cache_ && topology_.is_gateway()) return cache_->get({home, id}, offset, size, deadline);
-  return reads_.get(home, id, offset, size, deadline, by);
+                                     TimePoint deadline, CheckedBy by, bool sealed) {
+  if (cache_ && topology_.is_gateway())
+    return cache_->get({home, id}, offset, size, deadline, sealed);
+  return reads_.get(home, id, offset, size, deadline, by, sealed);
 }
 
 Task<bool> BlockService::lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) {

@@ -46,7 +46,8 @@ class BlockService : public Blocks, public PeerHandler {
   Task<Status> put_any_copy(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
                             TimePoint deadline, PlaceInBody place = {}) override;
   Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                         TimePoint deadline, CheckedBy by = CheckedBy::kChecksums) override;
+                         TimePoint deadline, CheckedBy by = CheckedBy::kChecksums,
+                         bool sealed = false) override;
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
   uint32_t read_step(PartitionId home, BlockId id) const override;
   Task<Status> drop_local(PartitionId home, VersionId version) override;

@@ -110,6 +110,7 @@ Task<Result<PeerMessage>> BlockTransfer::call_whole(NodeId node, const BlockMess
   request.head = encode_block_message(message);
   request.body_back = message.kind != BlockMessageKind::kPut;
   request.body = std::move(body);
+  request.sealed = message.sealed;
   const TimePoint began = runtime_.clock.now();
   auto reply = co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline);
   // The time of a slow disk says nothing of the line.
@@ -145,8 +146,10 @@ Task<Result<Blob>> BlockTransfer::read(NodeId node, BlockMessage get, TimePoint 
 }
 
 Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimePoint deadline,
-                                                Urgency urgency, std::function<bool()> is_wanted) {
+                                                Urgency urgency, std::function<bool()> is_wanted,
+                                                bool sealed) {
   BlockMessage ask;
+  ask.sealed = sealed;
   ask.kind = BlockMessageKind::kFetch;
   ask.home = key.home;
   ask.id = key.id;

@@ -80,7 +80,7 @@ class BlockTransfer {
   // A copy of the node's block. Errors: kNotFound, kCorrupt, kOverloaded, those of Peers::call.
   Task<Result<FetchedBlock>> fetch(NodeId from, BlockKey key, TimePoint deadline,
                                    Urgency urgency = kInBackground,
-                                   std::function<bool()> is_wanted = {});
+                                   std::function<bool()> is_wanted = {}, bool sealed = false);
   // Makes it this node's own; durable when it completes. Errors: kStale (refused here), kNoSpace,
   // kOverloaded, kIo.
   Task<Status> keep(FetchedBlock fetched);

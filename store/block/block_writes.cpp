@@ -306,6 +306,7 @@ Task<Status> BlockWrites::put(PartitionId home, BlockId id, BlockOwner owner, Bl
   message.id = id;
   message.home = home;
   message.owner = std::move(owner);
+  message.sealed = place.sealed;
   if (replicas.alone()) {
     WriteBatch no_debt;
     co_return co_await segments_.put(key, std::move(message.owner), std::move(payload),

@@ -47,7 +47,7 @@ enum class CheckedBy {
   kCaller,
 };
 
-// Where a block stands in its body. It matters only on a slow line.
+// Where a block stands in its body, which decides how it travels.
 struct PlaceInBody {
   uint64_t bytes_after = 0;
   std::function<void()> on_sent = {};  // the block has left; it may come several times, or never
@@ -55,6 +55,7 @@ struct PlaceInBody {
   // who hears of each durable copy.
   std::optional<NodeId> first_to = {};
   std::function<void(const NodeId&)> on_copy = {};
+  bool sealed = false;  // under a key that only members can know, so the block needs no TLS
 };
 
 // Bytes [offset, offset + size) of a whole block. A short piece does not keep the block in memory.
@@ -92,10 +93,11 @@ class Blocks {
 
   // Bytes [offset, offset + size) of the block, verified. Reads the local copy first, then the
   // nearest one, and asks another replica if an answer is late. A bad local copy is quarantined and
-  // fetched again from another node. Errors: kNotFound (every replica says that it has no good
-  // copy), kUnavailable.
+  // fetched again from another node. `sealed`: as in PlaceInBody. Errors: kNotFound (every replica
+  // says that it has no good copy), kUnavailable.
   virtual Task<Result<Blob>> get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
-                                 TimePoint deadline, CheckedBy by = CheckedBy::kChecksums) = 0;
+                                 TimePoint deadline, CheckedBy by = CheckedBy::kChecksums,
+                                 bool sealed = false) = 0;
 
   // Whether one of these blocks has no good copy on any replica. Copies are not read, so damage
   // that no read has met yet is not noticed.

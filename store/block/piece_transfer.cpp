@@ -64,6 +64,7 @@ Task<Result<PieceTimes>> PieceTransfer::send_piece(Sending& sending, size_t offs
   PeerMessage request;
   request.head = encode_block_message(sending.message);
   request.body = sending.payload.slice(offset, size);
+  request.sealed = sending.message.sealed;
   CO_TRY(const PeerMessage reply, co_await peers_.call(sending.line.node, PeerService::kBlock,
                                                        std::move(request), deadline));
   CO_TRY(PieceAnswer answer, decode_piece_answer(reply.head));
@@ -106,6 +107,7 @@ Task<Result<PieceTimes>> PieceTransfer::fetch_piece(Fetching& fetching, size_t o
   PeerMessage request;
   request.head = encode_block_message(fetching.message);
   request.body_back = true;
+  request.sealed = fetching.message.sealed;
   CO_TRY(const PeerMessage reply, co_await peers_.call(fetching.line.node, PeerService::kBlock,
                                                        std::move(request), deadline));
   CO_TRY(PieceAnswer answer, decode_piece_answer(reply.head));

@@ -44,7 +44,10 @@ constexpr uint64_t sealed_bytes(uint64_t plain) {
 
 class BodyCipher {
  public:
-  BodyCipher(CipherKind kind, const DataKey& key) : kind_(kind), key_(key) {}
+  BodyCipher(CipherKind kind, const DataKey& key, bool is_private = false)
+      : kind_(kind), key_(key), is_private_(is_private) {}
+  // Nobody without the cluster secret in use can know the key.
+  bool is_private() const { return is_private_; }
 
   // `first`: the number of the first chunk. Every number is sealed once, or with the same bytes.
   Blob seal(std::string_view plain, uint64_t first) const;
@@ -54,6 +57,7 @@ class BodyCipher {
  private:
   CipherKind kind_;
   DataKey key_;
+  bool is_private_;
 };
 
 // The chunks of a block that hold some of its bytes.

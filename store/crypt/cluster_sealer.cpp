@@ -26,6 +26,12 @@ std::string ClusterSealer::seal(std::string_view plain, std::string_view name) c
   return seal_text(plain, name, keys_.front(), std::move(nonce));
 }
 
+std::string ClusterSealer::fingerprint(std::string_view plain) const {
+  std::array<unsigned char, crypto_auth_BYTES> tag{};
+  CHECK(crypto_auth(tag.data(), unsigned_bytes(plain), plain.size(), keys_.front().data()) == 0);
+  return {tag.begin(), tag.end()};
+}
+
 std::optional<ClusterSealer::Opened> ClusterSealer::open(std::string_view sealed,
                                                          std::string_view name) const {
   bool under_other = false;

@@ -43,6 +43,8 @@ class ClusterSealer {
     bool under_other = false;  // it is to be sealed anew
   };
   std::optional<Opened> open(std::string_view sealed, std::string_view name) const;
+  // 32 bytes that only a holder of the secret in use can compute from `plain`.
+  std::string fingerprint(std::string_view plain) const;
 
  private:
   std::string purpose_;

@@ -12,8 +12,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kIdBytes = 8;  // of a version
-
 std::string random_bytes(size_t size) {
   std::string made(size, '\0');
   randombytes_buf(made.data(), size);
@@ -120,9 +118,8 @@ Task<Status> EncryptionKeys::add_first_version(std::string name, TimePoint deadl
   std::string& tried = first_tried_[name];
   if (const KeyTable::Version* draft = table_.version(tried))
     co_return co_await table_.add(tried, *draft, deadline);
-  tried = random_bytes(kIdBytes);
   std::string service_key = table_.service_key_of(name);
-  co_return co_await add_random_version(tried, std::move(name), std::move(service_key), deadline);
+  co_return co_await add_random_version(std::move(name), std::move(service_key), deadline, &tried);
 }
 
 Task<Result<std::string>> EncryptionKeys::outer_key(std::string id, std::string client_key,
@@ -150,8 +147,13 @@ Task<Result<BodyToSeal>> EncryptionKeys::make(std::string version, CipherKind ci
   body.cipher.set_algorithm(static_cast<uint32_t>(cipher));
   CO_TRY(OuterKey outer, co_await sealing(std::move(by), deadline));
   body.cipher.set_key(std::move(outer.id));
-  body.key = {cipher, derived(outer.key, version)};
+  body.key = {cipher, derived(outer.key, version), is_private(body.cipher.key())};
   co_return body;
+}
+
+bool EncryptionKeys::is_private(std::string_view id) const {
+  const KeyTable::Version* version = table_.version(id);
+  return version && version->is_private;
 }
 
 Task<Result<BodyKey>> EncryptionKeys::open(rows::CipherMessage cipher, std::string version,
@@ -166,6 +168,7 @@ Task<Result<BodyKey>> EncryptionKeys::open(rows::CipherMessage cipher, std::stri
   BodyKey body{*kind, {}};
   if (cipher.sealed_key().empty()) {
     body.key = derived(outer, version);
+    body.is_private = is_private(cipher.key());
     co_return body;
   }
   auto key = open_key(cipher.sealed_key(), outer);
@@ -207,14 +210,18 @@ std::vector<EncryptionKeys::Shown> EncryptionKeys::list() const {
   return keys;
 }
 
-Task<Status> EncryptionKeys::add_random_version(std::string id, std::string name,
-                                                std::string service_key, TimePoint deadline) {
+Task<Status> EncryptionKeys::add_random_version(std::string name, std::string service_key,
+                                                TimePoint deadline, std::string* drawn) {
+  std::string id;
   KeyTable::Version version{std::move(name), {}, {}, service_key};
   if (service_key.empty()) {
     version.key = random_bytes(kClusterKeyBytes);
+    id = table_.private_id(version.key);
   } else {
     CO_TRY(version.key, co_await sealed_by_service(std::move(service_key)));
+    id = random_bytes(kKeyVersionIdBytes);
   }
+  if (drawn) *drawn = id;
   co_return co_await table_.add(std::move(id), std::move(version), deadline);
 }
 
@@ -251,9 +258,13 @@ Task<Status> EncryptionKeys::create(std::string name, std::string key, TimePoint
   if (!key.empty() && key.size() != kClusterKeyBytes)
     co_return fail(ErrorCode::kInvalid, "an encryption key has 32 bytes");
   CO_TRY_STATUS(co_await may_create(name, deadline));
-  if (key.empty()) key = random_bytes(kClusterKeyBytes);
-  KeyTable::Version version{name, std::move(key), {}, {}};
-  CO_TRY_STATUS(co_await table_.add(random_bytes(kIdBytes), std::move(version), deadline));
+  if (key.empty()) {
+    CO_TRY_STATUS(co_await add_random_version(name, std::string(), deadline));
+  } else {
+    KeyTable::Version version{name, std::move(key), {}, {}};
+    CO_TRY_STATUS(
+        co_await table_.add(random_bytes(kKeyVersionIdBytes), std::move(version), deadline));
+  }
   KeyTable::Key made{clock_.wall_now(), false, {}};
   co_return co_await table_.put(std::move(name), std::move(made), deadline);
 }
@@ -261,7 +272,7 @@ Task<Status> EncryptionKeys::create(std::string name, std::string key, TimePoint
 Task<Status> EncryptionKeys::create_external(std::string name, std::string service_key,
                                              TimePoint deadline) {
   CO_TRY_STATUS(co_await may_create(name, deadline));
-  CO_TRY_STATUS(co_await add_random_version(random_bytes(kIdBytes), name, service_key, deadline));
+  CO_TRY_STATUS(co_await add_random_version(name, service_key, deadline));
   KeyTable::Key made{clock_.wall_now(), false, std::move(service_key)};
   co_return co_await table_.put(std::move(name), std::move(made), deadline);
 }
@@ -269,8 +280,7 @@ Task<Status> EncryptionKeys::create_external(std::string name, std::string servi
 Task<Status> EncryptionKeys::rotate(std::string name, TimePoint deadline) {
   CO_TRY_STATUS(co_await known(name, deadline));
   std::string service_key = table_.service_key_of(name);
-  co_return co_await add_random_version(random_bytes(kIdBytes), std::move(name),
-                                        std::move(service_key), deadline);
+  co_return co_await add_random_version(std::move(name), std::move(service_key), deadline);
 }
 
 Task<Status> EncryptionKeys::disable(std::string name, bool disabled, TimePoint deadline) {

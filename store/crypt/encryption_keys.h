@@ -38,6 +38,8 @@ struct SealedBy {
 struct BodyKey {
   CipherKind cipher = CipherKind::kAes256Gcm;
   DataKey key{};
+  // It is derived from a private version (key_table.h). The body's blocks then need no TLS.
+  bool is_private = false;
 };
 
 // A body that is to be encrypted, and what is kept of that beside it.
@@ -121,8 +123,10 @@ class EncryptionKeys {
   // The key of the version `id`; of none: the client's.
   Task<Result<std::string>> outer_key(std::string id, std::string client_key, TimePoint deadline);
   Task<Status> may_create(std::string name, TimePoint deadline);
-  Task<Status> add_random_version(std::string id, std::string name, std::string service_key,
-                                  TimePoint deadline);
+  // `drawn` gets the id before the version is stored.
+  Task<Status> add_random_version(std::string name, std::string service_key, TimePoint deadline,
+                                  std::string* drawn = nullptr);
+  bool is_private(std::string_view id) const;
   // A new key, sealed by the service.
   Task<Result<std::string>> sealed_by_service(std::string service_key);
   Task<Status> known(std::string name, TimePoint deadline);

@@ -67,7 +67,13 @@ void KeyTable::reload_version(std::string id, std::string_view row_key) {
   }
   if (opened->under_other) to_reseal_.emplace(row_key);
   ids_[read.name()].emplace(read.created_ms(), id);
-  versions_[id] = {read.name(), std::move(opened->plain), {read.created_ms()}, read.service_key()};
+  const bool is_private = id == private_id(opened->plain);
+  versions_[id] = {
+      read.name(), std::move(opened->plain), {read.created_ms()}, read.service_key(), is_private};
+}
+
+std::string KeyTable::private_id(std::string_view key) const {
+  return sealer_.fingerprint(key).substr(0, kKeyVersionIdBytes);
 }
 
 void KeyTable::forget_version(const std::string& id) {

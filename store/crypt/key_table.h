@@ -29,6 +29,7 @@ inline bool is_own_key(std::string_view name) {
   return name == kServerKey || name == kDefaultKmsKey;
 }
 inline constexpr size_t kClusterKeyBytes = std::tuple_size_v<DataKey>;
+inline constexpr size_t kKeyVersionIdBytes = 8;
 
 class KeyTable final : public SealedTable {
  public:
@@ -37,6 +38,8 @@ class KeyTable final : public SealedTable {
     std::string name, key;  // with a service_key: as the service sealed it
     WallTime created;
     std::string service_key;
+    // It was drawn under the cluster secret in use, so nobody without that secret can know it.
+    bool is_private = false;
     bool is_draft() const { return created.ms == kDraftMs; }
   };
   struct Key {
@@ -64,7 +67,9 @@ class KeyTable final : public SealedTable {
   // Errors: kDenied (there is no such key, or it is disabled).
   Status usable(std::string_view name) const;
 
-  // `id`: random bytes, which stand in every row of an encrypted object. Errors: as
+  // The id for a key that was just drawn. It makes the version private until the secret is rotated.
+  std::string private_id(std::string_view key) const;
+  // `id`: that, or random bytes. It stands in every row of an encrypted object. Errors: as
   // ControlTables::put; a draft may remain, and may be added again.
   Task<Status> add(std::string id, Version version, TimePoint deadline);
   Task<Status> put(std::string name, Key key, TimePoint deadline);

@@ -19,7 +19,7 @@ Store::Store(Runtime runtime, Scope& scope, MemoryBudget& memory, Registers& reg
       data_(runtime, scope, memory, blocks, directory_, rows_, heads_, encryption_),
       reader_(heads_, data_),
       changes_(runtime, rows_, heads_, locks_),
-      bodies_(runtime, scope, memory, blocks, encryption_),
+      bodies_(runtime, scope, memory, blocks, encryption_, topology),
       writer_(runtime, rows_, heads_, encryption_, admission_, bodies_),
       upload_rows_(rows_),
       copy_sources_(runtime.cpu, data_),

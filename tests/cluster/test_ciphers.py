@@ -5,58 +5,19 @@ import os
 import re
 import socket
 import ssl
-import threading
 
 import pytest
 
 from local import served, wait_until
 from process import OwnNode, certificate, set_lines
+from tap import Tap, tapped
 
 # OpenSSL then does AES in software, and so does a node.
 WITHOUT_AES = ["env", "OPENSSL_ia32cap=~0x200000200000000:~0x0", "OPENSSL_armcap=0x1"]
-SUITES = {0x1301: "aes", 0x1302: "aes", 0x1303: "chacha"}
 AES, CHACHA = "aes-256-gcm", "xchacha20-poly1305"
 
 with open("/proc/cpuinfo") as cpuinfo:
     pytestmark = pytest.mark.skipif("aes" not in cpuinfo.read().split(), reason="this processor has no AES instructions to hide")
-
-
-class Tap:
-    """Listens at a port of 127.0.0.2, passes all on to that port of 127.0.0.1, and notes the cipher of each TLS connection."""
-
-    def __init__(self, port):
-        self.port, self.ciphers = port, []
-        self.listener = socket.create_server(("127.0.0.2", port))
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
-
-    def accept(self):
-        with contextlib.suppress(OSError):
-            while True:
-                threading.Thread(target=self.serve, args=(self.listener.accept()[0],), daemon=True).start()
-
-    def serve(self, client):
-        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port)) as server:
-            threading.Thread(target=self.copy, args=(client, server), daemon=True).start()
-            hello = server.recv(78, socket.MSG_WAITALL)
-            if len(hello) == 78:
-                suite = 44 + hello[43]  # in a ServerHello it follows the session's id (RFC 8446, 4.1.3)
-                self.ciphers.append(SUITES.get(int.from_bytes(hello[suite:suite + 2], "big"), "other"))
-            client.sendall(hello)
-            self.copy(server, client)
-
-    @staticmethod
-    def copy(source, target):
-        with contextlib.suppress(OSError):
-            while piece := source.recv(65536):
-                target.sendall(piece)
-            target.shutdown(socket.SHUT_WR)
 
 
 def made(stack, folder, name, has_aes, inviter=None, options=(), **settings):
@@ -64,12 +25,6 @@ def made(stack, folder, name, has_aes, inviter=None, options=(), **settings):
     node = stack.enter_context(OwnNode(folder / name, made=how, name=name, zone=f'"{name}"', broadcast="false", **settings))
     node.wrapper = [] if has_aes else WITHOUT_AES
     return node
-
-
-def tapped(stack, node):
-    """Other nodes reach this one through the tap that is returned."""
-    set_lines(node.config, advertise='"127.0.0.2"', gossip_listen=f'"127.0.0.2:{node.port("gossip")}"')
-    return stack.enter_context(Tap(node.port("rpc")))
 
 
 @pytest.fixture

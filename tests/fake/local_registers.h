@@ -123,6 +123,11 @@ class LocalRegisters : public Registers {
   uint64_t attachment_reads = 0;
   // Everything that was attached to the rows is gone.
   void lose_attachments() { attachments_.clear(); }
+  size_t largest_attachment() const {
+    size_t most = 0;
+    for (const auto& [name, value] : attachments_) most = std::max(most, value.size());
+    return most;
+  }
 
  private:
   using Name = std::tuple<TableId, PartitionId, std::string>;
@@ -166,12 +171,14 @@ class LocalRegisters : public Registers {
 class LocalBlocks : public Blocks {
  public:
   Task<Status> put(PartitionId, BlockId id, BlockOwner, Blob payload, TimePoint,
-                   PlaceInBody = {}) override {
+                   PlaceInBody place = {}) override {
+    sealed_calls += place.sealed ? 1 : 0;
     blocks[id] = std::string(payload.view());
     co_return Status();
   }
   Task<Result<Blob>> get(PartitionId, BlockId id, uint32_t offset, uint32_t size, TimePoint,
-                         CheckedBy = CheckedBy::kChecksums) override {
+                         CheckedBy = CheckedBy::kChecksums, bool sealed = false) override {
+    sealed_calls += sealed ? 1 : 0;
     auto it = blocks.find(id);
     if (it == blocks.end() || offset + size > it->second.size())
       co_return fail(ErrorCode::kNotFound);
@@ -189,6 +196,7 @@ class LocalBlocks : public Blocks {
   Usage usage() const override { return {}; }
 
   std::map<BlockId, std::string> blocks;
+  int sealed_calls = 0;  // puts and gets that would need no TLS
 };
 
 }  // namespace covey

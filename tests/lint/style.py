@@ -13,7 +13,7 @@ REAL_WORLD = ("base/os/", "tests/")
 # Where they are meant: keys and nonces need real randomness (no seed decides on them), and gRPC wants its deadlines
 # in the system's time, as do the threads that block on the targets of events. A new line here needs a reason as good.
 SECRETS = ("gossip/swim/seal.cpp", "peer/identity/files.cpp", "peer/identity/invitation.cpp", "peer/relay/tunnels.cpp",
-           "peer/identity/secret_for_gateway.cpp",
+           "peer/identity/secret_for_gateway.cpp", "peer/data/frame_cipher.cpp",
            "box/folder_keys.cpp", "store/crypt/cluster_sealer.cpp", "store/crypt/encryption_keys.cpp",
            "store/iam/session.cpp", "store/iam/session_keys.cpp", "store/objects/model/encryption.cpp",
            "store/objects/users/key_users.cpp", "console/seal.cpp", "console/zip_downloads.cpp",

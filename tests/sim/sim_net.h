@@ -103,6 +103,8 @@ class SimNetwork {
   }
   // Hears of each message or answer with a body as it arrives.
   std::function<void(const NodeId& from, const NodeId& to, const PeerMessage&)> on_body;
+  // Hears of each request whose bodies would travel without TLS.
+  std::function<void()> on_sealed;
   bool up(const NodeId& node) const { return nodes_.contains(node); }
   SimLoop& loop() { return loop_; }
   // nullptr while it is down.
@@ -202,6 +204,7 @@ class SimPeers final : public Peers {
       co_return fail(ErrorCode::kUnavailable, "the peer is not connected");
     }
     if (to == self_) co_return co_await handlers_.at(service)->serve(self_, std::move(request));
+    if (request.sealed && net_.on_sealed) net_.on_sealed();
     auto call = std::make_shared<Call>();
     SimNetwork& net = net_;
     NodeId from = self_;

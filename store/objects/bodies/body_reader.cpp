@@ -51,7 +51,8 @@ Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePo
   for (CheckedBy by = CheckedBy::kCaller;; by = CheckedBy::kChecksums) {
     CO_TRY(Blob sealed,
            co_await blocks.get(piece.home, piece.block, static_cast<uint32_t>(range.offset),
-                               static_cast<uint32_t>(range.size), deadline, by));
+                               static_cast<uint32_t>(range.size), deadline, by,
+                               piece.cipher->is_private()));
     Result<Blob> plain =
         co_await open_sealed(cpu, piece, std::move(sealed), piece.first_chunk + range.first);
     if (plain) co_return plain->slice(range.skip, piece.size);
@@ -192,7 +193,7 @@ class ExtentReader : public BodyReader {
         co_return fail(ErrorCode::kCorrupt, "an extent is longer than its body");
       CO_TRY(BodyKey key,
              co_await keys_->open(extent.cipher(), extent.version(), client_key_, deadline()));
-      cipher = std::make_shared<const BodyCipher>(key.cipher, key.key);
+      cipher = std::make_shared<const BodyCipher>(key.cipher, key.key, key.is_private);
     }
     if (extent.inline_body().empty()) {
       plan_blocks(extent, std::move(cipher));

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/core/limits.h"
+#include "proto/protocol.h"
 #include "store/block/blocks.h"
 #include "store/objects/buckets/pending_block.h"
 #include "store/objects/buckets/step.h"
@@ -22,6 +23,9 @@ constexpr Duration kMemoryWait = std::chrono::seconds(20);
 // to say so within 5 s.
 constexpr Duration kRowFollowsWithin = std::chrono::seconds(1);
 constexpr size_t kReadingBytes = 256 * kKiB;  // buffers of the socket beside the block they fill
+// LMDB gives a large value whole pages. Its header and the row's checksum take 20 bytes of the
+// first one, so a body of 4 KiB would take two.
+constexpr size_t kValueBytesOfPage = 4 * kKiB - 20;
 
 // Blocks of one body on their way to the replicas.
 struct Flow {
@@ -77,7 +81,7 @@ Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId h
 Task<void> put_pending(Runtime runtime, Blocks& blocks, std::optional<BodyCipher> cipher,
                        BlockKey key, BlockOwner owner, ReadBlock block, NodeId holder,
                        std::shared_ptr<PendingBlock> pending) {
-  PlaceInBody place{.first_to = holder};
+  PlaceInBody place{.first_to = holder, .sealed = cipher && cipher->is_private()};
   auto let_row_follow = [pending, &clock = runtime.clock,
                          until = runtime.clock.after(kRowFollowsWithin)] {
     if (pending->sent && pending->under_way && clock.now() <= until) pending->row_may_follow.set();
@@ -162,7 +166,8 @@ Task<Result<uint64_t>> pump(Runtime& runtime, MemoryBudget& memory, Blocks& bloc
     const uint64_t all = last           ? size
                          : declared < 0 ? kPutBytesMax
                                         : static_cast<uint64_t>(declared);
-    PlaceInBody place{.bytes_after = all - std::min(all, size)};
+    PlaceInBody place{.bytes_after = all - std::min(all, size),
+                      .sealed = flow.cipher && flow.cipher->is_private()};
     // The client's socket is read as fast as the line drains. Else the client would wait for its
     // answer long after its last byte, and give up.
     std::shared_ptr<Event> sent;
@@ -194,6 +199,11 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
   std::vector<Attachment> attachments;
   if (stored.cipher) *head.mutable_cipher() = std::move(*stored.cipher);
   head.set_inline_body(stored.extents.empty());
+  head.clear_inline_tail();
+  if (stored.may_have_tail && stored.inline_body.size() > kValueBytesOfPage) {
+    head.set_inline_tail(stored.inline_body.substr(kValueBytesOfPage));
+    stored.inline_body.resize(kValueBytesOfPage);
+  }
   if (stored.extents.empty())
     attachments.push_back({version, std::string(kInlineSuffix), std::move(stored.inline_body)});
   for (rows::Extent& extent : stored.extents) *head.add_extents() = std::move(extent);
@@ -210,7 +220,7 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
   if (by) {
     CO_TRY(seal, co_await encryption_.keys->make(std::string(version.view()), encryption_.cipher,
                                                  *by, step(runtime_.clock, deadline)));
-    cipher.emplace(seal.key.cipher, seal.key.key);
+    cipher.emplace(seal.key.cipher, seal.key.key, seal.key.is_private);
   }
   if (body.declared_bytes() > static_cast<int64_t>(kPutBytesMax)) {
     co_return fail(ErrorCode::kEntityTooLarge, "the body is larger than 5 GiB");
@@ -227,6 +237,7 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     stored.size = first.bytes.size();
     Blob kept = co_await sealed(runtime_.cpu, cipher, std::move(first.bytes), 0);
     stored.inline_body = std::string(kept.view());
+    stored.may_have_tail = topology_.layout()->level >= kInlineTailLevel;
     if (by) {
       seal.cipher.set_size(stored.size);
       stored.cipher = std::move(seal.cipher);

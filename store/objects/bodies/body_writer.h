@@ -10,6 +10,7 @@
 
 #include "base/async/memory_budget.h"
 #include "base/async/runtime.h"
+#include "gossip/ring/topology.h"
 #include "proto/rows.pb.h"
 #include "store/objects/model/body.h"
 #include "store/objects/model/bucket_state.h"
@@ -31,6 +32,7 @@ struct StoredBody {
   uint64_t size = 0;
   std::string inline_body;                    // used when extents is empty
   std::optional<rows::CipherMessage> cipher;  // of the inline body
+  bool may_have_tail = false;                 // the cluster's level allows HeadRow.inline_tail
   std::vector<rows::Extent> extents;
   BodyDigests digests;
   std::shared_ptr<PendingBlock> pending;  // nullptr: all blocks are on a quorum
@@ -44,12 +46,13 @@ class BodyWriter {
  public:
   // Everything outlives it.
   BodyWriter(Runtime runtime, Scope& scope, MemoryBudget& memory, Blocks& blocks,
-             ObjectEncryption& encryption)
+             ObjectEncryption& encryption, const Topology& topology)
       : runtime_(runtime),
         scope_(scope),
         memory_(memory),
         blocks_(blocks),
-        encryption_(encryption) {}
+        encryption_(encryption),
+        topology_(topology) {}
 
   // `part`: its number in an upload; 0: it is a whole object. `by` seals the body's key; nullopt:
   // it is stored as it is. With a `holder` (SiteShortcuts::holder), a small body may be
@@ -64,6 +67,7 @@ class BodyWriter {
   MemoryBudget& memory_;
   Blocks& blocks_;
   ObjectEncryption& encryption_;
+  const Topology& topology_;
 };
 
 }  // namespace covey

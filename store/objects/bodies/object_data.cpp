@@ -70,8 +70,9 @@ Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
     }
     head.inline_body = std::move(*read);
   }
-  const uint64_t size = head.row.size();
-  if (head.inline_body->size() != (head.row.has_cipher() ? sealed_bytes(size) : size))
+  const uint64_t size = head.row.has_cipher() ? sealed_bytes(head.row.size()) : head.row.size();
+  if (head.inline_body->size() < size) head.inline_body->append(head.row.inline_tail());
+  if (head.inline_body->size() != size)
     co_return fail(ErrorCode::kCorrupt, "an inline body is too short");
   co_return Status();
 }

@@ -109,6 +109,7 @@ size_t Client::body_size() {
   if (rng_.chance(world_.knobs.erasure.drawn ? 0.3 : world_.knobs.huge))
     return kBlockBytes + rng_.below((world_.knobs.erasure.drawn ? 5 : 4) * kBlockBytes / 2);
   if (rng_.chance(world_.knobs.large)) return kInlineBytesMax + 1 + rng_.below(30'000);
+  if (rng_.chance(0.15)) return kInlineBytesMax - rng_.below(40);  // its head gets a tail
   return rng_.chance(0.05) ? 0 : rng_.below(kInlineBytesMax + 1);
 }
 

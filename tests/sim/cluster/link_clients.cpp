@@ -171,6 +171,7 @@ ObjectAttributes LinkClients::new_write(LinkDeed& deed) {
 size_t LinkClients::body_bytes() {
   if (rng_.chance(world_.knobs.huge / 2)) return kBlockBytes + rng_.below(kBlockBytes);
   if (rng_.chance(0.35)) return kInlineBytesMax + 1 + rng_.below(50'000);
+  if (rng_.chance(0.15)) return kInlineBytesMax - rng_.below(40);  // its head gets a tail
   return rng_.chance(0.05) ? 0 : rng_.below(kInlineBytesMax + 1);
 }
 

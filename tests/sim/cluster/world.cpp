@@ -70,6 +70,9 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
       [this](const NodeId& from, const NodeId& to, uint8_t service, std::string_view head) {
         trace.message(machine_of(from), machine_of(to), service, head);
       });
+  net.on_sealed = [this] {
+    if (!knobs.encrypt) complain("a block that is not encrypted travels without TLS");
+  };
   net.one_way = [this](const NodeId& from, const NodeId& to) {
     const bool same = machine_of(from) % knobs.sites == machine_of(to) % knobs.sites;
     return same ? Duration(0) : knobs.between_sites * (net.relays(from, to) ? 2 : 1);

@@ -3,7 +3,6 @@
 
 #include "peer/grpc/grpc_peers.h"
 #include "peer/grpc/link.h"
-#include "tests/unit/peer/test_loop.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -30,8 +29,8 @@ struct TestHandler final : PeerHandler {
 struct Node {
   TestHandler handler;
   std::unique_ptr<GrpcPeers> peers;
-  Node(TestLoop& loop, ClusterSecret secret = kSecret, uint32_t protocol = kPeerProtocol) {
-    peers = make_grpc_peers({loop, loop, new_identity(), secret, {"127.0.0.1", 0}, protocol});
+  Node(UvLoop& loop, ClusterSecret secret = kSecret, uint32_t protocol = kPeerProtocol) {
+    peers = make_grpc_peers({loop, new_identity(), secret, {"127.0.0.1", 0}, protocol});
     peers->serve(PeerService::kRegister, handler);
     REQUIRE(peers->start().has_value());
   }
@@ -207,45 +206,45 @@ Task<void> other_release(Node& a, Node& b, Clock& clock) {
 }  // namespace
 
 TEST_CASE("calls, errors, self calls and hints") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop);
-  loop.wait(calls(a, b, loop));
+  run_task(loop, calls(a, b, loop));
 }
 
 TEST_CASE("bodies of 1 MiB go both ways") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop);
-  loop.wait(bodies(a, b, loop));
+  run_task(loop, bodies(a, b, loop));
 }
 
 TEST_CASE("two thousand calls at once share frames") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop);
-  loop.wait(many(a, b, loop));
+  run_task(loop, many(a, b, loop));
 }
 
 TEST_CASE("a call ends at its deadline and a late reply is dropped") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop);
-  loop.wait(deadline(a, b, loop));
+  run_task(loop, deadline(a, b, loop));
 }
 
 TEST_CASE("a peer that goes away is noticed") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop);
-  loop.wait(death(a, b, loop));
+  run_task(loop, death(a, b, loop));
 }
 
 TEST_CASE("a peer that answers pings keeps its connection, however long a call takes") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop);
-  loop.wait(slow_answer(a, b, loop));
+  run_task(loop, slow_answer(a, b, loop));
 }
 
 TEST_CASE("nobody without the secret is served") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop, ClusterSecret::random());
-  loop.wait(strangers(a, b, loop));
+  run_task(loop, strangers(a, b, loop));
 }
 
 TEST_CASE("a node that takes too long is not said to lack the secret") {
@@ -257,15 +256,15 @@ TEST_CASE("a node that takes too long is not said to lack the secret") {
 }
 
 TEST_CASE("a node of another protocol is refused and told why") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop, kSecret, 1), b(loop, kSecret, 2);
-  loop.wait(other_release(a, b, loop));
+  run_task(loop, other_release(a, b, loop));
 }
 
 TEST_CASE("a node is who was dialled") {
-  TestLoop loop;
+  UvLoop loop("test");
   Node a(loop), b(loop), c(loop);
-  loop.wait(impostor(a, b, c, loop));
+  run_task(loop, impostor(a, b, c, loop));
 }
 
 // gRPC keeps a few hundred bytes of its own for ever.

@@ -3,7 +3,6 @@
 
 #include "base/core/limits.h"
 #include "peer/grpc/grpc_peers.h"
-#include "tests/unit/peer/test_loop.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -17,8 +16,8 @@ const Address kClosedPort{"127.0.0.1", 1};
 struct Site final : PeerHandler {
   std::unique_ptr<GrpcPeers> peers;
   std::atomic<int> datagrams = 0;
-  explicit Site(TestLoop& loop) {
-    PeersOptions options{loop, loop, new_identity(), kSitesSecret, {"127.0.0.1", 0}};
+  explicit Site(UvLoop& loop) {
+    PeersOptions options{loop, new_identity(), kSitesSecret, {"127.0.0.1", 0}};
     options.relay_listen = options.listen;
     peers = make_grpc_peers(std::move(options));
     peers->serve(PeerService::kRegister, *this);
@@ -53,11 +52,15 @@ Task<void> expect_echo(Site& from, Site& to, Clock& clock) {
   for (size_t i = 0; i < bytes.size(); i += 97) bytes[i] = static_cast<char>(i);
   PeerMessage request;
   request.body = Blob::own(bytes);
-  const auto reply = co_await from.peers->call(to.id(), PeerService::kRegister, std::move(request),
-                                               clock.after(60s));
-  REQUIRE(reply.has_value());
-  EXPECT(reply->head == from.id().hex());
-  EXPECT(reply->body.view() == bytes);
+  // The first one takes TLS, and the last one a data connection.
+  for (const uint64_t before = from.peers->data_bytes(); from.peers->data_bytes() == before;) {
+    const auto reply =
+        co_await from.peers->call(to.id(), PeerService::kRegister, request, clock.after(60s));
+    REQUIRE(reply.has_value());
+    EXPECT(reply->head == from.id().hex());
+    EXPECT(reply->body.view() == bytes);
+    request.sealed = true;
+  }
   const int before = to.datagrams;
   from.peers->gossip().send(to.id(), "news");
   while (to.datagrams == before) co_await clock.sleep(1ms);
@@ -142,21 +145,21 @@ Task<void> strangers_at(Address port, Sockets& sockets, UvLoop& loop) {
 }  // namespace
 
 TEST_CASE("nodes that only dial out are reached through tunnels, until a better route opens") {
-  TestLoop loop;
+  UvLoop loop("test");
   Site open(loop), a(loop), b(loop);
-  loop.wait(through_tunnels(open, a, b, loop));
+  run_task(loop, through_tunnels(open, a, b, loop));
 }
 
 TEST_CASE("a relay refuses bad requests, unknown nodes and too many tunnels of one node") {
-  TestLoop loop;
+  UvLoop loop("test");
   Site open(loop), a(loop), b(loop);
-  loop.wait(refusals_of_relay(open, a, b, loop));
+  run_task(loop, refusals_of_relay(open, a, b, loop));
 }
 
 TEST_CASE("a datagram and its answer cross over TCP") {
-  TestLoop loop;
+  UvLoop loop("test");
   Site open(loop), a(loop);
-  loop.wait(questions_over_tcp(open, a, loop));
+  run_task(loop, questions_over_tcp(open, a, loop));
 }
 
 TEST_CASE("the relay port closes connections without a ticket, and the oldest of too many") {

@@ -4,7 +4,6 @@
 
 #include "peer/grpc/grpc_peers.h"
 #include "peer/grpc/transport.h"
-#include "tests/unit/peer/test_loop.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -26,9 +25,10 @@ struct Echo final : PeerHandler {
 struct RenewingNode {
   NodeIdentity identity = new_identity();
   Echo echo;
+  int bulk_calls = 0;
   std::unique_ptr<GrpcPeers> peers;
-  RenewingNode(TestLoop& loop, const SecretRing& secrets) : echo(loop) {
-    PeersOptions options{loop, loop, identity, secrets, {"127.0.0.1", 0}};
+  RenewingNode(UvLoop& loop, const SecretRing& secrets) : echo(loop) {
+    PeersOptions options{loop, identity, secrets, {"127.0.0.1", 0}};
     peers = make_grpc_peers(std::move(options));
     peers->serve(PeerService::kRegister, echo);
     REQUIRE(peers->start().has_value());
@@ -43,12 +43,13 @@ Task<std::string> failure_of(RenewingNode& from, RenewingNode& to, bool bulk, st
   PeerMessage message;
   message.head = std::move(head);
   message.body_back = bulk;
+  message.sealed = bulk && from.bulk_calls++ % 2 == 0;
   auto reply = co_await from.peers->call(to.id(), PeerService::kRegister, std::move(message),
                                          clock.after(20s));
   co_return reply ? std::string() : reply.error().message;
 }
 
-// Asks all the time, on both channels.
+// Asks all the time, on both channels and the data connection.
 Task<void> keep_asking(RenewingNode& from, RenewingNode& to, Clock& clock, bool& ending,
                        std::string& failures) {
   for (int turn = 0; !ending; ++turn) {
@@ -97,7 +98,7 @@ struct Dial {
   Transport transport;
   std::unique_ptr<PeerChannels> channels;
   std::shared_ptr<FrameStream> stream;
-  Dial(TestLoop& loop, const TlsMaterial& tls, RenewingNode& to) : transport(loop) {
+  Dial(UvLoop& loop, const TlsMaterial& tls, RenewingNode& to) : transport(loop) {
     channels = transport.dial(tls, to.id(), to.address(), kPeerProtocol);
     StreamEvents events;
     events.up = [this] { up = true; };
@@ -117,13 +118,13 @@ Task<void> until(std::atomic<bool>& flag, Clock& clock) {
   while (!flag) co_await clock.sleep(5ms);
 }
 
-Task<void> refused(TestLoop& loop, TlsMaterial tls, RenewingNode& to) {
+Task<void> refused(UvLoop& loop, TlsMaterial tls, RenewingNode& to) {
   Dial dial(loop, tls, to);
   co_await until(dial.down, loop);
   EXPECT(to.echo.served == 0);
 }
 
-Task<void> taken(TestLoop& loop, TlsMaterial tls, RenewingNode& to) {
+Task<void> taken(UvLoop& loop, TlsMaterial tls, RenewingNode& to) {
   Dial dial(loop, tls, to);
   co_await until(dial.up, loop);
   while (to.echo.served == 0) co_await loop.sleep(5ms);
@@ -132,7 +133,7 @@ Task<void> taken(TestLoop& loop, TlsMaterial tls, RenewingNode& to) {
   to.echo.served = 0;
 }
 
-Task<void> refuse_strangers(TestLoop& loop, RenewingNode& to, ClusterSecret secret) {
+Task<void> refuse_strangers(UvLoop& loop, RenewingNode& to, ClusterSecret secret) {
   NodeIdentity member = new_identity(), liar = new_identity();
   liar.id = member.id;
   TlsMaterial good = *make_tls(member, secret);
@@ -154,7 +155,7 @@ Task<void> refuse_strangers(TestLoop& loop, RenewingNode& to, ClusterSecret secr
 }
 
 // A connection that was made with the old secret ends when that is no longer accepted.
-Task<void> old_connection(TestLoop& loop, RenewingNode& to, ClusterSecret old_one,
+Task<void> old_connection(UvLoop& loop, RenewingNode& to, ClusterSecret old_one,
                           ClusterSecret next) {
   TlsMaterial tls = *make_tls(new_identity(), old_one);
   Dial dial(loop, tls, to);
@@ -179,23 +180,23 @@ Task<void> old_connection(TestLoop& loop, RenewingNode& to, ClusterSecret old_on
 }  // namespace
 
 TEST_CASE("secrets are rotated without losing a call") {
-  TestLoop loop;
+  UvLoop loop("test");
   SecretRing old_ring(ClusterSecret::random());
   RenewingNode a(loop, old_ring), b(loop, old_ring);
-  loop.wait(rotate(a, b, old_ring, ClusterSecret::random(), loop));
-  loop.wait(stop(a, b));
+  run_task(loop, rotate(a, b, old_ring, ClusterSecret::random(), loop));
+  run_task(loop, stop(a, b));
 }
 
 TEST_CASE("another secret, expired and forged certificates are refused before anything is parsed") {
-  TestLoop loop;
+  UvLoop loop("test");
   ClusterSecret secret = ClusterSecret::random();
   RenewingNode to(loop, secret);
-  loop.wait(refuse_strangers(loop, to, secret));
+  run_task(loop, refuse_strangers(loop, to, secret));
 }
 
 TEST_CASE("connections with the old secret end with it") {
-  TestLoop loop;
+  UvLoop loop("test");
   ClusterSecret old_one = ClusterSecret::random();
   RenewingNode to(loop, old_one);
-  loop.wait(old_connection(loop, to, old_one, ClusterSecret::random()));
+  run_task(loop, old_connection(loop, to, old_one, ClusterSecret::random()));
 }

@@ -154,6 +154,23 @@ TEST_CASE_FIXTURE(Keys, "while the cluster's secret is rotated nothing is lost")
   EXPECT_FALSE(open(body.cipher).has_value());
 }
 
+TEST_CASE_FIXTURE(Keys, "a body's key is private only if nobody without the secret can know it") {
+  const std::string own(kServerKey), clients(32, 'c');
+  const BodyToSeal before = make(own);
+  EXPECT((before.key.is_private && open(before.cipher)->is_private));
+  const BodyToSeal of_client = make({}, clients);
+  EXPECT((!of_client.key.is_private && !open(of_client.cipher, clients)->is_private));
+  REQUIRE(loop.run(keys.create("imported", clients, later())).has_value());
+  EXPECT(!make("imported").key.is_private);
+
+  keys.table().use_secrets({"second secret", "first secret"});
+  EXPECT((!make(own).key.is_private && !open(before.cipher)->is_private));
+  REQUIRE(loop.run(keys.rotate(own, later())).has_value());
+  EXPECT(make(own).key.is_private);
+  const auto rewrapped = loop.run(keys.reseal(before.cipher, kVersion, {}, {own, {}}, later()));
+  EXPECT(!open(*rewrapped)->is_private);
+}
+
 TEST_CASE("names of keys, as clients write them") {
   EXPECT(key_name_of("photos") == "photos");
   EXPECT(key_name_of("alias/aws/s3") == "aws/s3");

@@ -146,3 +146,33 @@ TEST_CASE_FIXTURE(EncryptedFixture, "the bucket says how, unless the client does
   EXPECT(made->encryption.key_name == "photos");
   EXPECT(put_as("k", "x", Kind::kServer)->encryption.kind == Kind::kServer);
 }
+
+TEST_CASE_FIXTURE(EncryptedFixture, "only blocks under a private key are said to be sealed") {
+  const std::string body = sample(10'000);
+  REQUIRE(put_as("of a client", body, Kind::kClient, kAlice).has_value());
+  EXPECT(get_as("of a client", kAlice) == body);
+  store->encryption().always = false;
+  REQUIRE(put_as("plain", body, Kind::kNone).has_value());
+  EXPECT(get("plain") == body);
+  EXPECT(blocks.sealed_calls == 0);
+  REQUIRE(put_as("sealed", body, Kind::kKms).has_value());
+  EXPECT(get("sealed") == body);
+  EXPECT(blocks.sealed_calls == 2);
+}
+
+TEST_CASE_FIXTURE(EncryptedFixture, "a small body takes one page of LMDB, if the level allows it") {
+  store->encryption().always = false;
+  for (const Kind kind : {Kind::kNone, Kind::kKms}) {
+    for (size_t size = kInlineBytesMax - 40; size <= kInlineBytesMax; ++size) {
+      REQUIRE(put_as("k", sample(size), kind).has_value());
+      REQUIRE(copy_as("k", "copy", Kind::kKms).has_value());
+      EXPECT(get("k") == sample(size));
+      EXPECT(get("copy", range_of(size - 30, size - 1)) == sample(size).substr(size - 30));
+    }
+  }
+  EXPECT(registers.largest_attachment() == 4076);
+  topology.set_level(kInlineTailLevel - 1);
+  REQUIRE(copy_as("k", "copy", Kind::kKms).has_value());
+  EXPECT(registers.largest_attachment() == sealed_bytes(kInlineBytesMax));
+  EXPECT(get("copy") == sample(kInlineBytesMax));
+}
