@@ -32,6 +32,10 @@ if get_option('b_sanitize') == 'none'
     inside = name.startswith('absl_') or name in grpc_inside
     grpc_link += inside ? '-l:lib' + name + '.a' : flag
   endforeach
+  # For peer/grpc/window_updates.cpp. The core library of gRPC 1.51 has this number.
+  if run_command(pkg_config, '--modversion', 'grpc', check: true).stdout().strip() == '29.0.0'
+    grpc_link += '-Wl,--wrap=_ZN9grpc_core6chttp217StreamFlowControl12UpdateActionENS0_17FlowControlActionE'
+  endif
   grpc_dep = declare_dependency(link_args: ['-Wl,--start-group'] + grpc_link + ['-Wl,--end-group', '-Wl,--gc-sections'])
   jemalloc_dep = declare_dependency(compile_args: '-DCOVEY_JEMALLOC',
                                     dependencies: meson.get_compiler('cpp').find_library('jemalloc_pic', static: true))

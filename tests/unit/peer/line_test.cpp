@@ -1,4 +1,4 @@
-// Data connections: what somebody on the line sees of them, and what becomes of changed frames.
+// What somebody on the line between two nodes sees, and what becomes of changed frames.
 #include <sys/socket.h>
 
 #include "peer/data/data_server.h"
@@ -62,7 +62,7 @@ struct TappedLine {
       const auto size = co_await from->read_some(buffer, loop.after(1h));
       if (!size) break;
       std::string piece = buffer.substr(0, *size);
-      seen += piece;
+      seen += piece, ++pieces;
       if (change) change(piece);
       const Status written = co_await to->write(piece, loop.after(1h));
       if (!written) break;
@@ -94,6 +94,7 @@ struct TappedLine {
   Sockets sockets{loop};
   Scope scope;
   std::list<std::string> there, back;  // one for each connection
+  size_t pieces = 0;
   std::function<void(std::string& piece)> change;
 };
 
@@ -153,6 +154,29 @@ Task<void> changed_on_the_line(TappedLine& line) {
   const auto answer = co_await (*again)->read(1, line.loop.after(60s));
   EXPECT(answer.is(ErrorCode::kUnavailable));
   EXPECT(std::ranges::count(line.b.served, "only once") == 1);
+  co_await line.close();
+}
+
+Task<void> calls_and_hints(TappedLine& line) {
+  co_await line.open();
+  constexpr size_t kCalls = 200;
+  const size_t before = line.pieces;
+  const TimePoint began = line.loop.now();
+  for (size_t i = 0; i < kCalls; ++i) {
+    const bool echoed = co_await line.echoes("", false);
+    EXPECT(echoed);
+  }
+  const size_t pieces = line.pieces - before;
+  EXPECT(pieces >= 2 * kCalls);
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // these link gRPC as it is
+  // Its probes of the line's speed come by the clock.
+  EXPECT(pieces < 2 * kCalls + 20 + 4 * static_cast<size_t>((line.loop.now() - began) / 50ms));
+#endif
+  // No reply opens the window for these, and together they are larger than it can be.
+  for (size_t sent = 0; sent < 20'000; co_await line.loop.sleep(1ms))
+    for (; sent < line.b.served.size() - kCalls + 2000 && sent < 20'000; ++sent)
+      line.a.peers->tell(line.b.peers->self(), PeerService::kBlock, std::string(2000, 'h'));
+  while (line.b.served.size() < kCalls + 20'000) co_await line.loop.sleep(1ms);
   co_await line.close();
 }
 
@@ -231,6 +255,13 @@ TEST_CASE("a changed frame, a repeated one and a repeated connection are not ser
   DataNode a(loop, true), b(loop, true);
   TappedLine line(loop, a, b);
   run_task(loop, changed_on_the_line(line));
+}
+
+TEST_CASE("a small call takes one packet each way, and hints alone do not close the window") {
+  UvLoop loop("test");
+  DataNode a(loop, true), b(loop, true);
+  TappedLine line(loop, a, b);
+  run_task(loop, calls_and_hints(line));
 }
 
 TEST_CASE("a data connection serves only while its node is trusted") {
