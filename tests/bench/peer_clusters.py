@@ -1,7 +1,8 @@
 """Three nodes of MinIO, SeaweedFS or Garage on 127.0.0.1, made of the single stores that the tests of imports use."""
 import contextlib
+import urllib.request
 
-from old_stores import Garage, Minio, SeaweedFs
+from old_stores import Garage, Minio, SeaweedFs, program
 
 from local import wait_until
 from sites import Patient
@@ -19,13 +20,25 @@ class MinioNode(Minio):
 
 
 class SeaweedFsNode(SeaweedFs):
-    """Each has a master, a volume server, a filer and a gateway."""
+    """Three volume servers keep three copies. The first node also has the only master, filer and gateway, so the metadata has one copy."""
 
     def know(self, nodes):
-        self.masters = ",".join(f"127.0.0.1:{node.port + 1}.{node.port + 102}" for node in nodes)
+        self.first = nodes[0]
+        self.url = self.first.url
 
     def command(self):
-        return [*super().command(), f"-master.peers={self.masters}", "-master.defaultReplication=002", "-filer.defaultReplicaPlacement=002"]
+        if self is self.first:
+            return [*super().command(), "-master.defaultReplication=002", "-filer.defaultReplicaPlacement=002"]
+        return [program("weed"), "-logtostderr", "volume", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-max=100", f"-port={self.port}",
+                f"-port.grpc={self.port + 101}", f"-master=127.0.0.1:{self.first.port + 1}.{self.first.port + 102}"]
+
+    def wait_ready(self):
+        def volume_servers():
+            with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{self.port + 1}/dir/status", timeout=30) as answer:
+                return answer.read().count(b'"PublicUrl"')
+
+        wait_until("the master knows all volume servers", lambda: volume_servers() == 3, pause=1)
+        super().wait_ready()
 
 
 class GarageNode(Garage):
@@ -46,8 +59,8 @@ def three(kind, env):
         for node in nodes:
             stack.callback(node.__exit__)
             node.key = nodes[0].key
-            node.s3 = Patient(node.client(node.key))
             node.know(nodes)
+            node.s3 = Patient(node.client(node.key))
             node.env |= env
             node.launch()
         nodes[0].wait_ready()
