@@ -154,7 +154,8 @@ class Server final : public PeerServer {
     await_call();
   }
 
-  void adopt(int fd) override {
+  // The acceptor is of gRPC's class, which the sanitizer cannot know to be the same.
+  [[gnu::no_sanitize("vptr")]] void adopt(int fd) override {
     const std::lock_guard lock(acceptor_mutex_);
     if (acceptor_)
       acceptor_->take(-1, fd, nullptr);
