@@ -225,7 +225,22 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
     auto learnt = co_await learner_.learn_rows(key.partition, ballot, std::move(range), deadline);
     if (!learnt) co_return try_again(std::move(learnt.error()));
     rows.push_back(std::move(learnt->exist));
-    for (Companion& one : learnt->in_doubt) in_doubt.emplace(one.name, std::move(one));
+    for (size_t i = 0; i < learnt->in_doubt.size(); ++i) {
+      Companion& one = *std::next(learnt->in_doubt.begin(), static_cast<ptrdiff_t>(i));
+      const RegisterKey name{one.name.table, key.partition, one.name.key};
+      auto change = co_await learner_.change_of(*tables_.find(name.table), name, one.entry.rank,
+                                                learnt->from[i], ballot, deadline);
+      if (!change) co_return try_again(std::move(change.error()));
+      if (!*change) {
+        in_doubt.emplace(one.name, std::move(one));
+        continue;
+      }
+      // A write has one change row at most, so these two go first.
+      state.companions.push_back(std::move(one)), state.companions.push_back(std::move(**change));
+      auto committed = co_await writer_.commit(key, state, ballot, deadline);
+      if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+      co_return try_again();
+    }
   }
   if (in_doubt.empty() || SEEDED_BUG("register-companion-in-doubt")) co_return rows;
   const bool all = in_doubt.size() < kCompanionsMax;

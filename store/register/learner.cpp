@@ -15,6 +15,7 @@ namespace {
 
 constexpr int kAskedAgainMax = 3;
 constexpr int kFloorsMetMax = 4;
+constexpr Duration kChangeStep = std::chrono::milliseconds(1000);
 
 tl::unexpected<Error> ballot_lost() { return fail(ErrorCode::kStale, "the ballot was lost"); }
 
@@ -46,6 +47,7 @@ KeyState state_of(const Replicas& at, const Replies& replies, const Heard& heard
   const Reply& highest = heard.highest->reply;
   KeyState state;
   state.ballot = ballot;
+  state.from = heard.highest->from;
   state.floor = heard.floor;
   state.present = highest.present;
   state.entry = highest.entry;
@@ -97,6 +99,18 @@ bool may_be_collected(const std::vector<Replies::Answer>& answers, std::string_v
                                  [&](const Companion& other) { return other.name.key == key; });
     return !has && reply.floor >= row.top->entry.rank && !(reply.cut && reply.last < key);
   });
+}
+
+Request positions_request(const StreamName& stream, const Ballot& ballot, const Rank& after,
+                          size_t limit) {
+  Request request;
+  request.verb = Verb::kLearnPositions;
+  request.epoch = ballot.epoch;
+  request.key = stream.key();
+  request.above = after;
+  request.limit = limit;
+  request.ballot = ballot;
+  return request;
 }
 
 }  // namespace
@@ -255,7 +269,7 @@ Task<Result<Learner::Rows>> Learner::learn_rows(PartitionId partition, Ballot ba
       if (learnt.exist.size() == range.limit) co_return learnt;
       const bool chosen = row.is_chosen(*at, named_in(answers));
       if (!row.top->entry.tombstone) learnt.exist.push_back({std::string(key), row.top->entry.row});
-      if (!chosen) learnt.in_doubt.push_back(*row.top);
+      if (!chosen) learnt.in_doubt.push_back(*row.top), learnt.from.push_back(row.same.front());
     }
     if (!cut || learnt.exist.size() == range.limit || learnt.in_doubt.size() >= kCompanionsMax)
       co_return learnt;
@@ -270,13 +284,7 @@ Task<Result<Learner::Changes>> Learner::learn_changes(StreamName stream, Ballot 
                                                       size_t limit, TimePoint deadline) {
   CO_TRY(ReplicasRef at, calls_.replicas(stream.partition));
   if (at->epoch != ballot.epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
-  Request request;
-  request.verb = Verb::kLearnPositions;
-  request.epoch = at->epoch;
-  request.key = stream.key();
-  request.above = after;
-  request.limit = limit;
-  request.ballot = ballot;
+  const Request request = positions_request(stream, ballot, after, limit);
   CO_TRY(std::vector<Replies::Answer> answers, co_await ask_rows(at, request, deadline));
   Changes learnt;
   learnt.reach = {ballot, 0};
@@ -299,6 +307,27 @@ Task<Result<Learner::Changes>> Learner::learn_changes(StreamName stream, Ballot 
         {position, std::string(key), row.top->entry, row.is_chosen(*at, named_in(answers))});
   }
   co_return learnt;
+}
+
+Task<Result<std::optional<Companion>>> Learner::change_of(const RegisterTable& table,
+                                                          RegisterKey key, Rank rank, NodeId from,
+                                                          Ballot ballot, TimePoint deadline) {
+  std::optional<Companion> change;
+  // The holder's replica has every change row of this ballot.
+  if (!holdings_.streams.records(key) || rank.ballot >= ballot ||
+      SEEDED_BUG("feed-companion-alone"))
+    co_return change;
+  CO_TRY(const ReplicasRef at, calls_.replicas(key.partition));
+  Request request = positions_request(stream_of(key.partition, key.key), ballot, below(rank), 1);
+  Reply reply =
+      co_await calls_.ask(from, std::move(request), calls_.within(*at, kChangeStep, deadline));
+  if (!said_yes(reply)) co_return tl::unexpected<Error>(no_quorum());
+  for (Companion& one : reply.companions) {
+    one.name.key.erase(0, kSortableRankBytes);
+    if (one.entry.rank == rank && table.is_described_by(key.key, one.name.key))
+      change = std::move(one);
+  }
+  co_return change;
 }
 
 }  // namespace covey

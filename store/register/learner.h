@@ -24,7 +24,8 @@ class Learner {
   // The first rows of a range.
   struct Rows {
     std::vector<CompanionRow> exist;
-    Companions in_doubt;  // of these, and tombstones among them
+    Companions in_doubt;       // of these, and tombstones among them
+    std::vector<NodeId> from;  // for each of those: a replica that has it
   };
   Task<Result<Rows>> learn_rows(PartitionId partition, Ballot ballot, CompanionRange range,
                                 TimePoint deadline);
@@ -42,6 +43,12 @@ class Learner {
   };
   Task<Result<Changes>> learn_changes(StreamName stream, Ballot ballot, Rank after, size_t limit,
                                       TimePoint deadline);
+
+  // The change row that the replica `from` accepted with this companion in doubt. nullopt: there is
+  // none. The head may have moved on, so whoever writes the companion again has to bring it along.
+  Task<Result<std::optional<Companion>>> change_of(const RegisterTable& table, RegisterKey key,
+                                                   Rank rank, NodeId from, Ballot ballot,
+                                                   TimePoint deadline);
 
  private:
   Task<Result<KeyState>> judge(Request request, ReplicasRef at, Replies replies,

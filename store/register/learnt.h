@@ -19,6 +19,7 @@ struct KeyState {
   bool on_quorum = false;  // a quorum reported its rank; a full one, unless it is committed
   Rank floor;
   Ballot ballot;  // under which it was learnt
+  NodeId from;    // of a state in doubt: a replica that has it
   // What goes along when it is sent again: of a state in doubt, the rows it was accepted with.
   Companions companions;
   // Only the holder's own replica has said this. A row that is made from it needs it as a guard.

@@ -175,6 +175,10 @@ class RegisterTable {
                                                             WallTime now) const {
     return std::nullopt;
   }
+  // Whether the change row of that key is about this companion.
+  virtual bool is_described_by(std::string_view key, std::string_view change_key) const {
+    return false;
+  }
   // The head of the companion with this key; nullopt: the rows of this table are not companions.
   virtual std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const {
     return std::nullopt;

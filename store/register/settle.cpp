@@ -92,6 +92,12 @@ Task<Attempt<std::optional<Entry>>> Holder::settle_under(Ballot ballot, Register
     if (row->present) notices_.add(key, row->entry);
     co_return chosen;
   }
+  if (companion && row->present && !row->chosen) {
+    auto change = co_await learner_.change_of(*tables_.find(key.table), key, row->entry.rank,
+                                              row->from, ballot, deadline);
+    if (!change) co_return try_again(std::move(change.error()));
+    if (*change) state->companions.push_back(std::move(**change));
+  }
   if (companion) {
     if (!row->present) row->entry.tombstone = true;
     state->companions.push_back({{key.table, key.key}, std::move(row->entry)});

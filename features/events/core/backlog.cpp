@@ -10,6 +10,7 @@
 #include "features/events/core/tables.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/tables/change_rows.h"
+#include "store/objects/tables/keys.h"
 #include "store/register/walk.h"
 
 namespace covey {
@@ -19,7 +20,7 @@ constexpr Duration kBacklogEvery = std::chrono::seconds(2);
 constexpr size_t kTrimPage = 128;
 constexpr size_t kStreamsFoundAtOnce = 1024;
 constexpr uint64_t kReplacedTolerated = 256;  // and a quarter of the event stream's positions
-constexpr size_t kHeadsSettledMax = 64;       // in one pass
+constexpr size_t kRowsSettledMax = 64;        // in one pass
 constexpr size_t kDropPagesMax = 64;          // of one event stream in one pass
 // A cursor is saved some seconds after its events were taken. Such changes are not behind.
 constexpr Duration kNeverDroppedFor = std::chrono::seconds(15);
@@ -27,6 +28,14 @@ constexpr Duration kNeverDroppedFor = std::chrono::seconds(15);
 void take_off(Backlog::Stream& stream, size_t bytes) {
   stream.positions -= std::min<uint64_t>(stream.positions, 1);
   stream.bytes -= std::min<uint64_t>(stream.bytes, bytes);
+}
+
+// The head, and the past version that the change may be about.
+std::vector<RegisterKey> rows_of_change(const StreamName& name, const Positions::At& at) {
+  const std::optional<Thing> thing = thing_of(at.key);
+  if (!thing) return {};
+  return {{TableId::kHeads, name.partition, thing->head},
+          {TableId::kVersions, name.partition, version_key(thing->head, thing->order)}};
 }
 
 bool is_young(const Positions::At& at, WallTime now) {
@@ -89,7 +98,7 @@ Task<Status> Backlog::pass(Scope& scope) {
            stream.positions == 0;
   });
   Status kept = co_await keep_limit();
-  co_await settle_heads(scope);
+  co_await settle_rows(scope);
   co_return kept;
 }
 
@@ -170,8 +179,7 @@ void Backlog::look_up_trimmed(const StreamName& name) const {
   for (size_t i = 0; page && i < page->all.size(); ++i) {
     const Positions::At& at = page->all[i];
     if (!at.row || at.row->committed) continue;
-    const std::string head = thing_of(at.key).value_or(Thing()).head;
-    (void)kv_.get(register_store_key({TableId::kHeads, name.partition, head}));
+    for (const RegisterKey& key : rows_of_change(name, at)) (void)kv_.get(register_store_key(key));
   }
 }
 
@@ -191,7 +199,7 @@ Result<bool> Backlog::trim(const StreamName& name, Stream& stream, WriteBatch& b
       }
       after = at.position;
       const bool own_row = at.row && at.row->rank == at.position;
-      TRY(bool needed, own_row ? head_in_doubt(name, at) : Result<bool>(false));
+      TRY(bool needed, own_row ? row_in_doubt(name, at) : Result<bool>(false));
       stream.awaits_mark = stream.awaits_mark || needed;
       if (needed) continue;
       batch.erase(position_store_key(name, at.position));
@@ -205,25 +213,27 @@ Result<bool> Backlog::trim(const StreamName& name, Stream& stream, WriteBatch& b
   return true;
 }
 
-// Such a head may yet be settled, and must not stand without its change row then.
-Result<bool> Backlog::head_in_doubt(const StreamName& name, const Positions::At& at) {
+// Such a row may yet be settled, and must not stand without its change row then.
+Result<bool> Backlog::row_in_doubt(const StreamName& name, const Positions::At& at) {
   if (at.row->committed || SEEDED_BUG("feed-doubt")) return false;
-  const RegisterKey head{TableId::kHeads, name.partition, thing_of(at.key).value_or(Thing()).head};
-  TRY(std::optional<KvValue> stored, kv_.get(register_store_key(head)));
-  if (!stored) return false;
-  TRY(EntryView view, view_entry(stored->bytes));
-  if (view.committed || view.rank != at.position) return false;
-  if (heads_in_doubt_.size() < kHeadsSettledMax) heads_in_doubt_.push_back(head);
-  return true;
+  for (const RegisterKey& key : rows_of_change(name, at)) {
+    TRY(std::optional<KvValue> stored, kv_.get(register_store_key(key)));
+    if (!stored) continue;
+    TRY(EntryView view, view_entry(stored->bytes));
+    if (view.committed || view.rank != at.position) continue;
+    if (rows_in_doubt_.size() < kRowsSettledMax) rows_in_doubt_.push_back(key);
+    return true;
+  }
+  return false;
 }
 
 // A power cut may take the mark from every replica, and equal rows are never compared further.
-Task<void> Backlog::settle_heads(Scope& scope) {
-  std::vector<RegisterKey> heads = std::exchange(heads_in_doubt_, {});
+Task<void> Backlog::settle_rows(Scope& scope) {
+  std::vector<RegisterKey> keys = std::exchange(rows_in_doubt_, {});
   const TimePoint deadline = runtime_.clock.after(kStepTimeout);
-  for (RegisterKey& head : heads) {
+  for (RegisterKey& key : keys) {
     if (scope.stop_requested() || runtime_.clock.now() >= deadline) break;
-    (void)co_await registers_.settle_key(std::move(head), Rank{}, deadline);  // else the next pass
+    (void)co_await registers_.settle_key(std::move(key), Rank{}, deadline);  // else the next pass
   }
 }
 

@@ -42,11 +42,11 @@ class Backlog {
   void look_up_trimmed(const StreamName& name) const;
   // Adds the erasures to `batch`. False: the batch is full, and more is left.
   Result<bool> trim(const StreamName& name, Stream& stream, WriteBatch& batch);
-  Result<bool> head_in_doubt(const StreamName& name, const Positions::At& at);
+  Result<bool> row_in_doubt(const StreamName& name, const Positions::At& at);
   Status look_at(const StreamName& name, Stream& stream) const;
   Task<Status> trim_all(Scope& scope);
   Task<Status> count(Scope& scope, StreamName name);
-  Task<void> settle_heads(Scope& scope);
+  Task<void> settle_rows(Scope& scope);
   Task<Status> keep_limit();
   // Returns the bytes that it frees.
   Task<Result<uint64_t>> drop_oldest(StreamName name, uint64_t bytes);
@@ -56,9 +56,9 @@ class Backlog {
   RegisterService& registers_;
   const uint64_t& limit_bytes_;
   std::map<StreamName, Stream> streams_;
-  std::vector<RegisterKey> heads_in_doubt_;  // that this pass has met
-  size_t batch_bytes_ = 256 * kKiB;          // of erasures; less if the journal takes no such batch
-  bool found_ = false;                       // the event streams that were on disk at the start
+  std::vector<RegisterKey> rows_in_doubt_;  // that this pass has met
+  size_t batch_bytes_ = 256 * kKiB;         // of erasures; less if the journal takes no such batch
+  bool found_ = false;                      // the event streams that were on disk at the start
 };
 
 }  // namespace covey

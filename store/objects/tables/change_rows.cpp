@@ -157,4 +157,9 @@ std::optional<RegisterTable::Write::Companion> HeadTable::change_of_settled(std:
                           change.SerializeAsString()};
 }
 
+bool VersionTable::is_described_by(std::string_view key, std::string_view change_key) const {
+  const std::optional<Thing> thing = thing_of(change_key);
+  return thing && version_key(thing->head, thing->order) == key;
+}
+
 }  // namespace covey

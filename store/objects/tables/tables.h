@@ -122,6 +122,7 @@ class VersionTable final : public RegisterTable {
   Result<Write> apply(const std::optional<std::string>& current,
                       const Mutation& mutation) const override;
   std::optional<std::pair<TableId, std::string>> head_of(std::string_view key) const override;
+  bool is_described_by(std::string_view key, std::string_view change_key) const override;
   std::optional<std::pair<VersionId, std::string>> inline_attachment(
       std::string_view row) const override {
     return heads_.inline_attachment(row);

@@ -20,12 +20,13 @@ using Heard = std::vector<std::string>;
 struct TablesOfStream {
   std::vector<const RegisterTable*> all() const {
     std::vector<const RegisterTable*> tables = stream.all();
-    tables.push_back(&heads);
+    tables.push_back(&heads), tables.push_back(&versions);
     return tables;
   }
   SimLoop unused;
   GarbageClock garbage{unused, 1};
   HeadTable heads{garbage};
+  VersionTable versions{garbage, heads};
   EventTables stream;
 };
 
@@ -47,13 +48,13 @@ struct Fed : TablesOfStream, Three {
 
   RegisterService& at(int who) { return *node(who).now->service; }
   TimePoint soon() { return loop.after(5s); }
-  static Mutation put_of(const std::string& etag) {
+  static Mutation put_of(const std::string& etag, char kind = kBlind) {
     rows::HeadRow row;
     row.set_version(std::string(VersionId::kSize, etag[0])), row.set_etag(etag);
     rows::HeadMutation want;
     want.set_row(row.SerializeAsString());
     Mutation mutation;
-    mutation.body = encode_mutation(kBlind, want);
+    mutation.body = encode_mutation(kind, want);
     return mutation;
   }
   void put(int who, const std::string& etag) { REQUIRE(loop.run(write(who, put_of(etag)))); }
@@ -69,9 +70,11 @@ struct Fed : TablesOfStream, Three {
     };
   }
   // The write reaches A's disk only, and A restarts.
-  void leave_in_doubt(const std::string& etag) {
+  void leave_in_doubt(const std::string& etag) { leave_in_doubt(put_of(etag)); }
+  void leave_in_doubt(Mutation mutation) {
     lose([](int, Verb verb) { return verb == Verb::kAccept; });
-    begin_put(kA, etag);
+    scope.spawn(write_into(kA, std::move(mutation), &answer));
+    loop.run_for(10ms);
     node(kA).crash();
     loop.run(scope.join());
     loop.run(node(kA).start());
@@ -233,6 +236,38 @@ Heard settled_behind_the_cursor() {
   return f.heard;
 }
 
+// The removal of the past version x reaches only A. A later head passes it, and so does the cursor.
+// Then settling or another removal makes it take effect.
+Heard removed_behind_a_later_head(bool by_settling) {
+  Fed f;
+  for (const char* etag : {"x", "y"})
+    REQUIRE(f.loop.run(f.write(Fed::kA, Fed::put_of(etag, kVersioned))));
+  f.tell(Fed::kA);
+  rows::HeadMutation want;
+  want.set_kind(rows::HeadMutation::REMOVE);
+  want.mutable_target()->set_order(1);
+  want.mutable_target()->set_version(std::string(VersionId::kSize, 'x'));
+  Mutation removal;
+  removal.body = encode_mutation(kVersioned, want);
+  f.leave_in_doubt(removal);
+  f.lose([](int to, Verb verb) {
+    return verb == Verb::kSettle || (to == Fed::kA && verb != Verb::kPrepare &&
+                                     verb != Verb::kAccept && verb != Verb::kCommitted);
+  });
+  f.holds(Fed::kB);
+  REQUIRE(f.loop.run(f.write(Fed::kB, Fed::put_of("z", kVersioned))));
+  f.tell(Fed::kB);
+  f.trim(Fed::kA);
+  f.dies(Fed::kC);
+  f.fate = nullptr;
+  const RegisterKey past{TableId::kVersions, 0, version_key(f.key.key, 1)};
+  if (by_settling) REQUIRE(f.loop.run(f.at(Fed::kA).settle_key(past, Rank{}, f.soon())));
+  if (!by_settling) EXPECT(f.loop.run(f.write(Fed::kA, removal)).is(ErrorCode::kNoSuchVersion));
+  EXPECT(!f.loop.run(f.at(Fed::kB).read(past, false, Fence{}, f.soon()))->row);
+  f.tell(Fed::kA);
+  return f.heard;
+}
+
 // C has not promised B's ballot when B asks for positions. Then it takes A's write.
 Heard accepted_after_the_page() {
   Fed f;
@@ -320,6 +355,10 @@ TEST_CASE("a write in doubt does not hide the position before it") {
 TEST_CASE("a write that takes effect behind the cursor is told") {
   EXPECT(settled_behind_the_cursor() == Heard{"x"});
 }
+TEST_CASE("a removal that takes effect behind a later head is told") {
+  for (const bool by_settling : {false, true})
+    EXPECT(removed_behind_a_later_head(by_settling) == Heard{"x", "y", "z", "gone"});
+}
 TEST_CASE("a replica that has not promised does not count for a page") {
   EXPECT(accepted_after_the_page() == Heard{"x"});
 }
@@ -381,6 +420,8 @@ TEST_CASE("each scenario of the stream shows its bug") {
   EXPECT(with_bug("feed-moved", beneath_a_write_in_doubt).empty());
   EXPECT(with_bug("feed-doubt", settled_behind_the_cursor).empty());
   EXPECT(with_bug("feed-kept", settled_behind_the_cursor).empty());
+  EXPECT(with_bug("feed-companion-alone", [] { return removed_behind_a_later_head(true); }) ==
+         Heard{"x", "y", "z"});
   EXPECT(with_bug("feed-unpromised", accepted_after_the_page).empty());
   EXPECT(with_bug("feed-revived", events_after_all_was_told) > 0);
   EXPECT(with_bug("feed-stands-above", row_without_its_head) == Heard{"x"});
