@@ -16,8 +16,8 @@ struct Standing {
   Rank head;
 };
 
-Task<Result<Standing>> look_up_thing(Registers& registers, PartitionId partition, Thing thing,
-                                     TimePoint deadline) {
+Task<Result<Standing>> look_up_thing(RegisterService& registers, PartitionId partition, Thing thing,
+                                     Rank sent, TimePoint deadline) {
   auto is_it = [&thing](const rows::HeadRow& row) {
     return row.order() == thing.order && (thing.order == 0 || id_of(row) == thing.version.view());
   };
@@ -31,7 +31,12 @@ Task<Result<Standing>> look_up_thing(Registers& registers, PartitionId partition
   if (is_it(head)) standing.version = head;
   if (head.order() <= thing.order) co_return standing;
   RegisterKey aside{TableId::kVersions, partition, version_key(thing.head, thing.order)};
-  CO_TRY(ReadResult older, co_await registers.read(std::move(aside), false, Fence{}, deadline));
+  CO_TRY(ReadResult older, co_await registers.read(aside, false, Fence{}, deadline));
+  // One replica may still have the change, in doubt. It has to take effect now or never.
+  if (older.row && older.rank < sent && !SEEDED_BUG("feed-companion-unsettled")) {
+    CO_TRY_STATUS(co_await registers.settle_key(aside, sent, deadline));
+    CO_TRY(older, co_await registers.read(std::move(aside), false, Fence{}, deadline));
+  }
   if (!older.row) co_return standing;
   CO_TRY(rows::HeadRow past, parse_head(*older.row));
   if (is_it(past) && counts(past, head)) standing.version = std::move(past);
@@ -74,7 +79,7 @@ bool agree(rows::ChangeRow& change, const Thing& thing, const Standing& standing
 
 }  // namespace
 
-Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, PartitionId partition,
+Task<Result<std::vector<PlacedEvent>>> events_of(RegisterService& registers, PartitionId partition,
                                                  ChangePage& page, const Clock& clock,
                                                  TimePoint deadline) {
   std::vector<PlacedEvent> events;
@@ -98,7 +103,8 @@ Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, Partition
         page.reach = below(one.position), page.more = true;
         break;
       }
-      CO_TRY(Standing standing, co_await look_up_thing(registers, partition, *thing, deadline));
+      CO_TRY(Standing standing,
+             co_await look_up_thing(registers, partition, *thing, sent, deadline));
       if (!agree(change, *thing, standing, one.rank)) continue;
       if (SEEDED_BUG("feed-renamed")) change.set_sequencer(sortable(one.rank));
     }

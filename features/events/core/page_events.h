@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "proto/events.pb.h"
-#include "store/register/event_stream_holder.h"
+#include "store/register/service.h"
 
 namespace covey {
 
@@ -19,7 +19,7 @@ struct PlacedEvent {
 
 // In the order of their positions. It takes the changes out of `page`, and cuts the page where half
 // the time is over: each look-up asks a quorum. Errors: as Registers::read.
-Task<Result<std::vector<PlacedEvent>>> events_of(Registers& registers, PartitionId partition,
+Task<Result<std::vector<PlacedEvent>>> events_of(RegisterService& registers, PartitionId partition,
                                                  ChangePage& page, const Clock& clock,
                                                  TimePoint deadline);
 

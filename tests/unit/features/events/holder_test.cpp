@@ -236,9 +236,11 @@ Heard settled_behind_the_cursor() {
   return f.heard;
 }
 
+enum class Then { kSettled, kRemovedAgain, kSettledAfterItsChange };
+
 // The removal of the past version x reaches only A. A later head passes it, and so does the cursor.
-// Then settling or another removal makes it take effect.
-Heard removed_behind_a_later_head(bool by_settling) {
+// x may be gone afterwards only if that is told.
+Heard removed_behind_a_later_head(Then then) {
   Fed f;
   for (const char* etag : {"x", "y"})
     REQUIRE(f.loop.run(f.write(Fed::kA, Fed::put_of(etag, kVersioned))));
@@ -250,21 +252,30 @@ Heard removed_behind_a_later_head(bool by_settling) {
   Mutation removal;
   removal.body = encode_mutation(kVersioned, want);
   f.leave_in_doubt(removal);
-  f.lose([](int to, Verb verb) {
-    return verb == Verb::kSettle || (to == Fed::kA && verb != Verb::kPrepare &&
-                                     verb != Verb::kAccept && verb != Verb::kCommitted);
+  bool learns_from_a = false;
+  f.lose([&learns_from_a](int to, Verb verb) {
+    if (learns_from_a && (verb == Verb::kLearn || verb == Verb::kLearnPositions))
+      return to == Fed::kC;
+    const bool is_write =
+        verb == Verb::kPrepare || verb == Verb::kAccept || verb == Verb::kCommitted;
+    return verb == Verb::kSettle || (to == Fed::kA && !is_write);
   });
   f.holds(Fed::kB);
   REQUIRE(f.loop.run(f.write(Fed::kB, Fed::put_of("z", kVersioned))));
+  learns_from_a = then == Then::kSettledAfterItsChange;
   f.tell(Fed::kB);
   f.trim(Fed::kA);
   f.dies(Fed::kC);
   f.fate = nullptr;
   const RegisterKey past{TableId::kVersions, 0, version_key(f.key.key, 1)};
-  if (by_settling) REQUIRE(f.loop.run(f.at(Fed::kA).settle_key(past, Rank{}, f.soon())));
-  if (!by_settling) EXPECT(f.loop.run(f.write(Fed::kA, removal)).is(ErrorCode::kNoSuchVersion));
-  EXPECT(!f.loop.run(f.at(Fed::kB).read(past, false, Fence{}, f.soon()))->row);
+  if (then == Then::kRemovedAgain)
+    EXPECT(f.loop.run(f.write(Fed::kA, removal)).is(ErrorCode::kNoSuchVersion));
+  else
+    REQUIRE(f.loop.run(f.at(Fed::kA).settle_key(past, Rank{}, f.soon())));
+  const bool stands =
+      f.loop.run(f.at(Fed::kB).read(past, false, Fence{}, f.soon()))->row.has_value();
   f.tell(Fed::kA);
+  f.heard.push_back(stands ? "x stands" : "no x");
   return f.heard;
 }
 
@@ -356,8 +367,13 @@ TEST_CASE("a write that takes effect behind the cursor is told") {
   EXPECT(settled_behind_the_cursor() == Heard{"x"});
 }
 TEST_CASE("a removal that takes effect behind a later head is told") {
-  for (const bool by_settling : {false, true})
-    EXPECT(removed_behind_a_later_head(by_settling) == Heard{"x", "y", "z", "gone"});
+  for (const Then then : {Then::kSettled, Then::kRemovedAgain})
+    EXPECT(removed_behind_a_later_head(then) == Heard{"x", "y", "z", "gone", "no x"});
+}
+// Its change row is written again, so it has two positions.
+TEST_CASE("a removal in doubt is settled before its change is judged") {
+  EXPECT(removed_behind_a_later_head(Then::kSettledAfterItsChange) ==
+         Heard{"x", "y", "gone", "z", "gone", "no x"});
 }
 TEST_CASE("a replica that has not promised does not count for a page") {
   EXPECT(accepted_after_the_page() == Heard{"x"});
@@ -420,8 +436,12 @@ TEST_CASE("each scenario of the stream shows its bug") {
   EXPECT(with_bug("feed-moved", beneath_a_write_in_doubt).empty());
   EXPECT(with_bug("feed-doubt", settled_behind_the_cursor).empty());
   EXPECT(with_bug("feed-kept", settled_behind_the_cursor).empty());
-  EXPECT(with_bug("feed-companion-alone", [] { return removed_behind_a_later_head(true); }) ==
-         Heard{"x", "y", "z"});
+  const Heard untold{"x", "y", "z", "no x"};
+  EXPECT(with_bug("feed-companion-alone",
+                  std::bind_front(removed_behind_a_later_head, Then::kSettled)) == untold);
+  EXPECT(with_bug("feed-companion-unsettled",
+                  std::bind_front(removed_behind_a_later_head, Then::kSettledAfterItsChange)) ==
+         untold);
   EXPECT(with_bug("feed-unpromised", accepted_after_the_page).empty());
   EXPECT(with_bug("feed-revived", events_after_all_was_told) > 0);
   EXPECT(with_bug("feed-stands-above", row_without_its_head) == Heard{"x"});
