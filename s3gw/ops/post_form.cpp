@@ -174,6 +174,8 @@ static Task<Result<PostForm>> read_form(Call& call, FormReader& reader, std::str
         "please check the order of the fields.",
         "key", "");
   form.fields["key"] = substitute_file_name(form.fields["key"], head.file_name);
+  if (form.fields["key"].empty())
+    co_return call.bad_argument("The key is empty: choose a file that has a name.", "key", "");
   file_type = head.file_type;
   co_return form;
 }

@@ -139,6 +139,11 @@ def test_a_file_name_leads_nowhere(wire, s3, bucket):
     assert [one["Key"] for one in s3.list_objects_v2(Bucket=bucket)["Contents"]] == ["mine/a"]
 
 
+def test_a_file_without_a_name_makes_no_empty_key(wire, s3, bucket):
+    assert form(wire, bucket, [["starts-with", "$key", ""]], key="${filename}", filename="").status == 400
+    assert s3.list_objects_v2(Bucket=bucket)["KeyCount"] == 0
+
+
 def test_failed_condition_is_named(wire, bucket):
     answer = form(wire, bucket, [["eq", "$key", "foo"]])
     assert b'Policy Condition failed: ["eq", "$key", "foo"]</Message>' in answer.body, answer

@@ -164,41 +164,41 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
   std::string first = first_key(request.prefix, request.delimiter, request.after, false);
   std::vector<ShardStream> streams =
       head_streams(*at, request.prefix, request.delimiter, first, request.limit);
-  // The next key of each stream; empty: it has none. Only the stream that moves is looked at again.
-  std::vector<std::string_view> heads(streams.size());
+  // The next key of each stream, if it has one. Only the stream that moves is looked at again.
+  std::vector<std::optional<std::string_view>> heads(streams.size());
   bool dry = true;
   const auto look_at = [&](size_t i) {
-    heads[i] = streams[i].empty() ? std::string_view() : streams[i].key();
+    heads[i] = streams[i].empty() ? std::nullopt : std::optional(streams[i].key());
     dry = dry || streams[i].dry();
   };
   std::string* last = nullptr;  // in the result
   while (true) {
     size_t least = 0;
     for (size_t i = 1; i < heads.size(); ++i)
-      if (!heads[i].empty() && (heads[least].empty() || heads[i] < heads[least])) least = i;
-    const std::string_view key = heads[least];
+      if (heads[i] && (!heads[least] || *heads[i] < *heads[least])) least = i;
+    const std::optional<std::string_view> key = heads[least];
     ShardStream& stream = streams[least];
     // Every shard may have the same prefix.
-    if (!key.empty() && last && stream.items[stream.at].is_prefix && key == *last) {
+    if (key && last && stream.items[stream.at].is_prefix && *key == *last) {
       ++stream.at, look_at(least);
       continue;
     }
-    if (!key.empty() && result.objects.size() + result.common_prefixes.size() == request.limit) {
+    if (key && result.objects.size() + result.common_prefixes.size() == request.limit) {
       result.truncated = true, result.next = *last;
       break;
     }
-    if (dry && (key.empty() || may_precede(streams, key))) {
+    if (dry && (!key || may_precede(streams, *key))) {
       CO_TRY_STATUS(co_await refill_once(rows, at, streams, deadline));
       dry = false;
       for (size_t i = 0; i < heads.size(); ++i) look_at(i);
       continue;
     }
-    if (key.empty()) break;
+    if (!key) break;
     if (const RangeItem& item = stream.items[stream.at]; item.is_prefix) {
-      last = &result.common_prefixes.emplace_back(key);
+      last = &result.common_prefixes.emplace_back(*key);
     } else {
       ListedObject& object = result.objects.emplace_back();
-      last = &object.key.assign(key);
+      last = &object.key.assign(*key);
       if (!read_listed(item.row, object))
         co_return fail(ErrorCode::kCorrupt, "a head row does not decode");
     }

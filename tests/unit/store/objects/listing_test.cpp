@@ -112,6 +112,12 @@ TEST_CASE_FIXTURE(ListingFixture, "a listing in pages of any size shows what one
   }
 }
 
+// Forms of earlier releases could store one.
+TEST_CASE_FIXTURE(ListingFixture, "an empty key hides no other") {
+  for (int i = 0; i < 100; ++i) REQUIRE(put(std::string(i, 'k'), "x").has_value());
+  EXPECT(objects("", "", 1000).size() == 100);
+}
+
 TEST_CASE_FIXTURE(ListingFixture, "index shards are asked at once") {
   constexpr Duration kTrip = std::chrono::milliseconds(20);
   for (int i = 0; i < 1100; ++i) REQUIRE(put("k" + std::to_string(i), "x").has_value());
