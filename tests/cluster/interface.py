@@ -40,6 +40,7 @@ VALUES = {
     "seeds": ["[]", '["192.0.2.7:3901", "[2001:db8::7]:3901", "pi2.local:3901"]'],
     "auto_layout": ["true", "false"],
     "broadcast": ["true", "false"],
+    "tls_for_blocks": ["true", "false"],
     "advertise": ['"192.0.2.7"', '"2001:db8::7"'],
     "s3_listen": ['"0.0.0.0:3900"', '"[::]:3900"'],
     "gossip_listen": ['"0.0.0.0:3901"', '"[::]:3901"'],

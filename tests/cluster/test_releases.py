@@ -8,6 +8,7 @@ import socket
 
 import interface
 import pytest
+from local import wait_until
 from process import OwnNode, set_lines
 
 RELEASES = pathlib.Path(__file__).parent / "releases"
@@ -52,6 +53,7 @@ def test_an_old_settings_file_starts_a_node(tmp_path, release):
         pathlib.Path(node.config).write_text(active)
         set_lines(node.config, **ours, capacity='"900TB"')
         node.start()
+        wait_until("the node has caught up", lambda: json.loads(node.covey("status", "--json").stdout)["healthy"])
         told = json.loads(node.covey("status", "--json").stdout)
         box, = told["nodes"]
         assert box["name"] == "node1" and told["region"] == "us-east-1" and told["healthy"]
