@@ -45,9 +45,10 @@ std::vector<KnownHash> known_hashes() {
 
 void hash_uploads(const KnownHash& hash, size_t count, std::mt19937& rng) {
   struct Hashed {
+    explicit Hashed(LaneDigest empty) : digest(std::move(empty)) {}
     LaneDigest digest;
-    std::optional<HashQueue::Upload> upload = {};
-    std::string body = {};
+    std::optional<HashQueue::Upload> upload;
+    std::string body;
     int pieces = 0;
     bool busy = false;
   };
