@@ -318,10 +318,13 @@ void World::work(bool with_faults) {
 
 void World::look_for_newer_rows(SimNode& node) {
   if (node.release == kSimNewestRelease || !node.serving()) return;
+  // A fault calls this within a turn, but it is no look-up of the node's.
+  const bool forbade = std::exchange(forbids_blocking, false);
+  const auto blocked = counts.blocked;
   auto rows = node.now()->kv().scan(table_begin(TableId::kHeads), table_end(TableId::kHeads));
-  for (; rows->valid(); rows->next())
-    if (rows->value().find(kNewerMark) != std::string_view::npos)
-      return complain(fmt::format("n{} has a row of a newer release", node.number));
+  while (rows->valid() && rows->value().find(kNewerMark) == std::string_view::npos) rows->next();
+  if (rows->valid()) complain(fmt::format("n{} has a row of a newer release", node.number));
+  forbids_blocking = forbade, counts.blocked = blocked;
 }
 
 void World::end_upgrade() {
