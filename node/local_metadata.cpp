@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 
 #include "admin/own_problems.h"
 #include "base/core/log.h"
@@ -14,6 +15,17 @@
 #include "store/meta/open_kv.h"
 
 namespace covey {
+
+// The store holds next to nothing, and its disks are far from full.
+static bool may_begin_small(const KvOptions& options) {
+  namespace fs = std::filesystem;
+  constexpr uint64_t kFileBytesMax = 1 * kMiB, kFreeBytesMin = 2 * kGiB;
+  std::error_code error;
+  for (const std::string& dir : {options.dir, options.journal_dir})
+    if (fs::space(dir, error).available < kFreeBytesMin || error) return false;
+  const uint64_t bytes = fs::file_size(options.dir + "/meta.mdb", error);
+  return error || bytes <= kFileBytesMax;
+}
 
 LocalMetadata::LocalMetadata(const Config& config, Runtime runtime,
                              std::function<void(const Error&)> fatal)
@@ -54,6 +66,7 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
     error.code == ErrorCode::kCorrupt ? met_damage(error) : fatal_(error);
   };
   options.waits = &disk_waits_;
+  options.begins_small = may_begin_small(options);
   options.may_archive = [this] { return !snapshots_ || snapshots_->may_archive(); };
   const bool unchecked = check_note_.begin_unchecked();
   options.check = !unchecked, options.check_as_read = options.folds_later = unchecked;

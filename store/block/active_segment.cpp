@@ -11,6 +11,7 @@ namespace {
 // After the disk was found full puts are refused at once for so long.
 constexpr Duration kFullFor = std::chrono::seconds(1);
 constexpr uint64_t kLeftToMetadataShare = 20;  // a 20th of a fast disk
+constexpr uint64_t kAmpleSegments = 32;
 
 }  // namespace
 
@@ -26,10 +27,25 @@ ActiveSegment::ActiveSegment(Runtime runtime, SegmentFiles& files, const Segment
 }
 
 Task<Status> ActiveSegment::open(size_t dir) {
-  CO_TRY_STATUS(co_await ballast_.open(dir));
   CO_TRY(DiskSpace space, co_await runtime_.disk.space(files_.dirs()[dir]));
+  CO_TRY_STATUS(co_await ballast_.open(dir, !needs_no_reserve(space)));
+  CO_TRY(space, co_await runtime_.disk.space(files_.dirs()[dir]));
   if (space.free_bytes >= segment_bytes_) tight_ = false;
   co_return Status();
+}
+
+// The first put makes the ballast, and then its segment.
+bool ActiveSegment::needs_no_reserve(const DiskSpace& space) const {
+  return files_.all().empty() && space.free_bytes >= kAmpleSegments * segment_bytes_ &&
+         !takes_room_of_rows(space);
+}
+
+Task<Status> ActiveSegment::look_for_room() {
+  if (files_.all().empty() && !dirs_.empty()) {
+    const auto space = co_await runtime_.disk.space(files_.folder(dirs_.front()));
+    if (space && needs_no_reserve(*space)) co_return Status();
+  }
+  co_return co_await ready(kBlockBytesMax, false);
 }
 
 void ActiveSegment::found_full() { full_until_ = runtime_.clock.after(kFullFor); }

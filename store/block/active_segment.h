@@ -27,6 +27,8 @@ class ActiveSegment {
   // Makes sure that the active segment has room for a record, and that whoever writes it may use
   // that room. `move`: compaction does. Errors: kNoSpace, kNotFound (no folder), kIo.
   Task<Status> ready(size_t payload_bytes, bool move);
+  // As ready() for a put. A node without blocks takes no space for it while much is free.
+  Task<Status> look_for_room();
   // Nothing more is appended to the active segment; what was reserved for it beyond its end is
   // given back.
   Task<void> close();
@@ -47,6 +49,7 @@ class ActiveSegment {
 
  private:
   bool takes_room_of_rows(const DiskSpace& space) const;
+  bool needs_no_reserve(const DiskSpace& space) const;
   Task<Status> next(bool move);
   Task<Status> make(size_t dir, bool of_ballast);
 

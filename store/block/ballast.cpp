@@ -12,7 +12,7 @@ Ballast::Ballast(Disk& disk, std::vector<std::string> dirs, uint64_t bytes)
       there_(dirs_.size()),
       busy_(dirs_.size()) {}
 
-Task<Status> Ballast::open(size_t dir) {
+Task<Status> Ballast::open(size_t dir, bool needed) {
   Status removed = co_await disk_.remove(path(dir) + ".new");
   if (!removed && !removed.is(ErrorCode::kNotFound)) co_return removed;
   auto file = co_await disk_.open(path(dir), Disk::Open::kRead);
@@ -22,6 +22,7 @@ Task<Status> Ballast::open(size_t dir) {
     if (there_[dir]) co_return Status();
     CO_TRY_STATUS(co_await disk_.remove(path(dir)));  // of another segment size
   }
+  if (!needed) co_return Status();
   Status made = co_await restore(dir);
   if (!made.is(ErrorCode::kNoSpace)) co_return made;
   log_warn("{}: no space for the ballast of {} MiB; no new blocks until compaction makes room",

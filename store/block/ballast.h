@@ -17,9 +17,9 @@ class Ballast {
  public:
   Ballast(Disk& disk, std::vector<std::string> dirs, uint64_t bytes);
 
-  // Looks at what earlier processes left in the directory and makes what is missing; that there is
-  // no space for it is no error, has() says so. Errors: kIo.
-  Task<Status> open(size_t dir);
+  // Looks at what earlier processes left in the directory, and makes what is missing if it is
+  // `needed`; that there is no space for it is no error, has() says so. Errors: kIo.
+  Task<Status> open(size_t dir, bool needed);
   bool has(size_t dir) const { return there_[dir]; }
   // Makes it unless it is there. Errors: kNoSpace, kIo.
   Task<Status> restore(size_t dir);

@@ -96,7 +96,7 @@ Task<void> SegmentWriter::write_groups() {
       Pending* asked = waiting_.front();
       waiting_.pop_front();
       Status ready = fail(ErrorCode::kIo, "the disk failed");
-      if (!failed_) ready = co_await active_.ready(kBlockBytesMax, false);
+      if (!failed_) ready = co_await active_.look_for_room();
       if (ready.is(ErrorCode::kIo)) disk_failed(ready.error());
       asked->status = std::move(ready);
       asked->done.set();

@@ -110,7 +110,8 @@ Status LocalRows::store(const RegisterKey& key, const Replicas& at, const Merged
     return fail(ErrorCode::kOverloaded, "this node keeps as many hints for others as it may");
   if (!kept) ++hints_;
   for (const Attachment& one : attachments)
-    batch.put(attachment_store_key(key.partition, one.owner, one.suffix), one.value);
+    batch.put(attachment_store_key(key.partition, one.owner, one.suffix),
+              std::string(one.value.view()));
   if (kept) {
     TRY(Hint before, decode_hint(kept->bytes));
     drop_unnamed(key, before.row, row, batch);
@@ -153,7 +154,7 @@ Result<std::vector<Attachment>> LocalRows::attachments(const RegisterKey& key,
   if (!of) return found;
   for (auto& [owner, suffix] : of->attachments(row)) {
     TRY(auto stored, kv_.get(attachment_store_key(key.partition, owner, suffix)));
-    if (stored) found.push_back({owner, std::move(suffix), std::move(stored->bytes)});
+    if (stored) found.push_back({owner, std::move(suffix), Blob::own(std::move(stored->bytes))});
   }
   return found;
 }
@@ -293,7 +294,8 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
     }
     case MergedVerb::kPutAttachments:
       for (const Attachment& one : q.attachments) {
-        batch.put(attachment_store_key(q.key.partition, one.owner, one.suffix), one.value);
+        batch.put(attachment_store_key(q.key.partition, one.owner, one.suffix),
+                  std::string(one.value.view()));
         // An upload becomes the same version whoever completes it, and whenever: what an earlier
         // attempt left may be given up at this moment (store/sync/orphans.h).
         batch.erase(refused_store_key(one.owner));

@@ -25,7 +25,7 @@ std::string encode_merged_request(const MergedRequest& q) {
   for (const Attachment& one : q.attachments) {
     w.raw(one.owner.view());
     w.bytes(one.suffix);
-    w.bytes(one.value);
+    w.bytes(one.value.view());
   }
   w.bytes(q.end);
   w.varint(q.limit);
@@ -54,7 +54,7 @@ Result<MergedRequest> decode_merged_request(std::string_view bytes) {
     if (!owner) return bad();
     one.owner = *owner;
     one.suffix = r.bytes();
-    one.value = r.bytes();
+    one.value = Blob::copy(r.bytes());
     q.attachments.push_back(std::move(one));
   }
   q.end = r.bytes();

@@ -70,6 +70,7 @@ class JournalFiles {
 
   size_t spares() const { return spares_.size(); }
   bool wants_spare() const;
+  void want_spares(size_t count) { options_.spares_wanted = count; }
   // Makes one more spare. Errors: kNoSpace (try later), kIo.
   Task<Status> make_spare();
 

@@ -59,6 +59,7 @@ KvStore::KvStore(KvOptions options, Runtime runtime, FoldTarget& target)
       upkeep_(runtime.loop, scope_, files_, durability_, relief_, options_.may_archive),
       rows_(options_, runtime, scope_, target, files_, journal_, upkeep_, durability_, relief_),
       room_(runtime.clock, scope_, target),
+      small_(options_, scope_, target, files_, upkeep_),
       cold_(options_, runtime, scope_, target),
       folded_(runtime, target, rows_, durability_) {
   // Whatever waits fits into one spare file, so one spare is always enough to take it.
@@ -185,6 +186,7 @@ Task<Status> KvStore::write(WriteBatch batch) {
     refused();
     co_return admitted;
   }
+  small_.count(batch);
   const KvVersion version = rows_.visible() + 1;
   queue_.add(batch, version);
   rows_.apply(std::move(batch), version);
@@ -202,6 +204,7 @@ Status KvStore::write_unlogged(WriteBatch batch) {
     return fail(rows_.no_space() ? ErrorCode::kNoSpace : ErrorCode::kOverloaded,
                 "the metadata tables are full");
   }
+  if (!closing_) small_.count(batch);
   rows_.apply(std::move(batch), rows_.visible());
   rows_.start_fold_if_due();
   return {};

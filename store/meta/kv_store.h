@@ -24,6 +24,7 @@
 #include "store/meta/open_kv.h"
 #include "store/meta/relief.h"
 #include "store/meta/room_watch.h"
+#include "store/meta/small_start.h"
 #include "store/meta/unfolded_rows.h"
 
 namespace covey {
@@ -80,6 +81,7 @@ class KvStore : public Kv {
   JournalUpkeep upkeep_;
   UnfoldedRows rows_;
   RoomWatch room_;
+  SmallStart small_;
   ColdReads cold_;
   FoldedReads folded_;
   GroupQueue queue_;

@@ -241,6 +241,7 @@ Task<Status> Lmdb::grow_map() {
 
 Task<void> Lmdb::make_room() {
   auto work = [this] {
+    space_->grow();
     space_->top_up();
     return true;
   };

@@ -35,6 +35,8 @@ bool LmdbSpace::allocate(uint64_t from, uint64_t bytes) {
 void LmdbSpace::top_up() {
   uint64_t used = used_bytes(env_);
   if (unsupported_ || used + kLmdbAheadBytes / 2 <= allocated_end_) return;
+  small_ = small_ && allocate(used, kLmdbAheadBytes / 16);
+  if (small_) return;
   for (uint64_t bytes = kLmdbAheadBytes; bytes >= kStepBytesMin && !unsupported_; bytes /= 2) {
     if (used + bytes <= allocated_end_) break;
     if (!allocate(used, bytes)) continue;

@@ -17,7 +17,9 @@ inline constexpr uint64_t kLmdbAheadBytes = 32 * kMiB;
 class LmdbSpace {
  public:
   // `env` is open and outlives it.
-  explicit LmdbSpace(MDB_env* env) : env_(env) {}
+  // `small`: a sixteenth of the reserve is enough, until grow().
+  LmdbSpace(MDB_env* env, bool small) : env_(env), small_(small) {}
+  void grow() { small_ = false; }
 
   // Allocates up to kLmdbAheadBytes behind what LMDB uses, or as much as there is.
   void top_up();
@@ -32,6 +34,7 @@ class LmdbSpace {
   bool allocate(uint64_t from, uint64_t bytes);
 
   MDB_env* env_;
+  bool small_;
   uint64_t allocated_end_ = 0;
   bool unsupported_ = false;  // this file system cannot allocate ahead
   std::atomic<uint64_t> ahead_ = kLmdbAheadBytes;

@@ -65,7 +65,7 @@ Result<std::unique_ptr<Lmdb>> Lmdb::open(std::string file, LmdbOptions options, 
   if (lmdb->paths_) {
     TRY(lmdb->first_state_, lmdb->readers_->acquire());
   }
-  lmdb->space_ = std::make_unique<LmdbSpace>(lmdb->env_);
+  lmdb->space_ = std::make_unique<LmdbSpace>(lmdb->env_, options.begins_small);
   lmdb->space_->top_up();
   TRY_STATUS(sync_lmdb_folder(file));
   return lmdb;
@@ -182,9 +182,12 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
 }
 
 Result<std::optional<std::string>> Lmdb::get(std::string_view key) {
+  TRY(const LmdbReaders::State state, readers_->shared());
+  if (const RecentRows::Value* known = recent_.find(state, key)) return *known;
   TRY(LmdbReader reader, readers_->share());
   auto found = look_up(reader, key);
   readers_->release(std::move(reader));
+  if (found) recent_.keep(key, *found);
   if (found.is(ErrorCode::kCorrupt)) on_damage(found.error());
   return found;
 }

@@ -17,6 +17,7 @@
 #include "store/meta/fold_target.h"
 #include "store/meta/lmdb_readers.h"
 #include "store/meta/lmdb_space.h"
+#include "store/meta/recent_rows.h"
 #include "store/meta/row_space.h"
 
 namespace covey {
@@ -28,6 +29,7 @@ struct LmdbOptions {
   Pool* loaders = nullptr;
   // Pages are checked before LMDB reads them, until a check() has passed (lmdb_paths.h).
   bool check_as_read = false;
+  bool begins_small = false;  // as KvOptions says; make_room() ends it
 };
 
 class LmdbCompaction;
@@ -91,6 +93,7 @@ class Lmdb : public FoldTarget {
   std::unique_ptr<LmdbReaders> readers_;
   LmdbReaders::State spent_;  // the state before the shared one, until the writer ends it
   LmdbResidency residency_;
+  RecentRows recent_;
   size_t loads_ = 0;                      // under way
   bool long_cursor_ = false;              // there is one
   bool moving_ = false;                   // the map is to be moved: no transaction may be under way

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 
 #include "store/meta/kv.h"
@@ -22,33 +23,39 @@ struct MemRow {
 class MemTable {
  public:
   using Rows = std::map<std::string, MemRow, std::less<>>;
-  // Roughly what a row costs beside its bytes (tree node, two strings, the allocator's headers).
-  static constexpr size_t kRowOverheadBytes = 160;
+  // Roughly what a row costs beside its bytes (two nodes, two strings, the allocator's headers).
+  static constexpr size_t kRowOverheadBytes = 200;
+
+  MemTable() = default;
+  MemTable(MemTable&&) = default;  // a copy's index would point into the original
 
   void set(std::string key, std::optional<std::string> value, KvVersion version) {
     size_t value_bytes = value ? value->size() : 0;
-    auto row = rows_.lower_bound(key);
-    if (row != rows_.end() && row->first == key) {
-      bytes_ -= row->second.value ? row->second.value->size() : 0;
+    MemRow* row = index_at(key);
+    if (row) {
+      bytes_ -= row->value ? row->value->size() : 0;
     } else {
       bytes_ += key.size() + kRowOverheadBytes;
-      row = rows_.emplace_hint(row, std::move(key), MemRow{});
+      auto& [kept, made] = *rows_.emplace(std::move(key), MemRow{}).first;
+      index_.emplace(kept, row = &made);
     }
     bytes_ += value_bytes;
-    row->second.value = std::move(value);
-    row->second.version = version;
+    *row = {std::move(value), version};
   }
-  const MemRow* find(std::string_view key) const {
-    if (rows_.empty()) return nullptr;
-    auto row = rows_.find(key);
-    return row == rows_.end() ? nullptr : &row->second;
-  }
+  const MemRow* find(std::string_view key) const { return index_at(key); }
   const Rows& rows() const { return rows_; }
   bool empty() const { return rows_.empty(); }
   size_t bytes() const { return bytes_; }
 
  private:
+  MemRow* index_at(std::string_view key) const {
+    const auto found = index_.find(key);
+    return found == index_.end() ? nullptr : found->second;
+  }
+
   Rows rows_;
+  // A write looks up a dozen rows, and the tree would miss the processor's cache at each level.
+  std::unordered_map<std::string_view, MemRow*> index_;
   size_t bytes_ = 0;
 };
 

@@ -74,6 +74,7 @@ Task<Result<std::unique_ptr<Kv>>> open_local_kv(KvOptions options, Runtime runti
   }
   LmdbOptions lmdb_options;
   lmdb_options.check_as_read = options.check_as_read;
+  lmdb_options.begins_small = options.begins_small;
   lmdb_options.loaders = &parts->loaders;
   CO_TRY(parts->lmdb, Lmdb::open(options.dir + "/meta.mdb", lmdb_options, parts->thread));
   auto store = std::make_unique<LocalKv>(std::move(options), runtime, std::move(parts));

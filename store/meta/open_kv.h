@@ -46,6 +46,8 @@ struct KvOptions {
   bool check_as_read = false;
   // The store serves before it has folded what it replayed. Each row may need a page from the disk.
   bool folds_later = false;
+  // Most of the reserves for a full disk are made only when the store begins to fill.
+  bool begins_small = false;
 
   uint64_t journal_file_bytes = 16 * kMiB;
   size_t journal_files_max = 6;

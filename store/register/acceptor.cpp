@@ -253,7 +253,8 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
   // settings may follow one under the new.
   if (raises_fence) put_fence(key.partition, fence, out.batch);
   for (const Attachment& row : attachments)
-    out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix), row.value);
+    out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix),
+                  std::string(row.value.view()));
   out.batch.put(std::move(store_key), encode_entry(entry));
   // A cursor that moves frees space, too.
   if (entry.tombstone || key.table == TableId::kEventStreams) out.batch.use_reserve();
@@ -353,7 +354,8 @@ Acceptor::Outcome Acceptor::read(const RegisterKey& key, Want want, const Fence&
     if (!value) return refusal(value.error());
     if (!*value) continue;  // reclaimed, or written before the row and on other replicas
     out.after = std::max(out.after, (*value)->version);
-    out.reply.attachments.push_back({name.owner, name.suffix, std::move((*value)->bytes)});
+    out.reply.attachments.push_back(
+        {name.owner, name.suffix, Blob::own(std::move((*value)->bytes))});
   }
   return out;
 }
@@ -363,7 +365,7 @@ Acceptor::Outcome Acceptor::put_attachments(PartitionId id, const std::vector<At
   if (auto refused = fenced(id, fence)) return std::move(*refused);
   Outcome out;
   for (const Attachment& row : rows)
-    out.batch.put(attachment_store_key(id, row.owner, row.suffix), row.value);
+    out.batch.put(attachment_store_key(id, row.owner, row.suffix), std::string(row.value.view()));
   return out;
 }
 
@@ -453,7 +455,8 @@ Result<Merged> Acceptor::merge(const RegisterKey& key, const Entry& entry,
     history_.took(key.partition, state.promised, store_key, at, entry.rank);
   }
   for (const Attachment& row : attachments)
-    batch.put(attachment_store_key(key.partition, row.owner, row.suffix), row.value);
+    batch.put(attachment_store_key(key.partition, row.owner, row.suffix),
+              std::string(row.value.view()));
   batch.put(std::move(store_key), encode_entry(entry));
   // The row is chosen: whoever refused its data here was wrong, and others have it.
   const RegisterTable* bringer = entry.tombstone ? nullptr : tables_.find(key.table);
@@ -487,7 +490,8 @@ Result<Merged> Acceptor::join(const RegisterTable& table, const RegisterKey& key
     fresh.rank = joined.rank;
   }
   for (const Attachment& row : attachments)
-    batch.put(attachment_store_key(key.partition, row.owner, row.suffix), row.value);
+    batch.put(attachment_store_key(key.partition, row.owner, row.suffix),
+              std::string(row.value.view()));
   if (taken) {
     replaced(key, store_key, stored ? &old : nullptr, fresh, batch);
     batch.put(std::move(store_key), encode_entry(fresh));

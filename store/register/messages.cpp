@@ -7,7 +7,7 @@ namespace {
 void write_attachments(Writer& w, const std::vector<Attachment>& rows) {
   w.varint(rows.size());
   for (const Attachment& row : rows)
-    w.raw(row.owner.view()), w.bytes(row.suffix), w.bytes(row.value);
+    w.raw(row.owner.view()), w.bytes(row.suffix), w.bytes(row.value.view());
 }
 
 bool read_attachments(Reader& r, std::vector<Attachment>& rows) {
@@ -17,7 +17,7 @@ bool read_attachments(Reader& r, std::vector<Attachment>& rows) {
     auto owner = VersionId::from_bytes(r.raw(VersionId::kSize));
     Attachment row;
     row.suffix = std::string(r.bytes());
-    row.value = std::string(r.bytes());
+    row.value = Blob::copy(r.bytes());
     if (!owner || !r.ok()) return false;
     row.owner = *owner;
     rows.push_back(std::move(row));

@@ -16,6 +16,7 @@
 
 #include "base/async/disk_waits.h"
 #include "base/async/runtime.h"
+#include "base/core/blob.h"
 #include "base/core/ids.h"
 #include "base/core/result.h"
 #include "gossip/ring/topology.h"
@@ -51,7 +52,7 @@ struct Fence {
 struct Attachment {
   VersionId owner;
   std::string suffix;
-  std::string value;
+  Blob value;  // shared by the attempts and messages of a write
 };
 
 struct Mutation {

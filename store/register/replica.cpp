@@ -47,9 +47,10 @@ Task<Reply> Replica::answer(Request request) {
 }
 
 Task<Status> Replica::store_singly(PartitionId partition, std::vector<Attachment> attachments) {
-  for (Attachment& one : attachments) {
+  for (const Attachment& one : attachments) {
     WriteBatch alone;
-    alone.put(attachment_store_key(partition, one.owner, one.suffix), std::move(one.value));
+    alone.put(attachment_store_key(partition, one.owner, one.suffix),
+              std::string(one.value.view()));
     alone.use_repair_share();
     CO_TRY_STATUS(co_await kv_.write(std::move(alone)));
   }
@@ -60,7 +61,7 @@ Task<Status> Replica::store_singly(PartitionId partition, std::vector<Attachment
 std::vector<Attachment> Replica::lacking(PartitionId partition, std::vector<Attachment> all) {
   std::erase_if(all, [&](const Attachment& one) {
     auto here = kv_.get(attachment_store_key(partition, one.owner, one.suffix));
-    return here && *here && (*here)->bytes == one.value;
+    return here && *here && (*here)->bytes == one.value.view();
   });
   return all;
 }

@@ -263,7 +263,7 @@ Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId part
     auto value = co_await look_for_attachment(calls_, at, partition, name.owner, name.suffix,
                                               deadline, without);
     if (value) {
-      attachments.push_back({name.owner, name.suffix, std::move(*value)});
+      attachments.push_back({name.owner, name.suffix, Blob::own(std::move(*value))});
     } else if (without.size() < at->all.size()) {
       // Whoever had the row, and with it what it names, may just have gone: written again without,
       // the row would be chosen with its data on that one replica.

@@ -298,7 +298,7 @@ Task<Status> RowCatchUp::complete_attachments(Session& session, PulledRow& row) 
                                                      peers_.step(session.deadline));
     if (value.is(ErrorCode::kNotFound)) continue;
     if (!value) co_return tl::unexpected<Error>(value.error());
-    row.attachments.push_back({name.owner, name.suffix, std::move(*value)});
+    row.attachments.push_back({name.owner, name.suffix, Blob::own(std::move(*value))});
   }
   co_return Status();
 }
@@ -323,7 +323,7 @@ Task<Status> RowCatchUp::repair_attachments(Session& session, std::vector<std::s
       WriteBatch batch;
       for (Attachment& one : row.attachments)
         batch.put(attachment_store_key(session.partition, one.owner, one.suffix),
-                  std::move(one.value));
+                  std::string(one.value.view()));
       batch.use_repair_share();
       CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
       continue;

@@ -39,7 +39,7 @@ void write_rows(Writer& w, const std::vector<PulledRow>& rows) {
     w.bytes(encode_entry(row.entry));
     w.varint(row.attachments.size());
     for (const Attachment& one : row.attachments)
-      w.raw(one.owner.view()), w.bytes(one.suffix), w.bytes(one.value);
+      w.raw(one.owner.view()), w.bytes(one.suffix), w.bytes(one.value.view());
   }
 }
 
@@ -58,7 +58,7 @@ bool read_rows(Reader& r, std::vector<PulledRow>& rows) {
       auto owner = VersionId::from_bytes(r.raw(VersionId::kSize));
       Attachment one;
       one.suffix = std::string(r.bytes());
-      one.value = std::string(r.bytes());
+      one.value = Blob::copy(r.bytes());
       if (!owner || !r.ok()) return false;
       one.owner = *owner;
       row.attachments.push_back(std::move(one));

@@ -109,7 +109,7 @@ Result<SyncReply> SyncServer::answer_pull(const SyncRequest& request) {
           kv_.get(attachment_store_key(request.partition, name.owner, name.suffix)));
       if (!value || bytes >= 2 * kSyncRowsBytes) continue;
       bytes += value->bytes.size();
-      row.attachments.push_back({name.owner, name.suffix, std::move(value->bytes)});
+      row.attachments.push_back({name.owner, name.suffix, Blob::own(std::move(value->bytes))});
     }
     reply.rows.push_back(std::move(row));
   }

@@ -157,7 +157,7 @@ class LocalRegisters : public Registers {
       rows_.erase(name);
   }
   void attach(PartitionId partition, const Attachment& row) {
-    attachments_[{partition, row.owner, row.suffix}] = row.value;
+    attachments_[{partition, row.owner, row.suffix}] = row.value.view();
   }
   std::map<TableId, const RegisterTable*> tables_;
   std::map<Name, std::string> rows_;

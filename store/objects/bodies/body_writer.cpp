@@ -205,7 +205,8 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
     stored.inline_body.resize(kValueBytesOfPage);
   }
   if (stored.extents.empty())
-    attachments.push_back({version, std::string(kInlineSuffix), std::move(stored.inline_body)});
+    attachments.push_back(
+        {version, std::string(kInlineSuffix), Blob::own(std::move(stored.inline_body))});
   for (rows::Extent& extent : stored.extents) *head.add_extents() = std::move(extent);
   return attachments;
 }

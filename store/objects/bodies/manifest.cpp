@@ -75,7 +75,7 @@ std::vector<Attachment> place_parts(const std::vector<rows::ManifestPart>& parts
     head.add_chunk_offset(chunk.offset());
     head.add_chunk_part(chunk.parts(0).number());
     const auto index = static_cast<uint32_t>(rows.size());
-    rows.push_back({*version, manifest_suffix(head, index), chunk.SerializeAsString()});
+    rows.push_back({*version, manifest_suffix(head, index), Blob::own(chunk.SerializeAsString())});
     chunk.Clear();
     chunk_bytes = 0;
   };

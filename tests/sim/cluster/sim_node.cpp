@@ -63,6 +63,7 @@ Task<Status> Incarnation::open_metadata() {
   options.fold_erased_passed = 256 * node_.dead_run_rows;
   options.batch_bytes_max = 64 * kKiB;
   options.folds_later = node_.number % 2 == 0;
+  options.begins_small = node_.number % 3 == 1;
   options.fatal = [this](const Error& error) { disk_failed(error); };
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.dir));
   CO_TRY(kv_, co_await open_kv(std::move(options), runtime_, *target_));

@@ -43,7 +43,7 @@ Mutation NumberTable::writing(std::string what, int value) {
     Attachment body;
     body.owner = owner_of(row);
     body.suffix = "b";
-    body.value = body_of(value);
+    body.value = Blob::own(body_of(value));
     m.attachments.push_back(std::move(body));
   }
   return m;

@@ -102,7 +102,8 @@ class MergedCluster {
     Mutation m;
     m.operation = rng.id<OperationId>();
     m.body = "P" + row;
-    if (row.starts_with("+")) m.attachments.push_back({test_version(row), "b", "body of " + row});
+    if (row.starts_with("+"))
+      m.attachments.push_back({test_version(row), "b", Blob::own("body of " + row)});
     return loop.run(
         nodes[at]->merged->mutate(key(std::move(name), partition), std::move(m), soon()));
   }

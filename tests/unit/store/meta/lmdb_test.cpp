@@ -54,6 +54,22 @@ MemTable thousand_rows() {
 
 }  // namespace
 
+TEST_CASE("a look-up that is repeated sees each fold") {
+  LmdbFixture t;
+  auto lmdb = t.open(t.dir.path() + "/meta.mdb");
+  using Value = std::optional<std::string>;
+  for (const Value& value : {Value(), Value("first"), Value(""), Value("second"), Value()}) {
+    MemTable rows = thousand_rows();
+    rows.set("fence", value, 2);
+    t.fold(*lmdb, std::move(rows));
+    for (int n = 0; n < 1000; ++n) {
+      EXPECT(*lmdb->get("fence") == value);
+      EXPECT(*lmdb->get("key-" + std::to_string(10000 + n)) ==
+             "value-" + std::to_string(n) + "-end");
+    }
+  }
+}
+
 TEST_CASE("the position survives, erased rows go, a format of the future is refused") {
   LmdbFixture t;
   std::string file = t.dir.path() + "/meta.mdb";

@@ -62,7 +62,7 @@ struct TwoBodies : Three {
     Mutation mutation;
     mutation.body = letter;
     mutation.attachments.push_back(
-        {owner_of_letter(letter), "b", std::string(kLargeBodyBytes, letter[0])});
+        {owner_of_letter(letter), "b", Blob::own(std::string(kLargeBodyBytes, letter[0]))});
     return loop.run(write(kA, std::move(mutation))).has_value();
   }
   RegisterService& at(int name) { return *node(name).now->service; }

@@ -176,13 +176,13 @@ TEST_CASE("messages survive coding; anything cut does not") {
   reply.marks = {mark("a", 3), mark("b", 4, false)};
   reply.cut = true;
   reply.looked_at = 2;
-  reply.rows.push_back({"a", Entry{}, {{VersionId{}, "b", "body"}}});
+  reply.rows.push_back({"a", Entry{}, {{VersionId{}, "b", Blob::own("body")}}});
   reply.floor.seq = 12;
   bytes = encode_sync(reply);
   auto again = decode_sync_reply(bytes);
   REQUIRE(again.has_value());
   EXPECT(again->marks == reply.marks);
-  EXPECT(again->rows[0].attachments[0].value == "body");
+  EXPECT(again->rows[0].attachments[0].value.view() == "body");
   EXPECT(encode_sync(*again) == bytes);
   for (size_t n = 0; n < bytes.size(); ++n)
     EXPECT_FALSE(decode_sync_reply(std::string_view(bytes).substr(0, n)).has_value());

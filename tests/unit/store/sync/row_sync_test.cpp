@@ -225,8 +225,8 @@ TEST_CASE("interrupted and repeated syncs do no harm") {
 TEST_CASE("attachments that reached other replicas only are brought over") {
   SyncCluster c;
   c.net.cut_both(c.nodes[0]->id, c.nodes[2]->id);
-  std::vector<Attachment> chunks{{test_version("m1"), "m0", "zero"},
-                                 {test_version("m1"), "m1", "one"}};
+  std::vector<Attachment> chunks{{test_version("m1"), "m0", Blob::own("zero")},
+                                 {test_version("m1"), "m1", Blob::own("one")}};
   REQUIRE(c.loop.run(c.nodes[0]->now->service->put_attachments(0, chunks, Fence{}, c.soon()))
               .has_value());
   c.net.heal();

@@ -177,7 +177,7 @@ class SyncCluster {
     m.body = std::move(body);
     std::string row = m.body.substr(1);
     if (m.body[0] == 'P' && row.starts_with("+"))
-      m.attachments.push_back({test_version(row), "b", "body of " + row});
+      m.attachments.push_back({test_version(row), "b", Blob::own("body of " + row)});
     return loop.run(nodes[at]->now->service->mutate(key(std::move(name)), std::move(m), soon()));
   }
   void put(size_t at, std::string name, std::string row) {
