@@ -74,14 +74,14 @@ api::AccessDecision describe_decision(const Decision& decision) {
 }
 
 std::string policy_name(const api::PolicyRequest& request) {
-  return request.end_sessions ? "AWSRevokeOlderSessions" : request.name;
+  return request.end_sessions ? kRevocationPolicy : request.name;
 }
 
 }  // namespace
 
 // What AWS's console gives somebody whose sessions are to end: all that was issued before is
 // denied.
-static std::string revocation(WallTime now) {
+std::string session_revocation(WallTime now) {
   return R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*",)"
          R"("Condition":{"DateLessThan":{"aws:TokenIssueTime":")" +
          iso8601({now.ms + 1000}) + R"("}}}]})";
@@ -129,7 +129,7 @@ Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
                    "shows when all have been upgraded");
   const std::string name = policy_name(request), ready(ready_made_policy(name));
   std::string document =
-      request.end_sessions ? revocation(core_.clock.wall_now()) : request.document;
+      request.end_sessions ? session_revocation(core_.clock.wall_now()) : request.document;
   // Earlier releases let users give the name covey-admin to a document of their own.
   if (!ready.empty() && !document.empty() && name != "covey-admin")
     co_return fail(ErrorCode::kInvalid, name + " is ready-made: give yours another name");

@@ -7,6 +7,10 @@
 
 namespace covey {
 
+// The name and the document of a policy that denies everything to the sessions from before `now`.
+inline constexpr const char* kRevocationPolicy = "AWSRevokeOlderSessions";
+std::string session_revocation(WallTime now);
+
 class PoliciesApi {
  public:
   // Everything outlives it.

@@ -9,6 +9,7 @@
 #include "base/core/text.h"
 #include "cli/commands.h"
 #include "cli/manual.h"
+#include "cli/serve_environment.h"
 #include "proto/protocol.h"
 #include "report/version.h"
 
@@ -245,8 +246,10 @@ int run_cli(int argc, char** argv, ServeNode serve, std::vector<void (*)(Command
   Command::Grammar grammar;
   CLI::App app{"Covey: S3 storage on a few small machines, without a master.", "covey"};
   add_all_commands({grammar, app}, app, serve, features);
+  std::vector<std::string> words = with_implied_command({argv, argv + argc});
+  std::ranges::reverse(words);  // as the library wants them
   try {
-    app.parse(argc, argv);
+    app.parse(words);
   } catch (const CLI::ParseError& error) {
     return explain_usage(app, error) == 0 ? kExitOk : kExitUsage;
   }

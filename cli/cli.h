@@ -3,10 +3,12 @@
 #pragma once
 
 #include "cli/command.h"
+#include "config/bootstrap.h"
 
 namespace covey {
 
-using ServeNode = int (*)(const Config&);  // `covey serve`; returns the exit code
+// `covey serve`; returns the exit code. The bootstrap may be null.
+using ServeNode = int (*)(const Config&, const Bootstrap*);
 
 // Parses the arguments and runs one command. No exception leaves it.
 int run_cli(int argc, char** argv, ServeNode serve, std::vector<void (*)(Command)> features);

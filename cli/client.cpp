@@ -11,6 +11,7 @@
 
 #include "admin/audit.h"
 #include "admin/routes.h"
+#include "base/os/socket_path.h"
 #include "box/folders.h"
 #include "box/service.h"
 #include "peer/identity/private_file.h"
@@ -63,12 +64,12 @@ static Error refusal_of(int status, std::string_view body) {
 }
 
 static Result<std::string> send_call(const Config& config, HttpCall call, int within_s) {
-  const std::string path = config.admin_socket();
-  if (path.size() >= sizeof(sockaddr_un::sun_path))
-    return fail(ErrorCode::kInvalid, "the path of the admin socket is too long: " + path +
-                                         "; choose a shorter meta_dir");
-  ClientConnection node(
-      {.unix_socket = path, .ends_on_signal = true, .stall = std::chrono::seconds(within_s)});
+  const SocketPath path(config.admin_socket());
+  if (path.name().size() >= sizeof(sockaddr_un::sun_path))  // its folder cannot be opened
+    return fail(ErrorCode::kUnavailable, why_no_node(config, errno), kNoNode);
+  ClientConnection node({.unix_socket = path.name(),
+                         .ends_on_signal = true,
+                         .stall = std::chrono::seconds(within_s)});
   call.headers.emplace_back("Content-Type", "application/json");
   call.headers.emplace_back(kOperatorHeader, operator_name());
   const auto reply = node.fetch(std::move(call), kAdminReplyBytesMax);

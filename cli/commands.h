@@ -6,6 +6,7 @@
 namespace covey {
 
 void add_setup_commands(Command root, ServeNode serve);
+void add_serve_commands(Command root, ServeNode serve);
 void add_invite_commands(Command root);
 void add_status_command(Command root);
 void add_reload_command(Command root);

@@ -1,4 +1,4 @@
-// init, serve and prepare: a new covey.toml, the secret beside it, the folders it names.
+// init and prepare: a new covey.toml, the secret beside it, the folders it names.
 #include <fcntl.h>
 #include <unistd.h>
 #include <algorithm>
@@ -81,11 +81,6 @@ Exit run_init(const Cli& cli, const SetupOptions& options, ServeNode serve) {
   return kExitOk;
 }
 
-Exit run_serve(const Cli& cli, ServeNode serve) {
-  TRY(const Config config, cli.config());
-  return serve(config);
-}
-
 Exit run_prepare(const Cli& cli) {
   const std::string file = find_config(cli.config_file);
   auto config = load_config(file);
@@ -133,6 +128,7 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
   if (!options.seeds.empty()) chosen.emplace_back("seeds", toml_list(options.seeds));
   TRY(const RoleSettings role, options.role.settings());
   std::ranges::move(role.values(), std::back_inserter(chosen));
+  chosen.insert(chosen.end(), options.settings.begin(), options.settings.end());
   auto text = with_settings(config_template(), places.config, chosen);
   if (!text) return usage_error(text.error().message);
   auto checked = parse_config(*text, places.config);
@@ -162,7 +158,7 @@ Exit serve_from(const Places& places, ServeNode serve) {
   if (!config) return usage_error(config.error().message);
   if (is_service(places.config)) return start_service() ? wait_for_service(*config) : kExitFailed;
   std::fflush(stdout);
-  return serve(*config);
+  return serve(*config, nullptr);
 }
 
 void add_setup_commands(Command root, ServeNode serve_node) {
@@ -170,7 +166,7 @@ void add_setup_commands(Command root, ServeNode serve_node) {
   auto& serve = root.arguments<ServeNode>() = serve_node;
   Command init = root.add("init", "set up the first box: write covey.toml and the cluster's secret",
                           run_init, options, serve);
-  root.add("serve", "run the node in the foreground; logs go to standard error", run_serve, serve);
+  add_serve_commands(root, serve_node);
   Command join = root.add(
       "join", "add this box to an existing cluster; a former member of that cluster keeps its data",
       run_join, options, serve);

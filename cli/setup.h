@@ -15,6 +15,7 @@ struct SetupOptions {
   std::vector<std::string> seeds, data_dirs, advertise;
   bool serve = false, yes = false, listen = false;
   RoleOptions role;
+  std::vector<SettingValue> settings;  // further ones
 };
 
 struct Places {

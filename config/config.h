@@ -68,6 +68,7 @@ struct Config {
   std::vector<std::string> advertise;  // names and addresses for other nodes; empty: detected
 
   std::string region = "us-east-1";
+  bool any_region = false;
   std::string s3_domain;             // empty: path style only
   std::string new_buckets = "open";  // "closed": without ACLs, all public access blocked
   bool encrypt_folders = false;      // meta_dir and data_dirs, by the kernel (box/folder_keys.h)
@@ -125,7 +126,8 @@ bool is_vault(std::string_view kms_url);
 std::vector<std::string_view> changed_settings(const Config& before, const Config& after);
 
 // The file a command uses: `given` unless empty, else $COVEY_CONFIG, ./covey.toml,
-// /etc/covey/covey.toml. Any path or link that leads to the last is returned as kServiceConfig.
+// /etc/covey/covey.toml. Any path or link that leads to the last is returned as kServiceConfig. A
+// folder stands for the covey.toml in it.
 std::string find_config(const std::string& given);
 
 // The text of a fresh covey.toml: every setting with a comment, and none active.

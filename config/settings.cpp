@@ -311,6 +311,10 @@ std::vector<Setting> s3_settings() {
       {"region", by_default(R"("us-east-1")"), kRestart,
        "The region that clients sign requests for.", "a region's name, like \"us-east-1\"",
        text(&Config::region, valid_name)},
+      {"any_region", by_default("false"), kRestart,
+       "Clients may name any region, as with MinIO. `covey serve FOLDER` sets this for a new "
+       "store.",
+       "true or false", boolean(&Config::any_region)},
       {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
        "The domain for virtual-host style. Unset: path style only.",
        "a domain, like \"s3.example.net\", for bucket.s3.example.net",

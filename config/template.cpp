@@ -73,10 +73,11 @@ std::string settings_reference() {
 
 // If kServiceConfig is a link, its target keeps its own name: relative paths in the file would lead
 // to other folders.
-static std::string usual_name(const std::string& file) {
+static std::string usual_name(std::string file) {
   namespace fs = std::filesystem;
   const fs::path service = kServiceConfig;
   std::error_code error;
+  if (fs::is_directory(file, error)) file = fs::path(file) / service.filename();
   const fs::path given = fs::absolute(file, error);
   const bool same_place = given.filename() == service.filename() &&
                           fs::equivalent(given.parent_path(), service.parent_path(), error);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/core/text.h"
 #include "config/console_address.h"
 #include "config/live_config.h"
 #include "config/own_addresses.h"
@@ -21,6 +22,9 @@ ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint&
   http_.set_clock(s3.gateway().runtime().clock);
   const Status listens = listen(config, *address);
   if (listens) {
+    if (has_word("0.0.0.0 ::", address->host) ||
+        address->host == parse_listen(config.listen_s3)->host)
+      s3.gateway().set_console_port(port());
     log_info("serving the console on {}://{}", http_.tls() ? "https" : "http", address->str());
     return;
   }

@@ -7,6 +7,7 @@
 #include "config/live_config.h"
 #include "config/own_addresses.h"
 #include "features/events/s3/service.h"
+#include "features/mc_admin/s3/service.h"
 #include "features/replication/core/links.h"
 #include "features/replication/s3/service.h"
 #include "features/replication/users/receiver.h"
@@ -48,6 +49,7 @@ S3Endpoint::S3Endpoint(Deps deps)
       user_receiver_(std::make_unique<UserSyncReceiver>(user_sync_deps(deps_))),
       user_sender_(std::make_unique<UserSyncSender>(user_sync_deps(deps_))),
       link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *user_receiver_)),
+      mc_admin_api_(make_mc_admin_api(deps_.storage.objects().sizes(), deps_.minio_info)),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),
@@ -64,7 +66,8 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.closed_buckets = deps_.config.new_buckets == "closed";
   if (!deps_.config.s3_domain.empty()) settings.domains.push_back(deps_.config.s3_domain);
   settings.health = deps_.health;
-  settings.minio_info = deps_.minio_info;
+  settings.any_region = deps_.config.any_region;
+  settings.minio_admin = mc_admin_api_.get();
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";
   settings.accounts = &deps_.storage.accounts();

@@ -38,7 +38,7 @@ class S3Endpoint {
     RequestLog& log;
     // Answers /-/health: GatewaySettings.
     std::function<Task<HttpResponse>(std::string what)> health;
-    std::function<std::string()> minio_info;  // likewise
+    std::function<std::string()> minio_info;  // for `mc admin info`
   };
   // Everything in `deps` outlives it. REQUIRES: the storage was started.
   explicit S3Endpoint(Deps deps);
@@ -76,6 +76,7 @@ class S3Endpoint {
   std::unique_ptr<UserSyncReceiver> user_receiver_;
   std::unique_ptr<UserSyncSender> user_sender_;
   std::unique_ptr<LinkApi> link_api_;
+  std::unique_ptr<MinioAdminApi> mc_admin_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;
   S3Gate gate_;

@@ -51,7 +51,7 @@ void tell_failed_start(const Config& config, const Error& error) {
 
 }  // namespace
 
-int serve_node(const Config& settings) {
+int serve_node(const Config& settings, const Bootstrap* bootstrap) {
   std::set_terminate(__gnu_cxx::__verbose_terminate_handler);
   Config config = settings;
   if (Status ready = serve_as_service_user(config); !ready) {
@@ -72,7 +72,7 @@ int serve_node(const Config& settings) {
   int code = kExitOk;
   for (bool again = true; again;) {
     Event stop;
-    Server server(config, loop, cpu, disk, rng);
+    Server server(config, bootstrap, loop, cpu, disk, rng);
     Signals signals(loop);
     for (int number : {SIGTERM, SIGINT}) signals.on(number, [&stop] { stop.set(); });
     signals.on(SIGHUP, [&server] { (void)server.reload(); });  // it logs its errors
@@ -89,6 +89,7 @@ int serve_node(const Config& settings) {
     if (server.ending().why() == Ending::Why::kFailed) code = kExitFailed;
     if (server.ending().why() == Ending::Why::kClone) code = kExitClone;
     again = server.ending().reborn() || server.ending().joining();
+    if (server.ending().joining()) bootstrap = nullptr;  // the other cluster has its own keys
     if (server.ending().joining())
       join_other(loop, Runtime{loop, loop, rng, cpu, disk}, config, *server.ending().joining());
     if (started || !server.damaged() || stop.is_set()) continue;

@@ -46,9 +46,11 @@ constexpr Duration kPeersWithin = 5s;
 
 }  // namespace
 
-Server::Server(Config config, UvLoop& loop, Pool& cpu, Disk& disk, Rng& rng)
+Server::Server(Config config, const Bootstrap* bootstrap, UvLoop& loop, Pool& cpu, Disk& disk,
+               Rng& rng)
     : settings_(std::move(config), cpu),
       config_(settings_.get()),
+      bootstrap_(bootstrap),
       loop_(loop),
       clock_(loop),
       runtime_{loop, clock_, rng, cpu, disk},
@@ -329,7 +331,15 @@ Task<void> Server::serve_when_ready() {
   (void)co_await witness_->start_check().wait_cleared(loop_.after(kPeersWithin));
   (void)co_await admin_->look();  // sets the clock: no request may be judged by a wrong one
   if (scope_.stop_requested()) co_return;
-  auto serving = serve_s3();
+  open_s3();
+  Status serving;
+  if (bootstrap_) {
+    bootstrapper_.emplace(*bootstrap_, config_, clock_, scope_, storage_->accounts(),
+                          storage_->objects().store().buckets());
+    serving = co_await bootstrapper_->run();
+    if (scope_.stop_requested()) co_return;
+  }
+  if (serving) serving = serve_s3();
   if (serving) co_return;
   log_error("{}", serving.error().message);
   ending_.fail();
@@ -354,7 +364,7 @@ Task<void> Server::wait_for_peers() {
       "this node was away are not known yet");
 }
 
-Status Server::serve_s3() {
+void Server::open_s3() {
   storage_->start(sink_maker(config_.region), carrier_maker(),
                   old_store_maker(runtime_, storage_->accounts()));
   bucket_logs_ = std::make_unique<BucketLogs>(runtime_, storage_->objects().store(), config_.region,
@@ -370,6 +380,9 @@ Status Server::serve_s3() {
   s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
       loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
   read_only_->allow();
+}
+
+Status Server::serve_s3() {
   TRY_STATUS(s3_->listen());
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
   add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_);
@@ -382,6 +395,7 @@ Status Server::serve_s3() {
   console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_);
   activity_->serve(s3_->counters(), console_->port());
   log_info("serving S3 on {}", config_.listen_s3);
+  if (bootstrapper_) bootstrapper_->greet(console_->port());
   return {};
 }
 

@@ -6,6 +6,7 @@
 
 #include "admin/activity.h"
 #include "admin/admin.h"
+#include "admin/bootstrapper.h"
 #include "admin/failing_jobs.h"
 #include "admin/network_api.h"
 #include "admin/own_numbers.h"
@@ -41,8 +42,8 @@ inline constexpr Duration kDrainWithin = std::chrono::seconds(10);
 
 class Server {
  public:
-  // Everything outlives it.
-  Server(Config config, UvLoop& loop, Pool& cpu, Disk& disk, Rng& rng);
+  // Everything outlives it. `bootstrap` may be null.
+  Server(Config config, const Bootstrap* bootstrap, UvLoop& loop, Pool& cpu, Disk& disk, Rng& rng);
   ~Server();
 
   // Completes when the node answers commands; it serves S3 once it has a
@@ -68,6 +69,7 @@ class Server {
   // Serves S3 as soon as this node has a layout.
   Task<void> serve_when_ready();
   Task<void> wait_for_peers();
+  void open_s3();
   Status serve_s3();
 
   // What the parts ask of each other.
@@ -84,6 +86,7 @@ class Server {
 
   LiveConfig settings_;
   const Config& config_;  // of settings_
+  const Bootstrap* bootstrap_;
   UvLoop& loop_;
   ClusterClock clock_;
   Runtime runtime_;
@@ -123,6 +126,7 @@ class Server {
   std::unique_ptr<RequestLog> request_log_;
   std::unique_ptr<BucketLogs> bucket_logs_;
   std::unique_ptr<S3Endpoint> s3_;
+  std::optional<Bootstrapper> bootstrapper_;
   std::unique_ptr<ConsoleEndpoint> console_;
   std::unique_ptr<HttpServer> admin_http_, metrics_http_;
   Scope scope_;

@@ -19,7 +19,8 @@ Identity identity_of(const AccessKey& key) {
 }
 
 bool has_ended(const AccessKey& key, WallTime now) {
-  return key.terms && key.terms->ends.ms != 0 && key.terms->ends.ms <= now.ms;
+  if (!key.terms) return false;
+  return key.terms->disabled || (key.terms->ends.ms != 0 && key.terms->ends.ms <= now.ms);
 }
 
 // A session ends with what it rests on: the role, or the key that its user asked for it with.
@@ -43,7 +44,9 @@ Result<Signer> find_signer(const std::string& access_key, const std::string& tok
     const auto key = users.find(access_key);
     if (!key) return unknown_key();
     if (has_ended(*key, now))
-      return s3_error(S3Code::kInvalidAccessKeyId, "This access key has expired.");
+      return s3_error(S3Code::kInvalidAccessKeyId, key->terms->disabled
+                                                       ? "This access key is disabled."
+                                                       : "This access key has expired.");
     return Signer{key->secret_key, identity_of(*key)};
   }
   if (!settings.session_keys || !settings.iam) return s3_error(S3Code::kInvalidToken);

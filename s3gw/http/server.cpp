@@ -13,6 +13,7 @@
 
 #include "base/async/beat.h"
 #include "base/core/log.h"
+#include "base/os/socket_path.h"
 #include "s3gw/http/loop_thread.h"
 #include "s3gw/http/response.h"
 
@@ -56,7 +57,8 @@ std::string user_of(uv_handle_t* pipe) {
 struct HttpServer::Listener {
   HttpServer* server;
   bool unix_socket;
-  uv_stream_t* handle;  // freed when its close completes
+  uv_stream_t* handle;               // freed when its close completes
+  std::unique_ptr<SocketPath> path;  // libuv removes the file by this name
 
   static void free_on_close(uv_handle_t* closed) {
     if (closed->type == UV_TCP) {
@@ -126,13 +128,13 @@ Status HttpServer::listen(const Address& address) {
 
 // Makes room for a socket at `path`: a file left behind by a process that ended goes, one that
 // somebody listens on stays.
-static Status clear_socket_file(const std::string& path) {
+static Status clear_socket_file(const std::string& path, const std::string& name) {
   sockaddr_un at{};
   at.sun_family = AF_UNIX;
-  if (path.size() >= sizeof at.sun_path)
+  if (name.size() >= sizeof at.sun_path)
     return fail(ErrorCode::kInvalid, path + " is too long for a socket: at most " +
                                          std::to_string(sizeof at.sun_path - 1) + " bytes");
-  std::memcpy(at.sun_path, path.c_str(), path.size() + 1);
+  std::memcpy(at.sun_path, name.c_str(), name.size() + 1);
   struct stat seen {};
   if (lstat(path.c_str(), &seen) != 0) return {};
   if (!S_ISSOCK(seen.st_mode))
@@ -148,14 +150,16 @@ static Status clear_socket_file(const std::string& path) {
 }
 
 Status HttpServer::listen_unix(const std::string& path) {
-  TRY_STATUS(clear_socket_file(path));
+  auto fitting = std::make_unique<SocketPath>(path);
+  TRY_STATUS(clear_socket_file(path, fitting->name()));
   auto* pipe = new uv_pipe_t;
   uv_pipe_init(loop_.uv(), pipe, 0);
   auto listener =
       std::unique_ptr<Listener>(new Listener{this, true, reinterpret_cast<uv_stream_t*>(pipe)});
   pipe->data = listener.get();
   mode_t mask = umask(0177);
-  int bound = uv_pipe_bind(pipe, path.c_str());
+  int bound = uv_pipe_bind(pipe, fitting->name().c_str());
+  listener->path = std::move(fitting);
   umask(mask);
   if (bound == 0) {
     bound = uv_listen(listener->handle, kBacklog, [](uv_stream_t* stream, int status) {

@@ -4,6 +4,7 @@
 #include "s3gw/iam/actions.h"
 #include "s3gw/iam/entity.h"
 #include "s3gw/ops/text.h"
+#include "store/objects/users/key_terms.h"
 #include "store/objects/users/key_users.h"
 
 namespace covey {
@@ -118,7 +119,7 @@ Task<Status> delete_user(IamCall& call) {
 static void write_key(XmlWriter& xml, const AccessKey& key, bool with_secret) {
   xml.element("UserName", key.display_name);
   xml.element("AccessKeyId", key.access_key);
-  xml.element("Status", "Active");
+  xml.element("Status", key.terms && key.terms->disabled ? "Inactive" : "Active");
   if (with_secret) xml.element("SecretAccessKey", key.secret_key);
   xml.raw_element("CreateDate", iso8601(key.created));
 }

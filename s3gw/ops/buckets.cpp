@@ -122,7 +122,8 @@ static Task<Status> read_configuration(Call& call, NewBucket& bucket) {
   if (!wanted_region.empty()) tell_region(call, wanted_region);
   const std::string& region = call.gateway.settings().region;
   if (wanted_region == "EU") wanted_region = "eu-west-1";
-  if (wanted_region.empty() || wanted_region == region || call.who.identity.terms)
+  if (wanted_region.empty() || wanted_region == region || call.who.identity.terms ||
+      call.gateway.settings().any_region)
     co_return Status();
   co_return s3_error(S3Code::kIllegalLocationConstraintException,
                      "The " + wanted_region +

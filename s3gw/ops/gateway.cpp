@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/log.h"
+#include "s3gw/ops/browser.h"
 #include "s3gw/ops/bucket_log.h"
 #include "s3gw/ops/call.h"
 #include "s3gw/ops/cors.h"
@@ -90,7 +91,7 @@ static bool is_form(const Call& call) {
 AuthSettings auth_settings(const Call& call) {
   const GatewaySettings& gateway = call.gateway.settings();
   AuthSettings settings;
-  settings.region = call.for_minio_admin ? std::string() : gateway.region;
+  settings.region = call.for_minio_admin || gateway.any_region ? std::string() : gateway.region;
   settings.host_bucket = bucket_of_host(call.http.header("host").value_or(""), gateway);
   if (gateway.accounts) settings.session_keys = &gateway.accounts->session_keys();
   settings.iam = call.gateway.iam();
@@ -188,6 +189,8 @@ static ServiceApi* service_for(const Call& call) {
 
 static ReplyTask dispatch(Call& call) {
   CO_TRY_STATUS(read_address(call));
+  if (call.bucket_name.empty())
+    if (auto led = lead_to_console(call.http, call.gateway.settings())) co_return std::move(*led);
   if (is_user_sync(call)) co_return co_await serve_user_sync(call);
   call.service = service_for(call);
   if (call.service) co_return co_await call.service->serve(call);

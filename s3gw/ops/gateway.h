@@ -62,8 +62,17 @@ class LinkApi {
   virtual Task<Result<HttpResponse>> receive_users(Call& call) = 0;
 };
 
+// The part of MinIO's admin API that Covey has (features/mc_admin).
+class MinioAdminApi {
+ public:
+  virtual ~MinioAdminApi() = default;
+  // `operation` is the path after the API's version: "add-user". nullopt: it is not here.
+  virtual Task<Result<std::optional<HttpResponse>>> serve(Call& call, std::string operation) = 0;
+};
+
 struct GatewaySettings {
   std::string region = "us-east-1";
+  bool any_region = false;  // signatures and new buckets may name another one
   // Host names of virtual-host style: "s3.example.org" makes "photos.s3.example.org" bucket photos.
   std::vector<std::string> domains;
   // Every call to the store that carries no body ends within this; 503 on the minority side comes
@@ -75,8 +84,7 @@ struct GatewaySettings {
   // Answers GET and HEAD of /-/health ("") and of /-/health/WHAT, unsigned: no bucket can be called
   // so. Null: nothing does.
   std::function<Task<HttpResponse>(std::string what)> health;
-  // The cluster, in the JSON that `mc admin info` reads. Null: that command is refused.
-  std::function<std::string()> minio_info;
+  uint16_t console_port = 0;  // on the addresses of S3, for browsers; 0: there is none
   // New buckets take no ACL, and nothing in them can be made public, until their owner says so.
   bool closed_buckets = false;
   bool encrypts_always = false;  // objects are encrypted also where nobody asks for it
@@ -85,6 +93,7 @@ struct GatewaySettings {
   ServiceApi* services = nullptr;
   EventApi* events = nullptr;  // outlives the answers under way; null: there are no events
   LinkApi* links = nullptr;    // likewise
+  MinioAdminApi* minio_admin = nullptr;  // likewise
   // As Imports::wait_until_open. Null: a bucket that is closed for an import is refused at once.
   std::function<Task<Result<BucketRef>>(BucketRef)> wait_until_open;
   // The cluster's (docs/internals/adr/0012-levels.md). Null: the highest that this release knows.
@@ -101,6 +110,8 @@ class Gateway : public HttpHandler {
 
   Task<HttpResponse> handle(HttpRequest& request) override;
   HttpResponse refuse(HttpRequest& request, int status, std::string_view why) override;
+
+  void set_console_port(uint16_t port) { settings_.console_port = port; }
 
   Runtime& runtime() { return runtime_; }
   HashQueues& hashing() { return hashing_; }

@@ -1,6 +1,7 @@
 #include "s3gw/ops/minio_admin.h"
 
 #include <algorithm>
+#include <cstring>
 
 namespace covey {
 namespace {
@@ -17,27 +18,7 @@ constexpr Deed kDeeds[] = {
     {"remote-target", "`covey link add NAME URL --bucket BUCKET`, `covey link set`"},
     {"replication/", "`covey link status`, `covey link check`"},
     {"quota", "`covey bucket quota BUCKET --bytes 10G`"},
-    {"add-service-account", "`covey key create --name USER --user USER`"},
-    {"delete-service-account", "`covey key delete ACCESS_KEY`"},
-    {"update-service-account", "`covey key create`, then `covey key delete ACCESS_KEY`,"},
-    {"service-account", "`covey key list`"},
-    {"access-key", "`covey key list`"},
-    {"policy/detach", "`covey user policy delete USER NAME`, or `aws iam detach-user-policy`,"},
-    {"policy/attach", "`covey user policy put USER readonly`, or `aws iam attach-user-policy`,"},
-    {"remove-canned-policy", "`covey user policy delete USER NAME`, or `aws iam delete-policy`,"},
-    {"info-canned-policy", "`covey user policy get USER NAME`, or `aws iam get-policy-version`,"},
-    {"policy-entities", "`covey user list`"},
-    {"policy", "`covey user policy put USER NAME --file FILE`"},
-    {"policies", "`covey user policy list USER`, or `aws iam list-policies`,"},
-    {"update-group-members", "`aws iam add-user-to-group` or `remove-user-from-group`"},
-    {"set-group-status", "`aws iam put-group-policy` with a policy that denies everything"},
-    {"groups", "`aws iam list-groups`"},
-    {"group", "`aws iam get-group`"},
-    {"add-user", "`covey key create --name NAME`"},
-    {"remove-user", "`covey key delete ACCESS_KEY`"},
-    {"set-user-status", "`covey key delete ACCESS_KEY`, or `covey key import`,"},
-    {"user-info", "`covey user show USER`"},
-    {"user", "`covey user list`"},
+    {"idp", "`aws iam create-open-id-connect-provider` and a role"},
     {"trace", "`covey trace`"},
     {"log", "`journalctl -u covey`"},
     {"heal", "`covey repair status`, `covey repair start`"},
@@ -60,7 +41,8 @@ constexpr Deed kBucketDeeds[] = {
     {"replication-check", "`covey link check NAME`"},
 };
 
-constexpr std::string_view kRefusal = "This is MinIO's admin API, not S3: Covey does not have it.";
+constexpr std::string_view kRefusal =
+    "This is MinIO's admin API, not S3: Covey does not have this part of it.";
 
 bool is_for_minio(const Call& call) {
   return call.bucket_name == "minio" &&
@@ -88,21 +70,6 @@ std::optional<HttpResponse> without_remote_targets(const Call& call) {
   return reply;
 }
 
-// The names and sizes of the nodes are not for every user.
-ReplyTask answer_info(Call& call) {
-  CO_TRY_STATUS(co_await identify_surely(call));
-  const AskerRef asker = asker_of(call);
-  if (!decide_service(*asker, "covey:GetStatus", "*").allowed() &&
-      !(asker->who.terms && decide_service(*asker, "admin:ServerInfo", "*").allowed()))
-    co_return s3_error(S3Code::kAccessDenied,
-                       "This key needs a policy that allows covey:GetStatus. On one of the "
-                       "cluster's boxes, as root, `covey status` does it without a key.");
-  HttpResponse reply;
-  reply.set("Content-Type", "application/json");
-  reply.body = Blob::own(call.gateway.settings().minio_info());
-  co_return reply;
-}
-
 }  // namespace
 
 Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
@@ -114,10 +81,11 @@ Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
   if (!bucket.is(ErrorCode::kNoSuchBucket)) co_return std::optional<HttpResponse>();
   if (auto reply = without_remote_targets(call)) co_return std::move(reply);
   call.for_minio_admin = true;
-  if (call.http.method == "GET" && call.key.ends_with("/info") && call.key.starts_with("admin/v") &&
-      std::ranges::count(call.key, '/') == 2 && call.gateway.settings().minio_info) {
-    CO_TRY(HttpResponse info, co_await answer_info(call));
-    co_return std::optional(std::move(info));
+  if (MinioAdminApi* api = call.gateway.settings().minio_admin;
+      api && call.key.starts_with("admin/v")) {
+    std::string operation = call.key.substr(call.key.find('/', strlen("admin/")) + 1);
+    CO_TRY(std::optional<HttpResponse> served, co_await api->serve(call, std::move(operation)));
+    if (served) co_return std::move(served);
   }
   const auto deed = std::find_if(std::begin(kDeeds), std::end(kDeeds), [&call](const Deed& one) {
     return call.key.find(one.asked) != std::string::npos;

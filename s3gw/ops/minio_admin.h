@@ -1,5 +1,5 @@
-// `mc admin` and MinIO's SDKs ask for /minio/admin/...: an API of their own, which is not S3 and is
-// not here. They are told which command does what they want. Only `mc admin info` is answered.
+// `mc admin` and MinIO's SDKs ask for /minio/admin/...: an API of their own, which is not S3.
+// GatewaySettings::minio_admin answers a part. For the rest they are told which command does it.
 #pragma once
 
 #include "s3gw/ops/call.h"

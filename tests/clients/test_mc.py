@@ -178,25 +178,9 @@ def test_cors(mc, bucket, home):
     assert mc("cors", "get", name) == [{"status": "not found"}]
 
 
-def test_admin_names_the_command(plain, bucket, home):
-    """MinIO's own API is not there. What does the same is."""
-    (home / "policy.json").write_text('{"Version": "2012-10-17", "Statement": []}')
-    wanted = {
-        "user list covey": "covey user list", "user add covey somebody a-long-secret": "covey key create",
-        "user info covey somebody": "covey user show", "user remove covey somebody": "covey key delete",
-        "user disable covey somebody": "covey key delete", "user policy covey somebody": "covey user show",
-        "user svcacct add covey somebody": "covey key create", "user svcacct list covey somebody": "covey key list",
-        "user svcacct info covey KEY": "covey key list", "user svcacct remove covey KEY": "covey key delete",
-        "user svcacct disable covey KEY": "covey key delete", "accesskey list covey": "covey key list",
-        "policy list covey": "covey user policy list", f"policy create covey mine {home}/policy.json": "covey user policy put",
-        "policy info covey mine": "covey user policy get", "policy remove covey mine": "covey user policy delete",
-        "policy attach covey mine --user somebody": "covey user policy put", "policy detach covey mine --user somebody": "covey user policy delete",
-        "policy entities covey": "covey user list", "group add covey staff somebody": "aws iam add-user-to-group",
-        "group list covey": "aws iam list-groups", "group info covey staff": "aws iam get-group",
-        "group remove covey staff somebody": "remove-user-from-group", "group disable covey staff": "aws iam put-group-policy"}
-    for words, command in wanted.items():
-        said = plain("admin", *words.split(), by=refused)
-        assert "not S3" in said and command in said, f"{words}: {said}"
+def test_admin_names_the_command(plain, bucket):
+    """tests/imports/test_mc_admin.py tries the part of MinIO's own API that is here."""
+    assert "covey user policy put USER covey-admin" in plain("admin", "user", "list", "covey", by=refused)
     assert "covey bucket quota" in plain("quota", "info", f"covey/{bucket}", by=refused)
 
 

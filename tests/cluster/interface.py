@@ -48,6 +48,7 @@ VALUES = {
     "admin_listen": ['"127.0.0.1:3903"', '"[::1]:3903"'],
     "console_listen": ['"0.0.0.0:3903"', '"[::]:3903"', '"off"'],
     "region": ['"us-east-1"', '"garage"'],
+    "any_region": ["true", "false"],
     "s3_domain": ['"s3.example.net"'],
     "new_buckets": ['"open"', '"closed"'],
     "encrypt_folders": ["true", "false"],

@@ -40,6 +40,7 @@ INSIDE = {
         "events": set(),
         "replication": {"events"},
         "import": {"events", "replication"},
+        "mc_admin": {"import"},
     },
 }
 # The simulation runs these, and puts its own loop, disk and sockets in the place of base/os. It has no files of LMDB.

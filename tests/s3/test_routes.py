@@ -68,9 +68,8 @@ def test_an_upload_needs_both(s3, wire, bucket):
 
 
 @pytest.mark.parametrize("method,path,command", [
-    ("GET", "v3/storageinfo", "covey status"), ("PUT", "v3/add-user", "covey key create"), ("GET", "v3/list-users", "covey user list"),
-    ("PUT", "v3/add-canned-policy", "covey user policy put"), ("POST", "v3/idp/builtin/policy/attach", "covey user policy put"),
-    ("PUT", "v3/add-service-account", "covey key create"), ("POST", "v3/service", "systemctl restart covey"), ("GET", "v4/new", "covey --help")])
+    ("GET", "v3/storageinfo", "covey status"), ("POST", "v3/idp/ldap/policy/attach", "aws iam"), ("GET", "v3/trace", "covey trace"),
+    ("POST", "v3/service", "systemctl restart covey"), ("GET", "v4/new", "covey --help")])
 def test_minios_admin_api_is_another(wire, method, path, command):
     """Its clients read errors as JSON."""
     answer = wire.request(method, f"/minio/admin/{path}", [("x", "y")])
@@ -84,6 +83,12 @@ def test_minios_info_is_not_for_everybody(wire):
         error = json.loads(answer.body)
         assert (answer.status, error["Code"]) == (403, "AccessDenied") and "`covey status`" in error["Message"]
     assert json.loads(wire.request("GET", "/minio/admin/v3/info", secret="another").body)["Code"] == "SignatureDoesNotMatch"
+
+
+@pytest.mark.parametrize("method,path", [("PUT", "add-user"), ("GET", "list-users"), ("PUT", "add-service-account")])
+def test_minios_users_are_for_administrators(wire, method, path):
+    for answer in (wire.request(method, f"/minio/admin/v3/{path}"), wire.plain(method, f"/minio/admin/v3/{path}")):
+        assert (answer.status, json.loads(answer.body)["Code"]) == (403, "AccessDenied")
 
 
 def test_a_bucket_may_be_called_minio(wire, s3, new_bucket):

@@ -14,6 +14,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kMinioSaltBytes = 32, kMinioNonceBytes = 8, kMinioTagBytes = 16;
+static_assert(kMinioHeadBytes == kMinioSaltBytes + 1 + kMinioNonceBytes);
 constexpr size_t kMinioFragmentBytes = (16 << 10) + kMinioTagBytes;
 constexpr uint32_t kArgonPasses = 1, kArgonKiB = 64 << 10, kArgonLanes = 4;
 constexpr int kPbkdfRounds = 8192;
@@ -69,6 +70,24 @@ class MinioFragments {
            EVP_CipherFinal_ex(context, to + text.size(), &bytes) == 1;
   }
 
+  // Appends the next fragment to `message`.
+  bool encrypt(std::string_view text, bool last, std::string& message) {
+    associated_[0] = last ? 0x80 : 0;
+    const size_t at = message.size();
+    message.resize(at + text.size() + kMinioTagBytes);
+    auto* to = reinterpret_cast<unsigned char*>(message.data()) + at;
+    EVP_CIPHER_CTX* context = context_.get();
+    int bytes = 0;
+    return start_fragment(true) &&
+           EVP_CipherUpdate(context, nullptr, &bytes, associated_.data(),
+                            static_cast<int>(associated_.size())) == 1 &&
+           EVP_CipherUpdate(context, to, &bytes, unsigned_bytes(text),
+                            static_cast<int>(text.size())) == 1 &&
+           EVP_CipherFinal_ex(context, to + text.size(), &bytes) == 1 &&
+           EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_GET_TAG, kMinioTagBytes, to + text.size()) ==
+               1;
+  }
+
  private:
   bool start_fragment(bool encrypts) {
     std::string nonce(nonce_);
@@ -89,19 +108,37 @@ class MinioFragments {
 
 }  // namespace
 
-std::optional<std::string> decrypt_minio_answer(std::string_view secret, std::string_view answer) {
-  constexpr size_t kHeadBytes = kMinioSaltBytes + 1 + kMinioNonceBytes;
-  if (answer.size() <= kHeadBytes) return std::nullopt;
-  const char algorithms = answer[kMinioSaltBytes];
-  const auto key = derive_minio_key(algorithms, secret, answer.substr(0, kMinioSaltBytes));
+// PBKDF2 would cost less, but MinIO's SDK for Python does not read it.
+std::optional<std::string> encrypt_minio_message(std::string_view secret, std::string_view plain,
+                                                 std::string head) {
+  head[kMinioSaltBytes] = kArgonAes;
+  const std::string_view parts = head;
+  const auto key = derive_minio_key(kArgonAes, secret, parts.substr(0, kMinioSaltBytes));
+  if (!key) return std::nullopt;
+  MinioFragments fragments(EVP_aes_256_gcm(), *key, parts.substr(kMinioSaltBytes + 1));
+  if (!fragments.begin()) return std::nullopt;
+  std::string message = head;
+  do {
+    const std::string_view text = plain.substr(0, kMinioFragmentBytes - kMinioTagBytes);
+    plain.remove_prefix(text.size());
+    if (!fragments.encrypt(text, plain.empty(), message)) return std::nullopt;
+  } while (!plain.empty());
+  return message;
+}
+
+std::optional<std::string> decrypt_minio_message(std::string_view secret,
+                                                 std::string_view message) {
+  if (message.size() <= kMinioHeadBytes) return std::nullopt;
+  const char algorithms = message[kMinioSaltBytes];
+  const auto key = derive_minio_key(algorithms, secret, message.substr(0, kMinioSaltBytes));
   if (!key) return std::nullopt;
   MinioFragments fragments(algorithms == kArgonChaCha ? EVP_chacha20_poly1305() : EVP_aes_256_gcm(),
-                           *key, answer.substr(kMinioSaltBytes + 1, kMinioNonceBytes));
+                           *key, message.substr(kMinioSaltBytes + 1, kMinioNonceBytes));
   if (!fragments.begin()) return std::nullopt;
   std::string plain;
-  for (size_t at = kHeadBytes; at < answer.size(); at += kMinioFragmentBytes) {
-    const bool last = at + kMinioFragmentBytes >= answer.size();
-    if (!fragments.decrypt(answer.substr(at, kMinioFragmentBytes), last, plain))
+  for (size_t at = kMinioHeadBytes; at < message.size(); at += kMinioFragmentBytes) {
+    const bool last = at + kMinioFragmentBytes >= message.size();
+    if (!fragments.decrypt(message.substr(at, kMinioFragmentBytes), last, plain))
       return std::nullopt;
   }
   return plain;

@@ -23,7 +23,7 @@ Task<Result<nlohmann::json>> MinioExpiries::ask(std::string question, std::strin
   call.query.emplace_back(std::move(field), std::move(value));
   CO_TRY(S3Reply reply, co_await client_.call(std::move(call)));
   auto read = [secret = secret_, answer = std::move(reply.body)] {
-    return parse_foreign(decrypt_minio_answer(secret, answer).value_or(""));
+    return parse_foreign(decrypt_minio_message(secret, answer).value_or(""));
   };
   co_return co_await runtime_.cpu.run(std::move(read));
 }

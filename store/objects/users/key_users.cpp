@@ -14,7 +14,7 @@ namespace covey {
 namespace {
 
 constexpr char kKeyTable[] = "keys";
-constexpr size_t kAccessKeyBytesMin = 3, kAccessKeyBytesMax = 128, kSecretBytesMin = 8,
+constexpr size_t kAccessKeyBytesMin = 2, kAccessKeyBytesMax = 128, kSecretBytesMin = 8,
                  kSecretBytesMax = 128;
 
 std::string random_text(size_t size, std::string_view alphabet) {
@@ -40,7 +40,7 @@ Status check_access_key(std::string_view access_key, std::string_view secret_key
     return {};
   return fail(
       ErrorCode::kInvalid,
-      "an access key has 3 to 128 printable characters without '/' and ',', a secret 8 to 128");
+      "an access key has 2 to 128 printable characters without '/' and ',', a secret 8 to 128");
 }
 
 KeyUsers::KeyUsers(ControlTables& tables, const std::vector<std::string>& cluster_secrets)

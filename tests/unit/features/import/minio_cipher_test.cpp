@@ -24,14 +24,26 @@ TEST_CASE("an answer of MinIO is decrypted only if it is whole, and only with it
         "fab01de395096931bc6f36e609b12d98fbe25a9b0d77e915a62b6dc93805e24f7282854694";
   }
   const std::string answer = *hex_decode(hex);
-  EXPECT(decrypt_minio_answer("root-secret", answer) == R"({"accounts":null})");
-  EXPECT_FALSE(decrypt_minio_answer("other-secret", answer));
+  EXPECT(decrypt_minio_message("root-secret", answer) == R"({"accounts":null})");
+  EXPECT_FALSE(decrypt_minio_message("other-secret", answer));
   // In the salt, the algorithms, the nonce, the text and the tag.
   for (const size_t at : {0U, 32U, 40U, 45U, 73U}) {
     std::string damaged = answer;
     damaged[at] ^= 4;
-    EXPECT_FALSE(decrypt_minio_answer("root-secret", damaged));
-    EXPECT_FALSE(decrypt_minio_answer("root-secret", answer.substr(0, at)));
+    EXPECT_FALSE(decrypt_minio_message("root-secret", damaged));
+    EXPECT_FALSE(decrypt_minio_message("root-secret", answer.substr(0, at)));
+  }
+}
+
+TEST_CASE("a message of any length is decrypted again, but not without its last fragment") {
+  constexpr size_t kFragment = 16384, kTag = 16;
+  for (const size_t bytes : {size_t{0}, kFragment, 2 * kFragment + 1}) {
+    const std::string plain(bytes, 'x');
+    const std::string message =
+        encrypt_minio_message("secret", plain, std::string(kMinioHeadBytes, 'r')).value_or("");
+    EXPECT(decrypt_minio_message("secret", message) == plain);
+    if (bytes > kFragment)
+      EXPECT_FALSE(decrypt_minio_message("secret", message.substr(0, message.size() - 1 - kTag)));
   }
 }
 

@@ -1,0 +1,224 @@
+// serve: runs a node. With a folder it also sets the node up, from options and the environment.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "cli/commands.h"
+#include "cli/serve_addresses.h"
+#include "cli/serve_environment.h"
+#include "cluster/members/member_file.h"
+#include "peer/identity/private_file.h"
+#include "s3gw/ops/names.h"
+
+namespace covey {
+namespace {
+
+constexpr int kSharedSecretWaitS = 120;
+
+struct ServeOptions {
+  std::vector<std::string> folders, buckets;
+  std::string address, console_address, certs_dir;
+  bool as_minio = false;
+};
+
+bool is_there(const std::filesystem::path& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+std::vector<std::filesystem::path> entries_of(const std::filesystem::path& folder) {
+  std::vector<std::filesystem::path> entries;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end; at != end; at.increment(error))
+    entries.push_back(at->path());
+  std::ranges::sort(entries);
+  return entries;
+}
+
+bool is_empty_folder(const std::filesystem::path& path) {
+  std::error_code error;
+  return std::filesystem::is_directory(path, error) && std::filesystem::is_empty(path, error);
+}
+
+Status check_new_folder(const std::string& folder) {
+  if (is_there(folder + "/.minio.sys"))
+    return usage_error(folder +
+                       " holds MinIO's data, which Covey cannot read. Nothing was changed. Start "
+                       "Covey on an empty "
+                       "folder while MinIO runs, and bring the data over with `covey import` "
+                       "(docs/guide/migration.md)");
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (error)
+    return fail(ErrorCode::kIo, fmt::format("cannot create {}: {}", folder, error.message()));
+  if (::access(folder.c_str(), W_OK) != 0)
+    return fail(ErrorCode::kDenied, fmt::format("cannot write to {}; give it to the user {}:{}",
+                                                folder, ::geteuid(), ::getegid()));
+  auto is_foreign = [](const std::filesystem::path& entry) {
+    return !is_empty_folder(entry) && entry.filename() != "secret" &&
+           entry.filename() != "lost+found";
+  };
+  if (std::ranges::any_of(entries_of(folder), is_foreign))
+    fmt::print(stderr,
+               "! the files in {} stay, but are no objects; `covey import` copies a folder\n",
+               folder);
+  return {};
+}
+
+// The first node of a cluster writes its secret to the shared file, and the others wait for that.
+Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
+  const std::string& shared = from.shared_secret;
+  if (from.bootstrap.joins && shared.empty())
+    return usage_error(
+        "a node with COVEY_SEEDS needs COVEY_CLUSTER_SECRET, the file with its cluster's secret");
+  for (int waited = 0; !shared.empty() && !is_there(places.secret); ++waited) {
+    // Others may read a mounted secret, so read_private() would refuse it.
+    const std::string text = read_settings(shared).value_or("");
+    if (!text.empty()) return write_private(places.secret, text);
+    if (!from.bootstrap.joins) break;
+    if (waited == 0) fmt::print(stderr, "waiting for the cluster's secret in {}\n", shared);
+    if (waited == kSharedSecretWaitS)
+      return fail(ErrorCode::kTimeout,
+                  "no secret came to " + shared +
+                      "; does the first node run, with the same COVEY_CLUSTER_SECRET?");
+    ::sleep(1);
+  }
+  return {};
+}
+
+Status share_secret(const std::string& shared, const Places& places) {
+  if (shared.empty() || !read_settings(shared).value_or("").empty()) return {};
+  TRY(const std::string text, read_private(places.secret));
+  return replace_private(shared, text);
+}
+
+// What the options and the environment ask for at this start.
+Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
+                                                  const ServeEnvironment& from,
+                                                  const Config& config) {
+  ServeAddresses given{options.address, options.console_address, config.file.empty()};
+  if (given.s3.empty()) given.s3 = from.address;
+  if (given.s3.empty() && options.as_minio && given.is_new) given.s3 = ":9000";
+  if (given.console.empty() || from.console_address == "off") given.console = from.console_address;
+  given.clustered = from.bootstrap.joins || !from.shared_secret.empty() || !config.seeds.empty();
+  if (!given.is_new) {
+    const auto members = load_members(config.member_file());
+    given.clustered |= !members || members->size() > 1;
+  }
+  TRY(std::vector<SettingValue> settings, address_settings(config, given));
+  settings.insert(settings.end(), from.settings.begin(), from.settings.end());
+  if (given.is_new) settings.emplace_back("any_region", "true");
+  if (options.certs_dir.empty()) return settings;
+  const std::filesystem::path certs = std::filesystem::absolute(options.certs_dir);
+  if (!is_there(certs / "public.crt")) {
+    fmt::print(stderr, "! {} has no public.crt, so TLS stays as it is\n", options.certs_dir);
+    return settings;
+  }
+  settings.emplace_back("tls_certificate", toml_text(certs / "public.crt"));
+  settings.emplace_back("tls_key", toml_text(certs / "private.key"));
+  return settings;
+}
+
+Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
+                     const Places& places) {
+  SetupOptions setup = from.first_start;
+  TRY(setup.settings, wanted_settings(options, from, Config()));
+  TRY_STATUS(check_new_folder(options.folders.front()));
+  TRY_STATUS(take_shared_secret(from, places));
+  TRY_STATUS(write_setup(places, setup, nullptr));
+  return share_secret(from.shared_secret, places);
+}
+
+Status update_folder(const ServeOptions& options, const ServeEnvironment& from, const Cli& cli) {
+  TRY(const Config config, cli.config());
+  if (is_there(config.admin_socket()) && ask_node(config, api::kGetBox))
+    return fail(ErrorCode::kAlreadyExists, fmt::format("a node serves {} already, on {}",
+                                                       options.folders.front(), config.listen_s3));
+  TRY(const std::vector<SettingValue> settings, wanted_settings(options, from, config));
+  TRY(const std::string text, read_settings(config.file));
+  TRY(const std::string changed, with_settings(text, config.file, settings));
+  const Result<Config> after = parse_existing_config(changed, config.file);
+  if (!after) return usage_error(after.error().message);
+  TRY_STATUS(refuse_new_mistakes(config, *after));
+  if (changed_settings(config, *after).empty()) return {};
+  return change_settings(config.file, settings);
+}
+
+Status add_buckets(const ServeOptions& options, Bootstrap& bootstrap) {
+  std::vector<std::string>& buckets = bootstrap.buckets;
+  buckets.insert(buckets.end(), options.buckets.begin(), options.buckets.end());
+  for (const std::string& name : buckets)
+    if (!valid_bucket_name(name))
+      return usage_error(toml_text(name) +
+                         " is no bucket's name: that has 3 to 63 of a-z, 0-9, '.' and "
+                         "'-', and begins and ends with a letter or digit");
+  if (bootstrap.joins && !options.buckets.empty())
+    return usage_error("give --bucket to the cluster's first node, which has no COVEY_SEEDS");
+  // Scripts for MinIO make a bucket with mkdir.
+  if (options.as_minio)
+    for (const std::filesystem::path& entry : entries_of(options.folders.front()))
+      if (is_empty_folder(entry) && valid_bucket_name(entry.filename().string()))
+        buckets.push_back(entry.filename());
+  return {};
+}
+
+Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) {
+  const std::string& folder = options.folders.front();
+  if (options.folders.size() > 1 || folder.empty() || folder.find("://") != std::string::npos ||
+      (folder.find('{') != std::string::npos && folder.find("...") != std::string::npos))
+    return usage_error(
+        "give one folder. Further disks go into data_dirs of its covey.toml, and further nodes "
+        "join with `covey invite` or COVEY_SEEDS");
+  if (!cli.config_file.empty()) return usage_error("give a folder or --config, not both");
+  TRY(ServeEnvironment from, read_serve_environment());
+  from.bootstrap.minio_default = options.as_minio && from.bootstrap.secret_key.empty();
+  TRY_STATUS(add_buckets(options, from.bootstrap));
+  const Places places = places_for(cli, {.dir = folder});
+  const Cli here{places.config};
+  TRY_STATUS(is_there(places.config) ? update_folder(options, from, here)
+                                     : set_up_folder(options, from, places));
+  TRY(const Config config, here.config());
+  std::fflush(stdout);
+  return serve(config, &from.bootstrap);
+}
+
+Exit run_serve(const Cli& cli, const ServeOptions& options, ServeNode serve) {
+  if (!options.folders.empty()) return serve_folder(cli, options, serve);
+  if (!options.buckets.empty() || !options.address.empty() || !options.console_address.empty() ||
+      !options.certs_dir.empty())
+    return usage_error("these options need a folder, as in: covey serve ./data --bucket photos");
+  TRY(const Config config, cli.config());
+  return serve(config, nullptr);
+}
+
+}  // namespace
+
+void add_serve_commands(Command root, ServeNode serve_node) {
+  auto& serve = root.arguments<ServeNode>() = serve_node;
+  for (const bool as_minio : {false, true}) {
+    auto& options = root.arguments<ServeOptions>();
+    options.as_minio = as_minio;
+    Command command =
+        as_minio ? root.add("server", "serve a folder with MinIO's defaults, such as port 9000",
+                            run_serve, options, serve)
+                 : root.add("serve", "run the node in the foreground; logs go to standard error",
+                            run_serve, options, serve);
+    command
+        .example(
+            as_minio
+                ? "MINIO_ROOT_USER=me MINIO_ROOT_PASSWORD=... covey server /data --console-address "
+                  ":9001"
+                : "COVEY_ACCESS_KEY=me COVEY_SECRET_KEY=... covey serve ./data --bucket photos")
+        .repeatable("--bucket", options.buckets, "create this bucket if it is missing (repeatable)")
+        .option("--address", options.address, "where to serve S3, such as :9000 or 127.0.0.1:9000")
+        .option("--console-address", options.console_address, "where to serve the console, or off")
+        .option("-S,--certs-dir", options.certs_dir,
+                "a folder with public.crt and private.key, for HTTPS");
+    command.option("folder", options.folders,
+                   "a folder for settings and data; the first start sets it up");
+    if (as_minio)
+      command.required().option("-q,--quiet,--anonymous", root.arguments<bool>(),
+                                "these change nothing");
+  }
+}
+
+}  // namespace covey

@@ -1,0 +1,153 @@
+#include "features/mc_admin/s3/mc_call.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "features/import/source/minio_json.h"
+#include "store/policy/context.h"
+
+namespace covey {
+namespace {
+
+// As for a disabled group of an import. Every release obeys a policy, and links carry it along.
+constexpr const char* kDisabledPolicy = "disabled-in-minio";
+constexpr const char* kDenyEverything =
+    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]})";
+
+struct McKind {
+  std::string_view word, missing;
+};
+McKind mc_kind(IamKind kind) {
+  if (kind == IamKind::kUser) return {"user", "XMinioAdminNoSuchUser"};
+  if (kind == IamKind::kGroup) return {"group", "XMinioAdminNoSuchGroup"};
+  return {"policy", "XMinioAdminNoSuchPolicy"};
+}
+
+std::string suffix_of_root(std::string_view root) {
+  return "-minio-" + account_of(root).substr(0, 6);
+}
+
+}  // namespace
+
+tl::unexpected<Error> mc_error(ErrorCode code, std::string_view name, std::string message) {
+  return fail(code, std::move(message), std::string(name));
+}
+
+tl::unexpected<Error> mc_invalid(std::string message) {
+  return mc_error(ErrorCode::kInvalid, "XMinioAdminInvalidArgument", std::move(message));
+}
+
+std::vector<std::string> McCall::params(std::string_view name) const {
+  std::vector<std::string> values;
+  for (const auto& [key, value] : call.query)
+    if (key == name) values.push_back(value);
+  return values;
+}
+
+std::vector<IamRef> McCall::all(IamKind kind) const {
+  std::vector<IamRef> rows = accounts.iam().list(kind);
+  const std::string account = account_of(root);
+  std::erase_if(rows, [&](const IamRef& row) {
+    if (kind != IamKind::kUser) return row->account() != account;
+    return row->minio_root() != root || row->id() == root;
+  });
+  return rows;
+}
+
+std::string McCall::name_of(const rows::IamRow& row) const {
+  const std::string suffix = suffix_of_root(root);
+  const std::string& name = row.name();
+  const bool renamed = row.minio_root().empty() && name.ends_with(suffix);
+  return renamed ? name.substr(0, name.size() - suffix.size()) : name;
+}
+
+IamRef McCall::find(IamKind kind, std::string_view name) const {
+  for (const IamRef& row : all(kind))
+    if (name_of(*row) == name) return row;
+  return nullptr;
+}
+
+Result<IamRef> McCall::get(IamKind kind, std::string_view name) const {
+  if (IamRef row = find(kind, name)) return row;
+  return mc_error(ErrorCode::kNotFound, mc_kind(kind).missing,
+                  fmt::format("There is no {} {}.", mc_kind(kind).word, foreign_name(name)));
+}
+
+Result<rows::IamRow> McCall::make(IamKind kind, const std::string& name) const {
+  rows::IamRow row;
+  const WallTime now = call.wall_now();
+  row.set_id(KeyUsers::generate(name, now).user_id);
+  row.set_name(name);
+  row.set_path("/");
+  row.set_created_ms(now.ms);
+  row.set_account(account_of(kind == IamKind::kUser ? row.id() : root));
+  if (kind == IamKind::kUser) {
+    row.set_minio_root(root);
+    return row;
+  }
+  const Iam& iam = accounts.iam();
+  if (iam.find(kind, name)) row.set_name(name + suffix_of_root(root));
+  if (!is_iam_name(row.name()) || name.ends_with(suffix_of_root(root)))
+    return mc_invalid(fmt::format("The name of a {} has 1 to 115 letters, digits and +=,.@_-",
+                                  mc_kind(kind).word));
+  if (iam.find(kind, row.name()))
+    return mc_invalid(fmt::format(
+        "Another {} has this name in other letter case. Choose a new one.", mc_kind(kind).word));
+  return row;
+}
+
+std::vector<std::string> McCall::policies_of(const rows::IamRow& row) const {
+  const Iam& iam = accounts.iam();
+  std::vector<std::string> names;
+  for (const std::string& arn : iam.links(Iam::Link::kPolicy, row.id())) {
+    const IamRef policy = iam.find(IamKind::kPolicy, arn.substr(arn.rfind('/') + 1));
+    names.push_back(policy && iam_arn(IamKind::kPolicy, *policy) == arn ? name_of(*policy) : arn);
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+std::vector<std::string> McCall::groups_of(const rows::IamRow& user) const {
+  std::vector<std::string> names;
+  for (const std::string& name : accounts.iam().links(Iam::Link::kGroup, user.id()))
+    if (const IamRef group = accounts.iam().find(IamKind::kGroup, name))
+      names.push_back(name_of(*group));
+  return names;
+}
+
+std::vector<AccessKey> McCall::keys_of(std::string_view user_id) const {
+  std::vector<AccessKey> keys = accounts.users().list();
+  std::erase_if(keys, [user_id](const AccessKey& key) { return key.user_id != user_id; });
+  return keys;
+}
+
+bool McCall::is_disabled(const rows::IamRow& row) const {
+  return accounts.policies().document(row.id(), kDisabledPolicy).has_value();
+}
+
+Task<Status> McCall::set_status(std::string id, std::string status) {
+  UserPolicies& policies = accounts.policies();
+  if (status == "disabled")
+    co_return co_await policies.put(id, kDisabledPolicy, kDenyEverything, call.soon());
+  if (status != "enabled") co_return mc_invalid("The status is enabled or disabled.");
+  if (!policies.document(id, kDisabledPolicy)) co_return Status();
+  co_return co_await policies.remove(id, kDisabledPolicy, call.soon());
+}
+
+// The row goes last, so that a request that failed halfway can be repeated.
+Task<Status> McCall::erase(IamKind kind, IamRef row) {
+  Iam& iam = accounts.iam();
+  for (const Iam::Link link : {Iam::Link::kPolicy, Iam::Link::kGroup}) {
+    for (const std::string& to : iam.links(link, row->id())) {
+      CO_TRY_STATUS(co_await iam.cut(link, row->id(), to, call.soon()));
+    }
+  }
+  while (const auto own = accounts.policies().own(row->id())) {
+    CO_TRY_STATUS(co_await accounts.policies().remove(row->id(), own->begin()->first, call.soon()));
+  }
+  const std::string key = kind == IamKind::kUser ? row->id() : row->name();
+  co_return co_await iam.remove(kind, key, call.soon());
+}
+
+}  // namespace covey
