@@ -14,6 +14,7 @@ RowLayer::RowLayer(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, Topology
       tables_(garbage_clock_, &conflicts_) {}
 
 Task<Status> RowLayer::open(size_t unsettled_max) {
+  conflicts_.open();
   std::vector<const RegisterTable*> tables = tables_.all();
   for (const RegisterTable* table : event_tables_.all()) tables.push_back(table);
   tables.push_back(&import_table_);

@@ -33,6 +33,8 @@ class ConflictLog {
  public:
   ConflictLog(Kv& kv, Clock& clock) : kv_(kv), clock_(clock) {}
 
+  // Reads all events, which may be cold: a node calls it before it serves. Else add() does.
+  void open();
   // Adds to `batch`; durable with it. The time is set here.
   void add(ConflictEvent event, WriteBatch& batch);
   // The newest first. Errors: kCorrupt, kIo.
@@ -50,7 +52,6 @@ class ConflictLog {
   bool opened_ = false;
   uint64_t next_ = 0, first_ = 0;  // numbers of the next and the oldest event
   uint64_t lost_ = 0, dropped_ = 0;
-  void open();
 };
 
 }  // namespace covey

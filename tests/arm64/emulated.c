@@ -15,8 +15,10 @@ unsigned long getauxval(unsigned long what) {
   return what == AT_HWCAP2 ? 0 : real(what);
 }
 
-// The emulator asks for as much memory as a process maps of a file, and LMDB maps 64 GiB.
+// The emulator asks for as much memory as a process maps of a file, and LMDB maps 64 GiB. It also keeps a table for each address
+// that was ever mapped, and by itself never takes one twice.
 void* mmap(void* at, size_t size, int access, int flags, int file, off_t offset) {
+  if (!at && file >= 0) at = (void*)(1UL << 44);
   return (void*)syscall(SYS_mmap, at, size, access, flags | MAP_NORESERVE, file, offset);
 }
 void* mmap64(void* at, size_t size, int access, int flags, int file, off_t offset) {

@@ -43,7 +43,7 @@ def test_every_option_of_the_help_is_on_the_page():
     options = [(" ".join(words[1:-1]), words[-1]) for words in lines if words[0] == "option"]
     assert len(options) > 300
     assert not [(command, option) for command, option in options if command not in groups and
-                (command not in told or option not in UNLISTED and f"| `{option}" not in told[command])]
+                (command not in told or option not in UNLISTED and not re.search(rf"\| `(-[-\w]+, )*{option}", told[command]))]
 
 
 def test_every_setting_is_on_the_page(tmp_path):

@@ -1,8 +1,7 @@
 // The metadata on a slow disk: rows that are not in memory, and syncs that take long.
 #include <fcntl.h>
-#include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <map>
@@ -19,6 +18,21 @@ using namespace std::chrono_literals;
 
 namespace {
 
+// Whether a page stays out of memory when its neighbour is read. tmpfs keeps all pages, and an
+// emulator drops the advice against reading ahead.
+bool keeps_pages_cold(int fd) {
+  const auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  REQUIRE(::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0);
+  void* map = ::mmap(nullptr, 2 * page, PROT_READ, MAP_SHARED, fd, static_cast<off_t>(64 * page));
+  REQUIRE(map != MAP_FAILED);
+  REQUIRE(::madvise(map, 2 * page, MADV_RANDOM) == 0);
+  (void)*static_cast<const volatile char*>(map);
+  unsigned char resident[2] = {};
+  REQUIRE(::mincore(map, 2 * page, resident) == 0);
+  ::munmap(map, 2 * page);
+  return (resident[1] & 1) == 0;
+}
+
 // A file of several levels with long keys and long values, of which no page is in memory.
 struct ColdLmdb {
   explicit ColdLmdb(bool check_as_read) : rng(1), host(loop, rng, "node") {
@@ -33,10 +47,8 @@ struct ColdLmdb {
     lmdb = Lmdb::open(file, {.check_as_read = check_as_read}, host.pool).value();
     // Afterwards, because the kernel reads ahead while the file is opened.
     const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    evicts = keeps_pages_cold(fd);
     REQUIRE(::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0);
-    struct statfs about {};
-    REQUIRE(::fstatfs(fd, &about) == 0);
-    evicts = about.f_type != TMPFS_MAGIC;
     ::close(fd);
   }
 
