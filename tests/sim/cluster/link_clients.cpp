@@ -110,7 +110,8 @@ Task<void> LinkClients::operate(At at, LinkDeed deed) {
       GetRequest there;
       there.bucket = sites_.back(), there.key = deed.key, there.version = deed.version;
       auto found = co_await at->objects().head(std::move(there), site_deadline(at));
-      deed.was_at_last_site = found.has_value();
+      // The log does not know the retention that a write with an unknown outcome has brought.
+      deed.was_at_last_site = found.has_value() && picked->info.lock.mode == Retention::kNone;
     }
     co_await remove(at, std::move(deed));
     co_return co_await rival.join();
