@@ -96,7 +96,8 @@ std::vector<NodeId> ReplicaSets::all() const {
   for (const NodeId& node : next)
     if (!has_node(nodes, node)) nodes.push_back(node);
   if (has_arbiter())
-    std::ranges::stable_partition(nodes, [this](const NodeId& node) { return keeps_blocks(node); });
+    std::stable_partition(nodes.begin(), nodes.end(),
+                          [this](const NodeId& node) { return keeps_blocks(node); });
   return nodes;
 }
 
