@@ -11,12 +11,16 @@ namespace covey {
 namespace {
 
 Task<Result<std::string>> read_body(HttpRequest& request) {
+  Json none;
+  const api::Route* route = match_route(request.method, request.target, none);
+  const size_t most = route ? route->body_kib << 10 : kAdminBodyBytesMax;
   std::string body;
   for (;;) {
     CO_TRY(Blob piece, co_await request.body->next(kAdminBodyBytesMax));
     if (piece.empty()) co_return body;
-    if (body.size() + piece.size() > kAdminBodyBytesMax)
-      co_return fail(ErrorCode::kInvalid, "the request is larger than 64 KiB");
+    if (body.size() + piece.size() > most)
+      co_return fail(ErrorCode::kInvalid,
+                     fmt::format("the request is larger than {} KiB", most >> 10));
     body.append(piece.view());
   }
 }

@@ -9,6 +9,7 @@
 #include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "peer/identity/private_file.h"
+#include "report/json.h"
 #include "s3gw/ops/new_bucket.h"
 
 namespace covey {
@@ -46,7 +47,11 @@ Task<Status> Bootstrapper::make_first_key() {
   root_ = keys.find(key.access_key);  // a write that failed may stand here, and reach the others
   if (!root_) co_return stored;
   // At once: a start that fails later must not take the secret with it.
-  fmt::print("access key  {}\nsecret key  {}  (not shown again)\n", key.access_key, key.secret_key);
+  if (wanted_.json)
+    fmt::print("{}\n", dump({{"access_key", key.access_key}, {"secret_key", key.secret_key}}));
+  else
+    fmt::print("access key  {}\nsecret key  {}  (not shown again)\n", key.access_key,
+               key.secret_key);
   std::fflush(stdout);
   printed_key_ = true;
   co_return keep_note({key.access_key, key.user_id, !wanted_.minio_default});
@@ -170,16 +175,26 @@ void Bootstrapper::greet(uint16_t console_port) const {
   auto url = [this](Address address) {
     const bool everywhere = address.host == "0.0.0.0" || address.host == "::";
     if (everywhere) address.host = "127.0.0.1";
-    return fmt::format("{}://{}{}", config_.tls_certificate.empty() ? "http" : "https",
-                       address.str(),
-                       everywhere ? "  (and at this machine's other addresses)" : "");
+    return fmt::format(
+        "{}://{}{}", config_.tls_certificate.empty() ? "http" : "https", address.str(),
+        everywhere && !wanted_.json ? "  (and at this machine's other addresses)" : "");
   };
   const Address s3 = *parse_listen(config_.listen_s3);
+  const std::string console =
+      console_port == 0
+          ? ""
+          : url({parse_listen(config_.listen_console).value_or(s3).host, console_port});
+  if (wanted_.json) {
+    fmt::print("{}\n", dump({{"access_key", root_ ? root_->access_key : ""},
+                             {"endpoint", url(s3)},
+                             {"console", console},
+                             {"config", config_.file}}));
+    std::fflush(stdout);
+    return;
+  }
   if (root_ && !printed_key_) fmt::print("access key  {}\n", root_->access_key);
   fmt::print("endpoint    {}\n", url(s3));
-  if (console_port != 0)
-    fmt::print("console     {}\n",
-               url({parse_listen(config_.listen_console).value_or(s3).host, console_port}));
+  if (!console.empty()) fmt::print("console     {}\n", console);
   if (has_buckets_ && !wanted_.buckets.empty())
     fmt::print("buckets     {}\n", joined(wanted_.buckets));
   fmt::print("commands    covey --config {} status\n", config_.file);

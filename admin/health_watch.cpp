@@ -62,12 +62,36 @@ bool HealthWatch::can_spare_this_node() const {
          !judge_departure_of(topology_.self(), nodes_).breaks_something();
 }
 
+bool HealthWatch::is_voting_member() const {
+  const ServingNodes voting = serving_nodes(nodes_);
+  const Layout& layout = topology_.layout()->current;
+  const auto votes = [&voting](const Member& member) { return voting.contains(member.id); };
+  return layout.find(topology_.self()) && voting.contains(topology_.self()) &&
+         2 * std::ranges::count_if(layout.members, votes) > std::ssize(layout.members);
+}
+
+HttpResponse HealthWatch::list_members() const {
+  const auto layout = topology_.layout();
+  if (!layout || !is_voting_member()) return text_reply(503, "this node cannot tell\n");
+  std::set<std::string> names;
+  for (const Member& member : layout->current.members) names.insert(member.name);
+  if (layout->next)
+    for (const Member& member : layout->next->members) names.insert(member.name);
+  for (const NodeView& node : nodes_)
+    if (node.member || node.leaving > 0) names.insert(node.name);
+  std::string text;
+  for (const std::string& name : names) text += name + "\n";
+  return text_reply(200, std::move(text));
+}
+
 std::string HealthWatch::info_for_mc() const {
   const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
   return minio_info(looked_ ? nodes_ : view_.gossip(), sizes.get());
 }
 
 Task<HttpResponse> HealthWatch::answer(std::string what, bool in_detail) {
+  if (what == "live") co_return text_reply(200, "ok\n");
+  if (what == "members" && in_detail) co_return list_members();
   if (what != "spare") co_return answer_of_this_node(what, in_detail);
   // Old numbers of distant nodes do not show that this one can be spared.
   const TimePoint before = std::exchange(asks_all_until_, clock_.after(std::chrono::minutes(1)));
@@ -77,12 +101,14 @@ Task<HttpResponse> HealthWatch::answer(std::string what, bool in_detail) {
 
 HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_detail) const {
   const bool reads = what == "read", writes = what == "write";
-  if (!what.empty() && !reads && !writes)
+  if (!what.empty() && !reads && !writes && what != "member")
     return text_reply(404, "there are /health, /health/read and /health/write\n");
   if (const std::string why = retired_(); !why.empty())
     return text_reply(503, (in_detail ? why : "out of service") + "\n");
   const bool serves = sizes_ && topology_.layout();
   if (!serves) return text_reply(503, "starting\n");
+  if (what == "member" && !is_voting_member())
+    return text_reply(503, "no member, or without a majority\n");
   bool refuses = false;
   std::string told;
   for (const Problem& problem : problems_.list()) {

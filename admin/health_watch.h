@@ -47,7 +47,9 @@ class HealthWatch {
   // `what`: "" is 200 once this node serves S3, 503 before; "read" and "write" are 200 only where
   // all such requests to S3 would be served. The text names the problems; with names of nodes and
   // disks only if `in_detail`.
-  // "spare" is 200 where all keys would still be served without this node.
+  // "spare" is 200 where all keys would still be served without this node. "live" always is.
+  // "member" is 200 where this node serves S3, holds data, and votes with a majority. "members"
+  // lists the nodes that hold data or still hand some over, only `in_detail`.
   Task<HttpResponse> answer(std::string what, bool in_detail);
   void tell(MetricText& out) const;
   // For `mc admin info`, as the last look() found it.
@@ -57,6 +59,8 @@ class HealthWatch {
   HttpResponse answer_of_this_node(std::string_view what, bool in_detail) const;
   Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
   bool can_spare_this_node() const;
+  bool is_voting_member() const;
+  HttpResponse list_members() const;
   bool is_recalled() const;
 
   const Clock& clock_;

@@ -3,6 +3,7 @@
 #include "proto/protocol.h"
 #include "s3gw/access/authorize.h"
 #include "s3gw/ops/text.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -151,12 +152,24 @@ Task<Result<api::PolicyList>> PoliciesApi::remove(api::PolicyRequest request) {
 Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion request) {
   Doubt doubt;
   doubt.asker.context.now = core_.clock.wall_now();
-  if (!request.user.empty()) {
+  if (!request.key.empty()) {
+    CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
+    const std::optional<AccessKey> key = users_.find(request.key);
+    if (!key) co_return fail(ErrorCode::kNotFound, "there is no key " + request.key);
+    const KeyTerms terms = terms_of(*key);
+    if (terms.disabled) co_return api::AccessDecision{false, "the key is disabled"};
+    if (terms.has_expired(doubt.asker.context.now))
+      co_return api::AccessDecision{false, "the key has expired at " + iso8601(terms.ends)};
+    doubt.asker.who = {false, key->access_key, key->user_id, key->display_name,
+                       key->create_buckets};
+    doubt.asker.who.terms = key->terms, doubt.asker.limits = terms.limits;
+    doubt.asker.policies = policies_.of(key->user_id);
+  } else if (!request.user.empty()) {
     CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
     doubt.asker.who = {false, {}, user, users_.display_name(user).value_or(""), true};
     doubt.asker.policies = policies_.of(user);
     for (const AccessKey& key : users_.list())  // all keys of a user have the same rules
-      if (key.user_id == user) doubt.asker.who.terms = key.terms;
+      if (key.user_id == user && is_from_minio(key.terms)) doubt.asker.who.terms = key.terms;
   }
   const std::string& wanted = request.action;
   const bool of_service = wanted.starts_with("covey:") || wanted.starts_with("iam:");
@@ -164,6 +177,9 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
   CO_TRY_STATUS(read_context(request.with, doubt));
   if (of_service) co_return describe_decision(decide_service(doubt.asker, wanted, "*"));
   read_resource(request.resource, doubt);
+  if (doubt.what.action->name == "s3:CreateBucket" && !request.key.empty() &&
+      !doubt.asker.who.create_buckets)
+    co_return api::AccessDecision{false, "the key may not create buckets"};
   const std::string_view action = doubt.what.action->name;
   if (action == "s3:ListAllMyBuckets" || action == "s3:CreateBucket" ||
       action == "s3:ListenNotification")

@@ -41,6 +41,15 @@ class AdminRegistry final : public PeerHandler {
   }
   // Errors: kUnavailable (no part has added the call yet), kInvalid, and those of the handler.
   Task<Result<std::string>> answer(const api::Route& route, std::string_view json) const;
+  // The same for another part of this node.
+  template <class Request, class Reply>
+  Task<Result<Reply>> ask(api::Call<Request, Reply> call, Request request) const {
+    const std::string sent = api::write_json(request);
+    CO_TRY(const std::string json, co_await answer(call.route(), sent));
+    Reply reply;
+    CO_TRY_STATUS(api::read_json(json, reply));
+    co_return reply;
+  }
   bool has_all_calls() const;
 
   // For PeerService::kAdmin: what other nodes ask, by the longest prefix that fits. A handler gets

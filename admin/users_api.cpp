@@ -5,11 +5,17 @@
 #include <algorithm>
 #include <map>
 
+#include "admin/key_policy.h"
 #include "admin/sizes.h"
+#include "proto/protocol.h"
+#include "s3gw/http/header_text.h"
+#include "store/objects/users/key_terms.h"
 #include "store/objects/users/key_users.h"
 
 namespace covey {
 namespace {
+
+constexpr int64_t kValidMsMax = 1000 * 365 * int64_t{86'400'000};
 
 // A fresh key pair, or the one that is imported.
 Result<AccessKey> key_from(const api::NewKey& request, WallTime now) {
@@ -25,8 +31,22 @@ Result<AccessKey> key_from(const api::NewKey& request, WallTime now) {
   return key;
 }
 
-api::Key describe_key(const AccessKey& key) {
-  return {key.access_key, {key.display_name, key.user_id, key.create_buckets, key.created.ms}};
+Result<KeyTerms> terms_from(const api::NewKey& request, WallTime now) {
+  KeyTerms terms{.ends = {request.expires_ms}, .description = request.description};
+  if (request.valid_ms != 0) terms.ends = {now.ms + std::min(request.valid_ms, kValidMsMax)};
+  if (terms.has_expired(now)) return fail(ErrorCode::kInvalid, "the key's expiry has passed");
+  if (terms.description.size() > kKeyDescriptionBytesMax ||
+      std::ranges::any_of(terms.description, is_control))
+    return fail(ErrorCode::kInvalid, "a key's description is one line of at most 256 bytes");
+  if (request.policy.empty() && request.buckets.empty()) return terms;
+  TRY(terms.policy,
+      key_policy(request.policy.empty() ? "readwrite" : request.policy, request.buckets));
+  return terms;
+}
+
+Status check_limits_level(const AccessKey& key, const Topology& topology) {
+  if (!needs_limits_level(key)) return {};
+  return check_level(topology, kKeyLimitsLevel, "keys that have limits or are disabled");
 }
 
 // The keys of one user, by id.
@@ -39,6 +59,7 @@ std::map<std::string, std::vector<AccessKey>> by_user(std::vector<AccessKey> key
 api::User describe_user(const std::vector<AccessKey>& keys, const UserPolicies& policies) {
   api::User user{.name = keys.front().display_name, .user_id = keys.front().user_id};
   user.create_buckets = std::ranges::any_of(keys, &AccessKey::create_buckets);
+  user.disabled = is_disabled(policies.own(user.user_id).get());
   user.arn = user_arn(user.user_id, user.name);
   if (const auto named = policies.of(user.user_id))
     for (const auto& [name, policy] : *named) user.policies.push_back(name);
@@ -54,6 +75,8 @@ UsersApi::UsersApi(AdminRegistry& admin, const AdminCore& core, SizeBook& sizes,
   admin.on(api::kListKeys, &UsersApi::list_keys, this);
   admin.on(api::kCreateKey, &UsersApi::create_key, this);
   admin.on(api::kGetKey, &UsersApi::show_key, this);
+  admin.on(api::kChangeKey, &UsersApi::change_key, this);
+  admin.on(api::kDisableUser, &UsersApi::disable_user, this);
   admin.on(api::kDeleteKey, &UsersApi::delete_key, this);
   admin.on(api::kListUsers, &UsersApi::list_users, this, "");
   admin.on(api::kGetUser, &UsersApi::show_user, this);
@@ -69,6 +92,17 @@ std::vector<Problem> UsersApi::problems() const {
   return quota_problems(*sizes_.latest(), limited);
 }
 
+api::Key UsersApi::describe_key(const AccessKey& key) const {
+  const KeyTerms terms = terms_of(key);
+  const char* state = "active";
+  if (is_disabled(core_.accounts.policies().of(key.user_id).get())) state = "user-disabled";
+  if (terms.has_expired(core_.clock.wall_now())) state = "expired";
+  if (terms.disabled) state = "disabled";
+  return {key.access_key,
+          {key.display_name, key.user_id, key.create_buckets, key.created.ms},
+          {state, terms.ends.ms, terms.policy, terms.label, terms.description}};
+}
+
 std::vector<api::Key> UsersApi::list_keys() const {
   std::vector<api::Key> all;
   for (const AccessKey& key : users_.list()) all.push_back(describe_key(key));
@@ -78,7 +112,14 @@ std::vector<api::Key> UsersApi::list_keys() const {
 Task<Result<api::KeyPair>> UsersApi::create_key(api::NewKey request) {
   // Earlier releases ask so for a further key of a user, or for a new one with that id.
   if (!request.user_id.empty()) request.user = request.new_user_id = request.user_id;
+  if (request.name.empty() && !request.user.empty()) {
+    CO_TRY(const std::string id, co_await core_.names.find(request.user, core_.soon()));
+    request.name = core_.names.name_of(id);
+  }
   CO_TRY(AccessKey key, key_from(request, core_.clock.wall_now()));
+  CO_TRY(const KeyTerms terms, terms_from(request, core_.clock.wall_now()));
+  set_terms(key, terms);
+  CO_TRY_STATUS(check_limits_level(key, core_.topology));
   if (!request.user.empty()) {
     auto user = co_await core_.names.find(request.user, core_.soon());
     const bool made_now = user.is(ErrorCode::kNotFound) && request.user == key.user_id;
@@ -92,9 +133,19 @@ Task<Result<api::KeyPair>> UsersApi::create_key(api::NewKey request) {
     co_return fail(ErrorCode::kAlreadyExists,
                    "a user with that id exists: --user gives that user another key");
   }
-  const api::KeyPair pair{key.access_key, key.secret_key, describe_key(key).owner};
-  CO_TRY_STATUS(co_await users_.put(std::move(key), core_.soon()));
-  co_return pair;
+  const bool is_new_user = !users_.display_name(key.user_id);
+  CO_TRY_STATUS(co_await users_.put(key, core_.soon()));
+  // A key's policy only takes rights away, and a new user has none in the buckets of others.
+  if (is_new_user && !terms.policy.empty()) {
+    const Status granted =
+        co_await core_.accounts.policies().put(key.user_id, "key", terms.policy, core_.soon());
+    if (!granted)
+      co_return fail(granted.code(),
+                     fmt::format("{}; remove the half-made key: covey key delete {}",
+                                 granted.error().message, key.access_key));
+  }
+  const api::Key shown = describe_key(key);
+  co_return api::KeyPair{key.access_key, key.secret_key, shown.owner, shown.limits};
 }
 
 Task<Result<api::KeyDetails>> UsersApi::show_key(api::KeyRequest request) {
@@ -107,6 +158,18 @@ Task<Result<api::KeyDetails>> UsersApi::show_key(api::KeyRequest request) {
   for (const BucketRef& bucket : buckets)
     if (bucket->owner == shown.key.owner.user_id) shown.only_key_for.push_back(bucket->name);
   co_return shown;
+}
+
+Task<Result<api::Key>> UsersApi::change_key(api::KeyChange request) {
+  CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
+  std::optional<AccessKey> key = users_.find(request.access_key);
+  if (!key) co_return fail(ErrorCode::kNotFound, "there is no key " + request.access_key);
+  KeyTerms terms = terms_of(*key);
+  terms.disabled = request.disabled;
+  set_terms(*key, std::move(terms));
+  CO_TRY_STATUS(check_limits_level(*key, core_.topology));
+  CO_TRY_STATUS(co_await users_.change(*key, core_.soon()));
+  co_return describe_key(*key);
 }
 
 Task<Result<api::Key>> UsersApi::delete_key(api::KeyRequest request) {
@@ -141,6 +204,19 @@ Task<Result<std::string>> UsersApi::find_user(std::string name) {
 
 Task<Result<api::User>> UsersApi::show_user(api::ByUser request) {
   CO_TRY(const std::string id, co_await find_user(request.user));
+  CO_TRY(const auto found, co_await list_users(id));
+  co_return found.front();
+}
+
+Task<Result<api::User>> UsersApi::disable_user(api::UserState request) {
+  CO_TRY_STATUS(check_level(core_.topology, kPolicyLevel, "policies"));
+  CO_TRY(const std::string id, co_await find_user(request.user));
+  if (core_.names.name_of(id).starts_with("role/"))
+    co_return fail(ErrorCode::kInvalid,
+                   "a role cannot be disabled: covey user end-sessions ends "
+                   "its sessions");
+  CO_TRY_STATUS(
+      co_await core_.accounts.policies().set_disabled(id, request.disabled, core_.soon()));
   CO_TRY(const auto found, co_await list_users(id));
   co_return found.front();
 }

@@ -13,13 +13,16 @@ class UsersApi {
 
  private:
   std::vector<api::Key> list_keys() const;
+  api::Key describe_key(const AccessKey& key) const;
   Task<Result<api::KeyPair>> create_key(api::NewKey request);
   Task<Result<api::KeyDetails>> show_key(api::KeyRequest request);
+  Task<Result<api::Key>> change_key(api::KeyChange request);
   Task<Result<api::Key>> delete_key(api::KeyRequest request);
   // One user by id, or everybody where `only` is empty.
   Task<Result<std::vector<api::User>>> list_users(std::string only);
   Task<Result<api::User>> show_user(api::ByUser request);
   Task<Result<api::User>> change_user(api::UserChange request);
+  Task<Result<api::User>> disable_user(api::UserState request);
   Task<Result<std::string>> find_user(std::string name);
   std::vector<Problem> problems() const;
 

@@ -2,15 +2,19 @@
 #include "cli/cli.h"
 
 #include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 
-#include "base/core/nearest.h"
 #include "base/core/text.h"
 #include "cli/commands.h"
+#include "cli/help.h"
 #include "cli/manual.h"
+#include "cli/print.h"
 #include "cli/serve_environment.h"
 #include "proto/protocol.h"
+#include "report/json.h"
 #include "report/version.h"
 
 namespace covey {
@@ -18,6 +22,8 @@ namespace covey {
 Command Command::group(const char* name, const char* help) const {
   return {*grammar_, *app_->add_subcommand(name, help)->require_subcommand(1)->fallthrough()};
 }
+
+Command Command::find(const char* group) const { return {*grammar_, *app_->get_subcommand(group)}; }
 
 Command Command::add_command(const char* name, const char* help, std::function<Exit()> run) const {
   CLI::App* command = app_->add_subcommand(name, help);
@@ -27,6 +33,12 @@ Command Command::add_command(const char* name, const char* help, std::function<E
 }
 
 Command Command::json(const char* help) { return option("--json", cli().json, help); }
+
+Command Command::json_after(std::function<Exit(const Cli&)> result) {
+  json();
+  last_->each([grammar = grammar_, result](const std::string&) { grammar->result = result; });
+  return *this;
+}
 
 Command Command::example(const char* lines) {
   app_->footer(std::string("Example:\n  ") + lines);
@@ -103,28 +115,9 @@ std::string version_line() {
   return fmt::format("covey {}, commit {}, level {}", kCoveyVersion, kCoveyCommit, kClusterLevel);
 }
 
-std::vector<std::string> commands_of(CLI::App& app) {
-  std::vector<std::string> names;
-  for (const CLI::App* one : app.get_subcommands([](CLI::App*) { return true; }))
-    names.push_back(one->get_name());
-  return names;
-}
-
-Exit run_help(const Cli&, CLI::App& app, const std::vector<std::string>& words) {
-  CLI::App* at = &app;
-  for (const std::string& word : words) {
-    auto found = at->get_subcommands([&word](CLI::App* one) { return one->get_name() == word; });
-    if (found.empty())
-      return usage_error(fmt::format("there is no command `{}`; covey --help lists them", word));
-    at = found.front();
-  }
-  // App::help() would print the help of the command that was parsed, which is `help` itself.
-  fmt::print("{}", at->get_formatter()->make_help(at, at->get_name(), CLI::AppFormatMode::Normal));
-  return kExitOk;
-}
-
-CommandText command_text(CLI::App& app) {
+CommandText command_text(const CLI::App& app) {
   CommandText text{app.get_name(), app.get_description(), app.get_footer(), {}, {}};
+  text.topic = app.get_parent() && !app.get_parent()->get_parent() ? app.get_group() : "Commands";
   for (const CLI::Option* option : app.get_options()) {
     OptionText one;
     for (const std::string& name : option->get_snames()) one.names.push_back("-" + name);
@@ -137,19 +130,44 @@ CommandText command_text(CLI::App& app) {
     one.required = option->get_required();
     text.options.push_back(std::move(one));
   }
-  for (CLI::App* one :
-       app.get_subcommands([](CLI::App* command) { return !command->get_group().empty(); }))
+  for (const CLI::App* one :
+       app.get_subcommands([](const CLI::App* command) { return !command->get_group().empty(); }))
     text.commands.push_back(command_text(*one));
   return text;
 }
 
-Exit run_version(const Cli&) {
-  fmt::print("{}\n", version_line());
+std::string path_of(const CLI::App& app) {
+  return app.get_parent() ? path_of(*app.get_parent()) + " " + app.get_name() : app.get_name();
+}
+
+std::string help_of(const CLI::App* app, const std::string&, CLI::AppFormatMode) {
+  constexpr size_t kUsual = 80, kLeast = 50, kMost = 100;
+  winsize window{};
+  const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 0;
+  const size_t columns = known ? std::clamp<size_t>(window.ws_col, kLeast, kMost) : kUsual;
+  return help_text(path_of(*app), command_text(*app), columns);
+}
+
+Exit run_help(const Cli& cli, CLI::App& app, const std::vector<std::string>& words) {
+  CLI::App* at = &app;
+  for (const std::string& word : words) {
+    auto found = at->get_subcommands([&word](CLI::App* one) { return one->get_name() == word; });
+    if (found.empty()) return usage_error(no_such_command(command_text(*at), word));
+    at = found.front();
+  }
+  fmt::print("{}", cli.json ? help_json(command_text(*at)) + "\n" : help_of(at, {}, {}));
   return kExitOk;
 }
 
-Exit run_completion(const Cli&, CLI::App& app, const std::vector<std::string>& words) {
-  fmt::print("{}", completion(command_text(app), words.front()));
+Exit run_version(const Cli& cli) {
+  const Json json{{"version", kCoveyVersion}, {"commit", kCoveyCommit}, {"level", kClusterLevel}};
+  fmt::print("{}\n", cli.json ? json.dump(2) : version_line());
+  return kExitOk;
+}
+
+Exit run_completion(const Cli& cli, CLI::App& app, const std::vector<std::string>& words) {
+  const std::string script = completion(command_text(app), words.front());
+  cli.json ? print_json_object({{"script", script}}) : fmt::print("{}", script);
   return kExitOk;
 }
 
@@ -163,31 +181,44 @@ Exit run_manual(const Cli&, CLI::App& app, const std::vector<std::string>& words
 }
 
 void add_all_commands(Command root, CLI::App& app, ServeNode serve,
-                      const std::vector<void (*)(Command)>& features) {
+                      const std::vector<CommandFamily>& features) {
+  constexpr const char *kSetUp = "Set up", *kWatch = "Watch", *kNodes = "Nodes and repair",
+                       *kData = "Buckets and users", *kProgram = "This program";
   app.require_subcommand(1);
+  app.formatter_fn(help_of);
   app.set_help_flag("-h,--help", "show this help");
   root.option("--config", root.cli().config_file,
               "the settings file (default: $COVEY_CONFIG, ./covey.toml, /etc/covey/covey.toml)");
   app.set_version_flag("--version", version_line(), "show the version");
+  // A command takes the group that its parent has when it is added.
+  auto under = [&](const char* topic) { return app.group(topic), root; };
   auto& words = root.arguments<std::vector<std::string>>();
-  root.add("help", "show the help of a command, as `covey COMMAND --help` does", run_help, app,
+  under(kProgram)
+      .add("help", "show the help of a command, as `covey COMMAND --help` does", run_help, app,
            words)
+      .json()
       .option("command", words, "such as: node remove");
-  add_setup_commands(root, serve);
+  add_setup_commands(under(kSetUp), serve);
   add_invite_commands(root);
-  root.add("version", "show the version and the highest cluster level that it supports",
-           run_version);
+  for (auto add : {add_status_command, add_trace_command, add_who_command, add_doctor_command,
+                   add_bench_command})
+    add(under(kWatch));
   for (auto add :
-       {add_status_command, add_reload_command, add_trace_command, add_who_command,
-        add_doctor_command, add_bench_command, add_node_commands, add_repair_commands,
-        add_meta_commands, add_layout_commands, add_recover_command, add_secret_commands,
-        add_key_commands, add_bucket_commands, add_class_commands, add_local_reads_commands,
-        add_kms_commands, add_user_commands, add_access_commands})
-    add(root);
-  for (auto add : features) add(root);
+       {add_reload_command, add_node_commands, add_repair_commands, add_meta_commands,
+        add_layout_commands, add_recover_command, add_secret_commands, add_local_reads_commands})
+    add(under(kNodes));
+  for (auto add : {add_key_commands, add_bucket_commands, add_class_commands, add_kms_commands,
+                   add_user_commands, add_access_commands, add_sso_commands})
+    add(under(kData));
+  for (const CommandFamily& family : features) family.add(under(family.topic));
+  under(kProgram)
+      .add("version", "show the version and the highest cluster level that it supports",
+           run_version)
+      .json();
   root.add("completion", "print a script with which a shell completes covey's commands",
            run_completion, app, words)
       .example("source <(covey completion bash)")
+      .json()
       .option("shell", words, "the shell: bash, zsh or fish")
       .required()
       .one_of({"bash", "zsh", "fish"});
@@ -208,21 +239,21 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
 int explain_usage(CLI::App& app, const CLI::ParseError& error) {
   CLI::App* at = &app;
   while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
-  std::vector<std::string> known = commands_of(*at);
-  if (known.empty() || error.get_exit_code() == 0) return app.exit(error);
-  std::string path;
-  for (CLI::App* up = at; up; up = up->get_parent()) path = up->get_name() + " " + path;
-  path.pop_back();
-  const std::vector<std::string> words = app.remaining(true);
-  for (const std::string& word : words) {
-    if (word.starts_with('-')) continue;
-    std::string meant = nearest_name(word, known);
-    fmt::print(stderr, "{}: there is no command `{}`{}\n", path, word,
-               meant.empty() ? "" : "; did you mean `" + meant + "`?");
-    break;
-  }
-  if (words.empty()) fmt::print(stderr, "{}: a command is missing\n", path);
-  fmt::print(stderr, "Commands: {}. For details: {} --help\n", joined(known), path);
+  if (error.get_exit_code() == 0) return app.exit(error);
+  const std::string path = path_of(*at);
+  const CommandText command = command_text(*at);
+  std::vector<std::string> known, words = app.remaining(true);
+  for (const CommandText& one : command.commands) known.push_back(one.name);
+  std::erase(words, "--");
+  auto is_option = [](const std::string& word) { return word.starts_with('-'); };
+  const auto option = std::ranges::find_if(words, is_option);
+  const auto name = std::ranges::find_if_not(words, is_option);
+  if (known.empty() && option == words.end()) return app.exit(error);
+  std::string what = "a command is missing";
+  if (option != words.end()) what = no_such_option(command, *option);
+  if (name != words.end() && !known.empty()) what = no_such_command(command, *name);
+  fmt::print(stderr, "{}: {}\n{}For details: {} --help\n", path, what,
+             known.empty() ? "" : "Commands: " + joined(known) + ". ", path);
   return kExitUsage;
 }
 
@@ -241,7 +272,7 @@ int explain_usage(CLI::App& app, const CLI::ParseError& error) {
 
 }  // namespace
 
-int run_cli(int argc, char** argv, ServeNode serve, std::vector<void (*)(Command)> features) {
+int run_cli(int argc, char** argv, ServeNode serve, const std::vector<CommandFamily>& features) {
   std::set_terminate(end_command);
   Command::Grammar grammar;
   CLI::App app{"Covey: S3 storage on a few small machines, without a master.", "covey"};
@@ -253,7 +284,10 @@ int run_cli(int argc, char** argv, ServeNode serve, std::vector<void (*)(Command
   } catch (const CLI::ParseError& error) {
     return explain_usage(app, error) == 0 ? kExitOk : kExitUsage;
   }
-  const Exit code = grammar.chosen();
+  std::optional<OutputAside> story(std::in_place, grammar.result != nullptr);
+  Exit code = grammar.chosen();
+  story.reset();
+  if (grammar.result && code && *code == kExitOk) code = grammar.result(grammar.cli);
   return code ? *code : report_error(code.error());
 }
 

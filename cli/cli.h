@@ -10,7 +10,12 @@ namespace covey {
 // `covey serve`; returns the exit code. The bootstrap may be null.
 using ServeNode = int (*)(const Config&, const Bootstrap*);
 
+struct CommandFamily {
+  const char* topic;  // the heading of its commands in --help
+  void (*add)(Command root);
+};
+
 // Parses the arguments and runs one command. No exception leaves it.
-int run_cli(int argc, char** argv, ServeNode serve, std::vector<void (*)(Command)> features);
+int run_cli(int argc, char** argv, ServeNode serve, const std::vector<CommandFamily>& features);
 
 }  // namespace covey

@@ -22,6 +22,7 @@ class Command {
   struct Grammar {
     Cli cli;
     std::function<Exit()> chosen;
+    std::function<Exit(const Cli&)> result;  // of json_after()
     std::vector<std::shared_ptr<void>> arguments;
   };
   Command(Grammar& grammar, CLI::App& app) : grammar_(&grammar), app_(&app) {}
@@ -35,6 +36,7 @@ class Command {
   }
 
   Command group(const char* name, const char* help) const;
+  Command find(const char* group) const;  // REQUIRES: it was added
   // The command calls run(cli(), values...). The values are not copied: they come from arguments(),
   // or are constants.
   template <class Run, class... Values>
@@ -45,6 +47,9 @@ class Command {
   Command example(const char* lines);
   Command hidden();  // from --help, the man page and completion
   Command json(const char* help = "print JSON, for scripts");
+  // --json for a command that tells what it does: that goes to standard error then, and after a
+  // success `result` prints the JSON.
+  Command json_after(std::function<Exit(const Cli&)> result);
   // `name`: "--topic"; without dashes: a positional argument.
   Command option(const char* name, bool& flag, const char* help);
   Command option(const char* name, std::string& text, const char* help);

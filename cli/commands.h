@@ -27,6 +27,7 @@ void add_local_reads_commands(Command root);
 void add_kms_commands(Command root);
 void add_user_commands(Command root);
 void add_access_commands(Command root);
+void add_sso_commands(Command root);
 void add_policy_commands(Command user);
 
 std::string copies_text(uint64_t copies, uint64_t object_copies);  // "3 copies"

@@ -63,7 +63,8 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   if (!checked) return usage_error(checked.error().message);
   TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count())}));
   card.token = invitation.token;
-  fmt::print("{}", *cloud_config(card));
+  const std::string file = *cloud_config(card);
+  cli.json ? print_json_object({{"user_data", file}}) : fmt::print("{}", file);
   fmt::print(stderr,
              "save this as the file user-data on the first partition of the card; with it a box "
              "can join for {}{}\n",
@@ -99,6 +100,7 @@ void add_invite_commands(Command root) {
           .example(
               "covey image user-data --name pi2 --zone attic --ssh-key ~/.ssh/id_ed25519.pub "
               ">user-data")
+          .json()
           .option("--name", card.name, "the name of the new box, in the network and in the cluster")
           .required()
           .option("--zone", card.zone, "the zone that the new box will be in")

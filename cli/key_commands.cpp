@@ -1,57 +1,123 @@
 // key: the access keys of S3 users.
+#include "base/os/saved_text.h"
 #include "cli/commands.h"
 #include "cli/print.h"
 #include "cli/secret_input.h"
+#include "cli/terminal_text.h"
+#include "report/json.h"
+#include "store/iam/ready_made.h"
 
 namespace covey {
 namespace {
 
+constexpr size_t kKeyPolicyFileBytesMax = 60 << 10;
+
 struct KeyOptions {
   api::NewKey key;
-  std::string user_id;
+  std::string user_id, expires;
   bool no_buckets = false;
 
-  api::NewKey request() const {
+  Result<api::NewKey> request() const {
     api::NewKey request = key;
     request.create_buckets = !no_buckets;
     if (!user_id.empty()) request.user = request.new_user_id = user_id;
+    if (key.name.empty() && key.user.empty())
+      return usage_error("--name is required for a new user; --user gives a user a further key");
+    if (const auto time = parse_time(expires))
+      request.expires_ms = time->ms;
+    else if (const auto valid = parse_duration(expires); valid && valid->count() > 0)
+      request.valid_ms = std::min<int64_t>(valid->count(), UINT32_MAX) * 1000;
+    else if (!expires.empty())
+      return usage_error("--expires takes a span such as 12h or 90d, or a date such as 2027-06-30");
+    if (key.policy.empty() || !ready_made_policy(key.policy).empty()) return request;
+    const Result<std::string> document = read_saved_text(key.policy, kKeyPolicyFileBytesMax);
+    if (!document || trim_space(*document).empty())
+      return usage_error(
+          "--policy takes readonly, readwrite, writeonly, or a file with a policy: " +
+          (document ? key.policy + " is empty" : document.error().message));
+    request.policy = *document;
     return request;
   }
 };
 
+// Empty for a key without any.
+std::string limits_text(const api::KeyLimits& limits) {
+  std::string text;
+  auto line = [&text](const char* name, const std::string& value) {
+    if (!value.empty()) text += fmt::format("{:<12}{}\n", name, terminal_text(value));
+  };
+  if (limits.state != "active") line("state", limits.state);
+  line("label", limits.label), line("description", limits.description);
+  if (limits.expires_ms != 0) line("expires", human_time(limits.expires_ms));
+  if (!limits.policy.empty()) line("policy", dump(parse_json(limits.policy)));
+  return text;
+}
+
+// A node of an earlier release would ignore the limits, and make a key that has none.
+Result<api::KeyPair> make_key(const Cli& cli, const api::NewKey& request) {
+  TRY(api::KeyPair made, cli.ask(api::kCreateKey, request));
+  const bool is_limited = !request.policy.empty() || !request.buckets.empty() ||
+                          request.expires_ms != 0 || request.valid_ms != 0;
+  if (!is_limited || !made.limits.state.empty()) return made;
+  TRY_STATUS(cli.ask(api::kDeleteKey, {made.access_key, true}));
+  return fail(ErrorCode::kNotImplemented,
+              "the node runs a release that knows no limits of keys: restart it with this one");
+}
+
 Exit run_key_create(const Cli& cli, const KeyOptions& options) {
-  return cli.show(api::kCreateKey, options.request(), [](const api::KeyPair& key) {
-    fmt::print(
-        "access key  {}\nsecret key  {}\nuser        {} ({})\n\nThe secret is not shown again.\n",
-        key.access_key, key.secret_key, key.owner.name, key.owner.user_id);
-  });
+  TRY(const api::NewKey request, options.request());
+  TRY(const api::KeyPair key, make_key(cli, request));
+  if (cli.json) return print_json(key), kExitOk;
+  fmt::print(
+      "access key  {}\nsecret key  {}\nuser        {} ({})\n{}\nThe secret is not shown again.\n",
+      key.access_key, key.secret_key, key.owner.name, key.owner.user_id, limits_text(key.limits));
+  return kExitOk;
 }
 
 Exit run_key_import(const Cli& cli, const KeyOptions& options) {
+  TRY(api::NewKey request, options.request());
   const Result<std::string> given = secret_from_stdin("secret key", Blanks::kKept);
   if (!given) return usage_error(given.error().message);
-  api::NewKey request = options.request();
   request.secret_key = given->substr(0, given->find_last_not_of(" \r") + 1);
   warn_of_blanks("secret key", request.secret_key);
-  TRY(const api::KeyPair pair, cli.ask(api::kCreateKey, request));
-  const api::Key key{pair.access_key, pair.owner};  // without the secret
+  TRY(const api::KeyPair pair, make_key(cli, request));
+  const api::Key key{pair.access_key, pair.owner, pair.limits};  // without the secret
   cli.json ? print_json(key) : fmt::print("imported {} for {}\n", key.access_key, key.owner.name);
   return kExitOk;
 }
 
+std::string limits_in_short(const api::KeyLimits& limits) {
+  std::vector<std::string> notes{limits.state == "active" ? "" : limits.state,
+                                 limits.expires_ms ? "until " + human_time(limits.expires_ms) : "",
+                                 limits.policy.empty() ? "" : "own policy", limits.label,
+                                 limits.description};
+  std::erase(notes, "");
+  return names_in(notes);
+}
+
 void print_keys(const std::vector<api::Key>& keys) {
-  TextTable table({"ACCESS KEY", "NAME", "USER", "MAY CREATE BUCKETS", "MADE"});
-  for (const auto& [access_key, owner] : keys)
+  const bool any_limits = std::ranges::any_of(
+      keys, [](const api::Key& key) { return !limits_in_short(key.limits).empty(); });
+  TextTable table(
+      {"ACCESS KEY", "NAME", "USER", "MAY CREATE BUCKETS", "MADE", any_limits ? "NOTES" : ""});
+  for (const auto& [access_key, owner, limits] : keys)
     table.add({access_key, owner.name, owner.user_id, owner.create_buckets ? "yes" : "no",
-               human_time(owner.created_ms)});
+               human_time(owner.created_ms), limits_in_short(limits)});
   fmt::print("{}", table.str());
 }
 
 void print_key(const api::KeyDetails& details) {
-  const auto& [access_key, owner] = details.key;
+  const auto& [access_key, owner, limits] = details.key;
   fmt::print("access key  {}\nname        {}\nuser        {}\nbuckets     {}\nmade        {}\n",
              access_key, owner.name, owner.user_id,
              owner.create_buckets ? "may create" : "may not create", human_time(owner.created_ms));
+  fmt::print("{}", limits_text(limits));
+}
+
+Exit run_key_change(const Cli& cli, const std::string& access_key, bool disabled) {
+  return cli.show(api::kChangeKey, {access_key, disabled}, [](const api::Key& key) {
+    fmt::print("{} of {}: {}\n", key.access_key, key.owner.name, key.limits.state);
+  });
 }
 
 Exit run_key_delete(const Cli& cli, api::KeyRequest request) {
@@ -75,7 +141,11 @@ void add_key_commands(Command root) {
   auto& options = root.arguments<KeyOptions>();
   Command create =
       key.add("create", "create a key; its secret is shown only once", run_key_create, options);
-  create.example("covey key create --name backup").json();
+  create
+      .example(
+          "covey key create --name backup\n"
+          "  covey key create --name viewer --policy readonly --bucket photos --expires 90d")
+      .json();
   Command take = key.add("import", "import an existing key; its secret is read from standard input",
                          run_key_import, options);
   take.example("covey key import --access-key AKIA... --name old --secret-key-stdin < file")
@@ -87,20 +157,33 @@ void add_key_commands(Command root) {
   for (Command command : {create, take})
     command
         .option("--name", options.key.name,
-                "the name of the key's user; S3 shows it as DisplayName")
-        .required()
+                "the name of the key's user; S3 shows it as DisplayName (required without --user)")
         .option("--user", options.key.user, "give the key to an existing user, by name or id")
         .option("--new-user-id", options.key.new_user_id,
                 "give the new user this id, such as the id from another system")
         .option("--user-id", options.user_id,
                 "deprecated: --user if that user exists, else --new-user-id")
-        .option("--no-create-buckets", options.no_buckets, "the user may not create buckets");
+        .option("--no-create-buckets", options.no_buckets, "the user may not create buckets")
+        .option(
+            "--policy", options.key.policy,
+            "the key may do no more than this: readonly, readwrite, writeonly, or a file with a "
+            "policy; a new user is granted it")
+        .repeatable("--bucket", options.key.buckets,
+                    "limit --policy (default: readwrite) to this bucket (repeatable)")
+        .option("--expires", options.expires,
+                "when the key ends: 90d, or a date such as 2027-06-30")
+        .option("--description", options.key.description, "what the key is for");
   key.add("list", "list all keys, without secrets", showing(api::kListKeys, print_keys)).json();
   auto& named = root.arguments<api::KeyRequest>();
   Command show =
       key.add("show", "show a key, without its secret", showing(api::kGetKey, print_key), named);
   Command drop = key.add("delete", "delete a key", run_key_delete, named);
-  for (Command command : {show, drop})
+  static constexpr bool kOff = true, kOn = false;
+  Command disable = key.add("disable", "refuse a key and its sessions, until it is enabled again",
+                            run_key_change, named.access_key, kOff);
+  Command enable =
+      key.add("enable", "enable a disabled key", run_key_change, named.access_key, kOn);
+  for (Command command : {show, drop, disable, enable})
     command.json()
         .option("access-key", named.access_key, "the key, as `covey key list` shows it")
         .required();

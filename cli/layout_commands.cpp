@@ -154,8 +154,11 @@ Exit run_layout_revert(const Cli& cli) {
   return kExitOk;
 }
 
+Exit run_layout_show(const Cli& cli) { return cli.show(api::kGetLayout, {}, print_layouts); }
+
 void add_change_options(Command command, LayoutOptions& options) {
-  command.option("--no-wait", options.no_wait, "do not wait until the change is complete")
+  command.json_after(run_layout_show)
+      .option("--no-wait", options.no_wait, "do not wait until the change is complete")
       .option("--yes", options.edit.accepted,
               "do not ask, even if fewer copies remain or a disk nearly fills up");
 }
@@ -213,8 +216,7 @@ void add_node_commands(Command root) {
 
 void add_layout_commands(Command root) {
   Command layout = root.group("layout", "which node holds which data");
-  layout.add("show", "show members, zones and partitions", showing(api::kGetLayout, print_layouts))
-      .json();
+  layout.add("show", "show members, zones and partitions", run_layout_show).json();
   auto& options = root.arguments<LayoutOptions>();
   Command plan = layout.add("plan", "show what a change would move, without beginning it",
                             run_layout_plan, options.edit);
@@ -226,7 +228,8 @@ void add_layout_commands(Command root) {
     command.option("--remove", options.edit.remove, "remove this node (repeatable)")
         .option("--add", options.edit.add, "add this node, which was removed before (repeatable)");
   add_change_options(apply, options);
-  layout.add("revert", "revert the change that is under way", run_layout_revert);
+  layout.add("revert", "revert the change that is under way", run_layout_revert)
+      .json_after(run_layout_show);
 }
 
 }  // namespace covey

@@ -20,6 +20,7 @@ struct CommandText {
   std::string footer;
   std::vector<OptionText> options;
   std::vector<CommandText> commands;
+  std::string topic = {};  // its heading in the --help of its group
 };
 
 // roff for section 1. `version` stands in the footer.

@@ -51,8 +51,9 @@ Exit run_meta_rebuild(const Cli& cli, const RebuildOptions& options) {
     rebuild.emplace(runtime, config, options);
     return rebuild->run();
   });
-  if (rebuild)
-    for (const std::string& line : rebuild->story()) fmt::print("{}\n", line);
+  const std::vector<std::string> story = rebuild ? rebuild->story() : std::vector<std::string>();
+  if (cli.json) print_json(std::map<std::string, std::vector<std::string>>{{"steps", story}});
+  if (!cli.json && !story.empty()) fmt::print("{}\n", joined(story, "\n"));
   TRY_STATUS(done);
   return kExitOk;
 }
@@ -72,6 +73,7 @@ void add_meta_commands(Command root) {
   meta.add("rebuild", "rebuild the metadata from the data directories; the node must not run",
            run_meta_rebuild, rebuild)
       .example("covey meta rebuild --node && covey serve")
+      .json()
       .option("--node", rebuild.node,
               "the other nodes are healthy: this node takes its old place under a new id")
       .option("--cluster", rebuild.cluster,

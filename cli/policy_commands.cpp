@@ -108,6 +108,8 @@ void add_access_commands(Command root) {
           "covey access explain --user alice s3:GetObject photos/cat --with aws:SourceIp=192.0.2.7")
       .json()
       .option("--user", request.user, "the user, by name or id (default: an unsigned request)")
+      .option("--key", request.key, "instead: an access key, with its own policy and expiry")
+      .excludes("--user")
       .option("--with", with,
               "the value of a condition key in the request, as KEY=VALUE (repeatable)")
       .option("action", request.action, "the action as in policies, such as s3:GetObject")

@@ -1,5 +1,6 @@
 #include "cli/print.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,6 +25,24 @@ std::string TextTable::str() const {
     out += line + "\n";
   }
   return out;
+}
+
+void print_json_object(const std::vector<std::pair<const char*, std::string>>& texts) {
+  print_json(std::map<std::string, std::string>(texts.begin(), texts.end()));
+}
+
+OutputAside::OutputAside(bool on) {
+  if (!on) return;
+  std::fflush(stdout);
+  output_ = ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+  if (output_ >= 0) ::dup2(STDERR_FILENO, STDOUT_FILENO);
+}
+
+OutputAside::~OutputAside() {
+  if (output_ < 0) return;
+  std::fflush(stdout);
+  ::dup2(output_, STDOUT_FILENO);
+  ::close(output_);
 }
 
 bool confirmed() {

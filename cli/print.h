@@ -37,6 +37,20 @@ std::string own_s3_endpoint(const Cli& cli);
 // Where a program on this box reaches it.
 std::string local_s3_endpoint(const Config& config);
 
+// For the --json of a command that has no message of the admin API.
+void print_json_object(const std::vector<std::pair<const char*, std::string>>& texts);
+
+// While it lives, what is printed to standard output goes to standard error.
+class OutputAside {
+ public:
+  explicit OutputAside(bool on);
+  OutputAside(const OutputAside&) = delete;
+  ~OutputAside();
+
+ private:
+  int output_ = -1;
+};
+
 // Asks at a terminal whether to go on. Without a terminal it prints that --yes is needed. The
 // caller has printed the risks before.
 bool confirmed();

@@ -32,7 +32,7 @@ Exit run_secret_status(const Cli& cli) {
 
 Exit run_secret_show(const Cli& cli) {
   TRY(const api::Secret shown, cli.ask(api::kShowSecret, {.show = true}));
-  fmt::print("{}\n", shown.secret);
+  cli.json ? print_json(shown) : fmt::print("{}\n", shown.secret);
   return kExitOk;
 }
 
@@ -92,7 +92,8 @@ void add_secret_commands(Command root) {
   secret
       .add("show", "print the secret, for a backup; anybody who has it can join the cluster",
            run_secret_show)
-      .example("covey secret show > /media/safe/covey.secret");
+      .example("covey secret show > /media/safe/covey.secret")
+      .json();
 }
 
 }  // namespace covey

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "cli/commands.h"
+#include "cli/print.h"
 #include "cli/serve_addresses.h"
 #include "cli/serve_environment.h"
 #include "cluster/members/member_file.h"
@@ -19,7 +20,7 @@ constexpr int kSharedSecretWaitS = 120;
 
 struct ServeOptions {
   std::vector<std::string> folders, buckets;
-  std::string address, console_address, certs_dir;
+  std::string address, console_address, certs_dir, cluster_file;
   bool as_minio = false;
 };
 
@@ -74,7 +75,7 @@ Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
     // Others may read a mounted secret, so read_private() would refuse it.
     const std::string text = read_settings(shared).value_or("");
     if (!text.empty()) return write_private(places.secret, text);
-    if (!from.bootstrap.joins) break;
+    if (!from.bootstrap.joins && !from.has_peers) break;
     if (waited == 0) fmt::print(stderr, "waiting for the cluster's secret in {}\n", shared);
     if (waited == kSharedSecretWaitS)
       return fail(ErrorCode::kTimeout,
@@ -118,6 +119,41 @@ Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
   return settings;
 }
 
+// With COVEY_SETTINGS the file is written anew at each start, so that a setting goes when it is
+// taken out of the variable. What options and other variables ask for is added.
+Status write_given_settings(const ServeOptions& options, const ServeEnvironment& from,
+                            const Places& places) {
+  Result<Config> given = parse_config(*from.settings_text, "COVEY_SETTINGS");
+  if (!given) return usage_error(given.error().message);
+  given->file.clear();  // as for a new store
+  TRY(std::vector<SettingValue> settings, wanted_settings(options, from, *given));
+  if (from.settings_text->find("any_region") != std::string::npos)
+    std::erase(settings, SettingValue("any_region", "true"));
+  const SetupOptions& node = from.first_start;
+  if (!node.name.empty()) settings.emplace_back("name", toml_text(node.name));
+  if (!node.zone.empty()) settings.emplace_back("zone", toml_text(node.zone));
+  if (!node.seeds.empty()) settings.emplace_back("seeds", toml_list(node.seeds));
+  const auto text = with_settings(*from.settings_text + "\n", "COVEY_SETTINGS", settings);
+  if (!text) return usage_error(text.error().message);
+  if (read_settings(places.config).value_or("") == *text) return {};
+  return replace_private(places.config, *text);
+}
+
+// Kubernetes gives a pod's group access to all files of its volume, and read_private() refuses
+// those.
+void close_to_group(const Config& config) {
+  namespace fs = std::filesystem;
+  std::vector<fs::path> files{config.secret_file};
+  std::vector<std::string> folders = config.data_dirs;
+  folders.push_back(config.meta_dir);
+  for (const std::string& folder : folders)
+    std::ranges::move(entries_of(folder), std::back_inserter(files));
+  std::error_code error;  // who reads the file says what is wrong
+  for (const fs::path& file : files)
+    if (fs::is_regular_file(file, error))
+      fs::permissions(file, fs::perms::group_all, fs::perm_options::remove, error);
+}
+
 Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
                      const Places& places) {
   SetupOptions setup = from.first_start;
@@ -133,6 +169,7 @@ Status update_folder(const ServeOptions& options, const ServeEnvironment& from, 
   if (is_there(config.admin_socket()) && ask_node(config, api::kGetBox))
     return fail(ErrorCode::kAlreadyExists, fmt::format("a node serves {} already, on {}",
                                                        options.folders.front(), config.listen_s3));
+  if (from.settings_text) return {};
   TRY(const std::vector<SettingValue> settings, wanted_settings(options, from, config));
   TRY(const std::string text, read_settings(config.file));
   TRY(const std::string changed, with_settings(text, config.file, settings));
@@ -143,7 +180,8 @@ Status update_folder(const ServeOptions& options, const ServeEnvironment& from, 
   return change_settings(config.file, settings);
 }
 
-Status add_buckets(const ServeOptions& options, Bootstrap& bootstrap) {
+Status add_buckets(const ServeOptions& options, ServeEnvironment& from) {
+  Bootstrap& bootstrap = from.bootstrap;
   std::vector<std::string>& buckets = bootstrap.buckets;
   buckets.insert(buckets.end(), options.buckets.begin(), options.buckets.end());
   for (const std::string& name : buckets)
@@ -151,7 +189,7 @@ Status add_buckets(const ServeOptions& options, Bootstrap& bootstrap) {
       return usage_error(toml_text(name) +
                          " is no bucket's name: that has 3 to 63 of a-z, 0-9, '.' and "
                          "'-', and begins and ends with a letter or digit");
-  if (bootstrap.joins && !options.buckets.empty())
+  if (bootstrap.joins && !from.has_peers && !options.buckets.empty())
     return usage_error("give --bucket to the cluster's first node, which has no COVEY_SEEDS");
   // Scripts for MinIO make a bucket with mkdir.
   if (options.as_minio)
@@ -171,12 +209,21 @@ Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) 
   if (!cli.config_file.empty()) return usage_error("give a folder or --config, not both");
   TRY(ServeEnvironment from, read_serve_environment());
   from.bootstrap.minio_default = options.as_minio && from.bootstrap.secret_key.empty();
-  TRY_STATUS(add_buckets(options, from.bootstrap));
+  TRY_STATUS(add_buckets(options, from));
+  // Peers have one command line, and the first of them acts on it.
+  if (!from.has_peers || !from.bootstrap.joins) from.bootstrap.cluster_file = options.cluster_file;
+  from.bootstrap.json = cli.json;
+  std::optional<OutputAside> story(std::in_place, cli.json);
   const Places places = places_for(cli, {.dir = folder});
   const Cli here{places.config};
   TRY_STATUS(is_there(places.config) ? update_folder(options, from, here)
                                      : set_up_folder(options, from, places));
+  if (from.settings_text) {
+    TRY_STATUS(write_given_settings(options, from, places));
+  }
   TRY(const Config config, here.config());
+  if (from.has_peers) close_to_group(config);
+  story.reset();
   std::fflush(stdout);
   return serve(config, &from.bootstrap);
 }
@@ -187,7 +234,8 @@ Exit run_serve(const Cli& cli, const ServeOptions& options, ServeNode serve) {
       !options.certs_dir.empty())
     return usage_error("these options need a folder, as in: covey serve ./data --bucket photos");
   TRY(const Config config, cli.config());
-  return serve(config, nullptr);
+  const Bootstrap given{.joins = true, .cluster_file = options.cluster_file, .json = cli.json};
+  return serve(config, given.json || !given.cluster_file.empty() ? &given : nullptr);
 }
 
 }  // namespace
@@ -208,6 +256,8 @@ void add_serve_commands(Command root, ServeNode serve_node) {
                 ? "MINIO_ROOT_USER=me MINIO_ROOT_PASSWORD=... covey server /data --console-address "
                   ":9001"
                 : "COVEY_ACCESS_KEY=me COVEY_SECRET_KEY=... covey serve ./data --bucket photos")
+        .json("print the key and the addresses as lines of JSON")
+        .option("--apply", options.cluster_file, "apply this cluster file before S3 is served")
         .repeatable("--bucket", options.buckets, "create this bucket if it is missing (repeatable)")
         .option("--address", options.address, "where to serve S3, such as :9000 or 127.0.0.1:9000")
         .option("--console-address", options.console_address, "where to serve the console, or off")

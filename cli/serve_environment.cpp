@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/core/text.h"
+#include "base/os/interfaces.h"
 #include "base/os/saved_text.h"
 #include "store/objects/users/key_users.h"
 
@@ -91,6 +92,37 @@ Status read_root_key(Variables& variables, Bootstrap& root) {
   return usage_error("the root key cannot be used: " + good.error().message);
 }
 
+// COVEY_PEERS has the host names of all nodes, and is the same on each. The first one founds the
+// cluster. A node that is not listed could have a cluster of which the first one cannot ask.
+Status take_peers(const std::vector<std::string>& hosts, ServeEnvironment& all) {
+  if (all.bootstrap.joins || all.shared_secret.empty())
+    return usage_error(
+        "COVEY_PEERS needs COVEY_CLUSTER_SECRET, and takes the place of COVEY_SEEDS");
+  SetupOptions& node = all.first_start;
+  auto name_of = [](const std::string& host) { return host.substr(0, host.find('.')); };
+  if (node.name.empty()) node.name = name_of(host_name());
+  const auto own = std::ranges::find(hosts, node.name, name_of);
+  if (own == hosts.end())
+    return usage_error(fmt::format(
+        "COVEY_PEERS does not list this node, {}. On Kubernetes, raise the chart's `replicas` "
+        "instead of scaling the StatefulSet",
+        node.name));
+  all.has_peers = true, all.bootstrap.joins = own != hosts.begin();
+  for (const std::string& host : hosts) {
+    if (host == *own) continue;
+    node.seeds.push_back(host + ":3901");
+    if (!all.bootstrap.joins) all.bootstrap.founding_peers.push_back(name_of(host));
+  }
+  // By its name a node keeps its address, and one that has lost its disk gets its place back at
+  // once.
+  all.settings = {{"name", toml_text(node.name)},
+                  {"advertise", toml_text(*own)},
+                  {"seeds", toml_list(node.seeds)},
+                  {"broadcast", "false"}};
+  if (!node.zone.empty()) all.settings.emplace_back("zone", toml_text(node.zone));
+  return {};
+}
+
 }  // namespace
 
 Result<ServeEnvironment> read_serve_environment() {
@@ -101,6 +133,10 @@ Result<ServeEnvironment> read_serve_environment() {
   all.first_start.seeds = variables.list("COVEY_SEEDS");
   all.shared_secret = variables.get({"COVEY_CLUSTER_SECRET"});
   all.bootstrap.joins = !all.first_start.seeds.empty();
+  if (const auto hosts = variables.list("COVEY_PEERS"); !hosts.empty()) {
+    TRY_STATUS(take_peers(hosts, all));
+  }
+  if (const char* text = std::getenv("COVEY_SETTINGS")) all.settings_text = text;
   all.bootstrap.buckets = variables.list("COVEY_BUCKET");
   TRY_STATUS(read_root_key(variables, all.bootstrap));
   all.address = variables.get({"MINIO_ADDRESS"});

@@ -14,6 +14,10 @@ struct ServeEnvironment {
   SetupOptions first_start;   // name, zone and seeds
   std::string shared_secret;  // a file that the nodes of a cluster share
   std::string address, console_address;
+  bool has_peers = false;  // COVEY_PEERS
+  // COVEY_SETTINGS: all of covey.toml that this command does not set itself. nullopt: the file
+  // stays.
+  std::optional<std::string> settings_text;
   std::vector<SettingValue> settings;  // for every start
 };
 

@@ -96,6 +96,16 @@ Exit run_prepare(const Cli& cli) {
   return kExitOk;
 }
 
+Exit print_setup(const std::string& file) {
+  TRY(const Config config, load_config(file));
+  print_json_object({{"config", config.file},
+                     {"name", config.name},
+                     {"zone", config.zone},
+                     {"secret_file", config.secret_file},
+                     {"endpoint", local_s3_endpoint(config)}});
+  return kExitOk;
+}
+
 }  // namespace
 
 Places places_for(const Cli& cli, const SetupOptions& options) {
@@ -171,7 +181,10 @@ void add_setup_commands(Command root, ServeNode serve_node) {
       "join", "add this box to an existing cluster; a former member of that cluster keeps its data",
       run_join, options, serve);
   for (Command command : {init, join})
-    command.option("--dir", options.dir, "the folder for settings, secret and data")
+    command
+        .json_after(
+            [&options](const Cli& cli) { return print_setup(places_for(cli, options).config); })
+        .option("--dir", options.dir, "the folder for settings, secret and data")
         .option("--name", options.name, "the name of this box (default: its host name)")
         .option("--zone", options.zone,
                 "the zone that this box is in; copies are spread over zones")
@@ -197,7 +210,8 @@ void add_setup_commands(Command root, ServeNode serve_node) {
   root.add("prepare",
            "let the package's service use the folders in covey.toml; run it as root after you "
            "changed them",
-           run_prepare);
+           run_prepare)
+      .json_after([](const Cli& cli) { return print_setup(find_config(cli.config_file)); });
 }
 
 }  // namespace covey

@@ -9,6 +9,7 @@ namespace {
 void print_user(const api::User& user) {
   fmt::print("{} ({}): {}, {} create buckets\n", user.name, user.user_id,
              human_count(user.access_keys.size(), "key"), user.create_buckets ? "may" : "may not");
+  if (user.disabled) fmt::print("  disabled: no key and no session may do anything\n");
   if (!user.policies.empty()) fmt::print("  policies: {}\n", names_in(user.policies));
   fmt::print("  in bucket policies: {}\n", user.arn);
   if (user.buckets) fmt::print("  owns {}\n", human_count(*user.buckets, "bucket"));
@@ -21,8 +22,8 @@ void print_users(const std::vector<api::User>& users) {
   std::string footnote;
   for (const api::User& user : users) {
     const UsageCells held = usage_cells(user.usage, footnote);
-    table.add({user.name, user.user_id, std::to_string(user.access_keys.size()),
-               user.create_buckets ? "yes" : "no",
+    table.add({user.name + (user.disabled ? " (disabled)" : ""), user.user_id,
+               std::to_string(user.access_keys.size()), user.create_buckets ? "yes" : "no",
                user.buckets ? std::to_string(*user.buckets) : "?", held.objects, held.size,
                quota_text(user.quota, user.usage)});
   }
@@ -38,6 +39,12 @@ Exit run_user_allow(const Cli& cli, const std::string& name, bool create_buckets
   return cli.show(api::kChangeUser, {name, create_buckets}, [](const api::User& user) {
     fmt::print("{} ({}) {} create buckets\n", user.name, user.user_id,
                user.create_buckets ? "may" : "may not");
+  });
+}
+
+Exit run_user_disable(const Cli& cli, const std::string& name, bool disabled) {
+  return cli.show(api::kDisableUser, {name, disabled}, [](const api::User& user) {
+    fmt::print("{} is {}\n", user.name, user.disabled ? "disabled" : "enabled");
   });
 }
 
@@ -69,6 +76,10 @@ void add_user_commands(Command root) {
       run_user_allow, named.user, create_buckets)
       .example("covey user allow alice --create-buckets")
       .option("--create-buckets", create_buckets, "the user may create buckets");
+  static constexpr bool kOff = true, kOn = false;
+  add("disable", "deny everything to all keys and sessions of a user; buckets and policies stay",
+      run_user_disable, named.user, kOff);
+  add("enable", "enable a disabled user", run_user_disable, named.user, kOn);
   add("end-sessions",
       "end all sessions that STS has given to a user or a role; access keys stay valid",
       run_user_end_sessions, named.user)

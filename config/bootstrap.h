@@ -1,4 +1,5 @@
-// Bootstrap: what `covey serve FOLDER` wants in the store before the node serves S3.
+// Bootstrap: what `covey serve` is told beside its settings, above all what it wants in the store
+// before the node serves S3.
 #pragma once
 
 #include <string>
@@ -7,10 +8,13 @@
 namespace covey {
 
 struct Bootstrap {
-  bool joins = false;                  // the cluster's first node sees to the rest
+  bool joins = false;                  // another node sees to the root key and the buckets
   std::string access_key, secret_key;  // of the root; empty: a new store gets a key that is printed
   bool minio_default = false;          // instead, a new store gets MinIO's well-known key
   std::vector<std::string> buckets;
+  std::string cluster_file;                 // to apply; empty: none
+  std::vector<std::string> founding_peers;  // as in ClusterOptions
+  bool json = false;                        // what the node prints is JSON
 };
 
 }  // namespace covey

@@ -1,10 +1,6 @@
 // Settings that a command changes in a file that people have written.
-#define TOML_EXCEPTIONS 0
-#define TOML_HEADER_ONLY 1
-#define TOML_ENABLE_FORMATTERS 0
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <toml++/toml.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +8,7 @@
 #include <cstring>
 
 #include "config/config.h"
+#include "config/toml.h"
 
 namespace covey {
 namespace {

@@ -1,16 +1,12 @@
 // One line of the table of settings. For config/ alone: toml++ is large.
 #pragma once
 
-#define TOML_EXCEPTIONS 0
-#define TOML_HEADER_ONLY 1
-#define TOML_ENABLE_FORMATTERS 0
-#include <toml++/toml.h>
-
 #include <functional>
 #include <string_view>
 #include <vector>
 
 #include "config/config.h"
+#include "config/toml.h"
 
 namespace covey {
 

@@ -9,7 +9,8 @@ Task<HttpResponse> Console::handle(HttpRequest& request) {
   const std::string_view target = request.target, path = target.substr(0, target.find('?'));
   const std::string_view query = target.substr(std::min(path.size() + 1, target.size()));
   if (request.method == "GET" || request.method == "HEAD") {
-    if (path == "/" && named_access_key(request).empty()) co_return own_file(request, "index.html");
+    if ((path == "/" && named_access_key(request).empty()) || path == "/-/sso")
+      co_return own_file(request, "index.html");
     if (path == "/favicon.ico" && named_access_key(request).empty())
       co_return own_file(request, "mark.svg");
     if (path.starts_with(kFiles)) co_return own_file(request, path.substr(kFiles.size()));

@@ -1,6 +1,7 @@
 // Console: everything that answers on the console's port.
 //
 //   /                 the page (a signed request is S3's ListBuckets)
+//   /-/sso            the same page; a provider of single sign-on leads back here
 //   /-/console/FILE   its styles and scripts
 //   /-/preview        the page inside a preview's frame
 //   /-/api/NAME       administration

@@ -6,10 +6,12 @@
 #include <set>
 
 #include "admin/audit.h"
+#include "admin/policies_api.h"
 #include "admin/reply.h"
 #include "admin/routes.h"
 #include "console/seal.h"
 #include "s3gw/ops/call.h"
+#include "store/iam/session.h"
 
 namespace covey {
 namespace {
@@ -32,6 +34,12 @@ Status identify_signer(Call& call) {
                     "Sign this request as for S3, in the Authorization header, with the SHA-256 of "
                     "its body in x-amz-content-sha256.");
   call.asker = asker_of(call);
+  if (is_disabled(call.asker->policies.get()))
+    return s3_error(S3Code::kInvalidAccessKeyId, "This user is disabled.");
+  // So that the page offers a new sign-in.
+  if (who.session &&
+      decide_service(*call.asker, "s3:ListAllMyBuckets", "*").policy == kRevocationPolicy)
+    return s3_error(S3Code::kExpiredToken, "This session was ended.");
   return {};
 }
 
@@ -80,14 +88,43 @@ std::string summary_for_everybody(const std::string& summary) {
 }  // namespace
 
 Task<HttpResponse> ConsoleApi::answer(HttpRequest& request, std::string name) {
-  // The page needs these before it can sign. Any S3 error tells them, too.
-  if (name == "hello")
-    co_return json_reply(200, dump(Json{{"region", gateway_.settings().region},
-                                        {"now_ms", gateway_.runtime().clock.wall_now().ms}}));
+  if (name == "hello") co_return hello();
   Call call{gateway_, request};
-  auto done = co_await answer_signed(call, std::move(name));
+  Result<HttpResponse> done;
+  if (name == "sso-begin" || name == "sso-finish")
+    done = co_await sign_on(call,
+                            name == "sso-begin" ? api::kBeginSso.route() : api::kFinishSso.route());
+  else
+    done = co_await answer_signed(call, std::move(name));
   if (!done) co_return api_error(done.error());
   co_return std::move(*done);
+}
+
+// The page needs these before it can sign. Any S3 error tells the region and the time, too.
+HttpResponse ConsoleApi::hello() const {
+  const GatewaySettings& settings = gateway_.settings();
+  Json json{{"region", settings.region}, {"now_ms", gateway_.runtime().clock.wall_now().ms}};
+  if (const SsoTable::Ref provider = settings.accounts->sso().provider())
+    json["sso"] = Json{{"label", provider->label()}};
+  return json_reply(200, dump(json));
+}
+
+Task<Result<HttpResponse>> ConsoleApi::sign_on(Call& call, const api::Route& route) {
+  if (call.http.method != "POST")
+    co_return s3_error(S3Code::kMethodNotAllowed, "Send this request with POST.");
+  CO_TRY(const std::string body,
+         co_await read_small_body(call.http, call.who, kAdminBodyBytesMax, call.runtime().cpu));
+  CO_TRY(const Json fields, request_fields(body));
+  const std::string sent = dump(fields);
+  const auto json = co_await admin_.registry().answer(route, sent);
+  HttpResponse response = json ? json_reply(200, *json) : error_reply(json.error());
+  // Only whom the provider knows gets a line: strangers could fill the log.
+  if (json || json.is(ErrorCode::kDenied)) {
+    HttpRequest inner;
+    inner.method = route.method, inner.target = route.path, inner.remote = call.http.remote;
+    admin_.audit(inner, {}, response);
+  }
+  co_return response;
 }
 
 Task<Result<HttpResponse>> ConsoleApi::answer_signed(Call& call, std::string name) {
@@ -157,6 +194,8 @@ HttpResponse ConsoleApi::session(const Call& call) const {
   Json json;
   json["user"] = call.who.identity.display_name;
   json["user_id"] = call.who.identity.user_id;
+  const auto& session = call.who.identity.session;
+  json["sso"] = session && !session->granted_arns.empty();
   json["node"] = node_;
   json["actions"] = actions;
   json["healthy"] = health.healthy;

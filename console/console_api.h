@@ -19,6 +19,8 @@ class ConsoleApi {
   Task<HttpResponse> answer(HttpRequest& request, std::string name);
 
  private:
+  HttpResponse hello() const;
+  Task<Result<HttpResponse>> sign_on(Call& call, const api::Route& route);
   Task<Result<HttpResponse>> answer_signed(Call& call, std::string name);
   Task<Result<HttpResponse>> administer(Call& call, const api::Route& route);
   Task<Result<HttpResponse>> prepare_zip(Call& call);

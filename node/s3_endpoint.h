@@ -60,6 +60,9 @@ class S3Endpoint {
   Gateway& gateway() { return *gateway_; }
   HttpHandler& handler() { return gate_; }
   HttpLimits limits() const;
+  // For its single sign-on.
+  WebFetch& web() { return *web_; }
+  OidcKeys& oidc() { return *oidc_; }
 
   const RequestCounters& counters() const { return gateway_->counters(); }
   void tell_metrics(MetricText& out) const;

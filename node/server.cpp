@@ -19,6 +19,7 @@
 #include "config/own_addresses.h"
 #include "doctor/examiner.h"
 #include "doctor/load_meter.h"
+#include "features/apply/admin/apply_at_start.h"
 #include "features/events/targets/sinks.h"
 #include "features/import/source/old_stores.h"
 #include "features/replication/carriers/carriers.h"
@@ -198,6 +199,9 @@ void Server::open_cluster() {
   // A node that knows others never founds a cluster, also when its own rows are lost.
   options.has_seeds =
       !config_.seeds.empty() || !known_->addresses().empty() || folders_.last_rebirth().has_value();
+  // A node that has been a member knows that there is a cluster.
+  if (bootstrap_ && !folders_.last_rebirth() && !known_->knows_members())
+    options.founding_peers = bootstrap_->founding_peers;
   options.may_vote = [this] { return witness_->start_check().cleared(); };
   options.auto_layout = config_.auto_layout;
   options.closed = [this] { return cluster_secrets_ && cluster_secrets_->under_way(); };
@@ -339,6 +343,13 @@ Task<void> Server::serve_when_ready() {
     serving = co_await bootstrapper_->run();
     if (scope_.stop_requested()) co_return;
   }
+  user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
+  add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_, *s3_);
+  if (serving && bootstrap_ && !bootstrap_->cluster_file.empty()) {
+    serving = co_await apply_at_start(bootstrap_->cluster_file, admin_->registry(),
+                                      storage_->accounts().tables(), runtime_.cpu, jobs_, scope_);
+    if (scope_.stop_requested()) co_return;
+  }
   if (serving) serving = serve_s3();
   if (serving) co_return;
   log_error("{}", serving.error().message);
@@ -384,8 +395,7 @@ void Server::open_s3() {
 
 Status Server::serve_s3() {
   TRY_STATUS(s3_->listen());
-  user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
-  add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_);
+  admin_->health().serve(storage_->objects().sizes());
   numbers_->serve(storage_->objects().losses());
   jobs_.start(scope_, storage_->objects().sizes().job());
   jobs_.start(scope_, bucket_logs_->job());

@@ -153,6 +153,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   jobs_.start(scope_, objects_->reclaimer().job());
   jobs_.start(scope_, objects_->expirer().job());
   jobs_.start(scope_, objects_->rewrapper().job());
+  jobs_.start(scope_, objects_->restorer().job());
   jobs_.start(scope_, resync_->job());
   jobs_.start(scope_, rows_->usage().job());
   for (Job& job : links_->start(objects_->store(), std::move(make_carrier)))

@@ -6,21 +6,24 @@
 #include "admin/local_reads_api.h"
 #include "admin/metrics.h"
 #include "admin/policies_api.h"
+#include "admin/sso_api.h"
+#include "admin/sso_login.h"
 #include "admin/users_api.h"
+#include "features/apply/admin/apply_api.h"
 #include "features/events/admin/events_feature.h"
 #include "features/import/admin/import_feature.h"
 #include "features/replication/admin/replication_feature.h"
+#include "features/restore/admin/restore_api.h"
 #include "node/node_metrics.h"
 #include "store/erasure/service.h"
 
 namespace covey {
 
 void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
-                     Storage& storage, UserNames& names) {
+                     Storage& storage, UserNames& names, S3Endpoint& s3) {
   AdminRegistry& parts = admin.registry();
   ObjectLayer& objects = storage.objects();
   ObjectStore& store = objects.store();
-  admin.health().serve(objects.sizes());
   parts.metrics.emplace_back([&storage](MetricText& out) { tell_levels(out, storage.levels()); });
   parts.metrics.emplace_back(
       [&objects](MetricText& out) { tell_cipher(out, objects.cipher_choice()); });
@@ -32,11 +35,17 @@ void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const 
   parts.make<EncryptionApi>(core, store, objects.rewrapper());
   parts.make<ClassesApi>(core, storage.erasure().classes());
   parts.make<LocalReadsApi>(core, storage.rows().registers().local_reads());
+  parts.make<SsoApi>(core);
+  parts.make<SsoLogin>(core, s3.web(), s3.oidc());
 
   auto is_importing = [&storage] { return storage.imports().current() != nullptr; };
   add_events_admin(parts, core, storage.events());
   add_replication_admin(parts, core, storage.links(), storage.events(), is_importing);
   add_import_admin(parts, core, runtime, storage.imports(), storage.links());
+  parts.make<RestoreApi>(core, runtime, store, objects.restorer());
+  add_apply_admin(parts, core,
+                  ApplySources{runtime.cpu, store, objects.quotas(), storage.erasure().classes(),
+                               storage.events(), storage.links().table()});
   CHECK(parts.has_all_calls());  // else proto/admin.proto declares a call that no part answers
 }
 

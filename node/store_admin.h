@@ -3,12 +3,13 @@
 
 #include "admin/admin.h"
 #include "admin/user_names.h"
+#include "node/s3_endpoint.h"
 #include "node/storage.h"
 
 namespace covey {
 
 // Everything outlives the use of `admin`. REQUIRES: the storage was started.
 void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
-                     Storage& storage, UserNames& names);
+                     Storage& storage, UserNames& names, S3Endpoint& s3);
 
 }  // namespace covey

@@ -1,5 +1,5 @@
 # Protobuf messages without gRPC: peer/grpc carries raw bytes, so no gRPC code is generated.
-protos = ['rows', 'peer', 'iam', 'events', 'link', 'replication', 'user_sync', 'import']
+protos = ['rows', 'peer', 'iam', 'events', 'link', 'replication', 'user_sync', 'import', 'restore', 'apply']
 proto_sources = []
 proto_headers = []
 foreach name : protos

@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // (docs/internals/adr/0012-levels.md). This is the highest level that this release knows; it also
 // knows all lower levels. Messages, fields and rows that an older release would not understand get
 // the next number. They are sent and stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 13;
+inline constexpr uint32_t kClusterLevel = 14;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -38,5 +38,8 @@ inline constexpr uint32_t kOneRoundTripLevel = 10;
 inline constexpr uint32_t kRolesLevel = 11;       // arbiters and gateways (adr/0028-roles.md)
 inline constexpr uint32_t kLocalReadsLevel = 12;  // read leases (adr/0029-local-reads.md)
 inline constexpr uint32_t kInlineTailLevel = 13;  // a head may hold the end of its inline body
+// Any key may have limits, and a session may have policies that its role lacks.
+inline constexpr uint32_t kKeyLimitsLevel = 14;
+inline constexpr uint32_t kRestoreLevel = 14;  // whichever node comes first does a restore's work
 
 }  // namespace covey

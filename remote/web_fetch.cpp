@@ -52,11 +52,14 @@ Result<WebAnswer> ask_now(const WebQuestion& question) {
     call.target += c > ' ' && c <= '~' ? std::string(1, char(c)) : fmt::format("%{:02X}", c);
   if (call.target.empty()) call.target = "/";
   call.headers = {{"User-Agent", "Covey"}, {"Accept", "*/*"}};
-  if (!question.json.empty()) {
+  if (const bool is_form = !question.form.empty(); is_form || !question.json.empty()) {
     call.method = "POST";
-    call.body = Blob::copy(question.json);
-    call.headers.emplace_back("Content-Type", "application/json");
+    call.body = Blob::copy(is_form ? question.form : question.json);
+    call.headers.emplace_back("Content-Type",
+                              is_form ? "application/x-www-form-urlencoded" : "application/json");
   }
+  if (!question.authorization.empty())
+    call.headers.emplace_back("Authorization", question.authorization);
   if (!question.secret_file.empty()) {
     TRY(std::string secret, first_line(question.secret_file));
     call.headers.emplace_back(question.secret_header, std::move(secret));

@@ -12,7 +12,9 @@ namespace covey {
 
 struct WebQuestion {
   std::string url;
-  std::string json;  // is posted; empty: a GET
+  std::string json;           // is posted; empty: a GET
+  std::string form;           // likewise, as application/x-www-form-urlencoded
+  std::string authorization;  // the value of that header; empty: there is none
   // The first line of the file becomes the header's value; empty: there is none.
   std::string secret_header, secret_file;
   std::string certificate, key;  // PEM files by which the server knows us; empty: it does not

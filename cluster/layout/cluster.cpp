@@ -5,6 +5,7 @@
 #include "base/async/beat.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
+#include "base/core/text.h"
 #include "proto/protocol.h"
 
 namespace covey {
@@ -55,17 +56,7 @@ Task<Status> Cluster::start() {
     CO_TRY_STATUS(mover_.adopted(*layouts_.state()));
   }
   if (!layouts_.state() && !options_.has_seeds && !is_gateway()) {
-    LayoutState first;
-    first.cluster = runtime_.rng.id<ClusterId>();
-    first.epoch = 1;
-    first.level = options_.meta.level;
-    const MemberMeta& own = own_.meta();
-    std::vector<Member> members(1);
-    members[0] = {self(), own.name, own.zone, std::max<uint64_t>(own.capacity_bytes, 1),
-                  own.role == NodeRole::kArbiter};
-    CO_TRY(first.current, assign_layout(nullptr, std::move(members), options_.partitions));
-    CO_TRY_STATUS(co_await layouts_.bootstrap(std::move(first)));
-    log_info("founded cluster {}", layouts_.state()->cluster.hex());
+    CO_TRY_STATUS(co_await found());
   }
   if (!layouts_.state()) {
     CO_TRY(bool empty, registers_empty(kv_));
@@ -78,6 +69,21 @@ Task<Status> Cluster::start() {
   mover_.start(scope_);
   scope_.spawn(run());
   scope_.spawn(slow_disks_.run(scope_));
+  co_return Status();
+}
+
+Task<Status> Cluster::found() {
+  LayoutState first;
+  first.cluster = runtime_.rng.id<ClusterId>();
+  first.epoch = 1;
+  first.level = options_.meta.level;
+  const MemberMeta& own = own_.meta();
+  std::vector<Member> members(1);
+  members[0] = {self(), own.name, own.zone, std::max<uint64_t>(own.capacity_bytes, 1),
+                own.role == NodeRole::kArbiter};
+  CO_TRY(first.current, assign_layout(nullptr, std::move(members), options_.partitions));
+  CO_TRY_STATUS(co_await layouts_.bootstrap(std::move(first)));
+  log_info("founded cluster {}", layouts_.state()->cluster.hex());
   co_return Status();
 }
 
@@ -149,6 +155,7 @@ Task<void> Cluster::join() {
     found = node.meta.cluster;
     ask.push_back(node.id);
   }
+  if (ask.empty() && !options_.founding_peers.empty()) co_return co_await found_with_peers(seen);
   for (const NodeId& node : ask) {
     auto state = co_await calls_.fetch(node);
     if (scope_.stop_requested()) co_return;
@@ -170,6 +177,23 @@ Task<void> Cluster::join() {
     standing_.announce();
     co_return;
   }
+}
+
+// Gossip does not prove that a node has no layout: it says so until the node has read its own.
+Task<void> Cluster::found_with_peers(Gossip::Members seen) {
+  std::vector<std::string> silent = options_.founding_peers;
+  for (const MemberView& node : *seen) {
+    if (node.id == self() || node.state != MemberState::kAlive) continue;
+    const auto state = co_await calls_.fetch(node.id);
+    if (scope_.stop_requested() || (state && *state)) co_return;
+    if (state) std::erase(silent, node.meta.name);
+  }
+  if (!silent.empty())
+    co_return standing_.wait_because("waiting for " + joined(silent) +
+                                     ": only they can tell whether there is a cluster already");
+  const Status founded = co_await found();
+  if (!founded) standing_.cannot_follow(founded.error());
+  standing_.announce();
 }
 
 Task<void> Cluster::pull_newer() {

@@ -1,9 +1,9 @@
 // Cluster: the live Topology, and the work that founds, joins, follows and changes the layout.
 //
-// - A node without seeds and without a stored layout founds a cluster. A node with seeds never
-//   does. It asks the members that gossip shows for their layout, adopts it, and is a candidate
-//   from then on. It serves S3 already. A node with the role of a gateway stays outside the
-//   members.
+// - A node without seeds and without a stored layout founds a cluster. A node with seeds asks the
+//   members that gossip shows for their layout, adopts it, and is a candidate from then on. It
+//   serves S3 already. A node with the role of a gateway stays outside the members.
+// - A node with seeds founds a cluster only if all its `founding_peers` answer that they have none.
 // - The first live member (by id) prepares the next layout: with candidates, with nodes that take
 //   the place of a silent one of the same name, with other zones and capacities (layout_planner.h).
 // - A change goes old -> joint -> new. While joint, every node works through its part (mover.h).
@@ -43,6 +43,8 @@ struct ClusterOptions {
   MemberMeta meta;
   Duration level_pause = kLevelPause;
   bool has_seeds = false;
+  // The names of all other nodes that may have the cluster. At most one node of a cluster has them.
+  std::vector<std::string> founding_peers;
   bool auto_layout = true;
   uint32_t partitions = kPartitionsDefault;
   // Whether this node may vote and lead; while not, it only follows. May be empty: always.
@@ -101,7 +103,9 @@ class Cluster final : public GossipTopology {
  private:
   Task<void> run();
   Task<void> step();
+  Task<Status> found();
   Task<void> join();
+  Task<void> found_with_peers(Gossip::Members seen);
   Task<void> pull_newer();
   Task<Result<std::string>> report(LayoutAsk ask, std::string value);
 

@@ -51,6 +51,7 @@ class KnownNodes {
   const std::vector<Address>& seeds() const { return seeds_; }
   // Of the others that are thought to live, at most kKnownPeersMax.
   std::vector<Address> live() const;
+  bool knows_members() const { return !members_.empty(); }
   // Where a member gossiped when all were known last.
   std::optional<Address> last_known(const NodeId& member) const;
   // Gossip addresses of nodes that a new box may turn to, this one's first.

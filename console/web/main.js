@@ -14,8 +14,8 @@ import { clusterMark, otherConsoles } from "./ui/cluster.js";
 import { button, english, icon, outcome, quiet, said, unreadable } from "./ui/parts.js";
 
 // The other pages are fetched when they are opened.
-const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js", links: "links.js", import: "import/page.js" };
-const UNDER = { files: "buckets", settings: "buckets" };
+const FILES = { buckets: "buckets.js", files: "files/page.js", settings: "settings/page.js", users: "users/page.js", boxes: "boxes/page.js", links: "links.js", import: "import/page.js", classes: "classes.js" };
+const UNDER = { files: "buckets", settings: "buckets", classes: "buckets" };
 
 let shown = null;  // {name, page, leave, discarded}
 const leaving = action();

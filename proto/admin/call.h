@@ -11,6 +11,7 @@ struct Route {
   size_t call;  // the place of the call's first route
   std::string_view method, path, when;
   int within_s;
+  size_t body_kib;
   bool changes;
   std::string_view audited_request, audited_answer;  // the fields that the audit log keeps
   bool secret_answer;

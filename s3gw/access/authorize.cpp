@@ -4,6 +4,7 @@
 
 #include "s3gw/access/minio_rules.h"
 #include "store/iam/session.h"
+#include "store/objects/users/key_terms.h"
 #include "store/policy/policy.h"
 
 namespace covey {
@@ -77,20 +78,23 @@ Decision ask_own(const Asker& asker, const PolicyQuestion& question, bool& wants
   return allowed;
 }
 
-// What the policies of a session say of what would be allowed without them.
+// What the policies of a session or a key say of what would be allowed without them.
 Decision within_limits(const Asker& asker, const PolicyQuestion& question, Decision allowed) {
   if (!asker.limits) return allowed;
   bool wants_tags = false, let = false;
+  const bool of_key = asker.limits->contains(kKeyPolicy);
   for (const auto& [name, policy] : *asker.limits) {
     const Policy::Ruling ruling = policy.ask(question);
     wants_tags |= ruling.wants_tags;
     if (ruling.answer == Answer::kDeny)
-      return {Verdict::kDenied, "a policy of the session denies it", name, ruling.by};
+      return {Verdict::kDenied, of_key ? "a policy denies it" : "a policy of the session denies it",
+              name, ruling.by};
     let |= ruling.answer == Answer::kAllow;
   }
   if (wants_tags) return {Verdict::kByObject, "the object's tags decide"};
   if (let) return allowed;
-  return {Verdict::kDenied, "no policy of the session allows it"};
+  return {Verdict::kDenied,
+          of_key ? "the key's own policy does not allow it" : "no policy of the session allows it"};
 }
 
 }  // namespace
@@ -286,7 +290,7 @@ Decision decide_granted(const Asker& asker, std::string_view action, std::string
 
 Decision decide_alone(const Asker& asker, const Action& action, std::string_view bucket) {
   if (asker.who.anonymous) return {Verdict::kDenied, kUnsigned};
-  if (asker.who.terms) return decide_alone_as_minio(asker, action, bucket);
+  if (is_from_minio(asker.who.terms)) return decide_alone_as_minio(asker, action, bucket);
   const std::string arn = "arn:aws:s3:::" + std::string(bucket);
   const PolicyQuestion question{user_of(asker.who), action.name,   arn,    asker.who.user_id,
                                 std::nullopt,       asker.context, nullptr};

@@ -83,7 +83,7 @@ std::string_view minio_root_of(const Identity& who) {
 }
 
 bool has_minio_rules(const Identity& who, const BucketState& bucket) {
-  return who.terms && who.terms->minio_root == bucket.owner;
+  return is_from_minio(who.terms) && who.terms->minio_root == bucket.owner;
 }
 
 Decision decide_as_minio(const Asker& asker, const Question& what, const BucketState& bucket,

@@ -19,8 +19,7 @@ Identity identity_of(const AccessKey& key) {
 }
 
 bool has_ended(const AccessKey& key, WallTime now) {
-  if (!key.terms) return false;
-  return key.terms->disabled || (key.terms->ends.ms != 0 && key.terms->ends.ms <= now.ms);
+  return key.terms && (key.terms->disabled || key.terms->has_expired(now));
 }
 
 // A session ends with what it rests on: the role, or the key that its user asked for it with.
@@ -56,6 +55,8 @@ Result<Signer> find_signer(const std::string& access_key, const std::string& tok
   if (!opened) return s3_error(S3Code::kInvalidToken);
   TRY(Identity who, principal_of(opened->session, users, *settings.iam, now));
   who.access_key = access_key;
+  // Logs name the person, not the role that all of them share.
+  if (!opened->session.granted_arns.empty()) who.display_name = "sso/" + opened->session.name;
   who.session = std::make_shared<const Session>(std::move(opened->session));
   return Signer{std::move(opened->secret_key), std::move(who)};
 }

@@ -11,6 +11,7 @@
 
 #include "base/core/check.h"
 #include "base/core/ids.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey::sigv4 {
 namespace {
@@ -165,7 +166,7 @@ std::optional<Credential> parse_credential(std::string_view text) {
 bool takes_region(const Credential& credential, const Users& users, std::string_view region) {
   if (credential.region == region || region.empty()) return true;
   const auto key = users.find(credential.access_key);
-  return key && key->terms;
+  return key && is_from_minio(key->terms);
 }
 
 bool equal(std::string_view a, std::string_view b) {

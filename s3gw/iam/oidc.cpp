@@ -5,6 +5,7 @@
 
 #include "base/core/log.h"
 #include "base/core/private_url.h"
+#include "s3gw/errors/errors.h"
 #include "s3gw/iam/json_text.h"
 
 namespace covey {
@@ -14,6 +15,20 @@ constexpr Duration kFresh = std::chrono::hours(1);
 constexpr Duration kUsable = std::chrono::hours(24);  // while the issuer does not answer
 constexpr Duration kPause = std::chrono::seconds(2);  // between attempts
 constexpr size_t kUrlBytesMax = 255;
+constexpr int64_t kClockSkewS = 60;  // between the issuer's clock and ours
+
+OidcEndpoints endpoints_in(const nlohmann::json& document) {
+  auto url = [&document](const char* name) {
+    const std::string text = json_text(document, name);
+    return is_private_url(text) ? text : std::string();
+  };
+  OidcEndpoints found{url("authorization_endpoint"), url("token_endpoint"),
+                      url("userinfo_endpoint")};
+  const auto ways = document.find("token_endpoint_auth_methods_supported");
+  found.wants_secret_in_form = ways != document.end() && ways->is_array() &&
+                               std::count(ways->begin(), ways->end(), "client_secret_basic") == 0;
+  return found;
+}
 
 bool any_signed(const std::vector<WebKey>& keys, const Jwt& token) {
   return std::any_of(keys.begin(), keys.end(), [&token](const WebKey& key) {
@@ -33,6 +48,23 @@ Status check_issuer_url(std::string_view url) {
               "http://127.0.0.1:8080");
 }
 
+Status check_token_times(const Jwt& token, WallTime now) {
+  const int64_t now_s = now.ms / 1000;
+  if (!token.expires_s || !token.issued_s)
+    return s3_error(S3Code::kInvalidIdentityToken,
+                    "The token does not say when it was made and when it ends.");
+  if (*token.expires_s + kClockSkewS <= now_s)
+    return s3_error(
+        S3Code::kExpiredTokenException,
+        "Token expired: it ended " + std::to_string(now_s - *token.expires_s) + " seconds ago.");
+  if (token.not_before_s.value_or(*token.issued_s) > now_s + kClockSkewS ||
+      *token.issued_s > now_s + kClockSkewS)
+    return s3_error(
+        S3Code::kInvalidIdentityToken,
+        "The token does not hold yet: look at the clocks of the issuer and of this node.");
+  return {};
+}
+
 OidcKeys::IssuerRef OidcKeys::issuer(const std::string& name) {
   IssuerRef& known = issuers_[name];
   if (!known) known = std::make_shared<Issuer>();
@@ -47,6 +79,7 @@ Task<Result<std::vector<WebKey>>> OidcKeys::fetch_keys(std::string name) {
   const std::string said = json_text(found, "issuer");
   if (!said.empty() && said != name)
     co_return fail(ErrorCode::kInvalid, "its discovery document is of another issuer, " + said);
+  issuer(name)->endpoints = endpoints_in(found);
   std::string keys_url = json_text(found, "jwks_uri");
   CO_TRY_STATUS(check_issuer_url(keys_url));
   CO_TRY(text, co_await fetch_(std::move(keys_url)));
@@ -85,6 +118,13 @@ Task<Result<bool>> OidcKeys::has_signed(std::string name, Jwt token) {
     co_return fail(ErrorCode::kUnavailable,
                    "the keys of " + name + " could not be fetched: " + known->why);
   co_return any_signed(known->keys, token);
+}
+
+Task<Result<OidcEndpoints>> OidcKeys::endpoints(std::string name) {
+  const IssuerRef known = issuer(name);
+  if (known->keys.empty() || clock_.now() - known->fetched >= kFresh) co_await refresh(name);
+  if (known->keys.empty()) co_return fail(ErrorCode::kUnavailable, known->why);
+  co_return known->endpoints;
 }
 
 }  // namespace covey

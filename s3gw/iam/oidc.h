@@ -30,6 +30,15 @@ inline constexpr size_t kFetchBytesMax = 256 * 1024;
 // Errors: kInvalid.
 Status check_issuer_url(std::string_view url);
 
+// Errors: kInvalidIdentityToken and kExpiredTokenException of S3.
+Status check_token_times(const Jwt& token, WallTime now);
+
+// From an issuer's discovery document. Empty: it has none.
+struct OidcEndpoints {
+  std::string authorization, token, userinfo;
+  bool wants_secret_in_form = false;  // the token endpoint takes no Authorization header
+};
+
 class OidcKeys {
  public:
   // `clock` outlives it.
@@ -38,10 +47,13 @@ class OidcKeys {
   // Whether a key of the issuer signed the token. Errors: kUnavailable (its keys could not be
   // fetched, and none are known).
   Task<Result<bool>> has_signed(std::string issuer, Jwt token);
+  // Errors: kUnavailable.
+  Task<Result<OidcEndpoints>> endpoints(std::string issuer);
 
  private:
   struct Issuer {
     std::vector<WebKey> keys;
+    OidcEndpoints endpoints;
     TimePoint fetched, tried;
     std::string why;              // the last attempt failed
     std::shared_ptr<Event> over;  // set at the end of the one under way

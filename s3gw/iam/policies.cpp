@@ -12,7 +12,6 @@ namespace {
 constexpr size_t kManagedCharactersMax = 6144, kFormDocumentMax = 128 * 1024;
 constexpr size_t kAttachedMax = 10, kPolicyArnBytesMax = 2048;
 constexpr int kVersionsMax = 5;
-constexpr std::string_view kAwsPolicy = "arn:aws:iam::aws:policy/";
 
 // The user, group or role that the request names.
 Result<rows::IamRow> find_holder(const IamCall& call, IamKind kind) {

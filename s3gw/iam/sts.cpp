@@ -9,6 +9,7 @@
 #include "s3gw/iam/session_tags.h"
 #include "s3gw/ops/text.h"
 #include "store/iam/session.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -17,7 +18,6 @@ constexpr uint64_t kSecondsMin = 900, kRoleSecondsMax = 12 * 3600, kChainedSecon
 constexpr size_t kPolicyCharactersMax = 2048, kArnBytesMax = 2048, kPolicyArnsMax = 10;
 constexpr size_t kLimitsBytesMax = 6 * 1024;  // policy and tags: a token has to fit into a URL
 constexpr size_t kExternalIdBytesMax = 1224, kSourceIdentityMax = 256, kWebTokenBytesMax = 20'000;
-constexpr int64_t kClockSkewS = 60;  // between the issuer's clock and ours
 
 std::string caller_arn(const IamCall& call) {
   const Identity& who = call.who();
@@ -164,7 +164,8 @@ Status check_caller(const IamCall& call, const WantedRole& wanted, const Request
     if (action == kTagSession && wanted.tags.empty()) break;
     const Decision decision = decide_service(asker, action, wanted.arn);
     // A key from MinIO may do only what a policy allows.
-    if (decision.allowed() || (decision.policy.empty() && !asker.limits && !asker.who.terms))
+    if (decision.allowed() ||
+        (decision.policy.empty() && !asker.limits && !is_from_minio(asker.who.terms)))
       continue;
     return may_not(caller_arn(call), action, wanted.arn, full_reason(decision));
   }
@@ -210,22 +211,6 @@ tl::unexpected<Error> bad_token(std::string message) {
   return s3_error(S3Code::kInvalidIdentityToken, std::move(message));
 }
 
-Status check_times(const Jwt& token, WallTime now) {
-  const int64_t now_s = now.ms / 1000;
-  if (!token.expires_s || !token.issued_s)
-    return bad_token("The token does not say when it was made and when it ends.");
-  if (*token.expires_s + kClockSkewS <= now_s)
-    return s3_error(
-        S3Code::kExpiredTokenException,
-        "Token expired: it ended " + std::to_string(now_s - *token.expires_s) + " seconds ago.");
-  if (token.not_before_s.value_or(*token.issued_s) > now_s + kClockSkewS ||
-      *token.issued_s > now_s + kClockSkewS)
-    return bad_token(
-        "The token does not hold yet: look at the clocks of the issuer and of this "
-        "node.");
-  return {};
-}
-
 // One of those that the administrator said this provider's tokens are made for.
 Result<std::string> audience_of(const Jwt& token, const rows::IamRow& provider) {
   const auto said = token.claims.find("aud");
@@ -260,7 +245,7 @@ Task<Result<WebIdentity>> read_web_identity(IamCall& call) {
   }
   if (!who.provider || who.provider->url() != issuer)
     co_return bad_token("No OpenIDConnect provider found in your account for " + issuer);
-  CO_TRY_STATUS(check_times(who.token, call.now()));
+  CO_TRY_STATUS(check_token_times(who.token, call.now()));
   CO_TRY(who.audience, audience_of(who.token, *who.provider));
   Jwt to_prove = who.token;
   auto proved = co_await call.deps.oidc.has_signed(issuer, std::move(to_prove));
@@ -293,6 +278,8 @@ Task<Status> get_session_token(IamCall& call) {
   if (call.who().session)
     co_return s3_error(S3Code::kAccessDenied,
                        "Cannot call GetSessionToken with session credentials");
+  if (is_disabled(call.call.asker->policies.get()))
+    co_return s3_error(S3Code::kAccessDenied, "This user is disabled.");
   if (call.has("SerialNumber") || call.has("TokenCode"))
     co_return s3_error(S3Code::kNotImplemented, "Codes of a second factor are not implemented.");
   constexpr uint64_t kMost = std::chrono::seconds(kSessionMax).count();

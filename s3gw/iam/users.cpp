@@ -1,6 +1,7 @@
 // Users and their access keys: the same that `covey user` and `covey key` show.
 #include <algorithm>
 
+#include "proto/protocol.h"
 #include "s3gw/iam/actions.h"
 #include "s3gw/iam/entity.h"
 #include "s3gw/ops/text.h"
@@ -152,12 +153,20 @@ Task<Status> list_access_keys(IamCall& call) {
   co_return write_page(call, "AccessKeyMetadata", std::move(entries));
 }
 
-// A key can be deleted, not put aside.
 Task<Status> update_access_key(IamCall& call) {
-  CO_TRY(const AccessKey key, named_key(call));
-  if (call.text("Status") == "Active") co_return Status();
-  co_return s3_error(S3Code::kNotImplemented,
-                     "Access keys cannot be made inactive: delete the key instead.");
+  CO_TRY(AccessKey key, named_key(call));
+  const std::string status = call.text("Status");
+  if (!has_word("Active Inactive", status))
+    co_return s3_error(S3Code::kValidationError, "The parameter Status is Active or Inactive.");
+  KeyTerms terms = terms_of(key);
+  terms.disabled = status == "Inactive";
+  set_terms(key, std::move(terms));
+  const auto& level = call.call.gateway.settings().level;
+  if (needs_limits_level(key) && level && level() < kKeyLimitsLevel)
+    co_return s3_error(S3Code::kNotImplemented,
+                       "Some nodes run a release that cannot make a key inactive: upgrade them, "
+                       "or delete the key.");
+  co_return co_await call.deps.users.change(std::move(key), call.soon());
 }
 
 // What it was used for last stands in the access log alone (docs/operate/logs.md).

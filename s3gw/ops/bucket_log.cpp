@@ -214,7 +214,7 @@ Task<Status> check_logging(Call& call, std::string kept) {
     co_return s3_error(S3Code::kInvalidTargetBucketForLogging,
                        "The owner for the bucket to be logged and the target bucket must be the "
                        "same.");
-  // All buckets from MinIO have one owner, whoever may use them.
+  // All buckets from MinIO have one owner, whoever may use them. And a key may be limited to some.
   const Question write{s3_action("s3:PutObject"), target->prefix + "log", {}, true};
   if (call.asker->who.terms && !decide(*call.asker, write, **found, nullptr).allowed())
     co_return s3_error(S3Code::kAccessDenied, "You may not write to the target bucket.");

@@ -11,6 +11,7 @@
 #include "s3gw/ops/settings.h"
 #include "s3gw/ops/text.h"
 #include "s3gw/xml/shape.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 
@@ -122,7 +123,7 @@ static Task<Status> read_configuration(Call& call, NewBucket& bucket) {
   if (!wanted_region.empty()) tell_region(call, wanted_region);
   const std::string& region = call.gateway.settings().region;
   if (wanted_region == "EU") wanted_region = "eu-west-1";
-  if (wanted_region.empty() || wanted_region == region || call.who.identity.terms ||
+  if (wanted_region.empty() || wanted_region == region || is_from_minio(call.who.identity.terms) ||
       call.gateway.settings().any_region)
     co_return Status();
   co_return s3_error(S3Code::kIllegalLocationConstraintException,
@@ -184,7 +185,7 @@ static Result<NewBucket> read_new_bucket(Call& call) {
 static Status check_rights(const Call& call, const NewBucket& bucket) {
   const bool tagged = bucket.settings.contains("tagging");
   for (const Question& what : questions_of(call, {}, {}, tagged ? "<Tags>" : "")) {
-    if (what.only_at_aws && call.who.identity.terms) continue;
+    if (what.only_at_aws && is_from_minio(call.who.identity.terms)) continue;
     TRY_STATUS(outcome(decide_alone(*call.asker, *what.action, bucket.name)));
   }
   return {};
@@ -232,7 +233,8 @@ ReplyTask create_bucket(Call& call) {
   if (made) co_return reply;
   if (made.is(ErrorCode::kConflict)) co_return s3_error(S3Code::kOperationAborted);
   // In us-east-1, and only there, making one's own bucket again succeeds. At MinIO it fails.
-  if (made.is(ErrorCode::kBucketAlreadyOwnedByYou) && classic && !call.who.identity.terms) {
+  if (made.is(ErrorCode::kBucketAlreadyOwnedByYou) && classic &&
+      !is_from_minio(call.who.identity.terms)) {
     CO_TRY_STATUS(co_await reset_acl(call, std::move(acl)));
     co_return reply;
   }

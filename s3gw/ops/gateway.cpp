@@ -16,6 +16,7 @@
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
 #include "s3gw/ops/website.h"
+#include "store/objects/users/key_terms.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {
@@ -131,7 +132,7 @@ static bool asks_itself(const Route& route) {
 // The addressed bucket, if the sender may do there what the route says.
 static Task<Status> open_addressed(Call& call) {
   const Route& route = call.route;
-  if (route.handler == list_buckets && call.who.identity.terms)
+  if (route.handler == list_buckets && is_from_minio(call.who.identity.terms))
     co_return Status();  // it asks itself
   if (call.bucket_name.empty()) co_return outcome(decide_alone(*call.asker, *route.action, {}));
   if (route.handler == create_bucket) co_return Status();

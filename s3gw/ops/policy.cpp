@@ -8,6 +8,7 @@
 #include "proto/protocol.h"
 #include "s3gw/ops/call.h"
 #include "s3gw/ops/reply.h"
+#include "s3gw/ops/settings.h"
 #include "store/iam/iam.h"
 
 namespace covey {
@@ -39,10 +40,8 @@ static bool is_known(const std::vector<AccessKey>& keys, const Iam* iam,
   });
 }
 
-// As AWS does, a name that nobody has is refused: a typing error must not deny nothing. Only in an
-// Allow the tenants of other stores may stand: whoever moves here brings them along.
-static Status check_principals(const std::vector<AccessKey>& keys, const Iam* iam,
-                               const Policy& policy) {
+// Only in an Allow the tenants of other stores may stand: whoever moves here brings them along.
+Status check_principals(const std::vector<AccessKey>& keys, const Iam* iam, const Policy& policy) {
   using Kind = PolicyPrincipal::Kind;
   for (const PolicyStatement& statement : policy.statements())
     for (const PolicyPrincipal& principal : statement.principals) {

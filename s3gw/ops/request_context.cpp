@@ -141,7 +141,13 @@ void tell_creation(const Call& call, RequestContext& context) {
 std::shared_ptr<const PolicySet> policies_of(const Call& call) {
   Accounts* all = call.gateway.settings().accounts;
   const Identity& who = call.who.identity;
-  return all && !who.anonymous ? all->policies().of(who.user_id) : nullptr;
+  if (!all || who.anonymous) return nullptr;
+  auto own = all->policies().of(who.user_id);
+  if (!who.session || who.session->granted_arns.empty()) return own;
+  auto both = std::make_shared<PolicySet>(own ? *own : PolicySet());
+  for (const std::string& arn : who.session->granted_arns)
+    both->emplace(arn, Policy::stored(all->iam().document(arn)));
+  return both;
 }
 
 // What the session was made with, or the key. A session of a key has no policies of its own.

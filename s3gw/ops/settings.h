@@ -45,5 +45,8 @@ Result<std::string> check_ownership(std::string_view name, const Acl& acl,
                                     const std::string& owner);
 // What is kept of the tags of a bucket, from a <Tagging> or a <Tags> element's children.
 Result<std::string> read_bucket_tags(const XmlNode& set);
+// Of a bucket's policy. As at AWS, a name that nobody has is refused: a typing error must not deny
+// nothing. `iam` may be null. Errors: kMalformedPolicy.
+Status check_principals(const std::vector<AccessKey>& keys, const Iam* iam, const Policy& policy);
 
 }  // namespace covey

@@ -10,7 +10,6 @@ namespace covey {
 namespace {
 
 constexpr char kIamTable[] = "iam";
-constexpr std::string_view kAwsPolicy = "arn:aws:iam::aws:policy/";
 
 // A row's key begins with one of these words and a space. Only what stands last may have spaces.
 constexpr std::string_view kKinds[] = {"user", "group", "role", "policy", "provider"};
@@ -42,6 +41,17 @@ std::string iam_arn(IamKind kind, const rows::IamRow& row) {
   if (kind == IamKind::kProvider)
     return "arn:aws:iam::" + row.account() + ":oidc-provider/" + row.name();
   return "arn:aws:iam::" + row.account() + ":" + std::string(word(kind)) + row.path() + row.name();
+}
+
+std::string policy_arn(const Iam& iam, std::string_view name) {
+  if (name.starts_with("arn:")) return iam.document(name).empty() ? "" : std::string(name);
+  const IamRef managed = iam.find(IamKind::kPolicy, name);
+  if (managed && managed->name() == name) return iam_arn(IamKind::kPolicy, *managed);
+  return ready_made_policy(name).empty() ? "" : std::string(kAwsPolicy).append(name);
+}
+
+std::string policy_label(const Iam& iam, const std::string& arn) {
+  return policy_arn(iam, last_part(arn)) == arn ? std::string(last_part(arn)) : arn;
 }
 
 Iam::Iam(ControlTables& tables) : tables_(tables) {

@@ -69,4 +69,11 @@ class Iam {
 // "arn:aws:iam::123456789012:role/path/name", by what a row says.
 std::string iam_arn(IamKind kind, const rows::IamRow& row);
 
+// The ARN of what operators call a policy: a managed one, else a ready-made one, or an ARN. Empty:
+// there is none.
+std::string policy_arn(const Iam& iam, std::string_view name);
+// The shortest name for which policy_arn() gives this ARN.
+std::string policy_label(const Iam& iam, const std::string& arn);
+inline constexpr std::string_view kAwsPolicy = "arn:aws:iam::aws:policy/";
+
 }  // namespace covey

@@ -60,6 +60,7 @@ std::string packed(const Session& session) {
   row.set_ends_ms(session.ends.ms);
   row.set_policy(session.policy);
   for (const std::string& arn : session.policy_arns) row.add_policy_arns(arn);
+  for (const std::string& arn : session.granted_arns) row.add_granted_arns(arn);
   row.set_provider(session.provider);
   row.set_subject(session.subject);
   row.set_audience(session.audience);
@@ -83,6 +84,7 @@ std::optional<Session> unpacked(const std::string& text) {
   session.ends = {row.ends_ms()};
   session.policy = row.policy();
   session.policy_arns.assign(row.policy_arns().begin(), row.policy_arns().end());
+  session.granted_arns.assign(row.granted_arns().begin(), row.granted_arns().end());
   session.provider = row.provider();
   session.subject = row.subject();
   session.audience = row.audience();

@@ -31,6 +31,8 @@ struct Session {
   // session may do all that the principal may.
   std::string policy;
   std::vector<std::string> policy_arns;
+  // Of single sign-on: managed policies that the session has beside those of its role.
+  std::vector<std::string> granted_arns;
   // Of sessions by web identity: the identity provider's claims.
   std::string provider, subject, audience;
   std::string source_identity;

@@ -17,7 +17,7 @@ from hook import Hook
 from local import served, wait_until
 from process import BINARY, OwnNode, certificate, covey
 
-SECTION = re.compile(r"(?P<name>\w+):$")
+SECTION = re.compile(r"(?P<name>\w[\w ,]*):$")
 ENTRY = re.compile(r"  (?P<names>[^\s]+)(?: |$)")
 SAMPLE = re.compile(r"(?P<name>\w+)(?:\{(?P<labels>.*)\})? \S+$")
 LABEL = re.compile(r'(\w+)="(?:[^"\\]|\\.)*"')
@@ -102,12 +102,12 @@ def commands(path=()):
         entry = ENTRY.match(line)
         if not entry:
             continue
-        if section in ("Subcommands", "SUBCOMMANDS"):
-            below.append(entry["names"])
-        elif section in ("Options", "OPTIONS"):
+        if section.title() == "Options":
             yield from (f"option covey {' '.join((*path, name))}" for name in entry["names"].split(","))
-        elif section in ("Positionals", "POSITIONALS"):
-            yield f"argument covey {' '.join((*path, entry['names']))}"
+        elif section.title() in ("Positionals", "Arguments"):
+            yield f"argument covey {' '.join((*path, entry['names'].lower()))}"
+        elif section and not section.startswith("Example"):
+            below.append(entry["names"])
     for name in below:
         yield f"command covey {' '.join((*path, name))}"
         yield from commands((*path, name))

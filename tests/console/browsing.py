@@ -92,8 +92,8 @@ class Bucket:
 class Tab:
     """`faults` collects what no page may cause: exceptions, violations of the CSP, dialogs, requests to other hosts."""
 
-    def __init__(self, browser, port, scheme="http", **options):
-        self.url = f"{scheme}://{HOST}:{port}"
+    def __init__(self, browser, port, scheme="http", host=HOST, others=(), **options):
+        self.url, self.others = f"{scheme}://{host}:{port}", others
         self.context = browser.new_context(**{"viewport": {"width": 1280, "height": 900}, "locale": "en-GB",
                                               "timezone_id": "Europe/Berlin", **options})
         self.context.set_default_timeout(PATIENCE_MS)
@@ -105,7 +105,7 @@ class Tab:
         self.page.on("dialog", self._dialog)
 
     def _requested(self, request):
-        if request.url.startswith("http") and not request.url.startswith(self.url):
+        if request.url.startswith("http") and not request.url.startswith((self.url, *self.others)):
             self.faults.append(f"a request to {request.url}")
 
     def _dialog(self, dialog):

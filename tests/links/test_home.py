@@ -10,7 +10,8 @@ import boto3
 import botocore.exceptions
 import pytest
 
-from local import wait_until
+from local import running, wait_until
+from release import built, named
 from sites import Patient, Site, new_name
 
 
@@ -337,3 +338,27 @@ def test_two_clusters_are_not_each_others_home(home, branch):
     home.link("remove", link.name, "--yes")  # it may still look at the empty bucket
     arrives(home, own)
     assert is_known(home, key)
+
+
+def test_the_limits_of_a_key_go_along(home, branch):
+    link = Link(home, branch)
+    key = covey(home, "key", "create", "--user", "main", "--policy", "readonly", "--bucket", link.bucket, "--json")
+    arrives(branch, key)
+    assert "s3:GetObject" in covey(branch, "key", "show", key["access_key"])
+    assert answer_of(as_user(branch, key).create_bucket, Bucket=new_name("bucket")) == "AccessDenied"
+    covey(home, "key", "disable", key["access_key"])
+    goes(branch, key)
+
+
+@pytest.mark.long
+def test_the_last_release_gets_no_key_whose_limits_it_would_ignore(request, home):
+    old_program = built(named("0a131fa")["commit"])
+    for old in running(request, Site("old-branch", nodes=2), covey=old_program):
+        old.program = old_program
+        for key in covey(old, "key", "list", "--json"):
+            covey(old, "key", "delete", key["access_key"], "--yes")
+        new_key(old, "keeper")
+        Link(home, old)
+        limited = covey(home, "key", "create", "--user", "main", "--policy", "readonly", "--json")
+        arrives(old, new_key(home))
+        assert not is_known(old, limited)

@@ -41,6 +41,8 @@ INSIDE = {
         "replication": {"events"},
         "import": {"events", "replication"},
         "mc_admin": {"import"},
+        "restore": set(),
+        "apply": {"events", "replication"},
     },
 }
 # The simulation runs these, and puts its own loop, disk and sockets in the place of base/os. It has no files of LMDB.

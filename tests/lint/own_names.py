@@ -3,6 +3,8 @@
 
 Sources of one line of units.txt are compiled together. A name in an anonymous namespace, or a static one, is then
 seen by the next source, too. A second definition does not compile; a second overload may, and changes which one is called.
+
+Nor may two headers define one class: that compiles, and the linker gives both the same inline functions.
 """
 import collections
 import os
@@ -36,6 +38,15 @@ def own_names(text):
     return found
 
 
+def classes_defined_twice():
+    places = collections.defaultdict(list)
+    for path in tree.files():
+        text = tree.read(path) if path.endswith(".h") and not path.startswith("tests/") else ""
+        for name in re.findall(r"^(?:struct|class) (\w+)(?: final)?(?: :[^;{]*)? \{", text, re.MULTILINE):
+            places[re.search(r"^namespace ([\w:]+) \{(?!\n(?:class|struct) \w+;)|\Z", text, re.MULTILINE)[1], name].append(path)
+    return [f"{' and '.join(paths)}: each defines `{name}`; rename one" for (_, name), paths in places.items() if len(set(paths)) > 1]
+
+
 def main():
     units = collections.defaultdict(lambda: collections.defaultdict(list))
     for row in subprocess.check_output([os.path.join(tree.TREE, "deploy", "together"), "--list"], text=True).splitlines():
@@ -44,7 +55,7 @@ def main():
             units[unit][name].append(f"{path}:{line}")
     problems = [f"{' and '.join(places)}: each has a `{name}` of its own; share one, or give them names that say more"
                 for names in units.values() for name, places in sorted(names.items()) if len(places) > 1]
-    tree.finish("own_names", problems)
+    tree.finish("own_names", problems + classes_defined_twice())
 
 
 if __name__ == "__main__":

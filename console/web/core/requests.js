@@ -62,8 +62,13 @@ function send({ method, url, headers = {}, body, type = "", signal, silenceMs = 
   });
 }
 
+// What a box tells everybody.
+export const readHello = async () => (await send({ method: "GET", url: "/-/api/hello", type: "json", silenceMs: 10_000 })).response;
+export const unsignedApi = async (name, fields = {}) =>
+  (await send({ method: "POST", url: "/-/api/" + name, body: JSON.stringify(fields), type: "json" })).response;
+
 export async function useKey(credentials) {
-  const hello = (await send({ method: "GET", url: "/-/api/hello", type: "json", silenceMs: 10_000 })).response;
+  const hello = await readHello();
   clockOffsetMs = hello.now_ms - Date.now();
   signer = new Signer(credentials, hello.region, now);
 }

@@ -79,6 +79,7 @@ export default function bucketsPage(params, signal) {
   const view = () => [
     h("div.head", h("h1", t("Buckets")),
       buckets.value?.length > 0 && input(state, "find", { type: "search", placeholder: t("Find a bucket"), "aria-label": t("Find a bucket") }),
+      may("GetStatus") && h("a.button.quiet", { href: "#classes" }, t("Storage classes")),
       !state.form && button([icon("add"), t("New bucket")], begin, { class: "first" })),
     state.form && newBucket(state.form), h("div.stack.wide", list(), !may("ListBuckets") && openByName(), targets())];
 

@@ -1,14 +1,16 @@
 import { t } from "../core/language.js";
+import { readHello } from "../core/requests.js";
 import { isWrongKey, signIn } from "../core/session.js";
+import { credentialsFromProvider, goToProvider, isBackFromProvider } from "../core/sso.js";
 import { tab } from "../core/storage.js";
-import { action } from "../core/tasks.js";
+import { action, load } from "../core/tasks.js";
 import { h } from "../core/view.js";
 import { mark, otherConsoles } from "../ui/cluster.js";
-import { choice, command, details, failure, field, input, plainHttpNote, submit } from "../ui/parts.js";
+import { button, choice, command, details, failure, field, input, plainHttpNote, submit } from "../ui/parts.js";
 
 export default function signInPage(done) {
-  const kept = tab.get("credentials"), form = { key: "", secret: "", token: "", ...kept, stay: Boolean(kept) }, act = action();
-  let automatic = Boolean(kept);
+  const kept = tab.get("credentials"), typed = kept?.sso ? null : kept, form = { key: "", secret: "", token: "", ...typed, stay: Boolean(typed) }, act = action();
+  let automatic = Boolean(kept) || isBackFromProvider(), hello = null;
 
   const wrongKey = () => new Error(t("This key and secret do not fit together. Copy both again."));
   const enter = () => act.run(async () => {
@@ -20,7 +22,27 @@ export default function signInPage(done) {
     });
     await done();
   });
-  if (kept) enter();
+  const enterByProvider = (credentials) => act.run(async () => {
+    try {
+      await signIn(await credentials, true);
+    } catch (error) {
+      automatic = false;
+      throw isWrongKey(error) ? new Error(t("Your session has ended. Sign in again.")) : error;
+    }
+    await done();
+  });
+  if (isBackFromProvider()) enterByProvider(credentialsFromProvider());
+  else if (kept?.sso) enterByProvider(kept);
+  else if (kept) enter();
+
+  // Its session's secret arrives unsealed, so the connection has to be encrypted.
+  function provider() {
+    hello ??= load(readHello);
+    const sso = hello.value?.sso;
+    if (!sso) return null;
+    if (!isSecureContext) return h("p.soft", t("Single sign-on needs a console with https."));
+    return button(sso.label ? t("Sign in with {provider}", { provider: sso.label }) : t("Use single sign-on"), () => act.run(goToProvider), { "aria-disabled": act.busy });
+  }
 
   const view = () => automatic ? h("p.soft", t("Asking the boxes …")) : h("section.sign",
     mark(["", "", ""]), h("h1", t("Sign in to Covey")), h("p.soft", t("Every box shows the whole cluster.")),
@@ -29,7 +51,7 @@ export default function signInPage(done) {
       field(t("Access key"), input(form, "key", { class: "mono", autocomplete: "username", required: true, autofocus: true })),
       field(t("Secret"), input(form, "secret", { type: "password", autocomplete: "current-password", required: true })),
       choice(t("Stay signed in until this tab is closed"), t("Otherwise until the page is loaded again."), form.stay, (on) => (form.stay = on)),
-      submit(t("Sign in"), act, "first")),
+      submit(t("Sign in"), act, "first"), provider()),
     details(t("I have no key"), h("p", t("Type this on any box. The first command shows the secret once. The second lets the key manage the cluster.")),
       command("covey key create --name me"), command("covey user policy put me covey-admin")),
     details(t("My key is temporary"), field(t("Session token"), input(form, "token", { class: "mono" }))),

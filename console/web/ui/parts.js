@@ -104,7 +104,7 @@ export const unreadable = (title, data) =>
     h("p.line", button(t("Try again"), data.reload), h("a.button", { href: "#home" }, t("See how the cluster is"))),
     data.error.id && details(t("For a bug report"), command(`${data.error.status} ${data.error.code}, request ${data.error.id}`)));
 
-export const lacking = (action, me) => [
+export const lacking = (action, me) => me.sso ? h("p", t("The policies of your groups do not name the action {action}. Ask who runs this cluster.", { action })) : [
   h("p", t("Your policies do not name the action {action}. Who runs this cluster can allow it on any box:", { action })),
   command(`covey user policy put ${shellWord(me.user)} covey-admin`),
   h("p.soft.small", t("This command allows everything. A policy that names only {action} is enough.", { action })),

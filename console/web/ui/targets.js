@@ -4,6 +4,7 @@ import { api } from "../core/requests.js";
 import { may } from "../core/session.js";
 import { watch } from "../core/tasks.js";
 import { h } from "../core/view.js";
+import { newTarget } from "./new-target.js";
 import { english, failure, heads, warning } from "./parts.js";
 
 function row(target) {
@@ -17,11 +18,12 @@ function row(target) {
     h("td.right", number(waiting), target.oldest_ms > 0 && h("div.small.soft", t("for {time}", { time: span(target.now_ms - target.oldest_ms) }))));
 }
 
-// Shows nothing while there are no targets.
+// Shows nothing while there are no targets, unless the user may add one.
 export function targetsSection(signal) {
   if (!may("GetEvents")) return () => null;
-  const targets = watch(() => api("events"), signal);
-  return () => (targets.error || targets.value?.length > 0) && h("section.stack", h("h2", t("Targets of events")), failure(targets.error),
+  const targets = watch(() => api("events"), signal), adder = newTarget(targets.reload);
+  return () => (targets.error || targets.value?.length > 0 || may("ManageEvents")) && h("section.stack", h("h2", t("Targets of events")), failure(targets.error),
     targets.value?.length > 0 && [h("table", heads([t("Target")], [t("State")], [t("Waiting"), "right"]), h("tbody", targets.value.map(row))),
-      targets.value[0].silent.length > 0 && warning(t("These boxes do not answer, so their events are not counted: {boxes}", { boxes: names(targets.value[0].silent) }))]);
+      targets.value[0].silent.length > 0 && warning(t("These boxes do not answer, so their events are not counted: {boxes}", { boxes: names(targets.value[0].silent) }))],
+    adder());
 }

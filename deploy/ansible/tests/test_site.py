@@ -40,6 +40,19 @@ def test_a_client_stores_and_reads_through_the_address(site):
     assert s3.get_object(Bucket="photos", Key="one")["Body"].read() == body
 
 
+def test_a_cluster_file_is_applied_once(site):
+    file = pathlib.Path(site.folder, "cluster.toml")
+    file.write_text('[user.app]\n[key.app]\nuser = "app"\nsecret = { file = "app" }\n[bucket.models]\nowner = "app"\n')
+    site.write_inventory(covey_cluster_file=str(file), covey_cluster_secrets={"app": "of-the-application"})
+    assert site.play("site", "--check")["node1"] > 0
+    box = site.machines.all[0]
+    assert "models" not in box.ssh("covey bucket list").stdout
+    assert site.play("site") == {"node1": 1, "node2": 0, "node3": 0}
+    assert "models" in box.ssh("covey bucket list").stdout
+    assert box.ssh("ls -d /run/covey-apply-*", check=False).stdout == ""
+    assert site.play("site") == {"node1": 0, "node2": 0, "node3": 0}
+
+
 def pause(site, leave, back, most_s, read_timeout=10):
     """Clients wait when the box that has the address leaves. On a busy machine everything takes longer: one of several times has to be
     short enough."""

@@ -46,7 +46,26 @@ uint32_t small_number(uint64_t number) {
   return static_cast<uint32_t>(std::min<uint64_t>(number, UINT32_MAX));
 }
 
-// All but the users.
+// What `--replace` keeps where the operator gave nothing new.
+void keep_from(const TargetRow& old, const api::TargetUsers& users, TargetRow& target) {
+  target.set_created_ms(old.created_ms());
+  if (target.kind() == TargetRow::WEBHOOK && target.signing_key().empty())
+    target.set_signing_key(old.signing_key());
+  if (users.owners.empty() && !users.all_owners) {
+    *target.mutable_owners() = old.owners();
+    target.set_all_owners(old.all_owners());
+  }
+  if (target.kind() == TargetRow::QUEUE && users.readers.empty())
+    *target.mutable_readers() = old.readers();
+}
+
+const char* outcome_name(SendOutcome::Kind kind) {
+  constexpr const char* kNames[] = {"taken", "refused", "fault", "away"};
+  return kNames[static_cast<uint8_t>(kind)];
+}
+
+}  // namespace
+
 Result<TargetRow> target_from(const api::NewTarget& request) {
   TargetRow target;
   target.set_name(request.name);
@@ -82,25 +101,9 @@ Result<TargetRow> target_from(const api::NewTarget& request) {
   return target;
 }
 
-// What `--replace` keeps where the operator gave nothing new.
-void keep_from(const TargetRow& old, const api::TargetUsers& users, TargetRow& target) {
-  target.set_created_ms(old.created_ms());
-  if (target.kind() == TargetRow::WEBHOOK && target.signing_key().empty())
-    target.set_signing_key(old.signing_key());
-  if (users.owners.empty() && !users.all_owners) {
-    *target.mutable_owners() = old.owners();
-    target.set_all_owners(old.all_owners());
-  }
-  if (target.kind() == TargetRow::QUEUE && users.readers.empty())
-    *target.mutable_readers() = old.readers();
+std::string signing_key_text(const TargetRow& target) {
+  return std::string(kSigningKeyPrefix) + base64_encode(target.signing_key());
 }
-
-const char* outcome_name(SendOutcome::Kind kind) {
-  constexpr const char* kNames[] = {"taken", "refused", "fault", "away"};
-  return kNames[static_cast<uint8_t>(kind)];
-}
-
-}  // namespace
 
 Status check_events_level(const Topology& topology) {
   return check_level(topology, kEventsLevel, "events");
@@ -187,8 +190,7 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   CO_TRY_STATUS(co_await targets.put(target, core_.soon()));
 
   api::AddedTarget added{.target = shown_target(target, core_.names), .replaced = old != nullptr};
-  if (new_key)
-    added.signing_key = std::string(kSigningKeyPrefix) + base64_encode(target.signing_key());
+  if (new_key) added.signing_key = signing_key_text(target);
   if (const Status library = check_library(target.kind()); !library)
     added.warnings.push_back(library.error().message + "; every box needs this library");
   if (old && !old->password().empty() && target.password().empty())

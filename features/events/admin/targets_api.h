@@ -13,6 +13,10 @@ namespace covey {
 Status check_events_level(const Topology& topology);
 // Asks the other nodes first, so that the target is the newest. Errors: kNotFound, kUnavailable.
 Task<Result<TargetRef>> find_target(EventTargets& targets, std::string name, TimePoint deadline);
+// All but the users. Errors: kInvalid.
+Result<rows::TargetRow> target_from(const api::NewTarget& request);
+// As operators give it: "whsec_...".
+std::string signing_key_text(const rows::TargetRow& target);
 // Without its secrets.
 api::Target shown_target(const rows::TargetRow& target, const UserNames& names);
 // Whether one of the bucket's rules names the target.

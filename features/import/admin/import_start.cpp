@@ -5,6 +5,7 @@
 #include "features/import/admin/import_api.h"
 #include "features/import/source/minio_users.h"
 #include "features/replication/admin/link_request.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -68,7 +69,7 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
                    "--owner USER (covey key create makes one)");
   if (!key) co_return std::string();
   if (key->secret_key == import.old().secret_key()) {
-    if (import.users() && !key->terms) {
+    if (import.users() && !is_from_minio(key->terms)) {
       CO_TRY_STATUS(co_await check_no_own_buckets(*key));
     }
     co_return key->user_id;

@@ -109,7 +109,7 @@ class MinioPlanner {
   // Also a key that an operator has made in the place of one that was brought.
   bool key_was_here(const std::string& access_key) const {
     const auto key = key_here(access_key);
-    return was_here({kSyncedKeys, access_key}) || (key && !key->terms);
+    return was_here({kSyncedKeys, access_key}) || (key && !is_from_minio(key->terms));
   }
   // An earlier import has brought this very key.
   bool came_earlier(const std::string& access_key, const std::string& secret) const {

@@ -4,6 +4,7 @@
 #include "base/async/together.h"
 #include "features/import/source/minio_plan.h"
 #include "store/objects/users/accounts.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -99,7 +100,7 @@ class ImportedUserWriter {
     // An operator may have made a key in the place of one that was brought.
     const auto key =
         change.key.first == kSyncedKeys ? accounts_.users().find(change.key.second) : std::nullopt;
-    if (!key || key->terms) {
+    if (!key || is_from_minio(key->terms)) {
       CO_TRY_STATUS(co_await tables.remove(change.key.first, change.key.second, soon()));
     }
     co_return co_await tables.remove(kBroughtTable, mark, soon());

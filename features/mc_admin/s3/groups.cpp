@@ -26,7 +26,7 @@ McReply mc_update_group(McCall& mc) {
     if (!before.empty())
       co_return mc_error(ErrorCode::kInvalid, "XMinioAdminGroupNotEmpty",
                          "The group has members. Remove them first.");
-    CO_TRY_STATUS(co_await mc.erase(IamKind::kGroup, group));
+    CO_TRY_STATUS(co_await mc.accounts.erase(IamKind::kGroup, group, mc.call.long_after()));
   }
   for (const IamRef& user : members) {
     if (!removes) {

@@ -10,11 +10,6 @@
 namespace covey {
 namespace {
 
-// As for a disabled group of an import. Every release obeys a policy, and links carry it along.
-constexpr const char* kDisabledPolicy = "disabled-in-minio";
-constexpr const char* kDenyEverything =
-    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]})";
-
 struct McKind {
   std::string_view word, missing;
 };
@@ -123,31 +118,13 @@ std::vector<AccessKey> McCall::keys_of(std::string_view user_id) const {
 }
 
 bool McCall::is_disabled(const rows::IamRow& row) const {
-  return accounts.policies().document(row.id(), kDisabledPolicy).has_value();
+  return covey::is_disabled(accounts.policies().own(row.id()).get());
 }
 
 Task<Status> McCall::set_status(std::string id, std::string status) {
-  UserPolicies& policies = accounts.policies();
-  if (status == "disabled")
-    co_return co_await policies.put(id, kDisabledPolicy, kDenyEverything, call.soon());
-  if (status != "enabled") co_return mc_invalid("The status is enabled or disabled.");
-  if (!policies.document(id, kDisabledPolicy)) co_return Status();
-  co_return co_await policies.remove(id, kDisabledPolicy, call.soon());
-}
-
-// The row goes last, so that a request that failed halfway can be repeated.
-Task<Status> McCall::erase(IamKind kind, IamRef row) {
-  Iam& iam = accounts.iam();
-  for (const Iam::Link link : {Iam::Link::kPolicy, Iam::Link::kGroup}) {
-    for (const std::string& to : iam.links(link, row->id())) {
-      CO_TRY_STATUS(co_await iam.cut(link, row->id(), to, call.soon()));
-    }
-  }
-  while (const auto own = accounts.policies().own(row->id())) {
-    CO_TRY_STATUS(co_await accounts.policies().remove(row->id(), own->begin()->first, call.soon()));
-  }
-  const std::string key = kind == IamKind::kUser ? row->id() : row->name();
-  co_return co_await iam.remove(kind, key, call.soon());
+  if (!has_word("enabled disabled", status))
+    co_return mc_invalid("The status is enabled or disabled.");
+  co_return co_await accounts.policies().set_disabled(id, status == "disabled", call.soon());
 }
 
 }  // namespace covey

@@ -45,8 +45,6 @@ struct McCall {
   bool is_disabled(const rows::IamRow& row) const;
   // `status`: "enabled" or "disabled".
   Task<Status> set_status(std::string id, std::string status);
-  // Removes a user or a group with its policies and links.
-  Task<Status> erase(IamKind kind, IamRef row);
 };
 
 // A policy for Covey, from one that was written for MinIO. `account`: as for carry_minio_policy().

@@ -11,10 +11,10 @@
 namespace covey {
 namespace {
 
-constexpr size_t kLabelBytesMax = 32, kDescriptionBytesMax = 256;
+constexpr size_t kLabelBytesMax = 32;
 
 bool is_service_account(const AccessKey& key) {
-  return key.terms && key.access_key != key.display_name;
+  return is_from_minio(key.terms) && key.access_key != key.display_name;
 }
 
 // MinIO calls each user by the user's own access key, the root too.
@@ -55,7 +55,7 @@ Status take_terms(const McCall& mc, bool update, AccessKey& key) {
   if (const Status good = check_access_key(key.access_key, key.secret_key); !good)
     return mc_invalid(good.error().message);
   take_text("name", terms.label), take_text("description", terms.description);
-  if (terms.label.size() > kLabelBytesMax || terms.description.size() > kDescriptionBytesMax)
+  if (terms.label.size() > kLabelBytesMax || terms.description.size() > kKeyDescriptionBytesMax)
     return mc_invalid("A name has at most 32 bytes, and a description 256.");
   std::string status = terms.disabled ? "off" : "on";
   take_text("status", status);

@@ -71,7 +71,7 @@ McReply mc_remove_user(McCall& mc) {
   for (const AccessKey& key : mc.keys_of(user->id())) {
     CO_TRY_STATUS(co_await mc.accounts.users().remove(key.access_key, mc.call.soon()));
   }
-  CO_TRY_STATUS(co_await mc.erase(IamKind::kUser, user));
+  CO_TRY_STATUS(co_await mc.accounts.erase(IamKind::kUser, user, mc.call.long_after()));
   co_return McJson();
 }
 

@@ -11,6 +11,7 @@
 #include "features/replication/users/plan.h"
 #include "proto/protocol.h"
 #include "proto/user_sync.pb.h"
+#include "store/objects/users/key_terms.h"
 
 namespace covey {
 namespace {
@@ -73,14 +74,17 @@ class Following {
 
   Task<Status> run(rows::UserSyncAnswer& answer) {
     // A node that does not know terms would serve such a key without its policy and its expiry.
-    const bool has_terms = std::any_of(users_.begin(), users_.end(), [](const auto& row) {
+    const uint32_t level = deps_.topology.layout()->level;
+    const bool too_new = std::ranges::any_of(users_, [level](const auto& row) {
       if (row.first.first != kSyncedKeys) return false;
       const std::optional<AccessKey> key = access_key_of(row.first.second, row.second.value);
-      return key && key->terms;
+      return key && key->terms &&
+             level < (needs_limits_level(*key) ? kKeyLimitsLevel : kImportLevel);
     });
-    if (has_terms && deps_.topology.layout()->level < kImportLevel)
+    if (too_new)
       co_return fail(ErrorCode::kNotImplemented,
-                     "Some nodes there do not know keys that came from MinIO: upgrade them.");
+                     "Some nodes there do not know keys that came from MinIO, or that have "
+                     "limits: upgrade them.");
     CO_TRY_STATUS(
         co_await deps_.tables.put(kPrimariesTable, "turn/" + primary_, turn_, deps_.soon()));
     marks_ = read_primary_marks(deps_.tables);

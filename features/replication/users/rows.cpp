@@ -12,6 +12,10 @@ namespace {
 // "TABLE/KEY" -> "PRIMARY ORIGIN"
 constexpr char kPrimaryMarkTable[] = "from-home";
 
+// It begins the value of a key that needs kKeyLimitsLevel, and no message can begin so. An older
+// release then drops the key and asks for an upgrade, where it would have ignored the limits.
+constexpr std::string_view kLimitedKeyMark = "\x0f";
+
 // The second is empty if `text` has no `between`.
 std::pair<std::string, std::string> cut_at(std::string_view text, char between) {
   const size_t at = text.find(between);
@@ -78,7 +82,7 @@ std::string value_of_key(const AccessKey& key) {
     row.set_secret_with_terms(key.secret_key);
     row.clear_secret_key();
   }
-  return row.SerializeAsString();
+  return std::string(needs_limits_level(key) ? kLimitedKeyMark : "") + row.SerializeAsString();
 }
 
 SyncedRows read_user_rows(const ControlTables& tables, const Users& users,
@@ -95,7 +99,8 @@ SyncedRows read_user_rows(const ControlTables& tables, const Users& users,
 
 std::optional<AccessKey> access_key_of(const std::string& access_key, const std::string& value) {
   rows::SyncedAccessKey row;
-  if (!row.ParseFromString(value)) return std::nullopt;
+  const size_t mark = value.starts_with(kLimitedKeyMark) ? kLimitedKeyMark.size() : 0;
+  if (!row.ParseFromString(value.substr(mark))) return std::nullopt;
   AccessKey key{access_key,           row.secret_key(),   row.user_id(), row.name(),
                 row.create_buckets(), {row.created_ms()}, terms_in(row)};
   if (key.terms) key.secret_key = row.secret_with_terms();

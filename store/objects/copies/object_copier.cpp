@@ -68,8 +68,8 @@ bool keeps_checksum(const rows::HeadRow& source, const CopyRequest& request) {
 // The source's head without its body, as the request wants it.
 rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& request) {
   rows::HeadRow row = source;
-  row.set_owner(request.owner);
-  row.set_acl(request.acl);
+  if (!request.verbatim || !request.owner.empty())
+    row.set_owner(request.owner), row.set_acl(request.acl);
   row.clear_conditional();
   row.clear_replaced();
   row.clear_lock();
@@ -90,8 +90,9 @@ rows::HeadRow copied_head(const rows::HeadRow& source, const CopyRequest& reques
   row.clear_chunk_offset();
   row.clear_chunk_part();
   row.clear_first_chunk();
-  row.clear_encryption();
   row.clear_cipher();
+  if (request.verbatim) return row;
+  row.clear_encryption();
   row.mutable_headers()->erase("x-amz-website-redirect-location");
   row.set_storage_class(request.storage_class == "STANDARD" ? "" : request.storage_class);
   if (request.replace) {
@@ -125,8 +126,11 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
   if (!request.lock.empty()) {
     CO_TRY_STATUS(co_await need_lock(rows_, at, deadline));
   }
-  CO_TRY(Encryption encryption,
-         co_await encryption_.of_new(at, request.encryption, request.client_key, deadline));
+  Encryption encryption;
+  if (!request.verbatim) {
+    CO_TRY(encryption,
+           co_await encryption_.of_new(at, request.encryption, request.client_key, deadline));
+  }
   // The source is read again after its references are written. So the first read need not cross a
   // line between sites.
   Result<Draft> draft = fail(ErrorCode::kConflict);
@@ -166,11 +170,18 @@ Task<Result<ObjectInfo>> ObjectCopier::copy(CopyRequest request, TimePoint deadl
 Task<Result<ObjectCopier::Draft>> ObjectCopier::draft_of(OpenBucket& at, const CopyRequest& request,
                                                          Encryption encryption, HeadAt source,
                                                          TimePoint deadline) {
-  const std::optional<SealedBy> by = sealed_by(encryption, request.client_key);
-  if (source.row.size() > kPutBytesMax)
-    co_return fail(ErrorCode::kEntityTooLarge, "the source is above 5 GiB");
   const Encryption from = from_message(source.row.encryption());
-  CO_TRY_STATUS(check_client_key(from, request.source_client_key));
+  if (request.verbatim) {
+    encryption = from;
+  } else {
+    if (source.row.size() > kPutBytesMax)
+      co_return fail(ErrorCode::kEntityTooLarge, "the source is above 5 GiB");
+    CO_TRY_STATUS(check_client_key(from, request.source_client_key));
+  }
+  // Without the client's key nothing can be opened, so the copy shares even an inline body.
+  const bool stays_sealed = request.verbatim && from.kind == Encryption::Kind::kClient;
+  std::optional<SealedBy> by;
+  if (!stays_sealed) by = sealed_by(encryption, request.client_key);
   source.client_key = request.source_client_key;
   Draft draft;
   if (admission_.limited(at)) {
@@ -184,7 +195,7 @@ Task<Result<ObjectCopier::Draft>> ObjectCopier::draft_of(OpenBucket& at, const C
   row.set_modified_ms(runtime_.clock.wall_now().ms);
   if (by) *row.mutable_encryption() = to_message(encryption);
   draft.copied_version_id = version_id(*source.at, source.row);
-  if (!shares_blocks(*at, source.row, encryption)) {
+  if (!stays_sealed && !shares_blocks(*at, source.row, encryption)) {
     CO_TRY(std::unique_ptr<BodySource> body,
            co_await sources_.body(source, 0, source.row.size(), std::move(algorithm)));
     CO_TRY(StoredBody stored,
@@ -192,7 +203,8 @@ Task<Result<ObjectCopier::Draft>> ObjectCopier::draft_of(OpenBucket& at, const C
     row.set_parts(0);
     // Else it keeps the source's, as a copy does that shares its blocks.
     const bool other_etag = at->space.available && source.row.parts() > 0;
-    if (other_etag || hides_etag(from) || hides_etag(encryption)) row.set_etag(stored.digests.etag);
+    if (!request.verbatim && (other_etag || hides_etag(from) || hides_etag(encryption)))
+      row.set_etag(stored.digests.etag);
     set_checksum(row, stored.digests.checksum);
     draft.attachments = name_body(std::move(stored), version, row);
   } else {
@@ -200,8 +212,11 @@ Task<Result<ObjectCopier::Draft>> ObjectCopier::draft_of(OpenBucket& at, const C
     CO_TRY(parts, co_await sources_.parts(source, deadline));
     CO_TRY_STATUS(co_await data_.check_blocks(source, parts, runtime_.clock.after(kBlocksAskedFor),
                                               deadline));
-    CO_TRY(Checksum checksum, co_await sources_.checksum(source, parts, std::move(algorithm)));
-    set_checksum(row, checksum);
+    row.clear_inline_body(), row.clear_inline_tail();
+    if (!request.verbatim) {
+      CO_TRY(Checksum checksum, co_await sources_.checksum(source, parts, std::move(algorithm)));
+      set_checksum(row, checksum);
+    }
     if (by) {
       CO_TRY_STATUS(co_await encryption_.reseal(parts, source.client_key, *by, deadline));
     }

@@ -112,6 +112,7 @@ ListedVersion listed_version(const BucketState& bucket, std::string key, const r
   version.latest = latest;
   version.deletion = row.deletion(), version.kept = row.removed_ms() != 0;
   tell_keys(version, row);
+  version.noncurrent = {row.noncurrent_ms()}, version.replaced = !row.replaced().empty();
   version.order = row.order(), version.id = VersionId::from_bytes(id_of(row)).value_or(VersionId{});
   version.imported = row.imported(), version.far = row.far();
   return version;

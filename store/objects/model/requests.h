@@ -137,6 +137,9 @@ struct CopyRequest {
   Encryption encryption;  // likewise; kNone: the bucket's default
   std::string source_client_key, client_key;
   std::string checksum_algorithm;  // of the copy; empty: the source's
+  // For restores. The copy keeps the source's ETag, checksum, class and encryption, and without an
+  // `owner` also its owner and ACL. It may have any size, and needs no client's key.
+  bool verbatim = false;
 };
 
 struct DeleteRequest {
@@ -204,6 +207,9 @@ struct ListedVersion {
   // For rewrapping: the encryption key (store/crypt) of the body, and the id of that key's version.
   // An empty id means that there are several, or that the manifest has them.
   std::string sealed_by, sealed_by_version;
+  // For restores.
+  WallTime noncurrent;    // since when it is a past version; 0: it is none
+  bool replaced = false;  // the key had a version when this one became its newest
   // For imports.
   uint64_t order = 0;
   VersionId id;          // the random part of its id

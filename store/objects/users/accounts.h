@@ -10,6 +10,7 @@
 #include "store/crypt/encryption_keys.h"
 #include "store/iam/iam.h"
 #include "store/iam/session_keys.h"
+#include "store/iam/sso_table.h"
 #include "store/objects/users/key_users.h"
 #include "store/objects/users/user_policies.h"
 #include "store/table/control_store.h"
@@ -35,8 +36,13 @@ class Accounts {
   KeyUsers& users() { return *users_; }
   SessionKeys& session_keys() { return *session_keys_; }
   Iam& iam() { return *iam_; }
+  SsoTable& sso() { return *sso_; }
   UserPolicies& policies() { return *policies_; }
   EncryptionKeys& encryption() { return *encryption_; }
+
+  // Removes a user or a group with its policies and links, but not a user's keys. Errors: as
+  // ControlTables::put.
+  Task<Status> erase(IamKind kind, IamRef row, TimePoint deadline);
 
  private:
   Clock& clock_;
@@ -44,6 +50,7 @@ class Accounts {
   std::unique_ptr<KeyUsers> users_;
   std::unique_ptr<SessionKeys> session_keys_;
   std::unique_ptr<Iam> iam_;
+  std::unique_ptr<SsoTable> sso_;
   std::unique_ptr<EncryptionKeys> encryption_;
   std::unique_ptr<UserPolicies> policies_;
   std::vector<SealedTable*> sealed_;

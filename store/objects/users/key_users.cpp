@@ -147,12 +147,14 @@ Task<Status> KeyUsers::put(AccessKey key, TimePoint deadline) {
   // The policies of a user from MinIO are written for MinIO's rules, whichever key signs.
   rows::IamRow user;
   user.ParseFromString(tables_.get("iam", "user " + key.user_id).value_or(""));
-  if (!key.terms && !user.minio_root().empty())
-    key.terms = std::make_shared<const KeyTerms>(KeyTerms{user.minio_root()});
+  KeyTerms terms = terms_of(key);
+  if (terms.minio_root.empty()) terms.minio_root = user.minio_root();
+  set_terms(key, std::move(terms));
   co_return co_await tables_.put(kKeyTable, key.access_key, sealed_row(key), deadline);
 }
 
 Task<Status> KeyUsers::change(AccessKey key, TimePoint deadline) {
+  CO_TRY_STATUS(check_access_key(key.access_key, key.secret_key));
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (!tables_.get(kKeyTable, key.access_key))
     co_return fail(ErrorCode::kNotFound, "no such access key");

@@ -11,6 +11,9 @@ constexpr size_t kNameBytesMax = 128;
 constexpr size_t kOfUserMax = 10;  // as many as AWS lets a user have
 constexpr size_t kJoinedMax = 10'000;
 
+constexpr const char* kDenyEverything =
+    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]})";
+
 // Names have no slash, ids may.
 std::string row_of(std::string_view user_id, std::string_view name) {
   return std::string(user_id) + "/" + std::string(name);
@@ -20,6 +23,11 @@ std::string row_of(std::string_view user_id, std::string_view name) {
 
 // Source: AWS, "IAM and AWS STS quotas: IAM name requirements".
 bool is_iam_name(std::string_view name) { return is_word(name, "+=,.@_-", kNameBytesMax); }
+
+bool is_disabled(const PolicySet* policies) {
+  auto has = [policies](const char* name) { return policies->contains(name); };
+  return policies && std::ranges::any_of(kDisabledPolicies, has);
+}
 
 UserPolicies::UserPolicies(ControlTables& tables, Iam* iam) : tables_(tables), iam_(iam) {
   tables_.on_change(kPolicyTable, [this](std::string_view row) { reload(row); });
@@ -106,6 +114,19 @@ Task<Status> UserPolicies::remove(std::string user_id, std::string name, TimePoi
   if (!document(user_id, name))
     co_return fail(ErrorCode::kNotFound, "the user has no policy that is called " + name);
   co_return co_await tables_.remove(kPolicyTable, row_of(user_id, name), deadline);
+}
+
+// Not through put(): a user who has as many policies as are allowed can be disabled, too.
+Task<Status> UserPolicies::set_disabled(std::string id, bool disabled, TimePoint deadline) {
+  if (disabled)
+    co_return co_await tables_.put(kPolicyTable, row_of(id, kDisabledPolicies[0]), kDenyEverything,
+                                   deadline);
+  CO_TRY_STATUS(co_await tables_.confirm(deadline));
+  for (const char* name : kDisabledPolicies) {
+    if (!document(id, name)) continue;
+    CO_TRY_STATUS(co_await tables_.remove(kPolicyTable, row_of(id, name), deadline));
+  }
+  co_return Status();
 }
 
 }  // namespace covey

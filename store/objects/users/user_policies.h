@@ -23,6 +23,14 @@ class Iam;  // store/iam/iam.h
 // is a description for operators.
 using PolicySet = std::map<std::string, Policy>;
 
+// The name of an access key's own policy in a PolicySet.
+inline constexpr const char* kKeyPolicy = "the key's policy";
+
+// A disabled user or group has an own policy that denies everything. Every release obeys a policy,
+// and links carry it along. An import gives it the second name.
+inline constexpr const char* kDisabledPolicies[] = {"covey-disabled", "disabled-in-minio"};
+bool is_disabled(const PolicySet* policies);
+
 // Whether a policy or a group can have this name.
 bool is_iam_name(std::string_view name);
 
@@ -42,6 +50,8 @@ class UserPolicies {
   // as ControlTables::put.
   Task<Status> put(std::string user_id, std::string name, std::string document, TimePoint deadline);
   Task<Status> remove(std::string user_id, std::string name, TimePoint deadline);  // kNotFound
+  // Of a user or a group. Errors: as ControlTables::put.
+  Task<Status> set_disabled(std::string id, bool disabled, TimePoint deadline);
 
  private:
   using Sets = std::unordered_map<std::string, std::shared_ptr<const PolicySet>>;  // by id

@@ -263,6 +263,8 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.available = SimRng(seed).split("available").chance(0.5) && !loses_data;
   knobs.encrypt = SimRng(seed).split("encrypt").chance(0.6) || only == "encrypt";
   knobs.versions = SimRng(seed).split("versions").chance(0.4) || only == "versions";
+  knobs.restore = SimRng(seed).split("restore").chance(0.15);
+  knobs.peers = SimRng(seed).split("peers").chance(0.15);
   draw_events(SimRng(seed).split("events"), only, knobs);
   draw_links(SimRng(seed).split("links"), only, knobs);
   draw_import(SimRng(seed).split("import"), only, knobs);
@@ -359,6 +361,8 @@ std::string Knobs::describe() const {
     text += fmt::format(", a scrub every {} s for {} min", scrub_interval.count(), scrub_minutes);
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (seek_max > Duration(0)) text += ", cold rows";
+  if (restore) text += ", a restore";
+  if (peers) text += ", listed peers";
   if (nat) text += ", two behind NAT";
   text += roles.describe();
   if (without_aes) text += fmt::format(", n{} lacks AES", *without_aes);

@@ -169,6 +169,9 @@ struct Knobs {
   // ever or goes bad: of what it took while it was alone there is no other copy.
   bool available = false;
   bool versions = false;  // and of one that keeps versions (versions_load.h)
+  bool restore = false;   // a bucket is restored (restore_load.h)
+  bool peers =
+      false;  // the first node asks the others before it founds a cluster, also after a wipe
   // The buckets have subscribers (events_load.h); among them a watcher; with too little room.
   bool events = false, watched = false, small_backlog = false;
   LinkKnobs links;

@@ -122,7 +122,8 @@ Task<Result<PeerMessage>> Incarnation::serve(NodeId, PeerMessage request) { co_r
 Task<Status> Incarnation::open_cluster() {
   ClusterOptions options;
   options.meta = meta();
-  options.has_seeds = !node_.config.seeds.empty();
+  options.has_seeds = !node_.config.seeds.empty() || !node_.founding_peers.empty();
+  options.founding_peers = node_.founding_peers;
   options.partitions = node_.place.partitions;
   options.disk_waits = &disk_waits_;
   options.level_pause = kSimLevelPause;
@@ -146,6 +147,7 @@ Task<Status> Incarnation::open_cluster() {
   }
   CO_TRY_STATUS(co_await storage_->open([this](const Error& error) { disk_failed(error); }));
   storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
+  storage_->objects().restorer().page_versions = 3;  // so that faults come between its pages
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());
   control_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->accounts().tables());

@@ -145,6 +145,7 @@ class SimNode {
   Duration erasure_pause = StorageTuning().erasure_pause;
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;
   bool has_aes = true;
+  std::vector<std::string> founding_peers;  // as ClusterOptions has them
   LinkSettings links;
   ImportSettings imports;
   Config config;

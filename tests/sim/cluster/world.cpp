@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/links_load.h"
 #include "tests/sim/cluster/operator.h"
 #include "tests/sim/cluster/recovery.h"
+#include "tests/sim/cluster/restore_load.h"
 #include "tests/sim/cluster/seeded_sodium.h"
 #include "tests/sim/cluster/sizes.h"
 #include "tests/sim/cluster/two_dead.h"
@@ -93,6 +94,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->in_service = nodes.back()->wanted = i < knobs.nodes;
     if (i == knobs.roles.arbiter) nodes.back()->config.role = NodeRole::kArbiter;
     if (i == knobs.roles.gateway) make_gateway(*nodes.back(), knobs.roles.cache_bytes);
+    for (size_t peer = 1; i == 0 && knobs.peers && peer < knobs.nodes; ++peer)
+      nodes.back()->founding_peers.push_back(fmt::format("n{}", peer));
     // Boxes that are bought later come with the newest.
     if (i >= knobs.nodes && knobs.has(Fault::kUpgrade)) nodes.back()->release = kSimNewestRelease;
     if (knobs.reclaim) nodes.back()->config.reclaim_delay = knobs.reclaim_delay;
@@ -263,6 +266,12 @@ bool World::form() {
       loop.run(first.objects().buckets().create(std::move(wanted), first.clock().after(10s)));
   if (!made) complain("no bucket can be made: " + to_string(made.error()));
   if (made) bucket = *made;
+  if (made && knobs.restore) {
+    restore_ = std::make_unique<RestoreLoad>(*this, SimRng(seed).split("ruin"));
+    const Status there = loop.run(restore_->set_up());
+    if (!there) complain("no bucket can be ruined: " + to_string(there.error()));
+    if (!there) return false;
+  }
   if (made && knobs.versions) {
     versions_ = std::make_unique<VersionsLoad>(*this, rng.split("versions"));
     Status there = loop.run(versions_->make_bucket());
@@ -298,6 +307,7 @@ void World::work(bool with_faults) {
   }
   for (size_t i = 0; available_ && i < knobs.clients; ++i) scope.spawn(available_->run());
   for (size_t i = 0; versions_ && i < knobs.clients; ++i) scope.spawn(versions_->run());
+  if (restore_) scope.spawn(restore_->run());
   if (links_) links_->spawn_clients(scope);
   if (import_) import_->spawn_clients(scope);
   Faults trouble(*this, rng.split("faults"));
@@ -447,6 +457,7 @@ void World::check_versions() {
 void World::check_sizes() {
   std::set<BucketId> with_versions;
   if (import_) with_versions = import_->with_versions();
+  if (restore_) with_versions.insert(restore_->bucket());
   if (versions_) with_versions.insert(versions_->bucket());
   for (size_t i = 0; links_ && i < links_->sites().size(); ++i)
     with_versions.insert(links_->sites()[i]->id);
@@ -461,6 +472,7 @@ void World::check_sizes() {
 void World::last_checks(ErasureLoad& erasure) {
   if (import_) import_->check();
   loop.run(look_at_everything());
+  if (good_ && restore_) restore_->check();
   if (good_ && links_) links_->check();
   if (good_) AtRest(*this).converge();
   if (good_) AtRest(*this).agree_on_cipher();
@@ -470,11 +482,12 @@ void World::last_checks(ErasureLoad& erasure) {
   if (good_ && links_) links_->check_rest();
   if (knobs.reclaim && good_) {
     AtRest(*this).reclaim(history.copies() + (links_ ? links_->copies() : 0) +
-                          (import_ ? import_->copies() : 0));
+                          (import_ ? import_->copies() : 0) + (restore_ ? restore_->copies() : 0));
     loop.run(look_at_everything());
     if (good_ && versions_) check_versions();
     if (good_ && links_) links_->check();
     if (good_ && import_) import_->check();
+    if (good_ && restore_) restore_->check();
   }
   if (good_) AtRest(*this).scrub();
   if (good_ && knobs.erasure.drawn) {

@@ -62,6 +62,7 @@ class EventsLoad;
 class ErasureLoad;
 class ImportLoad;
 class LinksLoad;
+class RestoreLoad;
 class VersionsLoad;
 class Operator;
 
@@ -145,6 +146,7 @@ class World {
   std::unique_ptr<EventsLoad> events_;        // likewise
   std::unique_ptr<LinksLoad> links_;          // likewise
   std::unique_ptr<ImportLoad> import_;        // likewise
+  std::unique_ptr<RestoreLoad> restore_;      // likewise
   bool good_ = true;
   uint64_t steps_ = 0;
   uint32_t epoch_ = 0;  // the newest that a node has adopted

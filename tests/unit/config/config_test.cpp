@@ -300,6 +300,17 @@ TEST_CASE("sizes, durations and addresses") {
   EXPECT_FALSE(parse_listen("127.0.0.1:70000"));
 }
 
+TEST_CASE("a time has its own zone, or the one that is asked for") {
+  constexpr int64_t kEve = 1'798'120'800'000;  // 2026-12-24 14:00 UTC
+  for (const char* text : {"2026-12-24 14:00", "2026-12-24T14:00:00Z", "2026-12-24 15:00 +01:00",
+                           "2026-12-24T08:30-0530", " 2026-12-24 14:00 utc"})
+    EXPECT(parse_time(text, true) == WallTime{kEve});
+  EXPECT(parse_time("2026-12-24T14:00:05.25Z") == WallTime{kEve + 5250});
+  for (const char* text : {"", "14:00", "2026-02-30", "2026-12-24 24:00", "24.12.2026",
+                           "2026-12-24 14", "2026-12-24 14:00 CET", "1969-01-01"})
+    EXPECT(!parse_time(text, true));
+}
+
 TEST_CASE("settings are changed where they stand, and every other line stays") {
   auto changed = [](std::string text, const std::vector<SettingValue>& values) {
     auto out = with_settings(std::move(text), "covey.toml", values);

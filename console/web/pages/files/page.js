@@ -10,6 +10,7 @@ import { queue } from "../../s3/upload-queue.js";
 import { button, empty, go, heads, icon, input, quiet, to, unreadable } from "../../ui/parts.js";
 import { filePanel } from "./file.js";
 import { iconOf } from "./preview.js";
+import { restorer } from "./restore.js";
 import { selection } from "./selection.js";
 import { uploader, uploadsView } from "./uploads.js";
 
@@ -32,7 +33,7 @@ export default function filesPage(params, signal) {
   const state = { begins: place.begins, when: localInput(at ?? now() - DAY_MS), form: null, searched: 0 };
   const versioning = load(() => versioningOf(bucket)), page = load(readPage);
   const changed = () => Promise.all([page.reload(), panel?.reload()]);
-  const chosen = selection(place, versioning, changed, signal), upload = uploader(place, signal);
+  const chosen = selection(place, versioning, changed, signal), upload = uploader(place, signal), restore = at && restorer(place, changed, signal);
   let panel = null, refresh = 0;
 
   async function readPage() {
@@ -74,7 +75,7 @@ export default function filesPage(params, signal) {
 
   const pastBand = () => h("div.band", icon("past", "moving"),
     h("span", h("strong", t("This is {folder} as it was on {date}.", { folder: nameOf(folder || bucket), date: date(at) })), " ", t("Versions that were deleted for good are missing.")),
-    h("span.line.end", button(t("Bring all of it back"), chosen.bringFolderBack), h("a.button.quiet", { href: to("files", { bucket, folder }) }, t("Return to now"))));
+    h("span.line.end", button(t("Bring all of it back"), chosen.bringFolderBack), restore.button(), h("a.button.quiet", { href: to("files", { bucket, folder }) }, t("Return to now"))));
 
   // A folder exists as soon as a file is in it, so the page only goes there.
   const folderForm = () => h("form.band", { onsubmit: () => go("files", { bucket, folder: folder + state.name.trim().replace(/\/*$/, "/") }) },
@@ -114,7 +115,7 @@ export default function filesPage(params, signal) {
         place.after && h("a", { href: to("files", { ...place, after: null }) }, t("Back to the first"))));
   }
 
-  const view = () => [head(), state.form === "past" && pastForm(), at && pastBand(),
+  const view = () => [head(), state.form === "past" && pastForm(), at && [pastBand(), restore.view()],
     h("div", { class: panel && "pair one" },
       h("div.list", upload.view(), uploadsView(), tools(), state.form === "folder" && folderForm(), chosen.view(page.value?.rows), list()), panel?.view())];
 

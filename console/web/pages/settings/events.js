@@ -1,6 +1,7 @@
 // The form of a bucket's rules for events. A rule keeps what the form cannot show.
 import { t } from "../../core/language.js";
 import { api } from "../../core/requests.js";
+import { may } from "../../core/session.js";
 import { h } from "../../core/view.js";
 import { readDocument, sendDocument, toXml } from "../../s3/client.js";
 import { button, choice, command, field, icon, input, remover, select } from "../../ui/parts.js";
@@ -49,6 +50,7 @@ function form(draft, { targets }) {
   const add = () => (draft.QueueConfigurations ??= []).push({ QueueArn: targets[0].arn, Events: ["s3:ObjectCreated:*"] });
   return [rows.length > 0 ? h("ul.stack", rows) : h("p.soft", t("No program is told when files change.")),
     targets.length > 0 ? button([icon("add"), t("Rule for events")], add)
+      : may("ManageEvents") ? h("p", h("a", { href: "#buckets" }, t("No target is open to your buckets. Add one below the list of buckets.")))
       : [h("p.soft", t("No target is open to your buckets. Who runs this cluster can add one on any box:")),
         command("covey event target add NAME --webhook URL --owner USER")]];
 }

@@ -7,7 +7,7 @@ import { may } from "../../core/session.js";
 import { h } from "../../core/view.js";
 import { fromXml, readDocument, s3, sendDocument, toXml } from "../../s3/client.js";
 import { beginParts, dropParts } from "../../s3/objects.js";
-import { button, choice, command, field, icon, input, remover, warning } from "../../ui/parts.js";
+import { button, choice, command, field, icon, input, quiet, remover, warning } from "../../ui/parts.js";
 import { quotaFields } from "../../ui/quota.js";
 import { events } from "./events.js";
 
@@ -117,6 +117,20 @@ const listed = (values, excepted) => (values ? [values].flat().join(", ") : t("a
 const publicRow = (one) => h("li.small.wraps", h("code", listed(one.Resource, one.NotResource).replaceAll("arn:aws:s3:::", "")), ": ",
   listed(one.Action, one.NotAction), one.Condition && ` (${t("under a condition")})`);
 
+// Makes the files of one folder public. The other kinds of public statements are only listed.
+function publicFolders(draft, open, use) {
+  const before = open.Resource.slice(0, -1), all = statementsOf(draft);
+  const isFolder = (one) => one.Sid?.startsWith("PublicPrefix") && allowsEverybody(one) && one.Resource.startsWith?.(before) && one.Resource.endsWith("*");
+  // In a policy these characters are patterns and variables.
+  const escaped = (text) => text.replace(/[*?$]/g, "$${$&}"), plain = (text) => text.replace(/\$\{([*?$])\}/g, "$1");
+  const row = (one) => h("li.title", { key: one }, h("label.line", t("Public if the name begins with"),
+    input({ prefix: plain(one.Resource.slice(before.length, -1)) }, "prefix", { required: true, pattern: "[^\\/].*", oninput: ({ target }) => (one.Resource = `${before}${escaped(target.value)}*`) })),
+    quiet(icon("delete"), use(all.filter((other) => other !== one)), { "aria-label": t("Remove this rule"), title: t("Remove this rule") }));
+  let number = 1;
+  while (all.some((one) => one.Sid === "PublicPrefix" + number)) ++number;
+  return { rows: h("ul.stack", all.filter(isFolder).map(row)), add: use([...all, { ...open, Sid: "PublicPrefix" + number, Resource: before + "public/*" }]) };
+}
+
 const policy = {
   title: () => t("Who may read"), action: "s3:GetBucketPolicy",
   async read(bucket) {
@@ -126,7 +140,7 @@ const policy = {
   write: (bucket, document) => (isEmpty(document) ? erase(bucket, "policy") : sendDocument("PUT", { bucket }, "policy", JSON.stringify(document))),
   form(draft, stored, bucket) {
     const open = { Sid: "PublicRead", Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: `arn:aws:s3:::${bucket}/*` };
-    const opens = (one) => allowsEverybody(one) && String(one.Action) === open.Action && String(one.Resource) === open.Resource && !one.Condition;
+    const opens = (one) => !one.Sid?.startsWith("PublicPrefix") && allowsEverybody(one) && String(one.Action) === open.Action && String(one.Resource) === open.Resource && !one.Condition;
     const others = statementsOf(draft).filter((one) => !opens(one)), isOpen = statementsOf(draft).some(opens);
     const use = (Statement) => () => {
       Object.assign(draft, { Version: draft.Version ?? "2012-10-17", Statement });
@@ -134,7 +148,7 @@ const policy = {
     };
     const byAcl = stored.isPublic && !statementsOf(stored.document).some(allowsEverybody), parts = others.filter(allowsEverybody);
     const isPartly = !isOpen && (byAcl || parts.length > 0), radio = { type: "radio", name: "read" };
-    const blocked = stored.RestrictPublicBuckets && t("Public access is blocked below.");
+    const folders = publicFolders(draft, open, use), blocked = stored.RestrictPublicBuckets && t("Public access is blocked below.");
     return [
       choice(t("Only users who were let in"), t("The page of each user lets that user in."), !isOpen && !isPartly,
         use(others.filter((one) => !allowsEverybody(one))), { ...radio, disabled: byAcl && isPartly }),
@@ -142,6 +156,7 @@ const policy = {
       choice(t("Everybody, without a key"), stored.BlockPublicPolicy || blocked ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
         { ...radio, disabled: stored.BlockPublicPolicy }),
       isOpen && !blocked && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
+      !isOpen && [folders.rows, !stored.BlockPublicPolicy && h("p", button([icon("add"), t("Make a folder public")], folders.add))],
       parts.length > 0 && [warning(t("The policy allows this to everybody, without a key:")), h("ul", parts.map(publicRow))],
       byAcl && warning(t("The bucket's ACL allows something to everybody. To end that, block all public access below.")),
     ];

@@ -18,9 +18,9 @@ async function readStatement({ policy, statement }, user, bucket) {
   return [JSON.parse(text).Statement].flat()[statement - 1];
 }
 
-async function ask(user, { action, resource }) {
+async function ask(user, { action, resource, key }) {
   const [bucket, ...rest] = resource.trim().replace(/^(s3:\/\/|arn:aws:s3:::|\/)/, "").split("/"), path = rest.join("/");
-  const question = { user: user.user_id, action, resource: path ? `${bucket}/${path}` : bucket };
+  const question = { ...(key ? { key } : { user: user.user_id }), action, resource: path ? `${bucket}/${path}` : bucket };
   if (action.startsWith("s3:ListBucket")) Object.assign(question, { resource: bucket, with: { "s3:prefix": path } });
   // People ask about a folder, but policies speak of the files in it.
   else if (/^s3:(Get|Put|Delete)Object/.test(action) && /(^|\/)$/.test(path)) question.resource = `${bucket}/${path}any-file`;
@@ -44,8 +44,8 @@ function steps({ allowed, policy, reason }, name) {
   return h("ol.why", questions.map((question, i) => h("li", { class: i > last && "unasked" }, h("span.soft", i + 1), h("span", question), answer(i))));
 }
 
-export function explainer(user, params, buckets) {
-  const form = { action: params.action ?? "s3:PutObject", resource: params.resource ?? "" }, { name } = user;
+export function explainer(user, params, buckets, keys) {
+  const form = { action: params.action ?? "s3:PutObject", resource: params.resource ?? "", key: "" }, { name } = user;
   let answer = null;
   const begin = () => {
     const asked = { ...form };
@@ -55,14 +55,16 @@ export function explainer(user, params, buckets) {
 
   const verdict = (value) => [
     h("p.verdict", { class: value.allowed ? "well" : "broken" }, value.allowed ? t("Yes.") : t("No.")), h("p", reasonOf(value, name)),
-    value.question.resource && steps(value, name), value.by && details(t("The statement that decides"), h("pre.json", pretty(value.by))),
+    value.question.resource && !value.question.key && steps(value, name), value.by && details(t("The statement that decides"), h("pre.json", pretty(value.by))),
     h("p.soft.small", h("code", value.question.action, " ", value.question.resource), h("br"), t("Locks, quotas and conditions on the sender's address are not part of this answer."))];
 
   function view() {
     const actions = { [form.action]: form.action, "s3:PutObject": t("write to"), "s3:GetObject": t("read"), "s3:DeleteObject": t("delete"), "s3:ListBucket": t("look into") };
+    const limited = (keys.value ?? []).filter((key) => key.policy || key.state !== "active" || key.access_key === form.key);
     return h("section.sheet.stack",
       h("form.ask", { onsubmit: begin }, h("label.line", t("May {name}", { name }), select(form, "action", Object.entries(actions).sort())),
         input(form, "resource", { class: "mono", required: true, list: "bucket-names", placeholder: t("bucket/folder/file"), "aria-label": t("Bucket and file") }),
+        limited.length > 0 && select(form, "key", [["", t("with a key without limits")], ...limited.map((key) => [key.access_key, t("with {key}", { key: key.access_key })])], { "aria-label": t("Access key") }),
         h("datalist", { id: "bucket-names" }, (buckets.value ?? []).slice(0, 200).map((bucket) => h("option", bucket.name + "/"))), h("button.first", t("Ask"))),
       h("div.stack", { "aria-live": "polite" }, answer?.error ? failure(answer.error) : answer?.value && verdict(answer.value)));
   }

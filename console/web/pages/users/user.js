@@ -1,30 +1,16 @@
 // One user: rights, keys, buckets, groups, quota and sessions.
-import { date, t } from "../../core/language.js";
-import { accessKey, api } from "../../core/requests.js";
+import { t } from "../../core/language.js";
+import { api } from "../../core/requests.js";
 import { may, session } from "../../core/session.js";
 import { action, load } from "../../core/tasks.js";
 import { h } from "../../core/view.js";
-import { button, command, failure, go, icon, outcome, plainHttpNote, quiet, say, section, select, submit, to } from "../../ui/parts.js";
+import { button, go, outcome, quiet, say, section, select, submit, to, warning } from "../../ui/parts.js";
 import { quotaFields } from "../../ui/quota.js";
 import { explainer } from "./explain.js";
 import { memberships, sessionSection } from "./holders.js";
 import { iam, iamList, policiesOf, takePolicy } from "./iam.js";
+import { keySection } from "./keys.js";
 import { policySection } from "./policies.js";
-
-function keySection(user) {
-  const keys = load(async () => (await api("keys")).filter((key) => key.user_id === user.user_id)), act = action(keys.reload);
-  let made = null;
-  const make = () => act.run(async () => (made = await api("create-key", { name: user.name, user: user.user_id })));
-  const askDelete = (key) => act.ask(key === accessKey() ? t("You are signed in with this key. Deleting it signs you out.") : t("Programs, sessions and shared links that use {key} stop working.", { key }),
-    t("Delete the key"), () => iam("DeleteAccessKey", { UserName: user.name, AccessKeyId: key }).then(() => made?.access_key === key && (made = null)));
-  const row = ({ access_key: key, created_ms: created }) => h("li.title", { key },
-    h("span.line", h("code", key), h("span.soft.small", t("made on {date}", { date: date(created) }))), quiet(t("Delete"), () => askDelete(key)));
-  return () => section(t("Keys"),
-    made && h("div.sheet.stack", { role: "status" }, h("h3", t("Copy the secret now. It is not shown again.")),
-      command(made.access_key, t("Access key")), command(made.secret_key, t("Secret")), plainHttpNote()),
-    failure(keys.error), h("ul", keys.value?.map(row)), keys.value?.length === 0 && h("p.soft", t("The user needs a key to sign in.")), outcome(act),
-    may("ManageUsers") && button([icon("key"), t("New key")], make, { "aria-disabled": act.busy }));
-}
 
 // `covey bucket allow`.
 function bucketSection(user, buckets, changed) {
@@ -52,6 +38,14 @@ function quotaSection(user) {
   return () => section(t("Quota"), h("form.stack", { onsubmit: save }, quotaFields(quota, user), outcome(act), may("SetQuota") && submit(t("Change the quota"), act)));
 }
 
+function stateSection(user, changed) {
+  const act = action(changed);
+  const set = async (disabled) => (user.disabled = (await api("disable-user", { user: user.user_id, disabled })).disabled);
+  const ask = () => act.ask(t("No key and no session of this user works until you enable the user again."), t("Disable"), () => set(true));
+  return () => may("ManageUsers") && user.user_id !== session.me.user_id && section(t("Access"), outcome(act),
+    user.disabled ? button(t("Enable the user"), () => act.run(() => set(false))) : button(t("Disable the user"), ask));
+}
+
 // The keys go first: if a later step fails, no key is left that has lost a denying policy.
 async function removeUser(holder, id) {
   const UserName = holder.name;
@@ -67,12 +61,12 @@ async function removeUser(holder, id) {
 
 export function userPanel(user, params, lists) {
   const holder = { kind: "User", name: user.name }, buckets = load(async () => (may("ListBuckets") ? api("buckets") : []));
-  const explain = explainer(user, params, buckets), policies = policySection(holder, explain.reload);
+  const keys = keySection(user, buckets, () => explain.reload()), explain = explainer(user, params, buckets, keys.keys), policies = policySection(holder, explain.reload);
   return {
     name: user.name,
     remove: user.user_id !== session.me.user_id && (() => removeUser(holder, user.user_id)),
-    top: () => may("ExplainAccess") && explain.view(),
-    sections: [keySection(user), bucketSection(user, buckets, explain.reload), policies.view, memberships(holder, lists.group, explain.reload),
-      quotaSection(user), sessionSection(user.user_id, policies.reload)],
+    top: () => [user.disabled && warning(t("This user is disabled.")), may("ExplainAccess") && explain.view()],
+    sections: [keys.view, bucketSection(user, buckets, explain.reload), policies.view, memberships(holder, lists.group, explain.reload),
+      quotaSection(user), sessionSection(user.user_id, policies.reload), stateSection(user, () => Promise.all([policies.reload(), explain.reload()]))],
   };
 }

@@ -40,6 +40,8 @@ covey_journal_size: 200M
 covey_watchdog: 15s
 
 covey_users: []
+covey_cluster_file: ""
+covey_cluster_secrets: {}
 covey_credentials: "{{ inventory_dir }}/credentials"
 
 covey_patience: 600

@@ -145,6 +145,14 @@ argument_specs:
             type: list
             elements: str
             description: Buckets that are made for this user.
+      covey_cluster_file:
+        type: str
+        default: ""
+        description: A file for `covey apply`, on the machine that runs Ansible.
+      covey_cluster_secrets:
+        type: dict
+        default: {}
+        description: The secrets that this file refers to as { file = "NAME" }, by NAME.
       covey_credentials:
         type: path
         description: The folder on the machine that runs Ansible which gets a file of access keys for each user.

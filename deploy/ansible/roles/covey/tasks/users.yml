@@ -1,4 +1,4 @@
-# Makes the users of covey_users who do not exist yet, and their buckets. Runs on one box.
+# Makes the users of covey_users who do not exist yet, and their buckets, then applies the cluster file. Runs on one box.
 - name: List the users
   ansible.builtin.command: covey user list --json
   register: covey_known
@@ -54,3 +54,7 @@
   vars:
     covey_keys: "{{ covey_lists.results[0].stdout | from_json | items2dict('name', 'access_key') }}"
   changed_when: true
+
+- name: Apply the cluster file
+  ansible.builtin.include_tasks: apply.yml
+  when: covey_cluster_file | length > 0

@@ -1,0 +1,28 @@
+#!/bin/sh
+# Fails if fewer pods would leave out a node that still holds data. NAME: of the StatefulSet. PEERS: the hosts that stay.
+set -eu
+
+members=
+replicas=0
+for host in $PEERS; do
+  replicas=$((replicas + 1))
+  [ -n "$members" ] || members=$(curl --fail --silent --max-time 10 "http://$host:3909/health/members") || members=
+done
+
+if [ -z "$members" ]; then
+  # An upgrade may be what mends the cluster, so it is refused only if it takes a pod away.
+  getent hosts "$NAME-$replicas.$NAME-nodes" >/dev/null || exit 0
+  echo "No node can say whether $NAME-$replicas still holds data. Keep the number of replicas until covey status is healthy."
+  exit 1
+fi
+
+leaving=
+for member in $members; do
+  number=${member#"$NAME"-}
+  case $number in *[!0-9]*) continue ;; esac
+  [ "$number" -lt "$replicas" ] || leaving="$leaving $member"
+done
+[ -n "$leaving" ] || exit 0
+echo "These nodes still hold data:$leaving. Move it to the others first:"
+echo "  kubectl exec -it $NAME-0 -- covey node remove$leaving"
+exit 1

@@ -1,0 +1,363 @@
+// The sections policy, group and user: the rows of IAM.
+#include <fmt/format.h>
+
+#include "admin/policies_api.h"
+#include "features/apply/sections/section.h"
+#include "s3gw/http/header_text.h"
+#include "store/objects/quotas/quotas.h"
+#include "store/policy/context.h"
+
+namespace covey {
+namespace {
+
+// Of policies and groups, which at AWS belong to the account of whoever makes them.
+constexpr const char* kFileAccount = "000000000000";
+constexpr int kFilePolicyVersionsMax = 5;
+constexpr size_t kFileOwnPoliciesMax = 9;  // one more is left for disabling, or ending sessions
+
+// An account is given by its user, if it has one: it follows from the user's id.
+Doc identity_fields(const Inventory& inventory, const rows::IamRow& row,
+                    const std::string& usual_account) {
+  const std::string account =
+      row.account() == usual_account ? "" : inventory.users.label_of_account(row.account());
+  return {{"path", row.path()}, {"account", account}};
+}
+
+Status check_identity(const Inventory& inventory, IamKind kind, const EntryChange& change) {
+  if (!change.is_new) return {};
+  const std::string path = change.text("path"), account = change.text("account");
+  if (!path.starts_with('/') || !path.ends_with('/') || !is_word(path, "/+=,.@_-", 512))
+    return wrong_field("path", "a path begins and ends with /");
+  if (!account.empty() && inventory.users.account_named(account).empty())
+    return wrong_field("account", "an account is a user's name, or has 12 digits");
+  if (kind == IamKind::kUser) return {};
+  if (!is_iam_name(change.name))
+    return wrong_field("", "the name has 1 to 128 letters, digits and characters of +=,.@_-");
+  if (const IamRef other = inventory.core.accounts.iam().find(kind, change.name))
+    return wrong_field("",
+                       "the cluster has " + other->name() + ": write the name in that letter case");
+  return {};
+}
+
+// IAM does not tell names apart by their letter case.
+Status check_one_case(const Doc& entries, const std::string& name) {
+  for (const auto& [other, fields] : entries.items())
+    if (other != name && lower(other) == lower(name))
+      return wrong_field("",
+                         "only its letter case tells it from " + other + ": choose another name");
+  return {};
+}
+
+rows::IamRow new_identity(const Inventory& inventory, const EntryChange& change, std::string id,
+                          const std::string& account) {
+  rows::IamRow row;
+  row.set_id(std::move(id)), row.set_name(change.name), row.set_path(change.text("path"));
+  row.set_account(change["account"] == "" ? account
+                                          : inventory.users.account_named(change["account"]));
+  row.set_created_ms(change.created_ms);
+  return row;
+}
+
+Status check_user_document(std::string_view field, const std::string& document) {
+  const Result<Policy> policy = Policy::read(document);
+  const Status good = policy ? check_user_policy(*policy) : tl::unexpected(policy.error());
+  if (!good) return wrong_field(field, good.error().message);
+  return {};
+}
+
+// ---- policies
+
+LiveEntries read_policies(Inventory& inventory) {
+  const Iam& iam = inventory.core.accounts.iam();
+  LiveEntries all;
+  for (const IamRef& row : iam.list(IamKind::kPolicy)) {
+    Doc fields = identity_fields(inventory, *row, kFileAccount);
+    fields["document"] = compact_document(iam.document(iam_arn(IamKind::kPolicy, *row)));
+    fields["description"] = row->description();
+    all[row->name()] = {std::move(fields), row->created_ms()};
+  }
+  return all;
+}
+
+Status check_policy_entry(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
+  TRY_STATUS(check_identity(inventory, IamKind::kPolicy, change));
+  if (change.is_new) {
+    TRY_STATUS(check_one_case(cluster.at("policy"), change.name));
+  }
+  return change.differs("document") ? check_user_document("document", change["document"])
+                                    : Status();
+}
+
+Task<Status> write_policy_entry(const Inventory& inventory, const EntryChange& change) {
+  Iam& iam = inventory.core.accounts.iam();
+  const IamRef old = iam.find(IamKind::kPolicy, change.name);
+  rows::IamRow row =
+      old ? *old
+          : new_identity(inventory, change, id_from_name("policy/" + change.name), kFileAccount);
+  row.set_description(change.text("description"));
+  row.set_updated_ms(inventory.core.clock.wall_now().ms);
+  if (change.differs("document")) {
+    if (row.versions_size() >= kFilePolicyVersionsMax) row.mutable_versions()->DeleteSubrange(0, 1);
+    row.clear_document();
+    row.set_last_version(row.last_version() + 1), row.set_version(row.last_version());
+    rows::IamRow::Version& version = *row.add_versions();
+    version.set_number(row.version()), version.set_created_ms(row.updated_ms());
+    version.set_document(change.text("document"));
+  }
+  co_return co_await iam.put(IamKind::kPolicy, std::move(row), inventory.core.soon());
+}
+
+Task<Status> remove_policy_entry(const Inventory& inventory, std::string name) {
+  return inventory.core.accounts.iam().remove(IamKind::kPolicy, std::move(name),
+                                              inventory.core.soon());
+}
+
+Task<Result<std::string>> why_policy_kept(const Inventory& inventory, std::string name) {
+  const Iam& iam = inventory.core.accounts.iam();
+  for (const std::string& id : iam.linked(Iam::Link::kPolicy, policy_arn(iam, name)))
+    if (const std::string label = inventory.users.label_of(id); label.starts_with("role/"))
+      co_return label + " has it";
+  co_return std::string();
+}
+
+// ---- the policies of a group or a user
+
+// A ready-made policy is given as `covey policy set` gives it: as a copy under its own name.
+bool is_ready_copy(const Iam& iam, const std::string& name, const std::string& document) {
+  return policy_arn(iam, name).starts_with(kAwsPolicy) &&
+         document == compact_document(ready_made_policy(name));
+}
+
+bool is_reserved_policy(const std::string& name) {
+  return name == kRevocationPolicy || std::ranges::count(kDisabledPolicies, name) > 0;
+}
+
+Doc held_policies(Accounts& accounts, const std::string& id) {
+  std::set<std::string> names;
+  Doc documents = Doc::object();
+  for (const std::string& arn : accounts.iam().links(Iam::Link::kPolicy, id))
+    names.insert(policy_label(accounts.iam(), arn));
+  const auto own = accounts.policies().own(id);
+  for (const auto& [name, policy] : own ? *own : PolicySet()) {
+    const std::string document =
+        compact_document(accounts.policies().document(id, name).value_or(""));
+    if (is_ready_copy(accounts.iam(), name, document))
+      names.insert(name);
+    else if (!is_reserved_policy(name))
+      documents[name] = document;
+  }
+  return {
+      {"policies", names}, {"inline_policies", documents}, {"disabled", is_disabled(own.get())}};
+}
+
+Status check_held_policies(const Doc& cluster, EntryChange& change) {
+  std::set<std::string> names;
+  auto is_ready = [&cluster](const std::string& name) {
+    return !cluster.at("policy").contains(name) && !ready_made_policy(name).empty();
+  };
+  for (const std::string name : change["policies"]) {
+    const std::string last = name.substr(name.rfind('/') + 1);
+    names.insert(is_ready(last) ? last : name);
+  }
+  Doc documents = Doc::object();
+  for (const auto& [name, document] : change["inline_policies"].items()) {
+    if (is_ready(name) && document == compact_document(ready_made_policy(name))) {
+      names.insert(name);
+      continue;
+    }
+    documents[name] = document;
+    if (document == change.before.at("inline_policies").value(name, "")) continue;
+    if (!is_iam_name(name) || is_reserved_policy(name))
+      return wrong_field("inline_policies", name + " cannot be the name of a policy");
+    TRY_STATUS(check_user_document("inline_policies", document));
+  }
+  for (const std::string& name : names)
+    if (is_ready(name) && documents.contains(name))
+      return wrong_field("inline_policies", name + " is a ready-made policy: choose another name");
+  change.after["policies"] = names, change.after["inline_policies"] = documents;
+  const size_t own = documents.size() + static_cast<size_t>(std::ranges::count_if(names, is_ready));
+  if (own > kFileOwnPoliciesMax &&
+      (change.differs("policies") || change.differs("inline_policies")))
+    return wrong_field("policies",
+                       "give at most 9 inline and ready-made policies; those with a "
+                       "section [policy.NAME] do not count");
+  return {};
+}
+
+// It adds before it removes: a user without any policy may do more than one with a strict policy.
+Task<Status> write_held_policies(const AdminCore& core, std::string id, const EntryChange& change) {
+  Iam& iam = core.accounts.iam();
+  UserPolicies& policies = core.accounts.policies();
+  if (change.differs("disabled") && change.flag("disabled")) {
+    CO_TRY_STATUS(co_await policies.set_disabled(id, true, core.soon()));
+  }
+  auto own = change["inline_policies"].get<std::map<std::string, std::string>>();
+  const std::vector<std::string> attached = iam.links(Iam::Link::kPolicy, id);
+  std::set<std::string> arns;
+  for (const std::string name : change["policies"]) {
+    const std::string arn = policy_arn(iam, name);
+    const bool is_attached = std::ranges::count(attached, arn) > 0;
+    if (!is_attached && arn.starts_with(kAwsPolicy) && arn != name) {
+      own.emplace(name, ready_made_policy(name));
+      continue;
+    }
+    arns.insert(arn);
+    if (!is_attached) {
+      CO_TRY_STATUS(co_await iam.add(Iam::Link::kPolicy, id, arn, core.soon()));
+    }
+  }
+  for (const auto& [name, document] : own) {
+    if (compact_document(policies.document(id, name).value_or("")) == compact_document(document))
+      continue;
+    CO_TRY_STATUS(co_await policies.put(id, name, document, core.soon()));
+  }
+  for (const std::string& arn : attached) {
+    if (arns.contains(arn)) continue;
+    CO_TRY_STATUS(co_await iam.cut(Iam::Link::kPolicy, id, arn, core.soon()));
+  }
+  const auto held = policies.own(id);
+  const PolicySet before = held ? *held : PolicySet();
+  for (const auto& [name, policy] : before) {
+    if (own.contains(name) || is_reserved_policy(name)) continue;
+    CO_TRY_STATUS(co_await policies.remove(id, name, core.soon()));
+  }
+  if (!change.differs("disabled") || change.flag("disabled")) co_return Status();
+  co_return co_await policies.set_disabled(id, false, core.soon());
+}
+
+// ---- groups
+
+LiveEntries read_groups(Inventory& inventory) {
+  LiveEntries all;
+  for (const IamRef& row : inventory.core.accounts.iam().list(IamKind::kGroup)) {
+    Doc fields = identity_fields(inventory, *row, kFileAccount);
+    fields.update(held_policies(inventory.core.accounts, row->id()));
+    all[row->name()] = {std::move(fields), row->created_ms()};
+  }
+  return all;
+}
+
+Status check_group(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
+  TRY_STATUS(check_identity(inventory, IamKind::kGroup, change));
+  if (change.is_new) {
+    TRY_STATUS(check_one_case(cluster.at("group"), change.name));
+  }
+  return check_held_policies(cluster, change);
+}
+
+Task<Status> write_group(const Inventory& inventory, const EntryChange& change) {
+  Iam& iam = inventory.core.accounts.iam();
+  const IamRef old = iam.find(IamKind::kGroup, change.name);
+  const rows::IamRow row =
+      old ? *old
+          : new_identity(inventory, change, id_from_name("group/" + change.name), kFileAccount);
+  if (!old) {
+    CO_TRY_STATUS(co_await iam.put(IamKind::kGroup, row, inventory.core.soon()));
+  }
+  co_return co_await write_held_policies(inventory.core, row.id(), change);
+}
+
+Task<Status> remove_identity(const AdminCore& core, IamKind kind, std::string name) {
+  const IamRef row = core.accounts.iam().find(kind, name);
+  if (!row) co_return Status();
+  co_return co_await core.accounts.erase(kind, row, core.clock.after(std::chrono::seconds(30)));
+}
+
+Task<Status> remove_group(const Inventory& inventory, std::string name) {
+  return remove_identity(inventory.core, IamKind::kGroup, std::move(name));
+}
+
+// ---- users
+
+std::set<std::string> groups_of_user(const Iam& iam, const std::string& id) {
+  std::set<std::string> names;
+  for (const std::string& name : iam.links(Iam::Link::kGroup, id))
+    if (const IamRef group = iam.find(IamKind::kGroup, name)) names.insert(group->name());
+  return names;
+}
+
+LiveEntries read_users(Inventory& inventory) {
+  const Iam& iam = inventory.core.accounts.iam();
+  LiveEntries all;
+  for (const auto& [id, name] : inventory.users.names()) {
+    const std::string label = inventory.users.label_of(id);
+    const Quota quota = inventory.sources.quotas.of_user(id);
+    Doc fields = held_policies(inventory.core.accounts, id);
+    fields["id"] = id == id_from_name(label) ? "" : id;
+    fields["name"] = name == label ? "" : name;
+    fields["groups"] = groups_of_user(iam, id);
+    fields["quota"] = limit_value(quota.bytes),
+    fields["quota_objects"] = limit_value(quota.objects);
+    const IamRef row = iam.find(IamKind::kUser, id);
+    if (row)
+      fields.update(identity_fields(inventory, *row, account_of(id))),
+          fields["minio_root"] = inventory.users.label_of(row->minio_root());
+    if (row && row->tags_size() > 0) inventory.left_out.push_back("the tags of user " + label);
+    all[label] = {std::move(fields), row ? row->created_ms() : 0};
+  }
+  for (const IamRef& role : iam.list(IamKind::kRole))
+    if (role->name() != kSsoRole) inventory.left_out.push_back("role " + role->name());
+  for (const IamRef& provider : iam.list(IamKind::kProvider))
+    inventory.left_out.push_back("identity provider " + provider->name());
+  return all;
+}
+
+Status check_user(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
+  const UserLabels& users = inventory.users;
+  if (change.name.starts_with("role/")) return wrong_field("", "a file cannot set a role");
+  if (change.is_new && users.is_ambiguous(change.name) && change["id"] == "")
+    return wrong_field("", "several users have this name: add the id, which covey user list shows");
+  const std::string id = users.id_of(change.name);
+  if (users.label_of(id) != change.name)
+    return wrong_field("id", "that is the id of user " + users.label_of(id));
+  for (const std::string& text : {change.name, change.text("name"), id})
+    if (change.is_new && (text.size() > 128 || std::ranges::any_of(text, is_control)))
+      return wrong_field("", "a name or an id is one line of at most 128 bytes");
+  if (change.is_new && id.find(' ') != std::string::npos)
+    return wrong_field("id", "an id has no spaces");
+  TRY_STATUS(check_identity(inventory, IamKind::kUser, change));
+  return check_held_policies(cluster, change);
+}
+
+Task<Status> write_user_entry(const Inventory& inventory, const EntryChange& change) {
+  const AdminCore& core = inventory.core;
+  Iam& iam = core.accounts.iam();
+  const std::string id = inventory.users.id_of(change.name);
+  if (change.is_new) {
+    rows::IamRow row = new_identity(inventory, change, id, account_of(id));
+    if (change["name"] != "") row.set_name(change.text("name"));
+    row.set_minio_root(inventory.users.id_of(change["minio_root"]));
+    CO_TRY_STATUS(co_await iam.put(IamKind::kUser, std::move(row), core.soon()));
+  }
+  const std::set<std::string> before = groups_of_user(iam, id);
+  for (const std::string group : change["groups"]) {
+    if (before.contains(group)) continue;
+    CO_TRY_STATUS(co_await iam.add(Iam::Link::kGroup, id, group, core.soon()));
+  }
+  CO_TRY_STATUS(co_await write_held_policies(core, id, change));
+  for (const std::string& group : before) {
+    if (has_item(change["groups"], group)) continue;
+    CO_TRY_STATUS(co_await iam.cut(Iam::Link::kGroup, id, group, core.soon()));
+  }
+  const Quota quota{change.limit("quota"), change.limit("quota_objects")};
+  if (quota == inventory.sources.quotas.of_user(id)) co_return Status();
+  co_return co_await inventory.sources.quotas.set_user(id, quota, core.soon());
+}
+
+Task<Status> remove_user(const Inventory& inventory, std::string name) {
+  const std::string id = inventory.users.id_of(name);
+  const Quota none;
+  if (inventory.sources.quotas.of_user(id)) {
+    CO_TRY_STATUS(co_await inventory.sources.quotas.set_user(id, none, inventory.core.soon()));
+  }
+  co_return co_await remove_identity(inventory.core, IamKind::kUser, id);
+}
+
+}  // namespace
+
+const Section kPolicySection{read_policies, check_policy_entry, write_policy_entry,
+                             remove_policy_entry, why_policy_kept};
+const Section kGroupSection{read_groups, check_group, write_group, remove_group};
+const Section kUserSection{read_users, check_user, write_user_entry, remove_user};
+
+}  // namespace covey

@@ -1,0 +1,91 @@
+// The section key.
+#include "admin/key_policy.h"
+#include "admin/policies_api.h"
+#include "features/apply/sections/section.h"
+#include "s3gw/http/header_text.h"
+#include "store/objects/users/key_terms.h"
+
+namespace covey {
+namespace {
+
+LiveEntries read_keys(Inventory& inventory) {
+  LiveEntries all;
+  for (const AccessKey& key : inventory.core.accounts.users().list()) {
+    const KeyTerms terms = terms_of(key);
+    const bool has_own_name = key.display_name != inventory.users.names().at(key.user_id);
+    all[key.access_key] = {{{"user", inventory.users.label_of(key.user_id)},
+                            {"secret", key.secret_key},
+                            {"name", has_own_name ? key.display_name : ""},
+                            {"minio_root", inventory.users.label_of(terms.minio_root)},
+                            {"create_buckets", key.create_buckets},
+                            {"policy", compact_document(terms.policy)},
+                            {"expires", number_value(static_cast<uint64_t>(terms.ends.ms))},
+                            {"disabled", terms.disabled},
+                            {"label", terms.label},
+                            {"description", terms.description}},
+                           key.created.ms};
+  }
+  return all;
+}
+
+Status check_key(const Inventory&, const Doc& cluster, EntryChange& change) {
+  if (const Status good = check_access_key(change.name, change.text("secret")); !good)
+    return wrong_field("secret", good.error().message);
+  if (!cluster.at("user").contains(change.text("user")))
+    return wrong_field("user", "a key needs a user who has a section [user.NAME], or exists");
+  for (const char* field : {"name", "label", "description"}) {
+    const std::string text = change.text(field);
+    if (change.differs(field) &&
+        (text.size() > kKeyDescriptionBytesMax || std::ranges::any_of(text, is_control)))
+      return wrong_field(field, std::string(field) + " is one line of at most 256 bytes");
+  }
+  // `buckets` is only another way to write a policy.
+  const std::vector<std::string> buckets = std::exchange(change.after["buckets"], Doc::array());
+  if (buckets.empty() && (!change.differs("policy") || change["policy"] == "")) return {};
+  if (!buckets.empty() && (change["policy"] == "" || !change.differs("policy")))
+    return wrong_field("buckets", "buckets needs a policy: readonly, readwrite or writeonly");
+  const auto document = key_policy(change["policy"], buckets);
+  if (!document) return wrong_field("policy", document.error().message);
+  change.after["policy"] = compact_document(*document);
+  return {};
+}
+
+Task<Status> write_key_entry(const Inventory& inventory, const EntryChange& change) {
+  const AdminCore& core = inventory.core;
+  KeyUsers& keys = core.accounts.users();
+  const std::optional<AccessKey> old = keys.find(change.name);
+  AccessKey key =
+      old.value_or(AccessKey{.access_key = change.name, .created = {change.created_ms}});
+  KeyTerms terms = terms_of(key);
+  if (!old) {
+    key.user_id = inventory.users.id_of(change["user"]);
+    const IamRef user = core.accounts.iam().find(IamKind::kUser, key.user_id);
+    key.display_name = change.text("name");
+    if (key.display_name.empty())
+      key.display_name = user ? user->name() : core.names.name_of(key.user_id);
+    terms.minio_root = inventory.users.id_of(change["minio_root"]);
+  }
+  key.secret_key = change.text("secret"), key.create_buckets = change.flag("create_buckets");
+  terms.policy = change.text("policy"), terms.disabled = change.flag("disabled");
+  terms.ends = {static_cast<int64_t>(change.number("expires"))};
+  terms.label = change.text("label"), terms.description = change.text("description");
+  set_terms(key, std::move(terms));
+  if (!old) co_return co_await keys.put(std::move(key), core.soon());
+  // Whoever had the old secret may have made sessions with it.
+  if (change.differs("secret")) {
+    const std::string revocation = session_revocation(core.clock.wall_now());
+    CO_TRY_STATUS(co_await core.accounts.policies().put(key.user_id, kRevocationPolicy, revocation,
+                                                        core.soon()));
+  }
+  co_return co_await keys.change(std::move(key), core.soon());
+}
+
+Task<Status> remove_key(const Inventory& inventory, std::string name) {
+  return inventory.core.accounts.users().remove(std::move(name), inventory.core.soon());
+}
+
+}  // namespace
+
+const Section kKeySection{read_keys, check_key, write_key_entry, remove_key};
+
+}  // namespace covey

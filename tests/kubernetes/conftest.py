@@ -1,0 +1,25 @@
+import os
+import sys
+
+import pytest
+
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "cluster"))
+from control_plane import ControlPlane, Release
+from pod_runner import PodRunner
+
+
+@pytest.fixture(scope="session")
+def plane(tmp_path_factory):
+    with ControlPlane(tmp_path_factory.mktemp("control-plane")) as made:
+        yield made
+
+
+@pytest.fixture
+def release(plane):
+    return Release(plane)
+
+
+@pytest.fixture
+def runner(release, tmp_path):
+    with PodRunner(release, tmp_path) as made:
+        yield made
