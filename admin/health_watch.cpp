@@ -91,7 +91,10 @@ std::string HealthWatch::info_for_mc() const {
 
 Task<HttpResponse> HealthWatch::answer(std::string what, bool in_detail) {
   if (what == "live") co_return text_reply(200, "ok\n");
-  if (what == "members" && in_detail) co_return list_members();
+  if (what == "members" && in_detail) {
+    (void)co_await look();  // a node may have handed its data over a moment ago
+    co_return list_members();
+  }
   if (what != "spare") co_return answer_of_this_node(what, in_detail);
   // Old numbers of distant nodes do not show that this one can be spared.
   const TimePoint before = std::exchange(asks_all_until_, clock_.after(std::chrono::minutes(1)));

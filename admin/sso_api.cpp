@@ -117,7 +117,7 @@ Task<Status> SsoApi::make_role() {
   if (core_.accounts.iam().find(IamKind::kRole, kSsoRole)) co_return Status();
   const WallTime now = core_.clock.wall_now();
   rows::IamRow role;
-  role.set_id(KeyUsers::generate(kSsoRole, now).user_id);
+  role.set_id(kSsoRoleId);
   role.set_name(kSsoRole), role.set_path("/"), role.set_account(account_of(role.id()));
   role.set_created_ms(now.ms), role.set_session_max_s(kSsoRoleSeconds);
   role.set_document(kTrustNobody);

@@ -98,6 +98,11 @@ Command Command::required() {
   return *this;
 }
 
+Command Command::not_empty() {
+  last_->check([](const std::string& value) { return value.empty() ? "its value is empty" : ""; });
+  return *this;
+}
+
 Command Command::one_of(std::vector<std::string> choices) {
   last_->check(CLI::IsMember(std::move(choices)));
   return *this;

@@ -67,6 +67,7 @@ class Command {
 
   // These concern the option that was added last.
   Command required();
+  Command not_empty();  // where an unset variable of the shell would lift a limit
   Command one_of(std::vector<std::string> choices);
   Command excludes(const char* other_option);
 

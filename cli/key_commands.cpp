@@ -67,6 +67,9 @@ Result<api::KeyPair> make_key(const Cli& cli, const api::NewKey& request) {
 Exit run_key_create(const Cli& cli, const KeyOptions& options) {
   TRY(const api::NewKey request, options.request());
   TRY(const api::KeyPair key, make_key(cli, request));
+  if (request.user.empty() && request.buckets.empty() && !ready_made_policy(request.policy).empty())
+    fmt::print(stderr, "! {} holds in the buckets of all users; --bucket limits it\n",
+               request.policy);
   if (cli.json) return print_json(key), kExitOk;
   fmt::print(
       "access key  {}\nsecret key  {}\nuser        {} ({})\n{}\nThe secret is not shown again.\n",
@@ -168,10 +171,13 @@ void add_key_commands(Command root) {
             "--policy", options.key.policy,
             "the key may do no more than this: readonly, readwrite, writeonly, or a file with a "
             "policy; a new user is granted it")
+        .not_empty()
         .repeatable("--bucket", options.key.buckets,
                     "limit --policy (default: readwrite) to this bucket (repeatable)")
+        .not_empty()
         .option("--expires", options.expires,
                 "when the key ends: 90d, or a date such as 2027-06-30")
+        .not_empty()
         .option("--description", options.key.description, "what the key is for");
   key.add("list", "list all keys, without secrets", showing(api::kListKeys, print_keys)).json();
   auto& named = root.arguments<api::KeyRequest>();

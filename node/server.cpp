@@ -210,6 +210,7 @@ void Server::open_cluster() {
   };
   options.disk_waits = &local_.disk_waits();
   options.on_retired = [this] { look_who_votes(); };
+  options.seeds = config_.seeds;
   options.last_known = [this](const NodeId& node) { return known_->last_known(node); };
   cluster_ =
       std::make_unique<Cluster>(std::move(options), runtime_, local_.kv(), *witness_, *membership_);
@@ -344,10 +345,11 @@ Task<void> Server::serve_when_ready() {
     if (scope_.stop_requested()) co_return;
   }
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
-  add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_, *s3_);
+  add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_, *s3_,
+                  bootstrap_ ? bootstrap_->access_key : "");
   if (serving && bootstrap_ && !bootstrap_->cluster_file.empty()) {
-    serving = co_await apply_at_start(bootstrap_->cluster_file, admin_->registry(),
-                                      storage_->accounts().tables(), runtime_.cpu, jobs_, scope_);
+    serving = co_await apply_at_start(bootstrap_->cluster_file, admin_->registry(), runtime_.cpu,
+                                      jobs_, scope_);
     if (scope_.stop_requested()) co_return;
   }
   if (serving) serving = serve_s3();

@@ -20,7 +20,8 @@
 namespace covey {
 
 void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
-                     Storage& storage, UserNames& names, S3Endpoint& s3) {
+                     Storage& storage, UserNames& names, S3Endpoint& s3,
+                     const std::string& root_key) {
   AdminRegistry& parts = admin.registry();
   ObjectLayer& objects = storage.objects();
   ObjectStore& store = objects.store();
@@ -45,7 +46,7 @@ void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const 
   parts.make<RestoreApi>(core, runtime, store, objects.restorer());
   add_apply_admin(parts, core,
                   ApplySources{runtime.cpu, store, objects.quotas(), storage.erasure().classes(),
-                               storage.events(), storage.links().table()});
+                               storage.events(), storage.links().table(), root_key});
   CHECK(parts.has_all_calls());  // else proto/admin.proto declares a call that no part answers
 }
 

@@ -10,6 +10,7 @@ namespace covey {
 
 // Everything outlives the use of `admin`. REQUIRES: the storage was started.
 void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
-                     Storage& storage, UserNames& names, S3Endpoint& s3);
+                     Storage& storage, UserNames& names, S3Endpoint& s3,
+                     const std::string& root_key);
 
 }  // namespace covey

@@ -12,7 +12,7 @@ namespace covey {
 
 Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
                  Membership& membership)
-    : GossipTopology({peers.self(), runtime.clock, membership, options.last_known},
+    : GossipTopology({peers.self(), runtime.clock, membership, options.last_known, options.seeds},
                      options.meta.zone),
       options_(std::move(options)),
       runtime_(runtime),

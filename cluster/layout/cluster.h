@@ -58,6 +58,7 @@ struct ClusterOptions {
   std::function<void()> on_retired;
   // Where a member gossiped before this node started. May be empty.
   GossipView::LastKnown last_known;
+  std::vector<std::string> seeds;   // of the settings, for GossipView::may_inherit
   DiskWaits* disk_waits = nullptr;  // of this node; it outlives the cluster
 };
 

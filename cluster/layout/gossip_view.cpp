@@ -10,8 +10,12 @@ constexpr Duration kUnknownRoundTrip = std::chrono::milliseconds(100);
 }  // namespace
 
 GossipView::GossipView(NodeId self, const Clock& clock, const Membership& membership,
-                       LastKnown last_known)
-    : self_(self), clock_(clock), membership_(membership), last_known_(std::move(last_known)) {}
+                       LastKnown last_known, std::vector<std::string> seeds)
+    : self_(self),
+      clock_(clock),
+      membership_(membership),
+      last_known_(std::move(last_known)),
+      seeds_(std::move(seeds)) {}
 
 void GossipView::refresh() const {
   Gossip::Members fresh = membership_.members();
@@ -59,6 +63,11 @@ bool GossipView::silent(const NodeId& node) const {
 
 bool GossipView::may_inherit(const MemberView& heir, const NodeId& member) const {
   if (!silent(member)) return false;
+  auto is_listed = [&](const std::string& host) {
+    return host.substr(0, host.find('.')) == heir.meta.name &&
+           std::ranges::count(seeds_, Address{host, heir.meta.gossip.port}.str()) > 0;
+  };
+  if (std::ranges::any_of(heir.meta.hosts, is_listed)) return true;
   const MemberView* known = find(member);
   std::optional<Address> address;
   if (known)

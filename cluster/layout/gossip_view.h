@@ -20,7 +20,8 @@ class GossipView {
  public:
   // Where a member gossiped before this node started. May be empty.
   using LastKnown = std::function<std::optional<Address>(NodeId)>;
-  GossipView(NodeId self, const Clock& clock, const Membership& membership, LastKnown last_known);
+  GossipView(NodeId self, const Clock& clock, const Membership& membership, LastKnown last_known,
+             std::vector<std::string> seeds = {});
 
   // Silence counts from now on.
   void start() { started_ = clock_.now(); }
@@ -37,7 +38,8 @@ class GossipView {
   bool silent(const NodeId& node) const;
   // Whether `heir` may have the place of that member, whose name it has. Who stands at the address
   // of a silent member is that box, set up anew. Another box of its name is not, and a member that
-  // only restarts, or is moved to another shelf, keeps its place.
+  // only restarts, or is moved to another shelf, keeps its place. Where addresses change, as
+  // those of pods do, a host name among the seeds counts as the address of the member of that name.
   bool may_inherit(const MemberView& heir, const NodeId& member) const;
 
  private:
@@ -47,6 +49,7 @@ class GossipView {
   const Clock& clock_;
   const Membership& membership_;
   LastKnown last_known_;
+  std::vector<std::string> seeds_;
   TimePoint started_;
   mutable Gossip::Members nodes_;
   mutable std::unordered_map<NodeId, size_t> index_;

@@ -29,7 +29,7 @@ clusterSecret:
 settings: ""
 
 # Buckets, users, keys and more (docs/guide/cluster-file.md), as TOML text or as the same tables in YAML.
-clusterFile: ""
+clusterFile:
 # The Secrets that it refers to as { file = "/etc/covey/secrets/NAME/FIELD" }.
 clusterFileSecrets: []
 

@@ -9,6 +9,9 @@ namespace covey {
 inline constexpr const char* kSsoRowName = "console";
 // Everybody who signs in so has a session of this role.
 inline constexpr const char* kSsoRole = "covey-sso";
+// The same in each cluster, so that a cluster file can give it buckets before it is made.
+inline constexpr const char* kSsoRoleId =
+    "3ecd57d67f0e4a56a84d328f8ef813a48953d55607552bc30a419399b090cf6c";
 
 class SsoTable final : public SealedRows<rows::SsoRow> {
  public:

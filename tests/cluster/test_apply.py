@@ -102,6 +102,7 @@ def test_an_export_makes_the_same_cluster_again(node, folder):
     twins = [json.loads(node.covey("key", "create", "--name", "twin", "--json")) for _ in range(2)]
     node.covey("key", "create", "--name", "viewer", "--policy", "readonly", "--bucket", "by-hand", "--expires", "90d")
     node.covey("key", "create", "--user", "viewer", "--name", "laptop")
+    node.covey("bucket", "give", "sensors", "--user", "role/covey-sso")
     s3.create_bucket(Bucket="by-hand", ACL="public-read")
     rule = {"Prefix": "it's \"old\"\\", "Status": "Enabled", "Expiration": {"Days": 3}}
     s3.put_bucket_lifecycle(Bucket="by-hand", LifecycleConfiguration={"Rules": [rule]})
@@ -128,7 +129,7 @@ def test_an_export_makes_the_same_cluster_again(node, folder):
 def test_the_file_as_people_save_it_says_the_same(node):
     apply(node, SAMPLE)
     shouted = re.sub(r"^(\[*[a-z_]+)(?=[. \]])", lambda name: name[1].upper().replace("_", "-"), SAMPLE, flags=re.M)
-    for form in [*(save(SAMPLE.rstrip()) for save in ENCODINGS.values()), shouted]:
+    for form in [*(save(SAMPLE.rstrip()) for save in ENCODINGS.values()), shouted, SAMPLE.replace("\n", "\r")]:
         assert apply(node, form) == ([], [])
     Path("web.secret").write_bytes(ENCODINGS["PowerShell"]("of-the-web"))
     assert apply(node, SAMPLE) == ([], [])
@@ -147,6 +148,14 @@ MISTAKES = {
     '[bucket.photos]\ncors = [{ origins = ["*"] }]': "needs methods",
     '[bucket.photos]\npolicy = "public"': "public-read",
     '[bucket.photos]\nevents = [{ target = "none", events = ["s3:ObjectCreated:*"] }]': "target",
+    '[bucket.photos]\nlogging = { bucket = "" }': "needs bucket",
+    '[bucket.photos]\nevents = [{ target = "", events = ["s3:ObjectCreated:*"] }]': "needs target",
+    '[bucket.photos]\nowner = "group:AllUsers"': "neither",
+    "[bucket.photos]\nobject_lock = true\nversioning = false": "keeps its versions",
+    '[user.bob]\ngroups = [""]': "empty",
+    '[user.bob]\ninline_policies.none = ""': "",
+    '[key.me]\nsecret = { env = "SSO_SECRET" }': "environment",
+    '[key.me]\npolicy = "readwrite"\nbuckets = []': "empty",
     '[bucket.kept]\nconsistency = "available"': "cannot be changed",
     "[bucket.kept]\nversioning = false": "suspended",
     '[user.bob]\npolicies = ["read-only"]': "did you mean readonly?",
@@ -179,20 +188,22 @@ def test_pruning_removes_only_what_it_made_and_no_bucket_with_objects(node):
     s3.create_bucket(Bucket="by-hand")
     apply(node, 'name = "other"\n[bucket.of-another-file]')
     buckets = "".join(f'[bucket.{name}]\nowner = "app"\nversioning = true\n' for name in ("empty", "full", "past", "again"))
-    apply(node, APP + buckets + "[bucket.by-hand]\n[user.unused]\n[group.unused]")
+    apply(node, APP + buckets + "[bucket.by-hand]\nquota = 1\n[user.unused]\n[group.unused]")
     for bucket in ("full", "past"):
         app.put_object(Bucket=bucket, Key="a")
     app.delete_object(Bucket="past", Key="a")
     app.delete_bucket(Bucket="again")
     app.create_bucket(Bucket="again")
     steps, notes = apply(node, "")
-    assert steps == [] and "key app is no longer in the file, and stays: --prune removes it" in notes
-    steps, notes = apply(node, "", "--prune")
+    assert steps == [] and "key app is no longer in the file, and stays as it is: --prune removes it" in notes
+    assert any(note.startswith("bucket by-hand is no longer in the file, and keeps its quota") for note in notes)
+    assert try_apply(node, "", "--prune").returncode == 2
+    steps, notes = apply(node, "prune = true")
     assert steps == ["remove bucket empty", "remove key app", "remove user unused", "remove group unused"]
-    assert "bucket past is no longer in the file, and stays: it has objects" in notes
+    assert "bucket past is no longer in the file, and stays as it is: it has objects" in notes
     assert any(note.startswith("user app ") for note in notes)
     assert [one["name"] for one in json.loads(node.covey("bucket", "list", "--json"))] == ["again", "by-hand", "full", "of-another-file", "past"]
-    assert apply(node, "", "--prune")[0] == []
+    assert apply(node, "prune = true")[0] == []
 
 
 def test_a_field_that_leaves_the_file_is_told_and_reset_only_if_it_is_still_the_files(node):
@@ -257,7 +268,7 @@ def test_serve_applies_the_file_before_it_is_ready(folder):
         status, said = node.refused("--apply", "cluster.toml", env=ROOT | SECRETS)
         assert status != 0 and "cluster.toml:6: " in said
         Path("cluster.toml").write_text(APP + '[bucket.photos]\nowner = "app"\n')
-        node.start("--apply", "cluster.toml", env=ROOT | SECRETS).client("app", "of-the-trainer").head_bucket(Bucket="photos")
+        node.start("--apply", "cluster.toml", env=ROOT | SECRETS).client("app", "of-the-trainer").put_object(Bucket="photos", Key="a")
         node.stop()
         # A later mistake must not stop a store that is in use.
         Path("cluster.toml").write_text("[bucket.X]\n")

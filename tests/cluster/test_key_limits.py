@@ -78,7 +78,8 @@ def test_keys_and_users_are_disabled_and_enabled(node):
 
 
 @pytest.mark.parametrize("options", [("--expires", "2020-01-01"), ("--expires", "soon"), ("--policy", "reedonly"),
-                                     ("--policy", "admin", "--bucket", "photos"), ("--bucket", "photos/*")])
+                                     ("--policy", "admin", "--bucket", "photos"), ("--bucket", "photos/*"),
+                                     ("--policy", ""), ("--expires", ""), ("--bucket", "")])
 def test_wrong_limits_make_no_key(node, options):
     assert covey("--config", node.folder, "key", "create", "--name", "app", *options).returncode != 0
     assert len(json.loads(node.covey("key", "list", "--json"))) == 1

@@ -59,7 +59,7 @@ def check(runner, objects):
             assert served(s3.get_object, Bucket="photos", Key=key)["Body"].read() == body
 
 
-@pytest.mark.parametrize("order", itertools.permutations(NAMES), ids=" ".join)
+@pytest.mark.parametrize("order", list(itertools.permutations(NAMES)), ids=" ".join)
 def test_each_order_of_starting_gives_one_cluster(release, runner, order):
     runner.held = set(NAMES)
     helm(release, "install")
@@ -141,7 +141,18 @@ def test_no_request_fails_in_a_rolling_restart(release, runner):
     client(runner.pods["covey-2"]).head_bucket(Bucket="more")
 
 
-def test_the_first_pod_founds_nothing_after_it_has_lost_its_volume(release, runner):
+def test_the_first_pod_gets_its_place_back_after_it_has_lost_its_volume(release, runner):
+    helm(release, "install")
+    wait_whole(runner)
+    objects = store(runner)
+    release.kubectl("delete", "pvc", "data-covey-0", "--wait=false")
+    release.kubectl("delete", "pod", "covey-0")
+    wait_whole(runner)
+    assert len(list(runner.folder.glob("*/covey/covey.toml"))) == 4
+    check(runner, objects)
+
+
+def test_the_first_pod_founds_nothing_when_it_starts_empty_and_alone(release, runner):
     helm(release, "install")
     wait_whole(runner)
     objects = store(runner)
@@ -154,7 +165,7 @@ def test_the_first_pod_founds_nothing_after_it_has_lost_its_volume(release, runn
     assert not runner.ready()
     runner.held = set()
     wait_whole(runner)
-    assert len([one for one in runner.folder.glob("*/covey/covey.toml")]) == 4
+    assert len(list(runner.folder.glob("*/covey/covey.toml"))) == 4
     # Its copies are real: it serves everything with one other pod.
     runner.held = {"covey-1"}
     release.kubectl("delete", "pod", "covey-1")

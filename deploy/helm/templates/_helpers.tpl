@@ -44,5 +44,5 @@ tolerations: {{ toJson .Values.tolerations }}
 {{- end -}}
 
 {{- define "covey.clusterFile" -}}
-{{- if kindIs "string" .Values.clusterFile }}{{ .Values.clusterFile }}{{ else }}{{ toToml .Values.clusterFile }}{{ end -}}
+{{- if kindIs "map" .Values.clusterFile }}{{ toToml .Values.clusterFile }}{{ else }}{{ .Values.clusterFile | default "" }}{{ end -}}
 {{- end -}}

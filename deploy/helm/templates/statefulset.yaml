@@ -15,7 +15,7 @@ spec:
   template:
     metadata:
       labels: {{- merge (include "covey.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
-      annotations: {{- merge (dict "checksum/cluster-file" (include "covey.clusterFile" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+      annotations: {{- merge (dict "checksum/start" (print .Values.rootKey.accessKey (include "covey.clusterFile" .) | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       {{- include "covey.podBasics" . | nindent 6 }}
       {{- with .Values.priorityClassName }}

@@ -73,6 +73,12 @@ Task<Result<FileContents>> read_request(PartsRef parts, api::ClusterFile request
                              });
   };
   CO_TRY(FileContents file, co_await parts->sources.cpu.run(parse));
+  // A failed `covey export > FILE` leaves such a file.
+  auto is_empty = [](const auto& section) { return section.second.empty(); };
+  if (prune && !file.prune && std::ranges::all_of(file.sections, is_empty))
+    co_return fail(
+        ErrorCode::kInvalidArgument,
+        file.file + ":1: the file names nothing; to prune everything, write prune = true into it");
   file.prune |= prune;
   co_return file;
 }

@@ -2,8 +2,8 @@
 
 #include "base/async/scope.h"
 #include "base/core/log.h"
-#include "features/apply/admin/marks.h"
 #include "features/apply/file/load_file.h"
+#include "features/apply/file/schema.h"
 
 namespace covey {
 namespace {
@@ -34,12 +34,17 @@ Task<Status> apply_again(Task<Status> attempt, std::shared_ptr<bool> done) {
 
 }  // namespace
 
-Task<Status> apply_at_start(std::string path, const AdminRegistry& admin, ControlTables& tables,
-                            Pool& cpu, Jobs& jobs, Scope& scope) {
+Task<Status> apply_at_start(std::string path, const AdminRegistry& admin, Pool& cpu, Jobs& jobs,
+                            Scope& scope) {
   const Status applied = co_await apply_path(path, admin, cpu, scope);
-  const bool is_mistake =
-      applied.is(ErrorCode::kInvalidArgument) || applied.is(ErrorCode::kInvalid);
-  if (applied || (is_mistake && !ApplyMarks::any(tables))) co_return applied;
+  if (applied) co_return applied;
+  if (applied.is(ErrorCode::kInvalidArgument) || applied.is(ErrorCode::kInvalid)) {
+    const auto buckets = co_await admin.ask(api::kListBuckets, api::Empty());
+    auto is_empty = [](const api::Bucket& one) {
+      return one.usage && one.usage->exact && one.usage->objects == 0;
+    };
+    if (buckets && std::ranges::all_of(*buckets, is_empty)) co_return applied;
+  }
   log_warn("{}; the node serves, and tries again", applied.error().message);
   const auto done = std::make_shared<bool>(false);
   auto pass = [path, &admin, &cpu, done](Scope& of_job) {

@@ -18,8 +18,6 @@ std::string value_digest(const FileField& field, const Doc& value) {
   return fmt::format("{:016x}", XXH64(text.data(), text.size(), 0));
 }
 
-bool ApplyMarks::any(const ControlTables& tables) { return !tables.list(kMarksTable).empty(); }
-
 std::string ApplyMarks::row_key(std::string_view section, const std::string& name) const {
   return fmt::format("{} {} {}", file_name_, section, name);
 }

@@ -23,7 +23,6 @@ class ApplyMarks {
   ApplyMarks(ControlTables& tables, const std::string& file_name)
       : tables_(tables), file_name_(file_name) {}
 
-  static bool any(const ControlTables& tables);
   // By the names of the entries.
   std::map<std::string, ApplyMark> of(std::string_view section) const;
   // Errors of both: as ControlTables::put.

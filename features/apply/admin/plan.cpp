@@ -66,12 +66,14 @@ class Planner {
         plan_.stale_marks.emplace_back(section.name, name), mark = {};
       } else if (mark.made && !wanted.contains(name)) {
         unwanted_.emplace_back(section.name, name);
+      } else if (!wanted.contains(name)) {
+        note_left_fields(section, name, mark);
       }
     }
     for (const auto& [name, entry] : wanted) {
       PlannedStep step{.section = &section, .change = {name}, .mark = marks[name]};
       EntryChange& change = step.change;
-      change.is_new = !live.contains(name);
+      change.given = entry.fields, change.is_new = !live.contains(name);
       change.before = change.after = entries.value(name, defaults);
       // Single sign-on has no such time.
       const int64_t now = name.empty() ? 0 : inventory_.core.clock.wall_now().ms;
@@ -84,6 +86,26 @@ class Planner {
     }
   }
 
+  // Whether the field still has the value that a file has given it, and could be reset.
+  static bool is_resettable(const FileField& field, const ApplyMark& mark, const Doc& value) {
+    const auto set = mark.fields.find(std::string(field.name));
+    return field.rules == 0 && set != mark.fields.end() &&
+           set->second == value_digest(field, value);
+  }
+
+  // Resetting them unasked could take a policy from a user, or encryption from a bucket in use.
+  void note_left_fields(const FileField& section, const std::string& name, const ApplyMark& mark) {
+    std::vector<std::string> fields;
+    for (const FileField& field : entry_fields(section).fields)
+      if (is_resettable(field, mark, cluster_.at(section.name).at(name).at(field.name)))
+        fields.emplace_back(field.name);
+    if (fields.empty()) return;
+    plan_.notes.push_back(
+        fmt::format("{} is no longer in the file, and keeps its {}; its heading alone, with "
+                    "--prune, resets that",
+                    entry_title(section.name, name), joined(fields)));
+  }
+
   void merge_field(const FileField& field, const FileEntry& entry, const Doc& preset,
                    PlannedStep& step) {
     Doc& value = step.change.after.at(field.name);
@@ -92,9 +114,7 @@ class Planner {
         value = entry.fields.at(field.name);
       return;
     }
-    const auto set = step.mark.fields.find(std::string(field.name));
-    const bool is_ours = set != step.mark.fields.end() && set->second == value_digest(field, value);
-    if (!is_ours || field.rules != 0 || value == preset) return;
+    if (!is_resettable(field, step.mark, value) || value == preset) return;
     if (file_.prune)
       value = preset;
     else
@@ -103,11 +123,12 @@ class Planner {
                       entry_title(step.section->name, step.change.name), field.name));
   }
 
-  bool exists(std::string_view section, const std::string& name) const {
+  bool exists(const FileField& field, std::string_view section, const std::string& name) const {
     if (cluster_.at(section).contains(name)) return true;
-    if (section == "user")
-      return inventory_.users.knows(name) || name == kGroupAll || name == kGroupAuthenticated ||
-             name == kGroupLogs;
+    if (field.name == "acl" &&
+        (name == kGroupAll || name == kGroupAuthenticated || name == kGroupLogs))
+      return true;
+    if (section == "user") return inventory_.users.knows(name);
     const size_t skipped = name.starts_with(kAwsPolicy) ? kAwsPolicy.size() : 0;
     return section == "policy" && !ready_made_policy(name.substr(skipped)).empty();
   }
@@ -129,7 +150,7 @@ class Planner {
     if (!change.differs(field.name)) return found;
     visit_references(
         field, change[field.name], [&](std::string_view section, const std::string& name) {
-          if (!found || exists(section, name)) return;
+          if (!found || exists(field, section, name)) return;
           std::vector<std::string> known;
           for (const auto& [other, fields] : cluster_.at(section).items()) known.push_back(other);
           if (section == "policy")
@@ -177,7 +198,7 @@ class Planner {
   }
 
   void note_kept(const EntryName& entry, const std::string& why) {
-    plan_.notes.push_back(fmt::format("{} is no longer in the file, and stays: {}",
+    plan_.notes.push_back(fmt::format("{} is no longer in the file, and stays as it is: {}",
                                       entry_title(entry.first, entry.second), why));
   }
 

@@ -195,7 +195,8 @@ class FileReader {
     read_fields(field, *node.as_table(), entry);
     if (field.type == FieldType::kTable && entry.fields.empty()) return entry.fields;
     for (const FileField& part : field.fields)
-      if ((part.rules & kRequired) != 0 && !entry.lines.contains(part.name))
+      if ((part.rules & kRequired) != 0 && (!entry.lines.contains(part.name) ||
+                                            (entry.fields[part.name] == "" && mistakes_.empty())))
         mistake(node, fmt::format("{} needs {}", field.name, part.name));
     return entry.fields;
   }
@@ -220,6 +221,8 @@ class FileReader {
       } else {
         if (!item->is_string())
           return fail(ErrorCode::kInvalid, R"(is a list of texts: ["a", "b"])");
+        if (!field.refers.empty() && item->as_string()->get().empty())
+          return fail(ErrorCode::kInvalid, "has an empty name");
         TRY(list.emplace_back(), chosen(field, item->as_string()->get()));
       }
     }
@@ -286,7 +289,9 @@ tl::unexpected<Error> Mistakes::error() const {
 
 Result<FileContents> read_cluster_file(const std::string& file, std::string text,
                                        const ResolveValue& resolve) {
-  std::erase(text, '\r');  // else texts of several lines would differ by who saved the file
+  // Texts of several lines must not differ by who saved the file.
+  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  std::erase(text, '\r');
   return FileReader(file, resolve).read(file, text);
 }
 

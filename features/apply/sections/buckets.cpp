@@ -111,8 +111,11 @@ BucketState bucket_to_change(const Inventory& inventory, const EntryChange& chan
 Status check_versions(const Inventory& inventory, EntryChange& change) {
   if (change.before.at("object_lock") == true && !change.flag("object_lock"))
     return wrong_field("object_lock", "object lock cannot be switched off again");
+  if (!change["retention"].empty() && !change.given.value("object_lock", true))
+    return wrong_field("object_lock", "a retention needs object lock");
   if (!change["retention"].empty()) change.after["object_lock"] = true;
-  if (change.flag("object_lock") && change["versioning"] == "off")
+  if (change.flag("object_lock") && change["versioning"] == "off" &&
+      !change.given.contains("versioning"))
     change.after["versioning"] = "on";
   if (change.flag("object_lock") && change["versioning"] != "on")
     return wrong_field("versioning", "a bucket with object lock keeps its versions");

@@ -155,10 +155,7 @@ Status check_held_policies(const Doc& cluster, EntryChange& change) {
   auto is_ready = [&cluster](const std::string& name) {
     return !cluster.at("policy").contains(name) && !ready_made_policy(name).empty();
   };
-  for (const std::string name : change["policies"]) {
-    const std::string last = name.substr(name.rfind('/') + 1);
-    names.insert(is_ready(last) ? last : name);
-  }
+  for (const std::string name : change["policies"]) names.insert(short_policy_name(cluster, name));
   Doc documents = Doc::object();
   for (const auto& [name, document] : change["inline_policies"].items()) {
     if (is_ready(name) && document == compact_document(ready_made_policy(name))) {
@@ -166,7 +163,7 @@ Status check_held_policies(const Doc& cluster, EntryChange& change) {
       continue;
     }
     documents[name] = document;
-    if (document == change.before.at("inline_policies").value(name, "")) continue;
+    if (document == change.before.at("inline_policies").value(name, Doc())) continue;
     if (!is_iam_name(name) || is_reserved_policy(name))
       return wrong_field("inline_policies", name + " cannot be the name of a policy");
     TRY_STATUS(check_user_document("inline_policies", document));

@@ -28,9 +28,14 @@ LiveEntries read_keys(Inventory& inventory) {
   return all;
 }
 
-Status check_key(const Inventory&, const Doc& cluster, EntryChange& change) {
+Status check_key(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
   if (const Status good = check_access_key(change.name, change.text("secret")); !good)
     return wrong_field("secret", good.error().message);
+  if (change.name == inventory.sources.root_key && change.differs("secret"))
+    return wrong_field(
+        "secret", "the root key gets its secret from the node's environment: remove this line");
+  if (change.given.contains("buckets") && change["buckets"].empty())
+    return wrong_field("buckets", "buckets is empty: name one, or leave it out for all buckets");
   if (!cluster.at("user").contains(change.text("user")))
     return wrong_field("user", "a key needs a user who has a section [user.NAME], or exists");
   for (const char* field : {"name", "label", "description"}) {

@@ -2,6 +2,11 @@
 
 namespace covey {
 
+std::string short_policy_name(const Doc& cluster, const std::string& name) {
+  const std::string last = name.substr(name.rfind('/') + 1);
+  return cluster.at("policy").contains(last) ? name : last;
+}
+
 tl::unexpected<Error> in_file_terms(Error error) {
   std::string& text = error.message;
   std::string first;

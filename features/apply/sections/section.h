@@ -26,6 +26,7 @@ using LiveEntries = std::map<std::string, LiveEntry>;
 struct EntryChange {
   std::string name;
   Doc before, after;  // with all fields. `before` of a new entry has the defaults
+  Doc given;          // the fields that the file names
   bool is_new = false;
   int64_t created_ms = 0;
 
@@ -62,6 +63,8 @@ inline tl::unexpected<Error> wrong_field(std::string_view field, std::string why
 }
 // The same for a check that speaks of the options of a command: "--max-length" becomes a field.
 tl::unexpected<Error> in_file_terms(Error error);
+// As policy_label() will give it. `cluster`: as for Section::check.
+std::string short_policy_name(const Doc& cluster, const std::string& name);
 inline Doc limit_value(const std::optional<uint64_t>& limit) { return limit ? Doc(*limit) : Doc(); }
 inline Doc number_value(uint64_t number) { return number == 0 ? Doc() : Doc(number); }
 inline bool has_item(const Doc& list, const std::string& item) {

@@ -18,6 +18,7 @@ struct ApplySources {
   StorageClasses& classes;
   Events& events;
   LinkTable& links;
+  std::string root_key;  // that the environment gives; empty: none
 };
 
 }  // namespace covey

@@ -23,7 +23,7 @@ LiveEntries read_sso(Inventory& inventory) {
   return all;
 }
 
-Status check_sso_entry(const Inventory&, const Doc&, EntryChange& change) {
+Status check_sso_entry(const Inventory&, const Doc& cluster, EntryChange& change) {
   rows::SsoRow row;
   row.set_issuer(change.text("issuer")), row.set_client_id(change.text("client_id"));
   row.set_client_secret(change.text("client_secret"));
@@ -33,8 +33,12 @@ Status check_sso_entry(const Inventory&, const Doc&, EntryChange& change) {
       return wrong_field("scopes", "each scope is one word");
     row.add_scopes(scope);
   }
-  for (const auto& [name, policies] : change["groups"].items())
+  for (const auto& [name, policies] : change.after["groups"].items()) {
     if (name.empty() || policies.empty()) return wrong_field("groups", "each group needs a policy");
+    std::set<std::string> names;
+    for (const std::string policy : policies) names.insert(short_policy_name(cluster, policy));
+    policies = names;
+  }
   change.after["claim"] = sso_claim(row);
   return check_sso(row);
 }

@@ -24,6 +24,7 @@ UserLabels::UserLabels(Accounts& accounts, const std::map<std::string, FileEntry
   for (const AccessKey& key : keys) names_.emplace(key.user_id, key.display_name);
   for (const IamRef& role : accounts.iam().list(IamKind::kRole))
     add(role->id(), "role/" + role->name());
+  add(kSsoRoleId, std::string("role/") + kSsoRole);
 
   for (const auto& [label, entry] : in_file)
     if (const std::string id = entry.fields.value("id", label); names_.contains(id)) add(id, label);

@@ -117,7 +117,7 @@ Outbox::Items::iterator Outbox::erase(Items::iterator item) {
   return items_.erase(item);
 }
 
-void Outbox::skip_to(const Rank& cursor) {
+void Outbox::skip_to(const Rank& cursor, bool taken_over) {
   read_ = std::max(read_, cursor);
   for (auto item = items_.begin(); item != items_.end();) {
     if (cursor < item->position) break;
@@ -125,7 +125,8 @@ void Outbox::skip_to(const Rank& cursor) {
       ++item;
       continue;
     }
-    item->may_be_stored = false;  // another holder may have set it aside: load() finds that row
+    // Another holder may have set it aside: load() finds that row.
+    if (taken_over) item->may_be_stored = false;
     item = erase(item);
   }
 }

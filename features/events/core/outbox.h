@@ -42,8 +42,9 @@ class Outbox {
   void add_page(std::vector<PlacedEvent> events, const Rank& reach, TimePoint now);
   // An event that is no change: it has no position, and is set aside at once. False: no room.
   bool inject(std::string change_key, rows::Event event);
-  // The stored cursor is here: another holder, or the limit of the backlog, may have moved it.
-  void skip_to(const Rank& cursor);
+  // The stored cursor is here: the limit of the backlog may have moved it, or, with `taken_over`,
+  // another holder. load() follows then.
+  void skip_to(const Rank& cursor, bool taken_over);
   // These are all waiting rows of the subscriber, by the keys of their change rows.
   void load(std::vector<std::pair<std::string, rows::WaitingRow>> stored);
 

@@ -29,7 +29,7 @@ Task<Status> StreamState::load() {
   if (registers_.streams().held(name_.partition) != ballot) co_return Status();
   ballot_ = *ballot;
   row_bytes_.clear(), row_.Clear();
-  CO_TRY_STATUS(follow_row());
+  CO_TRY_STATUS(follow_row(true));
   for (const auto& [name, rows] : stored) subscription(name, Rank{});
   for (auto& [name, one] : subscriptions_) one.outbox.load(std::move(stored[name]));
   co_return follow_row();
@@ -42,7 +42,7 @@ Subscription& StreamState::subscription(const std::string& target, const Rank& c
   return subscriptions_.emplace(target, std::move(fresh)).first->second;
 }
 
-Status StreamState::follow_row() {
+Status StreamState::follow_row(bool taken_over) {
   if (!holds()) return fail(ErrorCode::kStale, "the ballot was lost");
   const std::string_view bytes = registers_.streams().row(name_);
   if (bytes != row_bytes_) {
@@ -52,7 +52,7 @@ Status StreamState::follow_row() {
       const Rank cursor = from_sortable(one.cursor());
       if (one.name() == kWatchers) continue;
       Subscription& known = subscription(one.name(), cursor);
-      known.outbox.skip_to(cursor);
+      known.outbox.skip_to(cursor, taken_over);
       if (known.walk != one.walk()) known.wants_walk = false;
       if (known.walk != one.walk() || walk_is_before(known.walk_at, one.walk_at()))
         known.walk = one.walk(), known.walk_at = one.walk_at();

@@ -42,7 +42,7 @@ class StreamState {
   // Begins with the ballot that this node has now, if any, and reads the waiting rows.
   Task<Status> load();
   // Takes over what the stream row says now. Errors: kStale (the ballot was lost).
-  Status follow_row();
+  Status follow_row(bool taken_over = false);
 
  private:
   Subscription& subscription(const std::string& target, const Rank& cursor);

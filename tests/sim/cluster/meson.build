@@ -32,8 +32,9 @@ test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_optio
 # a copy that got its turn while its writer gave it up (2873: a use after free), tags that a version lost in its grave (4308), lost copies
 # that kept their turn (4439), a copy that asked a dead replica for a whole step (6177), a verdict that overlooked a block which only a copy needs (238),
 # holders that moved while the nodes measured their distances (457), a late copy in pieces that hid a cut (308), a row that followed its block too late (726),
-# copies under way while a join lowered their limit (5058), a removal that took effect late and without its event (117, 501).
-foreach seed : ['117', '238', '263', '308', '457', '501', '726', '822', '2787', '2873', '3724', '4308', '4439', '5058', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
+# copies under way while a join lowered their limit (5058), a removal that took effect late and without its event (117, 501),
+# a waiting row of an event that the backlog had dropped (534).
+foreach seed : ['117', '238', '263', '308', '457', '501', '534', '726', '822', '2787', '2873', '3724', '4308', '4439', '5058', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
   '176083', '193376', '312110', '312325', '500482']
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
 endforeach

@@ -147,7 +147,6 @@ Task<Status> Incarnation::open_cluster() {
   }
   CO_TRY_STATUS(co_await storage_->open([this](const Error& error) { disk_failed(error); }));
   storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
-  storage_->objects().restorer().page_versions = 3;  // so that faults come between its pages
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());
   control_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->accounts().tables());
@@ -193,6 +192,7 @@ Task<void> Incarnation::serve_when_ready() {
                                                                                            deps);
                   },
                   [this](const rows::ImportRow&) { return node_.make_old_store(*this); });
+  storage_->objects().restorer().page_versions = 3;  // so that faults come between its pages
   cluster_->own().set_space(runtime_.clock.now(), node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

@@ -176,6 +176,23 @@ TEST_CASE("another box of a silent member's name has to wait long, or an operato
   EXPECT(world.at(0).layout()->current.find(World::id(5)) != nullptr);
 }
 
+TEST_CASE("a host that the seeds list under a silent member's name takes its place at once") {
+  for (const auto& [host, inherits] : {std::pair("n2.pods", true), std::pair("n2.elsewhere", false),
+                                       std::pair("n7.pods", false)}) {
+    World world(25);
+    world.last_known = [](NodeId) { return Address{"10.0.0.2", 3901}; };
+    world.seeds = {"n2.pods:0", "n7.pods:0"};  // these nodes have no ports
+    world.start(0, false);
+    for (int n : {1, 2}) world.start(n, true);
+    REQUIRE(world.run_until_settled(3));
+    world.stop(2);
+    world.hosts = {host};
+    world.start(5, true, "n2");
+    world.loop.run_for(kHeirWaits / 2);
+    EXPECT((world.at(0).layout()->current.find(World::id(5)) != nullptr) == inherits);
+  }
+}
+
 TEST_CASE("of two nodes that have one name a command means the one with which it can be done") {
   World world(26);
   world.last_known = [](NodeId) { return Address{"10.0.0.2", 3901}; };  // and it stands elsewhere

@@ -107,6 +107,7 @@ class World {
   bool auto_layout = true;
   uint32_t level = 1;  // that the next start() knows
   std::function<std::optional<Address>(NodeId)> last_known;
+  std::vector<std::string> seeds, hosts;  // of the nodes that start next
 
   Cluster& start(int n, bool has_seeds, std::string name = {}, std::string group = "a") {
     auto node = std::make_unique<Node>(*this, n);
@@ -119,6 +120,7 @@ class World {
     options.meta.level = level;
     options.auto_layout = auto_layout;
     options.last_known = last_known;
+    options.seeds = seeds, options.meta.hosts = hosts;
     auto other = zone_and_capacity.find(n);
     if (other != zone_and_capacity.end())
       std::tie(options.meta.zone, options.meta.capacity_bytes) = other->second;

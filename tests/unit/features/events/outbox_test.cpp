@@ -84,10 +84,19 @@ TEST_CASE_FIXTURE(OutboxFixture, "one event of a key is under way at a time") {
 TEST_CASE_FIXTURE(OutboxFixture, "an event that is dropped on its way is not overtaken") {
   add({"a1", "a2"});
   const auto first = box.to_send(1, time);
-  box.skip_to(at_seq(1));
+  box.skip_to(at_seq(1), false);
   EXPECT(send(Outcome::kTaken).empty());
   box.sent(first.at(0).id, {Outcome::kTaken, ""}, time);
   EXPECT(send(Outcome::kTaken) == Seqs{2});
+}
+
+TEST_CASE_FIXTURE(OutboxFixture,
+                  "an event that is dropped while it is set aside takes its row along") {
+  add({"a"});
+  send(Outcome::kRefused);
+  REQUIRE(box.to_store(9, time.now).size() == 1);  // and the answer is lost
+  box.skip_to(at_seq(1), false);
+  EXPECT(box.to_remove().size() == 1);
 }
 
 TEST_CASE_FIXTURE(OutboxFixture, "a refused event is set aside, and in the end given up") {
@@ -175,7 +184,7 @@ TEST_CASE_FIXTURE(OutboxFixture, "an event that another holder has set aside kee
   row.mutable_event()->mutable_change()->set_sequencer(sortable(at_seq(1)));
   box.load({{"a", row}});
   (void)box.room(time);
-  box.skip_to(at_seq(1));  // that holder's cursor arrives late
+  box.skip_to(at_seq(1), true);  // that holder's cursor arrives late
   box.load({{"a", row}});
   EXPECT(send(Outcome::kTaken) == Seqs{1});
 }
