@@ -39,7 +39,7 @@ Status identify_signer(Call& call) {
   // So that the page offers a new sign-in.
   if (who.session &&
       decide_service(*call.asker, "s3:ListAllMyBuckets", "*").policy == kRevocationPolicy)
-    return s3_error(S3Code::kExpiredToken, "This session was ended.");
+    return s3_error(S3Code::kInvalidAccessKeyId, "This session was ended.");
   return {};
 }
 

@@ -32,9 +32,13 @@ def client(pod, **key):
                                   config=botocore.config.Config(retries={"total_max_attempts": 1}, proxies={}))
 
 
+def status(pod):
+    return json.loads(pod.execute("covey", "status", "--json").stdout or "{}")
+
+
 def is_whole(runner, count):
     pods = runner.ready()
-    states = [json.loads(pod.execute("covey", "status", "--json").stdout or "{}") for pod in pods]
+    states = [status(pod) for pod in pods]
     return len(pods) == count and all(
         state.get("healthy") and sum(node["member"] for node in state["nodes"]) == count for state in states)
 
@@ -182,6 +186,8 @@ def test_scaling_down_is_refused_until_the_data_has_moved(release, runner):
     assert len(runner.ready()) == 4
     removed = runner.pods["covey-0"].execute("covey", "node", "remove", "covey-3", "--yes")
     assert removed.returncode == 0, removed.stderr
+    wait_until("it has handed everything over", lambda: not any(
+        node.get("partitions_to_hand_over") for node in status(runner.pods["covey-0"])["nodes"]), pause=1)
     helm(release, "upgrade", replicas=3)
     release.kubectl("rollout", "status", "statefulset/covey", "--timeout=300s")
     wait_whole(runner)

@@ -25,4 +25,5 @@ done
 [ -n "$leaving" ] || exit 0
 echo "These nodes still hold data:$leaving. Move it to the others first:"
 echo "  kubectl exec -it $NAME-0 -- covey node remove$leaving"
+echo "Then wait until covey status no longer shows that they hand data over."
 exit 1
