@@ -36,7 +36,7 @@ def test_a_wrong_request_is_refused_and_changes_nothing(tmp_path):
 
 @pytest.mark.parametrize("right, wrong, said", [
     (" [(sensitive) = true]", "", "KeyPair.secret_key needs (sensitive)"),
-    ('console_fields: "name user"', 'console_fields: "name usr"', "CreateKey names the field usr"),
+    ('console_fields: "name user policy', 'console_fields: "name usr policy', "CreateKey names the field usr"),
     (' action: "covey:ListUsers"', "", "ListKeys needs both"),
     ('"POST /v1/keys"', '"GET /v1/keys"', "CreateKey is hidden by an earlier call"),
 ])

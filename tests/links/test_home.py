@@ -344,7 +344,7 @@ def test_the_limits_of_a_key_go_along(home, branch):
     link = Link(home, branch)
     key = covey(home, "key", "create", "--user", "main", "--policy", "readonly", "--bucket", link.bucket, "--json")
     arrives(branch, key)
-    assert "s3:GetObject" in covey(branch, "key", "show", key["access_key"])
+    assert link.bucket in covey(branch, "key", "show", key["access_key"])
     assert answer_of(as_user(branch, key).create_bucket, Bucket=new_name("bucket")) == "AccessDenied"
     covey(home, "key", "disable", key["access_key"])
     goes(branch, key)
