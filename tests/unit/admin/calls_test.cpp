@@ -71,7 +71,8 @@ TEST_CASE("the path outweighs the body") {
 TEST_CASE("the console seals the answers that hold a secret, and no others") {
   for (const api::Route& route : api::routes())
     if (!route.console.empty())
-      EXPECT(route.secret_answer == (route.console == "create-key" || route.console == "invite"));
+      EXPECT(route.secret_answer == (route.console == "create-key" || route.console == "invite" ||
+                                     route.console == "add-target"));
 }
 
 }  // namespace covey
