@@ -81,9 +81,8 @@ Task<Status> Bootstrapper::set_root_key(Note before) {
   if (!known) {
     CO_TRY_STATUS(co_await keys.put(key, soon()));
   } else if (known->secret_key != key.secret_key) {
-    const std::string ends_sessions = session_revocation(clock_.wall_now());
     CO_TRY_STATUS(
-        co_await accounts_.policies().put(key.user_id, kRevocationPolicy, ends_sessions, soon()));
+        co_await revoke_sessions(accounts_.policies(), key.user_id, clock_.wall_now(), soon()));
     CO_TRY_STATUS(co_await keys.change(key, soon()));
     log_info("the root key {} has a new secret, and the root's sessions have ended",
              key.access_key);

@@ -88,6 +88,11 @@ std::string session_revocation(WallTime now) {
          iso8601({now.ms + 1000}) + R"("}}}]})";
 }
 
+Task<Status> revoke_sessions(UserPolicies& policies, std::string id, WallTime now,
+                             TimePoint deadline) {
+  return policies.put(std::move(id), kRevocationPolicy, session_revocation(now), deadline);
+}
+
 PoliciesApi::PoliciesApi(AdminRegistry& admin, const AdminCore& core, ObjectStore& objects)
     : core_(core), objects_(objects) {
   admin.on(api::kListPolicies, &PoliciesApi::list, this);

@@ -128,8 +128,8 @@ Task<Status> SsoApi::make_role() {
 Task<Status> SsoApi::end_sessions() {
   const IamRef role = core_.accounts.iam().find(IamKind::kRole, kSsoRole);
   if (!role) co_return Status();
-  co_return co_await core_.accounts.policies().put(
-      role->id(), kRevocationPolicy, session_revocation(core_.clock.wall_now()), core_.soon());
+  co_return co_await revoke_sessions(core_.accounts.policies(), role->id(), core_.clock.wall_now(),
+                                     core_.soon());
 }
 
 Task<Result<api::Sso>> SsoApi::set(api::SsoChange request) {

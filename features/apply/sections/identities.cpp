@@ -23,7 +23,8 @@ Doc identity_fields(const Inventory& inventory, const rows::IamRow& row,
   return {{"path", row.path()}, {"account", account}};
 }
 
-Status check_identity(const Inventory& inventory, IamKind kind, const EntryChange& change) {
+Status check_identity(const Inventory& inventory, const Doc& cluster, IamKind kind,
+                      const EntryChange& change) {
   if (!change.is_new) return {};
   const std::string path = change.text("path"), account = change.text("account");
   if (!path.starts_with('/') || !path.ends_with('/') || !is_word(path, "/+=,.@_-", 512))
@@ -36,13 +37,10 @@ Status check_identity(const Inventory& inventory, IamKind kind, const EntryChang
   if (const IamRef other = inventory.core.accounts.iam().find(kind, change.name))
     return wrong_field("",
                        "the cluster has " + other->name() + ": write the name in that letter case");
-  return {};
-}
-
-// IAM does not tell names apart by their letter case.
-Status check_one_case(const Doc& entries, const std::string& name) {
-  for (const auto& [other, fields] : entries.items())
-    if (other != name && lower(other) == lower(name))
+  // IAM does not tell names apart by their letter case.
+  for (const auto& [other, fields] :
+       cluster.at(kind == IamKind::kGroup ? "group" : "policy").items())
+    if (other != change.name && lower(other) == lower(change.name))
       return wrong_field("",
                          "only its letter case tells it from " + other + ": choose another name");
   return {};
@@ -80,10 +78,7 @@ LiveEntries read_policies(Inventory& inventory) {
 }
 
 Status check_policy_entry(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
-  TRY_STATUS(check_identity(inventory, IamKind::kPolicy, change));
-  if (change.is_new) {
-    TRY_STATUS(check_one_case(cluster.at("policy"), change.name));
-  }
+  TRY_STATUS(check_identity(inventory, cluster, IamKind::kPolicy, change));
   return change.differs("document") ? check_user_document("document", change["document"])
                                     : Status();
 }
@@ -235,10 +230,7 @@ LiveEntries read_groups(Inventory& inventory) {
 }
 
 Status check_group(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
-  TRY_STATUS(check_identity(inventory, IamKind::kGroup, change));
-  if (change.is_new) {
-    TRY_STATUS(check_one_case(cluster.at("group"), change.name));
-  }
+  TRY_STATUS(check_identity(inventory, cluster, IamKind::kGroup, change));
   return check_held_policies(cluster, change);
 }
 
@@ -312,7 +304,7 @@ Status check_user(const Inventory& inventory, const Doc& cluster, EntryChange& c
       return wrong_field("", "a name or an id is one line of at most 128 bytes");
   if (change.is_new && id.find(' ') != std::string::npos)
     return wrong_field("id", "an id has no spaces");
-  TRY_STATUS(check_identity(inventory, IamKind::kUser, change));
+  TRY_STATUS(check_identity(inventory, cluster, IamKind::kUser, change));
   return check_held_policies(cluster, change);
 }
 

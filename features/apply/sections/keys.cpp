@@ -78,9 +78,8 @@ Task<Status> write_key_entry(const Inventory& inventory, const EntryChange& chan
   if (!old) co_return co_await keys.put(std::move(key), core.soon());
   // Whoever had the old secret may have made sessions with it.
   if (change.differs("secret")) {
-    const std::string revocation = session_revocation(core.clock.wall_now());
-    CO_TRY_STATUS(co_await core.accounts.policies().put(key.user_id, kRevocationPolicy, revocation,
-                                                        core.soon()));
+    CO_TRY_STATUS(co_await revoke_sessions(core.accounts.policies(), key.user_id,
+                                           core.clock.wall_now(), core.soon()));
   }
   co_return co_await keys.change(std::move(key), core.soon());
 }

@@ -1,18 +1,15 @@
 #include "features/apply/sections/user_labels.h"
 
 #include <fmt/format.h>
-#include <sodium.h>
 
 #include "base/core/text.h"
+#include "s3gw/auth/sigv4.h"
 #include "store/policy/context.h"
 
 namespace covey {
 
 std::string id_from_name(std::string_view name) {
-  const std::string text = fmt::format("covey user {}", name);
-  std::array<unsigned char, crypto_hash_sha256_BYTES> hash{};
-  crypto_hash_sha256(hash.data(), reinterpret_cast<const unsigned char*>(text.data()), text.size());
-  return fmt::format("{:02x}", fmt::join(hash, ""));
+  return sigv4::sha256_hex(fmt::format("covey user {}", name));
 }
 
 UserLabels::UserLabels(Accounts& accounts, const std::map<std::string, FileEntry>& in_file) {
