@@ -11,7 +11,7 @@ from botocore.exceptions import ClientError
 from load import Load
 from local import LONG, LocalCluster, running, served, status_of, wait_until
 from process import OwnNode, set_lines
-from release import RELEASES, built
+from release import built, named
 
 MB = 1_000_000
 OBJECT_BYTES = 10 * MB
@@ -224,15 +224,15 @@ def test_two_sites_of_two_boxes_survive_the_loss_of_one(two_sites):
 
 
 @pytest.fixture
-def last_release(request):
-    yield from running(request, LocalCluster("arbiter", nodes=2), covey=built(RELEASES[0]["commit"]))
+def earlier_release(request):
+    yield from running(request, LocalCluster("arbiter", nodes=2), covey=built(named("0a131fa")["commit"]))
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("role", ["--arbiter", "--gateway"])
-def test_an_earlier_release_never_takes_it_for_a_data_node(last_release, tmp_path, role):
-    token = json.loads(last_release.covey(1, "invite", "--json").stdout)["token"]
+def test_an_earlier_release_never_takes_it_for_a_data_node(earlier_release, tmp_path, role):
+    token = json.loads(earlier_release.covey(1, "invite", "--json").stdout)["token"]
     with OwnNode(tmp_path / "new", made=("join", token, role)) as node:
         node.launch()
         wait_until("it says why it waits", lambda: "need this release on every member" in node.covey("status").stdout)
-        assert [one["name"] for one in last_release.status(1)["nodes"] if one["role"] != "waits"] == ["node1", "node2"]
+        assert [one["name"] for one in earlier_release.status(1)["nodes"] if one["role"] != "waits"] == ["node1", "node2"]

@@ -2,7 +2,7 @@
 import pytest
 
 from local import LocalCluster, running, served
-from release import RELEASES, built
+from release import built, named
 
 pytestmark = pytest.mark.long  # the program of the old release has to be built
 
@@ -11,7 +11,7 @@ DEAD = 3000  # more than one remembered run in each index shard
 
 @pytest.fixture
 def mixed(request):
-    yield from running(request, LocalCluster("dead-rows"), covey=built(RELEASES[0]["commit"]))
+    yield from running(request, LocalCluster("dead-rows"), covey=built(named("0a131fa")["commit"]))
 
 
 def delete(client, bucket, keys):
@@ -51,6 +51,6 @@ def test_old_and_new_nodes_list_the_same(mixed):
     for bucket in buckets:
         served(new.put_object, Bucket=bucket, Key="d1000", Body=b"x")
         delete(new, bucket, ["z"])
-    mixed.start(1, covey=built(RELEASES[0]["commit"]))
+    mixed.start(1, covey=built(named("0a131fa")["commit"]))
     mixed.kill(3)
     check([mixed.client(1, timeout=60), new], ["d1000"])

@@ -8,7 +8,7 @@ from botocore.exceptions import ClientError
 
 from local import LocalCluster, local_netns, running, served, wait_until
 from process import BINARY
-from release import RELEASES, built
+from release import built, named
 
 STALE = "x-covey-stale"
 BLOCK = bytes(range(256)) * 400
@@ -182,13 +182,13 @@ def test_stale_reads_are_refused_where_they_mean_nothing(cluster):
 
 
 @pytest.fixture
-def last_release(request):
-    yield from running(request, LocalCluster("local-reads-old"), covey=built(RELEASES[0]["commit"]))
+def earlier_release(request):
+    yield from running(request, LocalCluster("local-reads-old"), covey=built(named("0a131fa")["commit"]))
 
 
 @pytest.mark.long
-def test_nothing_is_switched_on_beside_the_last_release(last_release):
-    cluster = last_release
+def test_nothing_is_switched_on_beside_an_earlier_release(earlier_release):
+    cluster = earlier_release
     served(cluster.client(1).create_bucket, Bucket="mixed")
     cluster.kill(1)
     cluster.program = None  # for the commands

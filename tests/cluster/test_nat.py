@@ -11,7 +11,7 @@ import pytest
 
 from history import Clients
 from local import local_netns
-from release import RELEASES, built
+from release import built, named
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
 import trials  # noqa: E402
@@ -264,8 +264,8 @@ def test_the_network_table_agrees_with_the_lines():
 
 @pytest.mark.long
 @pytest.mark.parametrize("old", ["inviter", "guest"])
-def test_invitations_work_with_the_last_release(old):
-    programs = {"inviter": COVEY, "guest": COVEY, old: built(RELEASES[0]["commit"])}
+def test_invitations_work_with_an_earlier_release(old):
+    programs = {"inviter": COVEY, "guest": COVEY, old: built(named("0a131fa")["commit"])}
     # The old node would be refused by a cluster of a higher level, so only the invitation is tried.
     with FirstBox(1, behind_nat=(), covey=programs["inviter"]) as lab:
         token = json.loads(lab.covey(1, "invite", "--json", check=True).stdout)["token"]

@@ -45,7 +45,7 @@ def test_an_old_settings_file_starts_a_node(tmp_path, release):
     """The file that `covey init` of then wrote, with all that it only shows switched on, and more capacity than there is."""
     shown = (RELEASES / f"{release}.toml").read_text()
     active = re.sub(r"^#(?=\w+ = )", "", shown, flags=re.MULTILINE)
-    elsewhere = r"^(?:\w+_listen|meta_dir|data_dirs|secret_file\w*|seeds|advertise|tls_\w+|kms_\w+|access_log_file) = .*\n"
+    elsewhere = r"^(?:\w+_listen|meta_dir|data_dirs|secret_file\w*|seeds|advertise|tls_\w+|kms_\w+|cache_\w+|access_log_file) = .*\n"
     active = re.sub(elsewhere, "", active, flags=re.MULTILINE)
     with OwnNode(tmp_path) as node:
         ours = dict(re.findall(r"^(\w+_listen|meta_dir|data_dirs|secret_file) = (.*)$", pathlib.Path(node.config).read_text(),

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from local import local_netns
-from release import RELEASES, built
+from release import built, named
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
 import latencies  # noqa: E402
@@ -36,9 +36,9 @@ def test_files_cross_a_home_uplink_once(lab):
 
 
 @pytest.mark.skipif(bool(local_netns.missing()), reason="there are no network namespaces")
-def test_distant_sites_work_beside_one_of_the_last_release():
+def test_distant_sites_work_beside_one_of_an_earlier_release():
     """The old node reads gossip with distances, and gets no message of a higher level."""
-    with Lab(covey=built(RELEASES[0]["commit"])) as lab:
+    with Lab(covey=built(named("0a131fa")["commit"])) as lab:
         lab.shape(0, round_trip_ms=20)
         lab.program = COVEY
         for site in (1, 2):
@@ -51,7 +51,7 @@ def test_distant_sites_work_beside_one_of_the_last_release():
         answered = latencies.measure(lab, (0, 1), times=8, warm_up=0)
         assert {len(seconds) for seconds in answered.values()} == {16}
         assert trials.get(lab, 0, "1/7-copy") == trials.get(lab, 1, "1/7-block")
-        assert lab.status(1)["layout"]["level"] == RELEASES[0]["level"]
+        assert lab.status(1)["layout"]["level"] == named("0a131fa")["level"]
 
 
 def test_the_benchmark_names_a_slow_line(lab):
