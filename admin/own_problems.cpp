@@ -253,6 +253,19 @@ std::vector<Problem> folder_problems(const std::string& node,
   return problems;
 }
 
+Problem descriptor_problem(const std::string& node, uint64_t limit) {
+  Problem problem;
+  problem.kind = "too-many-open-files", problem.node = node;
+  problem.what = fmt::format("node {} is short of file descriptors (its limit is {})", node, limit);
+  problem.over = "node " + node + " has enough file descriptors again";
+  problem.means = "it refuses some connections and requests; stored data is not affected";
+  problem.next = {
+      fmt::format("raise the limit on {} and restart the node: LimitNOFILE=65536 in the systemd "
+                  "unit, `--ulimit nofile=65536` for a container, or `ulimit -n 65536`",
+                  node)};
+  return problem;
+}
+
 std::vector<Problem> cache_problems(const std::string& node, const std::string& dir,
                                     const std::optional<CacheUsage>& cache) {
   if (!cache || cache->error.empty()) return {};

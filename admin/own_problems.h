@@ -32,6 +32,7 @@ std::vector<Problem> folder_problems(const std::string& node,
                                      const std::map<std::string, std::string>& dirs);
 std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits& waits,
                                         TimePoint now);
+Problem descriptor_problem(const std::string& node, uint64_t limit);
 std::vector<Problem> cache_problems(const std::string& node, const std::string& dir,
                                     const std::optional<CacheUsage>& cache);
 std::vector<Problem> scrub_problems(const std::string& node,

@@ -1,7 +1,7 @@
 #include "admin/metrics.h"
+#include "base/os/descriptors.h"
 
 #include <dirent.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -66,9 +66,7 @@ void tell_process(MetricText& out) {
     out.add("process_start_time_seconds", "When this process started.",
             static_cast<double>(boot) + static_cast<double>(stat.start_ticks) / ticks);
   out.add("process_open_fds", "Open files and connections.", open_files());
-  rlimit most{};
-  if (::getrlimit(RLIMIT_NOFILE, &most) == 0)
-    out.add("process_max_fds", "How many there may be.", most.rlim_cur);
+  out.add("process_max_fds", "How many there may be.", descriptor_limit());
 }
 
 }  // namespace covey

@@ -247,7 +247,7 @@ Task<Status> Rebuild::anew(bool all_rows) {
   std::function<Result<FoldTarget*>()> fresh = [&old, dir] { return old.fresh(dir); };
   auto options = restore_options(config_, dir, true);
   auto found = co_await restore_kv(std::move(options), runtime_, std::move(fresh));
-  if (!found && (all_rows || found.is(ErrorCode::kIo)))
+  if (!found && (all_rows || found.is(ErrorCode::kIo) || found.is(ErrorCode::kOverloaded)))
     co_return tl::unexpected<Error>(found.error());
   if (found) old.kv = std::move(found->kv);
 

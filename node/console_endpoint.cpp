@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/text.h"
+#include "base/os/descriptors.h"
 #include "config/console_address.h"
 #include "config/live_config.h"
 #include "config/own_addresses.h"
@@ -10,7 +11,8 @@
 namespace covey {
 
 static HttpLimits console_limits(HttpLimits limits) {
-  limits.connections_max = 256;  // a browser opens six; the rest of the node's files is for S3
+  limits.connections_max = descriptor_budget().console_connections;
+  limits.on_refused_connection = nullptr;
   return limits;
 }
 

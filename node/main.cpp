@@ -1,3 +1,4 @@
+#include "base/os/descriptors.h"
 #include "base/os/resources.h"
 #include "cli/cli.h"
 #include "features/apply/cli/apply_commands.h"
@@ -10,6 +11,7 @@
 
 int main(int argc, char** argv) {
   covey::fit_thread_stacks();
+  covey::raise_descriptor_limit();
   covey::prefer_fastest_tls_cipher();
   constexpr const char* kFlows = "Events, replication and migration";
   return covey::run_cli(argc, argv, covey::serve_node,

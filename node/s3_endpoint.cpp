@@ -4,6 +4,7 @@
 #include <openssl/x509.h>
 
 #include "base/core/human.h"
+#include "base/os/descriptors.h"
 #include "config/live_config.h"
 #include "config/own_addresses.h"
 #include "features/events/s3/service.h"
@@ -83,6 +84,9 @@ GatewaySettings S3Endpoint::gateway_settings() {
 
 HttpLimits S3Endpoint::limits() const {
   HttpLimits limits;
+  limits.connections_max = descriptor_budget().s3_connections;
+  if (limits.connections_max < kHttpConnectionsMax)
+    limits.on_refused_connection = note_descriptor_shortage;
   limits.hurried = [this] { return deps_.storage.memory().bodies.longest_wait() > kHurryAfter; };
   return limits;
 }

@@ -13,6 +13,7 @@
 #include "admin/upkeep_api.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
+#include "base/os/descriptors.h"
 #include "base/os/interfaces.h"
 #include "box/join_box.h"
 #include "box/metadata_place.h"
@@ -223,6 +224,7 @@ void Server::open_cluster() {
 Task<Status> Server::open_storage() {
   StorageTuning tuning;
   tuning.written_ms = written_ms;
+  tuning.open_segments_max = descriptor_budget().segment_files;
   tuning.disk_waits = &local_.disk_waits();
   storage_ = std::make_unique<Storage>(runtime_, jobs_, config_, secrets_, local_.kv(), *witness_,
                                        *cluster_, local_.this_start().boot, std::move(tuning));
@@ -321,7 +323,9 @@ Status Server::start_admin() {
   TRY_STATUS(admin_http_->listen_unix(config_.admin_socket()));
   if (config_.listen_admin.empty()) return {};
   public_admin_ = std::make_unique<Admin::Public>(*admin_);
-  metrics_http_ = std::make_unique<HttpServer>(loop_, *public_admin_);
+  metrics_http_ = std::make_unique<HttpServer>(
+      loop_, *public_admin_,
+      HttpLimits{.connections_max = descriptor_budget().console_connections});
   return metrics_http_->listen(*parse_listen(config_.listen_admin));
 }
 
@@ -470,6 +474,7 @@ std::vector<Problem> Server::problems() const {
   add(folder_problems(node, storage_->blocks().watch().missing_dirs()));
   add(scrub_problems(node, storage_->blocks().scrub().shortfall()));
   add(cache_problems(node, config_.cache_dir, storage_->blocks().service().usage().cache));
+  if (has_descriptor_shortage()) all.push_back(descriptor_problem(node, descriptor_limit()));
   add(failing_jobs_.problems(node));
   add(ending_.problems());
   add(vote_problems(node, witness_->start_check().waits()));

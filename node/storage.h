@@ -39,6 +39,7 @@ Task<Result<uint64_t>> count_start(Kv& kv);
 struct StorageTuning {
   uint64_t segment_bytes = kSegmentBytes;
   size_t align_from_bytes = kDirectBytesMin;
+  size_t open_segments_max = kOpenSegmentsMax;
   Duration reclaim_pause = ReclaimSettings().pause;
   ResyncSettings resync;
   size_t unsettled_max = kUnsettledMax;  // RowSync's

@@ -26,6 +26,7 @@ inline constexpr size_t kHttpUrlBytesMax = 16 * kKiB;
 inline constexpr size_t kHttpHeaderBytesMax = 32 * kKiB;  // all headers of one request together
 inline constexpr size_t kHttpHeadersMax = 128;
 inline constexpr size_t kHttpConnectionsMax = 12000;
+inline constexpr size_t kOpenSegmentsMax = 128;
 inline constexpr size_t kXmlBodyBytesMax = 4 * kMiB;
 inline constexpr size_t kXmlDepthMax = 16;
 inline constexpr size_t kPolicyBytesMax = 20 * kKiB;

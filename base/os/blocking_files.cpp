@@ -6,10 +6,12 @@
 #include <cerrno>
 #include <system_error>
 
+#include "base/os/descriptors.h"
+
 namespace covey {
 
 tl::unexpected<Error> file_error(std::string_view verb, const std::string& path) {
-  const ErrorCode code = errno == ENOSPC || errno == EDQUOT ? ErrorCode::kNoSpace : ErrorCode::kIo;
+  const ErrorCode code = file_error_code(errno);
   const std::string why = std::generic_category().message(errno);
   return fail(code, fmt::format("cannot {} {}: {}", verb, path, why));
 }

@@ -14,6 +14,7 @@
 
 #include "base/core/check.h"
 #include "base/core/round.h"
+#include "base/os/descriptors.h"
 
 namespace covey {
 
@@ -71,8 +72,7 @@ class PieceReader {
 }  // namespace
 
 Error disk_error(const char* verb, const std::string& path, int error_number) {
-  ErrorCode code = ErrorCode::kIo;
-  if (error_number == ENOSPC || error_number == EDQUOT) code = ErrorCode::kNoSpace;
+  ErrorCode code = file_error_code(error_number);
   if (error_number == ENOENT) code = ErrorCode::kNotFound;
   if (error_number == EEXIST) code = ErrorCode::kAlreadyExists;
   char text[128];

@@ -22,6 +22,7 @@ struct HttpLimits {
   Duration linger =
       std::chrono::seconds(2);  // reading on after an early answer, so that the client sees it
   size_t connections_max = kHttpConnectionsMax;
+  std::function<void()> on_refused_connection;  // may be empty
 };
 
 }  // namespace covey

@@ -200,6 +200,7 @@ void HttpServer::accept(Listener& listener) {
 }
 
 void HttpServer::turn_away(int fd, std::string remote) {
+  if (limits_.on_refused_connection) limits_.on_refused_connection();
   if (tls_) return;
   HttpRequest unread;
   unread.remote = std::move(remote);

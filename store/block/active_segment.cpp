@@ -148,6 +148,7 @@ Task<Status> ActiveSegment::make(size_t dir, bool of_ballast) {
   if (done) done = co_await (*file)->allocate(segment_bytes_);
   if (done) done = co_await (*file)->write_sync(0, std::move(header));
   if (done) done = co_await runtime_.disk.rename(new_path, final_path);
+  if (done) new_path = final_path;
   if (done && !SEEDED_BUG("block-dir-unsynced")) done = co_await runtime_.disk.sync_dir(folder);
   if (!done) {
     files_.remove(id);

@@ -11,8 +11,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kOpenFilesMax = 128;
-
 // Where the last record from `from` on ends. The walk stops at one that reaches `end`.
 Task<Result<uint64_t>> end_of_records(uint64_t segment, File& file, uint64_t from, uint64_t end) {
   uint64_t reached = kSegmentHeaderBytes;
@@ -45,8 +43,8 @@ Task<Status> cut_unwritten(uint64_t segment, uint64_t end, File& file) {
 
 }  // namespace
 
-SegmentFiles::SegmentFiles(Disk& disk, std::vector<std::string> dirs)
-    : disk_(disk), dirs_(std::move(dirs)) {}
+SegmentFiles::SegmentFiles(Disk& disk, std::vector<std::string> dirs, size_t open_max)
+    : disk_(disk), dirs_(std::move(dirs)), open_max_(open_max) {}
 
 std::string SegmentFiles::name(uint64_t segment) {
   std::string name;
@@ -120,13 +118,15 @@ Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
   if (asked.is(ErrorCode::kNotFound)) set_missing(segment);
   CO_TRY(std::unique_ptr<File> opened, std::move(asked));
   if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
-  open_files_.emplace_front(segment, std::shared_ptr<File>(std::move(opened)));
-  if (open_files_.size() > kOpenFilesMax) open_files_.pop_back();
+  keep_open(segment, std::move(opened));
   co_return open_files_.front().second;
 }
 
 void SegmentFiles::keep_open(uint64_t segment, std::shared_ptr<File> file) {
+  // Concurrent reads may each have opened the file.
+  open_files_.remove_if([&](const auto& open) { return open.first == segment; });
   open_files_.emplace_front(segment, std::move(file));
+  if (open_files_.size() > open_max_) open_files_.pop_back();
 }
 
 std::string SegmentFiles::row_key(uint64_t segment) {

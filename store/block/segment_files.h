@@ -52,7 +52,7 @@ struct Segment {
 
 class SegmentFiles {
  public:
-  SegmentFiles(Disk& disk, std::vector<std::string> dirs);
+  SegmentFiles(Disk& disk, std::vector<std::string> dirs, size_t open_max);
 
   const std::vector<std::string>& dirs() const { return dirs_; }
   // Where the segments of a data directory are.
@@ -84,9 +84,10 @@ class SegmentFiles {
   // Rises whenever a file goes missing or is found.
   uint64_t changes() const { return changes_; }
 
-  // Errors: kNotFound (the segment was removed, or is missing now), kIo.
+  // Errors: kNotFound (the segment was removed, or is missing now), kOverloaded, kIo.
   Task<Result<std::shared_ptr<File>>> file(uint64_t segment);
-  // The segment's file is open already.
+  // The segment's file is open already. Beyond `open_max` files, the least recently used one is
+  // closed as soon as no read or write holds it.
   void keep_open(uint64_t segment, std::shared_ptr<File> file);
   bool is_open(uint64_t segment) const;
   void close_all() { open_files_.clear(); }
@@ -100,6 +101,7 @@ class SegmentFiles {
  private:
   Disk& disk_;
   std::vector<std::string> dirs_;
+  size_t open_max_;
   std::map<uint64_t, Segment> segments_;
   std::list<std::pair<uint64_t, std::shared_ptr<File>>> open_files_;  // most recently used first
   uint64_t changes_ = 0;

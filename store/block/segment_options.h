@@ -35,6 +35,7 @@ struct SegmentOptions {
   std::vector<std::string> dirs;           // data directories; segments stand in DIR/segments
   std::set<size_t> slow_dirs;              // by their numbers in `dirs`; never the first
   uint64_t segment_bytes = kSegmentBytes;  // a multiple of kDirectAlign
+  size_t open_files_max = kOpenSegmentsMax;
   // A write of at least this size begins and ends at multiples of kDirectAlign.
   size_t align_from_bytes = kDirectBytesMin;
   // A client's read takes a whole block at once. Other threads then read and decrypt it, where the

@@ -8,7 +8,7 @@ SegmentStore::SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv)
     : options_(std::move(options)),
       runtime_(runtime),
       kv_(kv),
-      files_(runtime.disk, options_.dirs),
+      files_(runtime.disk, options_.dirs, options_.open_files_max),
       index_(kv, files_),
       damaged_(runtime, scope_, kv, files_, index_),
       reader_(files_, index_, damaged_),

@@ -65,6 +65,10 @@ Task<void> SegmentWatch::look_into(size_t dir) {
   for (const auto& [id, segment] : files_.all())
     if (segment.dir == dir && (segment.closed || tiers_.is_active(id))) expected.push_back(id);
   const auto names = co_await disk_.list(files_.folder(dir));
+  if (names.is(ErrorCode::kOverloaded)) {  // says nothing about the folder: list it next time
+    stamps_[dir] = {};
+    co_return;
+  }
   missing_dirs_.erase(options_.dirs[dir]);
   if (!names) missing_dirs_[options_.dirs[dir]] = names.error().message;
   std::vector<uint64_t> listed;  // in order, as the names are
@@ -75,7 +79,10 @@ Task<void> SegmentWatch::look_into(size_t dir) {
   for (const uint64_t id : listed) {
     if (!files_.contains(id) || !files_.at(id).missing) continue;
     const Status found = co_await files_.set_found(id, dir, options_.segment_bytes);
-    if (!found) missing_dirs_[options_.dirs[dir]] = found.error().message;
+    if (found.is(ErrorCode::kOverloaded))
+      stamps_[dir] = {};
+    else if (!found)
+      missing_dirs_[options_.dirs[dir]] = found.error().message;
   }
 }
 

@@ -54,7 +54,8 @@ Task<Status> Coder::prepare(PartitionId home, Coding coding) {
     // A block that has rotted is set aside by this read, while the others still have copies.
     if (index().has(key) && !SEEDED_BUG("forms-column-unread")) {
       const auto read = co_await blocks_.segments().read_record(key);
-      if (read.is(ErrorCode::kIo)) co_return tl::unexpected(read.error());
+      if (read.is(ErrorCode::kIo) || read.is(ErrorCode::kOverloaded))
+        co_return tl::unexpected(read.error());
     }
     CO_TRY_STATUS(co_await bring_here(key));
     CO_TRY_STATUS(co_await budget_.rest());

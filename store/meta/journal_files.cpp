@@ -141,15 +141,15 @@ Task<Status> JournalFiles::make_spare() {
   std::string name = fmt::format("journal-{:06}", next_name_++);
   // A file left by a crash while it was made is found by load(); names are not used twice.
   CO_TRY(std::unique_ptr<File> file, co_await disk_.open(path(name), Disk::Open::kCreate));
-  Status allocated = co_await file->allocate(options_.file_bytes);
-  if (!allocated) {
+  Status made = co_await file->allocate(options_.file_bytes);
+  if (made) {
+    CO_TRY_STATUS(co_await file->sync());
+    if (!SEEDED_BUG("meta-dir-unsynced")) made = co_await disk_.sync_dir(options_.dir);
+  }
+  if (!made) {
     file.reset();
     CO_TRY_STATUS(co_await disk_.remove(path(name)));
-    co_return allocated;
-  }
-  CO_TRY_STATUS(co_await file->sync());
-  if (!SEEDED_BUG("meta-dir-unsynced")) {
-    CO_TRY_STATUS(co_await disk_.sync_dir(options_.dir));
+    co_return made;
   }
   JournalFile spare;
   spare.path = path(name);

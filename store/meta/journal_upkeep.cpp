@@ -63,7 +63,7 @@ Task<void> JournalUpkeep::refill() {
     no_space_ = made.is(ErrorCode::kNoSpace);
     if (no_space_)
       log_warn("no space for another metadata journal file: {}", to_string(made.error()));
-    if (!made && !no_space_) durability_.stop(made.error());
+    if (!made && !no_space_ && !made.is(ErrorCode::kOverloaded)) durability_.stop(made.error());
     if (!made) break;
     relief_.post();
   }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/core/limits.h"
+#include "base/os/descriptors.h"
 #include "base/os/resources.h"
 
 namespace covey {
@@ -110,7 +111,7 @@ Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
   fd_ = ::open(name_.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat about {};
   if (fd_ < 0 || ::fstat(fd_, &about) != 0)
-    return fail(errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
+    return fail(errno == ENOENT ? ErrorCode::kNotFound : file_error_code(errno),
                 fmt::format("cannot open {}: {}", name_, std::strerror(errno)));
   TRY(State first, read_state(0, 0));
   TRY(State second, read_state(first.page_bytes, 1));

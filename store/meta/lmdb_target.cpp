@@ -10,6 +10,7 @@
 #include "base/core/codec.h"
 #include "base/core/ids.h"
 #include "base/core/round.h"
+#include "base/os/descriptors.h"
 #include "base/os/resources.h"
 #include "store/meta/lmdb_compaction.h"
 #include "store/meta/lmdb_cursor.h"
@@ -22,14 +23,12 @@ Status lmdb_error(int rc, const char* doing) {
   std::string text = fmt::format("LMDB, {}: {}", doing, mdb_strerror(rc));
   switch (rc) {
     case MDB_SUCCESS: return {};
-    case MDB_MAP_FULL:
-    case ENOSPC:
-    case EDQUOT: return fail(ErrorCode::kNoSpace, text);
+    case MDB_MAP_FULL: return fail(ErrorCode::kNoSpace, text);
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
     case MDB_VERSION_MISMATCH: return fail(ErrorCode::kCorrupt, text);
-    default: return fail(ErrorCode::kIo, text);
+    default: return fail(file_error_code(rc), text);
   }
 }
 

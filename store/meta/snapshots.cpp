@@ -31,7 +31,8 @@ Task<Result<std::vector<SnapshotFile>>> list_snapshots(Disk& disk, std::string f
   for (const std::string& name : *names) {
     if (!is_snapshot_name(name)) continue;
     auto covers = co_await read_snapshot_header(disk, folder + "/" + name);
-    if (covers.is(ErrorCode::kIo)) co_return tl::unexpected<Error>(covers.error());
+    if (covers.is(ErrorCode::kIo) || covers.is(ErrorCode::kOverloaded))
+      co_return tl::unexpected<Error>(covers.error());
     if (covers)
       found.push_back({name, *covers});
     else
@@ -70,6 +71,7 @@ Task<Status> Snapshots::look() {
       continue;
     }
     auto file = co_await runtime_.disk.open(folders_.archive() + "/" + name, Disk::Open::kRead);
+    if (file.is(ErrorCode::kOverloaded)) co_return tl::unexpected<Error>(file.error());
     if (file) copies.push_back({*generation, (*file)->size()});
   }
   copies_ = std::move(copies);

@@ -46,7 +46,8 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
         co_return fail(ErrorCode::kTimeout, "there was more to read than the time allowed");
       budget.begin();
       auto record = co_await blocks_.segments().read_record({partition, one.id});
-      if (record.is(ErrorCode::kIo)) co_return tl::unexpected<Error>(std::move(record).error());
+      if (record.is(ErrorCode::kIo) || record.is(ErrorCode::kOverloaded))
+        co_return tl::unexpected<Error>(std::move(record).error());
       so_far.last = one.id;
       verified_[partition] = so_far;
       CO_TRY_STATUS(co_await budget.rest());

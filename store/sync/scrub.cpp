@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint8_t kFormat = 1;
 constexpr std::string_view kStateRow = "scrub";
+constexpr Duration kScrubRetryAfter = std::chrono::seconds(1);
 constexpr size_t kScrubbedAtOnce = 256;
 constexpr Duration kScrubLook = std::chrono::seconds(1);
 constexpr Duration kKeepEvery = std::chrono::seconds(60);
@@ -211,8 +212,9 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
     for (const BlockIndex::Listed& one : *found) {
       budget.begin();
       const TimePoint began = runtime_.clock.now();
-      co_await check_block({home, one.id}, one.bytes);
-      if (begun_ != mine) co_return;
+      const bool checked = co_await check_block({home, one.id}, one.bytes);
+      if (!checked) (void)co_await scope.sleep(runtime_.clock, kScrubRetryAfter);
+      if (!checked || begun_ != mine) co_return;
       state_.done = one.id;
       budget.limits.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
       (void)co_await budget.rest(one.bytes);
@@ -228,11 +230,13 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
   state_.done.reset();
 }
 
-Task<void> Scrub::check_block(BlockKey key, uint32_t bytes) {
+Task<bool> Scrub::check_block(BlockKey key, uint32_t bytes) {
   auto record = co_await blocks_.segments().read_record(key);
-  if (record.is(ErrorCode::kNotFound)) co_return;  // reclaimed meanwhile
+  if (record.is(ErrorCode::kNotFound)) co_return true;  // reclaimed meanwhile
+  if (record.is(ErrorCode::kOverloaded)) co_return false;
   ++state_.checked_blocks, state_.checked_bytes += bytes;
   if (!record) ++state_.bad_blocks;
+  co_return true;
 }
 
 double Scrub::bytes_per_second() const {

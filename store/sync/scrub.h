@@ -77,7 +77,8 @@ class Scrub {
   double bytes_per_second() const;
   Task<void> check_files();
   Task<void> check_partition(Scope& scope, WorkBudget& budget);
-  Task<void> check_block(BlockKey key, uint32_t bytes);
+  // False: the node is overloaded, and the block was not read.
+  Task<bool> check_block(BlockKey key, uint32_t bytes);
   Task<void> tidy(PartitionId home);
 
   Runtime runtime_;

@@ -87,9 +87,14 @@ Status SimDisk::write_inode(const std::string& path, SimInode& inode, uint64_t o
   return {};
 }
 
+static tl::unexpected<Error> no_descriptors() {
+  return fail(ErrorCode::kOverloaded, "too many open files");
+}
+
 Task<Result<std::unique_ptr<File>>> SimDisk::open(std::string path, Open mode) {
   bool up = co_await delay(false);
   if (!up) co_return power_lost();
+  if (loop_.now() < faults.no_descriptors_until) co_return no_descriptors();
   InodeRef inode = find(path);
   if (mode == Open::kCreate) {
     if (inode) co_return fail(ErrorCode::kAlreadyExists, path + " exists");
@@ -129,6 +134,7 @@ Task<Status> SimDisk::make_dir(std::string path) {
 }
 
 Task<Status> SimDisk::sync_dir(std::string path) {
+  if (loop_.now() < faults.no_descriptors_until) co_return no_descriptors();
   uint64_t epoch = crashes_;
   count_write();
   size_t covered = unsynced_changes();
@@ -144,6 +150,7 @@ Task<Status> SimDisk::sync_dir(std::string path) {
 Task<Result<std::vector<std::string>>> SimDisk::list(std::string path) {
   bool up = co_await delay(false);
   if (!up) co_return power_lost();
+  if (loop_.now() < faults.no_descriptors_until) co_return no_descriptors();
   if (!has_folder(path)) co_return fail(ErrorCode::kNotFound, "no folder " + path);
   co_return names_in(path);
 }

@@ -30,9 +30,10 @@ struct SimDiskFaults {
   // it durable; only writing it again does ("Can applications recover from fsync failures?",
   // ATC'20).
   uint32_t fail_syncs = 0;
-  uint32_t tear_writes = 0;       // the next n report success but leave some sectors unwritten
-  uint32_t misdirect_writes = 0;  // the next n report success but go somewhere else in the file
-  std::string misdirect_below;    // only files whose path begins so
+  uint32_t tear_writes = 0;        // the next n report success but leave some sectors unwritten
+  uint32_t misdirect_writes = 0;   // the next n report success but go somewhere else in the file
+  std::string misdirect_below;     // only files whose path begins so
+  TimePoint no_descriptors_until;  // open, list and sync_dir fail with kOverloaded
   uint64_t capacity_bytes = UINT64_MAX;  // sum of file sizes; beyond it kNoSpace
 };
 

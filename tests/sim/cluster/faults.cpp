@@ -106,6 +106,10 @@ void Faults::strike_disk(Fault fault, SimNode& node) {
     case Fault::kBadSync: disk.faults.fail_syncs = 1; return;
     case Fault::kBadRead: disk.faults.fail_reads = 1; return;
     case Fault::kFullDisk: disk.faults.capacity_bytes = disk.used_bytes(); return;
+    case Fault::kNoDescriptors:
+      if (!node.serving()) return;  // a start without descriptors fails, with that error
+      disk.faults.no_descriptors_until = world_.loop.after(milliseconds(rng_.below(12'000)));
+      return;
     case Fault::kRot: return rot(*world_.nodes[world_.knobs.victim]);
     default: return;
   }

@@ -11,11 +11,11 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
 constexpr const char* kNames[] = {
-    "power",         "power-hard", "power-later", "power-all",  "kill",
-    "restart",       "cut",        "cut-one-way", "clog",       "slow-disk",
-    "bad-write",     "bad-sync",   "bad-read",    "full-disk",  "bit-flip",
-    "misdirect",     "cut-file",   "rot",         "clock-jump", "clock-drift",
-    "other-release", "upgrade",    "disk-away",   "older-disk", "stall"};
+    "power",      "power-hard",    "power-later",   "power-all", "kill",      "restart",
+    "cut",        "cut-one-way",   "clog",          "slow-disk", "bad-write", "bad-sync",
+    "bad-read",   "full-disk",     "bit-flip",      "misdirect", "cut-file",  "rot",
+    "clock-jump", "clock-drift",   "other-release", "upgrade",   "disk-away", "older-disk",
+    "stall",      "no-descriptors"};
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
 constexpr const char* kChanges[] = {"join", "drain",    "return", "remove-dead", "replace",

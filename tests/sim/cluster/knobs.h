@@ -39,11 +39,12 @@ enum class Fault : uint8_t {
   kRot,         // rows of the metadata store at rest fail their checksums; on that same machine
   kClockJump,   // the wall clock jumps by up to an hour, either way
   kClockDrift,  // the monotonic clock runs up to 5 % fast or slow
-  kOtherRelease,  // a node restarts as a release of another protocol: only gossip understands it
-  kUpgrade,       // a node restarts as a release of the next level, or as the older one again
-  kDiskAway,      // a data folder leaves and may return (disks.h); on the machine of kBitFlip
-  kOlderDisk,     // an older copy of a data folder takes its place for a while; on that machine
-  kStall,         // the disk of one node, or of all, does nothing for up to 12 s
+  kOtherRelease,   // a node restarts as a release of another protocol: only gossip understands it
+  kUpgrade,        // a node restarts as a release of the next level, or as the older one again
+  kDiskAway,       // a data folder leaves and may return (disks.h); on the machine of kBitFlip
+  kOlderDisk,      // an older copy of a data folder takes its place for a while; on that machine
+  kStall,          // the disk of one node, or of all, does nothing for up to 12 s
+  kNoDescriptors,  // a node can open no file for up to 12 s
   kCount,
 };
 const char* fault_name(Fault fault);

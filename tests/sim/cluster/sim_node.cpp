@@ -78,6 +78,7 @@ Task<void> Incarnation::pace_fold() {
 
 // What main() does with exit code 74.
 void Incarnation::disk_failed(const Error& error) {
+  if (error.code == ErrorCode::kOverloaded) node_.on_trouble("overload counts as a disk failure");
   if (dead_) return;
   node_.trace.line("n{} stops: {}", node_.number, to_string(error));
   node_.crash(SimNode::Crash::kProcess);
@@ -131,6 +132,7 @@ Task<Status> Incarnation::open_cluster() {
   StorageTuning tuning;
   tuning.disk_waits = &disk_waits_;
   tuning.segment_bytes = kSimSegmentBytes;
+  tuning.open_segments_max = 2;  // so that reads have to open files
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
@@ -265,6 +267,7 @@ void SimNode::wipe() {
 void SimNode::start() {
   CHECK(off());
   life_ = id.bytes[2];
+  host.disk.faults.no_descriptors_until = {};  // the previous process has released them
   now_ = std::make_shared<Incarnation>(*this);
   all_.push_back(now_);
   scope_.spawn(run(now_));

@@ -252,3 +252,17 @@ TEST_CASE("a copy is set aside when its reads keep failing, and not before") {
   EXPECT(at.loop.run(at.node.store->compaction().search_one()).value_or(false));  // it reads again
   EXPECT(at.readable() == 12);
 }
+
+TEST_CASE("few segments stay open, and one that cannot be opened for now is not missing") {
+  FilledNode at;
+  at.restart([&] { at.node.options.open_files_max = 1; });
+  at.fill(12, 24);
+  at.disk().faults.no_descriptors_until = at.loop.after(std::chrono::hours(1));
+  EXPECT(at.node.get_now(block(1, 12), 0, kStoredBytes).is(ErrorCode::kOverloaded));
+  EXPECT(at.node.put_now(block(2, 0), 900'000).is(ErrorCode::kOverloaded));
+  EXPECT(at.loop.run(at.node.store->watch().look()).value() == 0);
+  EXPECT(at.node.store->watch().missing_dirs().empty());
+  at.disk().faults.no_descriptors_until = {};
+  at.fill(24, 25);
+  EXPECT(at.readable(25) == 25);
+}
