@@ -24,7 +24,7 @@ ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause, bool has_aes)
       quotas_(sizes_, deps_.accounts.tables()),
       losses_(deps_.runtime, deps_.kv, store_),
       reclaimer_(deps_.runtime, deps_.kv, deps_.rows.registers(), deps_.rows.merged(),
-                 deps_.blocks.service(), deps_.rows.garbage_clock(),
+                 deps_.blocks.service(), deps_.topology, deps_.rows.garbage_clock(),
                  reclaim_settings(deps_.config, reclaim_pause)),
       expirer_(deps_.runtime, deps_.kv, deps_.rows.read_only(), store_, deps_.topology,
                deps_.config.lifecycle_day),

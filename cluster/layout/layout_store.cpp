@@ -55,6 +55,7 @@ Task<Status> store_layout(Kv& kv, LayoutState state, PartitionSet leaving) {
   WriteBatch batch;
   batch.put(node_row_key("layout"), encode_layout_state(state));
   batch.put(node_row_key("layout.leaving"), encode_set(leaving));
+  batch.use_reserve();  // adding a node is one way to free a full disk
   co_return co_await kv.write(std::move(batch));
 }
 

@@ -39,6 +39,8 @@ enum class BlockMessageKind : uint8_t {
   kVerify = 13,  // ids, epoch. Reply: one byte for each, '1': the node has read its copy just now,
                  // or is covered by those that it has read, or the version is refused for good.
                  // kStale: the node has another epoch
+  // At any level: a release that does not know it ignores it, and collects the blocks as orphans.
+  kAbandon = 14,  // id: no row will ever name its version, so the blocks are dropped. No reply
 };
 
 // What a node has of a block. The last two are of coded versions only (coverage.h).

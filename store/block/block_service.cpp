@@ -3,18 +3,16 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/async/work_budget.h"
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
-#include "base/core/human.h"
 #include "store/block/block_loads.h"
+#include "store/block/segment_jobs.h"
 #include "store/block/verify.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kCompactionsPerRound = 8;
 constexpr Duration kRound = std::chrono::seconds(5);
 constexpr Duration kAnyCopyAfter = std::chrono::milliseconds(2000);  // of an available bucket
 
@@ -166,6 +164,10 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       reply.body = std::move(record.second);
       co_return reply;
     }
+    case BlockMessageKind::kAbandon: {
+      CO_TRY_STATUS(co_await drop_local(message.home, message.id.version));
+      co_return reply;
+    }
     case BlockMessageKind::kSettled: debts_.settled(message); co_return reply;
     case BlockMessageKind::kListCut:
     case BlockMessageKind::kList: {
@@ -224,11 +226,7 @@ Result<std::string> BlockService::serve_list(const BlockMessage& message) {
 }
 
 std::vector<Job> BlockService::jobs() {
-  Job compaction;
-  compaction.name = "compaction";
-  compaction.pass = [this](Scope&) { return compact(); };
-  compaction.pause = every(kRound);
-  compaction.warns = true;
+  Job compaction = compaction_job(runtime_.clock, segments_, repairs_);
   Job space;
   space.name = "disk-space";
   space.pass = [this](Scope&) {
@@ -242,43 +240,8 @@ std::vector<Job> BlockService::jobs() {
   all.push_back(debts_.job());
   for (Job* one : {&compaction, &space, &files}) all.push_back(std::move(*one));
   if (cache_) all.push_back(cache_->job());
-  if (!segments_.has_slow_dirs()) return all;
-  Job& eviction = all.emplace_back();
-  eviction.name = "slow-disks";
-  eviction.pass = [this](Scope&) { return evict(); };
-  eviction.pause = every(kRound);
-  eviction.progress = [this] {
-    return JobProgress{human_size(segments_.slow_bytes()) + " are on slow disks"};
-  };
-  eviction.warns = true;
+  if (segments_.has_slow_dirs()) all.push_back(eviction_job(runtime_.clock, segments_));
   return all;
-}
-
-// It goes on while there is garbage, with rests: a coded terabyte leaves thousands of segments.
-// While blocks wait for their repair, it also searches the garbage for them.
-Task<Status> BlockService::compact() {
-  WorkBudget budget(runtime_.clock, &scope_, {.rest_min = kShortestRest, .rest_max = kRound});
-  for (bool more = true; more && !scope_.stop_requested();) {
-    for (size_t i = 0; i < kCompactionsPerRound && more && !scope_.stop_requested(); ++i) {
-      CO_TRY(more, co_await segments_.compact_one());
-      if (more || repairs_.size() == 0) continue;
-      CO_TRY(more, co_await segments_.compaction().search_one());
-    }
-    if (more) (void)co_await budget.rest();
-  }
-  co_return Status();
-}
-
-// At the pace of the slow disk, which has half of its time for clients.
-Task<Status> BlockService::evict() {
-  WorkBudget budget(runtime_.clock, &scope_, {.rest_min = kShortestRest});
-  while (!scope_.stop_requested()) {
-    CO_TRY(const bool evicted, co_await segments_.evict_one());
-    if (!evicted) break;
-    CO_TRY_STATUS(co_await outcome_of(segments_.compact_one()));
-    (void)co_await budget.rest();
-  }
-  co_return Status();
 }
 
 Task<Status> BlockService::measure_space() {

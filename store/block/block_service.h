@@ -51,6 +51,7 @@ class BlockService : public Blocks, public PeerHandler {
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
   uint32_t read_step(PartitionId home, BlockId id) const override;
   Task<Status> drop_local(PartitionId home, VersionId version) override;
+  void abandon(PartitionId home, VersionId version) override { writes_.abandon(home, version); }
   Usage usage() const override;
   // Whether the block is durable on this node by the deadline.
   Task<bool> await_copy(BlockKey key, TimePoint deadline);
@@ -71,8 +72,6 @@ class BlockService : public Blocks, public PeerHandler {
   Task<Result<std::string>> store_copy(BlockMessage put, Blob payload);
   Result<std::string> serve_list(const BlockMessage& message);
   Holding holding_of(const BlockKey& key);
-  Task<Status> compact();
-  Task<Status> evict();
   Task<Status> measure_space();
 
   Runtime runtime_;

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "proto/protocol.h"
+#include "store/block/block_loads.h"
 #include "store/block/segment_format.h"
 
 namespace covey {
@@ -382,6 +384,20 @@ Task<void> BlockWrites::have_forwarded(std::vector<NodeId> have, BlockKey key, u
     debts_.postpone(key);
     break;
   }
+}
+
+static Task<void> drop_abandoned(SegmentStore& segments, PartitionId home, VersionId version) {
+  co_await load_version(segments.index(), home, version);
+  const Status dropped = co_await segments.drop(home, version);
+  if (!dropped) log_debug("blocks of a failed upload remain: {}", to_string(dropped.error()));
+}
+
+void BlockWrites::abandon(PartitionId home, VersionId version) {
+  if (scope_.stop_requested()) return;
+  const Replicas replicas = replicas_of(topology_, home);
+  const std::string head = encode_block_message({BlockMessageKind::kAbandon, home, {version, 0}});
+  for (const NodeId& node : replicas.others) peers_.tell(node, PeerService::kBlock, head);
+  if (replicas.self_in) scope_.spawn(drop_abandoned(segments_, home, version));
 }
 
 }  // namespace covey

@@ -42,6 +42,7 @@ class BlockWrites {
   // As Blocks::put; `any`: as Blocks::put_any_copy.
   Task<Status> put(PartitionId home, BlockId id, BlockOwner owner, Blob payload, bool any,
                    TimePoint deadline, PlaceInBody place);
+  void abandon(PartitionId home, VersionId version);  // as Blocks::abandon
   bool is_paced(PartitionId home) const;
   // Copies whose writers have gone on.
   const TrailingCopies& trailing() const { return trailing_; }

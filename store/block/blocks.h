@@ -111,6 +111,10 @@ class Blocks {
   // their space. Durable when it completes. REQUIRES: no row names the version any more, as the
   // caller has proved on a quorum.
   virtual Task<Status> drop_local(PartitionId home, VersionId version) = 0;
+  // Asks all replicas to drop the blocks of a body that could not be stored. Does not wait: what a
+  // replica misses is collected as an orphan. REQUIRES: no row that names `version` was ever
+  // proposed, and none will be.
+  virtual void abandon(PartitionId home, VersionId version) = 0;
 
   struct Usage {
     uint64_t used_bytes = 0;         // live records

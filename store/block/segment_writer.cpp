@@ -53,6 +53,7 @@ Task<Status> SegmentWriter::make_room() {
 Task<Status> SegmentWriter::move(BlockKey key, BlockOwner owner, Blob payload, MovedBy by) {
   Pending pending{key, std::move(owner), std::move(payload), {}, true, {}, {}};
   pending.compacts = by == MovedBy::kCompaction;
+  if (pending.compacts) pending.batch.use_reserve();
   co_return co_await append(pending);
 }
 

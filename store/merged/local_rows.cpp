@@ -310,6 +310,7 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
     }
     case MergedVerb::kClose: {
       batch.put(closed_key(q.bucket), std::string(1, static_cast<char>(kLocalRowFormat)));
+      batch.use_reserve();
       CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
       CO_TRY(reply.live, co_await live_here(q.bucket));
       co_return reply;

@@ -50,6 +50,10 @@ void MergedTable::on_replace(const RegisterKey& key, std::string_view old,
     });
     if (!stays && !one.tombstone) inner_.on_replace(key, one.row, std::nullopt, batch);
   }
+  auto live = [](const MergedRow& row) {
+    return std::ranges::count(row.siblings, false, &Sibling::tombstone);
+  };
+  if (live(*after) < live(*before)) batch.use_reserve();  // a deletion
   if (!log_ || !versions()) return;
   const Sibling* winner = after->winner();
   for (size_t i = 1; i < after->siblings.size(); ++i) {

@@ -58,7 +58,10 @@ class WriteBatch {
   // Lets this batch use a part of that space. For rows that other replicas have acknowledged:
   // without it, replicas whose disks filled up at the same time would stay different.
   void use_repair_share() { share_ = std::max(share_, Share::kRepair); }
-  enum class Share : uint8_t { kNone, kRepair, kAll };
+  // Lets this batch use a small fixed part of that space. For batches that free nothing themselves
+  // but precede a deletion, such as delete markers. The limit keeps them from using up the reserve.
+  void use_allowance() { share_ = std::max(share_, Share::kAllowance); }
+  enum class Share : uint8_t { kNone, kAllowance, kRepair, kAll };
   Share reserve_share() const;
 
  private:

@@ -12,10 +12,11 @@ namespace {
 
 // How much above the table's bound the batches that free space may go.
 constexpr size_t kReserveTableBytes = 2 * kMiB;
-constexpr size_t kTriedBytes = 4 * kKiB;  // as a put's row
+constexpr size_t kAllowanceBytes = 2 * kMiB;  // each time the disk is full
+constexpr size_t kTriedBytes = 4 * kKiB;      // as a put's row
 
 size_t reserve_table_bytes(WriteBatch::Share share) {
-  if (share == WriteBatch::Share::kNone) return 0;
+  if (share < WriteBatch::Share::kRepair) return 0;
   return share == WriteBatch::Share::kRepair ? kReserveTableBytes / 2 : kReserveTableBytes;
 }
 
@@ -150,7 +151,7 @@ Status KvStore::admit(const WriteBatch& batch, size_t bytes) const {
                (share == Share::kRepair ? target_.room_for_repair() : target_.roomy());
   if (!roomy) return fail(ErrorCode::kNoSpace, "the metadata disk is full: free space on it");
   // A repair may take the last file: it is folded while there is room, which gives files back.
-  size_t spares_kept = share == Share::kNone ? 1 : 0;
+  size_t spares_kept = share < Share::kRepair ? 1 : 0;
   bool fits = queue_.padded() + journal_padded(bytes + kRecordHeaderBytes) + kJournalSectorBytes <=
               journal_.room();
   if (fits || files_.spares() > spares_kept) return {};
@@ -182,6 +183,14 @@ Task<Status> KvStore::write(WriteBatch batch) {
   // Per operation: kind and two varint lengths.
   size_t bytes = batch.bytes() + 16 * batch.ops().size() + 16;
   Status admitted = admit(batch, bytes);
+  if (admitted && allowance_used_ > 0 && target_.roomy() && files_.spares() > 1)
+    allowance_used_ = 0;
+  if (admitted.is(ErrorCode::kNoSpace) && batch.reserve_share() == WriteBatch::Share::kAllowance &&
+      allowance_used_ + bytes <= kAllowanceBytes) {
+    batch.use_reserve();
+    admitted = admit(batch, bytes);
+    if (admitted) allowance_used_ += bytes;
+  }
   if (!admitted) {
     refused();
     co_return admitted;

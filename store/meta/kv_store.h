@@ -85,6 +85,7 @@ class KvStore : public Kv {
   ColdReads cold_;
   FoldedReads folded_;
   GroupQueue queue_;
+  size_t allowance_used_ = 0;  // bytes, see WriteBatch::use_allowance()
   bool committing_ = false, closing_ = false;
   bool damage_told_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

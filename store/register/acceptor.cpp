@@ -256,6 +256,7 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
     out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix),
                   std::string(row.value.view()));
   out.batch.put(std::move(store_key), encode_entry(entry));
+  if (entry.hidden) out.batch.use_allowance();  // a delete marker
   // A cursor that moves frees space, too.
   if (entry.tombstone || key.table == TableId::kEventStreams) out.batch.use_reserve();
   changes_.add(key.partition);
@@ -388,6 +389,7 @@ Acceptor::Outcome Acceptor::fence(PartitionId id, const Fence& fence) {
   }
   Outcome out;
   put_fence(id, fence, out.batch);
+  out.batch.use_reserve();  // completes a change of the bucket, which a full disk allows
   changes_.add(id);
   return out;
 }

@@ -300,6 +300,7 @@ Task<Result<std::vector<Orphans::Answer>>> Orphans::refuse(NodeId judge, Questio
     look.push_back(one);
   }
   if (look.empty()) co_return answers;
+  batch.use_reserve();
   CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
   CO_TRY(std::set<VersionId> names,
          co_await named_versions(runtime_.loop, kv_, blocks_.segments(), question.home, look));

@@ -193,6 +193,9 @@ class LocalBlocks : public Blocks {
     std::erase_if(blocks, [&](const auto& entry) { return entry.first.version == version; });
     co_return Status();
   }
+  void abandon(PartitionId, VersionId version) override {
+    std::erase_if(blocks, [&](const auto& entry) { return entry.first.version == version; });
+  }
   Usage usage() const override { return {}; }
 
   std::map<BlockId, std::string> blocks;

@@ -35,6 +35,7 @@ struct Flow {
   bool available;  // any copy will do while a majority does not answer
   std::optional<BodyCipher> cipher;
   Status failed;
+  bool any_stored = false;
 };
 
 // A block as the client sent it, and the memory that it takes.
@@ -73,6 +74,7 @@ Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId h
   } else {
     put = co_await blocks.put(home, id, std::move(owner), std::move(bytes), deadline, place);
   }
+  if (put) flow.any_stored = true;
   if (!put && flow.failed) flow.failed = std::move(put);
   flow.slots.release();
   if (place.on_sent) place.on_sent();
@@ -264,6 +266,9 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     Result<BodyDigests> digests = fail(ErrorCode::kCancelled);
     if (pumped && flow.failed) digests = co_await body.finish();
     co_await flow.scope.join();
+    // A drop writes a row on each replica. Clients that retry on a full disk must not cause one
+    // each time, so nothing is dropped unless a block was stored.
+    if (flow.any_stored && (!digests || !flow.failed)) blocks_.abandon(home, version);
     CO_TRY(stored.size, std::move(pumped));
     CO_TRY_STATUS(std::move(flow.failed));
     CO_TRY(stored.digests, std::move(digests));

@@ -56,7 +56,7 @@ class BodyWriter {
 
   // `part`: its number in an upload; 0: it is a whole object. `by` seals the body's key; nullopt:
   // it is stored as it is. With a `holder` (SiteShortcuts::holder), a small body may be
-  // left pending.
+  // left pending. `version` is never used again after an error, since its blocks are dropped.
   Task<Result<StoredBody>> store(const OpenBucket& at, std::string key, VersionId version,
                                  uint32_t part, std::optional<SealedBy> by, BodySource& body,
                                  TimePoint deadline, std::optional<NodeId> holder = std::nullopt);

@@ -35,12 +35,14 @@ std::string attachment_rows(PartitionId partition, std::string_view version) {
 }  // namespace
 
 Reclaimer::Reclaimer(Runtime runtime, Kv& kv, Registers& registers, Registers& available,
-                     Blocks& blocks, const GarbageClock& clock, ReclaimSettings settings)
+                     Blocks& blocks, const Topology& topology, const GarbageClock& clock,
+                     ReclaimSettings settings)
     : runtime_(runtime),
       kv_(kv),
       registers_(registers),
       available_(available),
       blocks_(blocks),
+      topology_(topology),
       clock_(clock),
       settings_(settings) {}
 

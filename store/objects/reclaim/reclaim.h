@@ -6,7 +6,7 @@
 //   reference by a copy.
 // - The parts of uploads that ended, except those that the finished object or a copy of it uses.
 // - Uploads that nobody finished, also those whose Complete broke off: they are aborted after a
-//   week.
+//   week, or within minutes if their bucket was deleted.
 #pragma once
 
 #include <cstdint>
@@ -38,7 +38,7 @@ class Reclaimer {
  public:
   // Everything outlives it.
   Reclaimer(Runtime runtime, Kv& kv, Registers& registers, Registers& available, Blocks& blocks,
-            const GarbageClock& clock, ReclaimSettings settings);
+            const Topology& topology, const GarbageClock& clock, ReclaimSettings settings);
 
   Job job();
   // One pass over what is old enough. Returns how many garbage rows were settled.
@@ -92,6 +92,9 @@ class Reclaimer {
   Task<Result<bool>> named(Registers& rows, PartitionId partition, rows::HeadRow head,
                            std::string part_version);
   Task<Status> sweep_uploads();
+  // The ids of all buckets, as a quorum has them.
+  Task<Result<std::set<std::string>>> bucket_ids();
+  Task<Status> abort_without_bucket(std::vector<RegisterKey> open);
   Task<Status> sweep_upload(RegisterKey key, rows::UploadRow upload);
   Task<Status> abort(RegisterKey key, rows::UploadRow upload);
   // Drops the rows of parts whose upload is no more.
@@ -102,11 +105,14 @@ class Reclaimer {
   Registers& registers_;
   Registers& available_;
   Blocks& blocks_;
+  const Topology& topology_;
   const GarbageClock& clock_;
   ReclaimSettings settings_;
   Manifest manifest_;  // read last in this pass: mostly an upload's parts are judged in a row
   std::string next_upload_, next_part_;  // where the next sweep goes on; empty: at the beginning
   bool is_behind_ = false;               // the last pass has left garbage that is old enough
+  TimePoint next_bucket_check_;
+  bool checks_buckets_ = false;  // during this sweep of all uploads
   Progress progress_;
 };
 

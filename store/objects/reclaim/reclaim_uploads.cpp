@@ -92,7 +92,11 @@ Task<Result<bool>> Reclaimer::named(Registers& from, PartitionId partition, rows
 }
 
 Task<Status> Reclaimer::sweep_uploads() {
-  std::vector<RegisterKey> keys;
+  if (next_upload_.empty()) {
+    checks_buckets_ = runtime_.clock.now() >= next_bucket_check_;
+    if (checks_buckets_) next_bucket_check_ = runtime_.clock.after(settings_.grace / 2);
+  }
+  std::vector<RegisterKey> keys, open;
   std::string prefix = table_begin(TableId::kUploads);
   co_await kv_.load_rows(std::max(prefix, next_upload_), prefix_end(prefix), kUploadsPerPass);
   auto rows = kv_.scan(std::max(prefix, next_upload_), prefix_end(prefix));
@@ -113,7 +117,43 @@ Task<Status> Reclaimer::sweep_uploads() {
       CO_TRY_STATUS(co_await registers_.read(key, false, Fence{}, runtime_.clock.after(kStep)));
       continue;
     }
+    if (checks_buckets_ && upload.ended_ms() == 0) open.push_back(key);
     CO_TRY_STATUS(co_await sweep_upload(std::move(key), std::move(upload)));
+  }
+  co_return co_await abort_without_bucket(std::move(open));
+}
+
+Task<Result<std::set<std::string>>> Reclaimer::bucket_ids() {
+  std::set<std::string> ids;
+  RangeQuery query;
+  query.table = TableId::kBuckets;
+  query.partition = buckets_partition(topology_.layout()->current.partitions());
+  query.end = "\xff";  // names are ASCII
+  query.limit = kListKeysMax;
+  while (true) {
+    CO_TRY(RangePage page, co_await registers_.range(query, runtime_.clock.after(kStep)));
+    for (const RangeItem& item : page.items) {
+      rows::BucketRow row;
+      if (!row.ParseFromString(item.row))
+        co_return fail(ErrorCode::kCorrupt, "a bucket row does not decode");
+      ids.insert(row.id());
+    }
+    if (!page.truncated) co_return ids;
+    query.begin = std::move(page.next);
+  }
+}
+
+// The uploads were seen before the buckets are read, and a bucket exists before its uploads. A
+// bucket that a quorum does not have was therefore deleted, and its id is never used again.
+Task<Status> Reclaimer::abort_without_bucket(std::vector<RegisterKey> open) {
+  if (open.empty()) co_return Status();
+  CO_TRY(const std::set<std::string> buckets, co_await bucket_ids());
+  for (RegisterKey& key : open) {
+    if (buckets.contains(key.key.substr(0, BucketId::kSize))) continue;
+    CO_TRY(Registers::LocalState state, co_await kv_.read([&] { return registers_.local(key); }));
+    rows::UploadRow upload;
+    if (!state.row || !upload.ParseFromString(*state.row) || upload.ended_ms() != 0) continue;
+    CO_TRY_STATUS(co_await abort(std::move(key), std::move(upload)));
   }
   co_return Status();
 }

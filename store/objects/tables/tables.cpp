@@ -415,6 +415,14 @@ Usage usage_in(std::string_view head_row) {
 
 Usage HeadTable::usage(std::string_view row) const { return usage_in(row); }
 
+// On a full disk an upload may end, or return from a failed completion so that it can be aborted.
+void UploadTable::on_replace(const RegisterKey&, std::string_view,
+                             const std::optional<std::string>& fresh, WriteBatch& batch) const {
+  if (!fresh) return batch.use_allowance();  // an available bucket does not pass the new row
+  const auto upload = parse<rows::UploadRow>(*fresh, "upload row");
+  if (upload && upload->state() != rows::UploadRow::COMPLETING) batch.use_reserve();
+}
+
 Usage UploadTable::usage(std::string_view row) const {
   auto upload = parse<rows::UploadRow>(row, "upload row");
   const bool open = upload && (upload->state() == rows::UploadRow::OPEN ||
@@ -460,7 +468,8 @@ void HeadTable::on_replace(const RegisterKey& key, std::string_view old,
     if (next && next->has_owed) {
       if (auto owed = newly_owed(old, *fresh)) add_owed(garbage_, key, *owed, batch);
     }
-    if (next && next->version == displaced->version) return;
+    // A legal hold may have to be lifted, or a tag set, before the object can be deleted.
+    if (next && next->version == displaced->version) return batch.use_allowance();
     // It moved aside in the write that brought the next.
     if (next && next->order > displaced->order && next->replaced == displaced->version) return;
   }

@@ -179,6 +179,8 @@ class UploadTable : public PlainTable {
  public:
   TableId id() const override { return TableId::kUploads; }
   bool can_repeat(const Mutation&) const override { return true; }
+  void on_replace(const RegisterKey& key, std::string_view old,
+                  const std::optional<std::string>& fresh, WriteBatch& batch) const override;
   // While the upload is being completed: the attachments of its future head.
   std::vector<std::pair<VersionId, std::string>> attachments(std::string_view row) const override;
   bool counts() const override { return true; }
@@ -206,6 +208,11 @@ class PartTable : public PlainTable {
 class BucketTable : public PlainTable {
  public:
   TableId id() const override { return TableId::kBuckets; }
+  // Lifecycle rules, policies and DeleteBucket are needed to free a full disk.
+  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+                  WriteBatch& batch) const override {
+    batch.use_reserve();
+  }
   Result<Write> apply(const std::optional<std::string>& current,
                       const Mutation& mutation) const override;
 };

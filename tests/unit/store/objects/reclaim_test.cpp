@@ -29,7 +29,7 @@ struct ReclaimFixture : ObjectsFixture {
     ReclaimSettings settings;
     settings.grace = settings.pause = std::chrono::seconds(1);
     reclaimer = std::make_unique<Reclaimer>(host.runtime(), *kv, registers, registers, blocks,
-                                            garbage, settings);
+                                            topology, garbage, settings);
     CreateUploadRequest create;
     create.bucket = b, create.key = "k";
     upload = loop.run(store->uploads().create(std::move(create), later())).value().id;
@@ -94,6 +94,15 @@ struct ReclaimFixture : ObjectsFixture {
 TEST_CASE_FIXTURE(ReclaimFixture, "parts of an upload that was aborted are given back") {
   REQUIRE(!blocks.blocks.empty());
   REQUIRE(loop.run(store->uploads().abort(b, "k", upload, later())).has_value());
+  run_reclaimer();
+  EXPECT(blocks.blocks.empty());
+}
+
+TEST_CASE_FIXTURE(ReclaimFixture, "an open upload keeps its parts until its bucket is deleted") {
+  run_reclaimer();
+  REQUIRE(!blocks.blocks.empty());
+  REQUIRE(loop.run(store->buckets().remove(b->name, later())).has_value());
+  REQUIRE(loop.run(store->buckets().create({b->name, b->owner}, later())).has_value());
   run_reclaimer();
   EXPECT(blocks.blocks.empty());
 }
@@ -204,8 +213,8 @@ TEST_CASE_FIXTURE(ReclaimFixture, "a version that was written again under a high
 
 TEST_CASE_FIXTURE(ReclaimFixture, "a backlog of garbage does not wait for the usual pause") {
   reclaimer =
-      std::make_unique<Reclaimer>(host.runtime(), *kv, registers, registers, blocks, garbage,
-                                  ReclaimSettings{.grace = std::chrono::seconds(1)});
+      std::make_unique<Reclaimer>(host.runtime(), *kv, registers, registers, blocks, topology,
+                                  garbage, ReclaimSettings{.grace = std::chrono::seconds(1)});
   rows::GarbageRow useless;
   useless.set_row("no row");
   WriteBatch batch;
