@@ -118,8 +118,8 @@ std::vector<Problem> rebirth_problems(const std::string& node, const std::option
   problem.kind = "new-id", problem.severity = Severity::kNote, problem.node = node;
   problem.what = fmt::format("node {} took a new id, since {}; its old metadata is kept in {}",
                              node, last->why, last->aside);
-  problem.next = {fmt::format("when the old metadata is not needed any more: on {}: rm -r {}", node,
-                              last->aside)};
+  problem.next = {fmt::format(
+      "when the cluster is healthy and no object is missing: on {}: rm -r {}", node, last->aside)};
   return {problem};
 }
 

@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "base/core/advice.h"
 #include "base/core/ids.h"
 #include "base/os/encrypted_folder.h"
 #include "base/os/saved_text.h"
@@ -33,7 +34,7 @@ Status check_plain(const Config& config) {
     if (state == FolderState::kEncrypted)
       return fail(ErrorCode::kInvalid,
                   folder + " is encrypted, but its key is missing: put " + key_file(config) +
-                      " back, or empty the folder, and the other nodes refill it");
+                      " back. Without it, the folder cannot be read. " + kRefillAdvice);
     if (state == FolderState::kPlain)
       return fail(ErrorCode::kInvalid,
                   folder +
@@ -49,11 +50,12 @@ Result<ClusterSealer::Opened> read_key(const Config& config, const SecretRing& s
   text = std::string(trim_blanks(decode_saved_text(text)));
   auto opened = sealer_of(secrets).open(hex_decode(text).value_or(""), kName);
   if (opened && opened->plain.size() == kFolderKeyBytes) return std::move(*opened);
-  return fail(
-      ErrorCode::kInvalid,
-      key_file(config) + " was sealed by another cluster secret than " + config.secret_file +
-          ": put one back that was kept since, or remove it and empty the folders, and the other "
-          "nodes refill them");
+  return fail(ErrorCode::kInvalid, key_file(config) +
+                                       " was sealed by another cluster secret than " +
+                                       config.secret_file +
+                                       ": put one back that was kept since. Without one, the "
+                                       "folders cannot be read: move the key file aside. " +
+                                       kRefillAdvice);
 }
 
 Status write_key(const Config& config, const SecretRing& secrets, std::string_view key) {

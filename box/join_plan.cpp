@@ -36,8 +36,9 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
   if (!box.others.empty())
     return fail(ErrorCode::kConflict,
                 "this box is a member of another cluster, with " + list(box.others) +
-                    ": nothing was changed. Remove it there first (covey node remove), then stop "
-                    "covey here, remove its meta_dir and data_dirs, and join again");
+                    ": nothing was changed. Remove it there first (covey node remove) and wait "
+                    "until that cluster is healthy. Then stop covey here, move meta_dir and "
+                    "data_dirs aside, and join again");
   if (!box.buckets.empty())
     return fail(ErrorCode::kConflict,
                 "this box is a cluster of its own that holds data (buckets: " + list(box.buckets) +

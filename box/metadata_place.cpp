@@ -72,9 +72,10 @@ Status metadata_not_lost(const Config& config) {
         fmt::format("{} holds no metadata, but {} was kept by the node that stood here. If the "
                     "other nodes are well, run `covey meta rebuild --node`: this one takes its "
                     "place again under a new id. If most nodes lost their metadata, run `covey "
-                    "meta rebuild --cluster` on each of those. To begin as an empty node instead, "
-                    "remove {}",
-                    config.meta_dir, folders.top, folders.top));
+                    "meta rebuild --cluster` on each of those. Do not delete that folder: it may "
+                    "hold the last copy of the metadata. To begin as an empty node instead, move "
+                    "all data_dirs aside",
+                    config.meta_dir, folders.top));
   }
   return {};
 }

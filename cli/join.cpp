@@ -114,8 +114,8 @@ Exit join_new_box(const Places& places, SetupOptions options, const Invitation& 
   if (std::filesystem::exists(places.secret, error))
     return fail(ErrorCode::kAlreadyExists,
                 places.secret +
-                    " exists from an earlier setup: move it away, or delete it if no other box has "
-                    "that secret; then run this command again");
+                    " exists from an earlier setup: move it away and run this command again. Keep "
+                    "it, because data of that setup cannot be decrypted without it");
   TRY(const LetIn let_in, get_in(invitation, request, options, *defaults));
   TRY_STATUS(tell_name(let_in.welcome.name, request));
   options.name = let_in.welcome.name.name;

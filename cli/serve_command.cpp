@@ -67,10 +67,13 @@ Status check_new_folder(const std::string& folder) {
 
 // The first node of a cluster writes its secret to the shared file, and the others wait for that.
 Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
-  const std::string& shared = from.shared_secret;
+  const std::string& shared = from.bootstrap.shared_secret;
   if (from.bootstrap.joins && shared.empty())
     return usage_error(
         "a node with COVEY_SEEDS needs COVEY_CLUSTER_SECRET, the file with its cluster's secret");
+  // This fails on a read-only mount, where the secret is provided from outside.
+  if (from.has_peers && !from.bootstrap.joins && !is_there(shared) && !is_there(places.secret))
+    (void)save_secret(shared, ClusterSecret::random());
   for (int waited = 0; !shared.empty() && !is_there(places.secret); ++waited) {
     // Others may read a mounted secret, so read_private() would refuse it.
     const std::string text = read_settings(shared).value_or("");
@@ -100,7 +103,8 @@ Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
   if (given.s3.empty()) given.s3 = from.address;
   if (given.s3.empty() && options.as_minio && given.is_new) given.s3 = ":9000";
   if (given.console.empty() || from.console_address == "off") given.console = from.console_address;
-  given.clustered = from.bootstrap.joins || !from.shared_secret.empty() || !config.seeds.empty();
+  given.clustered =
+      from.bootstrap.joins || !from.bootstrap.shared_secret.empty() || !config.seeds.empty();
   if (!given.is_new) {
     const auto members = load_members(config.member_file());
     given.clustered |= !members || members->size() > 1;
@@ -161,7 +165,7 @@ Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
   TRY_STATUS(check_new_folder(options.folders.front()));
   TRY_STATUS(take_shared_secret(from, places));
   TRY_STATUS(write_setup(places, setup, nullptr));
-  return share_secret(from.shared_secret, places);
+  return share_secret(from.bootstrap.shared_secret, places);
 }
 
 Status update_folder(const ServeOptions& options, const ServeEnvironment& from, const Cli& cli) {

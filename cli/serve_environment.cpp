@@ -95,7 +95,7 @@ Status read_root_key(Variables& variables, Bootstrap& root) {
 // COVEY_PEERS has the host names of all nodes, and is the same on each. The first one founds the
 // cluster. A node that is not listed could have a cluster of which the first one cannot ask.
 Status take_peers(const std::vector<std::string>& hosts, ServeEnvironment& all) {
-  if (all.bootstrap.joins || all.shared_secret.empty())
+  if (all.bootstrap.joins || all.bootstrap.shared_secret.empty())
     return usage_error(
         "COVEY_PEERS needs COVEY_CLUSTER_SECRET, and takes the place of COVEY_SEEDS");
   SetupOptions& node = all.first_start;
@@ -131,7 +131,7 @@ Result<ServeEnvironment> read_serve_environment() {
   all.first_start.name = variables.get({"COVEY_NAME"});
   all.first_start.zone = variables.get({"COVEY_ZONE"});
   all.first_start.seeds = variables.list("COVEY_SEEDS");
-  all.shared_secret = variables.get({"COVEY_CLUSTER_SECRET"});
+  all.bootstrap.shared_secret = variables.get({"COVEY_CLUSTER_SECRET"});
   all.bootstrap.joins = !all.first_start.seeds.empty();
   if (const auto hosts = variables.list("COVEY_PEERS"); !hosts.empty()) {
     TRY_STATUS(take_peers(hosts, all));

@@ -11,8 +11,7 @@ namespace covey {
 
 struct ServeEnvironment {
   Bootstrap bootstrap;
-  SetupOptions first_start;   // name, zone and seeds
-  std::string shared_secret;  // a file that the nodes of a cluster share
+  SetupOptions first_start;  // name, zone and seeds
   std::string address, console_address;
   bool has_peers = false;  // COVEY_PEERS
   // COVEY_SETTINGS: all of covey.toml that this command does not set itself. nullopt: the file

@@ -14,6 +14,7 @@ struct Bootstrap {
   std::vector<std::string> buckets;
   std::string cluster_file;                 // to apply; empty: none
   std::vector<std::string> founding_peers;  // as in ClusterOptions
+  std::string shared_secret;                // a file that the nodes of a cluster share
   bool json = false;                        // what the node prints is JSON
 };
 

@@ -1,9 +1,11 @@
 #include "node/cluster_secrets.h"
 
 #include "base/core/log.h"
+#include "base/os/saved_text.h"
 #include "box/folder_keys.h"
 #include "box/metadata_place.h"
 #include "cluster/layout/layout_store.h"
+#include "peer/identity/private_file.h"
 
 namespace covey {
 namespace {
@@ -25,6 +27,18 @@ Task<Result<api::Invitation>> invite(Invitations& invitations, api::InviteReques
 Task<Result<PeerMessage>> give_name(Invitations& invitations, std::string question) {
   CO_TRY(const NameRequest request, decode_name_request(question));
   co_return co_await peer_answer(encode(invitations.give_name(request)));
+}
+
+// A node that loses its volume takes the secret from this file. The other nodes write it, too.
+void update_shared_secret(const std::string& file, const ClusterSecret& secret) {
+  auto is_current = [&] { return trim_blanks(read_settings(file).value_or("")) == secret.hex(); };
+  if (file.empty() || is_current()) return;
+  const Status written = replace_private(file, secret.hex() + "\n");
+  if (!written && !is_current())
+    log_warn(
+        "{}. Put the output of `covey secret show` into {}, or a node that loses its volume cannot "
+        "rejoin",
+        written.error().message, file);
 }
 
 }  // namespace
@@ -65,6 +79,8 @@ Status ClusterSecrets::use(const SecretRing& secrets) {
   ring_ = secrets;
   TRY_STATUS(reseal_folder_key(deps_.config, secrets));
   keep_identity();
+  if (secrets.phase != SecretRing::Phase::kStaged)
+    update_shared_secret(deps_.shared_file, secrets.use);
   std::vector<std::string> raw = raw_secrets(secrets);
   deps_.storage.accounts().use_secrets(raw);
   deps_.gossip.gossip().set_secrets(std::move(raw));

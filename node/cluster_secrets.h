@@ -27,6 +27,7 @@ class ClusterSecrets {
     const Topology& topology;
     Storage& storage;
     Scope& scope;
+    std::string shared_file;  // COVEY_CLUSTER_SECRET; may be empty
   };
   // Everything outlives it. `ring`: those in use, changed by this object only. Registers
   // PeerService::kSecrets. REQUIRES: the storage is open.

@@ -22,8 +22,9 @@ void Ending::fail() {
 
 void Ending::make_way(const std::string& why) {
   log_error(
-      "another process runs under this node's id, so this one stops: {}. Stop the other one, or "
-      "empty meta_dir here to start as a node of its own",
+      "another process runs under this node's id, so this one stops: {}. Stop the process that "
+      "runs on the copy. To make the copy a separate node, move its meta_dir and data_dirs aside "
+      "and run `covey join` there",
       why);
   why_ = Why::kClone;
   stop_this_process();

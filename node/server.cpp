@@ -139,7 +139,9 @@ Status Server::start_gossip() {
   const auto& reborn = folders_.last_rebirth();
   known_ = std::make_unique<KnownNodes>(config_, runtime_, scope_, local_.kv(), gossip_, *peers_,
                                         own_meta_);
-  TRY_STATUS(known_->load(reborn ? reborn->seeds : std::vector<Address>()));
+  const bool shares_secret = bootstrap_ != nullptr && !bootstrap_->shared_secret.empty();
+  TRY_STATUS(known_->load(reborn ? reborn->seeds : std::vector<Address>(),
+                          shares_secret ? bootstrap_->shared_secret : config_.secret_file));
   GossipOptions options;
   options.secret = raw_secret(secrets_.use);
   if (!secrets_.settled()) options.also_accepted.push_back(raw_secret(secrets_.other));
@@ -201,8 +203,12 @@ void Server::open_cluster() {
   options.has_seeds =
       !config_.seeds.empty() || !known_->addresses().empty() || folders_.last_rebirth().has_value();
   // A node that has been a member knows that there is a cluster.
-  if (bootstrap_ && !folders_.last_rebirth() && !known_->knows_members())
-    options.founding_peers = bootstrap_->founding_peers;
+  if (!folders_.last_rebirth() && !known_->knows_members()) {
+    if (bootstrap_) options.founding_peers = bootstrap_->founding_peers;
+    if (const auto& list = known_->peer_list())
+      options.founding_peers = list->names(), options.founding_peers_file = list->path();
+    options.has_seeds |= !options.founding_peers.empty();
+  }
   options.may_vote = [this] { return witness_->start_check().cleared(); };
   options.auto_layout = config_.auto_layout;
   options.closed = [this] { return cluster_secrets_ && cluster_secrets_->under_way(); };
@@ -250,7 +256,7 @@ Task<Status> Server::open_storage() {
   witness_->serve(PeerService::kControl, *control_gate_);
   cluster_secrets_ = std::make_unique<ClusterSecrets>(
       ClusterSecrets::Deps{config_, runtime_, local_.identity(), *peers_, gossip_, *cluster_,
-                           *storage_, scope_},
+                           *storage_, scope_, bootstrap_ ? bootstrap_->shared_secret : ""},
       secrets_);
   cluster_->on_adopt([this](const LayoutState& state) {
     Status kept = keep_level(config_, state.level);

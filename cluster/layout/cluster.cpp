@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/async/beat.h"
+#include "base/core/advice.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/text.h"
@@ -62,8 +63,7 @@ Task<Status> Cluster::start() {
     CO_TRY(bool empty, registers_empty(kv_));
     if (!empty)
       co_return fail(ErrorCode::kCorrupt,
-                     "the metadata holds rows but no layout: move meta_dir away and start again, "
-                     "this node then joins as a new one");
+                     std::string("the metadata holds rows but no layout. ") + kRefillAdvice);
   }
   standing_.announce();
   mover_.start(scope_);
@@ -188,9 +188,16 @@ Task<void> Cluster::found_with_peers(Gossip::Members seen) {
     if (scope_.stop_requested() || (state && *state)) co_return;
     if (state) std::erase(silent, node.meta.name);
   }
-  if (!silent.empty())
-    co_return standing_.wait_because("waiting for " + joined(silent) +
-                                     ": only they can tell whether there is a cluster already");
+  if (!silent.empty()) {
+    std::string why =
+        "waiting for " + joined(silent) + ": only they can tell whether there is a cluster already";
+    if (!options_.founding_peers_file.empty())
+      why +=
+          ". Start them, and check that they have this node's secret and can reach it. Only if "
+          "they are gone for good, and you want a new empty cluster, rename " +
+          options_.founding_peers_file + " and restart this node";
+    co_return standing_.wait_because(std::move(why));
+  }
   const Status founded = co_await found();
   if (!founded) standing_.cannot_follow(founded.error());
   standing_.announce();

@@ -45,6 +45,7 @@ struct ClusterOptions {
   bool has_seeds = false;
   // The names of all other nodes that may have the cluster. At most one node of a cluster has them.
   std::vector<std::string> founding_peers;
+  std::string founding_peers_file;  // where they are listed, for the operator; may be empty
   bool auto_layout = true;
   uint32_t partitions = kPartitionsDefault;
   // Whether this node may vote and lead; while not, it only follows. May be empty: always.

@@ -1,7 +1,10 @@
 #include "cluster/layout/other_clusters.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "base/core/advice.h"
 #include "base/core/log.h"
 
 namespace covey {
@@ -26,8 +29,9 @@ void OtherClusters::found_two(const MemberView& node, const ClusterId& other) {
 void OtherClusters::refuse(const MemberView& node) {
   if (known_.size() >= kGossipMembersMax || !known_.insert(node.id).second) return;
   log_error(
-      "node {} ({}) belongs to cluster {}, this one to {}: two clusters never merge; to move that "
-      "node here, empty its meta_dir and data_dirs and start it with seeds",
+      "node {} ({}) belongs to cluster {}, this one to {}: two clusters never merge; both may hold "
+      "data that the other lacks. Compare `covey bucket list` on both, and see "
+      "docs/operate/replace-node.md",
       node.meta.name, node.meta.gossip.str(), node.meta.cluster.hex(),
       layouts_.state()->cluster.hex());
 }
@@ -53,7 +57,25 @@ Task<void> OtherClusters::meet(MemberView node) {
     left_behind(theirs, node);
   } else if (theirs.cluster != layouts_.state()->cluster) {
     refuse(node);
+    retire_if_split_from(theirs, node);
   }
+}
+
+// A node that lost its folders, and knew of no peers, has created a cluster beside its own. It must
+// not answer 404 for that cluster's objects.
+void OtherClusters::retire_if_split_from(const LayoutState& theirs, const MemberView& node) {
+  const MemberView* self = gossip_.find(gossip_.self());
+  const std::vector<Member>& members = theirs.current.members;
+  if (!standing_.retired().empty() || !self || !layouts_.state()->has_only(self->id) ||
+      members.size() < 2 || std::ranges::count(members, self->meta.name, &Member::name) == 0)
+    return;
+  std::string why = fmt::format(
+      "this node is alone in a second cluster, while the cluster of {} has the same secret and a "
+      "member named {}. If clients wrote to it, first save those objects "
+      "(docs/operate/replace-node.md). {}",
+      node.meta.name, self->meta.name, kRefillAdvice);
+  log_error("{}", why);
+  standing_.retire(std::move(why));
 }
 
 void OtherClusters::left_behind(const LayoutState& theirs, const MemberView& node) {

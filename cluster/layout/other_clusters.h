@@ -44,6 +44,7 @@ class OtherClusters {
 
  private:
   void refuse(const MemberView& node);
+  void retire_if_split_from(const LayoutState& theirs, const MemberView& node);
   void left_behind(const LayoutState& theirs, const MemberView& node);
 
   const Clock& clock_;

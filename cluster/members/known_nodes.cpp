@@ -30,11 +30,11 @@ void tell_cluster(Gossip& gossip, const Layout& layout) {
 
 }  // namespace
 
-Status KnownNodes::load(const std::vector<Address>& more) {
+Status KnownNodes::load(const std::vector<Address>& more, const std::string& secret_file) {
   TRY(peers_, load_known_peers(kv_));
   peers_.insert(peers_.end(), more.begin(), more.end());
   if (auto members = load_members(config_.member_file())) members_ = std::move(*members);
-  return {};
+  return config_.seeds.empty() ? peer_list_.emplace(secret_file).load() : Status();
 }
 
 std::vector<Address> KnownNodes::live() const {
@@ -131,6 +131,7 @@ Task<Status> KnownNodes::remember(Cluster& cluster) {
   Status peers = co_await remember_peers();
   tell_addresses();
   Status members = co_await remember_members(cluster.layout());
+  if (peer_list_) co_await peer_list_->update(runtime_.cpu, cluster.layout(), self_);
   if (!own) co_return own;
   co_return peers ? std::move(members) : std::move(peers);
 }

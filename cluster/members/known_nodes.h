@@ -14,6 +14,7 @@
 #include "cluster/members/host_names.h"
 #include "cluster/members/member_file.h"
 #include "cluster/members/own_meta.h"
+#include "cluster/members/peer_list.h"
 #include "config/config.h"
 #include "peer/grpc/grpc_peers.h"
 #include "store/meta/kv.h"
@@ -34,7 +35,10 @@ class KnownNodes {
         self_(links.self()),
         names_(runtime.clock, scope, [this] { tell_addresses(); }) {}
   // Reads what it remembers; `more` are known besides. Errors: kCorrupt, kIo.
-  Status load(const std::vector<Address>& more);
+  // `secret_file`: the one beside which a node without seeds keeps its PeerList.
+  Status load(const std::vector<Address>& more, const std::string& secret_file);
+  // nullopt: this node has seeds.
+  const std::optional<PeerList>& peer_list() const { return peer_list_; }
 
   // Tells gossip its seeds, and the peers where each node is. Once gossip has started, and whenever
   // it shows something new or `seeds` has changed.
@@ -70,6 +74,7 @@ class KnownNodes {
   OwnMeta& own_meta_;
   const NodeId self_;
   HostNames names_;
+  std::optional<PeerList> peer_list_;
   bool misses_members_ = true;  // as the job saw it last
   std::vector<Address> invited_;
   std::vector<Address> peers_;        // as they are kept

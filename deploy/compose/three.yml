@@ -3,11 +3,10 @@
 x-node: &node
   image: covey
   restart: unless-stopped
-x-place: &place
+x-cluster: &cluster
   COVEY_CLUSTER_SECRET: /cluster/secret
-x-joins: &joins
-  <<: *place
-  COVEY_SEEDS: node1:3901
+  # node1 creates the cluster only if the others have none, so any node may lose its volume.
+  COVEY_PEERS: node1,node2,node3
 
 services:
   node1:
@@ -16,7 +15,7 @@ services:
     ports: ["3900:3900", "3903:3903"]
     volumes: ["data1:/data", "cluster:/cluster"]
     environment:
-      <<: *place
+      <<: *cluster
       COVEY_ZONE: one
       COVEY_ACCESS_KEY: ${COVEY_ACCESS_KEY:-covey}
       COVEY_SECRET_KEY: ${COVEY_SECRET_KEY:?choose a secret key}
@@ -26,13 +25,13 @@ services:
     hostname: node2
     ports: ["3901:3900"]
     volumes: ["data2:/data", "cluster:/cluster"]
-    environment: {<<: *joins, COVEY_ZONE: two}
+    environment: {<<: *cluster, COVEY_ZONE: two}
   node3:
     <<: *node
     hostname: node3
     ports: ["3902:3900"]
     volumes: ["data3:/data", "cluster:/cluster"]
-    environment: {<<: *joins, COVEY_ZONE: three}
+    environment: {<<: *cluster, COVEY_ZONE: three}
 volumes:
   data1:
   data2:

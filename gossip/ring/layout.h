@@ -92,6 +92,11 @@ struct LayoutState {
   bool operator==(const LayoutState&) const = default;
 
   bool joint() const { return next.has_value(); }
+  // Whether the cluster consists of this node alone, without a gateway or a change in progress.
+  bool has_only(const NodeId& node) const {
+    return !joint() && gateways.empty() && current.members.size() == 1 &&
+           current.members.front().id == node;
+  }
   bool has_departed(const NodeId& node) const;
   // In either layout. nullptr: it is no member.
   const Member* member(const NodeId& node) const;

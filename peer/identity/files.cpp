@@ -160,10 +160,11 @@ Result<NodeIdentity> load_or_create_identity(const std::string& path) {
   if (!text) return tl::unexpected<Error>(text.error());
   auto seed = ClusterSecret::parse(decode_saved_text(*text));
   if (!seed)
-    return fail(ErrorCode::kInvalid,
-                path +
-                    " must hold this node's key as 64 hexadecimal digits; restore it from a "
-                    "backup, or remove it together with the metadata to start as a new node");
+    return fail(
+        ErrorCode::kInvalid,
+        path +
+            " must hold this node's key as 64 hexadecimal digits; restore it from a "
+            "backup, or move it aside and run `covey meta rebuild` (docs/operate/recovery.md)");
   return identity_from_seed(seed->bytes);
 }
 

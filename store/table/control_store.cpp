@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 
+#include "base/core/advice.h"
 #include "base/core/codec.h"
 #include "base/core/limits.h"
 #include "base/core/log.h"
@@ -75,7 +76,7 @@ Status ControlStore::load() {
     std::string_view value = rows->value();
     if (!row.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
       return fail(ErrorCode::kCorrupt,
-                  "a control row does not decode: wipe this node and let it join again");
+                  std::string("a control row does not decode. ") + kRefillAdvice);
     }
     hlc_.witness(stamp_of(row));
     RowKey key(row.table(), row.key());

@@ -110,6 +110,8 @@ class Compose:
         yield ["mount", "-t", "overlay", "-o", f"lowerdir=/,upperdir={overlay}/upper,workdir={overlay}/work", "overlay", root]
         yield ["mount", "-t", "proc", "proc", root / "proc"]
         for path in ("/dev", "/sys", sys.base_prefix, sys.prefix):  # an overlay does not show what is mounted below it
+            if path == "/usr":  # the system's Python; the image's programs are installed there
+                continue
             yield ["mkdir", "-p", f"{root}{path}"]
             yield ["mount", "--rbind", "-o", "ro", path, f"{root}{path}"]
         for path in image.folders:

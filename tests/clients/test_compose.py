@@ -2,6 +2,7 @@
 import importlib.util
 import os
 import shutil
+import signal
 
 import pytest
 from local import local_netns
@@ -105,3 +106,18 @@ def test_key_and_bucket_work_through_every_node(twice, file):
         for node in compose.services:
             for key in written:
                 assert compose.execute(node, "sh", "-ec", f"real-mc cat s3/first/{key} | grep -x {key}"), compose.logs()
+
+
+def test_the_first_node_may_lose_its_volume(twice, tmp_path):
+    image = covey_image()
+    image.programs["real-mc"] = of_minio("mc")
+    alias = f"real-mc alias set s3 http://localhost:3900 covey {SECRET}"
+    healthy = "covey --config /data status | grep 'any one of 3'"
+    _, compose = next(twice(f"{TREE}/deploy/compose/three.yml", {"covey": image}, COVEY_SECRET_KEY=SECRET))
+    compose.until_it_works("node1", "sh", "-ec", f"{healthy}; {alias}; echo kept | real-mc pipe s3/first/k")
+    compose.send("node1", signal.SIGKILL)
+    compose.processes["node1"].wait()
+    shutil.rmtree(tmp_path / "volumes/data1")
+    compose.start("node1")
+    compose.until_it_works("node1", "sh", "-ec", f"{healthy}; {alias}; real-mc cat s3/first/k | grep -x kept")
+    assert "founded" not in (tmp_path / "node1.log").read_text()
