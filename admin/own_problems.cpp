@@ -151,6 +151,26 @@ std::vector<Problem> member_problems(const std::string& node, const Cluster& clu
   return problems;
 }
 
+std::vector<Problem> clone_problems(const std::vector<MemberView>& members) {
+  std::vector<Problem> problems;
+  for (const MemberView& member : members) {
+    if (member.clone.empty()) continue;
+    Problem& problem = problems.emplace_back();
+    problem.kind = "cloned-node", problem.severity = Severity::kBroken;
+    problem.node = member.meta.name;
+    problem.what = fmt::format("node {} has the same id as {}: one is a clone of the other",
+                               problem.node, member.clone);
+    problem.over = "node " + problem.node + " no longer hears its clone";
+    problem.means =
+        "they do not replicate to each other, and each may hold objects that the other lacks";
+    problem.next = {
+        "choose the node to keep, and copy what it lacks from the other with an S3 client",
+        "then stop the other, move its meta_dir and data_dirs aside, and run there: covey join "
+        "TOKEN"};
+  }
+  return problems;
+}
+
 // Nodes of several releases work together. Told so that an upgrade is not left half done.
 std::vector<Problem> release_problems(const Cluster& cluster) {
   std::string newest = kCoveyVersion, ahead, behind;

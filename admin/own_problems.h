@@ -23,6 +23,7 @@ std::vector<Problem> vote_problems(const std::string& node, const std::string& w
 std::vector<Problem> rebirth_problems(const std::string& node, const std::optional<Reborn>& last);
 // Whether this node is a member, and which members it has to ignore.
 std::vector<Problem> member_problems(const std::string& node, const Cluster& cluster);
+std::vector<Problem> clone_problems(const std::vector<MemberView>& members);
 // What every node sees alike is about no node, so that it is shown once.
 std::vector<Problem> release_problems(const Cluster& cluster);
 std::vector<Problem> candidate_problems(Cluster& cluster);

@@ -1,5 +1,7 @@
 #include "box/join_box.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -67,11 +69,28 @@ Result<Box> box_of(const NodeId& node, Kv& kv) {
   TRY(std::optional<LayoutState> layout, load_layout(kv));
   if (!layout) return box;
   box.cluster = layout->cluster;
+  box.alone = layout->has_only(node);
   for (const Member& member : layout->current.members)
     if (member.id != node) box.others.push_back(member.name);
   std::sort(box.others.begin(), box.others.end());
   TRY(box.buckets, buckets_in(kv));
   return box;
+}
+
+Status refuse_renamed_clone(const Config& config, const NodeId& node, Kv& kv) {
+  if (config.seeds.empty()) return {};
+  TRY(const std::optional<LayoutState> layout, load_layout(kv));
+  if (!layout || !layout->has_only(node) || !layout->departed.empty() || !layout->lost.empty())
+    return {};
+  const std::string& stored_name = layout->current.members.front().name;
+  if (stored_name == config.name) return {};
+  return fail(ErrorCode::kConflict,
+              fmt::format("{0} belongs to {1}, the only node of its cluster, but this node is "
+                          "named {2} and has seeds. If it is a clone of {1}, run `covey invite` "
+                          "there and `covey join TOKEN` here. To rename {1} instead, run it "
+                          "without `seeds` until `covey layout show` has the new name",
+                          config.meta_dir, stored_name, config.name),
+              kRenamedClone);
 }
 
 // In this order: after a crash at any point the same command can be given again.

@@ -22,17 +22,30 @@ std::string list(const std::vector<std::string>& names) {
 }  // namespace
 
 api::Box to_api(const Box& box) {
-  return {box.node.hex(), box.cluster ? box.cluster->hex() : "", box.others, box.buckets};
+  return {box.node.hex(), box.cluster ? box.cluster->hex() : "", box.others, box.buckets, box.alone,
+          box.seeds};
 }
 
 Box box_from(const api::Box& told) {
-  return {NodeId::from_hex(told.node).value_or(NodeId()), ClusterId::from_hex(told.cluster),
-          told.others, told.buckets};
+  return {NodeId::from_hex(told.node).value_or(NodeId()),
+          ClusterId::from_hex(told.cluster),
+          told.others,
+          told.buckets,
+          told.alone,
+          told.seeds};
 }
 
 Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
   if (!box.cluster) return JoinWay::kFresh;
-  if (*box.cluster == cluster) return JoinWay::kBack;
+  if (*box.cluster == cluster && !box.alone) return JoinWay::kBack;
+  if (*box.cluster == cluster && !box.buckets.empty())
+    return fail(
+        ErrorCode::kConflict,
+        "this node is a clone: it has the id of that cluster, but is a separate store (buckets: " +
+            list(box.buckets) +
+            "). Nothing was changed. If objects were written only here, copy them to the cluster "
+            "with an S3 client. Then stop covey here, move meta_dir and data_dirs aside, and join "
+            "again");
   if (!box.others.empty())
     return fail(ErrorCode::kConflict,
                 "this box is a member of another cluster, with " + list(box.others) +

@@ -15,10 +15,12 @@ namespace covey {
 
 // What stands on a box.
 struct Box {
-  NodeId node;                       // zero: no node has run here
-  std::optional<ClusterId> cluster;  // nullopt: it has not met one
-  std::vector<std::string> others;   // the other members of that
-  std::vector<std::string> buckets;  // of which this box has a copy
+  NodeId node;                          // zero: no node has run here
+  std::optional<ClusterId> cluster;     // nullopt: it has not met one
+  std::vector<std::string> others;      // the other members of that
+  std::vector<std::string> buckets;     // of which this box has a copy
+  bool alone = false;                   // LayoutState::has_only()
+  std::vector<std::string> seeds = {};  // as in its welcomes; empty: the node is stopped
 };
 api::Box to_api(const Box& box);
 Box box_from(const api::Box& told);
@@ -26,8 +28,9 @@ Box box_from(const api::Box& told);
 enum class JoinWay {
   kFresh,   // there is nothing to be lost
   kBack,    // it is of that cluster: it keeps its data and its id
-  kDiscard  // it is a cluster of its own without a bucket: that is thrown away
+  kDiscard  // it is a cluster of its own, or a clone, without a bucket: that is thrown away
 };
+// REQUIRES: the invitation is from another process.
 // Errors: kConflict (there is something to be lost: says what to do).
 Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster);
 

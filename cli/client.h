@@ -12,7 +12,7 @@ enum ExitCode : int {
   kExitFailed = 1,  // the cluster refused or failed, or is not healthy (status)
   kExitUsage = 2,   // wrong arguments, settings or names
   kExitNoNode = 3,  // no node answers on the admin socket
-  kExitClone = 4,   // serve: another process runs under this node's id; do not restart this one
+  kExitClone = 4,   // serve: this node is a clone of another one; do not restart it
 };
 
 // What is wrong with the command line.

@@ -165,6 +165,8 @@ Exit join_running_node(const OldBox& old, const Joining& joining) {
     if (!has_secret(old.config, joining.secret)) continue;
     auto reply = ask_node(old.config, api::kGetBox);
     if (!reply || box_from(*reply).cluster != joining.cluster) continue;
+    if (old.box.alone && box_from(*reply).node == old.box.node)
+      continue;  // a clone had both before
     fmt::print("the node on this box has restarted and is in the cluster; see covey status\n");
     return kExitOk;
   }
@@ -182,9 +184,14 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
   NameRequest request;
   request.name = options.name.empty() ? old.config.name : options.name;
   request.exact = !options.name.empty(), request.node = old.box.node;
+  // Such a node joins under a new id. The id of a clone would claim the name of its original.
+  if ((old.box.alone && old.box.seeds != invitation.seeds) || old.box.node.is_zero())
+    request.node = provisional_id(places);
   TRY(const LetIn let_in, get_in(invitation, request, options, old.config));
   const Welcome& welcome = let_in.welcome;
-  TRY(const JoinWay way, way_to_join(old.box, welcome.cluster));
+  const bool invited_itself =
+      old.runs && old.box.cluster == welcome.cluster && old.box.seeds == welcome.seeds;
+  TRY(const JoinWay way, invited_itself ? JoinWay::kBack : way_to_join(old.box, welcome.cluster));
   TRY(const RoleSettings role, options.role.settings());
   if (way == JoinWay::kBack && has_secret(old.config, welcome.secret)) {
     if (!role.role.empty() && (role.role != role_name(old.config.role) ||
@@ -197,9 +204,9 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
     return !old.runs && options.serve ? serve_from(places, serve) : kExitOk;
   }
   if (way == JoinWay::kDiscard)
-    fmt::print(
-        stderr,
-        "this box has an empty cluster of its own, which will be discarded with its access keys\n");
+    fmt::print(stderr, "{}, which will be discarded with its access keys\n",
+               old.box.cluster == welcome.cluster ? "this node has a cloned store without buckets"
+                                                  : "this box has an empty cluster of its own");
   if (way == JoinWay::kDiscard && !options.yes && !confirmed()) return kExitFailed;
   TRY_STATUS(tell_name(welcome.name, request));
   Joining joining{welcome.secret,

@@ -84,7 +84,7 @@ int serve_node(const Config& settings, const Bootstrap* bootstrap) {
     run_task(loop, server.stop());
     if (!started && !server.damaged()) {
       tell_failed_start(config, started.error());
-      code = kExitFailed;
+      code = started.error().detail == kRenamedClone ? kExitClone : kExitFailed;
     }
     if (server.ending().why() == Ending::Why::kFailed) code = kExitFailed;
     if (server.ending().why() == Ending::Why::kClone) code = kExitClone;

@@ -80,6 +80,7 @@ Task<Status> Server::start() {
   audit_log_ = std::make_unique<AuditLog>(config_, loop_);
   request_log_ = std::make_unique<RequestLog>(config_, loop_, *audit_log_);
   CO_TRY_STATUS(co_await local_.open(secrets_));
+  CO_TRY_STATUS(refuse_renamed_clone(config_, local_.identity().id, local_.kv()));
   CO_TRY_STATUS(own_meta_.load(local_.kv()));
   CO_TRY_STATUS(open_peers());
   CO_TRY_STATUS(start_gossip());
@@ -315,7 +316,8 @@ void Server::open_admin() {
   parts.on(api::kBeginReadOnly, &ReadOnlyMode::begin, read_only_.get());
   parts.on(api::kJoin, &Ending::join, &ending_);
   parts.on(api::kGetBox, [this]() -> Result<api::Box> {
-    TRY(const Box stored, box_of(local_.identity().id, local_.kv()));
+    TRY(Box stored, box_of(local_.identity().id, local_.kv()));
+    stored.seeds = known_->seeds_for_others();
     return to_api(stored);
   });
   parts.on(api::kReload, [this]() -> Result<api::Reloaded> {
@@ -488,6 +490,7 @@ std::vector<Problem> Server::problems() const {
   add(rebirth_problems(node, folders_.last_rebirth()));
   add(secret_inquiry_->problems(node));
   add(member_problems(node, *cluster_));
+  add(clone_problems(*gossip_.members()));
   add(release_problems(*cluster_));
   add(candidate_problems(*cluster_));
   add(clock_problems(node, clock_.state()));

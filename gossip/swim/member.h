@@ -72,6 +72,8 @@ struct MemberView {
   MemberMeta meta;
   bool distant = false;         // it is at another site (config.h)
   uint64_t datagram_bytes = 0;  // that came from it over UDP, with headers
+  // Of this node only: the name and address of another process that gossips under its id.
+  std::string clone = {};
 };
 
 }  // namespace covey

@@ -87,7 +87,9 @@ Result<Sealer::Opened> Sealer::open(std::string_view datagram) {
   auto key = std::find_if(keys_.begin(), keys_.end(), opens);
   if (key == keys_.end()) return fail(ErrorCode::kDenied, "sealed under another cluster secret");
   opened.secret = static_cast<size_t>(key - keys_.begin());
-  if (!fresh(sender, boot, sequence)) return fail(ErrorCode::kStale, "replayed datagram");
+  // Clones of this node count independently, so one window would hide all but one of them.
+  if (sender != self_ && !fresh(sender, boot, sequence))
+    return fail(ErrorCode::kStale, "replayed datagram");
   return opened;
 }
 

@@ -76,6 +76,7 @@ SwimEffects Swim::tick(TimePoint now) {
   SwimEffects out;
   members_.me().last_seen = now;
   edited_ = false;
+  clones_.tick(now);
   if (leaving_) return out;
   if (probe_ && !probe_->asked_others && now >= probe_->ask_others_at) ask_others(out);
   if (probe_ && now >= probe_->ends_at) end_probe(now, out);
@@ -319,11 +320,23 @@ void Swim::tick_relays(TimePoint now, SwimEffects& out) {
   }
 }
 
+std::vector<MemberView> Swim::members() const {
+  std::vector<MemberView> views = members_.views();
+  std::ranges::find(views, self_, &MemberView::id)->clone = clones_.clone();
+  return views;
+}
+
 SwimEffects Swim::receive(TimePoint now, const NodeId& sender, const Address& from,
                           std::string_view plain) {
   SwimEffects out;
   auto message = decode_gossip(plain);
-  if (!message || sender == self_ || leaving_) return out;
+  if (!message || leaving_) return out;
+  if (sender == self_) {
+    const bool is_clone = clones_.hear(now, from, *message, members_.me().latest);
+    if (is_clone && message->kind == GossipKind::kPushPull)  // so that the clone notices, too
+      out.send.push_back({{from}, encode_gossip({}, {encode_update(members_.me().latest)})});
+    return out;
+  }
   last_heard_ = now;
   const bool by_stream = from.host.empty();
   const GossipTarget back{from, by_stream ? sender : NodeId(), by_stream};

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/async/rng.h"
+#include "gossip/swim/clone_watch.h"
 #include "gossip/swim/config.h"
 #include "gossip/swim/member.h"
 #include "gossip/swim/message.h"
@@ -84,7 +85,7 @@ class Swim {
   void forget(const NodeId& id) { members_.forget(id), edited_ = true; }
 
   // All known nodes, self included, by id.
-  std::vector<MemberView> members() const { return members_.views(); }
+  std::vector<MemberView> members() const;
 
  private:
   struct Probe {
@@ -136,6 +137,7 @@ class Swim {
   TimePoint last_heard_;                // of anybody
   std::optional<TimePoint> next_call_;  // nullopt: it hears enough
   uint32_t calls_ = 0;                  // since it last heard enough
+  CloneWatch clones_;
 };
 
 }  // namespace covey
