@@ -3,9 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 #include <filesystem>
 
 #include "cli/commands.h"
+#include "cli/minio_settings.h"
 #include "cli/print.h"
 #include "cli/serve_addresses.h"
 #include "cli/serve_environment.h"
@@ -95,6 +97,30 @@ Status share_secret(const std::string& shared, const Places& places) {
   return replace_private(shared, text);
 }
 
+Status add_tls_settings(const ServeOptions& options, const Config& config,
+                        std::vector<SettingValue>& settings) {
+  std::string folder = options.certs_dir;
+  if (folder.empty() && options.as_minio && config.tls_certificate.empty())
+    folder = default_minio_certs();
+  if (folder.empty()) return {};
+  const std::filesystem::path certs = std::filesystem::absolute(folder);
+  if (!may_exist(certs / "public.crt")) {
+    fmt::print(stderr, "! {} has no public.crt, so TLS stays as it is\n", folder);
+    return {};
+  }
+  for (const auto& [setting, name] :
+       {std::pair("tls_certificate", "public.crt"), std::pair("tls_key", "private.key")}) {
+    const std::string file = certs / name;
+    if (::access(file.c_str(), R_OK) != 0)
+      return usage_error(
+          fmt::format("cannot read {}: {}. HTTPS needs it: make it readable for the user {}, or "
+                      "name another folder with --certs-dir",
+                      file, std::strerror(errno), ::geteuid()));
+    settings.emplace_back(setting, toml_text(file));
+  }
+  return {};
+}
+
 // What the options and the environment ask for at this start.
 Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
                                                   const ServeEnvironment& from,
@@ -112,14 +138,8 @@ Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
   TRY(std::vector<SettingValue> settings, address_settings(config, given));
   settings.insert(settings.end(), from.settings.begin(), from.settings.end());
   if (given.is_new) settings.emplace_back("any_region", "true");
-  if (options.certs_dir.empty()) return settings;
-  const std::filesystem::path certs = std::filesystem::absolute(options.certs_dir);
-  if (!is_there(certs / "public.crt")) {
-    fmt::print(stderr, "! {} has no public.crt, so TLS stays as it is\n", options.certs_dir);
-    return settings;
-  }
-  settings.emplace_back("tls_certificate", toml_text(certs / "public.crt"));
-  settings.emplace_back("tls_key", toml_text(certs / "private.key"));
+  if (given.is_new && options.as_minio) settings.emplace_back("ignore_acls", "true");
+  TRY_STATUS(add_tls_settings(options, config, settings));
   return settings;
 }
 
@@ -131,8 +151,11 @@ Status write_given_settings(const ServeOptions& options, const ServeEnvironment&
   if (!given) return usage_error(given.error().message);
   given->file.clear();  // as for a new store
   TRY(std::vector<SettingValue> settings, wanted_settings(options, from, *given));
-  if (from.settings_text->find("any_region") != std::string::npos)
-    std::erase(settings, SettingValue("any_region", "true"));
+  for (const char* name : {"any_region", "ignore_acls"})
+    if (from.settings_text->find(name) != std::string::npos)
+      std::erase(settings, SettingValue(name, "true"));
+  if (const auto before = load_config(places.config); before && !before->ignore_acls)
+    std::erase(settings, SettingValue("ignore_acls", "true"));  // a default for new stores only
   const SetupOptions& node = from.first_start;
   if (!node.name.empty()) settings.emplace_back("name", toml_text(node.name));
   if (!node.zone.empty()) settings.emplace_back("zone", toml_text(node.zone));
@@ -211,7 +234,7 @@ Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) 
         "give one folder. Further disks go into data_dirs of its covey.toml, and further nodes "
         "join with `covey invite` or COVEY_SEEDS");
   if (!cli.config_file.empty()) return usage_error("give a folder or --config, not both");
-  TRY(ServeEnvironment from, read_serve_environment());
+  TRY(ServeEnvironment from, read_serve_environment(options.as_minio));
   from.bootstrap.minio_default = options.as_minio && from.bootstrap.secret_key.empty();
   TRY_STATUS(add_buckets(options, from));
   // Peers have one command line, and the first of them acts on it.
@@ -227,6 +250,10 @@ Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) 
   }
   TRY(const Config config, here.config());
   if (from.has_peers) close_to_group(config);
+  if (options.as_minio && !config.ignore_acls)
+    fmt::print(stderr,
+               "! unlike MinIO, this store lets ACLs such as public-read grant access; see "
+               "ignore_acls in docs/reference/settings.md\n");
   story.reset();
   std::fflush(stdout);
   return serve(config, &from.bootstrap);

@@ -1,83 +1,21 @@
 #include "cli/serve_environment.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
-#include <set>
 
 #include "base/core/text.h"
 #include "base/os/interfaces.h"
-#include "base/os/saved_text.h"
+#include "cli/minio_settings.h"
 #include "store/objects/users/key_users.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kKeyFileBytesMax = 4096;
-
-// It notes which names were asked for.
-class Variables {
- public:
-  // The first that is set and not empty.
-  std::string get(std::initializer_list<std::string> names) {
-    asked_.insert(names);
-    for (const std::string& name : names)
-      if (const char* value = std::getenv(name.c_str()); value != nullptr && *value != 0)
-        return value;
-    return {};
-  }
-
-  // The same, but NAME_FILE names a file with the value, and counts before NAME.
-  Result<std::string> secret(std::initializer_list<std::string> names) {
-    for (const std::string& name : names) asked_.insert({name, name + "_FILE"});
-    for (const std::string& name : names) {
-      std::filesystem::path file = get({name + "_FILE"});
-      if (file.empty() && get({name}).empty()) continue;
-      if (file.empty()) return get({name});
-      // MinIO takes a bare name for one of Docker's secrets.
-      if (::access(file.c_str(), F_OK) != 0 && !file.has_parent_path())
-        file = "/run/secrets" / file;
-      const Result<std::string> text = read_saved_text(file, kKeyFileBytesMax);
-      if (!text) return usage_error(name + "_FILE: " + text.error().message);
-      if (trim_blanks(*text).empty())
-        return usage_error(name + "_FILE: " + file.string() + " is empty");
-      return std::string(trim_blanks(*text));
-    }
-    return std::string();
-  }
-
-  std::vector<std::string> list(const std::string& name) {
-    std::string text = get({name});
-    std::ranges::replace(text, ' ', ',');
-    std::vector<std::string> items;
-    for (std::string_view rest = text; !rest.empty();)
-      if (const std::string_view item = take_item(rest, ','); !item.empty())
-        items.emplace_back(item);
-    return items;
-  }
-
-  std::vector<std::string> unused_of_minio() const {
-    std::vector<std::string> names;
-    for (char** entry = environ; *entry != nullptr; ++entry) {
-      std::string_view rest = *entry;
-      const std::string name(take_item(rest, '='));
-      if (name.starts_with("MINIO_") && !asked_.contains(name)) names.push_back(name);
-    }
-    return names;
-  }
-
- private:
-  std::set<std::string> asked_;
-};
-
 Status read_root_key(Variables& variables, Bootstrap& root) {
-  TRY(root.access_key,
-      variables.secret({"COVEY_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY"}));
-  TRY(root.secret_key,
-      variables.secret({"COVEY_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"}));
+  root.access_key = variables.get({"COVEY_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY"});
+  root.secret_key = variables.get({"COVEY_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"});
   if (root.access_key.empty()) {
     if (!root.secret_key.empty())
       fmt::print(stderr,
@@ -125,7 +63,7 @@ Status take_peers(const std::vector<std::string>& hosts, ServeEnvironment& all) 
 
 }  // namespace
 
-Result<ServeEnvironment> read_serve_environment() {
+Result<ServeEnvironment> read_serve_environment(bool as_minio) {
   Variables variables;
   ServeEnvironment all;
   all.first_start.name = variables.get({"COVEY_NAME"});
@@ -138,17 +76,22 @@ Result<ServeEnvironment> read_serve_environment() {
   }
   if (const char* text = std::getenv("COVEY_SETTINGS")) all.settings_text = text;
   all.bootstrap.buckets = variables.list("COVEY_BUCKET");
-  TRY_STATUS(read_root_key(variables, all.bootstrap));
+  // MinIO does not take these two from its file of variables.
   all.address = variables.get({"MINIO_ADDRESS"});
   all.console_address = variables.get({"MINIO_CONSOLE_ADDRESS"});
-  if (lower(variables.get({"MINIO_BROWSER"})) == "off") all.console_address = "off";
+  TRY_STATUS(variables.load_secret("COVEY_ACCESS_KEY", "COVEY_ACCESS_KEY_FILE"));
+  TRY_STATUS(variables.load_secret("COVEY_SECRET_KEY", "COVEY_SECRET_KEY_FILE"));
+  TRY_STATUS(load_minio_files(variables, as_minio));
+  TRY_STATUS(refuse_minio_restrictions(variables));
+  TRY_STATUS(read_root_key(variables, all.bootstrap));
+  if (is_minio_off(variables.get({"MINIO_BROWSER"}))) all.console_address = "off";
   const std::string region =
       variables.get({"MINIO_SITE_REGION", "MINIO_REGION", "MINIO_REGION_NAME"});
   if (!region.empty()) all.settings.emplace_back("region", toml_text(region));
   const std::vector<std::string> domains = variables.list("MINIO_DOMAIN");
   if (!domains.empty()) all.settings.emplace_back("s3_domain", toml_text(domains.front()));
   if (domains.size() > 1) fmt::print(stderr, "! only the first name of MINIO_DOMAIN is used\n");
-  if (const auto unused = variables.unused_of_minio(); !unused.empty())
+  if (const auto unused = variables.unused("MINIO_"); !unused.empty())
     fmt::print(stderr, "! Covey does not use {}\n", joined(unused));
   return all;
 }

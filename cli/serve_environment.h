@@ -21,7 +21,7 @@ struct ServeEnvironment {
 };
 
 // Names MinIO's variables that it does not use, on standard error. Errors: usage_error().
-Result<ServeEnvironment> read_serve_environment();
+Result<ServeEnvironment> read_serve_environment(bool as_minio);
 
 // The arguments without the program's name. In the image, `covey-start` and the names of MinIO's
 // programs are links to covey.

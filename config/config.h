@@ -69,6 +69,7 @@ struct Config {
 
   std::string region = "us-east-1";
   bool any_region = false;
+  bool ignore_acls = false;
   std::string s3_domain;             // empty: path style only
   std::string new_buckets = "open";  // "closed": without ACLs, all public access blocked
   bool encrypt_folders = false;      // meta_dir and data_dirs, by the kernel (box/folder_keys.h)

@@ -315,6 +315,10 @@ std::vector<Setting> s3_settings() {
        "Clients may name any region, as with MinIO. `covey serve FOLDER` sets this for a new "
        "store.",
        "true or false", boolean(&Config::any_region)},
+      {"ignore_acls", by_default("false"), kRestart,
+       "As with MinIO, ACL headers on new objects and buckets are ignored, and only a private ACL "
+       "can be set. Existing ACLs still apply. `covey server` sets this for a new store.",
+       "true or false", boolean(&Config::ignore_acls)},
       {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
        "The domain for virtual-host style. Unset: path style only.",
        "a domain, like \"s3.example.net\", for bucket.s3.example.net",

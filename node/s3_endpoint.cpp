@@ -68,6 +68,7 @@ GatewaySettings S3Endpoint::gateway_settings() {
   if (!deps_.config.s3_domain.empty()) settings.domains.push_back(deps_.config.s3_domain);
   settings.health = deps_.health;
   settings.any_region = deps_.config.any_region;
+  settings.ignore_acls = deps_.config.ignore_acls;
   settings.minio_admin = mc_admin_api_.get();
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";

@@ -149,7 +149,8 @@ Result<std::optional<std::string>> read_acl_headers(Call& call, const std::strin
 Result<std::string> read_new_acl(Call& call) {
   // MinIO ignores these headers. Its applications send them without the right to make objects
   // public.
-  if (has_minio_rules(call.who.identity, *call.bucket)) return std::string();
+  if (call.gateway.settings().ignore_acls || has_minio_rules(call.who.identity, *call.bucket))
+    return std::string();
   const std::string& owner = maker(call);
   TRY(std::optional<std::string> acl, read_acl_headers(call, owner, call.bucket->owner));
   if (acl && call.header("x-amz-acl").value_or("") != kOwnerFullControl) {
@@ -243,11 +244,17 @@ static Task<Result<std::string>> read_put_acl(Call& call, std::string owner,
   bool documented = !trim_space(body).empty();
   if (acl && documented)
     co_return s3_error(S3Code::kUnexpectedContent, "This request does not support content");
-  if (acl) co_return std::move(*acl);
-  if (!documented)
+  if (!acl && !documented)
     co_return s3_error(S3Code::kMissingSecurityHeader,
                        "Your request was missing a required header");
-  co_return read_acl_xml(call, body, owner);
+  if (!acl) {
+    CO_TRY(acl, read_acl_xml(call, body, owner));
+  }
+  if (call.gateway.settings().ignore_acls && *acl != save_acl({{owner, kAclFull}}))
+    co_return s3_error(
+        S3Code::kNotImplemented,
+        "Only a private ACL can be set while ignore_acls is on. Use a bucket policy.");
+  co_return std::move(*acl);
 }
 
 // ---- the operations

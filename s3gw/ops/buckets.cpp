@@ -162,7 +162,8 @@ static Result<NewBucket> read_new_bucket(Call& call) {
   bucket.region = call.gateway.settings().region;
   TRY(bucket.consistency, read_consistency(call));
   TRY(std::optional<std::string> acl, read_acl_headers(call, bucket.owner, std::string()));
-  if (acl && minio_root.empty()) bucket.settings["acl"] = *acl;  // MinIO ignores it
+  if (acl && minio_root.empty() && !call.gateway.settings().ignore_acls)
+    bucket.settings["acl"] = *acl;  // MinIO ignores it
   if (lower(call.header_or_empty("x-amz-bucket-object-lock-enabled")) == "true") {
     if (bucket.consistency == Consistency::kAvailable)
       return s3_error(S3Code::kNotImplemented, "Object lock needs a strong bucket.");

@@ -49,6 +49,7 @@ VALUES = {
     "console_listen": ['"0.0.0.0:3903"', '"[::]:3903"', '"off"'],
     "region": ['"us-east-1"', '"garage"'],
     "any_region": ["true", "false"],
+    "ignore_acls": ["true", "false"],
     "s3_domain": ['"s3.example.net"'],
     "new_buckets": ['"open"', '"closed"'],
     "encrypt_folders": ["true", "false"],
