@@ -4,6 +4,7 @@
 #include "cli/print.h"
 #include "cli/secret_input.h"
 #include "cli/terminal_text.h"
+#include "config/times.h"
 #include "report/json.h"
 #include "store/iam/ready_made.h"
 

@@ -160,9 +160,6 @@ std::optional<std::chrono::milliseconds> parse_milliseconds(std::string_view tex
 std::optional<uint64_t> parse_bandwidth(std::string_view text);
 // "22:00-06:00", "all".
 std::optional<DayHours> parse_hours(std::string_view text);
-// "2026-12-24", "2026-12-24 14:00", "2026-12-24T14:00:05.250Z", "2026-12-24 14:00 +01:00". Without
-// a zone it is the time of this box, or with `utc` UTC.
-std::optional<WallTime> parse_time(std::string_view text, bool utc = false);
 // "192.0.2.7:3901", "[::]:3901". Numeric hosts only.
 std::optional<Address> parse_listen(std::string_view text);
 

@@ -1,11 +1,10 @@
-// Sizes, durations, bandwidths, times, hours and addresses as people write them.
+// Sizes, durations, bandwidths, hours and addresses as people write them.
 #include <arpa/inet.h>
 #include <netdb.h>
 
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <ctime>
 #include <memory>
 
 #include "base/core/text.h"
@@ -62,27 +61,6 @@ std::optional<uint32_t> minute_from(std::string_view text) {
   return *hour * 60 + *minute;
 }
 
-// Of "Z", "UTC", "+01:00" or "-0530".
-std::optional<int> zone_seconds(std::string_view zone) {
-  if (has_word("Z UTC", upper(zone))) return 0;
-  if (!zone.starts_with('+') && !zone.starts_with('-')) return std::nullopt;
-  std::string digits(zone.substr(1));
-  if (digits.size() == 4 && digits.find(':') == std::string::npos) digits.insert(2, ":");
-  const auto minutes = minute_from(digits);
-  if (!minutes) return std::nullopt;
-  return static_cast<int>(*minutes) * (zone.starts_with('-') ? -60 : 60);
-}
-
-// Takes `text`'s first `digits` characters, which are a number, and the `before` in front of them.
-bool take_number(std::string_view& text, std::string_view before, size_t digits, int& number) {
-  const size_t from = before.empty() ? 0 : 1;
-  if (text.size() < from + digits || (from > 0 && before.find(text[0]) == before.npos))
-    return false;
-  const auto read = parse_number<uint16_t>(text.substr(from, digits));
-  if (read) number = *read, text.remove_prefix(from + digits);
-  return read.has_value();
-}
-
 struct HostPort {
   std::string host;
   uint16_t port;
@@ -134,33 +112,6 @@ std::optional<DayHours> parse_hours(std::string_view text) {
   const auto from = minute_from(text.substr(0, dash)), until = minute_from(text.substr(dash + 1));
   if (!from || !until || *from == *until) return std::nullopt;
   return DayHours{*from % (24 * 60), *until % (24 * 60)};
-}
-
-std::optional<WallTime> parse_time(std::string_view text, bool utc) {
-  text = trim(text);
-  tm given{.tm_isdst = -1};
-  if (!take_number(text, "", 4, given.tm_year) || !take_number(text, "-", 2, given.tm_mon) ||
-      !take_number(text, "-", 2, given.tm_mday))
-    return std::nullopt;
-  given.tm_year -= 1900, given.tm_mon -= 1;
-  int ms = 0;
-  if (take_number(text, "Tt ", 2, given.tm_hour) || take_number(text, " ", 1, given.tm_hour)) {
-    if (!take_number(text, ":", 2, given.tm_min)) return std::nullopt;
-    if (take_number(text, ":", 2, given.tm_sec) && text.starts_with('.')) {
-      const size_t end = std::min(text.find_first_not_of("0123456789", 1), text.size());
-      ms = *parse_number<int>((std::string(text.substr(1, end - 1)) + "000").substr(0, 3));
-      text.remove_prefix(end);
-    }
-  }
-  const std::optional<int> zone = text.empty() ? std::optional(0) : zone_seconds(trim(text));
-  if (!zone) return std::nullopt;
-  tm valid = given;
-  const time_t seconds = text.empty() && !utc ? std::mktime(&valid) : ::timegm(&valid) - *zone;
-  // Both would take February 30 for a day of March, and so an hour that summer time has skipped.
-  if (seconds <= 0 || valid.tm_mon != given.tm_mon || valid.tm_mday != given.tm_mday ||
-      valid.tm_hour != given.tm_hour || valid.tm_min != given.tm_min)
-    return std::nullopt;
-  return WallTime{int64_t{seconds} * 1000 + ms};
 }
 
 std::optional<Address> parse_listen(std::string_view text) {

@@ -4,11 +4,12 @@ import json
 import os
 import time
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from local import served, wait_until
 from plain import PlainClient
+from process import covey
 
 KEYS = int(os.environ.get("COVEY_KEYS", "100000"))
 CLIENT_KEY = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
@@ -23,7 +24,7 @@ def s3(cluster, bucket):
 
 def moment():
     time.sleep(0.05)
-    now = datetime.now(UTC).isoformat(timespec="milliseconds")
+    now = datetime.now(UTC).isoformat(timespec="microseconds")
     time.sleep(0.05)
     return now
 
@@ -118,6 +119,24 @@ def test_keys_whose_version_is_gone_are_named_and_left(cluster, s3, bucket):
     now = listing(s3, bucket)
     told = restore(cluster, bucket, to, status=1)
     assert [one["key"] for one in told["left"]] == list(then) and listing(s3, bucket) == now
+
+
+@pytest.mark.parametrize("hours,form", [
+    (0, "%Y-%m-%dT%H:%M:%S.000Z"), (0, "%a, %d %b %Y %H:%M:%S GMT"), (1, "%Y-%m-%d %H:%M:%S CET"), (1, "%Y-%m-%d %H:%M:%S+01"),
+    (8, "[%Y-%m-%d %H:%M:%S CST]"), (8, "%Y-%m-%d %H:%M:%S")])
+def test_the_listed_time_of_a_version_restores_that_version(cluster, s3, bucket, hours, form):
+    def restore_in_china():
+        done = covey("--config", f"{cluster.dir}/node1", "bucket", "restore", bucket, "--to", to, "--yes", wrapper=("env", "TZ=CST-8"))
+        assert done.returncode == 0, done.stderr
+        return s3.get_object(Bucket=bucket, Key="k")["Body"].read()
+
+    s3.put_object(Bucket=bucket, Key="k", Body=b"good")
+    listed = s3.list_objects_v2(Bucket=bucket)["Contents"][0]["LastModified"]
+    to = (listed + timedelta(hours=hours)).strftime(form)
+    assert restore_in_china() == b"good"  # usually within that second
+    wait_until("the second is over", lambda: time.time() > listed.timestamp() + 1)
+    s3.put_object(Bucket=bucket, Key="k", Body=b"bad")
+    assert restore_in_china() == b"good"
 
 
 def test_what_cannot_be_restored_is_refused(cluster, s3, bucket):

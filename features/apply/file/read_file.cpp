@@ -8,6 +8,7 @@
 #include "base/core/nearest.h"
 #include "base/core/text.h"
 #include "config/config.h"
+#include "config/times.h"
 #include "config/toml.h"
 #include "report/json.h"
 #include "store/policy/policy.h"

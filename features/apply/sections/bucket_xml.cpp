@@ -1,6 +1,7 @@
 #include "features/apply/sections/bucket_xml.h"
 
 #include "config/config.h"
+#include "config/times.h"
 #include "s3gw/ops/text.h"
 
 namespace covey {

@@ -74,8 +74,12 @@ Task<Result<RestoreApi::Checked>> RestoreApi::check(api::RestoreRequest request)
   Checked checked{{}, *found};
   const BucketState& source = *checked.source;
   CO_TRY_STATUS(check_restore_source(source));
-  const WallTime now = core_.clock.wall_now();
-  const WallTime to{request.ago_ms > 0 ? now.ms - request.ago_ms : request.to_ms};
+  WallTime now = core_.clock.wall_now();
+  // Restoring to the start undoes a restore. A whole second would include the restore's own writes.
+  if (now.ms % 1000 == 0) ++now.ms;
+  WallTime to{request.ago_ms > 0 ? now.ms - request.ago_ms : request.to_ms};
+  if (to.ms / 1000 == now.ms / 1000)
+    to = std::min(to, now);  // the current second, as far as it has come
   if (to > now)
     co_return fail(ErrorCode::kInvalid, "that time has not come: it is " + iso8601(now) + " now");
   // Else a wrong year would delete every key.

@@ -8,6 +8,7 @@
 #include "cli/print.h"
 #include "cli/progress_line.h"
 #include "cli/terminal_text.h"
+#include "config/times.h"
 #include "s3gw/ops/text.h"
 
 namespace covey {
@@ -120,12 +121,14 @@ Exit run_restore(const Cli& cli, const RestoreOptions& options) {
   const std::string target = request.into.empty() ? request.bucket : request.into;
   if (options.cancel) return cli.show(api::kCancelRestore, {target}, print_restore);
   if (options.status) return follow_restore(cli, target, options.no_wait);
-  if (const auto time = parse_time(options.to))
+  if (const auto time = parse_inclusive_time(options.to))
     request.to_ms = time->ms;
   else if (const auto ago = parse_duration(options.to); ago && ago->count() > 0)
     request.ago_ms = std::min<int64_t>(ago->count(), INT32_MAX) * 1000;
   else
-    return usage_error("--to takes a time such as \"2026-12-24 14:00\", or how long ago: 90m, 2d");
+    return usage_error(
+        "--to takes a time such as \"2026-12-24 14:00\" or \"2026-12-24 14:00:05 +01:00\", or how "
+        "long ago: 90m, 2d. If the name of a zone is not accepted, give its offset");
   TRY(const api::RestorePlan plan, plan_restore(cli, request));
   const bool has_work = plan.counts.restored + plan.counts.deleted > 0;
   if (!cli.json) {

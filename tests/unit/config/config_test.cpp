@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "config/times.h"
 #include "config/waiting.h"
 #include "tests/unit/test.h"
 
@@ -302,13 +303,24 @@ TEST_CASE("sizes, durations and addresses") {
 
 TEST_CASE("a time has its own zone, or the one that is asked for") {
   constexpr int64_t kEve = 1'798'120'800'000;  // 2026-12-24 14:00 UTC
-  for (const char* text : {"2026-12-24 14:00", "2026-12-24T14:00:00Z", "2026-12-24 15:00 +01:00",
-                           "2026-12-24T08:30-0530", " 2026-12-24 14:00 utc"})
+  for (const char* text :
+       {"2026-12-24 14:00", "2026-12-24T14:00:00Z", "2026-12-24 15:00 +01:00",
+        "2026-12-24T08:30-0530", " 2026-12-24 14:00 utc", "2026-12-24 15:00:00 CET",
+        "[2026-12-24 09:00:00 EST]", "2026-12-24 15:00+01", "2026-12-24 15:00:00 +0100 CET",
+        "Thu, 24 Dec 2026 14:00:00 GMT", "Thu, 24 Dec 2026 15:00:00 +0100"})
     EXPECT(parse_time(text, true) == WallTime{kEve});
   EXPECT(parse_time("2026-12-24T14:00:05.25Z") == WallTime{kEve + 5250});
-  for (const char* text : {"", "14:00", "2026-02-30", "2026-12-24 24:00", "24.12.2026",
-                           "2026-12-24 14", "2026-12-24 14:00 CET", "1969-01-01"})
+  for (const char* text :
+       {"", "14:00", "2026-02-30", "2026-12-24 24:00", "24.12.2026", "2026-12-24 14",
+        "2026-12-24 14:00 CST", "1969-01-01", "2026-12-30-22:52", "2026-12-30-08:00",
+        "2026-12-30 -22:52", "2026-12-24 2:00 PM", "2026-12-24 14:00 +01:75",
+        "2026-12-24 14:00 UTC+1", "Mon, 30 Feb 2026 14:00:00 GMT"})
     EXPECT(!parse_time(text, true));
+  for (const char* text :
+       {"2026-12-24T14:00:00Z", "2026-12-24T14:00:00.000Z", "Thu, 24 Dec 2026 14:00:00 GMT"})
+    EXPECT(parse_inclusive_time(text) == WallTime{kEve + 999});
+  EXPECT(parse_inclusive_time("2026-12-24T14:00Z") == WallTime{kEve});
+  EXPECT(parse_inclusive_time("2026-12-24T14:00:00.001Z") == WallTime{kEve + 1});
 }
 
 TEST_CASE("settings are changed where they stand, and every other line stays") {
