@@ -79,6 +79,10 @@ Task<Status> Bootstrapper::set_root_key(Note before) {
   }
   key.access_key = wanted_.access_key, key.secret_key = wanted_.secret_key;
   if (!known) {
+    if (before.access_key == key.access_key) {  // the sessions of the deleted key must not revive
+      CO_TRY_STATUS(
+          co_await revoke_sessions(accounts_.policies(), key.user_id, clock_.wall_now(), soon()));
+    }
     CO_TRY_STATUS(co_await keys.put(key, soon()));
   } else if (known->secret_key != key.secret_key) {
     CO_TRY_STATUS(

@@ -7,8 +7,7 @@
 
 namespace covey {
 
-// The name and the document of a policy that denies everything to the sessions from before `now`.
-inline constexpr const char* kRevocationPolicy = "AWSRevokeOlderSessions";
+// The document of kRevocationPolicy, which denies everything to the sessions from before `now`.
 std::string session_revocation(WallTime now);
 // Gives that policy to a user or a role. Errors: as UserPolicies::put.
 Task<Status> revoke_sessions(UserPolicies& policies, std::string id, WallTime now,

@@ -39,7 +39,8 @@ WebQuestion token_question(const rows::SsoRow& row, const OidcEndpoints& endpoin
 std::string session_name_of(const Jwt& token) {
   std::string name;
   for (const char* claim : {"preferred_username", "email", "sub"})
-    if (name.empty()) name = token.claim(claim).substr(0, kSessionNameBytesMax);
+    if (name.empty() && !token.is_unverified(claim))
+      name = token.claim(claim).substr(0, kSessionNameBytesMax);
   std::ranges::replace_if(
       name,
       [](char c) {
@@ -115,6 +116,7 @@ Task<Status> SsoLogin::add_userinfo(std::string url, std::string access_token, J
                                "JSON",
                                answer.status));
   for (const auto& [name, value] : info.items()) {
+    if (name.ends_with("_verified") && value == false) token.claims[name] = {"false"};
     if (token.claims.contains(name) || value.is_object()) continue;
     for (const Json& one : value)  // of a string: itself
       if (one.is_string()) token.claims[name].push_back(one.get<std::string>());
@@ -158,6 +160,12 @@ Task<Result<api::SsoSession>> SsoLogin::finish(api::SsoCode request) {
   auto redeemed = co_await redeem(provider, std::move(request));
   --redeeming_;
   CO_TRY(const Jwt token, std::move(redeemed));
+  if (const std::string claim = sso_claim(*provider.row); token.is_unverified(claim))
+    co_return fail(
+        ErrorCode::kDenied,
+        fmt::format(
+            "the provider has not verified the {} of {}: verify it there, and sign in again", claim,
+            session_name_of(token)));
   // A node that was away may not know that a group has lost its policies.
   CO_TRY_STATUS(co_await core_.accounts.sso().confirm(core_.soon()));
   CO_TRY(const SessionKey key, co_await core_.accounts.session_keys().to_seal(core_.soon()));

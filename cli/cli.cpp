@@ -45,6 +45,11 @@ Command Command::example(const char* lines) {
   return *this;
 }
 
+Command Command::revokes() {
+  app_->preparse_callback([grammar = grammar_](size_t) { grammar->revokes = true; });
+  return *this;
+}
+
 Command Command::hidden() {
   app_->group("");
   return *this;
@@ -277,6 +282,16 @@ int explain_usage(CLI::App& app, const CLI::ParseError& error) {
 
 }  // namespace
 
+static void warn_of_unreached_nodes(const Cli& cli) {
+  const auto unreached = cli.ask(api::kGetUnreachedNodes);  // an earlier release lacks the call
+  if (!unreached || unreached->nodes.empty()) return;
+  std::fflush(stdout);
+  fmt::print(stderr,
+             "! not reached yet: {}. The previous permissions may apply there until the change "
+             "arrives. It is sent again automatically; see covey status\n",
+             names_in(unreached->nodes));
+}
+
 int run_cli(int argc, char** argv, ServeNode serve, const std::vector<CommandFamily>& features) {
   std::set_terminate(end_command);
   Command::Grammar grammar;
@@ -293,6 +308,7 @@ int run_cli(int argc, char** argv, ServeNode serve, const std::vector<CommandFam
   Exit code = grammar.chosen();
   story.reset();
   if (grammar.result && code && *code == kExitOk) code = grammar.result(grammar.cli);
+  if (grammar.revokes && code && *code == kExitOk) warn_of_unreached_nodes(grammar.cli);
   return code ? *code : report_error(code.error());
 }
 

@@ -23,6 +23,7 @@ class Command {
     Cli cli;
     std::function<Exit()> chosen;
     std::function<Exit(const Cli&)> result;  // of json_after()
+    bool revokes = false;                    // the chosen command does
     std::vector<std::shared_ptr<void>> arguments;
   };
   Command(Grammar& grammar, CLI::App& app) : grammar_(&grammar), app_(&app) {}
@@ -45,6 +46,8 @@ class Command {
   }
 
   Command example(const char* lines);
+  // The command may revoke access. Afterwards it names the nodes that the change has not reached.
+  Command revokes();
   Command hidden();  // from --help, the man page and completion
   Command json(const char* help = "print JSON, for scripts");
   // --json for a command that tells what it does: that goes to standard error then, and after a

@@ -194,6 +194,7 @@ void add_key_commands(Command root) {
     command.json()
         .option("access-key", named.access_key, "the key, as `covey key list` shows it")
         .required();
+  for (Command command : {drop, disable}) command.revokes();
   drop.option("--yes", named.accepted, "do not ask, even if a bucket's owner has no other key");
 }
 

@@ -90,6 +90,7 @@ void add_policy_commands(Command user) {
     command.json().option("user", request.user, "the user, by name or id").required();
   for (Command command : {get, put, drop})
     command.option("policy", request.name, "the policy's name").required();
+  for (Command command : {put, drop}) command.revokes();
   put.option("--file", file, "read the document from this file")
       .example(
           "covey user policy put alice readonly\n"

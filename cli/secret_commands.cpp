@@ -8,6 +8,18 @@ namespace covey {
 namespace {
 
 constexpr int kRotationPollMicros = 200'000;
+constexpr const char* kAfterTheft =
+    R"(Rotation does not change the credentials that the old secret protected.
+If a node or the secret was stolen, replace them when the rotation is done:
+  all access keys, the root key too    covey key list; give each new key the limits of the old one
+  all sessions                         covey secret end-sessions
+  encryption keys                      covey kms list; covey kms rotate NAME --rewrap
+  keys for other stores                covey link status; covey import status
+  passwords of event targets           covey event target list
+  the single sign-on client secret     covey sso show
+  the node's TLS key, and its token or certificate for a key service
+See docs/operate/security.md.
+)";
 
 std::string rotation_line(const api::Rotation& state) {
   if (!state.rotating)
@@ -49,6 +61,7 @@ Exit run_secret_rotate(const Cli& cli, const api::RotateRequest& request, bool n
                "these gateways are off, and get the new secret when they return: {}\n"
                "if one is not yours any more: covey node remove NAME, and rotate again\n",
                names_in(state.gateways_off));
+  fmt::print(stderr, "{}", kAfterTheft);
   // Until the rotation is done, or waits for a node that is down.
   while (!no_wait && state.rotating && !state.away) {
     if (std::string line = rotation_line(state); !cli.json && line != said)
@@ -69,6 +82,8 @@ Exit run_secret_rotate(const Cli& cli, const api::RotateRequest& request, bool n
   return kExitOk;
 }
 
+void print_sessions_ended(const api::Empty&) { fmt::print("all sessions have ended\n"); }
+
 }  // namespace
 
 void add_secret_commands(Command root) {
@@ -88,6 +103,12 @@ void add_secret_commands(Command root) {
            "show whether a rotation is under way, and for which nodes it waits; exits with 0 if "
            "there is none",
            run_secret_status)
+      .json();
+  secret
+      .add("end-sessions",
+           "end the sessions of all users and roles, including any forged with a stolen secret",
+           showing(api::kEndAllSessions, print_sessions_ended))
+      .revokes()
       .json();
   secret
       .add("show", "print the secret, for a backup; anybody who has it can join the cluster",

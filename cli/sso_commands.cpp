@@ -85,6 +85,7 @@ void add_sso_commands(Command root) {
       .option("--label", options.label, "the provider's name on the console's button");
   sso.add("show", "show the provider and its groups", showing(api::kGetSso, print_sso)).json();
   sso.add("off", "remove the provider, and end its sessions", showing(api::kRemoveSso, print_sso))
+      .revokes()
       .json();
 }
 

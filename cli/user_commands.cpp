@@ -74,15 +74,18 @@ void add_user_commands(Command root) {
   bool& create_buckets = root.arguments<bool>();
   add("allow", "set whether a user may create buckets; without --create-buckets: no",
       run_user_allow, named.user, create_buckets)
+      .revokes()
       .example("covey user allow alice --create-buckets")
       .option("--create-buckets", create_buckets, "the user may create buckets");
   static constexpr bool kOff = true, kOn = false;
   add("disable", "deny everything to all keys and sessions of a user; buckets and policies stay",
-      run_user_disable, named.user, kOff);
+      run_user_disable, named.user, kOff)
+      .revokes();
   add("enable", "enable a disabled user", run_user_disable, named.user, kOn);
   add("end-sessions",
       "end all sessions that STS has given to a user or a role; access keys stay valid",
       run_user_end_sessions, named.user)
+      .revokes()
       .example("covey user end-sessions role/backup");
   add_policy_commands(user);
 }

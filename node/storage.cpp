@@ -150,6 +150,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   jobs_.start(scope_, objects_->losses().job());
   jobs_.start(scope_, blocks_->orphans().job());
   jobs_.start(scope_, accounts_->tables().job());
+  accounts_->tables().missed().start(jobs_, scope_);
   jobs_.start(scope_, rows_->merged().job());
   jobs_.start(scope_, objects_->reclaimer().job());
   jobs_.start(scope_, objects_->expirer().job());

@@ -6,6 +6,7 @@
 #include "admin/local_reads_api.h"
 #include "admin/metrics.h"
 #include "admin/policies_api.h"
+#include "admin/revocation_api.h"
 #include "admin/sso_api.h"
 #include "admin/sso_login.h"
 #include "admin/users_api.h"
@@ -32,6 +33,7 @@ void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const 
                        storage.accounts(), store.buckets()};
   parts.make<UsersApi>(core, objects.sizes(), objects.quotas());
   parts.make<PoliciesApi>(core, store);
+  parts.make<RevocationApi>(core);
   parts.make<BucketsApi>(core, objects.sizes(), storage.rows().conflicts());
   parts.make<EncryptionApi>(core, store, objects.rewrapper());
   parts.make<ClassesApi>(core, storage.erasure().classes());

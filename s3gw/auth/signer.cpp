@@ -22,12 +22,13 @@ bool has_ended(const AccessKey& key, WallTime now) {
   return key.terms && (key.terms->disabled || key.terms->has_expired(now));
 }
 
-// A session ends with what it rests on: the role, or the key that its user asked for it with.
+// A session ends with what it rests on: its role, and the key that requested it.
 Result<Identity> principal_of(const Session& session, const Users& users, const Iam& iam,
                               WallTime now) {
+  const auto key = users.find(session.made_with);
+  if (!session.made_with.empty() && (!key || has_ended(*key, now))) return unknown_key();
   if (session.role.empty()) {
-    const auto key = users.find(session.made_with);
-    if (!key || key->user_id != session.principal || has_ended(*key, now)) return unknown_key();
+    if (!key || key->user_id != session.principal) return unknown_key();
     return identity_of(*key);
   }
   const IamRef role = iam.find(IamKind::kRole, session.role.substr(session.role.rfind('/') + 1));

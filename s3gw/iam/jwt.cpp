@@ -1,4 +1,5 @@
 #include "s3gw/iam/jwt.h"
+#include "base/core/text.h"
 #include "s3gw/iam/json_text.h"
 
 #include <openssl/core_names.h>
@@ -203,6 +204,11 @@ std::string to_der(const std::string& signature, size_t half) {
 std::string Jwt::claim(const std::string& name) const {
   const auto it = claims.find(name);
   return it != claims.end() && it->second.size() == 1 ? it->second.front() : std::string();
+}
+
+bool Jwt::is_unverified(const std::string& name) const {
+  const std::string flag = name + "_verified";
+  return claims.contains(flag) && !has_word("true 1", lower(claim(flag)));
 }
 
 Result<Jwt> read_jwt(std::string_view token) {

@@ -29,6 +29,9 @@ struct Jwt {
 
   // Empty unless it has exactly one value.
   std::string claim(const std::string& name) const;
+  // Whether the provider says that it has not verified the claim, as with `email_verified: false`.
+  // Users can choose such a value freely, so it must grant nothing.
+  bool is_unverified(const std::string& name) const;
 };
 // Nothing of it is proved yet. Errors: kInvalid.
 Result<Jwt> read_jwt(std::string_view token);

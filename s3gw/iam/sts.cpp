@@ -260,7 +260,8 @@ std::map<std::string, std::vector<std::string>> claims_of(const WebIdentity& who
   std::map<std::string, std::vector<std::string>> claims;
   const std::string host = lower(who.provider->name());
   if (host.find('.') == host.npos) return claims;  // no condition can name it; "aws" is not one
-  for (const auto& [name, values] : who.token.claims) claims[host + ":" + lower(name)] = values;
+  for (const auto& [name, values] : who.token.claims)
+    if (!who.token.is_unverified(name)) claims[host + ":" + lower(name)] = values;
   claims[host + ":aud"] = {who.audience};
   return claims;
 }
@@ -312,6 +313,7 @@ Task<Status> assume_role(IamCall& call) {
   const bool chained = call.who().session && !call.who().session->role.empty();
   const uint64_t most = chained ? kChainedSecondsMax : kRoleSecondsMax;
   Session session;
+  session.made_with = call.who().session ? call.who().session->made_with : call.who().access_key;
   co_return co_await give_role(call, *role, std::move(wanted), std::move(session), most);
 }
 

@@ -138,11 +138,32 @@ void tell_creation(const Call& call, RequestContext& context) {
 
 }  // namespace
 
+// A role's session has the role's permissions, but ends when the user who assumed the role is
+// disabled, or when that user's sessions are revoked.
+static std::shared_ptr<const PolicySet> with_revocations(std::shared_ptr<const PolicySet> policies,
+                                                         const Session& session,
+                                                         Accounts& accounts) {
+  const auto key = accounts.users().find(session.made_with);
+  const auto of_user = key ? accounts.policies().of(key->user_id) : nullptr;
+  if (!of_user) return policies;
+  for (const auto& named : *of_user) {
+    // The name of a group's policy begins with the group.
+    const std::string_view name = std::string_view(named.first).substr(named.first.rfind(' ') + 1);
+    if (name != kRevocationPolicy && std::ranges::count(kDisabledPolicies, name) == 0) continue;
+    if (std::ranges::any_of(named.second.statements(), &PolicyStatement::allow)) continue;
+    auto more = std::make_shared<PolicySet>(policies ? *policies : PolicySet());
+    more->emplace("user " + key->display_name + ": " + named.first, named.second);
+    policies = std::move(more);
+  }
+  return policies;
+}
+
 std::shared_ptr<const PolicySet> policies_of(const Call& call) {
   Accounts* all = call.gateway.settings().accounts;
   const Identity& who = call.who.identity;
   if (!all || who.anonymous) return nullptr;
   auto own = all->policies().of(who.user_id);
+  if (who.session && !who.session->role.empty()) own = with_revocations(own, *who.session, *all);
   if (!who.session || who.session->granted_arns.empty()) return own;
   auto both = std::make_shared<PolicySet>(own ? *own : PolicySet());
   for (const std::string& arn : who.session->granted_arns)

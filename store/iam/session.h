@@ -24,8 +24,9 @@ struct Session {
   std::string principal;  // the id of the user or role whose rights the session has
   std::string role;       // path and name of the role, as its ARN has them; empty: a user's session
   std::string name;       // chosen by the user who assumed the role
-  std::string made_with;  // of a user's session: the access key that requested it. The session ends
-                          // with that key, too
+  // The access key that requested the session, or the first one in a chain of roles. The session
+  // ends with that key. Empty for a web identity.
+  std::string made_with;
   WallTime issued, ends;
   // These limit what the session may do: a policy document, and ARNs of managed policies. None: the
   // session may do all that the principal may.

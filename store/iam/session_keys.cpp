@@ -111,6 +111,15 @@ Task<Result<SessionKey>> SessionKeys::make(TimePoint deadline) {
   co_return made;
 }
 
+Task<Status> SessionKeys::drop_all(TimePoint deadline) {
+  CO_TRY_STATUS(co_await tables_.confirm(deadline));
+  const auto all = tables_.list(kSessionKeyTable);
+  for (const auto& [name, row] : all) {
+    CO_TRY_STATUS(co_await tables_.remove(kSessionKeyTable, name, deadline));
+  }
+  co_return Status();
+}
+
 Task<Status> SessionKeys::drop_ended(TimePoint deadline) {
   std::vector<std::string> ended;
   for (const auto& [name, key] : keys_)

@@ -45,6 +45,8 @@ class SessionKeys : public SealedTable {
   const SessionKey* find(std::string_view name) const;
   // One to seal a session with; makes it where there is none. Errors: as ControlTables::put.
   Task<Result<SessionKey>> to_seal(TimePoint deadline);
+  // Ends all sessions, including those forged with a stolen key. Errors: as ControlTables::put.
+  Task<Status> drop_all(TimePoint deadline);
 
   void use_secrets(const std::vector<std::string>& cluster_secrets) final;
   size_t to_reseal() const override { return to_reseal_.size(); }

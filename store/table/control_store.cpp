@@ -185,6 +185,10 @@ Task<Status> ControlStore::push(rows::ControlRow row, TimePoint deadline) {
   std::vector<NodeId> have =
       acks.who([](const Result<PeerMessage>& ack) { return ack.has_value(); });
   have.push_back(peers_.self());
+  std::vector<NodeId> all = members.others;
+  for (const GatewayNode& gateway : layout->gateways) all.push_back(gateway.id);
+  for (const NodeId& node : all)
+    if (!has_node(have, node)) missed_.add(node, push.rows(0).table());
   const bool stale =
       !acks.who([](const Result<PeerMessage>& ack) { return ack.is(ErrorCode::kStale); }).empty();
   if (stale || topology_.layout()->epoch != members.epoch)
@@ -472,6 +476,14 @@ Task<Status> ControlStore::compare_with_all() {
     if (synced && (!is_member || (distant && changed))) synced = co_await hand_over(member.id);
     if (synced) agreed_[member.id] = now;
     if (!synced) last = fail(synced.code(), member.name + ": " + synced.error().message);
+  }
+  if (!is_member) co_return last;
+  // The node that made a change may have stopped before it reached a gateway.
+  for (const GatewayNode& gateway : layout->gateways) {
+    const uint64_t now = digest();
+    if (!topology_.alive(gateway.id) || agreed_[gateway.id].digest == now) continue;
+    const Status sent = co_await hand_over(gateway.id);
+    if (sent) agreed_[gateway.id].digest = now;
   }
   co_return last;
 }

@@ -2,7 +2,8 @@
 // A write is stamped with a hybrid logical clock, stored here, pushed to all members and complete
 // when a majority has it on disk. Nodes compare digests when one comes back and from time to time,
 // and pull what they lack: merging is a join, so order does not matter. Nobody pulls from a node
-// that is no member, so such a node pushes what it has.
+// that is no member, so such a node pushes what it has. A push that a member or a gateway has
+// missed is repeated until it arrives.
 //
 // What a node holds may be old: it was away, or a push did not reach it. A majority of the members
 // that say, under one layout epoch, that they have nothing more proves that it is not (confirm()).
@@ -25,6 +26,7 @@
 #include "proto/rows.pb.h"
 #include "store/meta/kv.h"
 #include "store/table/control.h"
+#include "store/table/missed_pushes.h"
 
 namespace covey {
 
@@ -39,6 +41,7 @@ class ControlStore : public ControlTables, public PeerHandler {
   Status load();
   // Compares with the other nodes from time to time.
   Job job();
+  MissedPushes& missed() { return missed_; }
   // One comparison with one node: pulls what it has and we lack, pushes nothing. `epoch` not 0:
   // kUnavailable if the other one works under another layout. What was pulled is durable.
   Task<Status> sync_with(NodeId peer, uint32_t epoch = 0, TimePoint deadline = kNoDeadline);
@@ -101,6 +104,7 @@ class ControlStore : public ControlTables, public PeerHandler {
     uint64_t digest = 0, connection = 0;
   };
   std::map<NodeId, Agreed> agreed_;
+  MissedPushes missed_{topology_, [this](NodeId node) { return hand_over(node); }};
   std::vector<std::pair<std::string, std::function<void(std::string_view)>>> watchers_;
 };
 

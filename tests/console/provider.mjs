@@ -6,8 +6,8 @@ const [port, redirect] = process.argv.slice(2);
 const client = { redirect_uris: [redirect] };
 const provider = new Provider(`http://127.0.0.1:${port}`, {
   clients: [{ ...client, client_id: "covey", client_secret: "a secret: 100% & more" }, { ...client, client_id: "public", token_endpoint_auth_method: "none" }],
-  claims: { profile: ["preferred_username"], email: ["email"], groups: ["groups"] },
+  claims: { profile: ["preferred_username"], email: ["email", "email_verified"], groups: ["groups"] },
   pkce: { required: () => true },
-  findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, preferred_username: id, groups: ["everybody", id.split(".")[0]] }) }),
+  findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, preferred_username: id, email: "ada@example.net", email_verified: id.endsWith(".ada"), groups: ["everybody", id.split(".")[0]] }) }),
 });
 provider.listen(Number(port), "127.0.0.1");

@@ -38,7 +38,7 @@ def provider(cluster):
 def visit(cluster, provider, new_tab):
     """Opens the console at the loopback address, which counts as secure."""
     sso(cluster, "set", "--issuer", provider, "--client-id", "covey", "--secret-stdin", "--scope", "groups", "--label", "Home",
-        "--group", "admins=covey-admin", "--group", "readers=readonly", stdin=SECRET)
+        "--claim", "groups", "--group", "admins=covey-admin", "--group", "readers=readonly", stdin=SECRET)
 
     def open_tab():
         tab = new_tab(host="127.0.0.1", others=(provider, "https://fonts."))  # its pages ask for a font in vain
@@ -84,6 +84,12 @@ def test_a_user_outside_the_groups_is_refused(visit):
     tab = sign_in(visit(), "guests.eve")
     tab.shows("is in no group that may use this cluster")
     assert tab.page.evaluate("sessionStorage.length") == 0
+
+
+def test_an_email_address_counts_only_if_it_is_verified(cluster, visit):
+    sso(cluster, "set", "--claim", "email", "--group", "ada@example.net=covey-admin")
+    sign_in(visit(), "guests.eve").shows("has not verified the email")
+    sign_in(visit(), "guests.ada").shows("sso/guests.ada on node1")
 
 
 def test_a_public_client_needs_no_secret_and_a_wrong_one_is_told(cluster, visit):

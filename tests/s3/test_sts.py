@@ -296,6 +296,16 @@ def test_web_identity(iam, issuer, bucket, algorithm):
             by_token(issuer, made, sub="system:serviceaccount:web:nightly")
 
 
+def test_an_unverified_email_address_proves_nothing(iam, issuer):
+    let = trust({"Federated": issuer.arn}, "sts:AssumeRoleWithWebIdentity", StringEquals={f"{issuer.host}:email": "ada@example.net"})
+    with role(iam, let) as made:
+        by_token(issuer, made, email="ada@example.net")
+        by_token(issuer, made, email="ada@example.net", email_verified=True)
+        for unverified in (False, "false"):
+            with fails("AccessDenied", 403):
+                by_token(issuer, made, email="ada@example.net", email_verified=unverified)
+
+
 def test_tokens_that_prove_nothing(iam, issuer):
     with role(iam, trust({"Federated": issuer.arn}, "sts:AssumeRoleWithWebIdentity")) as made:
         by_token(issuer, made)

@@ -30,6 +30,8 @@ inline constexpr const char* kKeyPolicy = "the key's policy";
 // and links carry it along. An import gives it the second name.
 inline constexpr const char* kDisabledPolicies[] = {"covey-disabled", "disabled-in-minio"};
 bool is_disabled(const PolicySet* policies);
+// The own policy that denies everything to the sessions from before a certain time.
+inline constexpr const char* kRevocationPolicy = "AWSRevokeOlderSessions";
 
 // Whether a policy or a group can have this name.
 bool is_iam_name(std::string_view name);

@@ -251,3 +251,34 @@ TEST_CASE("a rewritten row takes the old one's place, and loses against what was
   for (int i = 0; i < 300; ++i) REQUIRE(c.rewrite(0, "kept", std::to_string(i)));
   EXPECT(c.get(2, "kept") == "299");
 }
+
+TEST_CASE("a change that a gateway has missed is sent again") {
+  Tables c(4, 3);
+  auto layout = std::make_shared<LayoutState>(*c.nodes[0]->topology->layout());
+  layout->gateways.push_back({c.nodes[3]->id, "gateway"});
+  for (auto& node : c.nodes) node->topology->adopt(layout);
+  MissedPushes& missed = c.stores[0]->missed();
+  REQUIRE(c.put(0, "k", "v"));
+  EXPECT(missed.by_node().empty());
+  c.cut(3);
+  REQUIRE(c.remove(0, "k"));
+  EXPECT(missed.by_node().contains(c.nodes[3]->id));
+  EXPECT(c.get(3, "k") == "v");
+  SUBCASE("by the node that made it") {
+    Jobs jobs(c.loop);
+    Scope scope;
+    missed.start(jobs, scope);
+    c.loop.run_for(std::chrono::seconds(10));
+    EXPECT(missed.by_node().size() == 1);
+    c.net.heal();
+    c.loop.run_for(std::chrono::seconds(5));
+    EXPECT(missed.by_node().empty());
+    scope.request_stop();
+    c.loop.run(scope.join());
+  }
+  SUBCASE("by another member") {
+    c.net.heal();
+    EXPECT(c.run_job(1));
+  }
+  EXPECT(c.get(3, "k") == "-");
+}
