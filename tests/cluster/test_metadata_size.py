@@ -9,7 +9,7 @@ import pytest
 from local import LocalCluster, running, wait_until
 
 pytestmark = pytest.mark.long
-OBJECTS = 20_000  # of 4 KiB, whose bodies stand in the metadata
+OBJECTS = 40_000  # of 4 KiB, one page of the metadata each; compaction starts when 128 MiB are unused
 WRITERS = 8
 
 
@@ -47,9 +47,9 @@ def test_the_file_shrinks_after_a_mass_delete(cluster, bucket):
         kept.append(kept[-1] + 1)
         client.put_object(Bucket=bucket, Key=f"{kept[-1]:05}", Body=body_of(kept[-1]))
         cluster.covey(1, "meta", "snapshot")  # folds the last deletions
-        return os.path.getsize(file) < full / 4
+        return os.path.getsize(file) < full / 2  # compaction may start as soon as half is unused
 
-    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=600, pause=5)
+    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=1200, pause=5)
     wait_until("the old file is closed", lambda: "was compacted" in cluster.log(1))
     folder = f"/proc/{cluster.pid(1)}/map_files"
     assert "meta.mdb (deleted)" not in " ".join(os.path.realpath(os.path.join(folder, name)) for name in os.listdir(folder))
