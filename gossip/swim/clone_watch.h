@@ -1,28 +1,25 @@
 // CloneWatch: notices another process that gossips under this node's id. Pure.
+//
+// Datagrams under the node's own id bypass the replay window (seal.h). A sender therefore counts as
+// a clone only after it has acknowledged a ping with a random sequence, which is accepted once.
 #pragma once
 
-#include <algorithm>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "base/async/rng.h"
 #include "gossip/swim/message.h"
 
 namespace covey {
 
 class CloneWatch {
  public:
-  // Whether a message that was sent under this node's id comes from a clone. A node also receives
-  // its own broadcasts, and may be among its own seeds. A clone differs from such an echo in its
-  // name or its addresses.
-  bool hear(TimePoint now, const Address& from, const GossipMessage& message,
-            const MemberUpdate& self) {
-    const auto update = std::ranges::find(message.updates, self.id, &MemberUpdate::id);
-    if (update == message.updates.end()) return false;
-    const MemberMeta &own = self.meta, &other = update->meta;
-    if (other.name == own.name && other.gossip == own.gossip && other.hosts == own.hosts)
-      return false;
-    clone_ = other.name + " at " + from.str(), heard_ = now;
-    return true;
-  }
+  explicit CloneWatch(Rng& rng) : rng_(rng) {}
+
+  // Takes a message that was sent under this node's id, and returns the encoded replies.
+  std::vector<std::string> hear(TimePoint now, const Address& from, const GossipMessage& message,
+                                const MemberUpdate& self);
   void tick(TimePoint now) {
     if (now - heard_ > kReportedFor) clone_.clear();
   }
@@ -33,6 +30,8 @@ class CloneWatch {
   // A clone that is alone contacts its seeds every second.
   static constexpr Duration kReportedFor = std::chrono::seconds(15);
 
+  Rng& rng_;
+  std::optional<uint32_t> challenge_;
   std::string clone_;
   TimePoint heard_;
 };

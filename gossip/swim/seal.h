@@ -4,7 +4,8 @@
 //
 // Replay: every sender counts its datagrams within a boot, whose number rises with each start. A
 // receiver takes each (boot, sequence) of a sender once, within a window, and no older boot. No
-// clock is involved: a Pi starts without one.
+// clock is involved: a Pi starts without one. Datagrams under the receiver's own id are checked by
+// CloneWatch instead.
 //
 // A call to everybody on a network also reaches other clusters there. Its nonce begins with a mark,
 // so that they are not surprised by a datagram that they cannot open.

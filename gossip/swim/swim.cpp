@@ -38,7 +38,8 @@ Swim::Swim(SwimOptions options, Rng& rng)
       self_(options.self),
       health_(config_.local_health_max),
       members_(config_, health_, rng,
-               {options.self, options.incarnation, MemberState::kAlive, {}, options.meta}) {
+               {options.self, options.incarnation, MemberState::kAlive, {}, options.meta}),
+      clones_(rng) {
   set_seeds(std::move(options.seeds));
 }
 
@@ -332,9 +333,8 @@ SwimEffects Swim::receive(TimePoint now, const NodeId& sender, const Address& fr
   auto message = decode_gossip(plain);
   if (!message || leaving_) return out;
   if (sender == self_) {
-    const bool is_clone = clones_.hear(now, from, *message, members_.me().latest);
-    if (is_clone && message->kind == GossipKind::kPushPull)  // so that the clone notices, too
-      out.send.push_back({{from}, encode_gossip({}, {encode_update(members_.me().latest)})});
+    for (std::string& reply : clones_.hear(now, from, *message, members_.me().latest))
+      out.send.push_back({{from}, std::move(reply)});
     return out;
   }
   last_heard_ = now;
