@@ -34,7 +34,8 @@ const Problem* refusal_of(const Health& health) {
   if (const Problem* writes = first_problem(health, [](auto& one) { return one.refuses_writes; }))
     return writes;
   return first_problem(health, [](const Problem& one) {
-    return one.refuses_reads || (one.kind == kImportFailing && one.severity == Severity::kBroken);
+    const bool fails_requests = one.kind == kImportFailing || one.kind == kTooManyOpenFiles;
+    return one.refuses_reads || (fails_requests && one.severity == Severity::kBroken);
   });
 }
 

@@ -275,7 +275,8 @@ std::vector<Problem> folder_problems(const std::string& node,
 
 Problem descriptor_problem(const std::string& node, uint64_t limit) {
   Problem problem;
-  problem.kind = "too-many-open-files", problem.node = node;
+  // No `refuses_reads`: /health/read would take all nodes out of a load balancer because of one.
+  problem.kind = kTooManyOpenFiles, problem.severity = Severity::kBroken, problem.node = node;
   problem.what = fmt::format("node {} is short of file descriptors (its limit is {})", node, limit);
   problem.over = "node " + node + " has enough file descriptors again";
   problem.means = "it refuses some connections and requests; stored data is not affected";

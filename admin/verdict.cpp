@@ -29,7 +29,7 @@ bool stalls(const NodeView& node) {
 ServingNodes dependable_nodes(const std::vector<NodeView>& nodes) {
   ServingNodes serving = serving_nodes(nodes);
   for (const NodeView& node : nodes)
-    if (stalls(node)) serving.erase(node.id);
+    if (stalls(node) || node.own_problem(kTooManyOpenFiles) != nullptr) serving.erase(node.id);
   return serving;
 }
 
@@ -46,9 +46,12 @@ void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, D
   if (!outage.no_quorum.empty())
     out.reasons.push_back(fmt::format(
         "{} of its partitions would have no quorum: no reads or writes", outage.no_quorum.size()));
-  for (const NodeView& node : nodes)
-    if (outage.any() && node.id != box && node.member && stalls(node))
-      out.reasons.push_back("a disk of node " + node.name + " does not answer");
+  for (const NodeView& node : nodes) {
+    if (!outage.any() || node.id == box || !node.member) continue;
+    if (stalls(node)) out.reasons.push_back("a disk of node " + node.name + " does not answer");
+    if (const Problem* shortage = node.own_problem(kTooManyOpenFiles))
+      out.reasons.push_back(shortage->what);
+  }
   if (!outage.no_blocks.empty())
     out.reasons.push_back(fmt::format("objects in {} of its partitions could become unreadable: {}",
                                       outage.no_blocks.size(),

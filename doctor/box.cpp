@@ -16,6 +16,7 @@
 
 #include "base/core/limits.h"
 #include "base/os/address.h"
+#include "base/os/descriptors.h"
 #include "config/memory_cap.h"
 #include "config/own_addresses.h"
 #include "doctor/disks.h"
@@ -53,11 +54,10 @@ void processors(const Config&, Notes& notes) {
 }
 
 void open_files(const Config&, Notes& notes) {
-  rlimit limit{};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  std::string seen = limit.rlim_cur == RLIM_INFINITY ? "as many as it likes"
-                                                     : fmt::format("up to {}", limit.rlim_cur);
-  if (limit.rlim_cur >= kOpenFilesMin) return notes.fine(std::move(seen));
+  const uint64_t limit = descriptor_limit();
+  std::string seen =
+      limit == RLIM_INFINITY ? "as many as it likes" : fmt::format("up to {}", limit);
+  if (limit >= kOpenFilesMin) return notes.fine(std::move(seen));
   notes.warning(seen + ": busy clients and many disks need more",
                 "LimitNOFILE=65536 in the systemd unit, or `ulimit -n 65536` before covey serve");
 }

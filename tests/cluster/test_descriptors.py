@@ -55,6 +55,7 @@ def test_connections_leave_descriptors_for_the_store(node):
             assert idle[-1].recv(12) == b"HTTP/1.1 503"
         node.s3.put_object(Bucket="data", Key="k", Body=SEGMENT)  # on the connection that it has
         assert "too-many-open-files" in problems(node)
+        assert node.covey("status").returncode == 1
 
 
 def test_no_free_descriptor_is_overload_and_no_disk_failure(node):

@@ -131,6 +131,19 @@ TEST_CASE("no box may go while the disk of another one stalls") {
   EXPECT(boxes.without(0).reasons.empty());
 }
 
+TEST_CASE("a node that is short of descriptors is not healthy, and cannot replace another") {
+  ThreeBoxes boxes;
+  const Problem shortage = descriptor_problem("n2", 256);
+  boxes.nodes[1].problems = {shortage};
+  EXPECT(boxes.health().summary == "not healthy: " + shortage.what);
+  EXPECT(boxes.without(0).breaks_something());
+  EXPECT(std::ranges::count(boxes.without(0).reasons, shortage.what) == 1);
+  EXPECT(boxes.without(1).reasons.empty());  // it may be restarted with a higher limit
+  boxes.nodes[0].state = "dead";
+  EXPECT_FALSE(boxes.health().serves_all);
+  EXPECT(boxes.health().summary.ends_with(shortage.what));
+}
+
 TEST_CASE("a cluster with a disk that hangs is not healthy") {
   SimLoop loop;
   DiskWaits waits(loop);
