@@ -65,6 +65,7 @@ void add_sso_commands(Command root) {
       .example(
           "covey sso set --issuer https://id.example.net --client-id covey --secret-file secret "
           "--group admins=covey-admin")
+      .revokes()
       .json()
       .option("--issuer", options.issuer, "the provider's URL, exactly as its tokens have it")
       .option("--client-id", options.client_id, "the id that the provider has for this cluster")

@@ -84,7 +84,7 @@ class LabWithGateway(Lab):
 
 
 @pytest.mark.long
-def test_a_disconnected_gateway_is_named_and_gets_the_change():
+def test_a_disconnected_gateway_is_named_and_gets_the_change(tmp_path):
     def pending():
         return [one["node"] for one in lab.status(0)["problems"] if one["kind"] == "access-change-pending"]
 
@@ -96,6 +96,8 @@ def test_a_disconnected_gateway_is_named_and_gets_the_change():
         lab.shape(0, loss=1)
         done = lab.covey(0, "key", "disable", ACCESS_KEY, check=True)
         assert "not reached yet: box1" in done.stderr and pending() == ["box1"]
+        (tmp_path / "cluster.toml").write_text("prune = true\n[bucket.photos]\n")
+        assert "not reached yet: box1" in lab.covey(0, "apply", str(tmp_path / "cluster.toml"), check=True).stderr
         time.sleep(3)
         lab.shape(0)
         began = time.monotonic()

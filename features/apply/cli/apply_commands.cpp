@@ -116,6 +116,7 @@ void add_apply_commands(Command root) {
   root.add("apply", "bring buckets, users, keys and more to what a cluster file says", run_apply,
            options)
       .example("covey apply cluster.toml --check\n  covey apply cluster.toml")
+      .revokes()
       .json()
       .option("file", options.file, "the cluster file; covey export writes one")
       .required()
