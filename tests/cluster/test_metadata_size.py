@@ -9,7 +9,8 @@ import pytest
 from local import LocalCluster, running, wait_until
 
 pytestmark = pytest.mark.long
-OBJECTS = 40_000  # of 4 KiB, one page of the metadata each; compaction starts when 128 MiB are unused
+# Of 4 KiB, one page of the metadata each. Compaction starts when 128 MiB are unused, which is more than three quarters of this file.
+OBJECTS = 35_000
 WRITERS = 8
 
 
@@ -47,9 +48,10 @@ def test_the_file_shrinks_after_a_mass_delete(cluster, bucket):
         kept.append(kept[-1] + 1)
         client.put_object(Bucket=bucket, Key=f"{kept[-1]:05}", Body=body_of(kept[-1]))
         cluster.covey(1, "meta", "snapshot")  # folds the last deletions
-        return os.path.getsize(file) < full / 2  # compaction may start as soon as half is unused
+        return os.path.getsize(file) < full / 4
 
-    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=1200, pause=5)
+    wait_until("the file has shrunk", writes_and_has_shrunk, seconds=600, pause=5)
+    print(f"from {full >> 20} to {os.path.getsize(file) >> 20} MiB")
     wait_until("the old file is closed", lambda: "was compacted" in cluster.log(1))
     folder = f"/proc/{cluster.pid(1)}/map_files"
     assert "meta.mdb (deleted)" not in " ".join(os.path.realpath(os.path.join(folder, name)) for name in os.listdir(folder))
