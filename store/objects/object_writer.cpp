@@ -1,6 +1,6 @@
 // PUT: the body first, in blocks on the replicas of its key's partition; then the head, in one
-// register write. Nothing is locked while a body arrives, and what a failed PUT leaves behind is an
-// orphan that store/sync/orphans.h finds.
+// register write. Nothing is locked while a body arrives. If a PUT fails after its body was stored,
+// the body is an orphan that store/sync/orphans.h finds.
 #include "store/objects/object_writer.h"
 
 #include "store/objects/bodies/body_writer.h"
