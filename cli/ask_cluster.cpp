@@ -65,13 +65,18 @@ struct Door {
     const ssize_t n = ::recv(fd, bytes, sizeof bytes, 0);
     if (n < 0) return fail_with(errno), std::nullopt;
     if (tcp && n == 0) return outcome = "it closed the connection without an answer", std::nullopt;
-    std::string_view answer(bytes, static_cast<size_t>(n));
-    if (tcp) {
-      Reader reader(inbox.append(answer));
-      answer = reader.raw(reader.u16());
-      if (!reader.ok()) return std::nullopt;
-      outcome = "what answers there is no node of this cluster";
+    if (!tcp) return read(request, {bytes, static_cast<size_t>(n)});
+    // A node that has this address as a seed may send gossip ahead of its answer.
+    for (inbox.append(bytes, static_cast<size_t>(n)); outcome.empty();) {
+      Reader reader(inbox);
+      const std::string_view datagram = reader.raw(reader.u16());
+      if (!reader.ok()) break;
+      if (auto welcome = read(request, datagram)) return welcome;
+      inbox.erase(0, sizeof(uint16_t) + datagram.size());
     }
+    return std::nullopt;
+  }
+  std::optional<Welcome> read(const JoinRequest& request, std::string_view answer) {
     auto welcome = request.read(answer);
     if (!welcome) return answered = true, outcome = welcome.error().message, std::nullopt;
     return std::move(*welcome);

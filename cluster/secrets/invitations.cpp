@@ -79,8 +79,8 @@ Task<void> Invitations::welcome(Address from, Guest guest) {
   Welcome welcome{deps_.secrets.use, layout->cluster,
                   std::move(*name),  deps_.known.seeds_for_others(),
                   rpc_port,          from.host};
-  if (visited_.erase(from) > 0) deps_.known.add_seed(from);
   deps_.gossip.gossip().send_unsealed(from, welcome_guest(guest, welcome));
+  if (visited_.erase(from) > 0) deps_.known.add_seed(from);
 }
 
 // The first live member knows all names that were given. One that does not answer may be dead: the

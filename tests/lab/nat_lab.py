@@ -1,6 +1,8 @@
 """Sites that are set up by the README's commands. Some stand behind a router that lets no connection in."""
+import functools
 import re
 import secrets
+import socket
 import subprocess
 import time
 
@@ -15,6 +17,13 @@ table ip home {
   chain own { type filter hook input priority 0; iifname "wan" drop; }
 }"""
 OWN_NAMES = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/resolv.conf" /etc/resolv.conf && exec "$@"'
+
+
+def is_listening(wireguard, device):
+    """Does not use `wg show`, which deletes a socket that is bound but not yet listening."""
+    assert wireguard.poll() is None, f"wireguard-go exited with status {wireguard.returncode}"
+    with socket.socket(socket.AF_UNIX) as control:
+        return control.connect_ex(f"/var/run/wireguard/{device}.sock") == 0
 
 
 class NatLab(Lab):
@@ -84,11 +93,10 @@ class NatLab(Lab):
         self.devices, self.keys = [f"wg{secrets.token_hex(4)}" for _ in self.sites], []
         for site, device in enumerate(self.devices):
             with self.inside(site):
-                process = self.spawn("wireguard-go", "--foreground", device, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                process = self.spawn("wireguard-go", "--foreground", device)
             self.cleanup.callback(process.wait)
             self.cleanup.callback(process.terminate)  # it then removes its socket
-            show = ["ip", "netns", "exec", self.namespace(site), "wg", "show", device]
-            self.wait("WireGuard runs", lambda show=show: subprocess.run(show, capture_output=True, check=False).returncode == 0)
+            self.wait("WireGuard runs", functools.partial(is_listening, process, device))
             key = self.dir / device
             key.write_text(wg_says("genkey"))
             self.keys.append(wg_says("pubkey", key.read_text()))
