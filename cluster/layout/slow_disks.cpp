@@ -73,7 +73,10 @@ void SlowDisks::hear(const NodeId& node, const DiskWait& wait) {
   if (wait.any >= kDiskPatience || !topology_.layout()) return;
   // Without a majority a client should hear soon that it has to try another node.
   Replicas members = all_members(topology_);
-  std::erase_if(members.all, [this](const NodeId& one) { return !topology_.alive(one); });
+  // Gossip takes longest to declare a node dead when no other node can confirm it.
+  std::erase_if(members.all, [this](const NodeId& one) {
+    return one != peers_.self() && (!topology_.alive(one) || peers_.connection(one) == 0);
+  });
   if (!members.sets.quorum(members.all)) return;
   const Duration more =
       std::min(kAfterDiskNewsMin + kDiskWaitsPerStep * wait.any, kAfterDiskNewsMax);
