@@ -218,7 +218,7 @@ std::vector<Problem> candidate_problems(Cluster& cluster) {
 
 std::vector<Problem> clock_problems(const std::string& node, const ClusterClock::State& clock) {
   std::vector<Problem> problems;
-  if (clock.behind != Duration::zero()) {
+  if (clock.behind != Duration::zero() || clock.unset) {
     Problem problem;
     problem.kind = "clock-wrong", problem.node = node;
     problem.what = fmt::format("node {}: its clock is {} {} the others'", node,
@@ -228,6 +228,14 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
     problem.means =
         "it answers S3 requests by their time; its logs and all else on that box are wrong";
     problem.next = {"on " + node + ": timedatectl set-ntp true"};
+    // Machines without a battery may resume together from the time of their shutdown.
+    if (clock.behind < -kSignedWithin)
+      problem.next.push_back("if that clock is correct, on the others: timedatectl set-ntp true");
+    if (clock.unset) {
+      problem.severity = Severity::kBroken, problem.refuses_reads = problem.refuses_writes = true;
+      problem.what = fmt::format("node {}: its clock shows an impossible date", node);
+      problem.means = "no other node can supply the time, so signed requests are refused";
+    }
     problems.push_back(std::move(problem));
   }
   if (clock.apart.empty()) return problems;

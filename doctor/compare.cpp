@@ -42,16 +42,21 @@ void names(const std::vector<BoxReport>& reports, Notes& notes) {
 // The median is right: of three clocks the one that is alone is wrong.
 void clocks(const std::vector<BoxReport>& reports, Notes& notes) {
   std::vector<int64_t> ahead;
-  for (const BoxReport& one : reports)
-    if (one.answered) ahead.push_back(one.ahead_ms);
+  for (const BoxReport& one : reports) {
+    if (one.answered && one.clock_is_set) ahead.push_back(one.ahead_ms);
+    if (!one.clock_is_set)
+      notes.bad(one.node + " shows an impossible date",
+                fmt::format("on {}: timedatectl set-ntp true", one.node));
+  }
   if (ahead.size() < 2) return;
   std::sort(ahead.begin(), ahead.end());
   const int64_t right = ahead[ahead.size() / 2];
-  if (ahead.back() - ahead.front() < kClocksApartMs)
+  if (ahead.back() - ahead.front() < kClocksApartMs &&
+      std::ranges::all_of(reports, &BoxReport::clock_is_set))
     return notes.fine(fmt::format("they agree within {} ms", ahead.back() - ahead.front() + 1));
   for (const BoxReport& one : reports) {
     const int64_t off = one.ahead_ms - right;
-    if (!one.answered || std::abs(off) < kClocksApartMs) continue;
+    if (!one.answered || !one.clock_is_set || std::abs(off) < kClocksApartMs) continue;
     std::string seen = fmt::format("{} is {} s {} the others", one.node, std::abs(off) / 1000,
                                    off > 0 ? "ahead of" : "behind");
     std::string how = fmt::format("on {}: timedatectl set-ntp true", one.node);

@@ -16,6 +16,7 @@ struct BoxReport {
   std::string version;
   int64_t ahead_ms = 0;  // its clock, against the one of the node that asked
   Findings findings;
+  bool clock_is_set = true;  // it shows a possible time
 };
 
 // `when_alone` is to be done when no majority answers.

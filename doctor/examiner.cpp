@@ -57,6 +57,7 @@ Task<void> Examiner::ask(NodeId node, BoxReport& report, TimePoint deadline) {
   report.version = said.version;
   int64_t now = sources_.own_clock().ms;
   report.ahead_ms = said.now_ms.value_or(said.clock_ms.value_or(now)) - now;
+  report.clock_is_set = is_possible_time({now + report.ahead_ms});
   report.findings = findings_from(said.findings);
   for (Finding& one : report.findings) one.node = report.node;
 }

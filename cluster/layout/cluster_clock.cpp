@@ -10,20 +10,26 @@ bool agree(Duration apart, Duration unsure) {
   return std::chrono::abs(apart) <= kClocksAgree + unsure;
 }
 
-}  // namespace
-
-// A majority that agrees stands together in the order of the clocks, so the median is one of it.
-std::optional<Duration> cluster_ahead(const std::vector<ClockSample>& others, size_t members) {
-  std::vector<ClockSample> all = others;
-  all.emplace_back();
+// How far the time on which a majority of the voters agrees is ahead of this node's own clock.
+// Such a majority stands together in the order of the clocks, so the median is one of it.
+std::optional<Duration> cluster_ahead(std::vector<ClockSample> all, size_t voters) {
+  if (all.empty()) return std::nullopt;
   std::sort(all.begin(), all.end(),
             [](const ClockSample& a, const ClockSample& b) { return a.ahead < b.ahead; });
   const ClockSample& median = all[all.size() / 2];
   const auto agreed = std::count_if(all.begin(), all.end(), [&](const ClockSample& one) {
     return agree(one.ahead - median.ahead, one.unsure + median.unsure);
   });
-  if (2 * static_cast<size_t>(agreed) <= members) return std::nullopt;
+  if (2 * static_cast<size_t>(agreed) <= voters) return std::nullopt;
   return median.ahead;
+}
+
+}  // namespace
+
+bool is_possible_time(WallTime time) {
+  using namespace std::chrono;
+  const sys_time<milliseconds> point{milliseconds(time.ms)};
+  return point >= sys_days(2026y / January / 1) && point < sys_days(2100y / January / 1);
 }
 
 WallTime ClusterClock::wall_now() const {
@@ -35,7 +41,14 @@ void ClusterClock::go_on_from(WallTime wall) { wall_ = wall, at_ = own_.now(); }
 
 void ClusterClock::compare(std::vector<ClockSample> others, size_t members) {
   const WallTime own = own_.wall_now();
-  const std::optional<Duration> ahead = cluster_ahead(others, members);
+  const bool votes = is_possible_time(own), is_isolated = others.empty() && members > 1;
+  members -= std::erase_if(others, [own](const ClockSample& one) {
+    return !is_possible_time({own.ms + ms_of(one.ahead)});
+  });
+  std::vector<ClockSample> all = others;
+  if (votes) all.emplace_back();
+  // Any time is better than an impossible one, so such a node does not wait for silent members.
+  const std::optional<Duration> ahead = cluster_ahead(all, votes ? members : all.size());
   if (ahead) {
     const bool right = agree(*ahead, Duration(0));
     state_ = State();
@@ -44,13 +57,16 @@ void ClusterClock::compare(std::vector<ClockSample> others, size_t members) {
   }
   std::erase_if(others, [](const ClockSample& one) { return agree(one.ahead, one.unsure); });
   state_.apart = std::move(others);
-  // A majority has said once that this clock is wrong: that holds until it shows their time.
+  // A clock that is known to be wrong stays unused until it shows the cluster's time.
   const Duration behind = std::chrono::milliseconds(wall_now().ms - own.ms);
-  if (state_.behind != Duration(0) && !agree(behind, Duration(0))) {
+  const bool is_wrong = state_.behind != Duration(0) || (!votes && is_possible_time(wall_now()));
+  if (is_wrong && !agree(behind, Duration(0))) {
     state_.behind = behind;
     return;
   }
   state_.behind = Duration(0);
+  // A node that has just started learns the time from the first member that it reaches.
+  state_.unset = !votes && !is_isolated;
   go_on_from(own);
 }
 

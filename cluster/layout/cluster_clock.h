@@ -3,7 +3,8 @@
 // Nodes ask each other for the time every few seconds (HealthWatch::look()). What a majority of the
 // members agrees on is the cluster's time. A node that is off by more than kClocksAgree then
 // answers by it: signatures, Last-Modified and expiry are judged as on any other node. Where no
-// majority agrees, as between two nodes, each keeps its own.
+// majority agrees, as between two nodes, each keeps its own. A clock that shows an impossible time
+// has no vote: machines without a battery all start in 1970, and agree with each other.
 //
 // Between two comparisons time goes on by the monotonic clock, so a wall clock that jumps is
 // noticed before it does harm. Loop thread only.
@@ -26,9 +27,8 @@ struct ClockSample {
   Duration unsure{0};  // half of the round trip
 };
 
-// How far the cluster's time is ahead of this node's own clock; nullopt: no majority of `members`
-// nodes agrees on one. This node counts, and is not among the samples. Pure.
-std::optional<Duration> cluster_ahead(const std::vector<ClockSample>& others, size_t members);
+// Whether this program can be running at that time: in the years 2026 to 2099.
+bool is_possible_time(WallTime time);
 
 class ClusterClock final : public Clock {
  public:
@@ -51,6 +51,7 @@ class ClusterClock final : public Clock {
   struct State {
     Duration behind{0};              // own clock against the cluster's time; zero: it is right
     std::vector<ClockSample> apart;  // nobody knows who is right: those that differ from this node
+    bool unset = false;              // this node goes by an impossible time
   };
   const State& state() const { return state_; }
 

@@ -73,3 +73,25 @@ def test_two_nodes_with_different_clocks(request):
         assert refuses(two.client(2)) and not refuses(two.client(1))
         two.check_told()
         assert json.loads(two.covey(1, "status", "--json").stdout)["healthy"] is False
+
+
+def test_clocks_in_1970_have_no_vote(cluster, bucket):
+    def blamed():
+        return {one["node"] for one in cluster.status(1)["problems"] if one["kind"] == "clock-wrong"}
+
+    back_to_1970 = 60 - int(time.time())
+    for k in (2, 3):
+        restart(cluster, k, back_to_1970)
+    wait_until("status names the two wrong clocks", lambda: blamed() == {"node2", "node3"})
+    cluster.wait_healthy()
+    for client in cluster.clients():
+        client.put_object(Bucket=bucket, Key="k", Body=b"v")
+        assert abs(client.head_object(Bucket=bucket, Key="k")["LastModified"].timestamp() - time.time()) < 600
+    findings = cluster.covey(1, "doctor").stdout
+    assert "node2 shows an impossible date" in findings and "ahead of the others" not in findings
+
+    restart(cluster, 1, back_to_1970)
+    wait_until("status says that node 1 has no time", lambda: "impossible date" in cluster.status(2)["summary"])
+    assert refuses(cluster.client(1)) and not cluster.status(2)["healthy"]
+    for k in cluster.nodes:
+        restart(cluster, k, 0)
