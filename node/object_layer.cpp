@@ -1,5 +1,6 @@
 #include "node/object_layer.h"
 
+#include "proto/protocol.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -38,10 +39,19 @@ ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause, bool has_aes)
   store_.admission().quotas = &quotas_;
   store_.encryption().keys = &deps_.accounts.encryption();
   store_.encryption().always = deps_.config.encryption != "off";
+  store_.buckets().prepare_available = [this](TimePoint until) { return create_own_keys(until); };
   store_.data().on_lost = [this](ObjectName object) { losses_.object_lost(std::move(object)); };
   deps_.blocks.service().repairs().on_lost = [this](const BlockKey& block, WallTime since) {
     losses_.block_lost(block, since);
   };
+}
+
+// The first use of such a key needs a majority, which a disconnected site does not have.
+Task<Status> ObjectLayer::create_own_keys(TimePoint deadline) {
+  if (deps_.topology.layout()->level < kEncryptionLevel) co_return Status();
+  EncryptionKeys& keys = deps_.accounts.encryption();
+  CO_TRY_STATUS(co_await keys.ready(std::string(kServerKey), step(deps_.runtime.clock, deadline)));
+  co_return co_await keys.ready(std::string(kDefaultKmsKey), step(deps_.runtime.clock, deadline));
 }
 
 Task<Result<Sizes>> ObjectLayer::look_at_sizes(TimePoint deadline) {

@@ -49,6 +49,7 @@ class ObjectLayer {
   CipherChoice& cipher_choice() { return cipher_choice_; }
 
  private:
+  Task<Status> create_own_keys(TimePoint deadline);
   Task<Result<Sizes>> look_at_sizes(TimePoint deadline);
 
   Deps deps_;

@@ -80,7 +80,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
                                                     TimePoint deadline) {
     return blocks_->service().await_copy({home, {version, 0}}, deadline);
   };
-  accounts_ = std::make_unique<Accounts>(runtime_, kv_, peers_, topology_);
+  accounts_ = std::make_unique<Accounts>(runtime_, scope_, kv_, peers_, topology_);
   const std::vector<std::string> secrets = raw_secrets(secrets_);
   CO_TRY_STATUS(accounts_->open(secrets));
   auto follow_switch = [this](std::string_view) {

@@ -132,28 +132,13 @@ std::string KeyTable::row_of(const std::string& id, const Version& version) cons
   return row.SerializeAsString();
 }
 
-// A put waits for every member until its deadline, although a majority is enough. With `hurry` a
-// member that hangs costs little: only a put that has no majority by then takes its whole time.
-static Task<Status> put_version_row(ControlTables& tables, std::string key, std::string row,
-                                    std::optional<TimePoint> hurry, TimePoint deadline) {
-  if (hurry && *hurry < deadline) {
-    Status soon = co_await tables.put(kTable, key, row, *hurry);
-    if (!soon.is(ErrorCode::kUnavailable)) co_return soon;
-  }
-  co_return co_await tables.put(kTable, std::move(key), std::move(row), deadline);
-}
-
 Task<Status> KeyTable::add(std::string id, Version version, TimePoint deadline) {
   // A row is in force on a node as soon as it arrives there, even if the write fails. A body that
   // is sealed by it could then outlive the only copy of its key. So a draft goes first.
   const std::string row_key = version_row(id);
-  // A client's PUT waits for the first version of a key.
-  auto hurry = [this, first = newest(version.name).empty()] {
-    return first ? std::optional(clock_.after(std::chrono::milliseconds(400))) : std::nullopt;
-  };
   version.created.ms = kDraftMs;
   std::string draft = row_of(id, version);
-  Status stored = co_await put_version_row(tables_, row_key, std::move(draft), hurry(), deadline);
+  Status stored = co_await tables_.put(kTable, row_key, std::move(draft), deadline);
   if (stored.is(ErrorCode::kUnavailable))
     co_return fail(ErrorCode::kUnavailable,
                    "too few nodes answered to store a new version of the encryption key " +
@@ -164,7 +149,7 @@ Task<Status> KeyTable::add(std::string id, Version version, TimePoint deadline) 
   if (auto ids = ids_.find(version.name); ids != ids_.end())
     version.created.ms = std::max(version.created.ms, ids->second.rbegin()->first + 1);
   std::string row = row_of(id, version);
-  co_return co_await put_version_row(tables_, row_key, std::move(row), hurry(), deadline);
+  co_return co_await tables_.put(kTable, row_key, std::move(row), deadline);
 }
 
 Task<Status> KeyTable::put(std::string name, Key key, TimePoint deadline) {

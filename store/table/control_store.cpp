@@ -21,7 +21,10 @@ constexpr Duration kSyncEvery = std::chrono::seconds(10);
 constexpr Duration kDistantSyncEvery = std::chrono::seconds(60);  // while nothing changes
 constexpr Duration kSyncTimeout = std::chrono::seconds(4);
 constexpr Duration kDigestTimeout = std::chrono::seconds(3);
-constexpr Duration kGatewayPushWithin = std::chrono::seconds(1);
+// How long the remaining nodes may take once a majority has answered. The first PUT under a new
+// encryption key needs one comparison and two pushes within kStepTimeout.
+constexpr Duration kPushGrace = std::chrono::seconds(1);
+constexpr Duration kConfirmGrace = std::chrono::milliseconds(250);
 constexpr Duration kStalePause = std::chrono::milliseconds(100);
 constexpr Duration kConfirmPause = std::chrono::milliseconds(20);  // between comparisons
 constexpr size_t kRowsMax = 100000;
@@ -60,10 +63,32 @@ std::string place_of(const std::string& table, const std::string& key) {
   return place;
 }
 
+// Waits until all have answered, or until `grace` after a majority has succeeded. Returns the nodes
+// that have succeeded, including this one.
+template <class Reply>
+Task<std::vector<NodeId>> await_majority(Clock& clock, const Scope& scope, Gather<Reply> replies,
+                                         ReplicaSets sets, NodeId self, Duration grace) {
+  for (TimePoint until = ControlStore::kNoDeadline;;) {
+    std::vector<NodeId> good = replies.who([](const Reply& reply) { return reply.has_value(); });
+    good.push_back(self);
+    // A scope that is stopping may already have been joined, so no call is left in it.
+    const bool is_enough = sets.quorum(good) && !scope.stop_requested();
+    until = is_enough ? std::min(until, clock.after(grace)) : ControlStore::kNoDeadline;
+    if (replies.complete() || clock.now() >= until) co_return good;
+    (void)co_await replies.more(clock, std::min(until, clock.after(kSyncTimeout)));
+  }
+}
+
 }  // namespace
 
-ControlStore::ControlStore(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology)
-    : runtime_(runtime), kv_(kv), peers_(peers), topology_(topology), hlc_(peers.self()) {
+ControlStore::ControlStore(Runtime runtime, Scope& scope, Kv& kv, Peers& peers,
+                           const Topology& topology)
+    : runtime_(runtime),
+      scope_(scope),
+      kv_(kv),
+      peers_(peers),
+      topology_(topology),
+      hlc_(peers.self()) {
   peers.serve(PeerService::kControl, *this);
 }
 
@@ -172,19 +197,16 @@ Task<Status> ControlStore::push(rows::ControlRow row, TimePoint deadline) {
   PeerMessage message;
   message.head = push.SerializeAsString();
   Gather<Result<PeerMessage>> acks;
-  Scope pushes;
   for (const NodeId& member : members.others)
-    acks.ask(pushes, member, peers_.call(member, PeerService::kControl, message, deadline));
+    acks.ask(scope_, member, peers_.call(member, PeerService::kControl, message, deadline));
   // They do not count, but a key that was deleted is to be refused there at once, too.
   const auto layout = topology_.layout();
-  const TimePoint soon = std::min(deadline, runtime_.clock.after(kGatewayPushWithin));
+  const TimePoint soon = std::min(deadline, runtime_.clock.after(kPushGrace));
   for (const GatewayNode& gateway : layout->gateways)
     if (gateway.id != peers_.self() && topology_.alive(gateway.id))
-      acks.ask(pushes, gateway.id, peers_.call(gateway.id, PeerService::kControl, message, soon));
-  co_await pushes.join();
-  std::vector<NodeId> have =
-      acks.who([](const Result<PeerMessage>& ack) { return ack.has_value(); });
-  have.push_back(peers_.self());
+      acks.ask(scope_, gateway.id, peers_.call(gateway.id, PeerService::kControl, message, soon));
+  const std::vector<NodeId> have = co_await await_majority(runtime_.clock, scope_, acks,
+                                                           members.sets, peers_.self(), kPushGrace);
   std::vector<NodeId> all = members.others;
   for (const GatewayNode& gateway : layout->gateways) all.push_back(gateway.id);
   for (const NodeId& node : all)
@@ -403,13 +425,11 @@ Task<Status> ControlStore::compare_with_majority(TimePoint deadline) {
     co_return fail(ErrorCode::kUnavailable, "this node has not joined the cluster yet");
   const Replicas members = all_members(topology_);
   Gather<Status> compared;
-  Scope asking;
   for (const NodeId& member : members.others)
     if (topology_.alive(member))
-      compared.ask(asking, member, sync_with(member, members.epoch, deadline));
-  co_await asking.join();
-  std::vector<NodeId> same = compared.who([](const Status& synced) { return synced.has_value(); });
-  if (members.self_in) same.push_back(peers_.self());
+      compared.ask(scope_, member, sync_with(member, members.epoch, deadline));
+  const std::vector<NodeId> same = co_await await_majority(
+      runtime_.clock, scope_, compared, members.sets, peers_.self(), kConfirmGrace);
   if (members.sets.quorum(same) && topology_.layout()->epoch == members.epoch) co_return Status();
   co_return fail(ErrorCode::kUnavailable,
                  "too few nodes answer to know whether this node has all users and keys");

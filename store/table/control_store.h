@@ -34,8 +34,9 @@ class ControlStore : public ControlTables, public PeerHandler {
  public:
   static constexpr TimePoint kNoDeadline{INT64_MAX};  // each call to a peer has a limit of its own
 
-  // Everything outlives it. Registers itself as the handler of PeerService::kControl.
-  ControlStore(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology);
+  // Everything outlives it. Registers itself as the handler of PeerService::kControl. `scope`
+  // takes the calls that a majority has overtaken, and is joined before this object is destroyed.
+  ControlStore(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology);
 
   // Reads what this node has. Before anything else.
   Status load();
@@ -83,6 +84,7 @@ class ControlStore : public ControlTables, public PeerHandler {
   rows::ControlMessage page_after(std::string after) const;
 
   Runtime runtime_;
+  Scope& scope_;
   Kv& kv_;
   Peers& peers_;
   const Topology& topology_;

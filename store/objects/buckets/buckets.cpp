@@ -41,6 +41,9 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   const std::string &name = bucket.name, &owner = bucket.owner;
   if (bucket.consistency == Consistency::kAvailable && !available_)
     co_return fail(ErrorCode::kNotImplemented, "this store has no available buckets");
+  if (bucket.consistency == Consistency::kAvailable && prepare_available) {
+    CO_TRY_STATUS(co_await prepare_available(deadline));
+  }
   rows::BucketMutation want;
   rows::BucketRow& row = *want.mutable_row();
   const uint32_t partitions = topology_.layout()->current.partitions();
@@ -100,6 +103,8 @@ Task<Result<std::vector<BucketRef>>> Buckets::all(TimePoint deadline) {
   }
   co_return found;
 }
+
+std::vector<BucketRef> Buckets::all_available() const { return directory_.all_published(); }
 
 Task<Result<BucketRef>> Buckets::edit(std::string name, BucketEdit edit, TimePoint deadline) {
   for (int tries = 0;; ++tries) {

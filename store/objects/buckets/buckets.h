@@ -56,6 +56,8 @@ class Buckets {
   Task<Status> remove(std::string name, TimePoint deadline);  // kBucketNotEmpty
   // Every bucket, by name.
   Task<Result<std::vector<BucketRef>>> all(TimePoint deadline);
+  // From this node's memory.
+  std::vector<BucketRef> all_available() const;
   // Replaces one setting (nullopt: removes it) or a grant. When it completes, replicas refuse
   // requests under older generations.
   Task<Result<BucketRef>> set(std::string name, std::string setting,
@@ -70,6 +72,9 @@ class Buckets {
   // Makes `user` the owner. The old owner loses the owner's rights. The owners of objects do not
   // change.
   Task<Result<BucketRef>> give(std::string name, std::string user, TimePoint deadline);
+
+  // Runs before an available bucket is created. It sets up what a site needs to write alone.
+  std::function<Task<Status>(TimePoint deadline)> prepare_available;
 
  private:
   // Raises the generation over what `edit` makes of the row; again if somebody else was faster.

@@ -140,6 +140,15 @@ std::optional<rows::BucketRow> BucketDirectory::published(const std::string& nam
   return row;
 }
 
+std::vector<BucketRef> BucketDirectory::all_published() const {
+  std::vector<BucketRef> all;
+  if (!control_) return all;
+  for (const auto& [name, stored] : control_->list(kPublished))
+    if (rows::BucketRow row; row.ParseFromString(stored))
+      all.push_back(bucket_from_row(name, row, topology_.layout()->current.partitions()));
+  return all;
+}
+
 Task<Status> BucketDirectory::publish(std::string name, rows::BucketRow row, TimePoint deadline) {
   if (!control_) co_return Status();
   co_return co_await control_->put(kPublished, std::move(name), sorted_bytes(row), deadline);

@@ -48,6 +48,7 @@ class BucketDirectory {
   // is stored here and will spread).
   Task<Status> publish(std::string name, rows::BucketRow row, TimePoint deadline);
   Task<Status> withdraw(std::string name, TimePoint deadline);
+  std::vector<BucketRef> all_published() const;
   void forget(const std::string& name) { known_.erase(name); }
 
  private:

@@ -20,8 +20,8 @@ namespace covey {
 class Accounts {
  public:
   // Everything handed in outlives it. Registers its handler with the peers.
-  Accounts(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology)
-      : clock_(runtime.clock), tables_(runtime, kv, peers, topology) {}
+  Accounts(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology)
+      : clock_(runtime.clock), tables_(runtime, scope, kv, peers, topology) {}
 
   // `secrets`: the cluster's, the one in use first. Errors: kCorrupt, kIo.
   Status open(const std::vector<std::string>& secrets);

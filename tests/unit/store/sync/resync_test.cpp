@@ -10,9 +10,11 @@ namespace {
 
 // Resync on one node of a cluster.
 struct Watched : SyncCluster {
+  Scope late;
   void watch(size_t i) {
     auto& one = *nodes[i]->now;
-    control = std::make_unique<ControlStore>(one.runtime, *one.kv, *one.peers, *nodes[i]->topology);
+    control =
+        std::make_unique<ControlStore>(one.runtime, late, *one.kv, *one.peers, *nodes[i]->topology);
     CHECK(control->load().has_value());
     resync = std::make_unique<Resync>(one.runtime, *one.kv, *one.sync, *one.service, *control,
                                       *nodes[i]->topology);

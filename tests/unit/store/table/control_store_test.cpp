@@ -1,6 +1,7 @@
 // Control tables: what a node holds may be old, and it knows whether it is.
 #include "store/table/control_store.h"
 
+#include "store/crypt/encryption_keys.h"
 #include "tests/unit/store/sync/sync_cluster.h"
 
 using namespace covey;
@@ -44,8 +45,10 @@ struct Tables : SyncCluster {
       open(i);
     }
   }
+  Scope late;
   ~Tables() {
     loop.run(work.join());
+    loop.run(late.join());
     for (auto& one : all) loop.run(one->peers->idle());
     for (auto& store : stores) store.reset();
   }
@@ -54,8 +57,8 @@ struct Tables : SyncCluster {
     stores.resize(nodes.size());
     disks.resize(nodes.size());
     disks[i] = std::make_unique<RefusingKv>(*one.kv);
-    stores[i] =
-        std::make_unique<ControlStore>(one.runtime, *disks[i], *one.peers, *nodes[i]->topology);
+    stores[i] = std::make_unique<ControlStore>(one.runtime, late, *disks[i], *one.peers,
+                                               *nodes[i]->topology);
     CHECK(stores[i]->load().has_value());
   }
   void cut(size_t i) {
@@ -281,4 +284,19 @@ TEST_CASE("a change that a gateway has missed is sent again") {
     EXPECT(c.run_job(1));
   }
   EXPECT(c.get(3, "k") == "-");
+}
+
+TEST_CASE("a silent member does not use up the time of the first write under a new key") {
+  using namespace std::chrono_literals;
+  Tables t;
+  EncryptionKeys keys(*t.stores[0], t.loop, {std::string(32, 's')});
+  t.net.clog(t.nodes[0]->id, t.nodes[2]->id, t.loop.after(60s));
+  t.net.clog(t.nodes[0]->id, t.nodes[1]->id, t.loop.after(500ms));
+  const TimePoint began = t.loop.now();
+  EXPECT(t.loop.run(keys.ready(std::string(kServerKey), t.soon(4))).has_value());
+  EXPECT(t.loop.now() - began < 3s);
+  // Three steps share this deadline, too.
+  EXPECT(t.loop.run(keys.create("named", "", t.soon(4))).has_value());
+  EXPECT(t.stores[0]->missed().by_node().contains(t.nodes[2]->id));
+  t.loop.run(t.late.join());
 }
