@@ -1,4 +1,7 @@
 // The size of LMDB's file: it shrinks beside writes, and long readers hurry when they let it grow.
+#include <fcntl.h>
+
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -12,6 +15,17 @@
 #include "tests/unit/store/meta/temp_dir.h"
 
 using namespace covey;
+
+static enum class RenameFault : uint8_t { kNone, kBefore, kAfter } rename_fault;
+
+// Replaces the C library's function, so that a compaction's last step can fail as on a bad disk.
+extern "C" int rename(const char* from, const char* to) noexcept {
+  const bool fails =
+      std::string_view(from).ends_with(".compact") && rename_fault != RenameFault::kNone;
+  if (!fails) return ::renameat(AT_FDCWD, from, AT_FDCWD, to);
+  if (rename_fault == RenameFault::kAfter) (void)::renameat(AT_FDCWD, from, AT_FDCWD, to);
+  return errno = EIO, -1;
+}
 
 namespace {
 
@@ -182,8 +196,30 @@ TEST_CASE("a copy that lacks rows does not take the place of the file") {
   const Status done = t.loop.run(compactor.job().pass(scope));
   REQUIRE(done.is(ErrorCode::kCorrupt));
   EXPECT(asks_for_check);
+  EXPECT(check_lmdb_file(t.file).is(ErrorCode::kCorrupt));
   EXPECT(done.error().message.find("were found in it") != std::string::npos);
   EXPECT(t.size() == before);
+}
+
+TEST_CASE("a compaction that ends in doubt stops the node, and either file has all rows") {
+  for (const RenameFault fault : {RenameFault::kBefore, RenameFault::kAfter}) {
+    SparseFile t;
+    const uint64_t before = t.size();
+    bool stops = false;
+    Compactor compactor(t.host.runtime(), *t.lmdb, "/",
+                        {nullptr, [&](const Error&) { stops = true; }});
+    Scope scope;
+    rename_fault = fault;
+    EXPECT(t.loop.run(compactor.job().pass(scope)).is(ErrorCode::kIo));
+    rename_fault = RenameFault::kNone;
+    EXPECT(stops);
+    EXPECT((t.size() < before) == (fault == RenameFault::kAfter));
+    // A fold would let the journal drop rows that the next start might not find.
+    EXPECT_FALSE(t.loop.run(t.fold({})).has_value());
+    --t.sequence;
+    t.open();
+    t.expect_whole();
+  }
 }
 
 TEST_CASE("a file is compacted when half of it is unused, unless that is little") {
