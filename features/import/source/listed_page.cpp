@@ -5,11 +5,13 @@
 #include <algorithm>
 
 #include "base/core/limits.h"
+#include "features/import/source/old_headers.h"
 #include "remote/plain_listing.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/auth/sigv4.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
+#include "store/objects/imported/imported_versions.h"
 
 namespace covey {
 namespace {
@@ -35,17 +37,46 @@ std::string digest_of_items(std::string_view items) {
 }
 
 // MinIO makes an element of each name of metadata, even where XML does not allow that name. So the
-// content of each such `element` is replaced by its digest before the parser sees it.
-std::string with_digests(std::string_view answer, std::string_view element) {
+// content of each such `element` is replaced by its digest before the parser sees it. The result
+// of `keep` for that content follows the element.
+std::string with_digests(std::string_view answer, std::string_view element,
+                         std::string (*keep)(std::string_view)) {
   const std::string open = fmt::format("<{}>", element), close = fmt::format("</{}>", element);
   std::string out;
   for (;;) {
     const size_t begin = answer.find(open), end = answer.find(close, begin);
     if (end == std::string_view::npos) return out.append(answer);
     const size_t inside = begin + open.size();
-    out.append(answer.substr(0, inside)) += digest_of_items(answer.substr(inside, end - inside));
-    answer.remove_prefix(end);
+    const std::string_view content = answer.substr(inside, end - inside);
+    out.append(answer.substr(0, inside)) += digest_of_items(content) + close + keep(content);
+    answer.remove_prefix(end + close.size());
   }
+}
+
+std::string keep_tags(std::string_view tags) {
+  return fmt::format("<x-amz-tagging>{}</x-amz-tagging>", tags);
+}
+
+std::string keep_lock(std::string_view items) {
+  const std::string names = lower(items);
+  std::string kept;
+  for (const char* part : {"mode", "retain-until-date", "legal-hold"}) {
+    const std::string open = fmt::format("<x-amz-object-lock-{}>", part);
+    const size_t begin = names.find(open);
+    if (begin == std::string::npos) continue;
+    const std::string_view rest = items.substr(begin + open.size());
+    kept += fmt::format("{}{}</{}", open, rest.substr(0, rest.find('<')), open.substr(1));
+  }
+  return kept;
+}
+
+// The kept elements are named like the headers of a HEAD, so that one reader serves both.
+std::string listed_tags_and_lock(const XmlNode& entry) {
+  S3Reply reply;
+  for (const XmlNode& child : entry.children)
+    if (child.name.starts_with("x-amz-")) reply.headers.emplace_back(child.name, child.text);
+  const Result<rows::HeadRow> row = row_of_old_headers(reply, "", true);
+  return row ? tags_and_lock_hash(*row) : std::string();
 }
 
 Result<OldEntry> read_entry(const XmlNode& list, const XmlNode& entry) {
@@ -66,8 +97,9 @@ Result<OldEntry> read_entry(const XmlNode& list, const XmlNode& entry) {
   version.size = *size;
   version.etag = unquote_etag(entry.value("ETag"));
   version.storage_class = entry.value("StorageClass");
-  if (entry.child("UserMetadata"))
-    version.details = fmt::format("{} {}", entry.value("UserTags"), entry.value("UserMetadata"));
+  if (!entry.child("UserMetadata")) return listed;
+  version.details = fmt::format("{} {}", entry.value("UserTags"), entry.value("UserMetadata"));
+  version.tags_and_lock = listed_tags_and_lock(entry);
   return listed;
 }
 
@@ -151,7 +183,8 @@ std::optional<WallTime> parse_exact_date(std::string_view text) {
 
 Result<ListedPage> read_listed_page(std::string_view answer, bool versions,
                                     std::string_view marker) {
-  const std::string text = with_digests(with_digests(answer, "UserMetadata"), "UserTags");
+  const std::string text =
+      with_digests(with_digests(answer, "UserMetadata", keep_lock), "UserTags", keep_tags);
   if (text.size() > kXmlBodyBytesMax)
     return fail(ErrorCode::kTooLarge, "a page of the old store's listing is too large");
   const Result<XmlNode> list = parse_store_xml(trim_space(text));

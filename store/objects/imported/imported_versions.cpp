@@ -42,6 +42,13 @@ std::string details_hash(const rows::HeadRow& version) {
   return digest(DigestKind::kXxh3, sorted_bytes(details));
 }
 
+std::string tags_and_lock_hash(const rows::HeadRow& version) {
+  rows::HeadRow part;
+  *part.mutable_tags() = version.tags();
+  *part.mutable_lock() = version.lock();
+  return details_hash(part);
+}
+
 OldName old_name(const BucketState& bucket, std::string key, const rows::HeadRow& version) {
   OldName name{bucket.name, std::move(key), version.old_id(), version.etag(), version.size()};
   if (name.version.empty() && version.order() > 0) name.version = "null";
@@ -66,7 +73,12 @@ Result<rows::HeadRow> imported_row(const BucketState& bucket, std::string_view k
   if (row.parts() > kPartNumberMax) row.clear_parts();
   TRY_STATUS(check_foreign_version(row));
   row.set_id(row.version());
-  row.set_imported(listing_hash(version) + details_hash(described));
+  std::string listed = listing_hash(version);
+  // The version has changed since it was listed. If it changes back, it will have the same entry
+  // again, so the row must match no entry.
+  if (!version.tags_and_lock.empty() && version.tags_and_lock != tags_and_lock_hash(described))
+    listed.assign(listed.size(), '\0');
+  row.set_imported(listed + details_hash(described));
   return row;
 }
 

@@ -21,6 +21,8 @@ VersionId imported_id(const OldVersion& version);
 // The two halves of HeadRow::imported, 8 bytes each.
 std::string listing_hash(const OldVersion& version);
 std::string details_hash(const rows::HeadRow& version);
+// Covers what can change, and change back, while the version stays the same.
+std::string tags_and_lock_hash(const rows::HeadRow& version);
 // How the old store knows the version.
 OldName old_name(const BucketState& bucket, std::string key, const rows::HeadRow& version);
 

@@ -38,6 +38,8 @@ struct OldVersion {
   // Any text that changes when the metadata, the tags or the locks change. Empty: the listing does
   // not tell.
   std::string details;
+  // tags_and_lock_hash() of what the listing shows. Empty: it shows neither.
+  std::string tags_and_lock;
 };
 struct OldKey {
   std::string key;

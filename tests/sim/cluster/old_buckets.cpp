@@ -171,9 +171,7 @@ void OldBuckets::change_details(const std::string& name, const std::string& key,
   if (buckets_.at(name).lock && version.lock.mode != Retention::kCompliance && rng_.chance(0.5)) {
     version.lock = new_lock();
   } else {
-    // An import may miss tags that change back to what it has listed (docs/reference/limits.md).
-    version.had_no_tag = version.had_no_tag || (version.tag.empty() && !in_history_);
-    version.tag = rng_.chance(0.2) && !version.had_no_tag ? "" : fmt::format("t{}", ++last_number_);
+    version.tag = rng_.chance(0.2) ? "" : fmt::format("t{}", ++last_number_);
   }
   tell(name, key, fmt::format("{:.50} has tag '{}', or another lock", version.id, version.tag));
 }

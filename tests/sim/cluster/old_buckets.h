@@ -27,7 +27,6 @@ struct KeptVersion {
   std::string etag;
   WallTime modified;
   std::string tag;
-  bool had_no_tag = false;  // since the import began
   ObjectLock lock;
 
   uint64_t size() const;

@@ -17,6 +17,13 @@ tl::unexpected<Error> no_old_bucket() { return fail(ErrorCode::kNoSuchBucket, "n
 
 KeptVersion hidden_version() { return {.etag = "hidden"}; }
 
+rows::HeadRow tags_and_lock_of(const KeptVersion& version) {
+  rows::HeadRow row;
+  if (!version.tag.empty()) (*row.mutable_tags())["t"] = version.tag;
+  if (!version.lock.empty()) *row.mutable_lock() = to_message(version.lock);
+  return row;
+}
+
 // Without `versions`, as a listing of objects shows it.
 OldKey listed_key(const std::string& key, const KeptVersions& kept, bool versions, bool details) {
   OldKey listed{key, {}, {}};
@@ -27,9 +34,10 @@ OldKey listed_key(const std::string& key, const KeptVersions& kept, bool version
     version.deletion = one.marker, version.modified = one.modified;
     if (one.marker) continue;
     version.size = one.size(), version.etag = one.etag, version.storage_class = "STANDARD";
-    if (details)
-      version.details = fmt::format("{} {} {}", one.write, one.tag,
-                                    hex_encode(to_message(one.lock).SerializeAsString()));
+    if (!details) continue;
+    version.tags_and_lock = tags_and_lock_hash(tags_and_lock_of(one));
+    version.details = fmt::format("{} {} {}", one.write, one.tag,
+                                  hex_encode(to_message(one.lock).SerializeAsString()));
   }
   return listed;
 }
@@ -160,10 +168,9 @@ class OldLine::Client final : public OldStore {
   Task<Result<OldObject>> describe(OldName name, bool with_body) override {
     CO_TRY(const KeptVersion version, co_await ask(name));
     OldObject object;
+    object.row = tags_and_lock_of(version);
     (*object.row.mutable_user_metadata())["w"] = std::to_string(version.write);
     (*object.row.mutable_headers())["content-type"] = fmt::format("text/{}", version.write);
-    if (!version.tag.empty()) (*object.row.mutable_tags())["t"] = version.tag;
-    if (!version.lock.empty()) *object.row.mutable_lock() = to_message(version.lock);
     if (version.multipart) object.row.set_parts(static_cast<uint32_t>(version.body.size()));
     CHECK(!with_body || version.size() <= kInlineBytesMax);
     if (with_body) object.body = version.bytes(0, version.size());
