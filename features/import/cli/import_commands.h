@@ -21,7 +21,7 @@ void add_import_end(Command group);
 // Of switch, back, finish and cancel.
 struct ImportStepOptions {
   std::string run;
-  bool force = false, yes = false;
+  bool force = false, yes = false, prepared = false;
 };
 // Adds --bandwidth and --hours.
 Command with_import_pace(Command command, WayOptions& way);

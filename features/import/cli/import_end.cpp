@@ -11,9 +11,9 @@ namespace {
 int end_import(const Cli& cli, const ImportStepOptions& given,
                const std::vector<ImportStepCall>& steps, const std::string& risk,
                const std::string& told) {
-  if (!given.yes && !risk.empty()) {
+  if (!risk.empty()) {
     fmt::print(stderr, "! {}\n", risk);
-    if (!confirmed()) return kExitFailed;
+    if (!given.yes && !confirmed()) return kExitFailed;
   }
   ImportFollower follower(cli);
   Result<api::ImportState> done;
@@ -32,7 +32,8 @@ std::string risk_of_finish(const api::ImportState& state, bool force) {
       "After this {} is neither read nor written, and there is no way back.", state.address);
   if (const uint64_t failed = progress_of(state).failed; failed > 0)
     risk += fmt::format("\n! {} did not come: covey import status", human_count(failed, "key"));
-  if (progress_of(state).minio) risk += fmt::format("\n! {}", kMinioHidesObjects);
+  risk += fmt::format("\n! {}{}", progress_of(state).minio ? "" : "If the old store is MinIO: ",
+                      kMinioHidesObjects);
   risk += force ? "\n! The stores are not compared. What only the old store has stays behind."
                 : "\n! Only names, sizes and ETags are compared now. `covey import check --all` "
                   "also compares metadata, tags, retention and legal holds.";

@@ -1,4 +1,4 @@
-// import: switch and back, which move the applications.
+// import: prepare, switch and back, which move the applications.
 #include <unistd.h>
 
 #include "cli/print.h"
@@ -11,12 +11,26 @@ namespace {
 
 class ImportSwitch {
  public:
-  ImportSwitch(const Cli& cli, const ImportStepOptions& given, std::string old_address)
-      : cli_(cli), given_(given), old_address_(std::move(old_address)), follower_(cli) {}
+  ImportSwitch(const Cli& cli, const ImportStepOptions& given, api::ImportState state)
+      : cli_(cli), given_(given), state_(std::move(state)), follower_(cli) {}
+
+  int prepare() {
+    tell_open_uploads();
+    const auto state = follower_.carry_out(api::kPrepareImport, false);
+    if (!state) return give_up(state.error());
+    if (cli_.json) return print_json(*state), kExitOk;
+    fmt::print("{}", import_details(*state));
+    return kExitOk;
+  }
 
   int run() {
-    tell_open_uploads();
-    const auto prepared = follower_.request(api::kPrepareImport, false);
+    paused_at_ = follower_.now();
+    Result<api::ImportAttempt> prepared = api::ImportAttempt();
+    prepared->id = progress_of(state_).id, prepared->attempt = progress_of(state_).attempt;
+    if (!given_.prepared) {
+      tell_open_uploads();
+      prepared = follower_.request(api::kPrepareImport, false);
+    }
     if (!prepared) return import_failed(prepared.error());
     if (const Status pointed = point_applications(*prepared); !pointed)
       return give_up(pointed.error());
@@ -58,7 +72,8 @@ class ImportSwitch {
           "Ctrl-C gives up. ",
           own_s3_endpoint(cli_))));
     }
-    paused_at_ = follower_.now();
+    // With --yes alone, the applications were stopped before this command began.
+    if (!given_.yes || !given_.run.empty()) paused_at_ = follower_.now();
     return given_.run.empty() ? Status() : interruption.run(given_.run);
   }
 
@@ -70,7 +85,7 @@ class ImportSwitch {
       then += fmt::format(
           " Applications that point here get 503: point them back to {}, or run "
           "covey import switch again.",
-          old_address_);
+          state_.address);
     if (!undone) then += "\nThe switch could not be called off: " + undone.error().message;
     return import_failed(why, then);
   }
@@ -91,13 +106,14 @@ class ImportSwitch {
 
   const Cli& cli_;
   const ImportStepOptions& given_;
-  const std::string old_address_;
+  const api::ImportState state_;  // when the command began
   ImportFollower follower_;
   std::optional<uint64_t> open_uploads_;
   bool maybe_pointed_ = false;
   TimePoint paused_at_;
 };
 
+template <bool kOnlyPrepares>
 Exit run_import_switch(const Cli& cli, const ImportStepOptions& given) {
   TRY(const api::ImportState state, ask_import(cli));
   if (state.phase != "following") {
@@ -105,13 +121,17 @@ Exit run_import_switch(const Cli& cli, const ImportStepOptions& given) {
     return import_failed({ErrorCode::kInvalid, "no switch is possible now: " + import_text(state)},
                          next.empty() ? next : "Next: " + next);
   }
+  if (kOnlyPrepares) return ImportSwitch(cli, given, state).prepare();
+  if (given.prepared && progress_of(state).wish != "prepare")
+    return import_failed({ErrorCode::kInvalid, "the switch is not prepared"},
+                         "Next: covey import prepare");
   if (given.run.empty() && !given.yes && ::isatty(STDIN_FILENO) != 1) {
     fmt::print(stderr,
                "nothing was changed; add --run COMMAND, which points the applications here, or "
                "--yes if they are stopped\n");
     return kExitFailed;
   }
-  return ImportSwitch(cli, given, state.address).run();
+  return ImportSwitch(cli, given, state).run();
 }
 
 Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
@@ -151,11 +171,20 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
 void add_import_switch(Command group) {
   auto& given = group.arguments<ImportStepOptions>();
   group
+      .add("prepare", "do the slow part of the switch while the applications still run",
+           run_import_switch<true>, given)
+      .example(
+          "covey import prepare && ./stop-applications && covey import switch --prepared --yes")
+      .json();
+  group
       .add("switch", "move the applications here: take the last changes, and open the buckets",
-           run_import_switch, given)
+           run_import_switch<false>, given)
       .example("covey import switch\n  covey import switch --run ./point-to-covey")
       .json()
       .option("--run", given.run, "a shell command that points the applications here")
+      .option("--prepared", given.prepared,
+              "do not repeat `covey import prepare`. Tags and locks that have changed since then "
+              "may be missed")
       .option("--force", given.force, "also if keys have failed: they will be missing here")
       .option("--yes", given.yes,
               "do not wait for Enter: the applications are stopped, or point here already");

@@ -115,6 +115,21 @@ std::string changes_text(const api::ImportProgress& import) {
                      span_of_seconds(import.pass_ms / 1000 + 3));
 }
 
+std::string preparation_text(const api::ImportProgress& import) {
+  // Other stores list no tags or locks, so each version is read, as in the first pass.
+  const bool reads = !import.minio && import.versions_per_second > 0;
+  return fmt::format(
+      "{} every version again first, in about {}. Run `covey import prepare` before you stop "
+      "applications",
+      import.minio ? "lists" : "reads",
+      span_of_seconds(reads ? import.versions / import.versions_per_second
+                            : import.pass_ms / 1000));
+}
+
+bool is_prepared(const api::ImportProgress& import) {
+  return import.wish == "prepare" && import.answered >= import.attempt && import.refusal.empty();
+}
+
 std::string failures_text(uint64_t all, const std::vector<api::ImportFailure>& some,
                           const char* title) {
   if (all == 0) return {};
@@ -197,7 +212,9 @@ std::string import_text(const api::ImportState& state) {
 
 std::string import_next(const api::ImportState& state) {
   const std::string& phase = state.phase;
-  if (phase == "following") return "covey import switch";
+  if (phase == "following")
+    return is_prepared(progress_of(state)) ? "covey import switch --prepared"
+                                           : "covey import switch";
   if (phase == "open" && has_all_bodies(state))
     return "covey import check, then covey import finish";
   if (phase == "closed") return "point the applications to the old store, then covey import cancel";
@@ -214,6 +231,8 @@ std::string import_details(const api::ImportState& state) {
   line("names", fmt::format("{} in {}", human_count(import.versions, "version"),
                             human_count(import.buckets, "bucket")));
   if (state.phase == "following") line("changes", changes_text(import));
+  if (state.phase == "following" && import.wish != "prepare")
+    line("a switch", preparation_text(import));
   if (const uint64_t far = import.far_versions; far > 0)
     line("to come",
          fmt::format("{} with {}, lately at {}/s", human_count(far, "body", "bodies"),
