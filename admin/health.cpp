@@ -13,6 +13,7 @@
 #include "admin/roles.h"
 #include "admin/room.h"
 #include "admin/verdict.h"
+#include "admin/zones.h"
 #include "base/core/human.h"
 #include "gossip/ring/arbiters.h"
 
@@ -109,6 +110,12 @@ std::optional<Health> cut_off(const std::vector<NodeView>& nodes) {
   return std::nullopt;
 }
 
+// A gateway cannot tell whether the members are down or its own link is.
+bool is_seen_by_gateway(const std::vector<NodeView>& nodes) {
+  const auto self = std::ranges::find_if(nodes, &NodeView::self);
+  return self != nodes.end() && self->role == "gateway";
+}
+
 void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
                const std::set<NodeId>& up, const Outage& outage, WallTime now, Health& health) {
   for (const Member& member : layout.current.members) {
@@ -140,6 +147,7 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
       problem.next = {};
     if (is_heard_without_path(nodes, member.id))
       problem.means = "its gossip arrives, so it runs", problem.next = {};
+    if (!outage.no_quorum.empty() && is_seen_by_gateway(nodes)) problem.next = {};
     if (node && node->since_seen > Duration::zero())
       problem.since.ms = now.ms - ms_of(node->since_seen);
     health.problems.push_back(std::move(problem));
@@ -278,10 +286,14 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
            (lost_relay_of(nodes, node.id) || is_heard_without_path(nodes, node.id));
   };
   if (std::ranges::any_of(nodes, may_run))
-    problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile,
-                    "only if the others can never be started again: see docs/operate/recovery.md"};
+    problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile};
   if (down > 1 && std::ranges::count_if(nodes, &NodeView::answers) == 1)
     problem.next.insert(problem.next.begin(), "this node reaches no other one: check its own line");
+  if (is_seen_by_gateway(nodes))
+    problem.next = {"check the network link of this gateway: covey status --network",
+                    "check the cluster on one of its members: covey status",
+                    "if the members have new addresses, put one into `seeds` of covey.toml here, "
+                    "then: systemctl reload covey"};
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));
@@ -331,6 +343,7 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   tell_down(*layout, nodes, up, facts.outage, now, health);
   std::ranges::move(path_problems(nodes), std::back_inserter(health.problems));
   std::ranges::move(role_problems(*layout, nodes), std::back_inserter(health.problems));
+  if (auto zones = zone_problem(*layout)) health.problems.push_back(std::move(*zones));
   if (auto at_risk = coded_at_risk(nodes)) health.problems.push_back(std::move(*at_risk));
   tell_lacking(nodes, health);
   tell_behind(nodes, health);

@@ -39,6 +39,7 @@ struct NodeView {
   BlockGaps gaps;
   bool tells_gaps = true;  // a node of an earlier release only counts its repairs
   uint64_t leaving = 0;    // partitions it no longer keeps and has not handed over yet
+  bool self = false;       // the node that looks
   bool member = false;     // holds data by the current layout
   // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits",
   // "gateway"
@@ -81,6 +82,7 @@ LostObjects lost_objects(const std::vector<NodeView>& nodes);
 std::string seeds_advice(const std::vector<NodeView>& nodes);
 
 // `layout` may be null while the node has not adopted one, `buckets` while nobody knows them.
+// While every partition has a quorum that takes uploads, only the available buckets matter.
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
                     const std::vector<BucketRef>* buckets = nullptr);
 

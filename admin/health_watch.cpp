@@ -7,8 +7,17 @@
 #include "admin/minio_info.h"
 #include "admin/reply.h"
 #include "admin/room.h"
+#include "admin/zones.h"
 
 namespace covey {
+namespace {
+
+constexpr Duration kBucketListTimeout = std::chrono::seconds(2);
+constexpr Duration kVerdictLifetime = std::chrono::seconds(60);
+constexpr const char* kVerdictOutdated =
+    "unknown: this node has not checked the cluster for a minute";
+
+}  // namespace
 
 Task<Status> HealthWatch::look() {
   const TimePoint now = clock_.now();
@@ -17,8 +26,8 @@ Task<Status> HealthWatch::look() {
   std::vector<NodeView> nodes = co_await view_.collect(routine);
   if (std::ranges::none_of(nodes, &NodeView::recalled))
     view_.compare_clocks(nodes), compared_clocks_ = now;
-  Health health = judge(nodes);
-  last_ = {health.healthy, health.summary}, looked_ = true;
+  Health health = co_await judge(nodes);
+  last_ = {health.healthy, health.summary}, looked_ = true, looked_at_ = now;
   if (const auto layout = topology_.layout())
     if (const auto room = room_of(layout->current, free_bytes(layout->current, nodes)))
       room_bytes_ = room->bytes;
@@ -29,23 +38,53 @@ Task<Status> HealthWatch::look() {
 
 HealthWatch::Verdict HealthWatch::last() const {
   const std::string why = retired_();
-  return why.empty() ? last_ : Verdict{false, "OUT OF SERVICE: " + why};
+  if (!why.empty()) return {false, "OUT OF SERVICE: " + why};
+  return is_outdated() ? Verdict{false, kVerdictOutdated} : last_;
 }
 
-Health HealthWatch::judge(const std::vector<NodeView>& nodes) {
-  auto layout = topology_.layout();
+bool HealthWatch::is_outdated() const {
+  return looked_ && clock_.now() - looked_at_ > kVerdictLifetime;
+}
+
+HealthWatch::BucketList HealthWatch::available_buckets() const {
+  return sizes_ ? BucketList(buckets_.available()) : std::nullopt;
+}
+
+Task<HealthWatch::BucketList> HealthWatch::relevant_buckets(const std::vector<NodeView>& nodes) {
+  const auto layout = topology_.layout();
+  if (!layout || !sizes_) co_return std::nullopt;
+  const Outage outage = outage_of(*layout, serving_nodes(nodes));
+  if (outage.no_quorum.empty() && outage.no_uploads.empty()) co_return available_buckets();
+  if (unserved_of(layout->current, outage.no_quorum, nullptr).no_requests) {
+    // No listing can succeed. The verdict is "unavailable", and an old list only adds details.
+    std::vector<BucketRef> known = buckets_.available();
+    if (const SizesRef sizes = sizes_->latest())
+      known.insert(known.end(), sizes->buckets.begin(), sizes->buckets.end());
+    co_return known;
+  }
+  Result<std::vector<BucketRef>> all = co_await buckets_.all(clock_.after(kBucketListTimeout));
+  if (!all) co_return std::nullopt;
+  co_return std::move(*all);
+}
+
+Task<Health> HealthWatch::judge(const std::vector<NodeView>& nodes) {
+  const BucketList buckets = co_await relevant_buckets(nodes);
   const WallTime now = clock_.wall_now();
-  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
-  Health health = judge_health(layout.get(), nodes, now, sizes ? &sizes->buckets : nullptr);
+  Health health = judge_health(topology_.layout().get(), nodes, now, buckets ? &*buckets : nullptr);
   problems_.date(health.problems, now);
   health.problems = merged(std::move(health.problems));
-  return health;
+  co_return health;
+}
+
+std::vector<api::ZoneVerdict> HealthWatch::zones(const std::vector<NodeView>& nodes) const {
+  const BucketList buckets = available_buckets();
+  return judge_zones(*topology_.layout(), nodes, buckets ? &*buckets : nullptr);
 }
 
 Departure HealthWatch::judge_departure_of(const NodeId& box,
                                           const std::vector<NodeView>& nodes) const {
-  const SizesRef sizes = sizes_ ? sizes_->latest() : nullptr;
-  return judge_departure(*topology_.layout(), nodes, box, sizes ? &sizes->buckets : nullptr);
+  const BucketList buckets = available_buckets();
+  return judge_departure(*topology_.layout(), nodes, box, buckets ? &*buckets : nullptr);
 }
 
 Task<Departure> HealthWatch::departure_of(NodeId box) {
@@ -57,7 +96,7 @@ bool HealthWatch::is_recalled() const { return std::ranges::any_of(nodes_, &Node
 
 bool HealthWatch::can_spare_this_node() const {
   const auto layout = topology_.layout();
-  return layout && looked_ && !is_recalled() &&
+  return layout && looked_ && !is_outdated() && !is_recalled() &&
          outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
          !judge_departure_of(topology_.self(), nodes_).breaks_something();
 }
@@ -110,6 +149,7 @@ HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_det
     return text_reply(503, (in_detail ? why : "out of service") + "\n");
   const bool serves = sizes_ && topology_.layout();
   if (!serves) return text_reply(503, "starting\n");
+  if (!what.empty() && is_outdated()) return text_reply(503, std::string(kVerdictOutdated) + "\n");
   if (what == "member" && !is_voting_member())
     return text_reply(503, "no member, or without a majority\n");
   bool refuses = false;
@@ -126,7 +166,7 @@ HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_det
 void HealthWatch::tell(MetricText& out) const {
   if (!looked_) return;
   out.add("covey_healthy", "1: nothing is broken in the cluster, as this node sees it.",
-          last_.healthy);
+          last().healthy);
   out.family("covey_problem", "What `covey status` lists, of all nodes. Always 1.");
   for (const Problem& problem : problems_.list())
     out.line({{"kind", problem.kind},

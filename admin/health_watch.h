@@ -23,8 +23,14 @@ class HealthWatch {
               std::function<std::string()> retired)
       : clock_(clock), topology_(topology), view_(view), retired_(std::move(retired)) {}
 
+  struct BucketSources {
+    std::function<Task<Result<std::vector<BucketRef>>>(TimePoint deadline)> all;  // from a quorum
+    std::function<std::vector<BucketRef>()> available;  // every node has these
+  };
   // This node serves S3 now.
-  void serve(const SizeBook& sizes) { sizes_ = &sizes; }
+  void serve(const SizeBook& sizes, BucketSources buckets) {
+    sizes_ = &sizes, buckets_ = std::move(buckets);
+  }
 
   // Asks all nodes how they are. Call it every few seconds.
   Task<Status> look();
@@ -37,7 +43,9 @@ class HealthWatch {
   // How much more of objects the cluster could take then. nullopt: it had no layout.
   std::optional<uint64_t> room_bytes() const { return room_bytes_; }
   // The problems have their times, and are merged.
-  Health judge(const std::vector<NodeView>& nodes);
+  Task<Health> judge(const std::vector<NodeView>& nodes);
+  // REQUIRES: there is a layout.
+  std::vector<api::ZoneVerdict> zones(const std::vector<NodeView>& nodes) const;
   // Asks all nodes now. REQUIRES: there is a layout.
   Task<Departure> departure_of(NodeId box);
   // Fills in since when the problems are there.
@@ -56,6 +64,12 @@ class HealthWatch {
   std::string info_for_mc() const;
 
  private:
+  using BucketList = std::optional<std::vector<BucketRef>>;  // nullopt: unknown
+  BucketList available_buckets() const;
+  // The buckets on which the verdict about `nodes` depends.
+  Task<BucketList> relevant_buckets(const std::vector<NodeView>& nodes);
+  // The last look() is too old to support a claim, for example because a disk blocks its job.
+  bool is_outdated() const;
   HttpResponse answer_of_this_node(std::string_view what, bool in_detail) const;
   Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
   bool can_spare_this_node() const;
@@ -69,11 +83,12 @@ class HealthWatch {
   std::function<std::string()> retired_;
   const SizeBook* sizes_ = nullptr;  // null until this node serves S3
   Problems problems_;                // of all nodes, as this one knows them
+  BucketSources buckets_;
   Verdict last_;
   std::vector<NodeView> nodes_;  // of the last look()
   std::optional<uint64_t> room_bytes_;
   bool looked_ = false;
-  TimePoint compared_clocks_;
+  TimePoint looked_at_, compared_clocks_;
   TimePoint asks_all_until_;  // because somebody wants to know whether this node can be spared
 };
 

@@ -81,7 +81,12 @@ Problem relay_down(const NodeView& relay, const NodeView& node) {
   problem.over = "node " + node.name + " is reached again";
   problem.next = path_cures(node.name + " or this box");
   problem.next.front().insert(0, "or ");
-  problem.next.insert(problem.next.begin(), "bring " + relay.name + " back");
+  problem.next.insert(
+      problem.next.begin(),
+      {"bring " + relay.name + " back",
+       fmt::format("if {} has a new address or a replacement, put that address into `seeds` on the "
+                   "other nodes: see \"Replace the relay\" in docs/operate/multi-site.md",
+                   relay.name)});
   return problem;
 }
 

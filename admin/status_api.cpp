@@ -59,9 +59,9 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
     int order = ::strverscmp(a.name.c_str(), b.name.c_str());
     return order != 0 ? order < 0 : a.id < b.id;
   });
+  Health health = co_await health_.judge(nodes);
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   NodeId self = topology_.self();
-  Health health = health_.judge(nodes);
   if (std::string why = health_.retired(); !why.empty())
     health.healthy = health.serves_all = health.fully_replicated = false,
     health.summary = "OUT OF SERVICE: " + why;
@@ -97,6 +97,7 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
       .bucket_copies = current.replicas(buckets_partition(current.partitions())).size(),
       .changing = layout->joint(),
       .object_copies = block_copies(current)};
+  status.zones = health_.zones(nodes);
   status.arbiters = arbiters_of(current, nodes);
   const std::optional<Growth> more = co_await growth(layout);
   status.room = cluster_room(current, nodes, more);

@@ -21,7 +21,7 @@ struct Departure {
   std::vector<std::string> reasons;
   bool breaks_something() const { return outage.any() || has_only_copy; }
 };
-// `buckets`: all there are; null: nobody could tell.
+// `buckets`: at least the available ones; null: nobody could tell.
 Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>& nodes,
                           const NodeId& box, const std::vector<BucketRef>* buckets);
 

@@ -47,8 +47,9 @@ Findings examine_all(const Cli& cli, const std::string& endpoint) {
   const std::string file = find_config(cli.config_file);
   auto config = load_config(file);
   if (!config) {
+    const char* fix = config.is(ErrorCode::kDenied) ? "sudo covey doctor" : "edit it";
     settings.bad(config.error().message,
-                 config.is(ErrorCode::kNotFound) ? "covey init, or covey join TOKEN" : "edit it");
+                 config.is(ErrorCode::kNotFound) ? "covey init, or covey join TOKEN" : fix);
     return findings;
   }
   if (config->warnings.empty()) settings.fine(file);

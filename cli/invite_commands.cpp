@@ -1,6 +1,7 @@
 // invite and image: invitations for people, and for cards that are flashed.
 #include <unistd.h>
 
+#include "base/os/interfaces.h"
 #include "base/os/saved_text.h"
 #include "cli/cloud_config.h"
 #include "cli/commands.h"
@@ -18,10 +19,26 @@ struct UserDataOptions {
   RoleOptions role;
 };
 
+// Returns whether it has warned. The token is still good for further nodes on this machine.
+bool warn_if_loopback(const Cli& cli) {
+  const Result<Config> config = cli.config();
+  if (!config) return false;
+  const Address gossip = *parse_listen(config->listen_gossip),
+                rpc = *parse_listen(config->listen_rpc);
+  if (!is_loopback(gossip.host) && !is_loopback(rpc.host)) return false;
+  fmt::print(stderr,
+             "! other machines cannot join, because this node listens on a loopback address.\n"
+             "  next: set gossip_listen = \"0.0.0.0:{}\" and rpc_listen = \"0.0.0.0:{}\" in {}, "
+             "restart the node, and run this command again\n",
+             gossip.port, rpc.port, config->file);
+  return true;
+}
+
 Exit run_invite(const Cli& cli, const std::string& expires, const std::string& to) {
   const auto valid = parse_duration(expires);
   if (!valid) return usage_error("--expires takes a time such as 10m, 1h or 7d");
   TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count()), to}));
+  const bool is_local = warn_if_loopback(cli);
   if (cli.json) return print_json_line(invitation), kExitOk;
   if (!to.empty()) {
     fmt::print(
@@ -32,9 +49,10 @@ Exit run_invite(const Cli& cli, const std::string& expires, const std::string& t
     return kExitOk;
   }
   fmt::print(
-      "run this on each further box within {}; keep the token secret, since anybody who has it "
+      "run this {} within {}; keep the token secret, since anybody who has it "
       "can join:\n  covey join {} --serve\n",
-      expires, invitation.token);
+      is_local ? "for each further node on this machine" : "on each further box", expires,
+      invitation.token);
   return kExitOk;
 }
 
@@ -62,6 +80,7 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   auto checked = cloud_config(card);  // before an invitation is made
   if (!checked) return usage_error(checked.error().message);
   TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count())}));
+  warn_if_loopback(cli);
   card.token = invitation.token;
   const std::string file = *cloud_config(card);
   cli.json ? print_json_object({{"user_data", file}}) : fmt::print("{}", file);

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "base/os/interfaces.h"
 #include "base/os/uv_socket.h"
 #include "cli/client.h"
 #include "config/console_address.h"
@@ -91,11 +92,8 @@ Result<std::vector<SettingValue>> address_settings(const Config& config,
   settings.emplace_back("gossip_listen",
                         ports.from(usual ? s3.port + 1 : 10'000 + s3.port % 10'000));
   settings.emplace_back("rpc_listen", ports.from(usual ? s3.port + 2 : 20'000 + s3.port % 10'000));
-  auto is_local = [](const Address& one) {
-    return one.host.starts_with("127.") || one.host == "::1";
-  };
-  if (is_local(s3) != is_local(before))
-    settings.emplace_back("broadcast", is_local(s3) ? "false" : "true");
+  if (is_loopback(s3.host) != is_loopback(before.host))
+    settings.emplace_back("broadcast", is_loopback(s3.host) ? "false" : "true");
   return settings;
 }
 

@@ -231,7 +231,10 @@ Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) 
   if (options.folders.size() > 1 || folder.empty() || folder.find("://") != std::string::npos ||
       (folder.find('{') != std::string::npos && folder.find("...") != std::string::npos))
     return usage_error(
-        "give one folder. Further disks go into data_dirs of its covey.toml, and further nodes "
+        "give one folder. Further disks go into data_dirs of its covey.toml, but add no "
+        "redundancy: "
+        "a single node loses the objects on a failed disk. For redundancy use RAID, or more nodes, "
+        "which "
         "join with `covey invite` or COVEY_SEEDS");
   if (!cli.config_file.empty()) return usage_error("give a folder or --config, not both");
   TRY(ServeEnvironment from, read_serve_environment(options.as_minio));

@@ -35,6 +35,16 @@ void print_room(const api::Room& room) {
   fmt::print("{}\n", line);
 }
 
+void print_zones(const std::vector<api::ZoneVerdict>& zones) {
+  std::vector<std::string> spare, needed;
+  for (const api::ZoneVerdict& zone : zones) (zone.may_fail ? spare : needed).push_back(zone.name);
+  if (spare.empty() || needed.empty())
+    fmt::print("{} of {} zones may fail\n", spare.empty() ? "none" : "any one", zones.size());
+  else
+    fmt::print("zone {} may fail, but not {}\n", fmt::join(spare, " or "),
+               fmt::join(needed, " or "));
+}
+
 void print_arbiter(const api::Arbiter& arbiter) {
   std::string line = fmt::format("arbiter {}: ", arbiter.name);
   if (arbiter.block_bytes > 0) line += human_size(arbiter.block_bytes) + " wait for a data node; ";
@@ -61,6 +71,7 @@ void print_status(const Cli& cli, const api::ClusterStatus& status) {
                layout->version, copies_text(layout->copies, layout->object_copies),
                layout->partitions, layout->changing ? ", a change is under way" : "",
                status.copies_to_repair, status.cluster);
+  if (!status.zones.empty()) print_zones(status.zones);
   if (status.room) print_room(*status.room);
   for (const api::Arbiter& arbiter : status.arbiters) print_arbiter(arbiter);
   for (const api::Node& node : status.nodes)

@@ -2,13 +2,15 @@
 
 #include <algorithm>
 
+#include "base/os/interfaces.h"
+
 namespace covey {
 namespace {
 
 // A whole cluster runs on this machine: port 3903 may belong to a node that starts later.
 bool shares_machine(const Config& config) {
   const Address rpc = *parse_listen(config.listen_rpc);
-  const bool loopback = rpc.host.starts_with("127.") || rpc.host == "::1";
+  const bool loopback = is_loopback(rpc.host);
   return loopback && rpc.port != parse_listen(Config().listen_rpc)->port;
 }
 

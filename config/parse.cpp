@@ -1,6 +1,8 @@
 // Reading covey.toml. Whoever wrote it reads what is wrong in which line, and what to write there.
 #include <fmt/format.h>
 
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -299,6 +301,11 @@ Result<Config> parse_config(std::string_view text, const std::string& path) {
 
 Result<std::string> read_settings(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
+  if (const int error = errno; !in && error != ENOENT)
+    return fail(ErrorCode::kDenied,
+                fmt::format("cannot read {}: {}; {}", path, std::strerror(error),
+                            error == EACCES ? "run the command with sudo, or as the file's owner"
+                                            : "name another file with --config"));
   if (!in)
     return fail(
         ErrorCode::kNotFound,

@@ -26,7 +26,9 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
     view.name = member.meta.name, view.zone = member.meta.zone;
     view.version = member.meta.version, view.wanted_role = member.meta.role;
     bool self = member.id == cluster.self();
-    const Address address = rpc_address(member, links.path(member.id));
+    view.self = self;
+    Address address = rpc_address(member, links.path(member.id));
+    if (self && unspecified(address.host)) address.host = own ? own->front().host : "127.0.0.1";
     view.address = unspecified(address.host) ? ":" + std::to_string(address.port) : address.str();
     view.state = self ? "alive" : state_name(member.state);
     view.since_seen = self ? Duration::zero() : now - member.last_seen;

@@ -409,7 +409,10 @@ void Server::open_s3() {
 
 Status Server::serve_s3() {
   TRY_STATUS(s3_->listen());
-  admin_->health().serve(storage_->objects().sizes());
+  Buckets& buckets = storage_->objects().store().buckets();
+  admin_->health().serve(storage_->objects().sizes(),
+                         {.all = [&buckets](TimePoint deadline) { return buckets.all(deadline); },
+                          .available = [&buckets] { return buckets.all_available(); }});
   numbers_->serve(storage_->objects().losses());
   jobs_.start(scope_, storage_->objects().sizes().job());
   jobs_.start(scope_, bucket_logs_->job());

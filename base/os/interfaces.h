@@ -24,6 +24,9 @@ Result<std::vector<InterfaceAddress>> interface_addresses();
 // Their hosts alone; empty when the system does not list them.
 std::vector<std::string> all_hosts();
 
+// Of a numeric address.
+inline bool is_loopback(std::string_view host) { return host.starts_with("127.") || host == "::1"; }
+
 // What is worth telling others, IPv4 first: neither loopback, nor link-local, nor what containers
 // and virtual machines have among themselves. Where there is nothing else, IPv4's link-local ones:
 // two boxes on one cable have no others. (IPv6's mean nothing without the reader's own interface.)

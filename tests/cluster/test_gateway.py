@@ -128,6 +128,8 @@ def test_it_never_votes_and_never_has_the_only_copy(cluster, bucket, gateway):
             with pytest.raises(ClientError) as refused:
                 gateway.s3.put_object(Bucket=name, Key="alone", Body=body)
             assert status_of(refused.value) == 503
+        advice = " ".join(json.loads(gateway.covey("status", "--json").stdout)["next"])
+        assert "link of this gateway" in advice and "recover" not in advice and "restart" not in advice
 
 
 def secret_of(folder):

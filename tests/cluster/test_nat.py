@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import random
+import shutil
 import sys
 import time
 
@@ -11,6 +12,7 @@ import pytest
 
 from history import Clients
 from local import local_netns
+from process import set_lines
 from release import built, named
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
@@ -159,6 +161,35 @@ def test_a_node_that_was_off_finds_the_public_box_by_its_name():
         for site in lab.sites:
             lab.start(site)
         lab.wait_healthy()
+        exchange(lab)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("lost", [False, True], ids=["moved", "replaced"])
+def test_the_relay_returns_at_an_unknown_address(lost):
+    """Follows "Replace the relay" in the manual."""
+    with NatLab() as lab:
+        trials.put(lab, 1, "before", b"x" * 100_000)
+        lab.kill(0)
+        lab.wait("status says why", lambda: problem(lab, 1, "relay-down"))
+        advice = " ".join(lab.status(1)["next"])
+        assert "`seeds`" in advice and "recovery.md" not in advice
+        lab.change_address(0)
+        (lab.dir / "hosts").write_text("127.0.0.1 localhost\n")
+        for site in (1, 2):
+            set_lines(lab.home(site) / "covey.toml", seeds=f'["{lab.public}:3901"]')
+            lab.covey(site, "reload", check=True)
+        if lost:
+            shutil.rmtree(lab.home(0))
+            lab.names[0], lab.options[0] = "new", ["--advertise", lab.public]
+            done = lab.join(0, 1, "--to", lab.public)
+            assert done.returncode == 0, done.stderr
+            lab.wait("the old relay is removed", lambda: lab.covey(1, "node", "remove", "box0", "--yes").returncode == 0)
+        else:
+            set_lines(lab.home(0) / "covey.toml", advertise=f'"{lab.public}"')
+            lab.start(0)
+        lab.wait_healthy()
+        assert trials.get(lab, 0, "before") == b"x" * 100_000
         exchange(lab)
 
 

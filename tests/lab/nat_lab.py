@@ -33,6 +33,7 @@ class NatLab(Lab):
         super().__init__(**more)
         self.behind_nat, self.wireguard, self.ipv6, self.first_firewall = behind_nat, wireguard, ipv6, firewall
         self.options = options or {}  # of `covey init` or `covey join`, by site
+        self.names = {}  # by site, instead of boxN
         self.round_trip_ms = round_trip_ms  # from the start, as real nodes meet it
         self.public = "2001:db8:1::1" if ipv6 else self.address(0)
 
@@ -129,7 +130,7 @@ class NatLab(Lab):
         """covey init or covey join. Returns what the command did."""
         self.home(site).mkdir(exist_ok=True)
         advertise = ["--advertise", f"10.9.0.{site + 1}"] if self.wireguard else ["--advertise", PUBLIC_NAME] * (site == 0 and not self.ipv6)
-        return self.covey(site, *command, "--name", f"box{site}", "--zone", f"site{site}", *advertise, *self.options.get(site, ()))
+        return self.covey(site, *command, "--name", self.names.get(site, f"box{site}"), "--zone", f"site{site}", *advertise, *self.options.get(site, ()))
 
     def found(self, site):
         self.set_up(site, "init").check_returncode()

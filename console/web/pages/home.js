@@ -48,7 +48,7 @@ function problemLink({ kind, user, bucket, node, next }) {
   if (kind === "node-down" && next.length > 0 && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("This box will not come back")];
   if (kind === "import-unfinished") return ["#import", t("Go to the import")];
   if (kind === "no-member") return [to("boxes", { box: node }), t("May I unplug it?")];
-  return ["few-nodes", "uploads-refused", "lone-box"].includes(kind) && ["#boxes", t("Add a box")];
+  return ["few-nodes", "uploads-refused", "lone-box", "zone-needed"].includes(kind) && ["#boxes", t("Add a box")];
 }
 
 function problemRow(problem) {

@@ -16,18 +16,23 @@ struct TellingNode final : PeerHandler {
   }
   Task<Result<PeerMessage>> serve(NodeId, PeerMessage message) override {
     ++asked;
-    message.head = "{\"clock_ms\":" + std::to_string(loop.wall_now().ms + ms_of(ahead)) + "}";
+    message.head =
+        "{" + numbers + "\"clock_ms\":" + std::to_string(loop.wall_now().ms + ms_of(ahead)) + "}";
     co_return message;
   }
   SimLoop& loop;
   NodeId id;
   SimPeers peers;
   Duration ahead{0};
+  std::string numbers;
   int asked = 0;
 };
 
 struct WatchedSites {
-  WatchedSites() { topology.distant = true; }
+  WatchedSites() {
+    topology.distant = true;
+    watch.serve(sizes, {.available = [this] { return available; }});
+  }
   std::shared_ptr<LayoutState> layout() const {
     auto state = std::make_shared<LayoutState>();
     for (const NodeId& id : {here.id, far.id}) state->current.members.emplace_back().id = id;
@@ -53,6 +58,8 @@ struct WatchedSites {
   SimTopology topology{here.id, layout()};
   ClusterClock clock{loop};
   ClusterView view{clock, here.peers, topology, [this] { return gossip(); }};
+  SizeBook sizes{loop, nullptr};
+  std::vector<BucketRef> available;
   HealthWatch watch{clock, topology, view, [] { return std::string(); }};
 };
 
@@ -77,4 +84,26 @@ TEST_CASE_FIXTURE(WatchedSites, "clocks are compared while a console asks all th
   far.ahead = 1h;
   look_for(70s, true);
   EXPECT((!clock.state().apart.empty() || clock.state().behind != Duration::zero()));
+}
+
+TEST_CASE_FIXTURE(WatchedSites, "a verdict expires if it is not renewed") {
+  look_for(10s);
+  REQUIRE(watch.last().healthy);
+  EXPECT(loop.run(watch.answer("read", false)).status == 200);
+  loop.run_for(61s);
+  EXPECT_FALSE(watch.last().healthy);
+  for (const char* check : {"read", "write", "member"})
+    EXPECT(loop.run(watch.answer(check, false)).status == 503);
+  EXPECT(loop.run(watch.answer("live", false)).status == 200);
+  look_for(5s);
+  EXPECT(watch.last().healthy);
+}
+
+TEST_CASE_FIXTURE(WatchedSites, "a verdict on a departure knows of a new available bucket") {
+  far.numbers = "\"copies_owed\":1,";
+  EXPECT_FALSE(loop.run(watch.departure_of(far.id)).has_only_copy);
+  BucketState bucket;
+  bucket.space.available = true;
+  available.push_back(std::make_shared<const BucketState>(bucket));
+  EXPECT(loop.run(watch.departure_of(far.id)).has_only_copy);
 }

@@ -1,0 +1,29 @@
+"""What `covey status` claims about sites and buckets holds for requests."""
+import pytest
+from botocore.exceptions import ClientError
+from local import LocalCluster, running, served, status_of, wait_until
+
+
+def test_an_outage_names_buckets_that_were_just_created(request):
+    for cluster in running(request, LocalCluster("fresh-buckets", nodes=5, zones=3)):
+        wait_until("any zone may fail", lambda c=cluster: "any one of 3 zones may fail" in c.covey(1, "status").stdout)
+        # Two dead nodes spare one bucket in ten.
+        for n in range(12):
+            served(cluster.client(1).create_bucket, Bucket=f"new-{n}")
+        cluster.kill(4, 5)
+        for k in (1, 2, 3):
+            status = cluster.status(k)
+            assert status["summary"].startswith("UNAVAILABLE") and not status["serves_all"], status
+        assert not any(zone["may_fail"] for zone in status["zones"])
+        named = wait_until("status names a bucket", lambda c=cluster: c.status(1)["unserved"]["named"])
+        with pytest.raises(ClientError) as refused:
+            cluster.client(1).list_objects_v2(Bucket=named[0]["bucket"])
+        assert status_of(refused.value) == 503
+
+
+@pytest.mark.long
+def test_two_sites_of_two_nodes_get_a_warning(request):
+    for cluster in running(request, LocalCluster("two-sites", nodes=4, zones=2)):
+        warning = wait_until("status warns", lambda c=cluster: c.problems(1).get("zone-needed"))
+        assert warning["severity"] == "warning" and "--arbiter" in warning["next"][0]
+        assert "none of 2 zones may fail" in cluster.covey(1, "status").stdout
