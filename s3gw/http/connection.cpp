@@ -1,5 +1,7 @@
 #include "s3gw/http/connection.h"
 
+#include <sys/ioctl.h>
+
 #include <algorithm>
 
 #include "base/core/limits.h"
@@ -38,6 +40,23 @@ bool may_keep_alive(HttpParser& parser, bool sending, uint64_t received_bytes) {
     return false;
   int64_t left = parser.request().content_length - static_cast<int64_t>(received_bytes);
   return left <= static_cast<int64_t>(kDrainBytesMax);
+}
+
+// A write completes only after megabytes have left the socket's buffer, which takes a slow reader
+// minutes. So progress is measured in the bytes that the client has acknowledged.
+size_t undelivered_bytes(const uv_stream_t* stream) {
+  uv_os_fd_t socket = -1;
+  int in_kernel = 0;
+  if (uv_fileno(reinterpret_cast<const uv_handle_t*>(stream), &socket) == 0)
+    (void)::ioctl(socket, TIOCOUTQ, &in_kernel);
+  return uv_stream_get_write_queue_size(stream) + static_cast<size_t>(in_kernel);
+}
+
+// The bytes that a client must read within write_stall.
+uint64_t least_progress(const HttpLimits& limits) {
+  const bool hurried = limits.hurried && limits.hurried();
+  const auto seconds = static_cast<uint64_t>(limits.write_stall / std::chrono::seconds(1));
+  return seconds * (hurried ? limits.hurried_bytes_per_s_min : limits.body_bytes_per_s_min);
 }
 
 // A write under way; lives in the frame of send().
@@ -387,6 +406,7 @@ Task<bool> HttpConnection::send(std::vector<Blob> pieces) {
   if (sent < 0 && sent != UV_EAGAIN) co_return broken_ = true, false;
   size_t skip = sent > 0 ? static_cast<size_t>(sent) : 0;
   if (skip == total) co_return true;
+  undelivered_before_ = undelivered_bytes(stream_.get()) + total - skip;
   size_t from = 0;
   while (skip >= bufs[from].len) skip -= bufs[from++].len;
   bufs[from].base += skip;
@@ -515,7 +535,12 @@ void HttpConnection::peer_ended() {
 void HttpConnection::check_time() {
   TimePoint now = host_.loop().now();
   if (phase_ == Phase::kAnswering) {
-    if (writing_ && now >= deadline_) return close();
+    if (writing_ && now >= deadline_) {
+      const size_t undelivered = undelivered_bytes(stream_.get());
+      if (undelivered + least_progress(host_.limits()) >= undelivered_before_) return close();
+      undelivered_before_ = undelivered;
+      enter(Phase::kAnswering, host_.limits().write_stall);
+    }
     const int64_t length = parser_.request().content_length;
     const bool large = length < 0 || length > static_cast<int64_t>(kReadBytes);
     if (body_wanted_ && body_pace_.stalled(now, host_.limits(), large)) {

@@ -110,7 +110,8 @@ class HttpConnection : private HttpParser::BodySink,
   bool reading_on_ = false, continue_sent_ = false, read_ahead_limited_ = false;
   std::atomic<bool> peer_ended_ = false, broken_ = false;
   bool close_after_ = false, writing_ = false;
-  AnswerReport report_;  // of the answer under way
+  size_t undelivered_before_ = 0;  // when the deadline of the current write was set
+  AnswerReport report_;            // of the answer under way
 };
 
 }  // namespace covey

@@ -12,7 +12,7 @@ struct HttpLimits {
   Duration head = std::chrono::seconds(20);  // from a request's first byte to its last header: 408
   Duration idle = std::chrono::seconds(75);  // between requests
   Duration body_stall = std::chrono::seconds(30);
-  uint64_t body_bytes_per_s_min = 1024;  // over body_stall
+  uint64_t body_bytes_per_s_min = 1024;  // over body_stall, and over write_stall for a response
   // While this says true others wait for the memory that bodies hold which come too slowly: then
   // these are the limits.
   std::function<bool()> hurried;

@@ -70,6 +70,24 @@ TEST_CASE("a client that does not read its answer is cut off") {
   EXPECT(eventually([&] { return server.handler.produced > 0 && server.connections() == 0; }));
 }
 
+TEST_CASE("a steady reader keeps its connection although one write outlasts the limit") {
+  HttpLimits limits;
+  limits.write_stall = 2s;
+  Server server(limits);
+  Client client(server.port());
+  REQUIRE(client.send("GET /stream/500000000 HTTP/1.1\r\nHost: a\r\n\r\n"));
+  const auto began = std::chrono::steady_clock::now();
+  std::vector<char> piece(20'000);
+  for (auto due = began; due < began + 6s; due += 100ms) {
+    std::this_thread::sleep_until(due);
+    REQUIRE(recv(client.fd(), piece.data(), piece.size(), MSG_WAITALL) > 0);
+    const bool connected = server.connections() == 1;
+    if (std::chrono::steady_clock::now() > due + 500ms) break;  // this reader was not steady
+    REQUIRE(connected);
+  }
+  EXPECT(eventually([&] { return server.connections() == 0; }));
+}
+
 TEST_CASE("one connection too many gets 503; when others leave there is room again") {
   HttpLimits limits;
   limits.connections_max = 2;
