@@ -1,5 +1,9 @@
 # Applies covey_cluster_file. Runs on one box. The secrets reach it as files in memory, never on a command line.
 - name: Apply the cluster file
+  vars:
+    covey_apply_source: "{{ lookup('ansible.builtin.first_found', ['files/' ~ covey_cluster_file, covey_cluster_file]) }}"
+    covey_apply_reference: (?i)\{\s*file\s*=\s*["']([^"']+)["']
+    covey_apply_given: "{{ covey_cluster_secrets | list }}"
   block:
     - name: Make a private folder for the cluster file
       ansible.builtin.tempfile:
@@ -12,7 +16,7 @@
 
     - name: Copy the cluster file
       ansible.builtin.copy:
-        src: "{{ covey_cluster_file }}"
+        src: "{{ covey_apply_source }}"
         dest: "{{ covey_apply_folder.path }}/{{ covey_cluster_file | basename }}"
         mode: "0600"
       changed_when: false
@@ -22,12 +26,44 @@
     - name: Copy its secrets
       ansible.builtin.copy:
         content: "{{ item.value }}"
-        dest: "{{ covey_apply_folder.path }}/{{ item.key }}"
+        dest: "{{ covey_apply_folder.path }}/{{ item.key | replace('/', '%2F') }}"
         mode: "0600"
       loop: "{{ covey_cluster_secrets | dict2items }}"
       changed_when: false
       check_mode: false
       no_log: true
+
+    - name: Find out which of the files that it refers to are on the node
+      ansible.builtin.stat:
+        path: "{{ [covey_apply_folder.path, item] | path_join }}"
+        get_checksum: false
+      loop: "{{ lookup('ansible.builtin.file', covey_apply_source) | regex_findall(covey_apply_reference) | difference(covey_apply_given) }}"
+      register: covey_apply_found
+
+    - name: Copy the others from beside the cluster file
+      vars:
+        covey_apply_local: "{{ [covey_apply_source | dirname, item] | path_join }}"
+      ansible.builtin.copy:
+        src: "{{ covey_apply_local }}"
+        dest: "{{ covey_apply_folder.path }}/{{ item | replace('/', '%2F') }}"
+        mode: "0600"
+      loop: "{{ covey_apply_found.results | rejectattr('stat.exists') | map(attribute='item') }}"
+      when: covey_apply_local is file
+      register: covey_apply_copied
+      changed_when: false
+      check_mode: false
+      diff: false
+
+    # The copies have flat names, so that no path such as ../secrets/key leaves the private folder.
+    - name: Point the cluster file to the copies
+      ansible.builtin.replace:
+        path: "{{ covey_apply_folder.path }}/{{ covey_cluster_file | basename }}"
+        regexp: (\{\s*(?i:file)\s*=\s*["']){{ item | regex_escape }}(?=["'])
+        replace: \g<1>{{ item | replace('/', '%2F') }}
+      loop: "{{ (covey_apply_given + covey_apply_copied.results | reject('skipped') | map(attribute='item') | list) | select('search', '/') }}"
+      changed_when: false
+      check_mode: false
+      diff: false
 
     # A check of bare boxes finds no node to ask. Only a mistake in the file fails it.
     - name: Bring the cluster to what the file says
