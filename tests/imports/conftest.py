@@ -9,7 +9,7 @@ sys.path[:0] = [HERE, *(os.path.join(os.path.dirname(HERE), folder) for folder i
 pytest.register_assert_rewrite("applications", "holdings", "importer", "moving")
 from importer import Importer  # noqa: E402
 from line import Line  # noqa: E402
-from old_stores import Minio  # noqa: E402
+from old_stores import InPlaceOfMinio, Minio  # noqa: E402
 
 
 def running(nodes):
@@ -29,6 +29,24 @@ def cluster():
 def single():
     """A cluster of one node, which starts sooner."""
     yield from running(1)
+
+
+def filled(kind):
+    with kind() as made:
+        for bucket in ("photos", "other"):
+            made.s3.create_bucket(Bucket=bucket)
+            made.s3.put_object(Bucket=bucket, Key="k", Body=b"x" * 1000)
+        yield made
+
+
+@pytest.fixture(params=[InPlaceOfMinio, pytest.param(Minio, marks=pytest.mark.long)], ids=["covey", "minio"])
+def store(request):
+    yield from filled(request.param)
+
+
+@pytest.fixture
+def ours():
+    yield from filled(InPlaceOfMinio)
 
 
 @pytest.fixture

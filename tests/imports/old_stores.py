@@ -13,6 +13,7 @@ import botocore.config
 import pytest
 
 from local import TREE, take_ports, wait_until
+from process import BINARY, covey
 from sites import Patient, new_name
 
 
@@ -148,6 +149,16 @@ class Minio(OldStore):
 class Minio2023(Minio):
     """The release of 2023-08-23. Its export of users lacks the expiry of service accounts."""
     executable = "minio-2023-08"
+
+
+class InPlaceOfMinio(Minio):
+    def command(self):
+        return [BINARY, *super().command()[1:]]
+
+    def covey(self, *args):
+        done = covey("--config", os.path.join(self.dir, "data"), *args)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
 
 
 class SeaweedFs(OldStore):

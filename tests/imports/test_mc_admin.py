@@ -2,45 +2,19 @@
 import datetime
 import json
 import os
+import re
 import subprocess
 
 import botocore.exceptions
 import pytest
 import release
+from folder_node import FolderNode
 from local import LocalCluster, served, wait_until
-from old_stores import Minio, program, s3_client
-from process import BINARY, covey
+from old_stores import InPlaceOfMinio, program, s3_client
+from process import BINARY
 
 PHOTOS = {"Effect": "Allow", "Action": ["s3:*"], "Resource": ["arn:aws:s3:::photos/*", "arn:aws:s3:::photos"]}
 READ = {"Effect": "Allow", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::*"]}
-
-
-class InPlaceOfMinio(Minio):
-    def command(self):
-        return [BINARY, *super().command()[1:]]
-
-    def covey(self, *args):
-        done = covey("--config", os.path.join(self.dir, "data"), *args)
-        assert done.returncode == 0, done.stderr
-        return done.stdout
-
-
-def filled(kind):
-    with kind() as made:
-        for bucket in ("photos", "other"):
-            made.s3.create_bucket(Bucket=bucket)
-            made.s3.put_object(Bucket=bucket, Key="k", Body=b"x" * 1000)
-        yield made
-
-
-@pytest.fixture(params=[InPlaceOfMinio, pytest.param(Minio, marks=pytest.mark.long)], ids=["covey", "minio"])
-def store(request):
-    yield from filled(request.param)
-
-
-@pytest.fixture
-def ours():
-    yield from filled(InPlaceOfMinio)
 
 
 def admin(store, words, *more, key=None):
@@ -184,6 +158,47 @@ def test_each_root_has_its_own_users_and_policies(ours):
     for name in ("bob", "second", other["access_key"], ours.key["access_key"]):
         assert failure(ours, f"user add it {name} taken-over") == "XMinioAdminInvalidArgument"
     assert failure(ours, "user remove it bob") == failure(ours, f"user svcacct add it {other['access_key']}") == "XMinioAdminNoSuchUser"
+
+
+def test_a_user_may_be_named_admin(store):
+    key = store.user("admin", "readonly")
+    assert rights(store, key) == rights(store, store.service_account("admin")) == "r-r-"
+    did(store, "user remove it admin")
+    assert (rights(store, key), rights(store, store.key)) == ("----", "rwrw")
+
+
+def test_the_messages_by_which_terraform_sees_that_something_is_gone(store):
+    def message(words):
+        return admin(store, words)[0]["error"]["cause"]["message"]
+
+    assert "group does not exist" in message("admin group info it missing")
+    assert message("admin user svcacct info it missing") == "The specified service account is not found (Specified service account does not exist)"
+
+
+@pytest.mark.parametrize("root_name", ["admin", "renamed"])
+def test_each_key_keeps_its_permissions_after_export_and_apply(ours, tmp_path, root_name):
+    ours.policy("photos", PHOTOS)
+    keys = [ours.key, ours.user("alice", "photos", "readonly"), ours.user("bob"), ours.user("off", "readwrite"),
+            ours.service_account("alice", "--policy", document(ours, READ)), ours.service_account(ours.key["access_key"], "--policy", document(ours, PHOTOS))]
+    for words in ("group add it staff bob", "policy attach it writeonly --group staff", "user disable it off"):
+        did(ours, words)
+    root = json.loads(ours.covey("user", "show", "admin", "--json"))
+    for bucket, principal in (("photos", {"AWS": root["arn"]}), ("other", {"CanonicalUser": ours.s3.list_buckets()["Owner"]["ID"]})):
+        deny = {"Effect": "Deny", "Principal": principal, "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+        ours.s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": [deny]}))
+    keys.append(ours.user("admin", "readonly"))
+    expected = ["-w-w", "rwr-", "-w-w", "----", "r-r-", "-w--", "r-r-"]
+    assert [rights(ours, key) for key in keys] == expected
+    users, file = did(ours, "user list it"), tmp_path / "cluster.toml"
+    text = ours.covey("export", "--secrets", str(tmp_path / "secrets"))
+    file.write_text(re.sub(r'(\[user\.|(?:user|owner|account|minio_root) = ")admin\b', rf"\1{root_name}", text))
+    with FolderNode(tmp_path / "new") as new:
+        ours.url = new.start("--apply", file, env=ours.env).url
+        for bucket in ("photos", "other"):
+            ours.client(ours.key).put_object(Bucket=bucket, Key="k")
+        assert [rights(ours, key) for key in keys] == expected
+        assert sorted(did(ours, "user list it"), key=str) == sorted(users, key=str)
+        assert "nothing to do" in new.covey("apply", str(file))
 
 
 def test_bad_policies_are_refused(ours):

@@ -90,7 +90,7 @@ Task<Result<Inventory>> take_inventory(PartsRef parts, const FileContents& file)
                       parts->core,
                       parts->sources,
                       {},
-                      UserLabels(parts->core.accounts, file.sections.at("user"))};
+                      UserLabels(parts->core.accounts, file, parts->sources.root_key)};
   for (const BucketRef& bucket : buckets) inventory.buckets[bucket->name] = bucket;
   co_return inventory;
 }
@@ -148,7 +148,7 @@ Task<Result<api::FileSteps>> apply_request(PartsRef parts, api::ClusterFile requ
 
 Task<Result<api::ExportedFile>> export_file(PartsRef parts, api::ExportRequest request) {
   FileContents none;
-  none.sections["user"];
+  none.sections["user"], none.sections["key"];
   CO_TRY(Inventory inventory, co_await take_inventory(parts, none));
   api::ExportedFile out{"# A cluster file of Covey, for: covey apply FILE\n"};
   std::map<std::string_view, LiveEntries> live;

@@ -106,12 +106,19 @@ class Planner {
                     entry_title(section.name, name), joined(fields)));
   }
 
+  Doc with_local_ids(const FileField& field, Doc value) const {
+    if (field.type == FieldType::kDocument) return inventory_.users.with_local_ids(value);
+    if (field.type == FieldType::kMap)
+      for (Doc& item : value) item = with_local_ids(field.fields[0], item);
+    return value;
+  }
+
   void merge_field(const FileField& field, const FileEntry& entry, const Doc& preset,
                    PlannedStep& step) {
     Doc& value = step.change.after.at(field.name);
     if (entry.fields.contains(field.name)) {
       if (step.change.is_new || (field.rules & kAtCreation) == 0)
-        value = entry.fields.at(field.name);
+        value = with_local_ids(field, entry.fields.at(field.name));
       return;
     }
     if (!is_resettable(field, step.mark, value) || value == preset) return;

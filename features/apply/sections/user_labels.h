@@ -15,8 +15,9 @@ std::string id_from_name(std::string_view name);
 
 class UserLabels {
  public:
-  // The users of the file keep its labels, and new ones get their ids.
-  UserLabels(Accounts& accounts, const std::map<std::string, FileEntry>& in_file);
+  // The users of the file keep its labels, and new ones get their ids. If the file gives
+  // `root_key` to a user with the id of another cluster, that label means the root.
+  UserLabels(Accounts& accounts, const FileContents& file, const std::string& root_key);
 
   // The users who exist: their names by id.
   const std::map<std::string, std::string>& names() const { return names_; }
@@ -29,6 +30,9 @@ class UserLabels {
   std::string label_of_account(const std::string& account) const;
   // Of a label, or of a number. Empty: it is neither.
   std::string account_named(const std::string& name) const;
+  // A user of the file may exist here under another id, as the root of a new store does. Returns
+  // the policy with the ids and accounts that such users have here.
+  std::string with_local_ids(std::string document) const;
 
   template <class Ids>
   std::set<std::string> labels_of(const Ids& ids) const {
@@ -41,6 +45,7 @@ class UserLabels {
   void add(const std::string& id, const std::string& label);
 
   std::map<std::string, std::string> names_, labels_, ids_, by_account_;
+  std::map<std::string, std::string> local_ids_;  // by the id in the file, where it differs
   std::set<std::string> ambiguous_;
 };
 

@@ -65,8 +65,9 @@ IamRef McCall::find(IamKind kind, std::string_view name) const {
 
 Result<IamRef> McCall::get(IamKind kind, std::string_view name) const {
   if (IamRef row = find(kind, name)) return row;
+  // Terraform's MinIO provider looks for "group does not exist".
   return mc_error(ErrorCode::kNotFound, mc_kind(kind).missing,
-                  fmt::format("There is no {} {}.", mc_kind(kind).word, foreign_name(name)));
+                  fmt::format("The {} does not exist: {}", mc_kind(kind).word, foreign_name(name)));
 }
 
 Result<rows::IamRow> McCall::make(IamKind kind, const std::string& name) const {

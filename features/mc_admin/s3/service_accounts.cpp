@@ -37,8 +37,10 @@ Result<std::string> find_parent(const McCall& mc, const std::string& name) {
 Result<AccessKey> named_service_account(const McCall& mc) {
   std::optional<AccessKey> key = mc.accounts.users().find(mc.param("accessKey"));
   if (key && is_service_account(*key) && key->terms->minio_root == mc.root) return std::move(*key);
-  return mc_error(ErrorCode::kNotFound, "XMinioAdminServiceAccountNotFound",
-                  "There is no service account " + foreign_name(mc.param("accessKey")) + ".");
+  // Terraform's MinIO provider compares the whole message.
+  return mc_error(
+      ErrorCode::kNotFound, "XMinioAdminServiceAccountNotFound",
+      "The specified service account is not found (Specified service account does not exist)");
 }
 
 // Takes over what the request sets. The fields of an update are called "newPolicy" and so on.

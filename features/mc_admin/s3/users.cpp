@@ -22,10 +22,16 @@ Result<IamRef> other_user(const McCall& mc) {
   return user;
 }
 
+// MinIO knows the root only by its access key, so its name here, usually "admin", is free.
 bool is_name_taken(const McCall& mc, const std::string& name) {
-  auto has_it = [&name](const IamRef& user) { return user->name() == name; };
-  return std::ranges::any_of(mc.accounts.iam().list(IamKind::kUser), has_it) ||
-         std::ranges::count(mc.accounts.users().list(), name, &AccessKey::display_name) > 0;
+  auto user_has_it = [&](const IamRef& user) {
+    return user->name() == name && user->id() != mc.root;
+  };
+  auto key_has_it = [&](const AccessKey& key) {
+    return key.display_name == name && key.user_id != mc.root;
+  };
+  return std::ranges::any_of(mc.accounts.iam().list(IamKind::kUser), user_has_it) ||
+         std::ranges::any_of(mc.accounts.users().list(), key_has_it);
 }
 
 }  // namespace
