@@ -187,6 +187,9 @@ void Bootstrapper::greet(uint16_t console_port) const {
       console_port == 0
           ? ""
           : url({parse_listen(config_.listen_console).value_or(s3).host, console_port});
+  // Testcontainers waits for this line. Its releases differ in the stream that they read.
+  if (wanted_.as_minio) fmt::print(stderr, "API: {}\n", url(s3));
+  if (wanted_.as_minio && !wanted_.json) fmt::print("API: {}\n", url(s3));
   if (wanted_.json) {
     fmt::print("{}\n", dump({{"access_key", root_ ? root_->access_key : ""},
                              {"endpoint", url(s3)},

@@ -58,6 +58,9 @@ Status take_settings(const Config& config, const Joining& joining) {
   if (!joining.advertise.empty())
     values.emplace_back("advertise", toml_text_or_list(joining.advertise));
   values.emplace_back("seeds", toml_list(joining.seeds));
+  TRY(const std::string own, read_settings(config.file));
+  std::ranges::move(unset_in(own, read_inherited_settings(joining.settings)),
+                    std::back_inserter(values));
   return change_settings(config.file, values);
 }
 

@@ -71,9 +71,9 @@ std::vector<SettingValue> RoleSettings::values() const {
 
 api::JoinRequest to_api(const Joining& joining) {
   return {
-      joining.secret.hex(),           joining.cluster.hex(),  joining.name,     joining.zone,
-      joined(joining.advertise, ","), joining.seeds,          joining.accepted, joining.role.role,
-      joining.role.cache_dir,         joining.role.cache_size};
+      joining.secret.hex(),           joining.cluster.hex(),   joining.name,     joining.zone,
+      joined(joining.advertise, ","), joining.seeds,           joining.accepted, joining.role.role,
+      joining.role.cache_dir,         joining.role.cache_size, joining.settings};
 }
 
 Result<Joining> joining_from(const api::JoinRequest& request) {
@@ -87,7 +87,8 @@ Result<Joining> joining_from(const api::JoinRequest& request) {
   return Joining{*secret,          *cluster,
                  request.name,     request.zone,
                  advertise,        request.seeds,
-                 request.accepted, {request.role, request.cache_dir, request.cache_size}};
+                 request.accepted, {request.role, request.cache_dir, request.cache_size},
+                 request.settings};
 }
 
 }  // namespace covey

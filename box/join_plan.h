@@ -49,6 +49,7 @@ struct Joining {
   std::vector<std::string> advertise, seeds;
   bool accepted = false;  // the operator agrees that the box's own cluster goes
   RoleSettings role = {};
+  std::string settings = {};  // as in Welcome; those that covey.toml sets stay as they are
 };
 api::JoinRequest to_api(const Joining& joining);
 // Errors: kInvalid.

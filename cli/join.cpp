@@ -120,6 +120,7 @@ Exit join_new_box(const Places& places, SetupOptions options, const Invitation& 
   TRY_STATUS(tell_name(let_in.welcome.name, request));
   options.name = let_in.welcome.name.name;
   options.seeds = seeds_of(invitation, let_in);
+  options.settings = read_inherited_settings(let_in.welcome.settings);
   TRY_STATUS(write_setup(places, options, &let_in.welcome.secret));
   if (options.serve) return serve_and_connect(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
@@ -216,7 +217,8 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
                   options.advertise,
                   seeds_of(invitation, let_in),
                   true,
-                  role};
+                  role,
+                  way == JoinWay::kBack ? "" : welcome.settings};
   if (old.runs) return join_running_node(old, joining);
   TRY_STATUS(join_stopped_box(old.config, joining));
   fmt::print("{}\n", way == JoinWay::kBack

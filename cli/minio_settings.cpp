@@ -38,34 +38,34 @@ Status load_env_file(const std::string& path, Variables& variables) {
 }
 
 struct MinioKeyFile {
-  const char *own_variable, *variable, *older_file_variable, *docker_secret;
+  const char *own_variable, *variable, *older_variable, *docker_secret;
 };
 constexpr MinioKeyFile kMinioKeyFiles[] = {
-    {"COVEY_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY_FILE", "access_key"},
-    {"COVEY_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY_FILE", "secret_key"}};
+    {"COVEY_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY", "access_key"},
+    {"COVEY_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY", "secret_key"}};
 
-Status load_key_file(const MinioKeyFile& key, Variables& variables, bool image_defaults) {
-  if (!variables.get({key.own_variable}).empty()) return {};
+// Returns a message about a file that is named but missing; empty: there is none.
+Result<std::string> load_key_file(const MinioKeyFile& key, Variables& variables,
+                                  bool image_defaults) {
+  if (!variables.get({key.own_variable}).empty()) return std::string();
   const std::string file_variable = std::string(key.variable) + "_FILE";
   const std::string secret = std::string(kDockerSecrets) + key.docker_secret;
   if (image_defaults && variables.get({file_variable}).empty() && may_exist(secret))
     variables.set(file_variable, secret);
-  if (!variables.get({file_variable}).empty())
-    return variables.load_secret(key.variable, file_variable);
-  // Setups that use the newer variable often still name an older file that no longer exists.
-  const std::string older = variables.get({key.older_file_variable});
-  if (!variables.get({key.variable}).empty() && !may_exist(older) &&
-      !may_exist(kDockerSecrets + older))
-    return {};
-  return variables.load_secret(key.variable, key.older_file_variable);
+  std::string missing;
+  for (const std::string& name : {file_variable, std::string(key.older_variable) + "_FILE"}) {
+    const std::string file = variables.get({name});
+    if (file.empty()) continue;
+    if (may_exist(file) || (!file.starts_with('/') && may_exist(kDockerSecrets + file))) {
+      TRY_STATUS(variables.load_secret(key.variable, name));
+      break;
+    }
+    missing = fmt::format("{}: {} does not exist", name, file);
+  }
+  return missing;
 }
 
-}  // namespace
-
-Status load_minio_files(Variables& variables, bool image_defaults) {
-  for (const MinioKeyFile& key : kMinioKeyFiles) {
-    TRY_STATUS(load_key_file(key, variables, image_defaults));
-  }
+Status find_and_load_env_file(Variables& variables, bool image_defaults) {
   const std::string named = variables.get({"MINIO_CONFIG_ENV_FILE"});
   if (named.empty() && !image_defaults) return {};
   // MinIO's image runs in /, and Covey's image in /data.
@@ -77,6 +77,23 @@ Status load_minio_files(Variables& variables, bool image_defaults) {
     return usage_error(missing +
                        ", and no root key is set. Provide the file, or unset the variable");
   fmt::print(stderr, "! {}\n", missing);
+  return {};
+}
+
+}  // namespace
+
+Status load_minio_files(Variables& variables, bool image_defaults) {
+  std::vector<std::pair<MinioKeyFile, std::string>> missing;
+  for (const MinioKeyFile& key : kMinioKeyFiles) {
+    TRY(std::string message, load_key_file(key, variables, image_defaults));
+    if (!message.empty()) missing.emplace_back(key, std::move(message));
+  }
+  TRY_STATUS(find_and_load_env_file(variables, image_defaults));
+  for (const auto& [key, message] : missing) {
+    if (variables.get({key.variable, key.older_variable}).empty())
+      return usage_error(fmt::format("{}. Provide the file, or set {}", message, key.variable));
+    fmt::print(stderr, "! {}\n", message);
+  }
   return {};
 }
 

@@ -22,7 +22,7 @@ constexpr int kSharedSecretWaitS = 120;
 
 struct ServeOptions {
   std::vector<std::string> folders, buckets;
-  std::string address, console_address, certs_dir, cluster_file;
+  std::string address, console_address, certs_dir, config_dir, cluster_file;
   bool as_minio = false;
 };
 
@@ -37,9 +37,16 @@ std::vector<std::filesystem::path> entries_of(const std::filesystem::path& folde
   return entries;
 }
 
+// Whether it has only subfolders and hidden files, such as .gitkeep.
 bool is_empty_folder(const std::filesystem::path& path) {
+  constexpr int kEntriesMax = 1000;
   std::error_code error;
-  return std::filesystem::is_directory(path, error) && std::filesystem::is_empty(path, error);
+  std::filesystem::recursive_directory_iterator at(path, error), end;
+  for (int seen = 0; at != end; at.increment(error)) {
+    const bool is_hidden = at->path().filename().string().starts_with('.');
+    if (++seen > kEntriesMax || (!is_hidden && !at->is_directory(error))) return false;
+  }
+  return !error;
 }
 
 Status check_new_folder(const std::string& folder) {
@@ -100,6 +107,10 @@ Status share_secret(const std::string& shared, const Places& places) {
 Status add_tls_settings(const ServeOptions& options, const Config& config,
                         std::vector<SettingValue>& settings) {
   std::string folder = options.certs_dir;
+  // MinIO of 2025 looks in --config-dir itself, and that of 2023 in its subfolder.
+  for (const std::string& place : {options.config_dir, options.config_dir + "/certs"})
+    if (folder.empty() && !options.config_dir.empty() && may_exist(place + "/public.crt"))
+      folder = place;
   if (folder.empty() && options.as_minio && config.tls_certificate.empty())
     folder = default_minio_certs();
   if (folder.empty()) return {};
@@ -121,6 +132,15 @@ Status add_tls_settings(const ServeOptions& options, const Config& config,
   return {};
 }
 
+// Nodes that join by invitation get these through inherited_settings().
+std::vector<SettingValue> new_store_settings(const ServeOptions& options) {
+  if (!options.as_minio) return {{"any_region", "true"}};
+  return {{"any_region", "true"},
+          {"ignore_acls", "true"},
+          {"any_role", "true"},
+          {"cors_origins", toml_list({"*"})}};
+}
+
 // What the options and the environment ask for at this start.
 Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
                                                   const ServeEnvironment& from,
@@ -137,8 +157,6 @@ Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
   }
   TRY(std::vector<SettingValue> settings, address_settings(config, given));
   settings.insert(settings.end(), from.settings.begin(), from.settings.end());
-  if (given.is_new) settings.emplace_back("any_region", "true");
-  if (given.is_new && options.as_minio) settings.emplace_back("ignore_acls", "true");
   TRY_STATUS(add_tls_settings(options, config, settings));
   return settings;
 }
@@ -151,18 +169,22 @@ Status write_given_settings(const ServeOptions& options, const ServeEnvironment&
   if (!given) return usage_error(given.error().message);
   given->file.clear();  // as for a new store
   TRY(std::vector<SettingValue> settings, wanted_settings(options, from, *given));
-  for (const char* name : {"any_region", "ignore_acls"})
-    if (from.settings_text->find(name) != std::string::npos)
-      std::erase(settings, SettingValue(name, "true"));
-  if (const auto before = load_config(places.config); before && !before->ignore_acls)
-    std::erase(settings, SettingValue("ignore_acls", "true"));  // a default for new stores only
+  TRY(const std::string before, read_settings(places.config));
+  std::vector<SettingValue> defaults = new_store_settings(options);
+  // A store keeps the defaults that it was created with, and gains none but any_region.
+  const std::vector<SettingValue> had = read_inherited_settings(before);
+  std::erase_if(defaults, [&had](const SettingValue& one) {
+    return one.first != "any_region" && std::ranges::count(had, one) == 0;
+  });
+  defaults = unset_in(*from.settings_text, defaults);
+  settings.insert(settings.begin(), defaults.begin(), defaults.end());
   const SetupOptions& node = from.first_start;
   if (!node.name.empty()) settings.emplace_back("name", toml_text(node.name));
   if (!node.zone.empty()) settings.emplace_back("zone", toml_text(node.zone));
   if (!node.seeds.empty()) settings.emplace_back("seeds", toml_list(node.seeds));
   const auto text = with_settings(*from.settings_text + "\n", "COVEY_SETTINGS", settings);
   if (!text) return usage_error(text.error().message);
-  if (read_settings(places.config).value_or("") == *text) return {};
+  if (before == *text) return {};
   return replace_private(places.config, *text);
 }
 
@@ -184,7 +206,9 @@ void close_to_group(const Config& config) {
 Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
                      const Places& places) {
   SetupOptions setup = from.first_start;
-  TRY(setup.settings, wanted_settings(options, from, Config()));
+  setup.settings = new_store_settings(options);
+  TRY(const std::vector<SettingValue> wanted, wanted_settings(options, from, Config()));
+  setup.settings.insert(setup.settings.end(), wanted.begin(), wanted.end());
   TRY_STATUS(check_new_folder(options.folders.front()));
   TRY_STATUS(take_shared_secret(from, places));
   TRY_STATUS(write_setup(places, setup, nullptr));
@@ -218,15 +242,25 @@ Status add_buckets(const ServeOptions& options, ServeEnvironment& from) {
                          "'-', and begins and ends with a letter or digit");
   if (bootstrap.joins && !from.has_peers && !options.buckets.empty())
     return usage_error("give --bucket to the cluster's first node, which has no COVEY_SEEDS");
-  // Scripts for MinIO make a bucket with mkdir.
-  if (options.as_minio)
-    for (const std::filesystem::path& entry : entries_of(options.folders.front()))
-      if (is_empty_folder(entry) && valid_bucket_name(entry.filename().string()))
-        buckets.push_back(entry.filename());
+  if (!options.as_minio) return {};
+  // Scripts for MinIO make a bucket with mkdir. In an existing store, other folders may be Covey's.
+  const std::string& top = options.folders.front();
+  const bool is_new = !is_there(top + "/covey.toml") && !is_there(top + "/meta");
+  for (const std::filesystem::path& entry : entries_of(top))
+    if (valid_bucket_name(entry.filename().string()) &&
+        (is_new ? is_there(entry / ".") : is_empty_folder(entry)))
+      buckets.push_back(entry.filename());
   return {};
 }
 
-Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) {
+Exit serve_folder(const Cli& cli, ServeOptions options, ServeNode serve) {
+  TRY(ServeEnvironment from, read_serve_environment(options.as_minio));
+  // As in MinIO, the variable overrides the command line. But an existing store is never abandoned.
+  if (!from.volumes.empty() &&
+      (options.folders.empty() || !may_exist(options.folders.front() + "/covey.toml")))
+    options.folders = from.volumes;
+  if (options.folders.empty())
+    return usage_error("give a folder, as in `covey server /data`, or set MINIO_VOLUMES");
   const std::string& folder = options.folders.front();
   if (options.folders.size() > 1 || folder.empty() || folder.find("://") != std::string::npos ||
       (folder.find('{') != std::string::npos && folder.find("...") != std::string::npos))
@@ -237,8 +271,13 @@ Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) 
         "which "
         "join with `covey invite` or COVEY_SEEDS");
   if (!cli.config_file.empty()) return usage_error("give a folder or --config, not both");
-  TRY(ServeEnvironment from, read_serve_environment(options.as_minio));
+  from.bootstrap.as_minio = options.as_minio;
   from.bootstrap.minio_default = options.as_minio && from.bootstrap.secret_key.empty();
+  if (from.bootstrap.minio_default && !options.config_dir.empty() &&
+      may_exist(options.config_dir + "/config.json"))
+    return usage_error(
+        "Covey does not read config.json in --config-dir, which may hold the root key: set "
+        "MINIO_ROOT_USER and MINIO_ROOT_PASSWORD");
   TRY_STATUS(add_buckets(options, from));
   // Peers have one command line, and the first of them acts on it.
   if (!from.has_peers || !from.bootstrap.joins) from.bootstrap.cluster_file = options.cluster_file;
@@ -263,7 +302,7 @@ Exit serve_folder(const Cli& cli, const ServeOptions& options, ServeNode serve) 
 }
 
 Exit run_serve(const Cli& cli, const ServeOptions& options, ServeNode serve) {
-  if (!options.folders.empty()) return serve_folder(cli, options, serve);
+  if (options.as_minio || !options.folders.empty()) return serve_folder(cli, options, serve);
   if (!options.buckets.empty() || !options.address.empty() || !options.console_address.empty() ||
       !options.certs_dir.empty())
     return usage_error("these options need a folder, as in: covey serve ./data --bucket photos");
@@ -287,9 +326,10 @@ void add_serve_commands(Command root, ServeNode serve_node) {
     command
         .example(
             as_minio
-                ? "MINIO_ROOT_USER=me MINIO_ROOT_PASSWORD=... covey server /data --console-address "
+                ? "MINIO_ROOT_USER=demo MINIO_ROOT_PASSWORD=... covey server /data "
+                  "--console-address "
                   ":9001"
-                : "COVEY_ACCESS_KEY=me COVEY_SECRET_KEY=... covey serve ./data --bucket photos")
+                : "COVEY_ACCESS_KEY=demo COVEY_SECRET_KEY=... covey serve ./data --bucket photos")
         .json("print the key and the addresses as lines of JSON")
         .option("--apply", options.cluster_file, "apply this cluster file before S3 is served")
         .repeatable("--bucket", options.buckets, "create this bucket if it is missing (repeatable)")
@@ -300,8 +340,11 @@ void add_serve_commands(Command root, ServeNode serve_node) {
     command.option("folder", options.folders,
                    "a folder for settings and data; the first start sets it up");
     if (as_minio)
-      command.required().option("-q,--quiet,--anonymous", root.arguments<bool>(),
-                                "these change nothing");
+      command
+          .option("-C,--config-dir", options.config_dir,
+                  "as --certs-dir; its subfolder certs counts, too")
+          .option("-q,--quiet,--anonymous,--compat,--no-compat", root.arguments<bool>(),
+                  "these change nothing");
   }
 }
 

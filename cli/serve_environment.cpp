@@ -7,6 +7,7 @@
 
 #include "base/core/text.h"
 #include "base/os/interfaces.h"
+#include "base/os/saved_text.h"
 #include "cli/minio_settings.h"
 #include "store/objects/users/key_users.h"
 
@@ -25,6 +26,8 @@ Status read_root_key(Variables& variables, Bootstrap& root) {
   if (root.secret_key.empty())
     return usage_error(
         "the access key needs its secret: set COVEY_SECRET_KEY or MINIO_ROOT_PASSWORD");
+  if (root.access_key.size() < 3)
+    fmt::print(stderr, "! mc refuses an access key with fewer than 3 characters\n");
   const Status good = check_access_key(root.access_key, root.secret_key);
   if (good || root.joins) return {};
   return usage_error("the root key cannot be used: " + good.error().message);
@@ -61,6 +64,16 @@ Status take_peers(const std::vector<std::string>& hosts, ServeEnvironment& all) 
   return {};
 }
 
+// MinIO also takes options before its command, as in `minio --quiet server`.
+void move_server_to_front(std::vector<std::string>& arguments) {
+  for (auto word = arguments.begin(); word != arguments.end(); ++word) {
+    if (*word == "server") std::rotate(arguments.begin(), word, word + 1);
+    if (!arguments.front().starts_with('-') || !word->starts_with('-')) return;
+    const bool takes_value = has_word("-S --certs-dir -C --config-dir --config", *word);
+    if (takes_value && ++word == arguments.end()) return;
+  }
+}
+
 }  // namespace
 
 Result<ServeEnvironment> read_serve_environment(bool as_minio) {
@@ -74,7 +87,7 @@ Result<ServeEnvironment> read_serve_environment(bool as_minio) {
   if (const auto hosts = variables.list("COVEY_PEERS"); !hosts.empty()) {
     TRY_STATUS(take_peers(hosts, all));
   }
-  if (const char* text = std::getenv("COVEY_SETTINGS")) all.settings_text = text;
+  if (const char* text = std::getenv("COVEY_SETTINGS")) all.settings_text = decode_saved_text(text);
   all.bootstrap.buckets = variables.list("COVEY_BUCKET");
   // MinIO does not take these two from its file of variables.
   all.address = variables.get({"MINIO_ADDRESS"});
@@ -91,6 +104,9 @@ Result<ServeEnvironment> read_serve_environment(bool as_minio) {
   const std::vector<std::string> domains = variables.list("MINIO_DOMAIN");
   if (!domains.empty()) all.settings.emplace_back("s3_domain", toml_text(domains.front()));
   if (domains.size() > 1) fmt::print(stderr, "! only the first name of MINIO_DOMAIN is used\n");
+  if (const auto origins = variables.list("MINIO_API_CORS_ALLOW_ORIGIN"); !origins.empty())
+    all.settings.emplace_back("cors_origins", toml_list(origins));
+  if (as_minio) all.volumes = variables.list("MINIO_VOLUMES");
   if (const auto unused = variables.unused("MINIO_"); !unused.empty())
     fmt::print(stderr, "! Covey does not use {}\n", joined(unused));
   return all;
@@ -103,6 +119,7 @@ std::vector<std::string> with_implied_command(std::vector<std::string> arguments
   if (program == "docker-entrypoint.sh" && !arguments.empty() && arguments.front() == "minio")
     arguments.erase(arguments.begin());
   if (program == "server") arguments.insert(arguments.begin(), program);
+  move_server_to_front(arguments);
   if (program != "covey-start") return arguments;
   const std::string folder = Variables().get({"COVEY_DATA"});
   return {"serve", folder.empty() ? "/data" : folder};

@@ -13,7 +13,8 @@ struct ServeEnvironment {
   Bootstrap bootstrap;
   SetupOptions first_start;  // name, zone and seeds
   std::string address, console_address;
-  bool has_peers = false;  // COVEY_PEERS
+  std::vector<std::string> volumes;  // MINIO_VOLUMES
+  bool has_peers = false;            // COVEY_PEERS
   // COVEY_SETTINGS: all of covey.toml that this command does not set itself. nullopt: the file
   // stays.
   std::optional<std::string> settings_text;

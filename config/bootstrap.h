@@ -16,6 +16,7 @@ struct Bootstrap {
   std::vector<std::string> founding_peers;  // as in ClusterOptions
   std::string shared_secret;                // a file that the nodes of a cluster share
   bool json = false;                        // what the node prints is JSON
+  bool as_minio = false;                    // the command is `covey server`
 };
 
 }  // namespace covey

@@ -70,6 +70,8 @@ struct Config {
   std::string region = "us-east-1";
   bool any_region = false;
   bool ignore_acls = false;
+  bool any_role = false;
+  std::vector<std::string> cors_origins;
   std::string s3_domain;             // empty: path style only
   std::string new_buckets = "open";  // "closed": without ACLs, all public access blocked
   bool encrypt_folders = false;      // meta_dir and data_dirs, by the kernel (box/folder_keys.h)
@@ -117,7 +119,7 @@ Result<Config> parse_existing_config(std::string_view text, const std::string& p
 Result<Config> parse_config(std::string_view text, const std::string& path);
 // Errors: kInvalid (`after` has a warning for a setting that differs from `before`).
 Status refuse_new_mistakes(const Config& before, const Config& after);
-// Returns the file's text without parsing it. Errors: kNotFound, kInvalid (too large).
+// Returns the file's text in UTF-8, unparsed. Errors: kNotFound, kInvalid (too large).
 Result<std::string> read_settings(const std::string& path);
 
 // Whether a `kms_url` names the transit engine of Vault or OpenBao; else it names KES.
@@ -143,6 +145,13 @@ Result<std::string> with_settings(std::string text, const std::string& path,
                                   const std::vector<SettingValue>& values);
 // The same with the file itself, which keeps its mode. Errors: kInvalid, kDenied, kIo.
 Status change_settings(const std::string& path, const std::vector<SettingValue>& values);
+// Those of `values` that the text of a settings file does not set.
+std::vector<SettingValue> unset_in(const std::string& text, std::vector<SettingValue> values);
+// The settings that clients expect to be the same on every node, unless they have their defaults.
+// A node that joins inherits them.
+std::vector<SettingValue> inherited_settings(const Config& config);
+// The same from lines of TOML. It skips all other lines, such as settings of a later release.
+std::vector<SettingValue> read_inherited_settings(std::string_view lines);
 // Format a string, or a list of strings, as a TOML value.
 std::string toml_text(const std::string& text);
 std::string toml_list(const std::vector<std::string>& texts);

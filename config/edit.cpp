@@ -16,7 +16,10 @@ namespace {
 size_t offset_of(const std::string& text, const toml::source_position& at) {
   size_t offset = 0;
   for (toml::source_index line = 1; line < at.line; ++line) offset = text.find('\n', offset) + 1;
-  return offset + at.column - 1;
+  // Columns count characters of UTF-8, not bytes.
+  for (toml::source_index column = 1; column < at.column && offset < text.size(); ++column)
+    for (++offset; (text[offset] & 0xc0) == 0x80;) ++offset;
+  return offset;
 }
 
 // In place of what is set, else of the line that shows its default, else at the top.
@@ -42,6 +45,14 @@ Result<std::string> with_settings(std::string text, const std::string& path,
   TRY(Config after, parse_existing_config(text, path));
   TRY_STATUS(refuse_new_mistakes(before, after));
   return text;
+}
+
+std::vector<SettingValue> unset_in(const std::string& text, std::vector<SettingValue> values) {
+  const toml::parse_result parsed = toml::parse(text);
+  std::erase_if(values, [&parsed](const SettingValue& value) {
+    return parsed && parsed.table().contains(value.first);
+  });
+  return values;
 }
 
 Status change_settings(const std::string& path, const std::vector<SettingValue>& values) {

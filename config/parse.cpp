@@ -11,6 +11,7 @@
 #include "base/core/nearest.h"
 #include "base/core/text.h"
 #include "base/os/interfaces.h"
+#include "base/os/saved_text.h"
 #include "config/meant.h"
 #include "config/memory_cap.h"
 #include "config/setting.h"
@@ -315,7 +316,7 @@ Result<std::string> read_settings(const std::string& path) {
   text.resize(static_cast<size_t>(in.gcount()));
   if (text.size() > kConfigBytesMax)
     return fail(ErrorCode::kInvalid, path + " is larger than 256 KiB");
-  return text;
+  return decode_saved_text(text);
 }
 
 Result<Config> load_config(const std::string& path) {

@@ -319,6 +319,15 @@ std::vector<Setting> s3_settings() {
        "As with MinIO, ACL headers on new objects and buckets are ignored, and only a private ACL "
        "can be set. Existing ACLs still apply. `covey server` sets this for a new store.",
        "true or false", boolean(&Config::ignore_acls)},
+      {"any_role", by_default("false"), kRestart,
+       "As with MinIO, AssumeRole for a role that does not exist returns a session with the "
+       "caller's own permissions. `covey server` sets this for a new store.",
+       "true or false", boolean(&Config::any_role)},
+      {"cors_origins", by_default("[]"), kRestart,
+       "Web origins that may use buckets without CORS rules. Each may contain one `*`. `covey "
+       "server` allows all origins for a new store.",
+       "a list of up to 256 origins, like [\"https://app.example.net\"]",
+       texts(&Config::cors_origins, 0, 256, any_path)},
       {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
        "The domain for virtual-host style. Unset: path style only.",
        "a domain, like \"s3.example.net\", for bucket.s3.example.net",

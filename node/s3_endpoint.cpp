@@ -69,6 +69,8 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.health = deps_.health;
   settings.any_region = deps_.config.any_region;
   settings.ignore_acls = deps_.config.ignore_acls;
+  settings.any_role = deps_.config.any_role;
+  settings.cors_origins = deps_.config.cors_origins;
   settings.minio_admin = mc_admin_api_.get();
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";

@@ -225,7 +225,7 @@ void Server::open_cluster() {
   secret_inquiry_ = std::make_unique<SecretInquiry>(secrets_, clock_, gossip_, *known_, *cluster_);
   invitations_ = std::make_unique<Invitations>(
       Invitations::Deps{runtime_, scope_, secrets_, own_meta_, *known_, *cluster_, *witness_,
-                        gossip_, peers_->relay_port(), started_});
+                        gossip_, peers_->relay_port(), started_, inherited_settings(config_)});
 }
 
 Task<Status> Server::open_storage() {

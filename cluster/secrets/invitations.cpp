@@ -79,6 +79,14 @@ Task<void> Invitations::welcome(Address from, Guest guest) {
   Welcome welcome{deps_.secrets.use, layout->cluster,
                   std::move(*name),  deps_.known.seeds_for_others(),
                   rpc_port,          from.host};
+  for (const auto& [setting, value] : deps_.settings) {
+    const std::string line = fmt::format("{}={}\n", setting, value);
+    if (guest.reads_settings && welcome.settings.size() + line.size() <= kWelcomeSettingsBytesMax)
+      welcome.settings += line;
+    else
+      log_warn("{} cannot inherit `{}`: copy that setting to its covey.toml", welcome.name.name,
+               setting);
+  }
   deps_.gossip.gossip().send_unsealed(from, welcome_guest(guest, welcome));
   if (visited_.erase(from) > 0) deps_.known.add_seed(from);
 }

@@ -9,6 +9,7 @@
 #include "cluster/layout/cluster.h"
 #include "cluster/members/gossip_thread.h"
 #include "cluster/members/known_nodes.h"
+#include "config/config.h"
 #include "peer/identity/invitation.h"
 #include "peer/identity/names.h"
 #include "proto/peers.h"
@@ -27,7 +28,8 @@ class Invitations {
     Peers& peers;
     GossipThread& gossip;
     RelayPort& port;
-    TimePoint started;  // of this node
+    TimePoint started;                   // of this node
+    std::vector<SettingValue> settings;  // that a new node inherits
   };
   // Everything outlives it.
   explicit Invitations(Deps deps) : deps_(std::move(deps)), names_(kHeirWaits) {}

@@ -183,7 +183,9 @@ AskVerdict judge_ask(const SecretRing& secrets, std::string_view datagram, WallT
   auto wish = decode_name_request(inside.bytes());
   if (!wish) return refused(Refusal::kForged);
   wish->box = std::move(box);
-  return {Guest{std::move(*wish), std::string(number), std::move(key), inside.u8() == 1}, {}};
+  return {Guest{std::move(*wish), std::string(number), std::move(key), inside.u8() == 1,
+                inside.u8() == 1},
+          {}};
 }
 
 std::string welcome_guest(const Guest& guest, const Welcome& welcome) {
@@ -194,6 +196,7 @@ std::string welcome_guest(const Guest& guest, const Welcome& welcome) {
   writer.bytes(encode(welcome.name));
   put_seeds(writer, welcome.seeds);
   if (guest.reads_ports) writer.u16(welcome.rpc_port), writer.bytes(welcome.seen_host);
+  if (guest.reads_settings) writer.bytes(welcome.settings);
   std::string box(content.size() + crypto_box_SEALBYTES, '\0');
   if (crypto_box_seal(raw(box), raw(content), content.size(), raw(guest.wish.box)) != 0) return {};
   sodium_memzero(content.data(), content.size());
@@ -245,7 +248,7 @@ JoinRequest::JoinRequest(Invitation invitation, NameRequest wish)
   wish.box.clear(), wish.host.clear();  // a node sees for itself
   std::string plain(reinterpret_cast<const char*>(public_key_.data()), public_key_.size());
   Writer(plain).bytes(encode(wish));
-  Writer(plain).u8(1);
+  Writer(plain).u8(1), Writer(plain).u8(1);
   CHECK(plain.size() <= kAskPlainBytes);
   plain.resize(kAskPlainBytes);
   datagram_ = sealed(std::move(datagram_), plain, invitation_.key);
@@ -271,6 +274,7 @@ Result<std::optional<Welcome>> JoinRequest::read(std::string_view datagram) cons
   auto name = decode_given_name(inside.bytes());
   welcome.seeds = get_seeds(inside);
   if (!inside.done()) welcome.rpc_port = inside.u16(), welcome.seen_host = inside.bytes();
+  if (!inside.done()) welcome.settings = inside.bytes();
   if (!inside.done() || !cluster || !name) return std::optional<Welcome>();
   welcome.cluster = *cluster, welcome.name = std::move(*name);
   std::memcpy(welcome.secret.bytes.data(), secret.data(), secret.size());

@@ -6,10 +6,10 @@
 //
 // The new box sends one datagram to the gossip port of a node and gets one back, over UDP or TCP:
 //   ask:     u8 2 | secret id 8 | number 16 | u64 expires (s since 1970) | nonce 24 | sealed
-//            {X25519 key 32, the name it wants (names.h), u8 1: it reads the last two fields of the
-//            welcome, zeros up to 768}
+//            {X25519 key 32, the name it wants (names.h), u8 1: it reads port and host,
+//            u8 1: it reads the settings, zeros up to 768}
 //   welcome: u8 3 | number 16 | nonce 24 | sealed {secret 32, cluster 16, its name (names.h),
-//            seeds, u16 rpc port, the host that asked; boxed to that X25519 key}
+//            seeds, u16 rpc port, the host that asked, settings; boxed to that X25519 key}
 //   refusal: u8 4 | number 16 | u8 reason
 //
 // "Sealed" is XChaCha20-Poly1305 under the token's key; all before the nonce is authenticated. The
@@ -32,7 +32,8 @@ namespace covey {
 
 inline constexpr uint8_t kAskVersion = 2, kWelcomeVersion = 3, kRefusalVersion = 4;
 inline constexpr size_t kInvitationSeedsMax = 8;
-inline constexpr size_t kInvitationSeedBytesMax = 64;  // one address
+inline constexpr size_t kInvitationSeedBytesMax = 64;    // one address
+inline constexpr size_t kWelcomeSettingsBytesMax = 450;  // leaves space for a seed
 
 struct Invitation {
   std::string secret_id;  // of the secret it was made under
@@ -56,6 +57,7 @@ struct Welcome {
   // An earlier release neither sends nor reads these.
   uint16_t rpc_port = 0;
   std::string seen_host = {};
+  std::string settings = {};  // lines of TOML, at most kWelcomeSettingsBytesMax
 };
 
 // ---- the node's side
@@ -64,7 +66,7 @@ struct Welcome {
 struct Guest {
   NameRequest wish;         // `box` is filled in, `host` is not
   std::string number, key;  // of its invitation
-  bool reads_ports = false;
+  bool reads_ports = false, reads_settings = false;
 };
 struct AskVerdict {
   std::optional<Guest> guest;

@@ -107,6 +107,9 @@ Result<std::string> canonical_request(const HttpRequest& request, const Claim& c
       first = false;
       text.append(name == "host" && !host.empty() ? std::string(host) : trimmed(value));
     }
+    // A proxy such as nginx consumes these two headers. Each has only one possible value.
+    if (first && name == "expect") text.append("100-continue");
+    if (first && name == "transfer-encoding") text.append("chunked");
     text.push_back('\n');
     if (!names.empty()) names.push_back(';');
     names.append(name);

@@ -29,6 +29,8 @@ Result<Identity> principal_of(const Session& session, const Users& users, const 
   if (!session.made_with.empty() && (!key || has_ended(*key, now))) return unknown_key();
   if (session.role.empty()) {
     if (!key || key->user_id != session.principal) return unknown_key();
+    // The key has been given a policy since, which the session's policy must not replace.
+    if (session.limited() && key->terms && key->terms->limits) return unknown_key();
     return identity_of(*key);
   }
   const IamRef role = iam.find(IamKind::kRole, session.role.substr(session.role.rfind('/') + 1));

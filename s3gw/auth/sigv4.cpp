@@ -11,6 +11,7 @@
 
 #include "base/core/check.h"
 #include "base/core/ids.h"
+#include "base/core/utc_offset.h"
 #include "store/objects/users/key_terms.h"
 
 namespace covey::sigv4 {
@@ -140,12 +141,15 @@ std::optional<std::string> stamp_of_http_date(std::string_view text) {
 }
 
 std::optional<WallTime> parse_iso8601(std::string_view t) {
-  if (t.size() < 20 || t[4] != '-' || t[7] != '-' || t[10] != 'T' || t[13] != ':' || t[16] != ':' ||
-      t.back() != 'Z') {
+  if (t.size() < 20 || t[4] != '-' || t[7] != '-' || t[10] != 'T' || t[13] != ':' || t[16] != ':')
     return std::nullopt;
-  }
-  return make_time(number(t.substr(0, 4)), number(t.substr(5, 2)), number(t.substr(8, 2)),
-                   number(t.substr(11, 2)), number(t.substr(14, 2)), number(t.substr(17, 2)));
+  const size_t zone = t.find_last_of("Z+-");
+  const auto offset = parse_utc_offset(std::string(t.substr(zone)));
+  const auto local =
+      make_time(number(t.substr(0, 4)), number(t.substr(5, 2)), number(t.substr(8, 2)),
+                number(t.substr(11, 2)), number(t.substr(14, 2)), number(t.substr(17, 2)));
+  if (!local || !offset) return std::nullopt;
+  return WallTime{local->ms - *offset};
 }
 
 std::optional<Credential> parse_credential(std::string_view text) {

@@ -15,6 +15,7 @@ namespace covey {
 namespace {
 
 constexpr uint64_t kSecondsMin = 900, kRoleSecondsMax = 12 * 3600, kChainedSecondsMax = 3600;
+constexpr uint64_t kUserSecondsMax = std::chrono::seconds(kSessionMax).count();
 constexpr size_t kPolicyCharactersMax = 2048, kArnBytesMax = 2048, kPolicyArnsMax = 10;
 constexpr size_t kLimitsBytesMax = 6 * 1024;  // policy and tags: a token has to fit into a URL
 constexpr size_t kExternalIdBytesMax = 1224, kSourceIdentityMax = 256, kWebTokenBytesMax = 20'000;
@@ -205,6 +206,51 @@ Task<Status> give_role(IamCall& call, IamRef role, WantedRole wanted, Session se
   co_return Status();
 }
 
+// ---- sessions without a role
+
+Result<Session> session_of_caller(const IamCall& call) {
+  if (call.who().session)
+    return s3_error(S3Code::kAccessDenied,
+                    "Cannot call " + call.text("Action") + " with session credentials");
+  if (is_disabled(call.call.asker->policies.get()))
+    return s3_error(S3Code::kAccessDenied, "This user is disabled.");
+  if (call.has("SerialNumber") || call.has("TokenCode"))
+    return s3_error(S3Code::kNotImplemented, "Codes of a second factor are not implemented.");
+  Session session;
+  session.principal = call.who().user_id;
+  session.made_with = call.who().access_key;
+  return session;
+}
+
+// AWS's SDKs require a RoleArn, so programs that were written for MinIO send a placeholder.
+Task<Result<bool>> names_no_role(IamCall& call) {
+  const std::string arn = call.text("RoleArn");
+  if (arn.empty()) co_return true;
+  const std::string name = arn.substr(arn.rfind('/') + 1);
+  if (!call.call.gateway.settings().any_role || call.deps.iam.find(IamKind::kRole, name))
+    co_return false;
+  CO_TRY_STATUS(co_await call.deps.users.confirm(call.soon()));
+  co_return !call.deps.iam.find(IamKind::kRole, name);
+}
+
+// MinIO's AssumeRole: the caller's own permissions, narrowed by the session's policy.
+Task<Status> assume_self(IamCall& call) {
+  constexpr uint64_t kMinioSecondsMax = 365 * 24 * 3600;
+  CO_TRY(Session session, session_of_caller(call));
+  const Asker& asker = *call.call.asker;
+  const Decision decision = decide_service(asker, "sts:AssumeRole", "*");
+  if (!decision.allowed() && !decision.policy.empty())
+    co_return may_not(caller_arn(call), "sts:AssumeRole", "*", full_reason(decision));
+  if (asker.limits)
+    co_return s3_error(
+        S3Code::kAccessDenied,
+        "A key with its own policy needs a role. Use another key, or GetSessionToken.");
+  CO_TRY_STATUS(read_limits(call, session));
+  CO_TRY(const uint64_t seconds,
+         call.number("DurationSeconds", kSecondsMin, kMinioSecondsMax, 3600));
+  co_return co_await give(call, std::move(session), std::min(seconds, kUserSecondsMax));
+}
+
 // ---- web identity
 
 tl::unexpected<Error> bad_token(std::string message) {
@@ -276,22 +322,15 @@ Task<Status> get_caller_identity(IamCall& call) {
 }
 
 Task<Status> get_session_token(IamCall& call) {
-  if (call.who().session)
-    co_return s3_error(S3Code::kAccessDenied,
-                       "Cannot call GetSessionToken with session credentials");
-  if (is_disabled(call.call.asker->policies.get()))
-    co_return s3_error(S3Code::kAccessDenied, "This user is disabled.");
-  if (call.has("SerialNumber") || call.has("TokenCode"))
-    co_return s3_error(S3Code::kNotImplemented, "Codes of a second factor are not implemented.");
-  constexpr uint64_t kMost = std::chrono::seconds(kSessionMax).count();
-  CO_TRY(uint64_t seconds, call.number("DurationSeconds", kSecondsMin, kMost, kRoleSecondsMax));
-  Session session;
-  session.principal = call.who().user_id;
-  session.made_with = call.who().access_key;
+  CO_TRY(Session session, session_of_caller(call));
+  CO_TRY(uint64_t seconds,
+         call.number("DurationSeconds", kSecondsMin, kUserSecondsMax, kRoleSecondsMax));
   co_return co_await give(call, std::move(session), seconds);
 }
 
 Task<Status> assume_role(IamCall& call) {
+  CO_TRY(const bool without_role, co_await names_no_role(call));
+  if (without_role) co_return co_await assume_self(call);
   CO_TRY(WantedRole wanted, read_wanted_role(call));
   if (call.has("SerialNumber") || call.has("TokenCode"))
     co_return s3_error(S3Code::kNotImplemented, "Codes of a second factor are not implemented.");

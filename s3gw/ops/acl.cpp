@@ -113,7 +113,9 @@ static Status add_header_grants(Call& call, std::string_view list, unsigned righ
     } else {
       return call.bad_argument("Argument format not recognized", "x-amz-grant", std::string(item));
     }
-    if (acl.size() == kAclGrantsMax) return s3_error(S3Code::kMalformedACLError);
+    if (acl.size() == kAclGrantsMax)
+      return s3_error(S3Code::kMalformedACLError,
+                      "The x-amz-grant headers name too many grantees.");
     acl.push_back(std::move(grant));
   }
   return {};
@@ -166,12 +168,15 @@ Result<std::string> read_new_acl(Call& call) {
 
 static Result<AclGrant> read_grant(Call& call, const XmlNode& node) {
   const XmlNode* grantee = node.child("Grantee");
-  if (node.name != "Grant" || !grantee) return s3_error(S3Code::kMalformedACLError);
+  if (node.name != "Grant" || !grantee)
+    return s3_error(S3Code::kMalformedACLError, "Each Grant needs a Grantee.");
   AclGrant grant;
   std::string_view permission = node.value("Permission");
   for (auto& [name, rights] : kRights)
     if (permission == name) grant.rights = rights;
-  if (grant.rights == 0) return s3_error(S3Code::kMalformedACLError);
+  if (grant.rights == 0)
+    return s3_error(S3Code::kMalformedACLError,
+                    "Permission must be READ, WRITE, READ_ACP, WRITE_ACP or FULL_CONTROL.");
   if (grantee->child("URI")) {
     TRY(grant.grantee, group_of_uri(call, grantee->value("URI")));
   } else if (grantee->child("ID")) {
@@ -179,7 +184,7 @@ static Result<AclGrant> read_grant(Call& call, const XmlNode& node) {
   } else if (grantee->child("EmailAddress")) {
     return no_email();
   } else {
-    return s3_error(S3Code::kMalformedACLError);
+    return s3_error(S3Code::kMalformedACLError, "A Grantee needs an ID or a URI.");
   }
   return grant;
 }
@@ -187,16 +192,21 @@ static Result<AclGrant> read_grant(Call& call, const XmlNode& node) {
 static Result<std::string> read_acl_xml(Call& call, std::string_view body,
                                         const std::string& owner) {
   TRY(XmlNode root, parse_xml(body));
-  TRY_STATUS(check_shape(root, kAclShape));
+  if (root.name == "AccessControlPolicy") {
+    TRY_STATUS(check_shape(root, kAclShape));
+  }
   const XmlNode *list = root.child("AccessControlList"), *given = root.child("Owner");
   if (root.name != "AccessControlPolicy" || !list || !given)
-    return s3_error(S3Code::kMalformedACLError);
+    return s3_error(
+        S3Code::kMalformedACLError,
+        "The document must be an AccessControlPolicy with an Owner and an AccessControlList.");
   // An ACL never hands its bucket or object to another owner.
   if (given->value("ID") != owner)
     return fail(ErrorCode::kDenied, "an ACL cannot change the owner");
   Acl acl;
   for (const XmlNode& node : list->children) {
-    if (acl.size() == kAclGrantsMax) return s3_error(S3Code::kMalformedACLError);
+    if (acl.size() == kAclGrantsMax)
+      return s3_error(S3Code::kMalformedACLError, "AccessControlList has too many Grant elements.");
     TRY(AclGrant grant, read_grant(call, node));
     acl.push_back(std::move(grant));
   }

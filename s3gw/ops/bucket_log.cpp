@@ -8,6 +8,7 @@
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
 #include "s3gw/ops/website.h"
+#include "s3gw/xml/shape.h"
 
 namespace covey {
 namespace {
@@ -25,14 +26,14 @@ constexpr NamedNames kNames[] = {{Names::kUnsaid, "unsaid", {}},
 
 Result<Names> read_names(const XmlNode* format) {
   if (!format) return Names::kUnsaid;
-  if (format->children.size() != 1) return s3_error(S3Code::kMalformedXML);
+  if (format->children.size() != 1)
+    return malformed_xml("TargetObjectKeyFormat needs either SimplePrefix or PartitionedPrefix.");
   const XmlNode& only = format->children.front();
   if (only.name == "SimplePrefix") return Names::kSimple;
-  if (only.name != "PartitionedPrefix") return s3_error(S3Code::kMalformedXML);
   const std::string_view source = only.value("PartitionDateSource");
   if (source.empty() || source == "DeliveryTime") return Names::kByDeliveryTime;
   if (source == "EventTime") return Names::kByEventTime;
-  return s3_error(S3Code::kMalformedXML);
+  return malformed_xml("PartitionDateSource must be DeliveryTime or EventTime.");
 }
 
 // "REST.GET.OBJECT": what was asked for in the words of these logs.
@@ -163,11 +164,10 @@ std::optional<LogTarget> parse_log_target(std::string_view kept) {
 }
 
 Result<std::optional<std::string>> parse_logging(SettingPut&, const XmlNode& root) {
-  if (root.name != "BucketLoggingStatus") return s3_error(S3Code::kMalformedXML);
   const XmlNode* enabled = root.child("LoggingEnabled");
   if (!enabled) return std::optional<std::string>();
   if (enabled->value("TargetBucket").empty() || !enabled->child("TargetPrefix"))
-    return s3_error(S3Code::kMalformedXML);
+    return malformed_xml("LoggingEnabled needs a TargetBucket and a TargetPrefix.");
   if (const XmlNode* grants = enabled->child("TargetGrants"); grants && !grants->children.empty())
     return s3_error(S3Code::kNotImplemented,
                     "TargetGrants is not implemented: allow others to read the logs by a policy of "

@@ -108,7 +108,6 @@ static Task<Status> read_configuration(Call& call, NewBucket& bucket) {
   if (!body) co_return tl::unexpected<Error>(std::move(body).error());
   if (trim_space(*body).empty()) co_return Status();
   CO_TRY(XmlNode root, parse_xml(*body));
-  if (root.name != "CreateBucketConfiguration") co_return s3_error(S3Code::kMalformedXML);
   CO_TRY_STATUS(check_shape(root, kConfigurationShape));
   if (const XmlNode* tags = root.child("Tags"); tags && !tags->children.empty()) {
     CO_TRY(bucket.settings["tagging"], read_bucket_tags(*tags));
@@ -208,6 +207,16 @@ static Task<Status> reset_acl(Call& call, std::optional<std::string> acl) {
   co_return Status();
 }
 
+// Whether an administrator has given the sender the use of another user's bucket. Its policy and
+// ACL do not count: otherwise anybody could claim a name, and receive the uploads meant for it.
+static bool is_assigned_to_sender(const Call& call, BucketState bucket) {
+  if (bucket.owner == call.user()) return false;
+  bucket.policy = {}, bucket.acl = {};
+  Question upload{s3_action("s3:PutObject")};
+  upload.key = "*";
+  return decide(*call.asker, upload, bucket, nullptr).allowed();
+}
+
 ReplyTask create_bucket(Call& call) {
   if (call.who.identity.anonymous) co_return fail(ErrorCode::kDenied, std::string(kUnsigned));
   if (!valid_bucket_name(call.bucket_name)) co_return s3_error(S3Code::kInvalidBucketName);
@@ -222,10 +231,13 @@ ReplyTask create_bucket(Call& call) {
   if (!call.who.identity.create_buckets) {
     // Who may not create buckets still learns that a bucket is theirs already.
     auto existing = co_await call.store().buckets().find(call.bucket_name, call.soon());
-    if (!existing || (*existing)->owner != call.user() || !classic)
+    if (existing && is_assigned_to_sender(call, **existing))
+      co_return s3_error(S3Code::kBucketAlreadyOwnedByYou);
+    if (!existing || (*existing)->owner != call.user())
       co_return s3_error(S3Code::kAccessDenied,
                          "This key may not create buckets: an operator can allow it "
                          "or create the bucket with covey bucket create.");
+    if (!classic) co_return s3_error(S3Code::kBucketAlreadyOwnedByYou);
     co_return reply;
   }
   std::optional<std::string> acl;
@@ -233,6 +245,12 @@ ReplyTask create_bucket(Call& call) {
   auto made = co_await call.store().buckets().create(std::move(bucket), call.soon());
   if (made) co_return reply;
   if (made.is(ErrorCode::kConflict)) co_return s3_error(S3Code::kOperationAborted);
+  // Clients such as rclone create the bucket before an upload, and continue only after this code.
+  if (made.is(ErrorCode::kBucketAlreadyExists)) {
+    auto existing = co_await call.store().buckets().find(call.bucket_name, call.soon());
+    if (existing && is_assigned_to_sender(call, **existing))
+      co_return s3_error(S3Code::kBucketAlreadyOwnedByYou);
+  }
   // In us-east-1, and only there, making one's own bucket again succeeds. At MinIO it fails.
   if (made.is(ErrorCode::kBucketAlreadyOwnedByYou) && classic &&
       !is_from_minio(call.who.identity.terms)) {

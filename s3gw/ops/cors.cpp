@@ -4,6 +4,7 @@
 
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
+#include "s3gw/xml/shape.h"
 #include "store/objects/model/cors.h"
 
 namespace covey {
@@ -20,8 +21,9 @@ size_t stars(std::string_view text) {
 }
 
 Status check_rule(const CorsRule& rule) {
-  if (rule.methods.empty() || rule.origins.empty() || rule.id.size() > kCorsRuleIdMax)
-    return s3_error(S3Code::kMalformedXML);
+  if (rule.methods.empty() || rule.origins.empty())
+    return malformed_xml("Each CORSRule needs an AllowedMethod and an AllowedOrigin.");
+  if (rule.id.size() > kCorsRuleIdMax) return malformed_xml("An ID has at most 255 bytes.");
   for (const std::string& method : rule.methods)
     if (std::find(std::begin(kMethods), std::end(kMethods), method) == std::end(kMethods))
       return s3_error(
@@ -48,7 +50,8 @@ Result<CorsRule> read_cors_rule(const XmlNode& node) {
   CorsRule rule;
   for (const XmlNode& child : node.children) {
     std::string value(trim_space(child.text));
-    if (has_control(value)) return s3_error(S3Code::kMalformedXML);
+    if (has_control(value))
+      return malformed_xml(child.name + " must not contain control characters.");
     if (child.name == "ID") {
       rule.id = std::move(value);
     } else if (child.name == "AllowedMethod") {
@@ -61,9 +64,9 @@ Result<CorsRule> read_cors_rule(const XmlNode& node) {
       rule.exposed.push_back(std::move(value));
     } else if (child.name == "MaxAgeSeconds") {
       rule.max_age_seconds = parse_number(value);
-      if (!rule.max_age_seconds) return s3_error(S3Code::kMalformedXML);
+      if (!rule.max_age_seconds) return malformed_xml("MaxAgeSeconds must be a whole number.");
     } else {
-      return s3_error(S3Code::kMalformedXML);
+      return malformed_xml("The element " + child.name + " is not known in CORSRule.");
     }
   }
   TRY_STATUS(check_rule(rule));
@@ -88,15 +91,25 @@ void allow(const CorsRule& rule, std::string_view origin, HttpResponse& reply) {
   reply.set("Vary", std::string(kVary));
 }
 
+// What the setting cors_origins allows this origin where no bucket has rules. The rule names the
+// origin itself, because browsers refuse `*` for a request with credentials.
+CorsRules default_cors(const Call& call, const std::string& origin) {
+  CorsRules rules(1);
+  CorsRule& rule = rules.front();
+  rule.methods.assign(std::begin(kMethods), std::end(kMethods));
+  rule.origins = call.gateway.settings().cors_origins;
+  if (!find_cors_rule(rules, origin, "GET", {})) return {};
+  rule.origins = {origin}, rule.headers = {"*"};
+  return rules;
+}
+
 }  // namespace
 
 Result<std::optional<std::string>> parse_cors(SettingPut&, const XmlNode& document) {
-  if (document.name != "CORSConfiguration" || document.children.empty() ||
-      document.children.size() > kCorsRulesMax)
-    return s3_error(S3Code::kMalformedXML);
+  if (document.children.empty() || document.children.size() > kCorsRulesMax)
+    return malformed_xml("CORSConfiguration needs 1 to 100 CORSRule elements.");
   CorsRules rules;
   for (const XmlNode& node : document.children) {
-    if (node.name != "CORSRule") return s3_error(S3Code::kMalformedXML);
     TRY(CorsRule rule, read_cors_rule(node));
     rules.push_back(std::move(rule));
   }
@@ -120,6 +133,13 @@ std::string show_cors(std::string_view kept) {
 
 // What a browser asks before it sends what a page wants.
 ReplyTask preflight(Call& call) {
+  if (!call.bucket_name.empty()) {
+    auto found = co_await find_open_bucket(call, call.bucket_name, Freshness::kNow);
+    if (found)
+      call.bucket = OpenBucket(std::move(*found));
+    else if (!found.is(ErrorCode::kNoSuchBucket) || call.gateway.settings().cors_origins.empty())
+      co_return tl::unexpected<Error>(std::move(found).error());
+  }
   const std::string origin = call.header_or_empty("origin");
   const std::string method = call.header_or_empty("access-control-request-method");
   if (origin.empty())
@@ -128,7 +148,8 @@ ReplyTask preflight(Call& call) {
   if (std::find(std::begin(kMethods), std::end(kMethods), method) == std::end(kMethods))
     co_return s3_error(S3Code::kBadRequest, "Invalid Access-Control-Request-Method: " +
                                                 (method.empty() ? "null" : method));
-  const CorsRules& rules = call.bucket->cors;
+  const CorsRules rules =
+      call.bucket && !call.bucket->cors.empty() ? call.bucket->cors : default_cors(call, origin);
   if (rules.empty()) co_return s3_error(S3Code::kAccessForbidden);
   const std::vector<std::string> headers =
       listed(call.header_or_empty("access-control-request-headers"));
@@ -153,14 +174,23 @@ ReplyTask preflight(Call& call) {
 
 Task<void> add_cors_headers(Call& call, HttpResponse& reply) {
   const std::string origin = call.header_or_empty("origin");
-  if (origin.empty() || call.bucket_name.empty() || call.http.method == "OPTIONS") co_return;
-  // As the store knows it by now: the request may have met a newer state than it was opened in.
-  auto found = co_await find_bucket(call, call.bucket_name);
-  BucketRef bucket = found ? std::move(*found) : nullptr;
-  if (!bucket && call.bucket) bucket = call.bucket.state();
-  if (!bucket) co_return;
-  const CorsRule* rule = find_cors_rule(bucket->cors, origin, call.http.method, {});
-  if (rule) allow(*rule, origin, reply);
+  if (origin.empty() || call.http.method == "OPTIONS") co_return;
+  BucketRef bucket = call.bucket ? call.bucket.state() : nullptr;
+  if (!call.bucket_name.empty()) {
+    // As the store knows it by now: the request may have met a newer state than it was opened in.
+    auto found = co_await find_bucket(call, call.bucket_name);
+    if (found) bucket = std::move(*found);
+  }
+  if (bucket && !bucket->cors.empty()) {
+    const CorsRule* rule = find_cors_rule(bucket->cors, origin, call.http.method, {});
+    if (rule) allow(*rule, origin, reply);
+    co_return;
+  }
+  for (CorsRule& rule : default_cors(call, origin)) {
+    rule.exposed = {"Date"};
+    for (const auto& [name, value] : reply.headers) rule.exposed.emplace_back(name);
+    allow(rule, origin, reply);
+  }
 }
 
 }  // namespace covey

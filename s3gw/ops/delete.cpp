@@ -8,6 +8,7 @@
 #include "s3gw/ops/lock.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
+#include "s3gw/xml/shape.h"
 #include "store/objects/versions/version_name.h"
 
 namespace covey {
@@ -72,7 +73,7 @@ struct DeleteItem {
 
 static Result<DeleteItem> read_item(Call& call, const XmlNode& node) {
   const XmlNode* key = node.child("Key");
-  if (!key || key->text.empty()) return s3_error(S3Code::kMalformedXML);
+  if (!key || key->text.empty()) return malformed_xml("Each Object needs a Key.");
   DeleteItem item;
   item.request.key = key->text;
   if (key->text.size() > kObjectKeyBytesMax)
@@ -86,27 +87,28 @@ static Result<DeleteItem> read_item(Call& call, const XmlNode& node) {
     item.request.conditions.if_match.emplace_back(unquote_etag(node.value("ETag")));
   if (node.child("LastModifiedTime")) {
     auto date = parse_date(node.value("LastModifiedTime"));
-    if (!date) return s3_error(S3Code::kMalformedXML);
+    if (!date) return malformed_xml("LastModifiedTime must be a date and time.");
     item.request.conditions.if_match_last_modified = date;
   }
   if (node.child("Size")) {
     auto size = parse_number(node.value("Size"));
-    if (!size) return s3_error(S3Code::kMalformedXML);
+    if (!size) return malformed_xml("Size must be a whole number.");
     item.request.conditions.if_match_size = size;
   }
   return item;
 }
 
 static Result<std::vector<DeleteItem>> read_items(Call& call, const XmlNode& root) {
-  if (root.name != "Delete") return s3_error(S3Code::kMalformedXML);
+  TRY_STATUS(check_shape(root, "Delete(*)"));
   std::vector<DeleteItem> items;
   for (const XmlNode& node : root.children) {
     if (node.name != "Object") continue;
-    if (items.size() == kDeleteObjectsMax) return s3_error(S3Code::kMalformedXML);
+    if (items.size() == kDeleteObjectsMax)
+      return malformed_xml("Delete takes at most 1000 Object elements.");
     TRY(DeleteItem item, read_item(call, node));
     items.push_back(std::move(item));
   }
-  if (items.empty()) return s3_error(S3Code::kMalformedXML);
+  if (items.empty()) return malformed_xml("Delete needs at least one Object.");
   return items;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/core/limits.h"
 #include "s3gw/ops/text.h"
+#include "s3gw/xml/shape.h"
 #include "store/objects/model/digest.h"
 
 namespace covey {
@@ -118,13 +119,13 @@ bool encrypts_always(const Call& call) {
 
 Result<std::optional<std::string>> parse_encryption_rule(SettingPut&, const XmlNode& root) {
   const XmlNode* rule = root.child("Rule");
-  if (root.name != "ServerSideEncryptionConfiguration" || !rule || root.children.size() != 1)
-    return s3_error(S3Code::kMalformedXML);
+  if (!rule || root.children.size() != 1)
+    return malformed_xml("ServerSideEncryptionConfiguration needs exactly one Rule.");
   Encryption encryption;
   encryption.kind = Encryption::Kind::kServer;
   std::string bucket_key = lower(rule->value("BucketKeyEnabled"));
   if (!bucket_key.empty() && bucket_key != "true" && bucket_key != "false")
-    return s3_error(S3Code::kMalformedXML);
+    return malformed_xml("BucketKeyEnabled must be true or false.");
   encryption.bucket_key = bucket_key == "true";
   if (const XmlNode* blocked = rule->child("BlockedEncryptionTypes")) {
     for (const XmlNode& type : blocked->children)
@@ -140,7 +141,8 @@ Result<std::optional<std::string>> parse_encryption_rule(SettingPut&, const XmlN
   if (algorithm == "aws:kms:dsse")
     return s3_error(S3Code::kNotImplemented,
                     "Encryption in two layers (aws:kms:dsse) is not implemented: use aws:kms.");
-  if (algorithm != "AES256" && algorithm != "aws:kms") return s3_error(S3Code::kMalformedXML);
+  if (algorithm != "AES256" && algorithm != "aws:kms")
+    return malformed_xml("SSEAlgorithm must be AES256 or aws:kms.");
   if (algorithm == "AES256" && !key.empty())
     return refuse_headers(
         "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms");

@@ -123,22 +123,23 @@ Task<Status> identify_surely(Call& call) {
 
 // Policies ask for what their documents and forms say: they read these first, then authorize().
 static bool asks_itself(const Route& route) {
-  static constexpr Handler kThese[] = {
-      post_object,           delete_objects, put_object_tagging, put_object_retention,
-      put_object_legal_hold, preflight,      replicate_objects};
+  static constexpr Handler kThese[] = {post_object,           delete_objects,
+                                       put_object_tagging,    put_object_retention,
+                                       put_object_legal_hold, replicate_objects};
   return std::find(std::begin(kThese), std::end(kThese), route.handler) != std::end(kThese);
 }
 
 // The addressed bucket, if the sender may do there what the route says.
 static Task<Status> open_addressed(Call& call) {
   const Route& route = call.route;
+  if (route.handler == preflight) co_return Status();  // the bucket need not exist
   if (route.handler == list_buckets && is_from_minio(call.who.identity.terms))
     co_return Status();  // it asks itself
   if (call.bucket_name.empty()) co_return outcome(decide_alone(*call.asker, *route.action, {}));
   if (route.handler == create_bucket) co_return Status();
   // What concerns the bucket itself must see the last change of it.
   bool listing = route.handler == list_objects || route.handler == list_object_versions;
-  bool of_bucket = (call.key.empty() && !listing) || route.handler == preflight;
+  bool of_bucket = call.key.empty() && !listing;
   Freshness freshness = of_bucket ? Freshness::kNow : Freshness::kCached;
   if (const std::string* version = call.param("versionId"); version && !parse_version(*version)) {
     call.has_old_id = co_await may_have_old_id(call, call.bucket_name, *version);
@@ -391,6 +392,8 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
   if (reply.status >= 400 && request.header("expect")) reply.close = true;
   set_common_headers(reply, call.request_id);
   mark_if_stale(call, reply);
+  // Otherwise a browser would reuse the cached answer to an <img> for a script's request.
+  if (!settings_.cors_origins.empty() && !request.header("origin")) reply.set("Vary", "Origin");
   if (request.header("origin")) co_await add_cors_headers(call, reply);
   if (request.method == "HEAD") without_body(reply);
   if (reply.status == 403 && settings_.watcher) co_await find_closed_bucket(call);

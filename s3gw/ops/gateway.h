@@ -87,8 +87,10 @@ struct GatewaySettings {
   uint16_t console_port = 0;  // on the addresses of S3, for browsers; 0: there is none
   // New buckets take no ACL, and nothing in them can be made public, until their owner says so.
   bool closed_buckets = false;
-  bool ignore_acls = false;      // as the setting
-  bool encrypts_always = false;  // objects are encrypted also where nobody asks for it
+  bool ignore_acls = false;               // as the setting
+  bool any_role = false;                  // likewise
+  std::vector<std::string> cors_origins;  // likewise
+  bool encrypts_always = false;           // objects are encrypted also where nobody asks for it
   // Both outlive the gateway. Null: there are no policies, sessions, roles or other services.
   Accounts* accounts = nullptr;
   ServiceApi* services = nullptr;

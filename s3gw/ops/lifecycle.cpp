@@ -11,6 +11,7 @@
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
+#include "s3gw/xml/shape.h"
 #include "store/objects/model/storage_class.h"
 
 namespace covey {
@@ -24,8 +25,6 @@ constexpr size_t kStoredBytesMax = 256 * kKiB;
 constexpr std::string_view kMinimumSizes[] = {"all_storage_classes_128K",
                                               "varies_by_storage_class"};
 
-tl::unexpected<Error> malformed() { return s3_error(S3Code::kMalformedXML); }
-
 // The element has each of `once` at most one time, and beside them only `lists`.
 Status check_children(const XmlNode& node, std::initializer_list<std::string_view> once,
                       std::initializer_list<std::string_view> lists = {}) {
@@ -33,7 +32,10 @@ Status check_children(const XmlNode& node, std::initializer_list<std::string_vie
   for (const XmlNode& child : node.children) {
     if (std::find(lists.begin(), lists.end(), child.name) != lists.end()) continue;
     const bool known = std::find(once.begin(), once.end(), child.name) != once.end();
-    if (!known || !seen.insert(child.name).second) return malformed();
+    if (!known)
+      return malformed_xml("The element " + child.name + " is not supported in " + node.name + ".");
+    if (!seen.insert(child.name).second)
+      return malformed_xml(node.name + " takes at most one " + child.name + ".");
   }
   return {};
 }
@@ -44,7 +46,9 @@ Result<std::optional<uint64_t>> read_number(const XmlNode& parent, std::string_v
                                             uint64_t most) {
   if (!parent.child(name)) return std::optional<uint64_t>();
   auto number = parse_number(parent.value(name));
-  if (!number || *number > most) return malformed();
+  if (!number || *number > most)
+    return malformed_xml(std::string(name) + " must be a whole number up to " +
+                         std::to_string(most) + ".");
   return number;
 }
 
@@ -55,7 +59,8 @@ Result<std::optional<uint32_t>> read_days(SettingPut& put, const XmlNode& action
   const std::string_view text = action.value(name);
   const bool negative = text.starts_with('-');
   auto number = parse_number(text.substr(negative ? 1 : 0));
-  if (!number || *number > kDaysMax) return malformed();
+  if (!number || *number > kDaysMax)
+    return malformed_xml(std::string(name) + " must be a whole number of days.");
   if ((!negative || *number == 0) && *number >= least) return static_cast<uint32_t>(*number);
   std::string message = "'" + std::string(name);
   if (least == 0)
@@ -71,7 +76,8 @@ Result<std::optional<WallTime>> read_date(SettingPut& put, const XmlNode& action
   std::string text(action.value("Date"));
   constexpr size_t kDateSize = 10;  // 2026-12-31
   auto date = parse_date(text.size() == kDateSize ? text + "T00:00:00Z" : text);
-  if (!date || text.size() < kDateSize || text[4] != '-') return malformed();
+  if (!date || text.size() < kDateSize || text[4] != '-')
+    return malformed_xml("Date must be in ISO 8601, such as 2030-12-31.");
   const size_t zone = text.find_first_of("+-", kDateSize);
   const bool utc =
       zone == std::string::npos || text.find_first_not_of("0:", zone + 1) == std::string::npos;
@@ -85,7 +91,7 @@ Result<std::optional<WallTime>> read_date(SettingPut& put, const XmlNode& action
 Status read_tag(const XmlNode& node, LifecycleFilter& filter) {
   TRY_STATUS(check_children(node, {"Key", "Value"}));
   const XmlNode *key = node.child("Key"), *value = node.child("Value");
-  if (!key || !value) return malformed();
+  if (!key || !value) return malformed_xml("Each Tag needs a Key and a Value.");
   for (const auto& [known, other] : filter.tags)
     if (known == key->text)
       return s3_error(S3Code::kInvalidRequest, "Duplicate Tag Keys are not allowed.");
@@ -113,7 +119,8 @@ Status read_conditions_of(const XmlNode& node, LifecycleFilter& filter) {
 Result<LifecycleFilter> read_filter(const XmlNode& rule) {
   LifecycleFilter filter;
   const XmlNode *node = rule.child("Filter"), *old_prefix = rule.child("Prefix");
-  if (!node == !old_prefix) return malformed();
+  if (!node == !old_prefix)
+    return malformed_xml("Each Rule needs either a Filter, which may be empty, or a Prefix.");
   if (old_prefix) {
     filter.form = LifecycleFilter::Form::kPrefix;
     filter.prefix = old_prefix->text;
@@ -121,12 +128,14 @@ Result<LifecycleFilter> read_filter(const XmlNode& rule) {
     filter.form = LifecycleFilter::Form::kAnd;
     TRY_STATUS(
         check_children(*all, {"Prefix", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}, {"Tag"}));
-    if (node->children.size() != 1 || all->children.empty()) return malformed();
+    if (node->children.size() != 1 || all->children.empty())
+      return malformed_xml("And must contain all conditions of its Filter, and at least one.");
     TRY_STATUS(read_conditions_of(*all, filter));
   } else {
     TRY_STATUS(
         check_children(*node, {"Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}));
-    if (node->children.size() > 1) return malformed();  // several stand in <And>
+    if (node->children.size() > 1)
+      return malformed_xml("Put several conditions of a Filter into an And.");
     TRY_STATUS(read_conditions_of(*node, filter));
   }
   if (filter.prefix && filter.prefix->size() > kObjectKeyBytesMax)
@@ -147,12 +156,15 @@ Status refuse_for_versions(const LifecycleFilter& filter, const std::string& act
 
 Status read_expiration(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"Days", "Date", "ExpiredObjectDeleteMarker"}));
-  if (node.children.size() != 1) return malformed();
+  if (node.children.size() != 1)
+    return malformed_xml(
+        "Expiration needs exactly one of Days, Date and ExpiredObjectDeleteMarker.");
   TRY(rule.expire_days, read_days(put, node, "Days"));
   TRY(rule.expire_date, read_date(put, node));
   if (!node.child("ExpiredObjectDeleteMarker")) return {};
   const std::string_view flag = node.value("ExpiredObjectDeleteMarker");
-  if (flag != "true" && flag != "false") return malformed();
+  if (flag != "true" && flag != "false")
+    return malformed_xml("ExpiredObjectDeleteMarker must be true or false.");
   rule.expire_lone_markers = flag == "true";
   return refuse_for_versions(rule.filter, "ExpiredObjectDeleteMarker");
 }
@@ -173,9 +185,12 @@ Result<uint32_t> read_kept_versions(SettingPut& put, const XmlNode& node,
 
 Status read_past_expiration(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"NoncurrentDays", "NewerNoncurrentVersions"}));
-  TRY(rule.expire_past_days, read_days(put, node, "NoncurrentDays"));
-  if (!rule.expire_past_days) return malformed();
+  if (node.children.empty())
+    return malformed_xml(node.name + " needs NoncurrentDays or NewerNoncurrentVersions.");
   TRY(rule.keep_past, read_kept_versions(put, node, rule));
+  // As in MinIO, a rule may limit only the number of versions. It is stored with 0 days.
+  TRY(const auto days, read_days(put, node, "NoncurrentDays", rule.keep_past > 0 ? 0 : 1));
+  rule.expire_past_days = days.value_or(0);
   return {};
 }
 
@@ -192,8 +207,10 @@ Status read_transition(SettingPut& put, const XmlNode& node, LifecycleRule& rule
   } else {
     TRY(to.date, read_date(put, node));
   }
-  if (to.days.has_value() == to.date.has_value()) return malformed();
-  if (to.storage_class.empty()) return malformed();
+  if (to.days.has_value() == to.date.has_value())
+    return malformed_xml(node.name +
+                         (past ? " needs NoncurrentDays." : " needs either Days or Date."));
+  if (to.storage_class.empty()) return malformed_xml(node.name + " needs a StorageClass.");
   if (!is_storage_class(to.storage_class) || !is_colder(to.storage_class, {}))
     return s3_error(S3Code::kInvalidStorageClass);
   std::vector<LifecycleTransition>& all = past ? rule.past_transitions : rule.transitions;
@@ -208,7 +225,7 @@ Status read_transition(SettingPut& put, const XmlNode& node, LifecycleRule& rule
 Status read_abort(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"DaysAfterInitiation"}));
   TRY(rule.abort_uploads_days, read_days(put, node, "DaysAfterInitiation"));
-  if (!rule.abort_uploads_days) return malformed();
+  if (!rule.abort_uploads_days) return malformed_xml(node.name + " needs DaysAfterInitiation.");
   return refuse_for_versions(rule.filter, node.name);
 }
 
@@ -228,7 +245,7 @@ Status check_times(const LifecycleRule& rule) {
                       "The Expiration action must be later than the Transition action");
   }
   for (const LifecycleTransition& one : rule.past_transitions)
-    if (rule.expire_past_days && *one.days >= *rule.expire_past_days)
+    if (rule.expire_past_days > 0u && *one.days >= *rule.expire_past_days)
       return s3_error(S3Code::kInvalidArgument,
                       "'NoncurrentDays' in the NoncurrentVersionExpiration action must be greater "
                       "than 'NoncurrentDays' in the NoncurrentVersionTransition action");
@@ -245,7 +262,9 @@ Result<LifecycleRule> read_rule(SettingPut& put, const XmlNode& node) {
   if (rule.id.size() > kRuleIdMax)
     return put.bad_argument("ID length should not exceed allowed limit of 255", "ID", rule.id);
   const std::string_view status = node.value("Status");
-  if ((status != "Enabled" && status != "Disabled") || has_control(rule.id)) return malformed();
+  if (status != "Enabled" && status != "Disabled")
+    return malformed_xml("Status must be Enabled or Disabled.");
+  if (has_control(rule.id)) return malformed_xml("ID must not contain control characters.");
   rule.enabled = status == "Enabled";
   TRY(rule.filter, read_filter(node));
   bool acts = false;
@@ -350,7 +369,7 @@ void write_rule(XmlWriter& xml, const LifecycleRule& rule) {
   }
   if (rule.expire_past_days) {
     xml.open("NoncurrentVersionExpiration");
-    write_days(xml, "NoncurrentDays", rule.expire_past_days);
+    if (*rule.expire_past_days > 0) write_days(xml, "NoncurrentDays", rule.expire_past_days);
     write_kept(xml, rule.keep_past);
     xml.close("NoncurrentVersionExpiration");
   }
@@ -369,9 +388,8 @@ Result<std::optional<std::string>> parse_lifecycle(SettingPut& put, const XmlNod
     return s3_error(S3Code::kNotImplemented,
                     "Lifecycle rules need a strong bucket: this one is available, its sites take "
                     "writes while they are cut off from each other.");
-  if (document.name != "LifecycleConfiguration" || document.children.empty() ||
-      document.children.size() > kRulesMax)
-    return malformed();
+  if (document.children.empty() || document.children.size() > kRulesMax)
+    return malformed_xml("LifecycleConfiguration needs 1 to 1000 Rule elements.");
   Lifecycle lifecycle;
   lifecycle.minimum_size = put.minimum_size;
   if (lifecycle.minimum_size.empty()) lifecycle.minimum_size = kMinimumSizes[0];
@@ -380,7 +398,6 @@ Result<std::optional<std::string>> parse_lifecycle(SettingPut& put, const XmlNod
     return put.bad_argument("Invalid transition default minimum object size",
                             std::string(kMinimumSize), lifecycle.minimum_size);
   for (const XmlNode& node : document.children) {
-    if (node.name != "Rule") return malformed();
     TRY(LifecycleRule rule, read_rule(put, node));
     lifecycle.rules.push_back(std::move(rule));
   }

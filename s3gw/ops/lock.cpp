@@ -17,7 +17,8 @@ static constexpr uint64_t kRetentionDaysMax = 36500, kYearsMax = 100;
 static Result<uint32_t> read_period(const XmlNode& node, uint64_t most) {
   std::string_view text = trim_space(node.text);
   auto count = parse_number(text);
-  if (!count && !text.starts_with('-')) return s3_error(S3Code::kMalformedXML);
+  if (!count && !text.starts_with('-'))
+    return malformed_xml(node.name + " must be a whole number.");
   if (!count || *count == 0)
     return s3_error(S3Code::kInvalidRetentionPeriod,
                     "Default retention period must be a positive integer value.");
@@ -26,15 +27,17 @@ static Result<uint32_t> read_period(const XmlNode& node, uint64_t most) {
 }
 
 Result<std::optional<std::string>> parse_object_lock(SettingPut& put, const XmlNode& root) {
-  if (root.name != "ObjectLockConfiguration" || root.value("ObjectLockEnabled") != "Enabled")
-    return s3_error(S3Code::kMalformedXML);
+  if (root.value("ObjectLockEnabled") != "Enabled")
+    return malformed_xml("ObjectLockEnabled must be Enabled.");
   BucketLock lock{.enabled = true};
   if (const XmlNode* rule = root.child("Rule")) {
     const XmlNode* retention = rule->child("DefaultRetention");
-    if (!retention) return s3_error(S3Code::kMalformedXML);
+    if (!retention) return malformed_xml("A Rule needs a DefaultRetention.");
     auto mode = retention_named(retention->value("Mode"));
     const XmlNode *days = retention->child("Days"), *years = retention->child("Years");
-    if (!mode || !days == !years) return s3_error(S3Code::kMalformedXML);
+    if (!mode || !days == !years)
+      return malformed_xml(
+          "DefaultRetention needs a Mode (GOVERNANCE or COMPLIANCE) and either Days or Years.");
     lock.mode = *mode;
     if (days) {
       TRY(lock.days, read_period(*days, kRetentionDaysMax));
@@ -128,7 +131,6 @@ static Task<Result<XmlNode>> read_document(Call& call, std::string_view shape) {
          co_await read_small_body(call.http, call.who, kXmlBodyBytesMax, call.runtime().cpu));
   if (body.empty()) co_return s3_error(S3Code::kMissingRequestBodyError);
   CO_TRY(XmlNode document, parse_xml(body));
-  if (document.name != shape.substr(0, shape.find('('))) co_return s3_error(S3Code::kMalformedXML);
   CO_TRY_STATUS(check_shape(document, shape));
   co_return document;
 }
@@ -163,7 +165,9 @@ ReplyTask put_object_retention(Call& call) {
   if (!document.children.empty()) {  // an empty one ends the retention
     auto mode = retention_named(document.value("Mode"));
     auto until = parse_date(document.value("RetainUntilDate"));
-    if (!mode || !until) co_return s3_error(S3Code::kMalformedXML);
+    if (!mode || !until)
+      co_return malformed_xml(
+          "Retention needs a Mode (GOVERNANCE or COMPLIANCE) and a RetainUntilDate in ISO 8601.");
     CO_TRY_STATUS(check_future(call, *until));
     lock.mode = *mode, lock.until = *until;
   }
@@ -183,7 +187,7 @@ ReplyTask put_object_legal_hold(Call& call) {
   std::string_view status = document.value("Status");
   tell_legal_hold(call, status);
   CO_TRY_STATUS(co_await authorize(call));
-  if (status != "ON" && status != "OFF") co_return s3_error(S3Code::kMalformedXML);
+  if (status != "ON" && status != "OFF") co_return malformed_xml("Status must be ON or OFF.");
   ObjectLock lock;
   lock.legal_hold = status == "ON";
   co_return co_await change_lock(call, std::move(lock));

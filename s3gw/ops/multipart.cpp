@@ -8,6 +8,7 @@
 #include "s3gw/ops/lifecycle.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
+#include "s3gw/xml/shape.h"
 #include "store/objects/model/refusal.h"
 
 namespace covey {
@@ -161,7 +162,8 @@ ReplyTask upload_part(Call& call) {
 static Result<CompletePart> read_part(Call& call, const XmlNode& node) {
   CompletePart part;
   auto number = parse_number(node.value("PartNumber"));
-  if (!number || !node.child("ETag")) return s3_error(S3Code::kMalformedXML);
+  if (!number || !node.child("ETag"))
+    return malformed_xml("Each Part needs a numeric PartNumber and an ETag.");
   if (*number < 1 || *number > kPartNumberMax)
     return call.bad_argument("PartNumber must be >= 1 and <= 10000", "partNumber",
                              std::string(node.value("PartNumber")));
@@ -170,24 +172,26 @@ static Result<CompletePart> read_part(Call& call, const XmlNode& node) {
   for (const XmlNode& child : node.children) {
     if (!child.name.starts_with("Checksum")) continue;
     std::string algorithm = child.name.substr(8);
-    if (!find_checksum_algorithm(algorithm)) return s3_error(S3Code::kMalformedXML);
+    if (!find_checksum_algorithm(algorithm))
+      return malformed_xml(child.name + " is not a known checksum.");
     part.checksum = {algorithm, std::string(trim_space(child.text)), true};
   }
   return part;
 }
 
 static Result<std::vector<CompletePart>> read_parts(Call& call, std::string_view body) {
-  if (body.empty()) return s3_error(S3Code::kMalformedXML);
+  if (body.empty()) return malformed_xml("The body must be a CompleteMultipartUpload document.");
   TRY(XmlNode root, parse_xml(body));
-  if (root.name != "CompleteMultipartUpload") return s3_error(S3Code::kMalformedXML);
+  TRY_STATUS(check_shape(root, "CompleteMultipartUpload(*)"));
   std::vector<CompletePart> parts;
   for (const XmlNode& node : root.children) {
     if (node.name != "Part") continue;
-    if (parts.size() == kPartNumberMax) return s3_error(S3Code::kMalformedXML);
+    if (parts.size() == kPartNumberMax)
+      return malformed_xml("CompleteMultipartUpload takes at most 10000 Part elements.");
     TRY(CompletePart part, read_part(call, node));
     parts.push_back(std::move(part));
   }
-  if (parts.empty()) return s3_error(S3Code::kMalformedXML);
+  if (parts.empty()) return malformed_xml("CompleteMultipartUpload needs at least one Part.");
   return parts;
 }
 

@@ -1,6 +1,7 @@
 // The operations about events. features/events does the work; without it there are no rules.
 #include "base/core/limits.h"
 #include "s3gw/ops/reply.h"
+#include "s3gw/xml/shape.h"
 
 namespace covey {
 
@@ -18,7 +19,7 @@ ReplyTask put_bucket_notification(Call& call) {
          co_await read_small_body(call.http, call.who, kXmlBodyBytesMax, call.runtime().cpu));
   if (body.empty()) co_return s3_error(S3Code::kMissingRequestBodyError);
   CO_TRY(XmlNode document, parse_xml(body));
-  if (document.name != "NotificationConfiguration") co_return s3_error(S3Code::kMalformedXML);
+  CO_TRY_STATUS(check_shape(document, "NotificationConfiguration(*)"));
   if (EventApi* events = call.gateway.settings().events)
     co_return co_await events->put_rules(call, document);
   if (!document.children.empty()) co_return no_events();

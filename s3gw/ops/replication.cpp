@@ -1,6 +1,7 @@
 // The operations about links. features/replication does the work; without it there are no rules.
 #include "base/core/limits.h"
 #include "s3gw/ops/reply.h"
+#include "s3gw/xml/shape.h"
 
 namespace covey {
 
@@ -20,7 +21,7 @@ ReplyTask put_bucket_replication(Call& call) {
   if (!links) co_return no_links();
   if (body.empty()) co_return s3_error(S3Code::kMissingRequestBodyError);
   CO_TRY(XmlNode document, parse_xml(body));
-  if (document.name != "ReplicationConfiguration") co_return s3_error(S3Code::kMalformedXML);
+  CO_TRY_STATUS(check_shape(document, "ReplicationConfiguration(*)"));
   co_return co_await links->put_rules(call, document);
 }
 

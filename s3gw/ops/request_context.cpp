@@ -171,7 +171,7 @@ std::shared_ptr<const PolicySet> policies_of(const Call& call) {
   return both;
 }
 
-// What the session was made with, or the key. A session of a key has no policies of its own.
+// What the session was made with, or the key. find_signer() ensures that only one has policies.
 static std::shared_ptr<const PolicySet> limits_of(const Call& call) {
   const auto& session = call.who.identity.session;
   const Iam* iam = call.gateway.iam();

@@ -216,7 +216,8 @@ static std::span<const Right> rights_for(const Call& call, const Route& route) {
 
 static Result<Route> look_up(Call& call) {
   const std::string& method = call.http.method;
-  if (method == "OPTIONS" && !call.bucket_name.empty()) return kPreflight;
+  const bool has_default_cors = !call.gateway.settings().cors_origins.empty();
+  if (method == "OPTIONS" && (!call.bucket_name.empty() || has_default_cors)) return kPreflight;
   TRY(Asked asked, read_query(call));
   // Reads may have unknown parameters, as on AWS (clients add them to bypass caches). A write with
   // one must not be taken for another operation.

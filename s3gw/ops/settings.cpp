@@ -28,9 +28,8 @@ static tl::unexpected<Error> not_built(std::string what) {
 // Nobody pays anything here; what it asks of requests holds (access.cpp).
 static Kept parse_request_payment(SettingPut&, const XmlNode& root) {
   std::string_view payer = root.value("Payer");
-  if (root.name != "RequestPaymentConfiguration" ||
-      (payer != "BucketOwner" && payer != "Requester"))
-    return s3_error(S3Code::kMalformedXML);
+  if (payer != "BucketOwner" && payer != "Requester")
+    return malformed_xml("Payer must be BucketOwner or Requester.");
   if (payer == "BucketOwner") return std::optional<std::string>();
   return std::optional<std::string>(payer);
 }
@@ -44,8 +43,8 @@ static std::string show_request_payment(std::string_view kept) {
 // Kept and told: there is no faster way in than the one that everybody has.
 static Kept parse_accelerate(SettingPut& put, const XmlNode& root) {
   std::string_view status = root.value("Status");
-  if (root.name != "AccelerateConfiguration" || (status != "Enabled" && status != "Suspended"))
-    return s3_error(S3Code::kMalformedXML);
+  if (status != "Enabled" && status != "Suspended")
+    return malformed_xml("Status must be Enabled or Suspended.");
   if (put.bucket.name.find('.') != std::string::npos)
     return s3_error(S3Code::kInvalidRequest,
                     "S3 Transfer Acceleration is not supported for buckets with periods (.) in "
@@ -74,9 +73,10 @@ Result<std::string> check_ownership(std::string_view name, const Acl& acl,
 
 static Kept parse_ownership(SettingPut& put, const XmlNode& root) {
   const XmlNode* rule = root.child("Rule");
-  if (root.name != "OwnershipControls" || !rule || root.children.size() != 1 ||
-      !ownership_named(rule->value("ObjectOwnership")))
-    return s3_error(S3Code::kMalformedXML);
+  if (!rule || root.children.size() != 1 || !ownership_named(rule->value("ObjectOwnership")))
+    return malformed_xml(
+        "OwnershipControls needs one Rule whose ObjectOwnership is BucketOwnerEnforced, "
+        "BucketOwnerPreferred or ObjectWriter.");
   TRY(std::string kept,
       check_ownership(rule->value("ObjectOwnership"), put.bucket.acl, put.bucket.owner));
   return std::optional(std::move(kept));
@@ -102,12 +102,11 @@ void close_settings(std::map<std::string, std::string>& settings) {
 }
 
 static Kept parse_public_access(SettingPut&, const XmlNode& root) {
-  if (root.name != "PublicAccessBlockConfiguration") return s3_error(S3Code::kMalformedXML);
   PublicAccessBlock block;
   for (auto& [name, member] : kPublicAccess) {
     std::string value = lower(root.value(name));
     if (!value.empty() && value != "true" && value != "false")
-      return s3_error(S3Code::kMalformedXML);
+      return malformed_xml(std::string(name) + " must be true or false.");
     block.*member = value == "true";
   }
   // Set with nothing on is not the same as not set. A comma alone names nothing.
@@ -124,11 +123,10 @@ static std::string show_public_access(std::string_view kept) {
 
 // Once set it can be suspended, never taken back.
 static Kept parse_versioning(SettingPut& put, const XmlNode& root) {
-  if (root.name != "VersioningConfiguration") return s3_error(S3Code::kMalformedXML);
   if (root.value("MfaDelete") == "Enabled") return not_built("MfaDelete");
   const XmlNode* status = root.child("Status");
   if (!status) return s3_error(S3Code::kIllegalVersioningConfigurationException);
-  if (!versioning_named(status->text)) return s3_error(S3Code::kMalformedXML);
+  if (!versioning_named(status->text)) return malformed_xml("Status must be Enabled or Suspended.");
   if (put.bucket.consistency == Consistency::kAvailable)
     return s3_error(S3Code::kNotImplemented,
                     "Versioning needs a strong bucket: this one is available, and keeps what loses "
@@ -155,7 +153,7 @@ static std::string show_versioning(std::string_view kept) {
 
 static Kept parse_tags(SettingPut&, const XmlNode& root) {
   const XmlNode* set = root.child("TagSet");
-  if (root.name != "Tagging" || !set) return s3_error(S3Code::kMalformedXML);
+  if (!set) return malformed_xml("Tagging needs a TagSet.");
   TRY(std::string kept, read_bucket_tags(*set));
   return std::optional(std::move(kept));
 }
@@ -169,7 +167,11 @@ static constexpr BucketSetting kSettings[] = {
      {{}, "AccelerateConfiguration", ""},
      parse_accelerate,
      show_accelerate},
-    {"cors", {}, {S3Code::kNoSuchCORSConfiguration, {}, {}}, parse_cors, show_cors},
+    {"cors",
+     "CORSConfiguration(CORSRule(*))",
+     {S3Code::kNoSuchCORSConfiguration, {}, {}},
+     parse_cors,
+     show_cors},
     {"encryption",
      "ServerSideEncryptionConfiguration(Rule(ApplyServerSideEncryptionByDefault(SSEAlgorithm "
      "KMSMasterKeyID) BucketKeyEnabled BlockedEncryptionTypes(EncryptionType)))",
@@ -183,7 +185,7 @@ static constexpr BucketSetting kSettings[] = {
      nullptr,
      encrypts_always},
     {"lifecycle",
-     {},
+     "LifecycleConfiguration(Rule(*))",
      {S3Code::kNoSuchLifecycleConfiguration, {}, {}},
      parse_lifecycle,
      show_lifecycle,

@@ -15,7 +15,8 @@ static Result<Tags> read_tags(const XmlNode& set, size_t most) {
   Tags tags;
   for (const XmlNode& node : set.children) {
     const XmlNode *key = node.child("Key"), *value = node.child("Value");
-    if (node.name != "Tag" || !key || !value) return s3_error(S3Code::kMalformedXML);
+    if (node.name != "Tag" || !key || !value)
+      return malformed_xml("Each Tag needs a Key and a Value.");
     if (!tags.emplace(key->text, value->text).second)
       return s3_error(S3Code::kInvalidTag, "Cannot provide multiple Tags with the same key");
   }
@@ -27,7 +28,7 @@ Result<Tags> parse_object_tagging(std::string_view body) {
   TRY(XmlNode root, parse_xml(body));
   TRY_STATUS(check_shape(root, "Tagging(TagSet(Tag(Key Value)))"));
   const XmlNode* set = root.child("TagSet");
-  if (root.name != "Tagging" || !set) return s3_error(S3Code::kMalformedXML);
+  if (!set) return malformed_xml("Tagging needs a TagSet.");
   return read_tags(*set, kTagsOfObjectMax);
 }
 

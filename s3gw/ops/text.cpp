@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "base/core/utc_offset.h"
 #include "s3gw/http/header_text.h"
 
 namespace covey {
@@ -72,8 +73,12 @@ std::optional<WallTime> parse_date(std::string_view given) {
   if (std::sscanf(s, "%*3s, %2d %3s %4d %2d:%2d:%2d", &day, month, &year, &hour, &minute,
                   &second) == 6)
     return checked(year, month_of(month), day, hour, minute, second);
-  if (std::sscanf(s, "%4d-%2d-%2dT%2d:%2d:%2d", &year, &number, &day, &hour, &minute, &second) == 6)
-    return checked(year, static_cast<unsigned>(number), day, hour, minute, second);
+  if (std::sscanf(s, "%4d-%2d-%2dT%2d:%2d:%2d", &year, &number, &day, &hour, &minute, &second) ==
+      6) {
+    auto time = checked(year, static_cast<unsigned>(number), day, hour, minute, second);
+    if (time) time->ms -= parse_utc_offset(text.substr(text.find_last_of("+-"))).value_or(0);
+    return time;
+  }
   if (std::sscanf(s, "%*9[a-zA-Z], %2d-%3[a-zA-Z]-%2d %2d:%2d:%2d", &day, month, &year, &hour,
                   &minute, &second) == 6)
     return checked(year + (year < 70 ? 2000 : 1900), month_of(month), day, hour, minute, second);

@@ -7,6 +7,7 @@
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
+#include "s3gw/xml/shape.h"
 
 namespace covey {
 
@@ -14,10 +15,6 @@ static constexpr size_t kRoutingRulesMax = 50;
 static constexpr std::string_view kWebsiteLabel = ".s3-website.";
 
 // ---- the configuration
-
-static tl::unexpected<Error> malformed_website(std::string why) {
-  return s3_error(S3Code::kMalformedXML, std::move(why));
-}
 
 static std::optional<std::string> text_in(const XmlNode& node, std::string_view name) {
   const XmlNode* child = node.child(name);
@@ -43,7 +40,7 @@ static Result<WebsiteRedirect> read_redirect(const XmlNode& node) {
   redirect.key_prefix = text_in(node, "ReplaceKeyPrefixWith");
   redirect.key = text_in(node, "ReplaceKeyWith");
   if (redirect.key_prefix && redirect.key)
-    return malformed_website("You can only define ReplaceKeyPrefix or ReplaceKey but not both.");
+    return malformed_xml("You can only define ReplaceKeyPrefix or ReplaceKey but not both.");
   return redirect;
 }
 
@@ -51,7 +48,7 @@ static Result<WebsiteRule> read_routing_rule(const XmlNode& node) {
   WebsiteRule rule;
   const XmlNode* redirect = node.child("Redirect");
   if (node.name != "RoutingRule" || !redirect || redirect->children.empty())
-    return malformed_website("A routing rule says where it leads.");
+    return malformed_xml("Each RoutingRule needs a Redirect.");
   TRY(rule.redirect, read_redirect(*redirect));
   const XmlNode* condition = node.child("Condition");
   if (!condition) return rule;
@@ -68,16 +65,16 @@ static Result<WebsiteRule> read_routing_rule(const XmlNode& node) {
 
 Result<Website> read_website(SettingPut& put, const XmlNode& root) {
   Website site;
-  if (root.name != "WebsiteConfiguration") return s3_error(S3Code::kMalformedXML);
+  TRY_STATUS(check_shape(root, "WebsiteConfiguration(*)"));
   const XmlNode *all = root.child("RedirectAllRequestsTo"), *index = root.child("IndexDocument"),
                 *error = root.child("ErrorDocument"), *rules = root.child("RoutingRules");
   if (all) {
     if (index || error || rules)
-      return malformed_website(
+      return malformed_xml(
           "RedirectAllRequestsTo cannot be provided in conjunction with other Routing "
           "Rules.");
     TRY(site.all, read_redirect(*all));
-    if (site.all->host.empty()) return s3_error(S3Code::kMalformedXML);
+    if (site.all->host.empty()) return malformed_xml("RedirectAllRequestsTo needs a HostName.");
     return site;
   }
   if (!index)
@@ -91,7 +88,7 @@ Result<Website> read_website(SettingPut& put, const XmlNode& root) {
                             site.index);
   if (error) {
     site.error = error->value("Key");
-    if (site.error.empty()) return s3_error(S3Code::kMalformedXML);
+    if (site.error.empty()) return malformed_xml("ErrorDocument needs a Key.");
   }
   if (!rules) return site;
   for (const XmlNode& node : rules->children) {

@@ -28,10 +28,10 @@ struct Builder {
   XmlNode root;
   std::vector<XmlNode*> path;
   size_t nodes = 0;
-  bool refused = false;
+  const char* refused = nullptr;  // the reason
 
-  void refuse() {
-    refused = true;
+  void refuse(const char* why) {
+    refused = why;
     XML_StopParser(parser, XML_FALSE);
   }
 };
@@ -44,8 +44,8 @@ std::string_view without_prefix(std::string_view name) {
 void on_start(void* user, const XML_Char* name, const XML_Char** attributes) {
   Builder& b = *static_cast<Builder*>(user);
   if (b.refused) return;
-  if (b.path.size() >= kXmlDepthMax) return b.refuse();
-  if (++b.nodes > kXmlNodesMax) return b.refuse();
+  if (b.path.size() >= kXmlDepthMax) return b.refuse("elements are nested too deeply");
+  if (++b.nodes > kXmlNodesMax) return b.refuse("there are too many elements");
   XmlNode* node = &b.root;
   if (!b.path.empty()) node = &b.path.back()->children.emplace_back();
   node->name = without_prefix(name);
@@ -65,11 +65,11 @@ void on_text(void* user, const XML_Char* text, int size) {
 }
 
 void on_doctype(void* user, const XML_Char*, const XML_Char*, const XML_Char*, int) {
-  static_cast<Builder*>(user)->refuse();
+  static_cast<Builder*>(user)->refuse("a DOCTYPE is not allowed");
 }
 
 void on_instruction(void* user, const XML_Char*, const XML_Char*) {
-  static_cast<Builder*>(user)->refuse();
+  static_cast<Builder*>(user)->refuse("processing instructions are not allowed");
 }
 
 struct ParserFree {
@@ -92,7 +92,13 @@ Result<XmlNode> parse_xml(std::string_view body) {
   bool good =
       XML_Parse(parser.get(), body.data(), static_cast<int>(body.size()), 1) == XML_STATUS_OK;
   if (good && !builder.refused) return std::move(builder.root);
-  return s3_error(S3Code::kMalformedXML);
+  constexpr size_t kNameShownMax = 64;
+  std::string place = "line " + std::to_string(XML_GetCurrentLineNumber(parser.get()));
+  if (!builder.path.empty() && builder.path.back()->name.size() <= kNameShownMax)
+    place += ", in " + builder.path.back()->name;
+  const char* why =
+      builder.refused ? builder.refused : XML_ErrorString(XML_GetErrorCode(parser.get()));
+  return s3_error(S3Code::kMalformedXML, "The XML cannot be read at " + place + ": " + why + ".");
 }
 
 }  // namespace covey

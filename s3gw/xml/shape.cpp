@@ -43,8 +43,7 @@ Status refuse(const XmlNode& node, const XmlNode& parent) {
   if (std::find(std::begin(kNotBuilt), std::end(kNotBuilt), node.name) != std::end(kNotBuilt))
     return s3_error(S3Code::kNotImplemented,
                     node.name + " is not implemented by this version of Covey.");
-  return s3_error(S3Code::kMalformedXML,
-                  "The element " + node.name + " is not known in " + parent.name + ".");
+  return malformed_xml("The element " + node.name + " is not known in " + parent.name + ".");
 }
 
 Status check_children(const XmlNode& parent, std::string_view shapes) {
@@ -60,8 +59,15 @@ Status check_children(const XmlNode& parent, std::string_view shapes) {
 }  // namespace
 
 Status check_shape(const XmlNode& root, std::string_view shape) {
-  const auto inside = find_shape(shape, root.name);
-  return inside ? check_children(root, *inside) : Status();
+  if (shape.empty()) return {};
+  std::string_view inside;
+  const std::string name(next_shape(shape, inside));
+  if (root.name != name) return malformed_xml("The root element must be " + name + ".");
+  return check_children(root, inside);
+}
+
+tl::unexpected<Error> malformed_xml(std::string why) {
+  return s3_error(S3Code::kMalformedXML, std::move(why));
 }
 
 }  // namespace covey

@@ -10,8 +10,11 @@
 namespace covey {
 
 // `shape`: the root with what may stand in it, "Tagging(TagSet(Tag(Key Value)))"; "*" is anything.
-// Another root is left to who reads the document. Errors: MalformedXML with the element's name;
+// An empty shape allows every document. Errors: MalformedXML with the element's name;
 // NotImplemented for elements of AWS's that are not built.
 Status check_shape(const XmlNode& root, std::string_view shape);
+
+// MalformedXML. `why` names the element and says what it must be.
+tl::unexpected<Error> malformed_xml(std::string why);
 
 }  // namespace covey

@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "base/core/utc_offset.h"
+
 namespace covey {
 
 struct ConditionTest {
@@ -87,19 +89,10 @@ std::optional<double> read_time(const std::string& text) {
   if (std::sscanf(at, ":%2d%n", &second, &used) == 1) at += used;
   if (*at == '.')
     for (++at; *at >= '0' && *at <= '9';) ++at;  // below a second nothing is compared
-  int zone_hour = 0, zone_minute = 0;
-  const char sign = *at;
-  if (sign == '+' || sign == '-') {
-    if (std::sscanf(at + 1, "%2d:%2d%n", &zone_hour, &zone_minute, &used) != 2) return std::nullopt;
-    at += 1 + used;
-  } else if (sign == 'Z') {
-    ++at;
-  }
-  if (*at != '\0' || hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 ||
-      second > 60)
+  const auto offset = parse_utc_offset(*at == '\0' ? "Z" : at);
+  if (!offset || hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60)
     return std::nullopt;
-  const int zone = (zone_hour * 60 + zone_minute) * (sign == '-' ? -1 : 1);
-  return ms + ((hour * 60 + minute - zone) * 60 + second) * 1000.0;
+  return ms + ((hour * 60 + minute) * 60 + second) * 1000.0 - static_cast<double>(*offset);
 }
 
 bool compares(Compare compare, double given, double wanted) {

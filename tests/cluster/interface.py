@@ -50,6 +50,8 @@ VALUES = {
     "region": ['"us-east-1"', '"garage"'],
     "any_region": ["true", "false"],
     "ignore_acls": ["true", "false"],
+    "any_role": ["true", "false"],
+    "cors_origins": ["[]", '["*"]', '["https://*.example.net"]'],
     "s3_domain": ['"s3.example.net"'],
     "new_buckets": ['"open"', '"closed"'],
     "encrypt_folders": ["true", "false"],

@@ -187,6 +187,31 @@ def test_as_minio(node, tmp_path):
     assert refusal(node.client(region_name="eu-central-1")) == "AuthorizationHeaderMalformed"
 
 
+def test_both_streams_have_the_line_that_testcontainers_waits_for(node):
+    for silenced in (1, 2):
+        node.launch(command=("sh", "-c", f'exec "$0" server "$@" {silenced}>/dev/null', BINARY))
+        wait_until("it says so", lambda: f"API: {node.url}\n" in node.said())
+        assert buckets(node.client()) == []
+        node.stop()
+
+
+def test_minio_volumes_does_not_replace_an_existing_store(node, tmp_path):
+    node.start("--bucket", "photos").stop()
+    node.start(command=(BINARY, "server"), env=ROOT | {"MINIO_VOLUMES": str(tmp_path / "other")})
+    assert buckets(node.client()) == ["photos"]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be"])
+def test_options_change_settings_that_windows_has_saved(node, encoding):
+    node.start("--bucket", "photos").stop()
+    file = Path(node.folder, "covey.toml")
+    file.write_bytes('s3_listen = "127.0.0.1:1"\r\nbroadcast = false\r\ncors_origins = ["https://bücher.example"] # für alle\r\n'.encode(encoding))
+    node.start(env=ROOT | {"MINIO_API_CORS_ALLOW_ORIGIN": "https://books.example"})
+    assert buckets(node.client()) == ["photos"] and '["https://books.example"] # für alle' in file.read_text()
+    file.write_bytes(file.read_text().encode(encoding))
+    assert "photos" in node.covey("bucket", "list")
+
+
 def test_a_browser_is_led_to_the_console(node):
     def get(path, **headers):
         connection = http.client.HTTPConnection(node.address)

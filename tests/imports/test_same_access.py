@@ -6,6 +6,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,7 @@ SECRETS = {"minioadmin": "minioadmin", "variable": "from-a-variable", "file": "f
 VARIABLES = {"MINIO_ROOT_USER": "variable", "MINIO_ROOT_PASSWORD": SECRETS["variable"]}
 ENV_FILE = f'# the root\n\nexport MINIO_ROOT_USER=file\nMINIO_ROOT_PASSWORD="{SECRETS["file"]}"\n'
 NAMES_FILE = {"MINIO_CONFIG_ENV_FILE": "minio.env"}
+MISSING = {"MINIO_ROOT_USER_FILE": "missing", "MINIO_ROOT_PASSWORD_FILE": "missing"}
 DOCKER = {"run/secrets/access_key": "docker\n", "run/secrets/secret_key": SECRETS["docker"] + "\n"}
 # MinIO's image sets these itself.
 MINIO_IMAGE = {"MINIO_ACCESS_KEY_FILE": "access_key", "MINIO_SECRET_KEY_FILE": "secret_key", "MINIO_ROOT_USER_FILE": "access_key",
@@ -35,6 +37,8 @@ class Case:
     files: dict = dataclasses.field(default_factory=dict)
     certs: str = ""
     options: tuple = ()
+    words: str = "server data"
+    minio: str = "minio"
     refusal: str = ""  # Covey does not start, and names this
 
 
@@ -55,6 +59,16 @@ CASES = {
                                        {"a": "file", "s": SECRETS["file"]}),
     "default certificates": Case("https console variable", VARIABLES, certs=".minio/certs"),
     "certs-dir": Case("https console variable", VARIABLES, certs="tls", options=("--certs-dir", "tls")),
+    "config-dir": Case("https console variable", VARIABLES, certs="etc", options=("--config-dir", "etc")),
+    "config-dir of 2023": Case("https console variable", VARIABLES, certs="etc/certs", options=("-C", "etc"), minio="minio-2023-08"),
+    "config.json": Case("http console minioadmin", files={"etc/config.json": "{}"}, options=("-C", "etc"), refusal="config.json"),
+    "options before the command": Case("https console variable", VARIABLES, certs="server", words="--quiet -S server --compat server data"),
+    "volumes": Case("http console variable", VARIABLES | {"MINIO_VOLUMES": "data"}, words="server --compat"),
+    "volumes by env file": Case("http console file", NAMES_FILE, {"minio.env": ENV_FILE + 'MINIO_VOLUMES="data"'}, words="server"),
+    "volumes over the argument": Case("http console variable", VARIABLES | {"MINIO_VOLUMES": "data"}, {"a-file": ""}, words="server a-file"),
+    "missing key files": Case("http console minioadmin", MISSING, refusal="MINIO_ROOT_USER_FILE"),
+    "missing key files beside variables": Case("http console variable", VARIABLES | MISSING),
+    "missing key files beside env file": Case("http console file", NAMES_FILE | MISSING, {"minio.env": ENV_FILE}),
     "no console": Case("http variable", VARIABLES | {"MINIO_BROWSER": "false"}),
     "no console by env file": Case("http file", NAMES_FILE, {"minio.env": ENV_FILE + "MINIO_BROWSER=off\n"}),
     "no root access": Case("http console", VARIABLES | {"MINIO_API_ROOT_ACCESS": "off"}, refusal="MINIO_API_ROOT_ACCESS"),
@@ -114,7 +128,7 @@ def access_to(command, home, case, image=None):
 
     if (home / "run").exists():
         command = [*mounting(home / "run", "/run"), *command]
-    command = [*command, "server", "data", "--address", f"127.0.0.1:{port}", "--console-address", f"127.0.0.1:{port + 301}", *case.options]
+    command = [*command, *case.words.split(), "--address", f"127.0.0.1:{port}", "--console-address", f"127.0.0.1:{port + 301}", *case.options]
     env = {"PATH": os.environ["PATH"], "HOME": str(home)} | (image or {}) | case.env
     with lock, open(home / "log", "w") as log, subprocess.Popen(command, cwd=home, env=env, stdout=log, stderr=log) as store:
         try:
@@ -141,7 +155,7 @@ def access_to(command, home, case, image=None):
 def test_who_gets_access(tmp_path, case, store):
     prepare(tmp_path, case)
     if store == "minio":
-        assert access_to([program("minio")], tmp_path, case, MINIO_IMAGE) == case.access
+        assert access_to([program(case.minio)], tmp_path, case, MINIO_IMAGE) == case.access
     else:
         assert access_to([BINARY], tmp_path, case) == ("" if case.refusal else case.access)
         assert case.refusal in (tmp_path / "log").read_text()
@@ -169,3 +183,4 @@ def test_an_upgrade_removes_the_default_key_and_keeps_the_acls(tmp_path, env):
     assert access_to([release.built(release.named("a058018")["commit"])], tmp_path, case) == "http console minioadmin anonymous"
     assert access_to([BINARY], tmp_path, case) == "http console file anonymous"
     assert "ignore_acls" in (tmp_path / "log").read_text()
+    assert not {"any_role", "cors_origins"} & set(tomllib.loads((tmp_path / "data/covey.toml").read_text()))

@@ -101,7 +101,7 @@ REFUSED = [
     ([rule(Expiration={"Days": 1, "ExpiredObjectDeleteMarker": True})], "MalformedXML", ""),
     ([rule(Filter={"Tag": TAG}, Expiration={"ExpiredObjectDeleteMarker": True})], "InvalidRequest", "cannot be specified with Tags"),
     ([rule(NoncurrentVersionExpiration={"NoncurrentDays": 0})], "InvalidArgument", f"NoncurrentVersionExpiration action {LATER}"),
-    ([rule(NoncurrentVersionExpiration={"NewerNoncurrentVersions": 1})], "MalformedXML", ""),
+    ([rule(NoncurrentVersionExpiration={})], "MalformedXML", "NoncurrentDays or NewerNoncurrentVersions"),
     ([rule(NoncurrentVersionExpiration={"NoncurrentDays": 1, "NewerNoncurrentVersions": 101})], "InvalidArgument", "from 1 to 100"),
     ([rule(Prefix="", NoncurrentVersionExpiration={"NoncurrentDays": 1, "NewerNoncurrentVersions": 1})], "InvalidRequest", "Lifecycle V2"),
     ([rule(AbortIncompleteMultipartUpload={"DaysAfterInitiation": 0})], "InvalidArgument", LATER),
@@ -242,6 +242,8 @@ def test_past_versions_go_and_then_the_marker_before_them(s3, bucket):
     s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
     for size in range(1, 6):
         s3.put_object(Bucket=bucket, Key="a", Body=bytes(size))
+    put_rules(s3, bucket, rule(NoncurrentVersionExpiration={"NewerNoncurrentVersions": 3}))
+    wait_for_versions(s3, bucket, [5, 4, 3, 2], days=0)
     put_rules(s3, bucket, rule(NoncurrentVersionExpiration={"NoncurrentDays": 1, "NewerNoncurrentVersions": 2}))
     wait_for_versions(s3, bucket, [5, 4, 3], days=1)
     put_rules(s3, bucket, rule(Expiration={"Days": 1}))

@@ -27,17 +27,13 @@ constexpr std::string_view kReplicationShape =
     "EncryptionConfiguration(ReplicaKmsKeyID) Metrics(Status EventThreshold(Minutes)) "
     "ReplicationTime(Status Time(Minutes)))))";
 
-tl::unexpected<Error> malformed_rule(std::string why) {
-  return s3_error(S3Code::kMalformedXML, std::move(why));
-}
-
 // A second element of a name would be dropped without a word.
 Status check_no_twins(const XmlNode& parent) {
   std::set<std::string_view> seen;
   for (const XmlNode& child : parent.children) {
     const bool many = child.name == "Rule" || (child.name == "Tag" && parent.name == "And");
     if (!many && !seen.insert(child.name).second)
-      return malformed_rule(fmt::format("{} has one {} at most.", parent.name, child.name));
+      return malformed_xml(fmt::format("{} has one {} at most.", parent.name, child.name));
     TRY_STATUS(check_no_twins(child));
   }
   return {};
@@ -63,7 +59,7 @@ std::string exact_text(const XmlNode& parent, std::string_view name) {
 Result<bool> read_enabled(const XmlNode& node) {
   const std::string_view status = node.value("Status");
   if (status != "Enabled" && status != "Disabled")
-    return malformed_rule(node.name + " needs a Status: Enabled or Disabled.");
+    return malformed_xml(node.name + " needs a Status: Enabled or Disabled.");
   return status == "Enabled";
 }
 
@@ -78,7 +74,7 @@ Result<std::optional<bool>> read_switch(const XmlNode* parent, std::string_view 
 Result<int32_t> read_whole_number(const XmlNode& node) {
   const auto number = parse_number<int32_t>(trim_space(node.text));
   if (number && *number >= 0) return *number;
-  return malformed_rule(node.name + " must be a whole number from 0 to 2147483647.");
+  return malformed_xml(node.name + " must be a whole number from 0 to 2147483647.");
 }
 
 Status read_rule_tags(const XmlNode& parent, LinkRule& rule) {
@@ -97,7 +93,7 @@ Status read_rule_tags(const XmlNode& parent, LinkRule& rule) {
 Status read_rule_filter(const XmlNode& node, LinkRule& rule, rows::ShownRule& shown) {
   const XmlNode* filter = node.child("Filter");
   if (filter && node.child("Prefix"))
-    return malformed_rule("A Rule has a Filter or a Prefix. Put the Prefix into the Filter.");
+    return malformed_xml("A Rule has a Filter or a Prefix. Put the Prefix into the Filter.");
   const XmlNode* all = said(filter, "And");
   const XmlNode& holder = all ? *all : filter ? *filter : node;
   rule.set_prefix(exact_text(holder, "Prefix"));
@@ -111,7 +107,7 @@ Status read_rule_filter(const XmlNode& node, LinkRule& rule, rows::ShownRule& sh
   const int parts =
       !exact_text(*filter, "Prefix").empty() + (said(filter, "Tag") != nullptr) + (all != nullptr);
   if (parts > 1)
-    return malformed_rule("A Filter has one of Prefix, Tag and And. Put several into an And.");
+    return malformed_xml("A Filter has one of Prefix, Tag and And. Put several into an And.");
   if (filter->children.empty()) shown.set_filter(rows::ShownRule::EMPTY);
   if (all && rule.tags_size() + !rule.prefix().empty() < 2) shown.set_filter(rows::ShownRule::AND);
   return {};
@@ -135,7 +131,7 @@ Status read_destination_notes(const XmlNode& node, rows::ShownRule& shown) {
     return s3_error(S3Code::kInvalidArgument, "An Account has at most 128 bytes.");
   if (const XmlNode* owner = said(&node, "AccessControlTranslation")) {
     if (owner->value("Owner") != "Destination")
-      return malformed_rule("The Owner of an AccessControlTranslation must be Destination.");
+      return malformed_xml("The Owner of an AccessControlTranslation must be Destination.");
     shown.set_owner_there(true);
   }
   if (const XmlNode* metrics = said(&node, "Metrics")) {
@@ -146,7 +142,7 @@ Status read_destination_notes(const XmlNode& node, rows::ShownRule& shown) {
 }
 
 Status read_destination(Call& call, const XmlNode* node, LinkRule& rule, rows::ShownRule& shown) {
-  if (!said(node, "Bucket")) return malformed_rule("A Rule needs a Destination with a Bucket.");
+  if (!said(node, "Bucket")) return malformed_xml("A Rule needs a Destination with a Bucket.");
   const std::string arn(node->value("Bucket"));
   const auto named = parse_destination(arn);
   if (!named)
@@ -254,7 +250,7 @@ Result<rows::LinkRules> read_link_rules(Call& call, const XmlNode& document,
       return call.bad_argument("Rule Id must be unique", "ID", rule.id());
   }
   if (ids.empty())
-    return malformed_rule("The configuration needs a Rule. DeleteBucketReplication removes all.");
+    return malformed_xml("The configuration needs a Rule. DeleteBucketReplication removes all.");
   return rules;
 }
 
