@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "admin/sso_api.h"
+#include "base/core/log.h"
 #include "report/json.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/auth/sigv4.h"
@@ -13,17 +14,16 @@ namespace covey {
 namespace {
 
 constexpr std::chrono::milliseconds kSsoSessionLasts = std::chrono::hours(8);
-constexpr int kRedeemingMax = 4;  // strangers must not make the node queue requests without end
 constexpr size_t kSessionNameBytesMax = 64, kSubjectBytesMax = 255;
 constexpr size_t kVerifierBytesMin = 43, kVerifierBytesMax = 128, kSsoCodeBytesMax = 4096;
-constexpr size_t kProviderWordsBytesMax = 200;
+constexpr size_t kProviderWordsBytesMax = 200, kLoggedNamesBytesMax = 2000;
 
 std::string form_value(std::string_view text) { return aws_uri_encode(text, false); }
 
 WebQuestion token_question(const rows::SsoRow& row, const OidcEndpoints& endpoints,
                            const api::SsoCode& code) {
   WebQuestion question;
-  question.url = endpoints.token;
+  question.url = endpoints.token, question.patient = true;
   question.form =
       fmt::format("grant_type=authorization_code&code={}&code_verifier={}&redirect_uri={}",
                   form_value(code.code), code.verifier, form_value(code.redirect_uri));
@@ -57,6 +57,29 @@ std::vector<std::string> granted_to(const Jwt& token, const rows::SsoRow& row) {
     if (groups != token.claims.end() && std::ranges::count(groups->second, group.name()) > 0)
       arns.insert(group.policy_arns().begin(), group.policy_arns().end());
   return {arns.begin(), arns.end()};
+}
+
+// Logs what the operator needs to correct --group or --claim. Returns the text for the user.
+std::string report_refusal(const Jwt& token, const std::string& claim) {
+  const std::string user = session_name_of(token);
+  auto listed = [](const Json& names) {
+    const std::string text = names.dump(-1, ' ', true, Json::error_handler_t::replace);
+    return text.size() > kLoggedNamesBytesMax ? text.substr(0, kLoggedNamesBytesMax) + "..." : text;
+  };
+  if (const auto groups = token.claims.find(claim); groups != token.claims.end()) {
+    log_warn(
+        "single sign-on refused {}: the claim `{}` has {}. To admit one of these groups, add it to "
+        "`covey sso set --group`",
+        user, claim, listed(groups->second));
+    return user + " is in no group that may use this cluster";
+  }
+  Json names = Json::array();
+  for (const auto& one : token.claims) names.push_back(one.first);
+  log_warn(
+      "single sign-on refused {}: the claim `{}` is missing or empty; the provider sent {}. Check "
+      "--claim and --scope of `covey sso set`",
+      user, claim, listed(names));
+  return fmt::format("the provider names no group of {} in the claim `{}`", user, claim);
 }
 
 }  // namespace
@@ -100,7 +123,8 @@ Task<Status> SsoLogin::check_token(SsoTable::Ref row, Jwt token, std::string non
   if (const Status holds = check_token_times(token, core_.clock.wall_now()); !holds)
     co_return wrong("is refused: " + holds.error().message);
   CO_TRY(const bool is_signed, co_await oidc_.has_signed(row->issuer(), token));
-  if (!is_signed) co_return wrong("is not signed by one of its keys, with RS256 to ES512");
+  if (!is_signed)
+    co_return wrong(std::string("is not signed by one of its keys, with ") + kJwtAlgorithms);
   co_return Status();
 }
 
@@ -108,6 +132,7 @@ Task<Status> SsoLogin::check_token(SsoTable::Ref row, Jwt token, std::string non
 Task<Status> SsoLogin::add_userinfo(std::string url, std::string access_token, Jwt& token) {
   WebQuestion question;
   question.url = std::move(url), question.authorization = "Bearer " + access_token;
+  question.patient = true;
   CO_TRY(const WebAnswer answer, co_await web_.ask(std::move(question)));
   const Json info = parse_json(answer.body);
   if (answer.status != 200 || text_of(info, "sub") != token.claim("sub"))
@@ -115,12 +140,12 @@ Task<Status> SsoLogin::add_userinfo(std::string url, std::string access_token, J
                    fmt::format("the provider's userinfo endpoint answers {} without this user as "
                                "JSON",
                                answer.status));
-  for (const auto& [name, value] : info.items()) {
-    if (name.ends_with("_verified") && value == false) token.claims[name] = {"false"};
-    if (token.claims.contains(name) || value.is_object()) continue;
-    for (const Json& one : value)  // of a string: itself
-      if (one.is_string()) token.claims[name].push_back(one.get<std::string>());
-  }
+  Jwt more;
+  more.claims = read_claims(answer.body);
+  for (const auto& [name, values] : more.claims)
+    if (!token.claims.contains(name) ||
+        (name.ends_with("_verified") && more.claim(name) == "false"))
+      token.claims[name] = values;
   co_return Status();
 }
 
@@ -154,7 +179,7 @@ Task<Result<api::SsoSession>> SsoLogin::finish(api::SsoCode request) {
       !is_word(request.verifier, "-._~", kVerifierBytesMax))
     co_return fail(ErrorCode::kInvalid, "the code or the verifier is missing or malformed");
   CO_TRY(const Provider provider, co_await find_provider());
-  if (redeeming_ >= kRedeemingMax)
+  if (redeeming_ >= kSignInsMax)
     co_return fail(ErrorCode::kOverloaded, "too many people sign in at once: try again");
   ++redeeming_;
   auto redeemed = co_await redeem(provider, std::move(request));
@@ -175,12 +200,8 @@ Task<Result<api::SsoSession>> SsoLogin::finish(api::SsoCode request) {
     co_return fail(ErrorCode::kConflict, "single sign-on was changed just now: try again");
   Session session{role->id(), role->path().substr(1) + role->name(), session_name_of(token)};
   session.granted_arns = granted_to(token, *provider.row);
-  if (const std::string claim = sso_claim(*provider.row); session.granted_arns.empty())
-    co_return fail(ErrorCode::kDenied,
-                   token.claims.contains(claim)
-                       ? session.name + " is in no group that may use this cluster"
-                       : fmt::format("the provider names no group of {} in the claim `{}`",
-                                     session.name, claim));
+  if (session.granted_arns.empty())
+    co_return fail(ErrorCode::kDenied, report_refusal(token, sso_claim(*provider.row)));
   session.subject = session.source_identity = token.claim("sub");
   session.issued = core_.clock.wall_now();
   session.ends = {session.issued.ms + kSsoSessionLasts.count()};

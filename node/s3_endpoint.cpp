@@ -40,9 +40,8 @@ UserSyncDeps user_sync_deps(const S3Endpoint::Deps& deps) {
 
 S3Endpoint::S3Endpoint(Deps deps)
     : deps_(std::move(deps)),
-      web_(std::make_unique<WebFetch>()),
-      oidc_(std::make_unique<OidcKeys>(deps_.loop,
-                                       [this](std::string url) { return web_->get(url); })),
+      web_(std::make_unique<WebFetch>(kSignInsMax + 1)),  // one more for the keys of issuers
+      oidc_(std::make_unique<OidcKeys>(deps_.loop, std::bind_front(&WebFetch::get, web_.get()))),
       iam_api_(make_iam_api(IamDeps{
           deps_.storage.accounts().users(), deps_.storage.accounts().policies(),
           deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),

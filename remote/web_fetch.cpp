@@ -10,7 +10,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kThreads = 2;
 constexpr size_t kSecretFileBytesMax = 64 << 10;
 constexpr size_t kPemBytesMax = 1 << 20;
 constexpr Duration kStepWithin = std::chrono::seconds(3);  // connecting, and each wait for more
@@ -32,6 +31,8 @@ Result<HttpOptions> options_for(const WebQuestion& question) {
                       .connect_within = kStepWithin,
                       .stall = kStepWithin,
                       .total_within = kFetchWithin};
+  if (question.patient)
+    options.connect_within = options.stall = options.total_within = kPatientFetchWithin;
   if (!question.url.starts_with("https://")) return options;
   if (!question.ca.empty()) options.ca = pem_of(question.ca);
   if (!question.ca.empty() && options.ca.empty())
@@ -47,10 +48,10 @@ Result<HttpOptions> options_for(const WebQuestion& question) {
 
 Result<WebAnswer> ask_now(const WebQuestion& question) {
   const std::string& url = question.url;
-  HttpCall call{.origin = url.substr(0, url.find('/', url.find("://") + 3))};
+  HttpCall call{.origin = url.substr(0, url.find_first_of("/?", url.find("://") + 3))};
   for (const unsigned char c : url.substr(call.origin.size()))
     call.target += c > ' ' && c <= '~' ? std::string(1, char(c)) : fmt::format("%{:02X}", c);
-  if (call.target.empty()) call.target = "/";
+  if (!call.target.starts_with('/')) call.target = "/" + call.target;
   call.headers = {{"User-Agent", "Covey"}, {"Accept", "*/*"}};
   if (const bool is_form = !question.form.empty(); is_form || !question.json.empty()) {
     call.method = "POST";
@@ -72,15 +73,15 @@ Result<WebAnswer> ask_now(const WebQuestion& question) {
 
 }  // namespace
 
-WebFetch::WebFetch() : pool_("web", kThreads) {}
+WebFetch::WebFetch(size_t threads) : pool_("web", threads) {}
 
 Task<Result<WebAnswer>> WebFetch::ask(WebQuestion question) {
   return pool_.run([question = std::move(question)] { return ask_now(question); });
 }
 
-Task<Result<std::string>> WebFetch::get(std::string url) {
+Task<Result<std::string>> WebFetch::get(std::string url, bool patient) {
   WebQuestion question;
-  question.url = url;
+  question.url = url, question.patient = patient;
   auto answer = co_await ask(std::move(question));
   if (!answer) co_return fail(ErrorCode::kUnavailable, url + ": " + answer.error().message);
   if (answer->status != 200)

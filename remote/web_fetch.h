@@ -19,6 +19,7 @@ struct WebQuestion {
   std::string secret_header, secret_file;
   std::string certificate, key;  // PEM files by which the server knows us; empty: it does not
   std::string ca;                // a PEM file of whom we trust; empty: the system's
+  bool patient = false;          // as for Fetch (s3gw/iam/oidc.h)
 };
 struct WebAnswer {
   int status = 0;
@@ -28,14 +29,15 @@ struct WebAnswer {
 
 class WebFetch {
  public:
-  WebFetch();
+  // `threads`: how many requests run at a time.
+  explicit WebFetch(size_t threads = 2);
 
-  // Any answer, within kFetchWithin and not above kFetchBytesMax (s3gw/iam/oidc.h). Follows no
+  // Any answer, within the time and size limits of a Fetch (s3gw/iam/oidc.h). Follows no
   // redirection. Errors: kUnavailable, kInvalid (a file cannot be used); both say why. Loop thread
   // only.
   Task<Result<WebAnswer>> ask(WebQuestion question);
   // The body of a 200. Errors: kUnavailable, which says what was asked and why it failed.
-  Task<Result<std::string>> get(std::string url);
+  Task<Result<std::string>> get(std::string url, bool patient);
 
  private:
   UvPool pool_;

@@ -6,6 +6,7 @@
 #include <openssl/ecdsa.h>
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
+#include <openssl/rsa.h>
 #include <sodium.h>
 
 #include <algorithm>
@@ -20,6 +21,8 @@ using nlohmann::json;
 
 constexpr size_t kJwtBytesMax = 20'000;  // AWS's limit
 constexpr size_t kKeysMax = 100;
+constexpr size_t kClaimPathBytesMax = 256;
+constexpr int kClaimDepthMax = 8;
 constexpr size_t kRsaBytesMin = 256, kRsaBytesMax = 1024;
 constexpr std::string_view kTagsClaim = "https://aws.amazon.com/tags";
 constexpr double kTimeMax = 1e12;  // seconds
@@ -28,12 +31,14 @@ constexpr double kTimeMax = 1e12;  // seconds
 struct Curve {
   WebKey::Kind kind;
   std::string_view name, openssl_name, algorithm;
-  const EVP_MD* (*digest)();
-  size_t bytes;  // of each half of a point and of a signature
+  const EVP_MD* (*digest)();  // nullptr: EdDSA, which has its own
+  size_t bytes;               // of each half of a point and of a signature
 };
 constexpr Curve kCurves[] = {{WebKey::Kind::kP256, "P-256", "prime256v1", "ES256", EVP_sha256, 32},
                              {WebKey::Kind::kP384, "P-384", "secp384r1", "ES384", EVP_sha384, 48},
-                             {WebKey::Kind::kP521, "P-521", "secp521r1", "ES512", EVP_sha512, 66}};
+                             {WebKey::Kind::kP521, "P-521", "secp521r1", "ES512", EVP_sha512, 66},
+                             {WebKey::Kind::kEd25519, "Ed25519", "ED25519", "EdDSA", nullptr, 32},
+                             {WebKey::Kind::kEd448, "Ed448", "ED448", "EdDSA", nullptr, 57}};
 
 template <class Is>
 const Curve* find_curve(Is is) {
@@ -44,13 +49,18 @@ const Curve* curve_of(WebKey::Kind kind) {
   return find_curve([kind](const Curve& curve) { return curve.kind == kind; });
 }
 
-// nullptr: a key of this kind signs nothing by that algorithm.
-const EVP_MD* digest_for(std::string_view algorithm, WebKey::Kind kind) {
-  if (const Curve* curve = curve_of(kind))
-    return curve->algorithm == algorithm ? curve->digest() : nullptr;
-  if (algorithm == "RS256") return EVP_sha256();
-  if (algorithm == "RS384") return EVP_sha384();
-  return algorithm == "RS512" ? EVP_sha512() : nullptr;
+// nullopt: a key of this kind signs nothing by that algorithm.
+std::optional<const EVP_MD*> digest_for(std::string_view algorithm, WebKey::Kind kind) {
+  if (const Curve* curve = curve_of(kind)) {
+    if (!curve->digest && (algorithm == curve->algorithm || algorithm == curve->name))
+      return nullptr;
+    if (curve->digest && algorithm == curve->algorithm) return curve->digest();
+    return std::nullopt;
+  }
+  if (algorithm == "RS256" || algorithm == "PS256") return EVP_sha256();
+  if (algorithm == "RS384" || algorithm == "PS384") return EVP_sha384();
+  if (algorithm == "RS512" || algorithm == "PS512") return EVP_sha512();
+  return std::nullopt;
 }
 
 tl::unexpected<Error> wrong_token(std::string message) {
@@ -95,6 +105,29 @@ std::vector<std::string> values_of(const json& claim) {
   return values;
 }
 
+void add_claim(const std::string& path, const json& value, int depth, JwtClaims& claims) {
+  if (path.size() > kClaimPathBytesMax || depth > kClaimDepthMax) return;
+  if (auto text = plain_claim(value)) claims[path].push_back(std::move(*text));
+  if (value.is_array())
+    for (const json& one : value) add_claim(path, one, depth + 1, claims);
+  if (!value.is_object()) return;
+  for (const auto& [name, member] : value.items()) {
+    if (member.is_object() || member == true) claims[path].push_back(name);
+    add_claim(std::string(path).append(".").append(name), member, depth + 1, claims);
+  }
+}
+
+JwtClaims flatten_claims(const json& object) {
+  JwtClaims claims;
+  for (const auto& [name, value] : object.items()) add_claim(name, value, 0, claims);
+  // A claim with a dot in its name takes precedence over a path of the same spelling.
+  for (const auto& [name, value] : object.items()) {
+    if (value.empty()) claims.erase(name);
+    if (auto values = values_of(value); !values.empty()) claims[name] = std::move(values);
+  }
+  return claims;
+}
+
 // Times may have fractions.
 std::optional<int64_t> time_of(const json& claims, const char* name) {
   const auto it = claims.find(name);
@@ -109,15 +142,16 @@ std::optional<WebKey> read_web_key(const json& given) {
   const std::string kind = json_text(given, "kty"), use = json_text(given, "use");
   if (!use.empty() && use != "sig") return std::nullopt;
   const std::string name = json_text(given, "crv");
-  const Curve* curve =
-      kind == "EC" ? find_curve([&](const Curve& one) { return one.name == name; }) : nullptr;
+  const Curve* curve = find_curve(
+      [&](const Curve& one) { return one.name == name && kind == (one.digest ? "EC" : "OKP"); });
   if (!curve && kind != "RSA") return std::nullopt;
   const auto one = decode(json_text(given, curve ? "x" : "n")),
              two = decode(json_text(given, curve ? "y" : "e"));
   if (!one || !two) return std::nullopt;
-  const bool good = curve ? one->size() == curve->bytes && two->size() == curve->bytes
-                          : one->size() >= kRsaBytesMin && one->size() <= kRsaBytesMax &&
-                                !two->empty() && two->size() <= 8;
+  const bool good =
+      curve ? one->size() == curve->bytes && (!curve->digest || two->size() == curve->bytes)
+            : one->size() >= kRsaBytesMin && one->size() <= kRsaBytesMax && !two->empty() &&
+                  two->size() <= 8;
   if (!good) return std::nullopt;
   return WebKey{json_text(given, "kid"), curve ? curve->kind : WebKey::Kind::kRsa, *one, *two};
 }
@@ -158,10 +192,13 @@ Own<BIGNUM> number(std::string_view raw) {
 
 // Null: it is no key, such as a point that is not on the curve.
 Own<EVP_PKEY> to_openssl(const WebKey& key) {
+  const Curve* curve = curve_of(key.kind);
+  if (curve && !curve->digest)
+    return Own<EVP_PKEY>(EVP_PKEY_new_raw_public_key_ex(nullptr, curve->openssl_name.data(),
+                                                        nullptr, octets(key.one), key.one.size()));
   Own<OSSL_PARAM_BLD> build(OSSL_PARAM_BLD_new());
   const Own<BIGNUM> one = number(key.one), two = number(key.two);
   const std::string point = "\x04" + key.one + key.two;
-  const Curve* curve = curve_of(key.kind);
   bool good = build && one && two;
   if (good && !curve) {
     good = OSSL_PARAM_BLD_push_BN(build.get(), OSSL_PKEY_PARAM_RSA_N, one.get()) == 1 &&
@@ -199,7 +236,17 @@ std::string to_der(const std::string& signature, size_t half) {
   return der;
 }
 
+bool use_pss(EVP_PKEY_CTX* context) {
+  return EVP_PKEY_CTX_set_rsa_padding(context, RSA_PKCS1_PSS_PADDING) == 1 &&
+         EVP_PKEY_CTX_set_rsa_pss_saltlen(context, RSA_PSS_SALTLEN_AUTO) == 1;
+}
+
 }  // namespace
+
+JwtClaims read_claims(std::string_view document) {
+  const json object = json::parse(document, nullptr, false);
+  return object.is_object() ? flatten_claims(object) : JwtClaims();
+}
 
 std::string Jwt::claim(const std::string& name) const {
   const auto it = claims.find(name);
@@ -230,8 +277,7 @@ Result<Jwt> read_jwt(std::string_view token) {
   read.key_id = json_text(*header, "kid");
   read.signed_part = token.substr(0, second);
   read.signature = std::move(*signature);
-  for (const auto& [name, value] : claims->items())
-    if (auto values = values_of(value); !values.empty()) read.claims[name] = std::move(values);
+  read.claims = flatten_claims(*claims);
   read.expires_s = time_of(*claims, "exp");
   read.not_before_s = time_of(*claims, "nbf");
   read.issued_s = time_of(*claims, "iat");
@@ -249,20 +295,22 @@ Result<std::vector<WebKey>> read_web_keys(std::string_view document) {
     if (keys.size() == kKeysMax) break;
     if (auto key = read_web_key(one)) keys.push_back(std::move(*key));
   }
-  if (keys.empty())
-    return wrong_token("the key set has no key for RS256 to RS512 or ES256 to ES512");
+  if (keys.empty()) return wrong_token(std::string("the key set has no key for ") + kJwtAlgorithms);
   return keys;
 }
 
 bool is_signed_by(const Jwt& token, const WebKey& key) {
-  const EVP_MD* digest = digest_for(token.algorithm, key.kind);
+  const auto digest = digest_for(token.algorithm, key.kind);
   if (!digest) return false;
   const Curve* curve = curve_of(key.kind);
-  const std::string signature = curve ? to_der(token.signature, curve->bytes) : token.signature;
+  const std::string signature =
+      curve && curve->digest ? to_der(token.signature, curve->bytes) : token.signature;
   const Own<EVP_PKEY> public_key = to_openssl(key);
   const Own<EVP_MD_CTX> context(EVP_MD_CTX_new());
+  EVP_PKEY_CTX* options = nullptr;  // owned by `context`
   return !signature.empty() && public_key && context &&
-         EVP_DigestVerifyInit(context.get(), nullptr, digest, nullptr, public_key.get()) == 1 &&
+         EVP_DigestVerifyInit(context.get(), &options, *digest, nullptr, public_key.get()) == 1 &&
+         (!token.algorithm.starts_with("PS") || use_pss(options)) &&
          EVP_DigestVerify(context.get(), octets(signature), signature.size(),
                           octets(token.signed_part), token.signed_part.size()) == 1;
 }

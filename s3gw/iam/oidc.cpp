@@ -17,10 +17,16 @@ constexpr Duration kPause = std::chrono::seconds(2);  // between attempts
 constexpr size_t kUrlBytesMax = 255;
 constexpr int64_t kClockSkewS = 60;  // between the issuer's clock and ours
 
+// Unlike an issuer's URL, it may have a query. With a user name, "localhost" would not be the host.
+bool is_endpoint_url(std::string_view url) {
+  const std::string_view origin = url.substr(0, url.find_first_of("/?", url.find("//") + 2));
+  return is_private_url(origin) && origin.find('@') == origin.npos;
+}
+
 OidcEndpoints endpoints_in(const nlohmann::json& document) {
   auto url = [&document](const char* name) {
     const std::string text = json_text(document, name);
-    return is_private_url(text) ? text : std::string();
+    return is_endpoint_url(text) ? text : std::string();
   };
   OidcEndpoints found{url("authorization_endpoint"), url("token_endpoint"),
                       url("userinfo_endpoint")};
@@ -71,22 +77,23 @@ OidcKeys::IssuerRef OidcKeys::issuer(const std::string& name) {
   return known;
 }
 
-Task<Result<std::vector<WebKey>>> OidcKeys::fetch_keys(std::string name) {
+Task<Result<std::vector<WebKey>>> OidcKeys::fetch_keys(std::string name, bool patient) {
   std::string place = name;
   while (place.ends_with('/')) place.pop_back();
-  CO_TRY(std::string text, co_await fetch_(place + "/.well-known/openid-configuration"));
+  CO_TRY(std::string text, co_await fetch_(place + "/.well-known/openid-configuration", patient));
   const nlohmann::json found = nlohmann::json::parse(text, nullptr, false);
   const std::string said = json_text(found, "issuer");
   if (!said.empty() && said != name)
     co_return fail(ErrorCode::kInvalid, "its discovery document is of another issuer, " + said);
   issuer(name)->endpoints = endpoints_in(found);
   std::string keys_url = json_text(found, "jwks_uri");
-  CO_TRY_STATUS(check_issuer_url(keys_url));
-  CO_TRY(text, co_await fetch_(std::move(keys_url)));
+  if (!is_endpoint_url(keys_url))
+    co_return fail(ErrorCode::kInvalid, "its discovery document has no jwks_uri with https");
+  CO_TRY(text, co_await fetch_(std::move(keys_url), patient));
   co_return read_web_keys(text);
 }
 
-Task<void> OidcKeys::refresh(std::string name) {
+Task<void> OidcKeys::refresh(std::string name, bool patient) {
   const IssuerRef known = issuer(name);
   if (const std::shared_ptr<Event> under_way = known->over) {
     co_await under_way->wait();
@@ -95,7 +102,7 @@ Task<void> OidcKeys::refresh(std::string name) {
   if (known->ever_tried && clock_.now() - known->tried < kPause) co_return;
   const auto over = std::make_shared<Event>();
   known->over = over;
-  auto keys = co_await fetch_keys(name);
+  auto keys = co_await fetch_keys(name, patient);
   known->ever_tried = true;
   known->tried = clock_.now();
   known->why = keys ? "" : to_string(keys.error());
@@ -111,9 +118,10 @@ Task<void> OidcKeys::refresh(std::string name) {
 
 Task<Result<bool>> OidcKeys::has_signed(std::string name, Jwt token) {
   const IssuerRef known = issuer(name);
-  const bool fresh = !known->keys.empty() && clock_.now() - known->fetched < kFresh;
-  if (fresh && any_signed(known->keys, token)) co_return true;
-  co_await refresh(name);
+  const Duration age = clock_.now() - known->fetched;
+  const bool is_signed = age < kUsable && any_signed(known->keys, token);
+  if (is_signed && age < kFresh) co_return true;
+  co_await refresh(name, !is_signed);
   if (known->keys.empty() || clock_.now() - known->fetched >= kUsable)
     co_return fail(ErrorCode::kUnavailable,
                    "the keys of " + name + " could not be fetched: " + known->why);
@@ -122,7 +130,8 @@ Task<Result<bool>> OidcKeys::has_signed(std::string name, Jwt token) {
 
 Task<Result<OidcEndpoints>> OidcKeys::endpoints(std::string name) {
   const IssuerRef known = issuer(name);
-  if (known->keys.empty() || clock_.now() - known->fetched >= kFresh) co_await refresh(name);
+  if (known->keys.empty() || clock_.now() - known->fetched >= kFresh)
+    co_await refresh(name, known->keys.empty());
   if (known->keys.empty()) co_return fail(ErrorCode::kUnavailable, known->why);
   co_return known->endpoints;
 }

@@ -20,11 +20,14 @@
 
 namespace covey {
 
-// The answer to a GET. It ends by itself, within `kFetchWithin`, and has no more than
-// `kFetchBytesMax`.
-using Fetch = std::function<Task<Result<std::string>>(std::string url)>;
+// The answer to a GET, of at most `kFetchBytesMax`. It ends by itself: within `kPatientFetchWithin`
+// if it is `patient`, else within `kFetchWithin`.
+using Fetch = std::function<Task<Result<std::string>>(std::string url, bool patient)>;
 inline constexpr Duration kFetchWithin = std::chrono::seconds(5);
+inline constexpr Duration kPatientFetchWithin = std::chrono::seconds(20);
 inline constexpr size_t kFetchBytesMax = 256 * 1024;
+// Sign-ins that wait for the provider at a time: strangers must not fill a queue.
+inline constexpr int kSignInsMax = 4;
 
 // Keys that came over a plain connection could be anybody's: only this box itself is asked so.
 // Errors: kInvalid.
@@ -61,8 +64,9 @@ class OidcKeys {
   };
   using IssuerRef = std::shared_ptr<Issuer>;
   IssuerRef issuer(const std::string& name);
-  Task<void> refresh(std::string name);
-  Task<Result<std::vector<WebKey>>> fetch_keys(std::string name);
+  // `patient`: the caller cannot fall back on what is known already.
+  Task<void> refresh(std::string name, bool patient);
+  Task<Result<std::vector<WebKey>>> fetch_keys(std::string name, bool patient);
 
   Clock& clock_;
   Fetch fetch_;

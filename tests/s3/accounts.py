@@ -11,7 +11,7 @@ import uuid
 import boto3
 from botocore.config import Config
 from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
+from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, padding, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
 from conftest import ADMIN, ENDPOINTS, MAIN, REGION, make_client
@@ -72,6 +72,7 @@ def number(value, size=None):
 
 # What each is made of, its name in a key set, and the bytes of each of its two numbers.
 CURVES = {"ES256": (ec.SECP256R1, "P-256", 32), "ES384": (ec.SECP384R1, "P-384", 48), "ES512": (ec.SECP521R1, "P-521", 66)}
+EDWARDS = {"EdDSA": (ed25519.Ed25519PrivateKey, "Ed25519"), "Ed448": (ed448.Ed448PrivateKey, "Ed448")}
 
 
 class Issuer:
@@ -106,7 +107,10 @@ class Issuer:
 
     def new_key(self, algorithm):
         """The next tokens are signed by it; the others are forgotten."""
-        key = ec.generate_private_key(CURVES[algorithm][0]()) if algorithm in CURVES else rsa.generate_private_key(65537, 2048)
+        if algorithm in EDWARDS:
+            key = EDWARDS[algorithm][0].generate()
+        else:
+            key = ec.generate_private_key(CURVES[algorithm][0]()) if algorithm in CURVES else rsa.generate_private_key(65537, 2048)
         self.keys = {uuid.uuid4().hex[:8]: (algorithm, key)}
 
     def discovery(self):
@@ -115,6 +119,9 @@ class Issuer:
     def key_set(self):
         keys = []
         for name, (algorithm, key) in self.keys.items():
+            if algorithm in EDWARDS:
+                keys.append({"kty": "OKP", "crv": EDWARDS[algorithm][1], "kid": name, "x": b64url(key.public_key().public_bytes_raw())})
+                continue
             public = key.public_key().public_numbers()
             if algorithm not in CURVES:
                 keys.append({"kty": "RSA", "kid": name, "use": "sig", "n": number(public.n), "e": number(public.e)})
@@ -131,10 +138,13 @@ class Issuer:
         full = {claim: value for claim, value in full.items() if value is not None}
         head = {"alg": algorithm, "kid": name, "typ": "JWT"} | (header or {})
         text = ".".join(b64url(json.dumps(part).encode()) for part in (head, full))
+        if algorithm in EDWARDS:
+            return f"{text}.{b64url(key.sign(text.encode()))}"
         digest = getattr(hashes, f"SHA{algorithm[2:]}")()
         if algorithm in CURVES:
             size = CURVES[algorithm][2]
             signature = b"".join(half.to_bytes(size, "big") for half in decode_dss_signature(key.sign(text.encode(), ec.ECDSA(digest))))
         else:
-            signature = key.sign(text.encode(), padding.PKCS1v15(), digest)
+            scheme = padding.PSS(padding.MGF1(digest), digest.digest_size) if algorithm.startswith("PS") else padding.PKCS1v15()
+            signature = key.sign(text.encode(), scheme, digest)
         return f"{text}.{b64url(signature)}"

@@ -282,7 +282,29 @@ def by_token(issuer, made, **claims):
     return nobody.assume_role_with_web_identity(RoleArn=made["Arn"], RoleSessionName="web", WebIdentityToken=issuer.token(**claims))
 
 
-@pytest.mark.parametrize("algorithm", ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512"])
+@pytest.mark.parametrize(("algorithm", "claimed"), [("PS256", "RS256"), ("RS256", "PS256"), ("EdDSA", "Ed448"), ("EdDSA", "none")])
+def test_a_signature_holds_only_for_its_algorithm_and_its_claims(iam, issuer, algorithm, claimed):
+    issuer.new_key(algorithm)
+    with role(iam, trust({"Federated": issuer.arn}, "sts:AssumeRoleWithWebIdentity", StringEquals={f"{issuer.host}:sub": "job"})) as made:
+        by_token(issuer, made)
+        changed = issuer.token().rpartition(".")[0] + "." + issuer.token(sub="other").rpartition(".")[2]
+        for token in (issuer.token({"alg": claimed}), changed):
+            with fails("InvalidIdentityToken", 400):
+                client("sts", ("", "")).assume_role_with_web_identity(RoleArn=made["Arn"], RoleSessionName="web", WebIdentityToken=token)
+
+
+def test_a_trust_policy_sees_nested_claims(iam, issuer):
+    condition = {"ForAnyValue:StringEquals": {f"{issuer.host}:realm.roles": "backup"}}
+    with role(iam, trust({"Federated": issuer.arn}, "sts:AssumeRoleWithWebIdentity", **condition)) as made:
+        for roles in (["other", "backup"], {"backup": {"1": "org"}}, [{"backup": {}}], {"backup": True}):
+            by_token(issuer, made, realm={"roles": roles})
+        for claims in ({"realm": {"roles": {"backup": False}}}, {"realm": {"roles": {"other": {"1": "backup"}}}},
+                       {"realm": {"roles": "backup", "roles_verified": False}}, {"realm": {"roles": "backup"}, "realm.roles": []}):
+            with fails("AccessDenied", 403):
+                by_token(issuer, made, **claims)
+
+
+@pytest.mark.parametrize("algorithm", ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512", "EdDSA", "Ed448"])
 def test_web_identity(iam, issuer, bucket, algorithm):
     issuer.new_key(algorithm)
     let = trust({"Federated": issuer.arn}, "sts:AssumeRoleWithWebIdentity",
