@@ -12,6 +12,7 @@
 #include "admin/audit.h"
 #include "admin/routes.h"
 #include "base/os/socket_path.h"
+#include "box/admin_socket.h"
 #include "box/folders.h"
 #include "box/service.h"
 #include "peer/identity/private_file.h"
@@ -64,7 +65,7 @@ static Error refusal_of(int status, std::string_view body) {
 }
 
 static Result<std::string> send_call(const Config& config, HttpCall call, int within_s) {
-  const SocketPath path(config.admin_socket());
+  const SocketPath path(find_admin_socket(config));
   if (path.name().size() >= sizeof(sockaddr_un::sun_path))  // its folder cannot be opened
     return fail(ErrorCode::kUnavailable, why_no_node(config, errno), kNoNode);
   ClientConnection node({.unix_socket = path.name(),

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "box/admin_socket.h"
 #include "cli/commands.h"
 #include "cli/minio_settings.h"
 #include "cli/print.h"
@@ -13,6 +14,8 @@
 #include "cli/serve_environment.h"
 #include "cluster/members/member_file.h"
 #include "peer/identity/private_file.h"
+#include "peer/identity/sealed_secrets.h"
+#include "peer/identity/secrets.h"
 #include "s3gw/ops/names.h"
 
 namespace covey {
@@ -74,6 +77,24 @@ Status check_new_folder(const std::string& folder) {
   return {};
 }
 
+bool is_secret_text(std::string_view text) { return is_sealed(text) || parse_secrets(text); }
+
+Status copy_shared_secret(const std::string& shared, const std::string& copy) {
+  // Others may read a mounted secret, so read_private() would refuse it.
+  TRY(const std::string text, read_settings(shared));
+  if (is_secret_text(text)) return replace_private(copy, text);
+  return usage_error(shared +
+                     " (COVEY_CLUSTER_SECRET) must hold 64 hexadecimal digits. Use the output of "
+                     "`covey secret show`, or for a new cluster: openssl rand -hex 32");
+}
+
+// Earlier releases copied an invalid secret, too. Such a node has never started.
+Status repair_secret_copy(const std::string& shared, const Config& config) {
+  if (shared.empty() || is_there(config.identity_file())) return {};
+  const Result<std::string> copy = read_settings(config.secret_file);
+  return !copy || is_secret_text(*copy) ? Status() : copy_shared_secret(shared, config.secret_file);
+}
+
 // The first node of a cluster writes its secret to the shared file, and the others wait for that.
 Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
   const std::string& shared = from.bootstrap.shared_secret;
@@ -84,9 +105,8 @@ Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
   if (from.has_peers && !from.bootstrap.joins && !is_there(shared) && !is_there(places.secret))
     (void)save_secret(shared, ClusterSecret::random());
   for (int waited = 0; !shared.empty() && !is_there(places.secret); ++waited) {
-    // Others may read a mounted secret, so read_private() would refuse it.
-    const std::string text = read_settings(shared).value_or("");
-    if (!text.empty()) return write_private(places.secret, text);
+    if (!read_settings(shared).value_or("").empty())
+      return copy_shared_secret(shared, places.secret);
     if (!from.bootstrap.joins && !from.has_peers) break;
     if (waited == 0) fmt::print(stderr, "waiting for the cluster's secret in {}\n", shared);
     if (waited == kSharedSecretWaitS)
@@ -188,21 +208,6 @@ Status write_given_settings(const ServeOptions& options, const ServeEnvironment&
   return replace_private(places.config, *text);
 }
 
-// Kubernetes gives a pod's group access to all files of its volume, and read_private() refuses
-// those.
-void close_to_group(const Config& config) {
-  namespace fs = std::filesystem;
-  std::vector<fs::path> files{config.secret_file};
-  std::vector<std::string> folders = config.data_dirs;
-  folders.push_back(config.meta_dir);
-  for (const std::string& folder : folders)
-    std::ranges::move(entries_of(folder), std::back_inserter(files));
-  std::error_code error;  // who reads the file says what is wrong
-  for (const fs::path& file : files)
-    if (fs::is_regular_file(file, error))
-      fs::permissions(file, fs::perms::group_all, fs::perm_options::remove, error);
-}
-
 Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
                      const Places& places) {
   SetupOptions setup = from.first_start;
@@ -217,7 +222,7 @@ Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
 
 Status update_folder(const ServeOptions& options, const ServeEnvironment& from, const Cli& cli) {
   TRY(const Config config, cli.config());
-  if (is_there(config.admin_socket()) && ask_node(config, api::kGetBox))
+  if (is_there(find_admin_socket(config)) && ask_node(config, api::kGetBox))
     return fail(ErrorCode::kAlreadyExists, fmt::format("a node serves {} already, on {}",
                                                        options.folders.front(), config.listen_s3));
   if (from.settings_text) return {};
@@ -291,7 +296,7 @@ Exit serve_folder(const Cli& cli, ServeOptions options, ServeNode serve) {
     TRY_STATUS(write_given_settings(options, from, places));
   }
   TRY(const Config config, here.config());
-  if (from.has_peers) close_to_group(config);
+  TRY_STATUS(repair_secret_copy(from.bootstrap.shared_secret, config));
   if (options.as_minio && !config.ignore_acls)
     fmt::print(stderr,
                "! unlike MinIO, this store lets ACLs such as public-read grant access; see "

@@ -20,7 +20,7 @@ Task<HttpResponse> Console::handle(HttpRequest& request) {
   if (path.starts_with(kApi))
     response = co_await api_.answer(request, std::string(path.substr(kApi.size())));
   else if (path.starts_with(kZip) && request.method == "GET")
-    response = zips_.download(request, std::string(path.substr(kZip.size())));
+    response = co_await zips_.download(request, std::string(path.substr(kZip.size())));
   else
     response = co_await s3_.handle(request);
   make_inert(response);

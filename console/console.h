@@ -16,8 +16,10 @@ namespace covey {
 class Console final : public HttpHandler {
  public:
   // Everything outlives it. `s3`: `gateway` behind the guards of the S3 port.
-  Console(Gateway& gateway, HttpHandler& s3, Admin& admin, std::string node)
-      : s3_(s3), zips_(gateway.runtime().clock, s3), api_(gateway, admin, zips_, std::move(node)) {}
+  Console(Gateway& gateway, HttpHandler& s3, Admin& admin, Peers& peers, std::string node)
+      : s3_(s3),
+        zips_(gateway.runtime().clock, s3, admin, peers),
+        api_(gateway, admin, zips_, std::move(node)) {}
 
   Task<HttpResponse> handle(HttpRequest& request) override;
   HttpResponse refuse(HttpRequest& request, int status, std::string_view why) override;

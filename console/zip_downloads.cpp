@@ -17,6 +17,10 @@ namespace {
 constexpr size_t kZipNameBytesMax = 1024, kZipTargetBytesMax = 16 * kKiB;
 constexpr int kZipAttempts = 5;  // for each file, while the gateway answers 503
 constexpr Duration kZipRetryAfter = std::chrono::seconds(1);
+constexpr Duration kZipFetchWithin = std::chrono::seconds(30);
+constexpr char kZipAsked[] = "zip ";  // on PeerService::kAdmin, before the ticket
+constexpr char kZipEnded[] = "this download has ended: choose the files again";
+static_assert(kZipListBytesMax <= kBlockBytesMax);
 
 struct ZipLine {
   std::string name;
@@ -163,6 +167,13 @@ class ZipStream final : public HttpStream {
 
 }  // namespace
 
+ZipDownloads::ZipDownloads(Clock& clock, HttpHandler& s3, Admin& admin, Peers& peers)
+    : clock_(clock), s3_(s3), view_(admin.view()), peers_(peers) {
+  admin.registry().questions.emplace(kZipAsked, [this](const std::string& ticket) {
+    return peer_answer(kZipAsked, take(ticket).value_or(Prepared()).list);
+  });
+}
+
 void ZipDownloads::drop_expired() {
   std::erase_if(prepared_, [this](const auto& one) { return one.second.expires < clock_.now(); });
 }
@@ -183,22 +194,45 @@ Result<std::string> ZipDownloads::prepare(Slot slot, std::string list) {
     return fail(ErrorCode::kInvalid, fmt::format("a zip file takes 1 to {} files", kZipFilesMax));
   std::string random(16, '\0');
   randombytes_buf(random.data(), random.size());
-  std::string ticket = hex_encode(random);
+  std::string ticket = peers_.self().hex() + "-" + hex_encode(random);
   prepared_[ticket] = {std::move(slot), std::move(list), clock_.after(kZipTicketLasts)};
   return ticket;
 }
 
-HttpResponse ZipDownloads::download(const HttpRequest& request, const std::string& ticket) {
+Result<ZipDownloads::Prepared> ZipDownloads::take(const std::string& ticket) {
   drop_expired();
   auto found = prepared_.extract(ticket);
-  if (!found)
-    return error_reply(ErrorCode::kNotFound, "this download has ended: choose the files again");
+  if (!found) return fail(ErrorCode::kNotFound, kZipEnded);
+  return std::move(found.mapped());
+}
+
+Task<Result<ZipDownloads::Prepared>> ZipDownloads::fetch(std::string ticket) {
+  const auto issuer = NodeId::from_hex(ticket.substr(0, ticket.find('-')));
+  if (!issuer || *issuer == peers_.self() ||
+      std::ranges::count(view_.gossip(), *issuer, &NodeView::id) == 0)
+    co_return take(ticket);
+  CO_TRY(Slot slot, admit());
+  PeerMessage question;
+  question.head = kZipAsked + ticket, question.body_back = true;
+  const auto answer = co_await peers_.call(*issuer, PeerService::kAdmin, std::move(question),
+                                           clock_.after(kZipFetchWithin));
+  if (!answer)
+    co_return fail(ErrorCode::kUnavailable,
+                   "the node that prepared this download does not answer: choose the files again");
+  if (answer->head != kZipAsked || answer->body.empty())
+    co_return fail(ErrorCode::kNotFound, kZipEnded);
+  co_return Prepared{std::move(slot), std::string(answer->body.view()), {}};
+}
+
+Task<HttpResponse> ZipDownloads::download(const HttpRequest& request, std::string ticket) {
+  Result<Prepared> found = co_await fetch(std::move(ticket));
+  if (!found) co_return error_reply(found.error());
   HttpResponse response;
   response.set("Content-Type", "application/zip");
   response.set("Content-Disposition", "attachment");
-  response.stream = std::make_unique<ZipStream>(
-      clock_, s3_, request, std::move(found.mapped().slot), std::move(found.mapped().list));
-  return response;
+  response.stream = std::make_unique<ZipStream>(clock_, s3_, request, std::move(found->slot),
+                                                std::move(found->list));
+  co_return response;
 }
 
 }  // namespace covey

@@ -3,12 +3,15 @@
 //
 // The page sends a list of presigned URLs and gets a ticket. The browser then downloads the ticket.
 // Each URL passes the gateway as a request of its own, so policies and logs see every object.
+// Behind a load balancer the download may reach another node. A ticket therefore begins with the id
+// of the node that has the list, and the other node fetches the list from there.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <string>
 
+#include "admin/admin.h"
 #include "base/core/limits.h"
 #include "s3gw/http/http.h"
 
@@ -24,8 +27,8 @@ class ZipDownloads {
   // Counts as one of kZipsMax while it lives.
   using Slot = std::shared_ptr<const void>;
 
-  // Both outlive it and its answers.
-  ZipDownloads(Clock& clock, HttpHandler& s3) : clock_(clock), s3_(s3) {}
+  // Everything outlives it and its answers.
+  ZipDownloads(Clock& clock, HttpHandler& s3, Admin& admin, Peers& peers);
 
   // Call it before the list is read. Errors: kOverloaded.
   Result<Slot> admit();
@@ -33,7 +36,7 @@ class ZipDownloads {
   // URL. Returns the ticket. Errors: kInvalid.
   Result<std::string> prepare(Slot slot, std::string list);
   // A ticket works once. `request` outlives the answer.
-  HttpResponse download(const HttpRequest& request, const std::string& ticket);
+  Task<HttpResponse> download(const HttpRequest& request, std::string ticket);
 
  private:
   struct Prepared {
@@ -42,9 +45,15 @@ class ZipDownloads {
     TimePoint expires;
   };
   void drop_expired();
+  // From this node. Errors: kNotFound.
+  Result<Prepared> take(const std::string& ticket);
+  // From any node. Errors: kNotFound, kOverloaded, kUnavailable.
+  Task<Result<Prepared>> fetch(std::string ticket);
 
   Clock& clock_;
   HttpHandler& s3_;
+  const ClusterView& view_;
+  Peers& peers_;
   const Slot slots_ = std::make_shared<char>();
   std::map<std::string, Prepared> prepared_;  // by ticket
 };

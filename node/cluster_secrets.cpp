@@ -1,11 +1,9 @@
 #include "node/cluster_secrets.h"
 
 #include "base/core/log.h"
-#include "base/os/saved_text.h"
 #include "box/folder_keys.h"
 #include "box/metadata_place.h"
 #include "cluster/layout/layout_store.h"
-#include "peer/identity/private_file.h"
 
 namespace covey {
 namespace {
@@ -27,18 +25,6 @@ Task<Result<api::Invitation>> invite(Invitations& invitations, api::InviteReques
 Task<Result<PeerMessage>> give_name(Invitations& invitations, std::string question) {
   CO_TRY(const NameRequest request, decode_name_request(question));
   co_return co_await peer_answer(encode(invitations.give_name(request)));
-}
-
-// A node that loses its volume takes the secret from this file. The other nodes write it, too.
-void update_shared_secret(const std::string& file, const ClusterSecret& secret) {
-  auto is_current = [&] { return trim_blanks(read_settings(file).value_or("")) == secret.hex(); };
-  if (file.empty() || is_current()) return;
-  const Status written = replace_private(file, secret.hex() + "\n");
-  if (!written && !is_current())
-    log_warn(
-        "{}. Put the output of `covey secret show` into {}, or a node that loses its volume cannot "
-        "rejoin",
-        written.error().message, file);
 }
 
 }  // namespace
@@ -67,7 +53,16 @@ ClusterSecrets::ClusterSecrets(Deps deps, SecretRing& ring)
                 ring_),
       for_gateways_(
           {deps_.identity, ring_, deps_.gossip, deps_.topology,
-           [this](const ClusterSecret& secret) { deps_.scope.spawn(catch_up(secret)); }}) {}
+           [this](const ClusterSecret& secret) { deps_.scope.spawn(catch_up(secret)); }}) {
+  if (!deps_.shared_file.empty())
+    shared_.emplace(SharedSecret::Deps{deps_.config, deps_.runtime.cpu, deps_.topology, rotation_,
+                                       deps_.shared_file, deps_.was_member});
+}
+
+void ClusterSecrets::start_jobs(Jobs& jobs) {
+  jobs.start(deps_.scope, rotation_.job());
+  if (shared_) jobs.start(deps_.scope, shared_->job());
+}
 
 Task<void> ClusterSecrets::catch_up(ClusterSecret secret) {
   log_info("this gateway has missed a rotation, and takes the cluster's new secret");
@@ -79,8 +74,7 @@ Status ClusterSecrets::use(const SecretRing& secrets) {
   ring_ = secrets;
   TRY_STATUS(reseal_folder_key(deps_.config, secrets));
   keep_identity();
-  if (secrets.phase != SecretRing::Phase::kStaged)
-    update_shared_secret(deps_.shared_file, secrets.use);
+  if (shared_) shared_->on_rotation(secrets);
   std::vector<std::string> raw = raw_secrets(secrets);
   deps_.storage.accounts().use_secrets(raw);
   deps_.gossip.gossip().set_secrets(std::move(raw));
@@ -100,13 +94,15 @@ void ClusterSecrets::add_to(AdminRegistry& admin, Invitations& invitations) {
   admin.on(api::kShowSecret, [this](api::SecretRequest) { return api::Secret{ring_.use.hex()}; });
   admin.questions.emplace(kNameAsked, std::bind_front(give_name, std::ref(invitations)));
   admin.problems.emplace_back([this] { return problems(); });
+  if (shared_) admin.problems.emplace_back([this] { return shared_->problems(); });
   admin.status.emplace_back([this](api::ClusterStatus& status) {
     if (api::Rotation now = rotation(); now.rotating) status.secret_rotation = std::move(now);
   });
 }
 
 Task<Result<api::Rotation>> ClusterSecrets::rotate(api::RotateRequest request) {
-  CO_TRY_STATUS(co_await rotation_.rotate(request.force));
+  const ClusterSecret next = ClusterSecret::random();
+  CO_TRY_STATUS(co_await rotation_.rotate(request.force, next));
   co_return rotation();
 }
 

@@ -11,6 +11,7 @@
 #include "cluster/secrets/invitations.h"
 #include "cluster/secrets/secret_rotation.h"
 #include "config/config.h"
+#include "node/shared_secret.h"
 #include "node/storage.h"
 #include "peer/grpc/grpc_peers.h"
 
@@ -28,6 +29,7 @@ class ClusterSecrets {
     Storage& storage;
     Scope& scope;
     std::string shared_file;  // COVEY_CLUSTER_SECRET; may be empty
+    bool was_member = false;  // as for SharedSecret
   };
   // Everything outlives it. `ring`: those in use, changed by this object only. Registers
   // PeerService::kSecrets. REQUIRES: the storage is open.
@@ -40,9 +42,9 @@ class ClusterSecrets {
   // As SecretRotation.
   bool under_way() const { return rotation_.under_way(); }
   void in_use_elsewhere(const std::string& raw) { rotation_.in_use_elsewhere(raw); }
-  Job job() { return rotation_.job(); }
   GatewaySecret& for_gateways() { return for_gateways_; }
 
+  void start_jobs(Jobs& jobs);
   void add_to(AdminRegistry& admin, Invitations& invitations);
 
  private:
@@ -56,6 +58,7 @@ class ClusterSecrets {
   SecretRing& ring_;
   SecretRotation rotation_;
   GatewaySecret for_gateways_;
+  std::optional<SharedSecret> shared_;
 };
 
 // Whether the keys that this node has stored open with its secret. Errors: kInvalid (they do not,

@@ -16,8 +16,9 @@ static HttpLimits console_limits(HttpLimits limits) {
   return limits;
 }
 
-ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin)
-    : console_(s3.gateway(), s3.handler(), admin, config.name),
+ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin,
+                                 Peers& peers)
+    : console_(s3.gateway(), s3.handler(), admin, peers, config.name),
       http_(loop, console_, console_limits(s3.limits())) {
   const std::optional<Address> address = console_address(config);
   if (!address) return;

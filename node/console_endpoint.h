@@ -13,7 +13,7 @@ namespace covey {
 class ConsoleEndpoint {
  public:
   // Everything outlives it. Listens at once. If that fails, the node goes on without a console.
-  ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin);
+  ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin, Peers& peers);
 
   // What is under way may finish until the deadline.
   Task<void> stop(TimePoint deadline) { return http_.stop(deadline); }

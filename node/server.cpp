@@ -15,6 +15,7 @@
 #include "base/core/node_names.h"
 #include "base/os/descriptors.h"
 #include "base/os/interfaces.h"
+#include "box/admin_socket.h"
 #include "box/join_box.h"
 #include "box/metadata_place.h"
 #include "config/own_addresses.h"
@@ -96,7 +97,7 @@ Task<Status> Server::start() {
   CO_TRY_STATUS(co_await cluster_->start());
   witness_->start(*cluster_);
   scope_.spawn(serve_when_ready());  // S3 comes last, and needs a layout
-  jobs_.start(scope_, cluster_secrets_->job());
+  cluster_secrets_->start_jobs(jobs_);
   jobs_.start(scope_, space_job());
   jobs_.start(scope_, settings_.job());
   others_job_ = &jobs_.start(scope_, known_->job(*cluster_));
@@ -218,6 +219,7 @@ void Server::open_cluster() {
   };
   options.disk_waits = &local_.disk_waits();
   options.on_retired = [this] { look_who_votes(); };
+  options.on_founded = [this] { has_founded_ = true; };
   options.seeds = config_.seeds;
   options.last_known = [this](const NodeId& node) { return known_->last_known(node); };
   cluster_ =
@@ -257,7 +259,8 @@ Task<Status> Server::open_storage() {
   witness_->serve(PeerService::kControl, *control_gate_);
   cluster_secrets_ = std::make_unique<ClusterSecrets>(
       ClusterSecrets::Deps{config_, runtime_, local_.identity(), *peers_, gossip_, *cluster_,
-                           *storage_, scope_, bootstrap_ ? bootstrap_->shared_secret : ""},
+                           *storage_, scope_, bootstrap_ ? bootstrap_->shared_secret : "",
+                           folders_.last_rebirth() || known_->knows_members()},
       secrets_);
   cluster_->on_adopt([this](const LayoutState& state) {
     Status kept = keep_level(config_, state.level);
@@ -328,7 +331,8 @@ void Server::open_admin() {
 
 Status Server::start_admin() {
   admin_http_ = std::make_unique<HttpServer>(loop_, *admin_);
-  TRY_STATUS(admin_http_->listen_unix(config_.admin_socket()));
+  TRY_STATUS(
+      open_admin_socket(config_, std::bind_front(&HttpServer::listen_unix, admin_http_.get())));
   if (config_.listen_admin.empty()) return {};
   public_admin_ = std::make_unique<Admin::Public>(*admin_);
   metrics_http_ = std::make_unique<HttpServer>(
@@ -360,8 +364,8 @@ Task<void> Server::serve_when_ready() {
   add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_, *s3_,
                   bootstrap_ ? bootstrap_->access_key : "");
   if (serving && bootstrap_ && !bootstrap_->cluster_file.empty()) {
-    serving = co_await apply_at_start(bootstrap_->cluster_file, admin_->registry(), runtime_.cpu,
-                                      jobs_, scope_);
+    serving = co_await apply_at_start(bootstrap_->cluster_file, config_.meta_dir, has_founded_,
+                                      admin_->registry(), runtime_.cpu, jobs_, scope_);
     if (scope_.stop_requested()) co_return;
   }
   if (serving) serving = serve_s3();
@@ -419,7 +423,7 @@ Status Server::serve_s3() {
   s3_->start_jobs(jobs_, scope_);
   jobs_.start(scope_, request_log_->objects().job());
   if (external_keys_->has_service()) jobs_.start(scope_, external_keys_->job());
-  console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_);
+  console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_, *witness_);
   activity_->serve(s3_->counters(), console_->port());
   log_info("serving S3 on {}", config_.listen_s3);
   if (bootstrapper_) bootstrapper_->greet(console_->port());

@@ -130,7 +130,7 @@ class Server {
   std::unique_ptr<ConsoleEndpoint> console_;
   std::unique_ptr<HttpServer> admin_http_, metrics_http_;
   Scope scope_;
-  bool peers_started_ = false, cluster_started_ = false;
+  bool peers_started_ = false, cluster_started_ = false, has_founded_ = false;
 };
 
 }  // namespace covey

@@ -83,6 +83,7 @@ Task<Status> Cluster::found() {
                 own.role == NodeRole::kArbiter};
   CO_TRY(first.current, assign_layout(nullptr, std::move(members), options_.partitions));
   CO_TRY_STATUS(co_await layouts_.bootstrap(std::move(first)));
+  if (options_.on_founded) options_.on_founded();
   log_info("founded cluster {}", layouts_.state()->cluster.hex());
   co_return Status();
 }

@@ -57,6 +57,8 @@ struct ClusterOptions {
   std::function<std::string()> unfit;
   // Standing::retired() has something to say now. May be empty.
   std::function<void()> on_retired;
+  // This node has just created the cluster. May be empty.
+  std::function<void()> on_founded;
   // Where a member gossiped before this node started. May be empty.
   GossipView::LastKnown last_known;
   std::vector<std::string> seeds;   // of the settings, for GossipView::may_inherit

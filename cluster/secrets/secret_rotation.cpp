@@ -108,7 +108,7 @@ Task<Status> SecretRotation::change(SecretRing from, SecretRing to) {
   co_return used;
 }
 
-Task<Status> SecretRotation::rotate(bool force) {
+Task<Status> SecretRotation::rotate(bool force, ClusterSecret next) {
   auto layout = deps_.topology.layout();
   if (!layout || !takes_part(deps_.peers.self()))
     co_return fail(ErrorCode::kUnavailable,
@@ -117,7 +117,7 @@ Task<Status> SecretRotation::rotate(bool force) {
     if (layout->joint())
       co_return fail(ErrorCode::kUnavailable,
                      "the layout is changing: rotate the secret when that is done (covey status)");
-    SecretRing staged = ring_.staged(ClusterSecret::random());
+    SecretRing staged = ring_.staged(next);
     CO_TRY_STATUS(co_await change(ring_, staged));
   }
   if (force && !ring_.settled() && !ring_.forced) {

@@ -61,10 +61,12 @@ class SecretRotation final : public PeerHandler {
     std::string id;                  // of the secret in use, hexadecimal
   };
   Progress progress() const;
-  // Begins a rotation, or looks at the one under way. `force`: it shall not wait for members that
-  // are not up. Errors: kUnavailable (no layout yet, or it is changing), kDenied, kIo (the file).
-  Task<Status> rotate(bool force);
-  // This gateway has missed a rotation. Errors: kConflict, kDenied, kIo (the file).
+  // Begins a rotation to `next`, or looks at the one under way. `force`: it shall not wait for
+  // members that are not up. Errors: kUnavailable (no layout yet, or it is changing), kDenied, kIo
+  // (the file).
+  Task<Status> rotate(bool force, ClusterSecret next);
+  // For a gateway that has missed a rotation, or a node that has not joined yet.
+  // Errors: kConflict, kDenied, kIo (the file).
   Task<Status> catch_up(ClusterSecret current);
   bool under_way() const { return !ring_.settled(); }
   const SecretRing& ring() const { return ring_; }

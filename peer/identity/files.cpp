@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <optional>
 
@@ -34,6 +35,8 @@ Result<std::string> read_private(const std::string& path) {
   }
   struct stat info {};
   if (::fstat(fd.value, &info) != 0) return fail(ErrorCode::kIo, path + ": " + errno_text());
+  // With `fsGroup`, Kubernetes runs the equivalent of chmod -R g+rw on a volume at each start.
+  if ((info.st_mode & 067) == 060 && ::fchmod(fd.value, 0600) == 0) (void)::fstat(fd.value, &info);
   if ((info.st_mode & 077) != 0)
     return fail(ErrorCode::kDenied,
                 fmt::format("{} may be read by others; run: chmod 600 {}", path, path));
@@ -78,8 +81,10 @@ Result<std::string> write_beside(const std::string& path, const std::string& tex
 
 Status write_private(const std::string& path, const std::string& text) {
   TRY(std::string fresh, write_beside(path, text));
-  // link() fails where rename() would replace a key that appeared meanwhile.
-  if (::link(fresh.c_str(), path.c_str()) != 0) {
+  // Neither call replaces a key that appeared meanwhile. Some file systems have only one of them.
+  if (::link(fresh.c_str(), path.c_str()) != 0 &&
+      (errno == EEXIST ||
+       ::renameat2(AT_FDCWD, fresh.c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE) != 0)) {
     ErrorCode code = errno == EEXIST ? ErrorCode::kAlreadyExists : ErrorCode::kIo;
     std::string why = errno_text();
     ::unlink(fresh.c_str());

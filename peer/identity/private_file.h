@@ -7,7 +7,7 @@
 
 namespace covey {
 
-// Errors: kNotFound, kDenied (others may read it), kIo.
+// Resets mode 0660 to 0600. Errors: kNotFound, kDenied (others may read it), kIo.
 Result<std::string> read_private(const std::string& path);
 // Synced, with its folder; a crash leaves all of it or nothing. Errors: kAlreadyExists, kIo.
 Status write_private(const std::string& path, const std::string& text);

@@ -101,6 +101,10 @@ std::string secret_id(const ClusterSecret& secret) {
   return derive_key(secret, SecretUse::kName).substr(0, kSecretIdBytes);
 }
 
+std::optional<SecretRing> parse_secrets(std::string_view bytes) {
+  return parse(secrets_text(bytes));
+}
+
 Result<SecretRing> load_secrets(const SecretPlace& place) {
   auto read = read_private(place.file);
   if (read.is(ErrorCode::kNotFound)) return fail(ErrorCode::kNotFound, no_secret(place.file));

@@ -48,6 +48,8 @@ std::string secret_id(const ClusterSecret& secret);
 std::string raw_secret(const ClusterSecret& secret);
 std::vector<std::string> raw_secrets(const SecretRing& ring);  // as accepted()
 
+// The content of a file that is not sealed. nullopt: it is malformed.
+std::optional<SecretRing> parse_secrets(std::string_view bytes);
 // Errors: kNotFound, kInvalid, kIo; kDenied (others may read the file, or its key is not available
 // here). Each message says what to do.
 Result<SecretRing> load_secrets(const SecretPlace& place);

@@ -262,6 +262,19 @@ def test_a_file_reaches_every_node_also_with_one_down(cluster):
     assert len(cluster.client_of("app", "of-the-trainer", 3).list_buckets()["Buckets"]) == 100
 
 
+def test_a_mistake_stops_only_a_store_that_has_never_served(folder):
+    Path("cluster.toml").write_text("[bucket.X]\n")
+    with FolderNode(folder / "data") as node:
+        for _ in range(2):
+            assert node.refused("--apply", "cluster.toml")[0] != 0
+        Path("good.toml").write_text("[bucket.empty]\n")
+        node.start("--apply", "good.toml").stop()
+        for file in ("cluster.toml", "missing.toml"):
+            node.start("--apply", file).client().head_bucket(Bucket="empty")
+            assert file in node.said()
+            node.stop()
+
+
 def test_serve_applies_the_file_before_it_is_ready(folder):
     Path("cluster.toml").write_text(APP + '[bucket.photos]\nowner = "ap"\n')
     with FolderNode(folder / "data") as node:

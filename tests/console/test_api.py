@@ -147,6 +147,21 @@ def test_a_zip_holds_only_what_the_user_may_read(cluster, url, bucket):
     assert requests.get(f"{url}/-/zip/{ticket}").status_code == 404
 
 
+def test_behind_a_load_balancer_any_node_serves_the_zip_once(cluster, url, carol, bucket):
+    bucket.put("k", b"kept")
+    target = presigned(url, carol, bucket, "k", ResponseContentLanguage="x" * 7000).removeprefix(url)
+    lines = "".join(f"{number} {target}\n" for number in range(700))  # more than the head of a message between nodes holds
+    ticket = signed(url + "/-/api/zip", carol.key, lines).json()["ticket"]
+
+    def download(k, ticket):
+        return requests.get(f"http://127.0.0.1:{cluster.port(k, 'console')}/-/zip/{ticket}", headers={"Host": url.removeprefix("http://")})
+
+    assert [download(2, wrong).status_code for wrong in (ticket[:-1], "0" * 64 + ticket[64:], "")] == [404] * 3
+    archive = zipfile.ZipFile(io.BytesIO(download(2, ticket).content))
+    assert [archive.read(name) for name in archive.namelist()] == [b"kept"] * 700
+    assert [download(k, ticket).status_code for k in (1, 2, 3)] == [404] * 3
+
+
 def test_zips_have_limits_and_a_broken_download_frees_its_place(url, carol, bucket):
     for wrong in ["", "no-path\n", "a /b/c\n" * 10001]:
         assert signed(url + "/-/api/zip", carol.key, wrong).status_code == 400

@@ -1,9 +1,12 @@
 #include "features/apply/admin/apply_at_start.h"
 
+#include <unistd.h>
+
 #include "base/async/scope.h"
 #include "base/core/log.h"
 #include "features/apply/file/load_file.h"
 #include "features/apply/file/schema.h"
+#include "peer/identity/private_file.h"
 
 namespace covey {
 namespace {
@@ -34,16 +37,21 @@ Task<Status> apply_again(Task<Status> attempt, std::shared_ptr<bool> done) {
 
 }  // namespace
 
-Task<Status> apply_at_start(std::string path, const AdminRegistry& admin, Pool& cpu, Jobs& jobs,
-                            Scope& scope) {
+Task<Status> apply_at_start(std::string path, std::string meta_dir, bool has_founded,
+                            const AdminRegistry& admin, Pool& cpu, Jobs& jobs, Scope& scope) {
   const Status applied = co_await apply_path(path, admin, cpu, scope);
+  const std::string refusal_note = meta_dir + "/first-start-refused";
+  const bool is_new = ::unlink(refusal_note.c_str()) == 0 || has_founded;
   if (applied) co_return applied;
-  if (applied.is(ErrorCode::kInvalidArgument) || applied.is(ErrorCode::kInvalid)) {
+  if (is_new && (applied.is(ErrorCode::kInvalidArgument) || applied.is(ErrorCode::kInvalid))) {
     const auto buckets = co_await admin.ask(api::kListBuckets, api::Empty());
     auto is_empty = [](const api::Bucket& one) {
       return one.usage && one.usage->exact && one.usage->objects == 0;
     };
-    if (buckets && std::ranges::all_of(*buckets, is_empty)) co_return applied;
+    if (buckets && std::ranges::all_of(*buckets, is_empty)) {
+      (void)write_private(refusal_note, "");  // without it, the next start only warns
+      co_return applied;
+    }
   }
   log_warn("{}; the node serves, and tries again", applied.error().message);
   const auto done = std::make_shared<bool>(false);
