@@ -34,6 +34,7 @@ clusterFile:
 clusterFileSecrets: []
 
 persistence:
+  # It also sets each node's `capacity`, unless `settings` does. The manual explains how to grow it.
   size: 20Gi
   # Empty: the default class. Covey keeps its own copies, so a class of local disks fits best.
   storageClass: ""
@@ -75,6 +76,12 @@ serviceMonitor:
 
 # How long a pod is ready before a rolling update goes on to the next one.
 minReadySeconds: 10
+
+# If a pod is not ready, a Job replaces that pod first, and the others only while all are ready. It needs a Role.
+upgradeGuard:
+  enabled: true
+  # How long it waits for a pod before the upgrade fails.
+  waitSeconds: 180
 
 podSecurityContext:
   runAsNonRoot: true

@@ -39,7 +39,7 @@ class ControlPlane:
                    endpoint_reconciler_type="none", cert_dir=self.certificate.parent,
                    token_auth_file=self.folder / "tokens", service_account_issuer="test",
                    service_account_key_file=key, service_account_signing_key_file=key,
-                   service_cluster_ip_range="198.19.255.0/24")
+                   authorization_mode="RBAC", service_cluster_ip_range="198.19.255.0/24")
         wait_until("the API server is ready", lambda: self.run("kubectl", "get", "--raw=/readyz").returncode == 0)
         self.start("kube-controller-manager", kubeconfig=self.config, controllers=CONTROLLERS,
                    leader_elect="false", secure_port=0)
@@ -81,11 +81,12 @@ class Release:
 
     def __init__(self, plane):
         self.plane, self.namespace = plane, f"test-{secrets.token_hex(4)}"
+        self.chart = CHART
         labels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace, "labels": labels}})
 
     def helm(self, verb, *options, **values):
-        return self.plane.run("helm", verb, "covey", CHART, "--namespace", self.namespace,
+        return self.plane.run("helm", verb, "covey", self.chart, "--namespace", self.namespace,
                               "--values", "-", *options, stdin=json.dumps(values))
 
     def kubectl(self, *args, stdin=""):

@@ -7,8 +7,11 @@ import base64
 import itertools
 import os
 import re
+import select
 import shlex
 import signal
+import socket
+import socketserver
 import subprocess
 import threading
 import time
@@ -24,6 +27,16 @@ HOSTS_BYTES = 4096  # always the same, so that no reader finds the file empty
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
+class ApiRelay(socketserver.BaseRequestHandler):
+    """Stands in for the Service `kubernetes`."""
+
+    def handle(self):
+        with suppress(OSError), socket.create_connection(("127.0.0.1", self.server.api_port)) as api:
+            other = {api: self.request, self.request: api}
+            while (readable := select.select(list(other), [], [], 60)[0]) and (data := readable[0].recv(65536)):
+                other[readable[0]].sendall(data)
+
+
 class Pod:
     def __init__(self, runner, manifest, number):
         self.runner, self.manifest, self.number = runner, manifest, number
@@ -35,15 +48,16 @@ class Pod:
         self.ready, self.failed_probes, self.restarts = False, 0, 0
         self.folder.mkdir()
 
-    def data_of(self, kind, name):
-        data = self.runner.release.call("GET", f"{kind}/{name}")["data"]
+    def data_of(self, kind, name, optional=False):
+        found = self.runner.release.call("GET", f"{kind}/{name}")
+        data = {} if optional and not found else found["data"]
         if kind == "configmaps":
             return data
         return {key: base64.b64decode(value).decode() for key, value in data.items()}
 
     def as_user(self):
         """The end of a command line of unshare or nsenter."""
-        variables = {"PATH": "/usr/bin:/bin"}
+        variables = {"PATH": "/usr/bin:/bin", "KUBERNETES_SERVICE_PORT": self.runner.relay.server_address[1]}
         for entry in self.container["env"]:
             source = entry.get("valueFrom", {})
             value = entry.get("value", "").replace("$$", "$")
@@ -69,8 +83,12 @@ class Pod:
             subprocess.run(["chmod", "-R", "g+rwX", folder], check=True)
             return folder
         if secret := volume.get("secret"):
-            files = self.data_of("secrets", secret["secretName"])
+            files = self.data_of("secrets", secret["secretName"], secret.get("optional"))
             files = {one["path"]: files[one["key"]] for one in secret.get("items", [])} or files
+        elif "projected" in volume:
+            release = self.runner.release
+            token = release.call("POST", f"serviceaccounts/{self.spec['serviceAccountName']}/token", {"spec": {}})
+            files = {"token": token["status"]["token"], "namespace": release.namespace, "ca.crt": release.plane.certificate.read_text()}
         else:
             files = self.data_of("configmaps", volume["configMap"]["name"])
         (self.folder / name).mkdir(exist_ok=True)
@@ -93,7 +111,7 @@ class Pod:
                   ["install", "-m", "444", self.runner.folder / "resolv.conf", root / "etc"],
                   ["mount", "--bind", self.runner.folder / "hosts", root / "etc/hosts"]]
         for mount in self.container.get("volumeMounts", []):
-            mode, place = "ro" if mount.get("readOnly") else "rw", f"{root}{mount['mountPath']}"
+            mode, place = "ro" if mount.get("readOnly") else "rw", f"{root}{os.path.realpath(mount['mountPath'])}"
             script += [["mkdir", "-p", place], ["mount", "--bind", "-o", mode, self.volume(mount["name"]), place]]
         assert self.container["securityContext"]["readOnlyRootFilesystem"]
         command = [word.replace("$$", "$") for word in self.container["command"] + self.container.get("args", [])]
@@ -138,6 +156,8 @@ class Pod:
         self.runner.release.call("PATCH", f"pods/{self.name}/status", {"status": {"phase": phase, "conditions": [ready]}})
 
     def follow(self):
+        if self.container["image"] != "covey:latest":  # it cannot be pulled
+            return self.report("Pending")
         ended = self.process and self.process.poll() is not None
         if ended and self.spec["restartPolicy"] == "Never":
             return self.report("Failed" if self.process.returncode else "Succeeded")
@@ -173,6 +193,7 @@ class PodRunner:
         self.net = local_netns.Netns(folder, "")
         self.pods, self.earlier = {}, []  # the first by name
         self.held = set()  # names of pods that are not started yet
+        self.ready_after_deletions = []  # how many ready pods each deletion of a ready one left
         self.numbers = itertools.count(1)
         self.stopping, self.thread = threading.Event(), threading.Thread(target=self.run)
 
@@ -180,12 +201,17 @@ class PodRunner:
         self.net.make([])
         (self.folder / "resolv.conf").write_text("nameserver 127.0.0.1\n")
         (self.folder / "hosts").touch()
+        self.relay = socketserver.ThreadingTCPServer((self.net.address(local_netns.OUTSIDE), 0), ApiRelay)
+        self.relay.api_port = self.release.plane.port
+        threading.Thread(target=self.relay.serve_forever).start()
         self.thread.start()
         return self
 
     def __exit__(self, *_):
         self.stopping.set()
         self.thread.join()
+        self.relay.shutdown()
+        self.relay.server_close()
         self.net.remove()
 
     def run(self):
@@ -204,6 +230,8 @@ class PodRunner:
         name, about = manifest["metadata"]["name"], manifest["metadata"]
         pod = self.pods.get(name)
         if "deletionTimestamp" in about:
+            if pod and pod.ready:
+                self.ready_after_deletions.append(len(self.ready()) - 1)
             if pod and not pod.has_stopped():
                 return
             if pod:
@@ -221,7 +249,7 @@ class PodRunner:
             self.write_hosts()
 
     def write_hosts(self):
-        lines = ["127.0.0.1 localhost"]
+        lines = ["127.0.0.1 localhost", f"{self.relay.server_address[0]} kubernetes.default.svc"]
         lines += [f"{pod.address} {pod.name}.{pod.spec['subdomain']}" for pod in self.pods.values() if "subdomain" in pod.spec]
         with open(self.folder / "hosts", "r+") as hosts:
             hosts.write("\n".join(lines).ljust(HOSTS_BYTES, "\n"))

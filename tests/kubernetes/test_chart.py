@@ -67,6 +67,20 @@ def test_the_cluster_file_may_be_yaml(release):
     assert tomllib.loads(by_kind(rendered(release, clusterFile=tables))["ConfigMap"]["data"]["cluster.toml"]) == tables
 
 
+@pytest.mark.parametrize(("size", "settings", "capacity"), [
+    ("20Gi", "", "20401094656B"), ("1.5T", "", "1425000000000B"), ("1e9", "# capacity = 1", "950000000B"),
+    ("50Mi", "", None), ("20Gi", 'region = "home"\n capacity="5GB"', "5GB")])
+def test_the_size_of_the_volume_sets_the_capacity(release, size, settings, capacity):
+    pod = by_kind(rendered(release, persistence={"size": size}, settings=settings))["StatefulSet"]["spec"]["template"]
+    (text,) = [one["value"] for one in pod["spec"]["containers"][0]["env"] if one["name"] == "COVEY_SETTINGS"]
+    assert tomllib.loads(text).get("capacity") == capacity
+
+
+def test_only_the_upgrade_guard_needs_a_role(release):
+    assert "Role" in by_kind(rendered(release, upgradeGuard=None))
+    assert "Role" not in by_kind(rendered(release, upgradeGuard={"enabled": False}))
+
+
 @pytest.mark.parametrize(("values", "said"), [
     ({"replica": 3}, "replica"), ({"replicas": 0}, "replicas"), ({"ingress": {"enabled": True}}, "s3Host"),
     ({"fullnameOverride": "a.b"}, "fullnameOverride"), ({"httpRoute": {"enabled": True}}, "parentRefs")])

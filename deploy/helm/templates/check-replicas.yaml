@@ -16,6 +16,7 @@ spec:
       labels: {{- include "covey.labels" . | nindent 8 }}
     spec:
       {{- include "covey.podBasics" . | nindent 6 }}
+      automountServiceAccountToken: false
       restartPolicy: Never
       containers:
         - name: check

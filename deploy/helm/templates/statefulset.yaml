@@ -1,9 +1,15 @@
 {{- $name := include "covey.name" . }}
+{{- $capacity := include "covey.capacity" . }}
+{{- $settings := .Values.settings | default "" }}
+{{- if and $capacity (not (regexMatch `(?m)^\s*["']?capacity["']?\s*=` $settings)) }}
+{{- $settings = printf "capacity = \"%sB\"\n%s" $capacity $settings }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "covey.labels" . | nindent 4 }}
+  annotations: {covey/capacity: {{ quote $capacity }}}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-nodes
@@ -18,6 +24,7 @@ spec:
       annotations: {{- merge (dict "checksum/start" (print .Values.rootKey.accessKey (include "covey.clusterFile" .) | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       {{- include "covey.podBasics" . | nindent 6 }}
+      automountServiceAccountToken: false
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -48,7 +55,7 @@ spec:
             - {name: COVEY_PEERS, value: {{ include "covey.peers" . | quote }}}
             - {name: COVEY_CLUSTER_SECRET, value: /etc/covey/cluster/secret}
             - name: COVEY_SETTINGS
-              value: {{ printf "admin_listen = \"0.0.0.0:3909\"\n%s" .Values.settings | replace "$(" "$$(" | quote }}
+              value: {{ printf "admin_listen = \"0.0.0.0:3909\"\n%s" $settings | replace "$(" "$$(" | quote }}
             - name: COVEY_ZONE
               valueFrom: {fieldRef: {fieldPath: {{ printf "metadata.labels['%s']" .Values.spread.zoneLabel | quote }}}}
             {{- $root := .Values.rootKey.existingSecret | default $name }}
@@ -92,7 +99,7 @@ spec:
         - {name: cluster-file, configMap: {name: {{ $name }}}}
         {{- end }}
         {{- range $number, $secret := .Values.clusterFileSecrets }}
-        - {name: secret-{{ $number }}, secret: {secretName: {{ quote $secret }}}}
+        - {name: secret-{{ $number }}, secret: {secretName: {{ quote $secret }}, optional: true}}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
