@@ -50,7 +50,8 @@ SecretRotation::SecretRotation(Deps deps, SecretRing ring)
 }
 
 SecretRotation::Progress SecretRotation::progress() const {
-  return {ring_.phase, ring_.forced, waits_, away_, hex_encode(secret_id(ring_.use))};
+  const Phase phase = ring_.settled() && awaits_others_ ? Phase::kActive : ring_.phase;
+  return {phase, ring_.forced, waits_, away_, hex_encode(secret_id(ring_.use))};
 }
 
 void SecretRotation::in_use_elsewhere(const std::string& raw) {
@@ -283,6 +284,7 @@ Task<void> SecretRotation::finish(std::vector<Member>& members) {
   if (!waits_.empty() || !deps_.renewed()) co_return;
   if (sealed == 0) {
     SecretRing settled = before.settled_down();
+    awaits_others_ = true;
     Status changed = co_await change(before, settled);
     if (!changed) waits_.push_back("this node: " + changed.error().message);
     co_return;
@@ -294,6 +296,21 @@ Task<void> SecretRotation::finish(std::vector<Member>& members) {
     Status resealed = co_await table->reseal(deps_.runtime.clock.after(kResealTimeout));
     if (!resealed) waits_.push_back("keys to be sealed anew: " + resealed.error().message);
   }
+}
+
+// "Done" must hold for the cluster: the operator may stop this node as soon as it is reported. A
+// member that is down ends the wait, because the others then report that they need it.
+Task<void> SecretRotation::await_others() {
+  std::vector<Member> members = co_await ask_members();
+  if (!ring_.settled()) co_return;
+  waits_.clear();
+  for (const Member& member : members)
+    if (member.state && member.state->phase == Phase::kActive && !skips(member))
+      waits_.push_back(member.name);
+  const auto is_missed = [this](const Member& one) {
+    return !skips(one) && !deps_.topology.alive(one.id);
+  };
+  awaits_others_ = !waits_.empty() && std::ranges::none_of(members, is_missed);
 }
 
 Task<void> SecretRotation::step() {
@@ -320,7 +337,9 @@ Job SecretRotation::job() {
   Job job;
   job.name = "secret-rotation";
   job.pass = [this](Scope&) { return look(); };
-  job.pause = [this] { return ring_.settled() ? kIdlePause : away_ ? kAwayPause : kStepPause; };
+  job.pause = [this] {
+    return ring_.settled() && !awaits_others_ ? kIdlePause : away_ ? kAwayPause : kStepPause;
+  };
   job.progress = [this] {
     JobProgress progress;
     if (under_way()) progress.doing = "a new secret is being spread";
@@ -330,7 +349,9 @@ Job SecretRotation::job() {
 }
 
 Task<Status> SecretRotation::look() {
-  if (ring_.settled()) {
+  if (ring_.settled() && awaits_others_) {
+    co_await await_others();
+  } else if (ring_.settled()) {
     waits_.clear(), away_ = false;
   } else if (deps_.topology.layout()) {
     co_await step();

@@ -95,6 +95,7 @@ class SecretRotation final : public PeerHandler {
   Task<void> step();
   Task<void> spread(std::vector<Member>& members);
   Task<void> finish(std::vector<Member>& members);
+  Task<void> await_others();
   Task<std::vector<Member>> ask_members() const;
   Task<void> ask(Member& member, std::string request) const;
   Task<Status> change(SecretRing from, SecretRing to);
@@ -109,8 +110,9 @@ class SecretRotation final : public PeerHandler {
   SecretRing ring_;
   std::vector<std::string> waits_;
   bool away_ = false;
-  bool changing_ = false;     // the file is being written
-  bool next_in_use_ = false;  // by somebody, as gossip shows
+  bool awaits_others_ = false;  // this node has finished, but they may still need its answer
+  bool changing_ = false;       // the file is being written
+  bool next_in_use_ = false;    // by somebody, as gossip shows
   std::optional<TimePoint> reseal_at_;
 };
 

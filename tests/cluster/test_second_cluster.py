@@ -33,6 +33,8 @@ def test_containers_with_seeds_and_a_shared_secret(tmp_path):
         served(first.client().put_object, Bucket="photos", Key="k", Body=b"kept" * 5000)
         cluster_id = status(first)["cluster"]
         first.covey("secret", "rotate")
+        for node in others:
+            assert len(pathlib.Path(node.folder, "secret").read_text().split()) == 1, "it still accepts the old secret"
         for node in nodes:
             node.stop()
         shutil.rmtree(first.folder)
