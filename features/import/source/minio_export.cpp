@@ -93,16 +93,7 @@ void attach_mapped(const nlohmann::json& mappings, Holders& holders, MinioExport
 std::optional<WallTime> minio_expiry(const nlohmann::json& date) {
   const std::string text = date.is_string() ? date.get<std::string>() : std::string();
   if (text.starts_with("0001-01-01T")) return WallTime{};
-  // mc sends its local time: "2026-12-31T10:00:00+05:30".
-  const size_t sign = text.find_last_of("+-");
-  if (sign == std::string::npos || text.size() != sign + 6 || text[sign + 3] != ':')
-    return sigv4::parse_iso8601(text);
-  const auto hours = parse_number<uint8_t>(text.substr(sign + 1, 2));
-  const auto minutes = parse_number<uint8_t>(text.substr(sign + 4));
-  const auto local = sigv4::parse_iso8601(text.substr(0, sign) + "Z");
-  if (!hours || !minutes || !local) return std::nullopt;
-  const int64_t ahead_ms = (*hours * int64_t{60} + *minutes) * 60'000;
-  return WallTime{local->ms - (text[sign] == '+' ? ahead_ms : -ahead_ms)};
+  return sigv4::parse_iso8601(text);
 }
 
 Result<MinioExport> read_minio_export(std::string_view archive) {
