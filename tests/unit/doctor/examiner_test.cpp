@@ -32,6 +32,7 @@ struct TwoNodes : Peers {
 
 TEST_CASE("a node of v0.2.0 survives the doctor, and its clock is looked at") {
   SimLoop loop;
+  loop.jump_wall(std::chrono::hours(1));  // it starts at the earliest possible time
   SimRng seed{7};
   SimHost host(loop, seed, "node");
   TwoNodes peers(loop);

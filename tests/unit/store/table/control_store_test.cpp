@@ -298,5 +298,5 @@ TEST_CASE("a silent member does not use up the time of the first write under a n
   // Three steps share this deadline, too.
   EXPECT(t.loop.run(keys.create("named", "", t.soon(4))).has_value());
   EXPECT(t.stores[0]->missed().by_node().contains(t.nodes[2]->id));
-  t.loop.run(t.late.join());
+  t.loop.run_for(61s);  // the delayed calls arrive while their receiver exists
 }
