@@ -63,6 +63,27 @@ void address_to(const Replicas& at, Request& accept) {
   }
 }
 
+// An Accept's time limit is set before a stall is known. Giving up then would leave the write in
+// doubt, so it is sent again while a replica that has not answered reports a slow disk.
+bool repeat_for_slow_disks(ReplicaCalls& calls, const Replicas& at, const Request& accept,
+                           Replies& replies, TimePoint& until, TimePoint deadline) {
+  const auto refused = [](const Reply& reply) {
+    return !said_yes(reply) && reply.answer != Answer::kError;
+  };
+  const std::vector<NodeId> agreed = replies.who(said_yes);
+  const auto is_slow = [&](const NodeId& node) {
+    return !has_node(agreed, node) && calls.topology().disk_wait(node).any > Duration(0);
+  };
+  if (calls.clock().now() < until || !calls.in_time(deadline) || !replies.who(refused).empty() ||
+      std::ranges::none_of(at.all, is_slow))
+    return false;
+  until = calls.within(at, kAcceptStep, deadline);
+  const SentUnder under{accept.key.partition, accept.entry.rank.ballot};
+  for (const NodeId& node : at.others)
+    if (!has_node(agreed, node)) calls.ask(replies, node, encode_request(accept), until, under);
+  return true;
+}
+
 }  // namespace
 
 Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline, OnStored on_stored) {
@@ -149,6 +170,8 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline, OnStored on
       std::exchange(on_stored, {})(named_in(replies.answers()));
     if (!replies.who(said_nack).empty()) until = calls_.within(kAfterNack, until);
     waits = co_await calls_.more(replies, until);
+    if (!waits && !guarded)
+      waits = repeat_for_slow_disks(calls_, *at, accept, replies, until, deadline);
   }
   if (const NodeMask named = named_in(replies.answers()); waits && named != 0) {
     if (SEEDED_BUG("lease-committed-early")) notices_.add(accept.key, accept.entry);
