@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/core/limits.h"
 #include "proto/rows.pb.h"
 #include "store/merged/hint_rows.h"
 #include "store/meta/keyspace.h"
@@ -14,7 +15,7 @@ namespace covey {
 
 namespace {
 
-constexpr size_t kPurgeBatchRows = 1000;
+constexpr size_t kPurgeBatchRows = 1000, kPurgeBatchBytes = 32 * kKiB;
 constexpr auto kPurgedTables = tables_with<[](TableTraits t) { return t.purged; }>();
 
 // Which attachments a joined row needs; the owner of each is a version.
@@ -55,8 +56,10 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
       std::vector<std::pair<std::string, std::string>> found;
       {
         auto rows = kv.scan(begin, prefix_end(begin));
-        for (; rows->valid() && found.size() < kPurgeBatchRows; rows->next())
+        for (size_t bytes = 0; rows->valid() && bytes < kPurgeBatchBytes; rows->next()) {
           found.emplace_back(rows->key(), rows->value());
+          bytes += 2 * rows->key().size() + rows->value().size();
+        }
         CO_TRY_STATUS(rows->status());
         more = rows->valid();
       }
@@ -95,8 +98,10 @@ Task<Status> erase_rows(Kv& kv, std::string prefix, std::function<bool(const KvI
     WriteBatch batch;
     {
       auto rows = kv.scan(behind, end);
-      size_t seen = 0;
-      for (; rows->valid() && seen < kPurgeBatchRows; rows->next(), ++seen) {
+      size_t seen = 0, bytes = 0;
+      for (; rows->valid() && seen < kPurgeBatchRows && bytes < kPurgeBatchBytes;
+           rows->next(), ++seen) {
+        bytes += rows->key().size();
         behind = std::string(rows->key()) + '\0';
         if (goes(*rows)) batch.erase(std::string(rows->key()));
       }
