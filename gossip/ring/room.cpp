@@ -1,6 +1,7 @@
 #include "gossip/ring/room.h"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 #include "gossip/ring/arbiters.h"
@@ -16,11 +17,17 @@ std::vector<uint64_t> capacities(const Layout& layout) {
   return bytes;
 }
 
+std::vector<PartitionId> every_partition(const Layout& layout) {
+  std::vector<PartitionId> partitions(layout.partitions());
+  std::iota(partitions.begin(), partitions.end(), 0);
+  return partitions;
+}
+
 // Of how many partitions each member keeps the objects. What the buckets' partition has beyond
 // `copies` is for their rows (bucket_copies.h).
-std::vector<uint64_t> held(const Layout& layout) {
+std::vector<uint64_t> held(const Layout& layout, const std::vector<PartitionId>& partitions) {
   std::vector<uint64_t> held(layout.members.size());
-  for (PartitionId p = 0; p < layout.partitions(); ++p) {
+  for (const PartitionId p : partitions) {
     const std::vector<uint16_t>& replicas = layout.assignment[p];
     for (size_t i = 0; i < std::min<size_t>(replicas.size(), layout.copies); ++i)
       if (&layout.members[replicas[i]] != layout.arbiter(p)) ++held[replicas[i]];
@@ -34,17 +41,26 @@ std::set<std::string> zones_of(const Layout& layout) {
   return zones;
 }
 
-}  // namespace
-
-std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes) {
+std::optional<Room> room_with(const Layout& layout, const std::vector<PartitionId>& partitions,
+                              const std::vector<uint64_t>& bytes) {
   std::optional<Room> room;
-  const std::vector<uint64_t> partitions = held(layout);
-  for (size_t i = 0; i < partitions.size(); ++i) {
-    if (partitions[i] == 0) continue;
-    const uint64_t fits = bytes[i] / partitions[i] * layout.partitions();
+  const std::vector<uint64_t> counts = held(layout, partitions);
+  for (size_t i = 0; i < counts.size(); ++i) {
+    if (counts[i] == 0) continue;
+    const uint64_t fits = bytes[i] / counts[i] * partitions.size();
     if (!room || fits < room->bytes) room = Room{fits, i};
   }
   return room;
+}
+
+}  // namespace
+
+std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes) {
+  return room_with(layout, every_partition(layout), bytes);
+}
+
+std::optional<Room> room_in(const Layout& layout, const std::vector<PartitionId>& partitions) {
+  return room_with(layout, partitions, capacities(layout));
 }
 
 std::optional<Room> room_of(const Layout& layout) { return room_of(layout, capacities(layout)); }
@@ -84,7 +100,9 @@ std::optional<LoneBox> lone_box(const Layout& layout) {
   const Member& first = layout.members[room->full_first];
   const auto same_zone =
       std::ranges::count(data_members(layout.members), first.zone, &Member::zone);
-  if (same_zone > 1 || held(layout)[room->full_first] < layout.partitions()) return std::nullopt;
+  if (same_zone > 1 ||
+      held(layout, every_partition(layout))[room->full_first] < layout.partitions())
+    return std::nullopt;
   std::vector<uint64_t> bytes = capacities(layout);
   bytes[room->full_first] = UINT64_MAX;
   const uint64_t without = room_of(layout, bytes)->bytes;

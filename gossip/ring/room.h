@@ -19,6 +19,8 @@ struct Room {
 // member has a partition.
 std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes);
 std::optional<Room> room_of(const Layout& layout);  // with the members' capacities
+// The same for data that is spread evenly over these partitions only. One may be listed twice.
+std::optional<Room> room_in(const Layout& layout, const std::vector<PartitionId>& partitions);
 
 // The room after adding one more box of the usual size, in the zone where it adds most.
 struct Growth {

@@ -5,6 +5,7 @@
 
 #include "base/async/together.h"
 #include "base/core/limits.h"
+#include "gossip/ring/bucket_id.h"
 #include "proto/sorted_bytes.h"
 #include "store/objects/buckets/bucket_register.h"
 #include "store/objects/buckets/directory.h"
@@ -18,22 +19,6 @@ namespace {
 constexpr int kChangeRetriesMax = 8;
 constexpr size_t kBucketsPage = 1000;
 constexpr size_t kBucketsMax = 100000;
-constexpr int kIdsDrawnMax = 4;
-
-// The partition of the buckets' rows has more replicas than others (gossip/ring/bucket_copies.h),
-// so it had better hold no objects. With 256 partitions one id in thirty would put an eighth of its
-// bucket there.
-BucketId draw_bucket_id(Rng& rng, uint32_t partitions) {
-  BucketId id;
-  for (int draws = 0; draws < kIdsDrawnMax; ++draws) {
-    id = rng.id<BucketId>();
-    uint32_t there = 0;
-    for (uint32_t shard = 0; shard < kIndexShardsDefault; ++shard)
-      there += shard_partition(id, shard, partitions) == buckets_partition(partitions);
-    if (there == 0) break;
-  }
-  return id;
-}
 
 }  // namespace
 
@@ -46,8 +31,12 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   }
   rows::BucketMutation want;
   rows::BucketRow& row = *want.mutable_row();
-  const uint32_t partitions = topology_.layout()->current.partitions();
-  row.set_id(std::string(draw_bucket_id(runtime_.rng, partitions).view()));
+  const auto layout = topology_.layout();
+  const uint32_t partitions = layout->current.partitions();
+  const BucketId id =
+      choose_bucket_id(layout->next ? *layout->next : layout->current, kIndexShardsDefault,
+                       [this] { return runtime_.rng.id<BucketId>(); });
+  row.set_id(std::string(id.view()));
   row.set_generation(1);
   row.set_owner(owner);
   row.set_created_ms(bucket.created.ms != 0 ? bucket.created.ms : runtime_.clock.wall_now().ms);

@@ -1,5 +1,8 @@
 #include "gossip/ring/room.h"
 
+#include "gossip/ring/bucket_id.h"
+#include "gossip/ring/topology.h"
+#include "tests/sim/sim_rng.h"
 #include "tests/unit/test.h"
 
 namespace covey {
@@ -39,6 +42,26 @@ TEST_CASE("three boxes hold what one of them does, and the smallest is full firs
   EXPECT(tenths(room_of(uneven)->bytes) == 10);
   EXPECT(uneven.members[room_of(uneven)->full_first].name == "n2");
   EXPECT_FALSE(room_of(Layout()).has_value());
+}
+
+TEST_CASE("a new bucket alone can use most of the capacity") {
+  SimRng rng(1);
+  for (const Layout& layout : {layout_of({{"a", 8}, {"b", 8}, {"c", 8}, {"d", 8}}),
+                               layout_of({{"a", 4}, {"b", 6}, {"c", 8}, {"d", 12}, {"e", 15}}),
+                               layout_of({{"a", 4}, {"b", 4}, {"c", 8}, {"d", 8}, {"e", 16}})}) {
+    const uint64_t shard_bytes = room_of(layout)->bytes / 100 * 85 / 8;
+    for (int bucket = 0; bucket < 50; ++bucket) {
+      const BucketId id = choose_bucket_id(layout, 8, [&] { return rng.id<BucketId>(); });
+      std::vector<uint64_t> stored(layout.members.size());
+      for (uint32_t shard = 0; shard < 8; ++shard) {
+        const PartitionId partition = shard_partition(id, shard, layout.partitions());
+        EXPECT(partition != buckets_partition(layout.partitions()));
+        for (const uint16_t member : layout.assignment[partition]) stored[member] += shard_bytes;
+      }
+      for (size_t i = 0; i < stored.size(); ++i)
+        EXPECT(stored[i] <= layout.members[i].capacity_bytes);
+    }
+  }
 }
 
 TEST_CASE("what is free counts in proportion to the partitions of a box") {
