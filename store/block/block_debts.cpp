@@ -11,6 +11,10 @@ namespace covey {
 namespace {
 
 constexpr size_t kDebtsPerRound = 1024;
+// One question covers a batch. Its copies travel together, so that they share a disk sync.
+constexpr size_t kDebtsPerBatch = 32, kDebtBytesAtOnce = kMiB;
+constexpr Duration kDebtAnswerWithin = std::chrono::seconds(10);
+constexpr Duration kUnpaidRoundPause = std::chrono::seconds(1);
 constexpr Duration kYoungFor = std::chrono::seconds(15);
 constexpr size_t kYoungMax = 65536;
 constexpr Duration kForwardedWithin = std::chrono::seconds(60);
@@ -104,9 +108,9 @@ void BlockDebts::start_forwarding() {
 }
 
 Task<void> BlockDebts::forward_one(Forward one) {
-  auto away = std::make_shared<std::set<NodeId>>();
-  const Result<bool> settled = co_await settle(one.key, std::move(away), true);
-  if (settled.value_or(false)) forwarded_bytes_ += one.bytes;
+  Round round;
+  co_await settle(one.key, round, true);
+  if (round.paid > 0) forwarded_bytes_ += one.bytes;
   young_.erase(hash_of(one.key.id));
   co_await runtime_.loop.yield();  // many may end at once, and each begins the next
   --forwards_, forward_bytes_ -= one.bytes;
@@ -126,7 +130,7 @@ Level BlockDebts::young() const { return {"blocks_young", young_.size(), kYoungM
 Job BlockDebts::job() {
   Job copies;
   copies.name = "copies";
-  copies.pass = [this](Scope&) { return outcome_of(settle_all()); };
+  copies.pass = [this](Scope&) { return settle_all(); };
   copies.pause = every(kDebtsEvery);
   copies.progress = [this] {
     JobProgress progress;
@@ -136,77 +140,124 @@ Job BlockDebts::job() {
   return copies;
 }
 
-Task<Result<size_t>> BlockDebts::settle_all() {
-  forwarded_bytes_ /= 2;
+// The debts of the next page that are old enough. Afterwards `begin` is empty if it was the last.
+Task<Result<std::vector<BlockKey>>> BlockDebts::next_page(std::string& begin) {
+  const std::string end = table_end(TableId::kBlockDebts);
+  co_await kv_.load_rows(begin, end, kDebtsPerRound + 1);
   std::vector<BlockKey> owed;
-  uint64_t count = 0;
-  std::string begin = table_begin(TableId::kBlockDebts);
-  std::string end = table_end(TableId::kBlockDebts);
-  co_await kv_.load_rows(begin, end);
   auto rows = kv_.scan(begin, end);
-  TimePoint now = runtime_.clock.now();
-  for (; rows->valid(); rows->next()) {
+  const TimePoint now = runtime_.clock.now();
+  for (size_t seen = 0; rows->valid() && seen < kDebtsPerRound; rows->next(), ++seen) {
     const BlockKey key = decode_block_row_key(rows->key()).value_or(BlockKey{});
-    auto young = young_.find(hash_of(key.id));
-    if (young != young_.end() && now < young->second) continue;
-    ++count;
-    // On from where the last round ended: debts to a node that is away must not hide the others.
-    if (cursor_ < key && owed.size() < kDebtsPerRound) owed.push_back(key);
+    const auto young = young_.find(hash_of(key.id));
+    if (young == young_.end() || now >= young->second) owed.push_back(key);
   }
   CO_TRY_STATUS(rows->status());
+  begin = rows->valid() ? rows->key() : "";
   rows.reset();
-  count_ = count;
-  cursor_ = owed.size() == kDebtsPerRound ? owed.back() : BlockKey();
-  auto away = std::make_shared<std::set<NodeId>>();
-  size_t done = 0;
-  for (const BlockKey& key : owed) {
-    if (scope_.stop_requested()) break;
-    auto settled_one = co_await settle(key, away, false);
-    if (!settled_one)
-      log_debug("an owed copy cannot be delivered yet: {}", to_string(settled_one.error()));
-    if (settled_one && *settled_one) {
-      ++done;
-      if (count_ > 0) --count_;
-    }
-  }
-  co_return done;
+  if (!begin.empty()) co_await runtime_.loop.yield();
+  if (scope_.stop_requested()) begin.clear();
+  co_return owed;
 }
 
-// Makes sure that every data node has the block. True: settled. `away`: replicas that did not
-// answer in this round; they are not asked again, and the others get their copies meanwhile.
-Task<Result<bool>> BlockDebts::settle(BlockKey key, std::shared_ptr<std::set<NodeId>> away,
-                                      bool announce) {
+// One sweep over all debts. It slows down while none can be paid, as when a replica is offline.
+Task<Status> BlockDebts::settle_all() {
+  forwarded_bytes_ /= 2;
+  uint64_t count = 0, unpaid = 0;
+  for (std::string begin = table_begin(TableId::kBlockDebts); !begin.empty();) {
+    CO_TRY(const std::vector<BlockKey> owed, co_await next_page(begin));
+    count += owed.size();
+  }
+  count_ = count;
+  for (std::string begin = table_begin(TableId::kBlockDebts); count > 0 && !begin.empty();) {
+    CO_TRY(const std::vector<BlockKey> owed, co_await next_page(begin));
+    count_ = std::max(count_, unpaid + owed.size());
+    Round round;
+    for (size_t next = 0; next < owed.size() && !scope_.stop_requested();) {
+      const PartitionId home = owed[next].home;
+      std::vector<BlockId> ids;
+      for (; next < owed.size() && owed[next].home == home && ids.size() < kDebtsPerBatch; ++next)
+        ids.push_back(owed[next].id);
+      const uint64_t paid_before = round.paid;
+      co_await settle_batch(home, std::move(ids), round);
+      count_ -= round.paid - paid_before;
+    }
+    unpaid += owed.size() - round.paid;
+    if (begin.empty()) break;
+    forwarded_bytes_ /= 2;
+    count_ = std::max<uint64_t>(count_, 1);
+    if (round.paid == 0 && !owed.empty())
+      (void)co_await scope_.sleep(runtime_.clock, kUnpaidRoundPause);
+  }
+  count_ = unpaid;
+  co_return Status();
+}
+
+Task<void> BlockDebts::settle_batch(PartitionId home, std::vector<BlockId> ids, Round& round) {
+  const Replicas replicas = replicas_of(topology_, home);
+  round.epoch = replicas.epoch, round.covered.clear();
+  for (const NodeId& node : replicas.others) {
+    // A node that has left the partition drops its copies, so it asks just before each.
+    if (!replicas.self_in || !replicas.sets.keeps_blocks(node)) continue;
+    if (round.away.contains(node) || !topology_.alive(node)) continue;
+    const auto held =
+        co_await transfer_.held_at(node, home, ids, runtime_.clock.after(kDebtAnswerWithin));
+    if (!held) round.away.insert(node);
+    for (size_t i = 0; held && i < ids.size(); ++i)
+      if (is_covered((*held)[i])) round.covered[ids[i]].insert(node);
+  }
+  Scope deliveries;
+  size_t bytes = 0;
+  for (size_t i = 0; i < ids.size() && !scope_.stop_requested(); ++i) {
+    const BlockKey key{home, ids[i]};
+    const auto place = co_await read_place(segments_.index(), key);
+    if (place && *place) bytes += (*place)->payload_bytes;
+    deliveries.spawn(settle(key, round, false));
+    if (bytes < kDebtBytesAtOnce) continue;
+    co_await deliveries.join();
+    bytes = 0;
+  }
+  co_await deliveries.join();
+}
+
+// Makes sure that every data node has the block, and counts it in `round` if so. While one replica
+// is away, the others still get their copies.
+Task<void> BlockDebts::settle(BlockKey key, Round& round, bool announce) {
   (void)co_await read_place(segments_.index(), key);
   if (!segments_.index().has(key)) {  // dropped, or set aside: nothing to give
-    pay(key);
-    co_return true;
+    pay(key), ++round.paid;
+    co_return;
   }
   const Replicas replicas = replicas_of(topology_, key.home);
   bool all = true;
   for (const NodeId& node : replicas.others) {
     if (!replicas.sets.keeps_blocks(node)) continue;
-    if (away->contains(node) || !topology_.alive(node)) {
+    if (round.epoch == replicas.epoch && round.covered[key.id].contains(node)) continue;
+    if (round.away.contains(node) || !topology_.alive(node)) {
       all = false;
       continue;
     }
     Status brought = co_await transfer_.bring(key, node);
     if (brought) continue;
     log_debug("{} does not take a block: {}", short_name(node), to_string(brought.error()));
-    if (!brought.is(ErrorCode::kConflict)) away->insert(node);
+    if (!brought.is(ErrorCode::kConflict)) round.away.insert(node);
     all = false;
   }
   if (all && !replicas.self_in && replicas.sets.has_arbiter())
     all = co_await transfer_.is_on_data_nodes(key);
-  if (!all || topology_.layout()->epoch != replicas.epoch) co_return false;
+  if (!all || topology_.layout()->epoch != replicas.epoch) co_return;
   if (!replicas.self_in) {  // it came late, or back with a recovery: others hold the partition now
     std::vector<BlockKey> one;
     one.push_back(key);
-    CO_TRY_STATUS(co_await segments_.forget(std::move(one)));
+    const Status dropped = co_await segments_.forget(std::move(one));
+    if (!dropped) {
+      log_debug("a delivered copy is not dropped yet: {}", to_string(dropped.error()));
+      co_return;
+    }
   }
   // Last: without a debt nobody would look at what is still here.
   if (announce) announce_settled(key, replicas);
-  pay(key);
-  co_return true;
+  pay(key), ++round.paid;
 }
 
 }  // namespace covey

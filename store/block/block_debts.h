@@ -9,9 +9,10 @@
 
 #include <cstdint>
 #include <deque>
-#include <memory>
+#include <map>
 #include <set>
 #include <unordered_map>
+#include <vector>
 
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
@@ -55,8 +56,18 @@ class BlockDebts {
     BlockKey key;
     uint32_t bytes = 0;
   };
-  Task<Result<size_t>> settle_all();
-  Task<Result<bool>> settle(BlockKey key, std::shared_ptr<std::set<NodeId>> away, bool announce);
+  // What the deliveries of one page have learned about the other replicas.
+  struct Round {
+    std::set<NodeId> away;  // did not answer, and are not asked again
+    uint32_t epoch = 0;     // of `covered`
+    std::map<BlockId, std::set<NodeId>> covered;
+    uint64_t paid = 0;
+  };
+  // `begin` and `round` outlive the tasks.
+  Task<Result<std::vector<BlockKey>>> next_page(std::string& begin);
+  Task<Status> settle_all();
+  Task<void> settle_batch(PartitionId home, std::vector<BlockId> ids, Round& round);
+  Task<void> settle(BlockKey key, Round& round, bool announce);
   void start_forwarding();
   Task<void> forward_one(Forward one);
   void pay(const BlockKey& key);
@@ -74,8 +85,7 @@ class BlockDebts {
   size_t forwards_ = 0;  // under way
   size_t forward_bytes_ = 0, waiting_bytes_ = 0;
   size_t forwarded_bytes_ = 0;  // lately: each round halves it
-  BlockKey cursor_;
-  uint64_t count_ = 0;  // in the last round
+  uint64_t count_ = 0;          // in the last round
 };
 
 }  // namespace covey

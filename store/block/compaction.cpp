@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/together.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 
@@ -11,6 +12,16 @@ namespace {
 
 // Of a segment's records this part must be garbage; a full disk has room for smaller gains.
 constexpr uint64_t kGarbageShare = 2, kGarbageShareTight = 16;
+
+// A second record of the same block waits, because it is needed if the first turns out to be bad.
+bool may_join(const std::vector<RecordWalk::Record>& batch, const RecordWalk::Record& next) {
+  size_t bytes = next.place.payload_bytes;
+  for (const RecordWalk::Record& record : batch) {
+    if (record.head.id == next.head.id) return false;
+    bytes += record.place.payload_bytes;
+  }
+  return batch.size() < kRecordsMovedAtOnce && bytes <= kBlockBytes;
+}
 
 }  // namespace
 
@@ -98,15 +109,29 @@ Task<Status> Compaction::compact(uint64_t segment) {
 
 Task<Status> Compaction::walk(uint64_t segment, Purpose purpose) {
   CO_TRY(const std::shared_ptr<File> file, co_await files_.file(segment));
+  std::vector<RecordWalk::Record> batch;  // live records that will share a disk sync
   for (RecordWalk records(segment, *file);;) {
     CO_TRY(const std::optional<RecordWalk::Record> record, co_await records.next());
     // What follows `end` in the active segment is still being written.
     if (!record || (!files_.at(segment).closed && record->place.start >= files_.at(segment).end))
-      co_return Status();
+      co_return co_await move_all(batch, purpose);
+    // A batch may be padded, and a full disk has no space for that.
+    const bool is_full = tiers_.active(tiers_.of_dir(files_.at(segment).dir)).tight();
+    if (is_full || !may_join(batch, *record)) {
+      CO_TRY_STATUS(co_await move_all(batch, purpose));
+    }
     CO_TRY_STATUS(co_await rescue(*file, *record));
     if (purpose == Purpose::kSearch) continue;
-    CO_TRY_STATUS(co_await move(*record, purpose));
+    CO_TRY(const auto place, index_.find({record->head.home, record->head.id}));
+    if (place == record->place) batch.push_back(*record);
   }
+}
+
+Task<Status> Compaction::move_all(std::vector<RecordWalk::Record>& records, Purpose purpose) {
+  std::vector<Task<Status>> moves;
+  for (RecordWalk::Record& record : records) moves.push_back(move(std::move(record), purpose));
+  records.clear();
+  return together(std::move(moves));
 }
 
 // Puts a record back into the index, if it is good and this node lacks its block.
@@ -143,7 +168,7 @@ Task<Status> Compaction::rescue(File& file, RecordWalk::Record record) {
 Task<Status> Compaction::move(RecordWalk::Record record, Purpose purpose) {
   const BlockKey key{record.head.home, record.head.id};
   const bool evicts = purpose == Purpose::kEvict;
-  CO_TRY(const std::optional<BlockPlace> place, index_.find(key));
+  CO_TRY(const std::optional<BlockPlace> place, co_await read_place(index_, key));
   if (place != record.place) co_return Status();
   if (evicts && key.id.index == 0 && place->payload_bytes < kSlowBodyBytesMin) co_return Status();
   auto read = co_await reader_.read_record(key);

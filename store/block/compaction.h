@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <vector>
 
 #include "base/async/runtime.h"
 #include "store/block/block_index.h"
@@ -44,6 +45,8 @@ class Compaction {
   Task<Status> compact(uint64_t segment);
   Task<Status> walk(uint64_t segment, Purpose purpose);
   Task<Status> rescue(File& file, RecordWalk::Record record);
+  // Empties `records`.
+  Task<Status> move_all(std::vector<RecordWalk::Record>& records, Purpose purpose);
   Task<Status> move(RecordWalk::Record record, Purpose purpose);
   Task<Status> remove_segment(uint64_t segment);
 

@@ -57,9 +57,9 @@ Task<Status> SegmentWriter::move(BlockKey key, BlockOwner owner, Blob payload, M
   co_return co_await append(pending);
 }
 
-// Compaction and store/erasure each move one block at a time, beside the puts.
+// Beside the puts, compaction moves one batch and store/erasure one block at a time.
 Level SegmentWriter::waiting() const {
-  return {"blocks_for_disk", waiting_.size(), kWaitingMax + 2};
+  return {"blocks_for_disk", waiting_.size(), kWaitingMax + kRecordsMovedAtOnce + 1};
 }
 
 Task<Status> SegmentWriter::append(Pending& pending) {

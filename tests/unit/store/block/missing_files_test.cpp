@@ -266,3 +266,24 @@ TEST_CASE("few segments stay open, and one that cannot be opened for now is not 
   at.fill(24, 25);
   EXPECT(at.readable(25) == 25);
 }
+
+TEST_CASE("compaction moves many small records with one sync") {
+  constexpr uint32_t kRecords = 600;
+  FilledNode at;
+  at.restart([] {});  // what follows has a segment of its own
+  for (uint32_t i = 0; i < kRecords; ++i) {
+    REQUIRE(at.node.put_now(block(2, i), 100));
+    REQUIRE(at.node.put_now(block(3, i), 500));
+  }
+  at.restart([] {});
+  REQUIRE(at.node.drop_now(block(3, 0)));
+  at.disk().faults.sync_latency = std::chrono::milliseconds(10);
+  const uint64_t syncs = at.disk().syncs_done();
+  at.compact();
+  EXPECT(at.node.store->index().dead_bytes() == 0);
+  EXPECT(at.disk().syncs_done() - syncs < kRecords / 8);
+  at.disk().crash_dropping_all();
+  at.node.stop();
+  at.start();
+  for (uint32_t i = 0; i < kRecords; ++i) REQUIRE(at.node.get_now(block(2, i), 0, 100));
+}
