@@ -4,24 +4,28 @@
 #include <chrono>
 #include <set>
 
+#include "base/async/together.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/tables/find_version.h"
+#include "store/objects/tables/garbage_keys.h"
 #include "store/objects/tables/keys.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kGarbagePerPass = 4096;
 // With the usual pause, clients could make garbage faster than it is settled.
 constexpr Duration kPauseBehind = std::chrono::seconds(1);
 
-std::string garbage_end(uint64_t stamp) {
-  std::string key = table_begin(TableId::kGarbage);
-  Writer(key).u64_be(stamp);
-  return key;
+constexpr size_t kHeadsAtOnce = 32;  // they share round trips and syncs
+
+// Parts share one cached manifest, and the manifests of many heads would take too much memory.
+bool needs_manifest(const rows::GarbageRow& garbage) {
+  rows::HeadRow head;
+  return !is_heads(static_cast<TableId>(garbage.table())) || !head.ParseFromString(garbage.row()) ||
+         head.chunk_offset_size() > 0;
 }
 
 std::string attachment_rows(PartitionId partition, std::string_view version) {
@@ -72,42 +76,49 @@ Task<Status> Reclaimer::whole_pass() {
   co_return done ? std::move(swept) : std::move(done);
 }
 
-Result<std::vector<Reclaimer::Garbage>> Reclaimer::old_garbage() const {
-  std::vector<Garbage> found;
-  auto rows =
-      kv_.scan(table_begin(TableId::kGarbage), garbage_end(clock_.stamp_before(settings_.grace)));
-  for (; rows->valid() && found.size() < kGarbagePerPass; rows->next()) {
-    Garbage garbage;
-    garbage.kv_key = std::string(rows->key());
-    std::string_view value = rows->value();
-    if (!garbage.row.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
-      return fail(ErrorCode::kCorrupt, "a garbage row does not decode");
-    }
-    found.push_back(std::move(garbage));
-  }
-  TRY_STATUS(rows->status());
-  return found;
-}
-
 Task<Result<size_t>> Reclaimer::pass() {
   is_behind_ = false;
-  CO_TRY(std::vector<Garbage> found, co_await kv_.read([this] { return old_garbage(); }));
-  uint64_t before = progress_.reclaimed;
+  const uint64_t before = progress_.reclaimed;
   progress_.waiting = 0;
   manifest_ = {};
-  size_t judged = 0;
-  for (Garbage& garbage : found) {
-    // One that cannot be judged now (no quorum, say) is met again in the next pass.
-    Status settled = co_await settle(std::move(garbage));
-    ++judged;
-    if (!settled) {
-      ++progress_.waiting;
-      log_debug("reclaiming one: {}", to_string(settled.error()));
-      if (settled.is(ErrorCode::kUnavailable)) break;
-    }
+  std::string begin = table_begin(TableId::kGarbage);
+  std::string end = garbage_prefix(clock_.stamp_before(settings_.grace));
+  auto next_page = [&] { return due_garbage(kv_, begin, end); };
+  CO_TRY(GarbagePage page, co_await kv_.read(next_page));
+  is_behind_ = co_await settle_all(std::move(page.due));
+  if (next_parked_.empty()) {
+    if (runtime_.clock.now() < next_parked_sweep_) co_return progress_.reclaimed - before;
+    next_parked_sweep_ = runtime_.clock.after(settings_.grace);
   }
-  is_behind_ = judged == kGarbagePerPass && progress_.waiting < judged / 2;
+  begin = std::max(parked_garbage_begin(), next_parked_), end = table_end(TableId::kGarbage);
+  CO_TRY(page, co_await kv_.read(next_page));
+  next_parked_ = std::move(page.next);
+  const bool more_parked = co_await settle_all(std::move(page.due));
+  is_behind_ = is_behind_ || more_parked;
   co_return progress_.reclaimed - before;
+}
+
+// A row that cannot be judged now is met again in a later pass. Errors: kUnavailable.
+Task<Status> Reclaimer::try_settle(Garbage garbage) {
+  Status settled = co_await settle(std::move(garbage));
+  if (settled) co_return settled;
+  ++progress_.waiting;
+  log_debug("reclaiming one: {}", to_string(settled.error()));
+  co_return settled.is(ErrorCode::kUnavailable) ? std::move(settled) : Status();
+}
+
+Task<bool> Reclaimer::settle_all(std::vector<Garbage> found) {
+  const uint64_t waiting_before = progress_.waiting;
+  std::vector<Task<Status>> group;
+  for (Garbage& garbage : found) {
+    const bool is_last = needs_manifest(garbage.row) || &garbage == &found.back();
+    group.push_back(try_settle(std::move(garbage)));
+    if (!is_last && group.size() < kHeadsAtOnce) continue;
+    const Status settled = co_await together(std::move(group));
+    if (!settled) co_return false;
+    group.clear();
+  }
+  co_return found.size() - (progress_.waiting - waiting_before) > kGarbagePerPass / 2;
 }
 
 Task<Status> Reclaimer::settle(Garbage garbage) {
@@ -142,15 +153,19 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
     }
   }
   CO_TRY(Verdict what, std::move(verdict));
+  const bool stays = what == Verdict::kWait || what == Verdict::kPark;
+  if (stays && is_parked_garbage(garbage.kv_key)) {
+    ++progress_.waiting;
+    co_return Status();
+  }
   WriteBatch batch;
   batch.erase(garbage.kv_key);
   if (what == Verdict::kWait) {  // to the end of the queue
     ++progress_.waiting;
-    std::string again = table_begin(TableId::kGarbage);
-    Writer writer(again);
-    writer.u64_be(clock_.stamp());
-    writer.raw(version);
-    batch.put(std::move(again), garbage.row.SerializeAsString());
+    batch.put(garbage_prefix(clock_.stamp()) + version, garbage.row.SerializeAsString());
+  } else if (what == Verdict::kPark) {
+    batch.put(parked_garbage_prefix(garbage.row.partition()) + version + garbage.kv_key,
+              garbage.row.SerializeAsString());
   } else if (what == Verdict::kReclaim) {
     CO_TRY_STATUS(co_await release(std::move(extents)));
     std::string prefix = attachment_rows(garbage.row.partition(), version);
@@ -200,7 +215,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   CO_TRY(bool in_use,
          co_await referenced(garbage.partition(),
                              VersionId::from_bytes(head.version()).value_or(VersionId{})));
-  co_return in_use ? Verdict::kWait : Verdict::kReclaim;
+  co_return in_use ? Verdict::kPark : Verdict::kReclaim;
 }
 
 Task<Result<bool>> Reclaimer::stands(RegisterKey head, VersionName name, std::string version) {

@@ -3,7 +3,8 @@
 //
 // - What a replaced row referred to (the garbage rows that tables.h writes). The new row must be
 //   committed, a grace for GETs and copies under way must have passed, and a quorum must show no
-//   reference by a copy.
+//   reference by a copy. A referenced row is parked (garbage_keys.h), and is judged again only when
+//   this replica has no such reference any more.
 // - The parts of uploads that ended, except those that the finished object or a copy of it uses.
 // - Uploads that nobody finished, also those whose Complete broke off: they are aborted after a
 //   week, or within minutes if their bucket was deleted.
@@ -19,6 +20,7 @@
 #include "proto/rows.pb.h"
 #include "store/block/blocks.h"
 #include "store/meta/kv.h"
+#include "store/objects/reclaim/due_garbage.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 #include "store/objects/versions/version_name.h"
@@ -52,11 +54,7 @@ class Reclaimer {
 
  private:
   static constexpr Duration kStep = std::chrono::seconds(4);  // a row, read or written
-  enum class Verdict { kReclaim, kForget, kWait };
-  struct Garbage {
-    std::string kv_key;
-    rows::GarbageRow row;
-  };
+  enum class Verdict { kReclaim, kForget, kWait, kPark };
   struct Manifest {
     std::string of;  // the head's version; empty: none
     bool gone = false;
@@ -67,13 +65,15 @@ class Reclaimer {
   Task<Status> whole_pass();
   // Where the rows of a garbage row's table are.
   Registers& rows_of(TableId table) { return is_available(table) ? available_ : registers_; }
-  Result<std::vector<Garbage>> old_garbage() const;
+  // Returns whether most rows of a full page were settled, so that the next page should not wait.
+  Task<bool> settle_all(std::vector<Garbage> found);
   Task<Result<Verdict>> judge_head(rows::GarbageRow garbage, rows::HeadRow head);
   // Whether a version still exists. `head`: the register of its key.
   Task<Result<bool>> stands(RegisterKey head, VersionName name, std::string version);
   Task<Result<bool>> stands_elsewhere(RegisterKey head, rows::HeadRow lost);
   Task<Result<Verdict>> tidy(RegisterKey version);
   Task<Result<Verdict>> judge_part(rows::GarbageRow garbage, rows::PartRow part);
+  Task<Status> try_settle(Garbage garbage);
   Task<Status> settle(Garbage garbage);
   static std::vector<rows::Extent> extents_of(const rows::PartRow& part) {
     return {part.part().extents().begin(), part.part().extents().end()};
@@ -111,7 +111,8 @@ class Reclaimer {
   Manifest manifest_;  // read last in this pass: mostly an upload's parts are judged in a row
   std::string next_upload_, next_part_;  // where the next sweep goes on; empty: at the beginning
   bool is_behind_ = false;               // the last pass has left garbage that is old enough
-  TimePoint next_bucket_check_;
+  std::string next_parked_;
+  TimePoint next_parked_sweep_, next_bucket_check_;
   bool checks_buckets_ = false;  // during this sweep of all uploads
   Progress progress_;
 };

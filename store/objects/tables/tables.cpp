@@ -7,6 +7,7 @@
 
 #include "base/core/seeded_bug.h"
 #include "proto/sorted_bytes.h"
+#include "store/objects/tables/garbage_keys.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/version_write.h"
 #include "store/objects/tables/wire.h"
@@ -77,11 +78,7 @@ Status check_write_conditions(const rows::ConditionsMessage& want, const rows::H
 namespace {
 
 std::string garbage_key(const GarbageClock& clock, std::string_view name) {
-  std::string key = table_begin(TableId::kGarbage);
-  Writer writer(key);
-  writer.u64_be(clock.stamp());
-  writer.raw(name);
-  return key;
+  return garbage_prefix(clock.stamp()).append(name);
 }
 
 void add_garbage(const GarbageClock& clock, const RegisterKey& key, std::string_view version,

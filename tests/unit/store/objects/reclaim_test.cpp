@@ -231,3 +231,21 @@ TEST_CASE_FIXTURE(ReclaimFixture, "a backlog of garbage does not wait for the us
   REQUIRE(loop.run(reclaimer->pass()).has_value());
   EXPECT(job.pause() == std::chrono::seconds(30));
 }
+
+TEST_CASE_FIXTURE(ReclaimFixture, "garbage that a copy uses causes no writes until the copy goes") {
+  REQUIRE(complete().has_value());
+  copy_onto_itself();
+  run_reclaimer();
+  run_reclaimer();
+  const KvVersion writes = kv->visible_version();
+  for (int i = 0; i < 5; ++i) {
+    loop.run(loop.sleep(kLong));
+    REQUIRE(loop.run(reclaimer->pass()).has_value());
+  }
+  EXPECT(kv->visible_version() == writes);
+  EXPECT(get("k").value() == bytes);
+  REQUIRE(put("k", "small").has_value());
+  run_reclaimer();
+  EXPECT(blocks.blocks.empty());
+  EXPECT_FALSE(kv->scan(table_begin(TableId::kGarbage), table_end(TableId::kGarbage))->valid());
+}
