@@ -28,7 +28,7 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
       repair_(runtime, kv, topology, service_),
       hand_over_(runtime, topology, service_),
       scrub_(runtime, kv, topology, service_, repair_, scrub_settings(config)),
-      orphans_(runtime, kv, peers, topology, service_, orphan_settings(config)) {
+      orphans_(runtime, scope, kv, peers, topology, service_, orphan_settings(config)) {
   peers.serve(PeerService::kOrphans, orphans_);
   service_.transfer().lines().background_limit = [&config, &clock = runtime.clock] {
     const bool holds = config.repair_bandwidth > 0 &&

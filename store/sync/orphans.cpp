@@ -8,7 +8,6 @@
 #include "store/meta/refused.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
-#include "store/sync/named_blocks.h"
 
 namespace covey {
 namespace {
@@ -16,6 +15,8 @@ namespace {
 constexpr size_t kJudgedAtOnce = 1024;
 constexpr size_t kSearchedAtOnce = 1024;
 constexpr Duration kAskTimeout = std::chrono::seconds(60);  // it walks a partition's rows
+// A replica that needs longer answers kConflict, and the judge asks again.
+constexpr Duration kStillLookingAfter = std::chrono::seconds(45);
 
 // A refusal that is not final: a format byte, the judge, the home partition.
 constexpr uint8_t kPending = 1;
@@ -45,14 +46,16 @@ std::optional<Pending> decode_pending(std::string_view value) {
 
 }  // namespace
 
-Orphans::Orphans(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology,
+Orphans::Orphans(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology,
                  BlockService& blocks, OrphanSettings settings)
     : runtime_(runtime),
+      scope_(scope),
       kv_(kv),
       peers_(peers),
       topology_(topology),
       blocks_(blocks),
-      settings_(settings) {}
+      settings_(settings),
+      search_(runtime, scope, kv, blocks, settings.min_age) {}
 
 std::string Orphans::encode(const Question& question) {
   std::string bytes;
@@ -149,65 +152,12 @@ bool Orphans::young(PartitionId home, const VersionId& version) {
                                                   runtime_.clock.now() - settings_.min_age);
 }
 
-Task<Result<std::set<VersionId>>> Orphans::old_versions(PartitionId home) {
-  std::set<VersionId> old;
-  std::set<VersionId> fresh;
-  TimePoint since = runtime_.clock.now() - settings_.min_age;
-  std::optional<BlockId> after;
-  for (bool more = true; more;) {
-    CO_TRY(std::vector<BlockIndex::Listed> found,
-           co_await read_places(blocks_.segments().index(), home, after, kSearchedAtOnce));
-    more = found.size() == kSearchedAtOnce;
-    for (const BlockIndex::Listed& one : found) {
-      (one.written > since ? fresh : old).insert(one.id.version);
-      after = one.id;
-    }
-    co_await runtime_.loop.yield();
-  }
-  for (const VersionId& version : fresh) old.erase(version);
-  co_return old;
-}
-
-Task<Result<std::set<VersionId>>> Orphans::with_attachments(PartitionId home) {
-  std::set<VersionId> objects;
-  const std::string prefix = register_store_prefix(TableId::kAttachments, home);
-  std::string begin = prefix;
-  for (bool more = true; more;) {
-    co_await kv_.load_rows(begin, prefix_end(prefix), kSearchedAtOnce);
-    auto rows = kv_.scan(begin, prefix_end(prefix));
-    for (size_t looked = 0; rows->valid() && looked < kSearchedAtOnce; ++looked, rows->next()) {
-      begin = std::string(rows->key()) + '\0';
-      auto object = VersionId::from_bytes(rows->key().substr(prefix.size(), VersionId::kSize));
-      if (object) objects.insert(*object);
-    }
-    CO_TRY_STATUS(rows->status());
-    more = rows->valid();
-    rows.reset();
-    co_await runtime_.loop.yield();
-  }
-  co_return objects;
-}
-
-// An attachment does not say how old it is, and comes before the row that names it. So it is
-// suspect only when it was here without one for as long as a block has to be old.
-void Orphans::keep_unnamed(PartitionId home, const std::set<VersionId>& objects,
-                           std::set<VersionId>& old) {
-  const TimePoint now = runtime_.clock.now();
-  const std::map<VersionId, TimePoint> before = std::exchange(unnamed_[home], {});
-  for (const VersionId& object : objects) {
-    auto seen = before.find(object);
-    const TimePoint since = seen == before.end() ? now : seen->second;
-    unnamed_[home][object] = since;
-    if (now - since >= settings_.min_age) old.insert(object);
-  }
-  if (objects.empty()) unnamed_.erase(home);
-}
-
 // Refusals of this node's own that an earlier process left; later ones are counted as they come.
 Task<Status> Orphans::find_own_refusals() {
   std::string begin = table_begin(TableId::kRefused);
   std::string end = table_end(TableId::kRefused);
   for (bool more = true; more;) {
+    if (scope_.stop_requested()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
     co_await kv_.load_rows(begin, end, kSearchedAtOnce);
     auto rows = kv_.scan(begin, end);
     for (size_t looked = 0; rows->valid() && looked < kSearchedAtOnce; ++looked, rows->next()) {
@@ -227,24 +177,10 @@ Task<Status> Orphans::find_own_refusals() {
 }
 
 Task<Result<Orphans::Suspects>> Orphans::suspects(PartitionId home) {
-  CO_TRY(std::set<VersionId> old, co_await old_versions(home));
+  CO_TRY(std::set<VersionId> old, co_await search_.find(home));
   if (!own_found_) {
     CO_TRY_STATUS(co_await find_own_refusals());
   }
-  CO_TRY(std::set<VersionId> objects, co_await with_attachments(home));
-  // The only copy of an orphan may have been damaged. Its repair ends when the version is refused.
-  CO_TRY(const std::vector<BlockKey> lacking, co_await blocks_.repairs().read_waiting(home));
-  for (const BlockKey& block : lacking) objects.insert(block.id.version);
-  if (old.empty() && objects.empty() && !own_.contains(home)) co_return Suspects();
-  NamedBlocks names(kv_, home);
-  while (!names.done()) {  // most are named by a row: those first, while it costs one walk
-    CO_TRY(NamedBlocks::Some some, co_await names.read_next());
-    for (const NamedBlocks::Named& one : some.blocks)
-      old.erase(one.id.version), objects.erase(one.id.version);
-    for (const VersionId& object : some.objects) objects.erase(object);
-    co_await runtime_.loop.yield();
-  }
-  keep_unnamed(home, objects, old);
   if (auto own = own_.find(home); own != own_.end()) {
     old.insert(own->second.begin(), own->second.end());
   }
@@ -303,7 +239,8 @@ Task<Result<std::vector<Orphans::Answer>>> Orphans::refuse(NodeId judge, Questio
   batch.use_reserve();
   CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
   CO_TRY(std::set<VersionId> names,
-         co_await named_versions(runtime_.loop, kv_, blocks_.segments(), question.home, look));
+         co_await named_versions(runtime_.loop, &scope_, blocks_.segments(), question.home, look));
+  co_await load(question.home, look);
   Suspects known;
   for (const Suspect& one : look) {
     CO_TRY(std::optional<KvValue> row, kv_.get(refused_store_key(one.version)));
@@ -318,6 +255,27 @@ Task<Result<std::vector<Orphans::Answer>>> Orphans::refuse(NodeId judge, Questio
   }
   CO_TRY_STATUS(co_await lift(judge, question.home, std::move(known)));
   co_return answers;
+}
+
+// As refuse(), but a judge that repeats its question joins the look that is already running.
+Task<Result<std::vector<Orphans::Answer>>> Orphans::await_look(NodeId judge, Question question) {
+  if (scope_.stop_requested()) co_return fail(ErrorCode::kUnavailable, "this node is stopping");
+  std::shared_ptr<Look> look = looks_[judge].lock();
+  if (!look || look->done.is_set() || look->question != encode(question)) {
+    looks_[judge] = look = std::make_shared<Look>();
+    look->question = encode(question);
+    scope_.spawn(run_look(judge, std::move(question), look));
+  }
+  (void)co_await look->done.wait_until(runtime_.clock, runtime_.clock.after(kStillLookingAfter));
+  // Another message of the judge may have lifted a refusal, or written it again, during the look.
+  if (looks_[judge].lock() != look)
+    co_return fail(ErrorCode::kStale, "the judge has sent another question");
+  co_return look->answers;
+}
+
+Task<void> Orphans::run_look(NodeId judge, Question question, std::shared_ptr<Look> look) {
+  look->answers = co_await refuse(judge, std::move(question));
+  look->done.set();
 }
 
 void Orphans::forget_own(PartitionId home, const VersionId& version) {
@@ -414,6 +372,8 @@ Task<Result<size_t>> Orphans::judge(PartitionId home, Suspects suspects) {
     if (next == others.size() || left.empty()) break;
     question.suspects = left;
     auto reply = co_await ask(others[next], question);
+    while (reply.is(ErrorCode::kConflict) && !scope_.stop_requested())
+      reply = co_await ask(others[next], question);
     if (!reply) {  // it stays refused until all can be asked
       asked = tl::unexpected<Error>(std::move(reply).error());
       left.clear();
@@ -443,11 +403,12 @@ Task<Result<PeerMessage>> Orphans::serve(NodeId from, PeerMessage request) {
   PartitionId home = question.home;
   switch (question.ask) {
     case Ask::kRefuse: {
-      CO_TRY(std::vector<Answer> answers, co_await refuse(from, std::move(question)));
+      CO_TRY(std::vector<Answer> answers, co_await await_look(from, std::move(question)));
       for (Answer answer : answers) reply.head += static_cast<char>(answer);
       co_return reply;
     }
     case Ask::kLift: {
+      looks_.erase(from);
       CO_TRY_STATUS(co_await lift(from, home, std::move(question.suspects)));
       co_return reply;
     }

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -28,6 +29,7 @@
 #include "store/meta/kv.h"
 #include "store/quorum/replicas.h"
 #include "store/sync/named_versions.h"
+#include "store/sync/orphan_search.h"
 
 namespace covey {
 
@@ -41,8 +43,8 @@ struct OrphanSettings {
 class Orphans final : public PeerHandler {
  public:
   // Everything outlives it. The caller registers it: peers.serve(PeerService::kOrphans, *this).
-  Orphans(Runtime runtime, Kv& kv, Peers& peers, const Topology& topology, BlockService& blocks,
-          OrphanSettings settings);
+  Orphans(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology,
+          BlockService& blocks, OrphanSettings settings);
 
   Job job();
   // Looks at one partition. Returns how many versions it dropped. Errors: kUnavailable (not every
@@ -63,21 +65,26 @@ class Orphans final : public PeerHandler {
     PartitionId home = 0;
     Suspects suspects;
   };
+  struct Look {
+    std::string question;
+    Event done;
+    Result<std::vector<Answer>> answers =
+        fail(ErrorCode::kConflict, "the rows are still being read");
+  };
   static std::string encode(const Question& question);
   static Result<Question> decode(std::string_view bytes);
 
   Task<Status> pass(Scope& scope);
   // Old versions here that no row here names, and those this node has refused and not dropped.
   Task<Result<Suspects>> suspects(PartitionId home);
-  Task<Result<std::set<VersionId>>> old_versions(PartitionId home);
-  Task<Result<std::set<VersionId>>> with_attachments(PartitionId home);
-  void keep_unnamed(PartitionId home, const std::set<VersionId>& objects, std::set<VersionId>& old);
   Task<Status> drop_attachments(PartitionId home, VersionId object);
   Task<Status> find_own_refusals();
   void forget_own(PartitionId home, const VersionId& version);
   bool young(PartitionId home, const VersionId& version);
 
   Task<Result<std::vector<Answer>>> refuse(NodeId judge, Question question);
+  Task<Result<std::vector<Answer>>> await_look(NodeId judge, Question question);
+  Task<void> run_look(NodeId judge, Question question, std::shared_ptr<Look> look);
   Task<void> load(PartitionId home, Suspects suspects);
   Task<Status> lift(NodeId judge, PartitionId home, Suspects suspects);
   Task<Status> drop(PartitionId home, Suspects suspects);
@@ -89,16 +96,17 @@ class Orphans final : public PeerHandler {
   Task<Result<size_t>> judge(PartitionId home, Suspects suspects);
 
   Runtime runtime_;
+  Scope& scope_;
   Kv& kv_;
   Peers& peers_;
   const Topology& topology_;
   BlockService& blocks_;
   OrphanSettings settings_;
+  OrphanSearch search_;
   std::map<PartitionId, std::set<VersionId>> own_;  // refusals for this node as judge, not final
   bool own_found_ = false;
-  // Versions with attachments here, or with blocks to repair, that no row here named: since when.
-  std::map<PartitionId, std::map<VersionId, TimePoint>> unnamed_;
-  std::optional<PartitionId> at_;  // under way
+  std::map<NodeId, std::weak_ptr<Look>> looks_;  // the latest for each judge
+  std::optional<PartitionId> at_;                // under way
   uint64_t dropped_ = 0;
 };
 

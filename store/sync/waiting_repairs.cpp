@@ -52,8 +52,9 @@ Task<Status> WaitingRepairs::give_up_unneeded(std::vector<BlockKey> waiting) {
     // Whether it is of a part its record would say, and that is bad.
     if (suspects.empty() || suspects.back().version != version) suspects.push_back({version, true});
   }
-  CO_TRY(std::set<VersionId> named, co_await named_versions(runtime_.loop, kv_, blocks_.segments(),
-                                                            partition_, std::move(suspects)));
+  CO_TRY(std::set<VersionId> named,
+         co_await named_versions(runtime_.loop, nullptr, blocks_.segments(), partition_,
+                                 std::move(suspects)));
   std::erase_if(waiting, [&](const BlockKey& key) {
     return named.contains(key.id.version) || blocks_.segments().index().has(key);
   });

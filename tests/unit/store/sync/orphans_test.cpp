@@ -3,6 +3,7 @@
 
 #include "proto/rows.pb.h"
 #include "store/meta/refused.h"
+#include "store/objects/tables/garbage_keys.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/acceptor.h"
@@ -31,8 +32,9 @@ struct OrphanCluster : BlockCluster {
   }
   void serve(size_t at) {
     BlockMember& m = nodes[at];
-    orphans[at] = std::make_unique<Orphans>(m.node.host.runtime(), *m.node.kv, *m.peers.back(),
-                                            m.topology, *m.service, OrphanSettings{kAge, kAge});
+    orphans[at] =
+        std::make_unique<Orphans>(m.node.host.runtime(), *m.scope, *m.node.kv, *m.peers.back(),
+                                  m.topology, *m.service, OrphanSettings{kAge, kAge});
     m.peers.back()->serve(PeerService::kOrphans, *orphans[at]);
   }
   void restart(size_t at) {
@@ -370,4 +372,64 @@ TEST_CASE("orphans: a committed row from another replica lifts a refusal") {
   REQUIRE(acceptor.merge({TableId::kHeads, kHome, "key"}, entry, {}, batch));
   REQUIRE(c.loop.run(c.nodes[0].node.kv->write(std::move(batch))));
   EXPECT_FALSE(c.refused(0, 1));
+}
+
+TEST_CASE("orphans: garbage and references keep their blocks, on whichever page they are") {
+  OrphanCluster c(31);
+  for (uint8_t version = 1; version <= 4; ++version) c.fill(version);
+  auto garbage_of = [](uint8_t version) {
+    rows::GarbageRow garbage;
+    garbage.set_table(static_cast<uint32_t>(TableId::kHeads));
+    garbage.set_partition(kHome);
+    garbage.set_row(OrphanCluster::head(version).SerializeAsString());
+    return garbage.SerializeAsString();
+  };
+  auto add_reference = [&c](const VersionId& owner) {
+    c.write(1, register_store_key(block_ref_key(kHome, owner, owner)),
+            encode_entry(OrphanCluster::entry(block_ref_row({std::string(owner.view())}))));
+  };
+  for (int i = 0; i < 600; ++i) {
+    c.write(1, garbage_prefix(1) + std::to_string(i), garbage_of(9));
+    c.write(1, parked_garbage_prefix(kHome) + std::to_string(i), garbage_of(9));
+    VersionId earlier = c.seed.id<VersionId>();
+    earlier.bytes[0] = 0;
+    add_reference(earlier);
+  }
+  c.write(1, garbage_prefix(2), garbage_of(1));
+  c.write(1, parked_garbage_prefix(kHome) + "z", garbage_of(2));
+  add_reference(block(3, 0).version);
+  c.loop.run_for(kAge + seconds(1));
+  EXPECT(*c.sweep(0) == 1);
+  for (uint8_t version = 1; version <= 3; ++version) EXPECT(c.held(version) == 9);
+  const KvVersion writes = c.nodes[1].node.kv->visible_version();
+  EXPECT(*c.sweep(1) == 0);
+  EXPECT(c.nodes[1].node.kv->visible_version() == writes);
+}
+
+TEST_CASE("orphans: a judge waits for a replica that needs minutes") {
+  OrphanCluster c(32);
+  c.fill(1), c.fill(2);
+  REQUIRE(c.accept_head(2, 2));
+  c.loop.run_for(kAge + seconds(1));
+  c.nodes[2].node.host.disk.faults.sync_latency = seconds(100);
+  EXPECT(c.sweep(0).value_or(0) == 1);
+  c.nodes[2].node.host.disk.faults.sync_latency = seconds(0);
+  c.loop.run_for(minutes(10));
+  EXPECT(c.held(1) == 0);
+  EXPECT(c.held(2) == 9);
+}
+
+TEST_CASE("a version filter contains all that was added, and little else") {
+  for (const int count : {100, 16'384, 16'385, 500'000}) {
+    VersionFilter filter(7);
+    SimRng added(1), again(1), others(2);
+    for (int i = 0; i < count; ++i) filter.add(added.id<VersionId>());
+    int found = 0, wrong = 0;
+    for (int i = 0; i < count; ++i) {
+      found += filter.may_contain(again.id<VersionId>());
+      wrong += filter.may_contain(others.id<VersionId>());
+    }
+    EXPECT(found == count);
+    EXPECT(wrong <= count / 10'000);
+  }
 }
