@@ -13,7 +13,7 @@ RowLayer::RowLayer(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, Topology
       conflicts_(kv, runtime.clock),
       tables_(garbage_clock_, &conflicts_) {}
 
-Task<Status> RowLayer::open(size_t unsettled_max) {
+Task<Status> RowLayer::open(SyncSizes sync_sizes) {
   conflicts_.open();
   std::vector<const RegisterTable*> tables = tables_.all();
   for (const RegisterTable* table : event_tables_.all()) tables.push_back(table);
@@ -23,7 +23,7 @@ Task<Status> RowLayer::open(size_t unsettled_max) {
   peers_.serve(PeerService::kRegister, *registers_);
   read_only_ = std::make_unique<ReadOnlyRegisters>(*registers_);
   sync_ = std::make_unique<RowSync>(runtime_, kv_, *registers_, topology_, peers_);
-  sync_->limit_unsettled(unsettled_max);
+  sync_->set_sizes(sync_sizes);
   peers_.serve(PeerService::kSync, sync_->server());
   usage_ = std::make_unique<BucketUsage>(runtime_, scope_, *registers_, topology_, peers_);
   peers_.serve(PeerService::kUsage, *usage_);

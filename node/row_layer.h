@@ -19,8 +19,8 @@ class RowLayer {
   // Everything handed in outlives it. `boot` counts this node's starts.
   RowLayer(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, Topology& topology, uint64_t boot);
 
-  // Registers its handlers with the peers. `unsettled_max`: RowSync's. Errors: kCorrupt, kIo.
-  Task<Status> open(size_t unsettled_max);
+  // Registers its handlers with the peers. Errors: kCorrupt, kIo.
+  Task<Status> open(SyncSizes sync_sizes);
   // What runs for long is to end soon: before those are joined who wait for it.
   void request_stop();
   Task<void> stop();

@@ -75,7 +75,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
                                          std::move(segments));
   CO_TRY_STATUS(co_await blocks_->open());
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
-  CO_TRY_STATUS(co_await rows_->open(tuning_.unsettled_max));
+  CO_TRY_STATUS(co_await rows_->open(tuning_.sync_sizes));
   rows_->registers().replica().await_block = [this](PartitionId home, VersionId version,
                                                     TimePoint deadline) {
     return blocks_->service().await_copy({home, {version, 0}}, deadline);
@@ -126,8 +126,8 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   objects_->cipher_choice().start();
   resync_ = std::make_unique<Resync>(runtime_, kv_, rows_->sync(), rows_->registers(),
                                      accounts_->tables(), topology_, tuning_.resync);
-  resync_->catch_up_blocks = [this](PartitionId partition, TimePoint deadline) {
-    return bring_blocks(partition, deadline);
+  resync_->catch_up_blocks = [this](PartitionId partition, TimePoint deadline, TimePoint since) {
+    return outcome_of(blocks_->repair().catch_up(partition, deadline, since));
   };
   resync_->purge_blocks = [this](PartitionId partition, TimePoint deadline) {
     return blocks_->repair().purge(partition, deadline);
@@ -170,11 +170,6 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
       runtime_, rows_->registers(), topology_, objects_->store(), *links_, *events_, *import_table_,
       accounts_->tables(), tuning_.imports, peers_.self(), std::move(make_old_store)});
   jobs_.start(scope_, imports_->job());
-}
-
-Task<Status> Storage::bring_blocks(PartitionId partition, TimePoint deadline) {
-  CO_TRY_STATUS(co_await blocks_->repair().catch_up(partition, deadline));
-  co_return Status();
 }
 
 void Storage::end_waiting(TimePoint deadline) {

@@ -42,7 +42,7 @@ struct StorageTuning {
   size_t open_segments_max = kOpenSegmentsMax;
   Duration reclaim_pause = ReclaimSettings().pause;
   ResyncSettings resync;
-  size_t unsettled_max = kUnsettledMax;  // RowSync's
+  SyncSizes sync_sizes;
   Duration erasure_pause = std::chrono::seconds(10);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
@@ -105,7 +105,6 @@ class Storage {
 
  private:
   Task<void> stop_events();
-  Task<Status> bring_blocks(PartitionId partition, TimePoint deadline);
 
   Runtime runtime_;
   Jobs& jobs_;

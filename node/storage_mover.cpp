@@ -9,7 +9,8 @@
 namespace covey {
 
 Task<Status> StorageMover::catch_up_rows(PartitionId partition, TimePoint deadline) {
-  CO_TRY(RowSyncReport done, co_await rows_.catch_up(partition, deadline));
+  CO_TRY(RowSyncReport done,
+         co_await rows_.catch_up(partition, deadline, &comparisons_[partition]));
   if (done.caught_up()) co_return Status();
   co_return fail(ErrorCode::kUnavailable,
                  fmt::format("compared with {} of {} replicas, {} rows left", done.peers_done,

@@ -44,6 +44,7 @@ class StorageMover final : public DataMover {
   ControlStore& control_;
   const StorageClasses& classes_;
   const Topology& topology_;
+  std::map<PartitionId, std::optional<RowComparison>> comparisons_;
 };
 
 }  // namespace covey

@@ -31,7 +31,7 @@ Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
       levels_(options_.meta.level, options_.level_pause, runtime.clock, layouts_, gossip_,
               changes_),
       recovery_(runtime, layouts_, calls_, gossip_, roster_, standing_, changes_, options_.unfit),
-      mover_(runtime, kv, *this),
+      mover_(runtime, kv, *this, options_.rows_within),
       slow_disks_(runtime.clock, peers, *this, options_.disk_waits) {
   layouts_.knows_level(options_.meta.level);
   peers.serve(PeerService::kLayout, layouts_);

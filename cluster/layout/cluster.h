@@ -42,6 +42,7 @@ struct ClusterOptions {
   // Name, zone, version, level, addresses, capacity; the rest is filled in here.
   MemberMeta meta;
   Duration level_pause = kLevelPause;
+  Duration rows_within = kRowsWithin;
   bool has_seeds = false;
   // The names of all other nodes that may have the cluster. At most one node of a cluster has them.
   std::vector<std::string> founding_peers;

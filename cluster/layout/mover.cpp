@@ -146,10 +146,11 @@ bool Mover::take(Step& step) {
 }
 
 Task<Status> Mover::execute(Step step) {
-  const TimePoint rows_by = runtime_.clock.after(kRowsWithin);
+  const TimePoint rows_by = runtime_.clock.after(rows_within_);
   const TimePoint blocks_by = runtime_.clock.after(kBlocksWithin);
   switch (step.kind) {
-    case Kind::kControl: co_return co_await data_->catch_up_control(rows_by);
+    case Kind::kControl:
+      co_return co_await data_->catch_up_control(runtime_.clock.after(kRowsWithin));
     case Kind::kRows: co_return co_await data_->catch_up_rows(step.partition, rows_by);
     case Kind::kSettle: co_return co_await data_->settle(step.partition, rows_by);
     case Kind::kBlocks: co_return co_await data_->catch_up_blocks(step.partition, blocks_by);

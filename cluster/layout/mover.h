@@ -32,8 +32,8 @@ inline constexpr Duration kPurgeAfter = std::chrono::seconds(20);
 
 class Mover {
  public:
-  Mover(Runtime runtime, Kv& kv, const Topology& topology)
-      : runtime_(runtime), kv_(kv), topology_(topology) {}
+  Mover(Runtime runtime, Kv& kv, const Topology& topology, Duration rows_within)
+      : runtime_(runtime), kv_(kv), topology_(topology), rows_within_(rows_within) {}
   // Before start(), and before any other node is heard. It outlives this object.
   void use(DataMover& data) { data_ = &data; }
   DataMover& data() {
@@ -81,6 +81,7 @@ class Mover {
   Runtime runtime_;
   Kv& kv_;
   const Topology& topology_;
+  Duration rows_within_;
   DataMover* data_ = nullptr;
 
   std::shared_ptr<const LayoutState> state_;

@@ -30,6 +30,7 @@ class BlockChecks {
   // Counters that rise when a block of the partition is bad or missing, and when any file is.
   struct Losses {
     uint64_t blocks = 0, files = 0;
+    bool operator==(const Losses&) const = default;
   };
   Losses losses(PartitionId partition) const;
   // A catch-up has ended with `done`. `began`: losses() at its start. `lacking`: it has met a block

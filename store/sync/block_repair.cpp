@@ -23,8 +23,6 @@ constexpr int kBusyRetries = 6;
 constexpr Duration kBusyPause = std::chrono::milliseconds(250);
 constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 pairs each
 constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
-// What is written meanwhile comes as a debt. After a longer break all is looked at again.
-constexpr Duration kPlaceKeptFor = std::chrono::seconds(30);
 constexpr size_t kLostLogged = 8;  // in one call
 // Round trips that differ by less than this, or by less than a factor of two, are alike. More than
 // this node's own queue adds while it is refilled: gossip measures it, of one source earlier than
@@ -94,10 +92,10 @@ void BlockRepair::want(PartitionId partition, Wanted exists, std::vector<Wanted>
 
 std::unique_ptr<BlockRepair::Place> BlockRepair::take_place(PartitionId partition, uint32_t epoch) {
   auto kept = places_.extract(partition);
-  if (kept && kept.mapped()->epoch == epoch && runtime_.clock.now() < kept.mapped()->valid_until)
-    return std::move(kept.mapped());
+  if (kept && kept.mapped()->epoch == epoch) return std::move(kept.mapped());
   auto fresh = std::make_unique<Place>();
   fresh->epoch = epoch;
+  fresh->began = runtime_.clock.now();
   fresh->losses = checks_.losses(partition);
   return fresh;
 }
@@ -107,8 +105,10 @@ Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
   for (const NodeId& node : run.others)
     if (topology_.alive(node)) (void)co_await adopt_cut(run, node, kQuickAnswerWithin);
   for (const NodeId& node : run.others) {
-    Status done = co_await adopt_cut(run, node, kListTimeout);
-    if (done) done = co_await from_node(run, node);
+    // Waiting for an offline node must not use up every call.
+    const Duration within = topology_.alive(node) ? kListTimeout : kQuickAnswerWithin;
+    Status done = co_await adopt_cut(run, node, within);
+    if (done) done = co_await from_node(run, node, within);
     if (done) continue;
     CO_TRY_STATUS(still(run));
     if (!silent_error(done)) co_return done;
@@ -119,7 +119,8 @@ Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
   co_return Status();
 }
 
-Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, TimePoint deadline) {
+Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, TimePoint deadline,
+                                                        TimePoint since) {
   const std::optional<Turns<PartitionId>::Turn> turn = co_await turns_.take(partition, deadline);
   if (!turn) co_return fail(ErrorCode::kTimeout, "others have the partition's blocks fetched");
   const Replicas replicas = replicas_of(topology_, partition);
@@ -144,11 +145,14 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   CatchUp run{partition, replicas.epoch, deadline, std::move(all), near, {}};
   CO_TRY_STATUS(co_await hand_over_.verify_if_alone(partition, deadline));
   ++progress_.partitions;
+  const bool resumed = places_.contains(partition);
   run.place = take_place(partition, run.epoch);
   Status done = co_await run_through(run);
   --progress_.partitions;
+  if (done && resumed &&
+      (run.place->began < since || run.place->losses != checks_.losses(partition)))
+    co_return fail(ErrorCode::kTimeout, "the blocks have to be checked once more");
   checks_.note(partition, run.place->losses, run.place->lacking, done);
-  run.place->valid_until = runtime_.clock.after(kPlaceKeptFor);
   if (done.is(ErrorCode::kTimeout)) places_[partition] = std::move(run.place);
   CO_TRY_STATUS(std::move(done));
   co_return run.report;
@@ -262,10 +266,10 @@ Task<Result<FetchedBlock>> BlockRepair::restore(CatchUp& run, BlockKey key, Time
 }
 
 // Everything that the node has of the partition and this one lacks.
-Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node) {
+Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node, Duration within) {
   for (Walk& walk = run.place->blocks[node]; !walk.whole;) {
     CO_TRY_STATUS(still(run));
-    TimePoint until = std::min(run.deadline, runtime_.clock.after(kListTimeout));
+    TimePoint until = std::min(run.deadline, runtime_.clock.after(within));
     CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
                                                                kListedAtOnce, until));
     std::vector<Wanted> wanted;
@@ -275,6 +279,8 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node) {
         want(run.partition, {item.id, item.bytes}, wanted);
     };
     co_await kv_.load(want_listed);
+    for (Wanted& one : wanted)
+      if (one.listed) one.slots = std::min(one.slots, 1 + one.bytes * kSlotsPerBlock / kBlockBytes);
     CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
     if (!list.items.empty()) walk.after = list.items.back().id;
     walk.whole = !list.more || list.items.empty();
@@ -304,12 +310,11 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
       no_longer_open(batch, one);
       continue;
     }
-    co_await wait_for_slot(key);
+    co_await wait_for_slots(key, one.slots);
     Status going = still(run);
     if (batch.failed && !going) batch.failed = std::move(going);
     if (!batch.failed) {
-      --held_;
-      --on_wire_;
+      held_ -= one.slots, on_wire_ -= one.slots;
       freed_.set();
       break;
     }
@@ -333,15 +338,15 @@ NodeId BlockRepair::idlest(const std::vector<NodeId>& sources) const {
                            [&](const NodeId& a, const NodeId& b) { return load(a) < load(b); });
 }
 
-Task<void> BlockRepair::wait_for_slot(BlockKey key) {
-  while (held_ >= kHeldMax || on_wire_ >= pace_.window()) {
+Task<void> BlockRepair::wait_for_slots(BlockKey key, size_t slots) {
+  while (held_ >= kHeldMax * kSlotsPerBlock || on_wire_ >= pace_.window() * kSlotsPerBlock) {
     freed_.reset();
     co_await freed_.wait();
     blocks_.transfer().arrivals().fetch_goes_on(key);
   }
-  ++held_;
-  ++on_wire_;
-  (void)co_await budget_.rest_after(pace_.pause());
+  held_ += slots, on_wire_ += slots;
+  (void)co_await budget_.rest_after(pace_.pause() * static_cast<int64_t>(slots) /
+                                    int64_t{kSlotsPerBlock});
 }
 
 Task<Result<FetchedBlock>> BlockRepair::copy_from(NodeId node, BlockKey key, TimePoint deadline) {
@@ -390,7 +395,7 @@ Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wante
   if (not_there && (!wanted.listed || blocks_.coverage().is_possible()))
     copy = co_await restore(run, key, until);
   pace_.finished(runtime_.clock.now() - start);
-  --on_wire_;
+  on_wire_ -= wanted.slots;
   freed_.set();
   Status fetched;
   if (copy) {
@@ -398,7 +403,7 @@ Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wante
   } else {
     fetched = tl::unexpected<Error>(std::move(copy).error());
   }
-  --held_;
+  held_ -= wanted.slots;
   freed_.set();
   no_longer_open(batch, wanted);
   if (fetched) {
@@ -447,7 +452,8 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
     if (blocks_.coverage().column(run.partition) && !run.place->cut[node].whole) continue;
     std::vector<BlockId> ids;
     for (const Wanted& one : wanted) ids.push_back(one.id);
-    TimePoint until = std::min(run.deadline, runtime_.clock.after(kListTimeout));
+    const TimePoint until =
+        runtime_.clock.after(topology_.alive(node) ? kListTimeout : kQuickAnswerWithin);
     auto held = co_await blocks_.transfer().held_at(node, run.partition, std::move(ids), until);
     if (!held) {
       silent += blocks_.restorer().may_come_back(run.partition, node);
@@ -461,6 +467,7 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
     Status fetched = co_await fetch_all(run, node, there);
     if (!fetched && !silent_error(fetched)) co_return fetched;
     if (!fetched) {
+      CO_TRY_STATUS(still(run));
       silent += blocks_.restorer().may_come_back(run.partition, node);
       continue;
     }

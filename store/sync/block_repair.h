@@ -51,11 +51,12 @@ class BlockRepair {
   // of every live layout version had when it began, as far as they answered, and every block that
   // this replica's rows name. When all have answered, repairs that nobody can make and no row needs
   // are given up. Where this node is to keep the partition alone it has read all it has before.
-  // Stop it and call again: it goes on where it was. Any number of partitions at a
-  // time; they share one pace. Errors: kInvalid (this node is no replica),
-  // kUnavailable (no replica answered, or one is silent and a block that the rows name is nowhere
-  // else), kStale (the layout changed meanwhile), kTimeout, kNoSpace, kCorrupt, kIo.
-  Task<Result<Report>> catch_up(PartitionId partition, TimePoint deadline);
+  // Stop it and call again: it goes on where it was. A pass that began before `since`, or before
+  // this node lost a block, is finished and then repeated. Any number of partitions at a time; they
+  // share one pace. Errors: kInvalid (this node is no replica), kUnavailable (no replica answered,
+  // or one is silent and a block that the rows name is nowhere else), kStale (the layout changed
+  // meanwhile), kTimeout, kNoSpace, kCorrupt, kIo.
+  Task<Result<Report>> catch_up(PartitionId partition, TimePoint deadline, TimePoint since = {});
 
   // Drops this node's blocks of a partition that it is no replica of, each after all data nodes had
   // it. Errors: kInvalid (it is a replica), kUnavailable (a replica does not answer; some may be
@@ -85,6 +86,8 @@ class BlockRepair {
  private:
   static constexpr size_t kListedAtOnce = 1024;  // of a partition's blocks
   static constexpr Duration kListTimeout = std::chrono::seconds(10);
+  // A small block takes fewer slots, so that many share a round trip and a disk sync.
+  static constexpr size_t kSlotsPerBlock = 16;
 
   struct Walk {  // through a list
     std::optional<BlockId> after;
@@ -94,7 +97,7 @@ class BlockRepair {
   // partition may take longer than a call.
   struct Place {
     uint32_t epoch = 0;
-    TimePoint valid_until;
+    TimePoint began;
     std::map<NodeId, Walk> cut, blocks;  // of the other replicas
     Walk own_cut;
     std::optional<NamedBlocks> names;
@@ -115,6 +118,7 @@ class BlockRepair {
     BlockId id;
     uint64_t bytes = 0;
     bool listed = true;  // the node has this very block, and not just another one of its pair
+    size_t slots = kSlotsPerBlock;
   };
   struct Batch {  // fetches under way
     Scope scope;
@@ -133,14 +137,14 @@ class BlockRepair {
   Task<Status> complete_cut(CatchUp& run);
   Task<void> leave_out_lost(const CatchUp& run, std::vector<Wanted>& wanted);
   Task<Result<FetchedBlock>> restore(CatchUp& run, BlockKey key, TimePoint deadline);
-  Task<Status> from_node(CatchUp& run, NodeId node);
+  Task<Status> from_node(CatchUp& run, NodeId node, Duration within);
   Task<Status> fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted);
   void no_longer_open(Batch& batch, const Wanted& one);
   Task<void> fetch_one(CatchUp& run, Batch& batch, NodeId node, Wanted wanted, Arrivals::Turn turn);
   NodeId idlest(const std::vector<NodeId>& sources) const;
   Task<Result<FetchedBlock>> copy_from(NodeId node, BlockKey key, TimePoint deadline);
   Task<Status> keep(FetchedBlock copy);
-  Task<void> wait_for_slot(BlockKey key);
+  Task<void> wait_for_slots(BlockKey key, size_t slots);
   Task<Status> check_rows(CatchUp& run, size_t silent);
   Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent,
                                bool of_objects);
@@ -155,7 +159,7 @@ class BlockRepair {
   HandOver hand_over_;
   BlockChecks checks_;
   std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time
-  size_t held_ = 0, on_wire_ = 0;     // blocks under way; of these, not yet here
+  size_t held_ = 0, on_wire_ = 0;     // slots of blocks under way; of these, not yet here
   std::map<NodeId, size_t> sending_;  // by node; only those that do
   Event freed_;
   Progress progress_;

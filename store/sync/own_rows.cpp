@@ -11,7 +11,7 @@ Result<OwnRows::Page> OwnRows::page(PartitionId partition, const std::string& be
   bool committed = true;
   Status looked_up;
   PartitionWalk walk(kv_, registers_.tables(), partition, behind);
-  for (; walk.valid() && cutter.rows() < kSyncPageRows; walk.next()) {
+  for (; walk.valid() && cutter.rows() < sizes.page_rows; walk.next()) {
     if (cutter.rows() % kRangeRowsMax == 0) page.committed.push_back(true);
     page.committed.back() = page.committed.back() && walk.committed();
     cutter.add(walk.place(), walk.hash());
@@ -45,7 +45,8 @@ Result<OwnRows::Marks> OwnRows::marks(PartitionId partition, const std::string& 
 }
 
 Result<SyncReply> OwnRows::list(const SyncRequest& request) const {
-  TRY(Marks found, marks(request.partition, request.behind, request.to, kSyncMarksMax));
+  const size_t limit = std::min(kSyncMarksMax, sizes.page_rows);
+  TRY(Marks found, marks(request.partition, request.behind, request.to, limit));
   SyncReply reply;
   reply.marks = std::move(found.rows);
   reply.cut = found.cut;

@@ -13,13 +13,20 @@
 
 namespace covey {
 
-inline constexpr size_t kSyncPageRows = 2048;  // in one comparison
-inline constexpr size_t kSyncWalkRows = 64;    // walked without letting others run
+inline constexpr size_t kSyncWalkRows = 64;  // walked without letting others run
+
+// Tests shrink these, so that a few rows behave like millions.
+struct SyncSizes {
+  size_t page_rows = 2048;       // in one step
+  size_t unsettled_rows = 1024;  // in doubt, before a comparison stops to settle them
+};
 
 class OwnRows {
  public:
   // Everything outlives it.
   OwnRows(Kv& kv, RegisterService& registers) : kv_(kv), registers_(registers) {}
+
+  SyncSizes sizes;
 
   struct Page {
     std::vector<RangeDigest> ranges;

@@ -16,6 +16,8 @@ constexpr Duration kStep = std::chrono::seconds(5);
 // were.
 constexpr Duration kBlocksStep = std::chrono::seconds(8);
 constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests first
+// A digest reads all rows of its partition within one message.
+constexpr int64_t kRootObjectsMax = 100'000;
 // An empty partition moves no data. It only waits for round trips, so many are checked at once.
 constexpr size_t kEmptyAtOnce = 16;
 // Blocks that are lost for good are looked for until their objects are deleted. The pause is this
@@ -152,6 +154,7 @@ void Resync::follow_layout() {
       State& state = states_[p];
       state.due = state.blocks_due = true;
       state.not_before = state.refetch_at = TimePoint();
+      roots_due_ = true;
       continue;
     }
     states_.erase(p);
@@ -180,6 +183,8 @@ void Resync::follow_peers() {
       state.due = state.behind = state.blocks_due = true;
       ++state.disturbed;
       state.not_before = TimePoint{};
+      state.blocks_since.reset();
+      roots_due_ = true;
     }
     work_.spawn(sync_control(node));
   }
@@ -203,7 +208,7 @@ void Resync::follow_time() {
   const TimePoint now = runtime_.clock.now();
   const bool distant = has_distant_member(topology_);
   for (auto& [partition, state] : states_) {
-    if (state.running) continue;  // `compared` is about to be set
+    if (state.pass) continue;  // `compared` is about to be set
     const Duration age = now - state.compared;
     // Comparing costs traffic between sites, so check_resting() stands in for it.
     state.rests = distant && state.comparisons_owed == 0 && state.compared != TimePoint() &&
@@ -262,6 +267,8 @@ Task<Resync::SameRoots> Resync::same_roots(std::vector<PartitionId> partitions) 
       if (replicas_of(topology_, partition).has(node)) shared.push_back(partition);
     if (shared.empty()) continue;
     auto equal = co_await rows_.same_roots(node, shared, runtime_.clock.after(kStep));
+    // After a timeout the peer may still be reading, and another request would add to that.
+    if (!equal && !equal.is(ErrorCode::kTimeout)) roots_due_ = true;
     if (!equal) continue;
     for (size_t i = 0; i < shared.size(); ++i)
       if ((*equal)[i]) same[shared[i]].push_back(node);
@@ -286,10 +293,16 @@ Task<void> Resync::check_resting() {
 
 // Most partitions are the same after a short absence.
 Task<void> Resync::compare_roots() {
+  if (!std::exchange(roots_due_, false)) co_return;
+  co_await registers_.acceptor().usage().load();
   std::vector<PartitionId> due;
-  for (const auto& [partition, state] : states_)
-    if (state.due && state.behind && !state.running && due.size() < kRootsMax)
-      due.push_back(partition);
+  int64_t objects = 0;
+  for (const auto& [partition, state] : states_) {
+    if (!state.due || !state.behind || state.pass || due.size() == kRootsMax) continue;
+    const int64_t more = objects_in(registers_.acceptor().usage(), partition).value_or(0);
+    if (objects + more > kRootObjectsMax) continue;
+    due.push_back(partition), objects += more;
+  }
   if (due.size() <= kFewDue) co_return;
   const SameRoots same = co_await same_roots(std::move(due));
   if (topology_.layout()->epoch != epoch_) co_return;
@@ -307,15 +320,21 @@ Task<void> Resync::compare_roots() {
 
 // ---- doing it
 
+// Partitions that are behind come first, and among equals the one that has waited longest.
 std::optional<PartitionId> Resync::next_due(bool only_empty) const {
-  TimePoint now = runtime_.clock.now();
-  for (bool urgent : {true, false})
-    for (const auto& [partition, state] : states_)
-      if (state.due && !state.running && state.behind == urgent && now >= state.not_before &&
-          (!only_empty || (!state.behind && state.blocks_due &&
-                           objects_in(registers_.acceptor().usage(), partition) == 0)))
-        return partition;
-  return std::nullopt;
+  const TimePoint now = runtime_.clock.now();
+  std::optional<PartitionId> next;
+  std::pair<bool, TimePoint> best;
+  for (const auto& [partition, state] : states_) {
+    if ((!state.due && !state.pass) || state.running || now < state.not_before) continue;
+    const std::pair rank(!state.behind, state.not_before);
+    if (next && rank >= best) continue;
+    if (only_empty && (state.behind || !state.blocks_due ||
+                       objects_in(registers_.acceptor().usage(), partition) != 0))
+      continue;
+    next = partition, best = rank;
+  }
+  return next;
 }
 
 Task<void> Resync::worker(bool only_empty) {
@@ -328,50 +347,80 @@ Task<void> Resync::worker(bool only_empty) {
   --(only_empty ? running_empty_ : running_);
 }
 
-Task<void> Resync::work(PartitionId partition) {
-  const TimePoint began = runtime_.clock.now(), deadline = began + settings_.work;
-  // Whatever makes it due from here on is looked at in the next turn.
-  states_[partition].due = states_[partition].reconnected = false;
-  const uint64_t disturbed = states_[partition].disturbed;
-  const uint32_t epoch = topology_.layout()->epoch;
-  auto report = co_await rows_.catch_up(partition, deadline);
-  bool caught_up = report && report->caught_up();
-  bool pulled = report && report->rows_pulled > 0;
-  bool complete = report && report->complete();
-  if (!report) log_debug("partition {} is not caught up: {}", partition, to_string(report.error()));
-  auto at = states_.find(partition);
-  if (at != states_.end() && caught_up) {
-    if (at->second.disturbed == disturbed) at->second.behind = false;
-    at->second.blocks_due = at->second.blocks_due || pulled;
-  }
-  if (at != states_.end() && report) at->second.left = report->left;
-  if (at != states_.end()) {
-    at->second.why = report ? report->why : to_string(report.error());
-    if (caught_up) at->second.why.clear();
-  }
-  const bool blocks = caught_up && at != states_.end() && at->second.blocks_due && catch_up_blocks;
-  if (blocks) {
+// Errors: kTimeout (it continues in the next turn), others (the partition is not caught up).
+Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
+  const auto report =
+      co_await rows_.catch_up(partition, runtime_.clock.after(settings_.work), &pass.comparison);
+  if (report.is(ErrorCode::kTimeout)) co_return tl::unexpected<Error>(report.error());
+  const auto at = states_.find(partition);
+  if (at == states_.end()) co_return fail(ErrorCode::kStale, "this node has left the partition");
+  State& state = at->second;
+  if (report) state.left = report->left;
+  state.why = report ? report->why : to_string(report.error());
+  if (!report || !report->caught_up()) co_return fail(ErrorCode::kUnavailable, state.why);
+  state.why.clear();
+  if (state.disturbed == pass.disturbed) state.behind = false;
+  if (report->rows_pulled > 0) state.blocks_due = true;
+  pass.rows_done = true, pass.complete = report->complete();
+  co_return Status();
+}
+
+// Errors: as work_on_rows(). REQUIRES: the partition has a state.
+Task<Status> Resync::work_on_blocks(PartitionId partition, Pass& pass) {
+  State& state = states_.at(partition);
+  if (state.blocks_due && catch_up_blocks) {
+    const TimePoint deadline = runtime_.clock.after(settings_.work);
+    const TimePoint since = state.blocks_since.value_or(runtime_.clock.now());
+    state.blocks_since = since;
     Status brought = fail(ErrorCode::kTimeout);
     while (brought.is(ErrorCode::kTimeout) && runtime_.clock.now() < deadline &&
            !work_.stop_requested())
-      brought = co_await catch_up_blocks(partition, runtime_.clock.after(kBlocksStep));
-    at = states_.find(partition);
-    const bool undisturbed = at != states_.end() && at->second.disturbed == disturbed;
-    if (brought && undisturbed) at->second.blocks_due = false;
-    if (!brought)
-      log_debug("blocks of partition {} are not caught up: {}", partition,
-                to_string(brought.error()));
-    caught_up = caught_up && brought;
-  } else if (caught_up && at != states_.end()) {
-    at->second.blocks_due = false;
+      brought = co_await catch_up_blocks(partition, runtime_.clock.after(kBlocksStep), since);
+    CO_TRY_STATUS(std::move(brought));
   }
-  if (complete) (void)co_await rows_.collect_tombstones(partition, deadline);
+  pass.blocks_done = true;
+  const auto at = states_.find(partition);
+  if (at == states_.end()) co_return Status();
+  at->second.blocks_since.reset();
+  if (at->second.disturbed == pass.disturbed) at->second.blocks_due = false;
+  co_return Status();
+}
+
+Task<void> Resync::work(PartitionId partition) {
+  const uint32_t epoch = topology_.layout()->epoch;
+  auto at = states_.find(partition);
+  std::shared_ptr<Pass> pass = at->second.pass;
+  // Rows need not wait for hours of blocks: blocks and tombstones keep their own positions.
+  if (!pass || pass->epoch != epoch || (pass->rows_done && at->second.due)) {
+    pass = at->second.pass = std::make_shared<Pass>();
+    pass->began = runtime_.clock.now(), pass->epoch = epoch, pass->disturbed = at->second.disturbed;
+    // Whatever makes it due from here on needs another pass.
+    at->second.due = at->second.reconnected = false;
+  }
+  Status done;
+  if (!pass->rows_done) done = co_await work_on_rows(partition, *pass);
+  if (done && !pass->blocks_done) done = co_await work_on_blocks(partition, *pass);
+  const bool caught_up = done.has_value();
+  bool paused = done.is(ErrorCode::kTimeout);
+  if (!done && !paused)
+    log_debug("partition {} is not caught up: {}", partition, to_string(done.error()));
+  if (pass->complete && !pass->collected) {
+    const TimePoint until = runtime_.clock.after(settings_.work);
+    const auto collected = co_await rows_.collect_tombstones(partition, until);
+    pass->collected = !collected.is(ErrorCode::kTimeout);
+    paused = paused || (caught_up && !pass->collected);
+  }
   const auto objects =
       co_await kv_.read([&] { return objects_in(registers_.acceptor().usage(), partition); });
   at = states_.find(partition);
-  if (at == states_.end()) co_return;
+  if (at == states_.end() || at->second.pass != pass) co_return;
   State& state = at->second;
   state.running = false;
+  if (paused) {
+    state.not_before = runtime_.clock.now();
+    co_return;
+  }
+  state.pass.reset();
   if (!caught_up) state.due = true;
   // What a new layout has interrupted is tried again at once: the node is not healthy until then.
   if (!caught_up && topology_.layout()->epoch == epoch)
@@ -379,12 +428,12 @@ Task<void> Resync::work(PartitionId partition) {
   if (caught_up) {
     state.compared = runtime_.clock.now();
     const uint64_t changes = registers_.replica().changes(partition);
-    const bool changed = std::exchange(state.changes, changes) != changes || !complete;
+    const bool changed = std::exchange(state.changes, changes) != changes || !pass->complete;
     state.comparisons_owed =
         changed ? kComparisonsAfterChange : std::max(state.comparisons_owed - 1, 0);
   }
   if (caught_up && has_all_blocks && !has_all_blocks(partition)) {
-    const Duration rest = kRefetchRests * (state.compared - began);
+    const Duration rest = kRefetchRests * (state.compared - pass->began);
     state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);
   }
   state.objects = objects.value_or(0);

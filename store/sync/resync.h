@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
@@ -45,8 +46,8 @@ class Resync {
          const Topology& topology, ResyncSettings settings = {});
 
   // Callbacks that fetch, purge and look for the blocks of a partition. Set them before the job
-  // starts. Each may be empty.
-  std::function<Task<Status>(PartitionId, TimePoint)> catch_up_blocks;
+  // starts. Each may be empty. `since`: as in BlockRepair::catch_up.
+  std::function<Task<Status>(PartitionId, TimePoint deadline, TimePoint since)> catch_up_blocks;
   std::function<Task<Status>(PartitionId, TimePoint)> purge_blocks;
   std::function<bool(PartitionId)> holds_blocks;
   // Whether this node has the blocks of the partition. If not, they are fetched again and again.
@@ -72,7 +73,18 @@ class Resync {
   bool behind(PartitionId partition) const;
 
  private:
+  // Rows, then blocks, then tombstones of one partition. It may take many turns.
+  struct Pass {
+    TimePoint began;
+    uint32_t epoch = 0;
+    uint64_t disturbed = 0;  // State::disturbed at the start
+    std::optional<RowComparison> comparison;
+    bool rows_done = false, blocks_done = false, collected = false;
+    bool complete = false;  // compared with all replicas
+  };
   struct State {
+    std::shared_ptr<Pass> pass;             // not finished yet
+    std::optional<TimePoint> blocks_since;  // first work on blocks after the last disturbance
     bool behind = true;  // not proven to be up to date since the start or a peer's return
     bool due = true;     // may be set again while it is worked on
     bool running = false;
@@ -107,6 +119,8 @@ class Resync {
   std::optional<PartitionId> next_due(bool only_empty) const;
   Task<void> worker(bool only_empty);
   Task<void> work(PartitionId partition);
+  Task<Status> work_on_rows(PartitionId partition, Pass& pass);
+  Task<Status> work_on_blocks(PartitionId partition, Pass& pass);
   Task<void> purge_left();
   bool replica_of(PartitionId partition) const;
   bool holds_any(PartitionId partition) const;
@@ -126,6 +140,7 @@ class Resync {
   std::map<NodeId, uint64_t> connections_;  // to the nodes of `alive_`, at the last look
   std::vector<CommitNotice> missed_;
   TimePoint missed_since_, resting_checked_;
+  bool roots_due_ = false;
   size_t running_ = 0, running_empty_ = 0;
   Scope work_;
 };

@@ -13,6 +13,10 @@ namespace {
 constexpr Duration kSettleAfter = std::chrono::milliseconds(100);
 constexpr Duration kSettleStep = std::chrono::seconds(3);
 constexpr size_t kTakeBytes = 1024 * 1024;  // of one batch, about
+// A walk with more steps than this is too costly to abandon for one lost message.
+constexpr uint64_t kShortWalkSteps = 16;
+constexpr int kWalkFailuresMax = 5;
+constexpr Duration kWalkRetryAfter = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -20,78 +24,113 @@ RowCatchUp::RowCatchUp(Clock& clock, Kv& kv, RegisterService& registers, SyncPee
                        const OwnRows& own)
     : clock_(clock), kv_(kv), registers_(registers), peers_(peers), own_(own), turns_(clock) {}
 
-Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoint deadline) {
+Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoint deadline,
+                                                 std::optional<RowComparison>* paused) {
   const std::optional<Turns<PartitionId>::Turn> turn = co_await turns_.take(partition, deadline);
   if (!turn) co_return fail(ErrorCode::kTimeout, "others have the partition's rows compared");
-  Session session(clock_, partition, deadline);
-  CO_TRY(session.at, peers_.place(partition));
-  session.report.partition = partition;
+  CO_TRY(Replicas at, peers_.place(partition));
+  std::optional<Session> unkept;
+  std::optional<Session>& session = paused ? *paused : unkept;
+  // The deadline cuts no message short, so that every call completes a step.
+  if (!session || !peers_.current(session->at))
+    begin(session.emplace(clock_, partition, std::move(at), Kv::kNoDeadline));
+  for (bool first = true; next_walk(*session); first = false) {
+    if (peers_.stopped()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
+    if (!first && peers_.over(deadline))
+      co_return fail(ErrorCode::kTimeout, "the comparison is not finished yet");
+    Walk& walk = *next_walk(*session);
+    const Status done = co_await step(*session, walk);
+    walk.left += std::exchange(session->report.left, 0);
+    if (!peers_.current(session->at))
+      co_return fail(ErrorCode::kStale, "the layout has changed: compare again");
+    if (done.is(ErrorCode::kNoSpace) || done.is(ErrorCode::kCorrupt) || done.is(ErrorCode::kIo)) {
+      session.reset();
+      co_return tl::unexpected<Error>(done.error());
+    }
+    if (done) {
+      ++walk.steps, walk.failures = 0;
+    } else if (walk.steps > kShortWalkSteps && ++walk.failures < kWalkFailuresMax) {
+      co_await clock_.sleep(kWalkRetryAfter);
+    } else {
+      walk.abandoned = true;
+      session->report.why =
+          "comparing with " + node_name(walk.node) + ": " + to_string(done.error());
+      log_debug("partition {}: {}", partition, session->report.why);
+    }
+  }
+  RowSyncReport report = finish(*session);
+  session.reset();
+  co_return report;
+}
+
+void RowCatchUp::begin(Session& session) {
+  session.report.partition = session.partition;
   session.report.epoch = session.at.epoch;
   session.report.peers = session.at.others.size();
-  const uint64_t changes = registers_.replica().changes(partition);
-  auto checked = attachments_checked_.find(partition);
-  session.check_attachments = checked == attachments_checked_.end() || checked->second != changes;
+  for (const NodeId& node : session.at.others) session.walks.emplace_back().node = node;
+  session.changes = registers_.replica().changes(session.partition);
+  const auto checked = attachments_checked_.find(session.partition);
+  session.check_attachments =
+      checked == attachments_checked_.end() || checked->second != session.changes;
   ++totals_.catch_ups;
-  std::map<std::string, Unsettled> before;
-  bool all_before = false;  // the round before remembered every row in doubt
-  for (int round = 0; round < kSyncRoundsMax; ++round) {
-    if (peers_.over(deadline)) break;
-    before = std::exchange(session.unsettled, {});
-    session.report.left = 0;
-    session.report.peers_done = 0;
-    session.report.why.clear();
-    std::vector<NodeId> done{peers_.self()};
-    uint64_t beyond = 0;  // most replicas tell of the same rows
-    for (const NodeId& node : session.at.others) {
-      session.beyond = 0;
-      Status compared = co_await compare_with(session, node);
-      beyond = std::max(beyond, session.beyond);
-      if (!peers_.current(session.at))
-        co_return fail(ErrorCode::kStale, "the layout has changed: compare again");
-      if (compared.is(ErrorCode::kNoSpace) || compared.is(ErrorCode::kCorrupt) ||
-          compared.is(ErrorCode::kIo))
-        co_return tl::unexpected<Error>(compared.error());
-      if (!compared) {
-        session.report.why =
-            "comparing with " + node_name(node) + ": " + to_string(compared.error());
-        log_debug("partition {}: comparing with {}: {}", partition, node_name(node),
-                  to_string(compared.error()));
-        continue;
-      }
-      ++session.report.peers_done;
-      done.push_back(node);
+}
+
+// Rows in doubt come last, because another replica may know that they are committed.
+RowCatchUp::Walk* RowCatchUp::next_walk(Session& session) const {
+  for (Walk& walk : session.walks)
+    if (!walk.abandoned && !(walk.whole && walk.differing.empty() && walk.incomplete.empty()))
+      return &walk;
+  for (Walk& walk : session.walks)
+    if (!walk.abandoned && !walk.in_doubt.empty()) return &walk;
+  return nullptr;
+}
+
+// A step that fails leaves the walk's position unchanged.
+Task<Status> RowCatchUp::step(Session& session, Walk& walk) {
+  session.unsettled.clear();
+  if (walk.rows_in_doubt < own_.sizes.unsettled_rows) {
+    if (!walk.differing.empty()) co_return co_await bring_range(session, walk);
+    if (!walk.incomplete.empty()) {
+      CO_TRY_STATUS(co_await repair_attachments(session, walk.incomplete));
+      walk.incomplete.clear();
+      co_return Status();
     }
-    session.report.quorum = session.at.sets.quorum(done);
-    // Under load some row is always in flight. What was met for the first time in this round was
-    // written after the round before, and need not be waited for.
-    bool again = beyond > 0;
-    session.report.left += beyond;
-    for (const auto& [place, row] : session.unsettled) {
-      auto old = before.find(place);
-      if (old == before.end() && all_before) continue;
-      again = true;
-      if (old == before.end() || old->second.seen == row.seen) ++session.report.left;
-    }
-    all_before = beyond == 0;
-    if (!again) break;
-    co_await settle_rows(session);
-    if (round + 1 == kSyncRoundsMax && session.report.why.empty())
-      session.report.why = "rows in doubt are not settled";
+    if (!walk.whole) co_return co_await compare_page(session, walk);
   }
+  for (Range& range : walk.in_doubt) {
+    session.unsettled.insert(range.unsettled.begin(), range.unsettled.end());
+    walk.differing.push_front(std::move(range));
+  }
+  walk.in_doubt.clear(), walk.rows_in_doubt = 0;
+  co_await settle_rows(session);
+  co_return Status();
+}
+
+RowSyncReport RowCatchUp::finish(Session& session) {
+  RowSyncReport& report = session.report;
+  std::vector<NodeId> done{peers_.self()};
+  for (const Walk& walk : session.walks) {
+    report.left = std::max(report.left, walk.left);  // most replicas report the same rows
+    if (!walk.abandoned) done.push_back(walk.node);
+  }
+  report.peers_done = done.size() - 1;
+  report.quorum = session.at.sets.quorum(done);
+  if (report.complete()) report.why.clear();
+  if (report.left > 0 && report.why.empty()) report.why = "rows in doubt are not settled";
   // As of the start: what came since may have come behind the walk.
-  if (session.check_attachments && session.report.complete())
-    attachments_checked_[partition] = changes;
-  totals_.rows_pulled += session.report.rows_pulled;
-  totals_.attachments_pulled += session.report.attachments_pulled;
-  totals_.bytes_pulled += session.report.bytes_pulled;
-  totals_.settled += session.report.settled;
-  co_return session.report;
+  if (session.check_attachments && report.complete())
+    attachments_checked_[session.partition] = session.changes;
+  totals_.rows_pulled += report.rows_pulled;
+  totals_.attachments_pulled += report.attachments_pulled;
+  totals_.bytes_pulled += report.bytes_pulled;
+  totals_.settled += report.settled;
+  return report;
 }
 
 Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<CommitNotice> rows,
                                        TimePoint deadline) {
-  Session session(clock_, partition, deadline);
-  CO_TRY(session.at, peers_.place(partition));
+  CO_TRY(Replicas at, peers_.place(partition));
+  Session session(clock_, partition, std::move(at), deadline);
   std::vector<std::string> places;
   for (const NodeId& node : session.at.others) {
     places.clear();
@@ -118,88 +157,78 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
   co_return left;
 }
 
-Task<Status> RowCatchUp::compare_with(Session& session, NodeId node) {
-  std::string behind;
-  auto own_page = [&] { return own_.page(session.partition, behind, session.check_attachments); };
-  bool whole = false;
-  while (!whole) {
-    if (peers_.over(session.deadline))
-      co_return fail(ErrorCode::kTimeout, "comparing took longer than it was given");
-    CO_TRY(OwnRows::Page page, co_await kv_.read(own_page));
-    whole = page.whole;
-    SyncRequest request;
-    request.verb = SyncVerb::kCompare;
-    request.epoch = session.at.epoch;
-    request.partition = session.partition;
-    request.behind = behind;
-    request.ranges = page.ranges;
-    TimePoint asked = clock_.now();
-    CO_TRY(SyncReply reply,
-           co_await peers_.ask(node, std::move(request), peers_.step(session.deadline)));
-    if (reply.same.size() != page.ranges.size())
-      co_return fail(ErrorCode::kInvalid, "an answer about other ranges than asked for");
-    Duration took = clock_.now() - asked;
-    for (size_t i = 0; i < page.ranges.size(); ++i) {
-      if (!reply.same[i]) {
-        CO_TRY_STATUS(co_await bring_range(session, node, behind, page.ranges[i].end));
-      }
-      behind = page.ranges[i].end;
-    }
-    if (!page.incomplete.empty()) {
-      CO_TRY_STATUS(co_await repair_attachments(session, std::move(page.incomplete)));
-    }
-    (void)co_await session.budget.rest_after(took);
+Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
+  const bool attachments =
+      session.check_attachments && std::ranges::none_of(session.walks, [](const Walk& other) {
+        return other.whole && !other.abandoned;
+      });
+  auto own_page = [&] { return own_.page(session.partition, walk.behind, attachments); };
+  CO_TRY(OwnRows::Page page, co_await kv_.read(own_page));
+  SyncRequest request;
+  request.verb = SyncVerb::kCompare;
+  request.epoch = session.at.epoch;
+  request.partition = session.partition;
+  request.behind = walk.behind;
+  request.ranges = page.ranges;
+  const TimePoint asked = clock_.now();
+  CO_TRY(SyncReply reply,
+         co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline)));
+  if (reply.same.size() != page.ranges.size())
+    co_return fail(ErrorCode::kInvalid, "an answer about other ranges than asked for");
+  for (size_t i = 0; i < page.ranges.size(); ++i) {
+    if (!reply.same[i]) walk.differing.push_back({walk.behind, page.ranges[i].end});
+    walk.behind = page.ranges[i].end;
   }
+  walk.whole = page.whole;
+  walk.incomplete = std::move(page.incomplete);
+  if (walk.differing.empty()) (void)co_await session.budget.rest_after(clock_.now() - asked);
   co_return Status();
 }
 
-// Takes over what `node` has more of in (behind, to].
-Task<Status> RowCatchUp::bring_range(Session& session, NodeId node, std::string behind,
-                                     std::string to) {
-  bool more = true;
-  while (more) {
-    if (peers_.over(session.deadline))
-      co_return fail(ErrorCode::kTimeout, "comparing took longer than it was given");
-    SyncRequest request;
-    request.verb = SyncVerb::kList;
-    request.epoch = session.at.epoch;
-    request.partition = session.partition;
-    request.behind = behind;
-    request.to = to;
-    TimePoint asked = clock_.now();
-    CO_TRY(SyncReply theirs,
-           co_await peers_.ask(node, std::move(request), peers_.step(session.deadline)));
-    Duration took = clock_.now() - asked;
-    if (theirs.cut && theirs.marks.empty())
-      co_return fail(ErrorCode::kInvalid, "a list that ends before it begins");
-    std::string end = theirs.cut ? theirs.marks.back().place : to;
-    auto own_marks = [&] { return own_.marks(session.partition, behind, end, 4 * kSyncMarksMax); };
-    CO_TRY(OwnRows::Marks mine, co_await kv_.read(own_marks));
-    if (mine.cut) {
-      end = mine.rows.back().place;
-      std::erase_if(theirs.marks, [&end](const RowMark& mark) { return mark.place > end; });
-    }
-    more = theirs.cut || mine.cut;
-    behind = end;
-    RowDifferences differ = compare_rows(mine.rows, theirs.marks);
-    std::vector<CommitNotice> notices;
-    for (const RowMark& mark : differ.committed) {
-      CO_TRY(RegisterKey key, key_of(session.partition, mark.place));
-      notices.push_back({std::move(key), mark.rank});
-    }
-    session.report.flagged += notices.size();
-    if (peers_.current(session.at)) registers_.replica().mark_committed(notices);
-    for (const RowMark& mark : differ.unsettled)
-      if (!session.unsettled.contains(mark.place)) doubt(session, mark.place, {mark.rank, false});
-    std::vector<std::string> places;
-    for (const RowMark& mark : differ.lacking) places.push_back(mark.place);
-    if (!places.empty()) {
-      CO_TRY_STATUS(co_await pull(session, node, std::move(places)));
-    }
-    for (RowMark& mark : compare_rows(theirs.marks, mine.rows).lacking)
-      if (is_fence(mark.place)) co_await tell_fence(session, std::move(mark));
-    if (more) (void)co_await session.budget.rest_after(took);
+// Takes over the newer rows of the first differing range, as far as one list reaches.
+Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
+  Range& range = walk.differing.front();
+  SyncRequest request;
+  request.verb = SyncVerb::kList;
+  request.epoch = session.at.epoch;
+  request.partition = session.partition;
+  request.behind = range.behind;
+  request.to = range.to;
+  const TimePoint asked = clock_.now();
+  CO_TRY(SyncReply theirs,
+         co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline)));
+  const Duration took = clock_.now() - asked;
+  if (theirs.cut && theirs.marks.empty())
+    co_return fail(ErrorCode::kInvalid, "a list that ends before it begins");
+  std::string end = theirs.cut ? theirs.marks.back().place : range.to;
+  auto own_marks = [&] {
+    return own_.marks(session.partition, range.behind, end, 2 * own_.sizes.page_rows);
+  };
+  CO_TRY(OwnRows::Marks mine, co_await kv_.read(own_marks));
+  if (mine.cut) {
+    end = mine.rows.back().place;
+    std::erase_if(theirs.marks, [&end](const RowMark& mark) { return mark.place > end; });
   }
+  RowDifferences differ = compare_rows(mine.rows, theirs.marks);
+  std::vector<CommitNotice> notices;
+  for (const RowMark& mark : differ.committed) {
+    CO_TRY(RegisterKey key, key_of(session.partition, mark.place));
+    notices.push_back({std::move(key), mark.rank});
+  }
+  session.report.flagged += notices.size();
+  if (peers_.current(session.at)) registers_.replica().mark_committed(notices);
+  for (const RowMark& mark : differ.unsettled) session.unsettled[mark.place] = {mark.rank, false};
+  std::vector<std::string> places;
+  for (const RowMark& mark : differ.lacking) places.push_back(mark.place);
+  CO_TRY_STATUS(co_await pull(session, walk.node, std::move(places)));
+  for (RowMark& mark : compare_rows(theirs.marks, mine.rows).lacking)
+    if (is_fence(mark.place)) co_await tell_fence(session, std::move(mark));
+  keep_doubts(session, walk, range, end);
+  range.behind = std::move(end);
+  if (theirs.cut || mine.cut)
+    (void)co_await session.budget.rest_after(took);
+  else
+    walk.differing.pop_front();
   co_return Status();
 }
 
@@ -267,7 +296,7 @@ Task<Status> RowCatchUp::take(Session& session, std::vector<PulledRow> rows) {
     for (size_t k = 0; k < merged.size(); ++k) {
       session.report.rows_pulled += merged[k] == Merged::kTaken ? 1 : 0;
       if (merged[k] != Merged::kFloor) continue;
-      doubt(session, place_of(sent[k].first), {sent[k].second, true});
+      session.unsettled[place_of(sent[k].first)] = {sent[k].second, true};
     }
     if (!fences.empty()) {
       session.report.rows_pulled += fences.size();
@@ -337,11 +366,19 @@ Task<Status> RowCatchUp::repair_attachments(Session& session, std::vector<std::s
 
 // ---- rows that nobody knows to be committed
 
-void RowCatchUp::doubt(Session& session, std::string place, Unsettled row) const {
-  if (session.unsettled.size() < unsettled_max || session.unsettled.contains(place))
-    session.unsettled[std::move(place)] = row;
-  else
-    ++session.beyond;
+// Schedules the part of `range` up to `end` for another round if this step found rows in doubt.
+void RowCatchUp::keep_doubts(Session& session, Walk& walk, const Range& range, std::string end) {
+  Session::UnsettledRows rows = std::exchange(session.unsettled, {});
+  // Under load some row is always in flight. One that the previous round did not see was written
+  // after it, and need not be waited for.
+  if (range.round > 0)
+    std::erase_if(rows, [&](const auto& row) { return !range.unsettled.contains(row.first); });
+  if (range.round + 1 == kSyncRoundsMax) {
+    for (const auto& [place, row] : rows) walk.left += range.unsettled.at(place).seen == row.seen;
+  } else if (!rows.empty()) {
+    walk.rows_in_doubt += rows.size();
+    walk.in_doubt.push_back({range.behind, std::move(end), range.round + 1, std::move(rows)});
+  }
 }
 
 // `report` outlives the task: its spawner joins it.
@@ -369,6 +406,7 @@ Task<void> RowCatchUp::settle_rows(Session& session) {
   while (next != session.unsettled.end()) {
     if (peers_.over(session.deadline) || !peers_.current(session.at)) break;
     TimePoint until = std::min(session.deadline, clock_.after(kSettleStep));
+    const uint64_t settled_before = session.report.settled;
     Scope scope;
     for (size_t n = 0; n < kSettlesAtOnce && next != session.unsettled.end(); ++next) {
       auto key = key_of(session.partition, next->first);
@@ -382,6 +420,8 @@ Task<void> RowCatchUp::settle_rows(Session& session) {
       ++n;
     }
     co_await scope.join();
+    // Without a quorum, every further group would wait just as long.
+    if (session.report.settled == settled_before && clock_.now() >= until) break;
   }
   // Until all have heard that these rows are committed.
   co_await clock_.sleep(kSettleAfter);

@@ -6,13 +6,16 @@
 // to write that row again, and also a row that a floor keeps out. The fences of buckets are pulled
 // in the same way; the higher generation wins.
 //
-// Whoever needs a partition's rows asks here: a change of the layout, and the resync. Each
-// partition is compared once at a time; a second caller waits, and finds its rows pulled.
+// A comparison is a sequence of short steps. It pauses at the caller's deadline and continues in
+// the next call, so it finishes however large the partition is. Layout changes and the resync take
+// turns on a partition, and the second caller finds the rows already pulled.
 //
 // Loop thread only. Memory is bounded by a page per partition being compared.
 #pragma once
 
+#include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,14 +25,13 @@
 
 namespace covey {
 
-inline constexpr int kSyncRoundsMax = 6;        // rounds until nothing is left to settle
-inline constexpr size_t kUnsettledMax = 16384;  // rows remembered for the holder, in a round
+inline constexpr int kSyncRoundsMax = 6;  // comparisons of a range that has rows in doubt
 
 struct RowSyncReport {
   PartitionId partition = 0;
   uint32_t epoch = 0;
   uint64_t peers = 0;        // other replicas
-  uint64_t peers_done = 0;   // compared to the end, in the last round
+  uint64_t peers_done = 0;   // compared to the end
   uint64_t rows_pulled = 0;  // rows and fences
   uint64_t attachments_pulled = 0;
   uint64_t bytes_pulled = 0;
@@ -46,6 +48,49 @@ struct RowSyncReport {
   bool caught_up() const { return quorum && left == 0; }
 };
 
+// The state of one comparison. It is valid for one layout epoch, and only RowCatchUp reads it.
+struct RowComparison {
+  // A row that its holder has to make committed.
+  struct Unsettled {
+    Rank seen;
+    bool floored = false;  // committed, but the floor here keeps it out: a higher rank is needed
+  };
+  using UnsettledRows = std::map<std::string, Unsettled>;  // by place
+  struct Range {
+    std::string behind, to;
+    int round = 0;
+    UnsettledRows unsettled = {};  // in the previous round
+  };
+  // The progress with one other replica.
+  struct Walk {
+    NodeId node;
+    std::string behind;  // digests are compared up to here
+    bool whole = false;
+    std::deque<Range> differing;
+    std::vector<std::string> incomplete;  // own rows that lack attachments
+    std::vector<Range> in_doubt;
+    size_t rows_in_doubt = 0;
+    uint64_t left = 0, steps = 0;
+    int failures = 0;  // in a row
+    bool abandoned = false;
+  };
+
+  RowComparison(Clock& clock, PartitionId home, Replicas replicas, TimePoint until)
+      : partition(home),
+        at(std::move(replicas)),
+        deadline(until),
+        budget(clock, nullptr, kSyncLimits) {}
+  PartitionId partition;
+  Replicas at;
+  TimePoint deadline;  // for messages
+  WorkBudget budget;
+  RowSyncReport report;
+  std::vector<Walk> walks;
+  UnsettledRows unsettled;  // of the current step
+  uint64_t changes = 0;     // of the partition, at the start
+  bool check_attachments = false;
+};
+
 class RowCatchUp {
  public:
   // Everything outlives it.
@@ -53,11 +98,10 @@ class RowCatchUp {
              const OwnRows& own);
 
   // As RowSync::catch_up and RowSync::bring.
-  Task<Result<RowSyncReport>> catch_up(PartitionId partition, TimePoint deadline);
+  Task<Result<RowSyncReport>> catch_up(PartitionId partition, TimePoint deadline,
+                                       std::optional<RowComparison>* paused);
   Task<Result<size_t>> bring(PartitionId partition, std::vector<CommitNotice> rows,
                              TimePoint deadline);
-
-  size_t unsettled_max = kUnsettledMax;  // further rows wait for the next round
 
   struct Totals {  // since this process started
     uint64_t rows_pulled = 0, attachments_pulled = 0, bytes_pulled = 0;
@@ -66,33 +110,23 @@ class RowCatchUp {
   const Totals& totals() const { return totals_; }
 
  private:
-  // A row that its holder has to make committed.
-  struct Unsettled {
-    Rank seen;
-    bool floored = false;  // committed, but the floor here keeps it out: a higher rank is needed
-  };
-  // What a catch-up of one partition has met.
-  struct Session {
-    Session(Clock& clock, PartitionId home, TimePoint until)
-        : partition(home), deadline(until), budget(clock, nullptr, kSyncLimits) {}
-    PartitionId partition;
-    Replicas at;
-    TimePoint deadline;
-    RowSyncReport report;
-    std::map<std::string, Unsettled> unsettled;  // by place
-    uint64_t beyond = 0;                         // rows in doubt that did not fit in there
-    WorkBudget budget;
-    bool check_attachments = false;
-  };
+  using Session = RowComparison;
+  using Unsettled = Session::Unsettled;
+  using Range = Session::Range;
+  using Walk = Session::Walk;
 
-  Task<Status> compare_with(Session& session, NodeId node);
-  Task<Status> bring_range(Session& session, NodeId node, std::string behind, std::string to);
+  void begin(Session& session);
+  Walk* next_walk(Session& session) const;
+  Task<Status> step(Session& session, Walk& walk);
+  RowSyncReport finish(Session& session);
+  Task<Status> compare_page(Session& session, Walk& walk);
+  Task<Status> bring_range(Session& session, Walk& walk);
   Task<void> tell_fence(Session& session, RowMark mark);
   Task<Status> pull(Session& session, NodeId node, std::vector<std::string> places);
   Task<Status> take(Session& session, std::vector<PulledRow> rows);
   Task<Status> complete_attachments(Session& session, PulledRow& row);
   Task<Status> repair_attachments(Session& session, std::vector<std::string> places);
-  void doubt(Session& session, std::string place, Unsettled row) const;
+  static void keep_doubts(Session& session, Walk& walk, const Range& range, std::string end);
   Task<void> settle_rows(Session& session);
   bool settled_here(PartitionId partition, const std::string& place, const Unsettled& row) const;
   Task<void> settle_row(RegisterKey key, Rank above, TimePoint deadline, RowSyncReport& report);

@@ -28,11 +28,14 @@ class RowSync {
   PeerHandler& server() { return server_; }
 
   // Pulls the rows of the partition that this replica lacks from every other replica that answers.
-  // May be repeated and interrupted at any time. Errors: kInvalid (this node is no replica of it,
-  // neither in the current nor in the next layout), kStale (the layout changed meanwhile: call
-  // again), kTimeout (somebody else is at it), kNoSpace, kCorrupt.
-  Task<Result<RowSyncReport>> catch_up(PartitionId partition, TimePoint deadline) {
-    return catch_up_.catch_up(partition, deadline);
+  // It pauses after the step in which the deadline passes. A later call with the same `paused`,
+  // which outlives the task, continues there. The report then holds as of the first call. Errors:
+  // kTimeout (paused), kInvalid (this node is no replica of it, neither in the current nor in the
+  // next layout), kStale (the layout changed meanwhile: call again), kCancelled, kNoSpace,
+  // kCorrupt.
+  Task<Result<RowSyncReport>> catch_up(PartitionId partition, TimePoint deadline,
+                                       std::optional<RowComparison>* paused = nullptr) {
+    return catch_up_.catch_up(partition, deadline, paused);
   }
   // Pulls single rows that this replica is known to lack, from any replica that has them. Returns
   // how many are still missing. Errors: as catch_up.
@@ -44,8 +47,8 @@ class RowSync {
   // dropped), and raises the floor. It asks all replicas, and drops nothing while one of them is
   // away. It drops only tombstones from before the last call but one: by then no row below the new
   // floor is still on its way here. Safety does not need this, but a row that a floor refuses has
-  // to be written again. Returns the number of dropped tombstones. Errors: as catch_up;
-  // kUnavailable.
+  // to be written again. Returns the number of dropped tombstones. After an error, the next
+  // call continues at the same row. Errors: as catch_up; kUnavailable.
   Task<Result<size_t>> collect_tombstones(PartitionId partition, TimePoint deadline) {
     return tombstones_.collect(partition, deadline);
   }
@@ -53,8 +56,9 @@ class RowSync {
   // (docs/internals/protocol.md). A quorum of the old set has adopted joint. For every key, the
   // highest row on that quorum is committed and held by a quorum of the new set, or was written
   // again under joint. Any replica may run this; best is the partition's holder, after the new
-  // replicas have caught up. Once reported for an epoch, the result stays true. Errors: as
-  // catch_up; kUnavailable (a quorum is missing).
+  // replicas have caught up. Once reported for an epoch, the result stays true. A call
+  // continues behind the rows that are already settled in this epoch. Errors: as catch_up;
+  // kUnavailable (a quorum is missing).
   Task<Result<SettleReport>> settle(PartitionId partition, TimePoint deadline) {
     return settler_.settle(partition, deadline);
   }
@@ -69,7 +73,7 @@ class RowSync {
   bool has_reconnected(NodeId node) { return server_.has_reconnected(node); }
 
   // Before anything is asked for.
-  void limit_unsettled(size_t rows) { catch_up_.unsettled_max = rows; }
+  void set_sizes(SyncSizes sizes) { own_.sizes = sizes; }
   void spread_with(std::function<Task<Status>(RegisterKey, TimePoint)> spread) {
     settler_.spread = std::move(spread);
   }

@@ -18,7 +18,7 @@ constexpr Duration kScrubRetryAfter = std::chrono::seconds(1);
 constexpr size_t kScrubbedAtOnce = 256;
 constexpr Duration kScrubLook = std::chrono::seconds(1);
 constexpr Duration kKeepEvery = std::chrono::seconds(60);
-constexpr Duration kCatchUpWithin = std::chrono::minutes(10);
+constexpr Duration kCatchUpWithin = std::chrono::minutes(1);  // then the scrub may stop or pause
 constexpr Duration kSleepMin = std::chrono::milliseconds(50);
 // A burst reads this fast, or faster if a pass would take more than this part of its interval.
 constexpr double kBurstBytesPerSecond = 64.0 * kMiB, kPartOfInterval = 0.8;
@@ -224,8 +224,8 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
       if (runtime_.clock.now() - kept_ > kKeepEvery) keep();
     }
   }
-  co_await tidy(home);
-  if (begun_ != mine || scope.stop_requested()) co_return;
+  const bool tidied = co_await tidy(home);
+  if (!tidied || begun_ != mine || scope.stop_requested()) co_return;
   state_.home = home + 1;
   state_.done.reset();
 }
@@ -246,8 +246,8 @@ double Scrub::bytes_per_second() const {
 }
 
 // What a reading of what is here cannot find: blocks that are not here and should be, such that
-// should not, and what was found bad and nobody needs.
-Task<void> Scrub::tidy(PartitionId home) {
+// should not, and what was found bad and nobody needs. False: not finished yet.
+Task<bool> Scrub::tidy(PartitionId home) {
   TimePoint deadline = runtime_.clock.after(kCatchUpWithin);
   Status done;
   if (replicas_of(topology_, home).self_in) {
@@ -257,6 +257,7 @@ Task<void> Scrub::tidy(PartitionId home) {
     done = co_await repair_.purge(home, deadline);
   }
   if (!done) log_debug("scrub: partition {}: {}", home, to_string(done.error()));
+  co_return !done.is(ErrorCode::kTimeout);
 }
 
 }  // namespace covey

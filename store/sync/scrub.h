@@ -79,7 +79,7 @@ class Scrub {
   Task<void> check_partition(Scope& scope, WorkBudget& budget);
   // False: the node is overloaded, and the block was not read.
   Task<bool> check_block(BlockKey key, uint32_t bytes);
-  Task<void> tidy(PartitionId home);
+  Task<bool> tidy(PartitionId home);
 
   Runtime runtime_;
   Kv& kv_;

@@ -31,17 +31,17 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
   CO_TRY(session.at, peers_.place(partition));
   // The new replicas would not name the holders of read leases.
   if (!session.at.sets.next.empty()) {
-    CO_TRY_STATUS(co_await registers_.local_reads().outlast_leases(partition, deadline));
+    const TimePoint until = std::max(deadline, clock_.after(kSyncStep));
+    CO_TRY_STATUS(co_await registers_.local_reads().outlast_leases(partition, until));
   }
   WorkBudget budget(clock_, nullptr, kSyncLimits);
   SettleReport report;
   report.partition = partition;
   report.epoch = session.at.epoch;
-  std::string behind;
+  const Cursor& cursor = cursors_[partition];
+  std::string behind = cursor.epoch == session.at.epoch ? cursor.behind : "";
   bool whole = false;
   while (!whole) {
-    if (peers_.over(deadline))
-      co_return fail(ErrorCode::kTimeout, "settling took longer than it was given");
     CO_TRY(OwnRows::Page page,
            co_await kv_.read([&] { return own_.page(partition, behind, false); }));
     whole = page.whole;
@@ -52,7 +52,7 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
     request.behind = behind;
     request.ranges = page.ranges;
     TimePoint asked = clock_.now();
-    TimePoint until = peers_.step(deadline);
+    TimePoint until = clock_.after(kSyncStep);
     std::vector<SyncPeers::Answer> verdicts =
         co_await peers_.ask_others(session.at, request, until);
     // What this replica tells itself must be as durable as what others tell.
@@ -71,10 +71,19 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
       behind = page.ranges[i].end;
     }
     (void)co_await budget.rest_after(took);
+    CO_TRY_STATUS(advance(session, report, behind));
   }
   report.done = report.left == 0 && peers_.current(session.at);
-  settled_ += report.settled;
   co_return report;
+}
+
+// The rows up to `place` (empty: all) have been examined. Fails if the call has to pause here.
+Status Settler::advance(const Session& session, const SettleReport& report,
+                        const std::string& place) {
+  if (report.left == 0) cursors_[session.partition] = {session.at.epoch, place};
+  if (place.empty() || !peers_.over(session.deadline)) return {};
+  if (report.left > 0) return fail(ErrorCode::kUnavailable, "some rows are not settled yet");
+  return fail(ErrorCode::kTimeout, "settling is not finished yet");
 }
 
 Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::string behind,
@@ -83,8 +92,6 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
   const std::vector<NodeId>& fresh = sets.next.empty() ? sets.current : sets.next;
   bool more = true;
   while (more) {
-    if (peers_.over(session.deadline))
-      co_return fail(ErrorCode::kTimeout, "settling took longer than it was given");
     SyncRequest request;
     request.verb = SyncVerb::kList;
     request.epoch = session.at.epoch;
@@ -92,7 +99,7 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
     request.behind = behind;
     request.to = to;
     auto own = co_await kv_.read([&] { return own_.list(request); });
-    TimePoint until = peers_.step(session.deadline);
+    TimePoint until = clock_.after(kSyncStep);
     std::vector<SyncPeers::Answer> lists = co_await peers_.ask_others(session.at, request, until);
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))
@@ -151,10 +158,13 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
       for (size_t k = i; k < std::min(open.size(), i + kSettlesAtOnce); ++k)
         settles.spawn(settle_place(session, open[k].place, open[k], done));
       co_await settles.join();
+      const bool has_failed = done < i + kSettlesAtOnce;
+      if (peers_.stopped() || (has_failed && peers_.over(session.deadline))) break;
     }
-    report.settled += done;
+    report.settled += done, settled_ += done;
     report.left += open.size() - done;
     behind = end;
+    CO_TRY_STATUS(advance(session, report, behind));
   }
   co_return Status();
 }
@@ -162,7 +172,7 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
 // `session` and `done` outlive the task: its spawner joins it.
 Task<void> Settler::settle_place(Session& session, std::string place, RowMark highest,
                                  uint64_t& done) {
-  TimePoint until = std::min(session.deadline, clock_.after(kSettleAskStep));
+  TimePoint until = clock_.after(kSettleAskStep);
   auto key = key_of(session.partition, place);
   if (!key) co_return;
   Status settled;

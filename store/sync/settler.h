@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 
 #include "store/sync/own_rows.h"
@@ -45,6 +46,11 @@ class Settler {
     Replicas at;
     TimePoint deadline;
   };
+  struct Cursor {
+    uint32_t epoch = 0;
+    std::string behind;  // all rows up to here are settled
+  };
+  Status advance(const Session& session, const SettleReport& report, const std::string& place);
   Task<Status> settle_range(Session& session, SettleReport& report, std::string behind,
                             std::string to);
   Task<void> settle_place(Session& session, std::string place, RowMark highest, uint64_t& done);
@@ -54,6 +60,7 @@ class Settler {
   RegisterService& registers_;
   SyncPeers& peers_;
   const OwnRows& own_;
+  std::map<PartitionId, Cursor> cursors_;
   uint64_t settled_ = 0;
 };
 

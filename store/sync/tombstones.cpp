@@ -5,59 +5,57 @@
 
 namespace covey {
 
-namespace {
-constexpr size_t kTombstonesMax = 8192;  // collected in one go
-}
-
-Task<Result<TombstoneCollector::Found>> TombstoneCollector::find(PartitionId partition,
-                                                                 Rank horizon) {
-  Found found;
-  std::string behind;
-  auto next_marks = [&] { return own_.marks(partition, behind, {}, kSyncWalkRows); };
-  for (bool more = true; more;) {
+// Advances the walk, and returns the tombstones that it passed. At the end, `behind` is empty.
+Task<Result<std::vector<CommitNotice>>> TombstoneCollector::next_page(PartitionId partition,
+                                                                      Walk& walk) {
+  std::vector<CommitNotice> found;
+  const size_t step = std::min(kSyncWalkRows, own_.sizes.page_rows);
+  auto next_marks = [&] { return own_.marks(partition, walk.behind, {}, step); };
+  for (size_t rows = 0; rows < own_.sizes.page_rows && found.size() + step <= kSyncPlacesMax;
+       rows += step) {
     CO_TRY(const OwnRows::Marks marks, co_await own_.read(next_marks));
     for (const RowMark& mark : marks.rows) {
-      behind = mark.place;
-      if (is_fence(behind)) continue;
-      found.highest = std::max(found.highest, mark.rank);
-      if (!mark.tombstone || !mark.committed || horizon < mark.rank) continue;
-      if (found.rows.size() == kTombstonesMax) continue;
-      CO_TRY(RegisterKey key, key_of(partition, behind));
-      found.rows.push_back({std::move(key), mark.rank});
+      if (is_fence(mark.place)) continue;
+      walk.highest = std::max(walk.highest, mark.rank);
+      walk.found = walk.found || mark.tombstone;
+      if (!mark.tombstone || !mark.committed || walk.horizon < mark.rank) continue;
+      CO_TRY(RegisterKey key, key_of(partition, mark.place));
+      found.push_back({std::move(key), mark.rank});
     }
-    more = marks.cut;
-    if (more) co_await loop_.yield();
+    walk.behind = marks.cut ? marks.rows.back().place : "";
+    if (!marks.cut) break;
+    co_await loop_.yield();
   }
   co_return found;
 }
 
 Task<Result<size_t>> TombstoneCollector::collect(PartitionId partition, TimePoint deadline) {
   CO_TRY(Replicas at, peers_.place(partition));
-  const uint64_t changes = registers_.replica().changes(partition);
-  Horizon& before = horizons_[partition];  // map nodes stay where they are
-  if (before.idle && before.changes == changes) co_return size_t{0};
-  CO_TRY(Found found, co_await find(partition, before.rank));
-  size_t dropped = 0;
-  for (size_t i = 0; i < found.rows.size(); i += kSyncPlacesMax) {
-    if (peers_.over(deadline)) co_return dropped;
-    std::vector<CommitNotice> some(
-        found.rows.begin() + static_cast<std::ptrdiff_t>(i),
-        found.rows.begin() +
-            static_cast<std::ptrdiff_t>(std::min(found.rows.size(), i + kSyncPlacesMax)));
-    TimePoint until = peers_.step(deadline);
-    CO_TRY(std::vector<CommitNotice> proven, co_await prove(at, std::move(some), until));
-    if (proven.empty()) continue;
-    // Refused if the layout has changed since the proof.
-    CO_TRY(size_t now,
-           co_await registers_.replica().collect(partition, at.epoch, std::move(proven)));
-    dropped += now;
-    collected_ += now;
+  Walk walk = walks_[partition];
+  if (walk.behind.empty()) {
+    const uint64_t changes = registers_.replica().changes(partition);
+    if (walk.idle && walk.changes == changes) co_return size_t{0};
+    // A rank that the previous walk saw has had that long to reach every replica.
+    walk.horizon = std::exchange(walk.highest, Rank());
+    walk.changes = changes, walk.found = false;
   }
-  // A rank seen everywhere at the next call was on its way for at least that long.
-  before.idle = found.rows.size() == dropped && before.rank == found.highest;
-  before.changes = registers_.replica().changes(partition);
-  before.rank = found.highest;
-  co_return dropped;
+  size_t dropped = 0;
+  while (true) {
+    CO_TRY(std::vector<CommitNotice> found, co_await next_page(partition, walk));
+    CO_TRY(std::vector<CommitNotice> proven,
+           co_await prove(at, std::move(found), peers_.step(Kv::kNoDeadline)));
+    if (!proven.empty()) {
+      // Refused if the layout has changed since the proof.
+      CO_TRY(size_t now,
+             co_await registers_.replica().collect(partition, at.epoch, std::move(proven)));
+      dropped += now, collected_ += now;
+    }
+    walk.idle = !walk.found;
+    walks_[partition] = walk;
+    if (walk.behind.empty()) co_return dropped;
+    if (peers_.over(deadline))
+      co_return fail(ErrorCode::kTimeout, "collecting tombstones is not finished yet");
+  }
 }
 
 // Those of the tombstones that every other replica has, or has dropped. Errors: kUnavailable (one
@@ -72,7 +70,9 @@ Task<Result<std::vector<CommitNotice>>> TombstoneCollector::prove(
     request.epoch = at.epoch;
     request.partition = tombstones.front().key.partition;
     for (const CommitNotice& one : tombstones) request.places.push_back(place_of(one.key));
-    CO_TRY(SyncReply reply, co_await peers_.ask(node, std::move(request), deadline));
+    const auto answer = co_await peers_.ask(node, std::move(request), deadline);
+    if (!answer) co_return fail(ErrorCode::kUnavailable, answer.error().message);
+    const SyncReply& reply = *answer;
     std::map<std::string_view, Rank> there;
     for (const RowMark& mark : reply.marks) there[mark.place] = mark.rank;
     std::vector<CommitNotice> proven;

@@ -25,24 +25,23 @@ class TombstoneCollector {
   uint64_t collected() const { return collected_; }  // since this process started
 
  private:
-  struct Found {
-    std::vector<CommitNotice> rows;
-    Rank highest;  // of all rows
+  struct Walk {
+    Rank horizon;  // tombstones up to it may be collected
+    std::string behind;
+    Rank highest;          // of the rows so far
+    uint64_t changes = 0;  // of the partition, when the walk began
+    bool found = false;    // any tombstone
+    bool idle = false;     // the previous walk left nothing to collect
   };
-  Task<Result<Found>> find(PartitionId partition, Rank horizon);
+  Task<Result<std::vector<CommitNotice>>> next_page(PartitionId partition, Walk& walk);
   Task<Result<std::vector<CommitNotice>>> prove(Replicas at, std::vector<CommitNotice> tombstones,
                                                 TimePoint deadline);
 
-  struct Horizon {
-    Rank rank;             // tombstones up to it may be collected
-    uint64_t changes = 0;  // when nothing was left to collect
-    bool idle = false;
-  };
   Loop& loop_;
   RegisterService& registers_;
   SyncPeers& peers_;
   const OwnRows& own_;
-  std::map<PartitionId, Horizon> horizons_;
+  std::map<PartitionId, Walk> walks_;
   uint64_t collected_ = 0;
 };
 

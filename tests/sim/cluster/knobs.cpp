@@ -215,7 +215,11 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   if (rng.chance(0.5)) knobs.resync_every = std::chrono::seconds(90);
   draw_store(SimRng(seed).split("store"), knobs);
   SimRng rows = SimRng(seed).split("unsettled");
-  if (rows.chance(0.25)) knobs.unsettled_max = 1 + rows.below(4);
+  if (rows.chance(0.25)) knobs.sync_sizes.unsettled_rows = 1 + rows.below(4);
+  if (rows.chance(0.25)) {
+    knobs.sync_sizes.page_rows = 2 + rows.below(15);
+    knobs.sync_turn = milliseconds(2 + rows.below(30));
+  }
   SimRng walks = SimRng(seed).split("walks");
   if (walks.chance(0.5)) knobs.dead_run_rows = 1 + walks.below(2);
   SimRng memory = SimRng(seed).split("memory");
@@ -361,6 +365,7 @@ std::string Knobs::describe() const {
     text += fmt::format(", a scrub every {} s for {} min", scrub_interval.count(), scrub_minutes);
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (seek_max > Duration(0)) text += ", cold rows";
+  if (sync_turn) text += fmt::format(", pages of {} rows", sync_sizes.page_rows);
   if (restore) text += ", a restore";
   if (peers) text += ", listed peers";
   if (nat) text += ", two behind NAT";

@@ -156,7 +156,9 @@ struct Knobs {
   Duration reclaim_pause = std::chrono::seconds(5);
   std::chrono::seconds upload_expiry = std::chrono::hours(24 * 7);
   Duration resync_every = std::chrono::seconds(20);
-  size_t unsettled_max = kUnsettledMax;  // in some seeds so small that comparing takes more rounds
+  // In some seeds so small that every comparison pauses many times, as with millions of rows.
+  SyncSizes sync_sizes;
+  std::optional<Duration> sync_turn;
   // In some seeds so small that walks pause at every few dead rows, and remember them.
   size_t dead_run_rows = WalkLimits().run_rows;
   // Small files of the journal serve again soon, and slow folds still need what stood in them.

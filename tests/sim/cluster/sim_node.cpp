@@ -127,6 +127,7 @@ Task<Status> Incarnation::open_cluster() {
   options.founding_peers = node_.founding_peers;
   options.partitions = node_.place.partitions;
   options.disk_waits = &disk_waits_;
+  options.rows_within = node_.sync_turn.value_or(options.rows_within);
   options.level_pause = kSimLevelPause;
   cluster_ = std::make_unique<Cluster>(std::move(options), runtime_, *kv_, *peers_, *membership_);
   StorageTuning tuning;
@@ -136,7 +137,8 @@ Task<Status> Incarnation::open_cluster() {
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
-  tuning.unsettled_max = node_.unsettled_max;
+  tuning.sync_sizes = node_.sync_sizes;
+  tuning.resync.work = node_.sync_turn.value_or(tuning.resync.work);
   tuning.erasure_pause = node_.erasure_pause;
   tuning.evict_below_percent = node_.evict_below_percent;
   tuning.has_aes = node_.has_aes;

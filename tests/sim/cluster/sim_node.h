@@ -140,7 +140,8 @@ class SimNode {
   std::function<void(const std::string& row)> on_blocked;  // as PageCache::on_blocked
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
-  size_t unsettled_max = kUnsettledMax;
+  SyncSizes sync_sizes;
+  std::optional<Duration> sync_turn;
   size_t dead_run_rows = WalkLimits().run_rows;
   Duration erasure_pause = StorageTuning().erasure_pause;
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;

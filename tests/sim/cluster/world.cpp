@@ -104,7 +104,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->on_blocked = [this](const std::string& row) { look_up_blocked(*this, row); };
     nodes.back()->journal_file_bytes = knobs.journal_file_bytes;
     nodes.back()->resync_every = knobs.resync_every;
-    nodes.back()->unsettled_max = knobs.unsettled_max;
+    nodes.back()->sync_sizes = knobs.sync_sizes;
+    nodes.back()->sync_turn = knobs.sync_turn;
     nodes.back()->dead_run_rows = knobs.dead_run_rows;
     nodes.back()->reclaim_pause = knobs.reclaim_pause;
     nodes.back()->links = knobs.links.settings;

@@ -302,6 +302,7 @@ TEST_CASE("block repair: it stops in time and goes on where it was") {
   c.fill();
   c.adopt(c.state(2, {0, 1, 2}, {1, 2, 3}));
   c.nodes[3].node.host.disk.faults.sync_latency = std::chrono::milliseconds(100);
+  c.net.faults.delay_min = c.net.faults.delay_max = std::chrono::milliseconds(300);
   EXPECT(c.catch_up(3, seconds(1)).is(ErrorCode::kTimeout));
   size_t first = c.held(3);
   EXPECT(first > 0);
@@ -543,4 +544,58 @@ TEST_CASE("block repair: while a replica is silent no repair is given up") {
   c.nodes[2].start();
   c.catch_up(0).value();
   EXPECT(c.holds(0, block(1, 0)));
+}
+
+TEST_CASE("block repair: a paused pass keeps its place, and is repeated if it is too old") {
+  RepairCluster c(21);
+  c.fill();
+  BlockMember& a = c.nodes[0];
+  BlockRepair repair(a.node.host.runtime(), *a.node.kv, a.topology, *a.service);
+  c.net.faults.delay_min = c.net.faults.delay_max = std::chrono::milliseconds(300);
+  TimePoint since;
+  auto one_list = [&] {
+    return c.loop.run(repair.catch_up(kHome, c.loop.after(seconds(1)), since));
+  };
+  REQUIRE(one_list().is(ErrorCode::kTimeout));
+  c.loop.run_for(seconds(3600));
+  int timeouts = 2;
+  SUBCASE("nothing has happened") { timeouts = 0; }
+  SUBCASE("a peer has returned") { since = c.loop.now(); }
+  SUBCASE("a block was lost") {
+    c.spoil(0, 1);
+    REQUIRE(c.loop.run_until([&c] { return c.held(0) == kBlocks; }));
+  }
+  for (int i = 0; i < timeouts; ++i) {
+    EXPECT(one_list().is(ErrorCode::kTimeout));
+    EXPECT_FALSE(repair.checks().is_complete(kHome));
+  }
+  EXPECT(one_list().has_value());
+}
+
+TEST_CASE("block repair: small blocks share their disk syncs") {
+  constexpr uint32_t kSmallBlocks = 1500;
+  RepairCluster c(22, 4);
+  for (uint32_t i = 0; i < kSmallBlocks; ++i) REQUIRE(c.put(0, block(1, i), 500));
+  c.loop.run_for(seconds(2));
+  SimDisk& disk = c.nodes[3].node.host.disk;
+  disk.faults.sync_latency = std::chrono::milliseconds(10);
+  const uint64_t syncs = disk.syncs_done();
+  uint8_t version = 1;
+  SUBCASE("in a refill") {
+    c.adopt(c.state(2, {0, 1, 2}, {1, 2, 3}));
+    REQUIRE(c.catch_up(3));
+  }
+  SUBCASE("when they are owed") {
+    version = 2;
+    c.nodes[2].stop();
+    for (BlockMember& m : c.nodes) m.topology.dead.insert(c.nodes[2].id);
+    for (uint32_t i = 0; i < kSmallBlocks; ++i) REQUIRE(c.put(0, block(version, i), 500));
+    c.loop.run_for(seconds(30));
+    EXPECT(c.nodes[0].service->usage().copies_owed == kSmallBlocks);
+    c.adopt(c.state(3, {0, 1, 3}));
+    c.loop.run_for(seconds(20));
+    EXPECT(c.nodes[0].service->usage().copies_owed == 0);
+  }
+  for (uint32_t i = 0; i < kSmallBlocks; ++i) REQUIRE(c.holds(3, block(version, i)));
+  EXPECT(disk.syncs_done() - syncs < kSmallBlocks / 8);
 }

@@ -11,14 +11,14 @@ namespace {
 // Resync on one node of a cluster.
 struct Watched : SyncCluster {
   Scope late;
-  void watch(size_t i) {
+  void watch(size_t i, ResyncSettings settings = {}) {
     auto& one = *nodes[i]->now;
     control =
         std::make_unique<ControlStore>(one.runtime, late, *one.kv, *one.peers, *nodes[i]->topology);
     CHECK(control->load().has_value());
     resync = std::make_unique<Resync>(one.runtime, *one.kv, *one.sync, *one.service, *control,
-                                      *nodes[i]->topology);
-    resync->catch_up_blocks = [this](PartitionId partition, TimePoint) -> Task<Status> {
+                                      *nodes[i]->topology, settings);
+    resync->catch_up_blocks = [this](PartitionId partition, TimePoint, TimePoint) -> Task<Status> {
       return note(partition);
     };
     resync->purge_blocks = [this](PartitionId partition, TimePoint) { return let_go(partition); };
@@ -33,6 +33,7 @@ struct Watched : SyncCluster {
   }
   Task<Status> note(PartitionId) {
     if (blocks_take > Duration::zero()) co_await nodes[2]->now->runtime.clock.sleep(blocks_take);
+    if (block_timeouts-- > 0) co_return fail(ErrorCode::kTimeout);
     ++blocks_compared;
     co_return Status();
   }
@@ -45,7 +46,7 @@ struct Watched : SyncCluster {
   std::unique_ptr<Resync> resync;
   Jobs jobs{loop};
   Scope scope;
-  int blocks_compared = 0;
+  int blocks_compared = 0, block_timeouts = 0;
   Duration blocks_take{};
   std::set<PartitionId> blocks_left;
 };
@@ -255,4 +256,68 @@ TEST_CASE("blocks that a crash brought back after their rows were let go of are 
   c.loop.run_for(std::chrono::seconds(60));
   EXPECT(c.resync->progress().to_purge == 0);
   EXPECT(c.blocks_left.empty());
+}
+
+namespace {
+
+// Node 2 has missed all rows, and each of its turns is over after one step.
+struct LargePartition : Watched {
+  LargePartition() {
+    crash(2);
+    for (int i = 100; i < 500; ++i) put(0, "k" + std::to_string(i), "+v" + std::to_string(i));
+    loop.run_for(std::chrono::seconds(1));
+    start(2);
+    for (auto& node : nodes) node->now->sync->set_sizes({.page_rows = 4});
+    net.faults.delay_min = net.faults.delay_max = std::chrono::milliseconds(50);
+  }
+  void watch_in_short_turns() { watch(2, {.work = std::chrono::milliseconds(1)}); }
+  bool catches_up() {
+    return loop.run_until([this] { return !resync->behind(0); }, std::chrono::minutes(5));
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a comparison finishes although it needs hundreds of turns and loses messages") {
+  LargePartition c;
+  size_t lists = 0;
+  c.net.script = [&lists](const NodeId&, const NodeId&, bool reply,
+                          const std::string& head) -> std::optional<std::vector<Duration>> {
+    const auto request = decode_sync_request(head);
+    if (reply || !request || request->verb != SyncVerb::kList || ++lists % 30 != 0) return {};
+    return std::vector<Duration>();
+  };
+  c.watch_in_short_turns();
+  EXPECT(c.catches_up());
+  EXPECT(c.marks(2) == c.marks(0));
+  EXPECT(c.nodes[2]->now->sync->totals().catch_ups == kTestPartitions);
+  c.net.script = {};
+}
+
+TEST_CASE("a comparison that began before a disconnection does not count as caught up") {
+  LargePartition c;
+  c.watch_in_short_turns();
+  REQUIRE(c.loop.run_until([&c] { return c.has_attachment(2, "+v499", "b"); }));
+  c.loop.run_for(std::chrono::seconds(5));  // halfway through the second replica
+  REQUIRE(c.resync->behind(0));
+  for (const size_t other : {0, 1}) {
+    c.net.cut_both(c.nodes[2]->id, c.nodes[other]->id);
+    c.nodes[2]->topology->dead.insert(c.nodes[other]->id);
+  }
+  c.put(0, "a", "before both cursors");
+  c.loop.run_for(std::chrono::seconds(2));
+  c.net.heal();
+  c.nodes[2]->topology->dead.clear();
+  EXPECT(c.catches_up());
+  EXPECT(c.marks(2) == c.marks(0));
+}
+
+TEST_CASE("blocks continue without another comparison of the rows") {
+  Watched c;
+  c.watch(2, {.work = std::chrono::milliseconds(1)});
+  c.blocks_take = std::chrono::seconds(1);
+  c.block_timeouts = 20;
+  c.loop.run_for(std::chrono::seconds(25));
+  EXPECT(c.blocks_compared == static_cast<int>(kTestPartitions));
+  EXPECT(c.nodes[2]->now->sync->totals().catch_ups == kTestPartitions);
 }

@@ -144,7 +144,7 @@ static int catch_ups_to_settle(int rows, size_t limit) {
   c.net.heal();
   c.loop.run_for(std::chrono::seconds(1));
   REQUIRE(in_doubt(0) == rows);
-  c.nodes[2]->now->sync->limit_unsettled(limit);
+  c.nodes[2]->now->sync->set_sizes({.page_rows = limit, .unsettled_rows = limit});
   int calls = 1;
   for (RowSyncReport report = c.catch_up(2); !report.caught_up(); report = c.catch_up(2)) {
     EXPECT(report.left > 0);
@@ -156,12 +156,8 @@ static int catch_ups_to_settle(int rows, size_t limit) {
   return calls;
 }
 
-TEST_CASE("more rows in doubt than are remembered at once are settled in rounds") {
-  EXPECT(catch_ups_to_settle(30, 3) > 1);
-}
-
-TEST_CASE("rows in doubt at the limit, one fewer and one more are settled by one catch-up") {
-  for (const int rows : {2, 3, 4}) EXPECT(catch_ups_to_settle(rows, 3) == 1);
+TEST_CASE("rows in doubt are settled by one catch-up, however few are remembered at once") {
+  for (const int rows : {2, 3, 4, 30}) EXPECT(catch_ups_to_settle(rows, 3) == 1);
 }
 
 TEST_CASE("a committed row at or below the floor is refused, and comes under a new rank") {
@@ -205,10 +201,10 @@ TEST_CASE("interrupted and repeated syncs do no harm") {
   for (int ms = 2; ms < 40; ms += 6) {
     auto report =
         c.loop.run(c.nodes[2]->now->sync->catch_up(0, c.loop.after(std::chrono::milliseconds(ms))));
-    REQUIRE(report.has_value());
+    REQUIRE((report.has_value() || report.is(ErrorCode::kTimeout)));
     size_t rows = c.marks(2).size();
     partial = partial || (rows > 0 && rows < 3000);
-    if (!report->caught_up()) EXPECT(rows < 3000);
+    if (report) EXPECT((report->caught_up() && rows == 3000));
     if (ms == 20) {
       c.crash(2);
       c.start(2);

@@ -100,3 +100,25 @@ TEST_CASE("an uncommitted row that hides a chosen one is written again, whatever
   c.crash(1), c.crash(2);
   EXPECT(c.read(3, "a") == "hides");
 }
+
+TEST_CASE("settling continues behind its last page, but starts over in another epoch") {
+  Moving c;
+  for (int i = 0; i < 200; ++i) c.put(0, "k" + std::to_string(i), "v");
+  c.loop.run_for(std::chrono::seconds(1));
+  for (auto& node : c.nodes) node->now->sync->set_sizes({.page_rows = 4});
+  auto one_page = [&c] { return c.loop.run(c.nodes[0]->now->sync->settle(0, c.loop.now())); };
+  LayoutState reverted = c.joint;
+  reverted.next = c.layout(2, {0, 1, 3});
+  for (size_t i = 0; i < 5; ++i) c.adopt(i, reverted);
+  for (int i = 0; i < 20; ++i) REQUIRE(one_page().is(ErrorCode::kTimeout));
+  c.joint.epoch = 4, c.fresh.epoch = 5;
+  for (size_t i = 0; i < 5; ++i) c.adopt(i, c.joint);
+  auto report = one_page();
+  for (int calls = 1; calls < 60 && report.is(ErrorCode::kTimeout); ++calls) report = one_page();
+  REQUIRE(report.has_value());
+  EXPECT(report->done);
+  c.loop.run_for(std::chrono::seconds(1));
+  for (size_t i = 0; i < 5; ++i) c.adopt(i, c.fresh);
+  c.crash(0), c.crash(1), c.crash(2);
+  for (int i = 0; i < 200; ++i) EXPECT(c.read(4, "k" + std::to_string(i)) == "v");
+}

@@ -122,3 +122,14 @@ TEST_CASE("purging forgets a partition and nothing else; what is entered starts 
   EXPECT_FALSE(*partition_is_empty(kv, 1));
   EXPECT_FALSE(c.has_attachment(0, "+x", "b"));
 }
+
+TEST_CASE("two walks collect any number of tombstones, however short each call is") {
+  SyncCluster c;
+  for (int i = 0; i < 9000; ++i) c.remove(0, "k" + std::to_string(i));
+  c.loop.run_for(std::chrono::seconds(1));
+  REQUIRE(c.marks(0).size() == 9000);
+  int walks = 0;
+  for (int calls = 0; calls < 30 && walks < 2; ++calls)
+    walks += c.loop.run(c.nodes[0]->now->sync->collect_tombstones(0, c.loop.now())).has_value();
+  EXPECT(c.marks(0).empty());
+}
