@@ -98,6 +98,8 @@ def test_a_data_set_of_then_takes_no_room_and_outlives_its_source(cluster, s3, b
     to = moment()
     s3.put_object(Bucket=bucket, Key="cats/1", Body=b"relabelled")
     s3.put_object(Bucket=bucket, Key="cats/2")
+    # A PUT returns after two copies, and the third node preallocates its files when its copy arrives.
+    wait_until("all nodes have the body", lambda: all(cluster.metrics(k)["block_used_bytes"] >= len(body) for k in cluster.nodes))
     now, room = listing(s3, bucket), stored()
     restore(cluster, bucket, to, "--prefix", "cats/", "--into", "run-17")
     assert list(listing(s3, "run-17")) == ["cats/1"] and listing(s3, bucket) == now
