@@ -122,7 +122,7 @@ def test_wrong_json_and_a_change_of_somebody_else_lose_nothing(tab, bucket):
     expect(text).to_have_value('{"Status": ')
     text.fill('{"Status": "enabled"}')
     tab.click("Save")
-    tab.shows("A name or a value in this JSON is wrong")
+    tab.shows("Status must be Enabled or Suspended")
     text.fill('{"Status": "Enabled"}')
     expect(tab.page.get_by_label("Keep what is replaced")).to_be_checked()
     bucket.versioning("Suspended")
