@@ -118,6 +118,11 @@ Request positions_request(const StreamName& stream, const Ballot& ballot, const 
 // ---- one key
 
 Task<Result<KeyState>> Learner::learn(RegisterKey key, Ballot ballot, TimePoint deadline) {
+  return learn_above(std::move(key), ballot, Rank{}, deadline);
+}
+
+Task<Result<KeyState>> Learner::learn_above(RegisterKey key, Ballot ballot, Rank above,
+                                            TimePoint deadline) {
   Request request;
   request.verb = Verb::kLearn;
   request.epoch = ballot.epoch;
@@ -139,6 +144,17 @@ Task<Result<KeyState>> Learner::learn(RegisterKey key, Ballot ballot, TimePoint 
   Replies replies;
   calls_.ask_others(replies, *at, request, deadline);
   calls_.ask_self(replies, std::move(own));
+  const auto is_healthy = [this](const NodeId& node) { return calls_.healthy(node); };
+  for (TimePoint until = deadline; above != Rank{};) {
+    const Heard heard = heard_in(replies);
+    if (heard.nacked || std::ranges::none_of(replies.silent(), is_healthy)) break;
+    if (at->sets.quorum(heard.yes)) {
+      if (heard.highest->reply.present && above < heard.highest->reply.entry.rank) break;
+      until = calls_.within(kAfterNack, until);
+    }
+    const bool arrived = co_await calls_.more(replies, until);
+    if (!arrived) break;
+  }
   co_return co_await judge(std::move(request), at, replies, deadline);
 }
 

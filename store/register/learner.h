@@ -15,6 +15,10 @@ class Learner {
 
   // Errors: kStale (the ballot is lost), kUnavailable (no quorum answered).
   Task<Result<KeyState>> learn(RegisterKey key, Ballot ballot, TimePoint deadline);
+  // The same if some replica is known to have a row above `above`. A quorum without that row waits
+  // briefly for the others: overruling a write in flight would leave its outcome unknown.
+  Task<Result<KeyState>> learn_above(RegisterKey key, Ballot ballot, Rank above,
+                                     TimePoint deadline);
 
   // The same without a message, if this replica has a committed row or none. `near` may complete
   // the quorum. Else the state is `unconfirmed`. nullopt: use learn().

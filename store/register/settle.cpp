@@ -70,7 +70,7 @@ Task<Attempt<std::optional<Entry>>> Holder::settle_under(Ballot ballot, Register
                                                          RegisterKey key, Rank above,
                                                          TimePoint deadline) {
   const bool companion = head.table != key.table || head.key != key.key;
-  auto state = co_await learner_.learn(head, ballot, deadline);
+  auto state = co_await learner_.learn_above(head, ballot, above, deadline);
   if (!state) co_return try_again(std::move(state.error()));
   if (companion && !state->chosen) {
     auto committed = co_await writer_.commit(head, *state, ballot, deadline);
