@@ -298,6 +298,9 @@ void leave_in_doubt(SyncCluster& c, size_t at, const std::string& name, bool dea
 }  // namespace
 
 TEST_CASE("a row in doubt is settled although its holder has a quorum without it") {
+  bool in_time = false;
+  SUBCASE("its replica answers just after the quorum") { in_time = true; }
+  SUBCASE("its replica answers too late") {}
   // Of a new key, of one with a row everywhere, and of one that was deleted and collected.
   for (std::string name : {"new", "old", "gone"}) {
     CAPTURE(name);
@@ -311,10 +314,10 @@ TEST_CASE("a row in doubt is settled although its holder has a quorum without it
     leave_in_doubt(c, 2, name, true);
     // The one with the row always answers last.
     const NodeId slow = c.nodes[2]->id;
-    c.net.script = [slow](const NodeId& from, const NodeId&, bool reply,
-                          const std::string&) -> std::optional<std::vector<Duration>> {
+    c.net.script = [slow, in_time](const NodeId& from, const NodeId&, bool reply,
+                                   const std::string&) -> std::optional<std::vector<Duration>> {
       if (from != slow || !reply) return std::nullopt;
-      return std::vector<Duration>{std::chrono::milliseconds(30)};
+      return std::vector<Duration>{std::chrono::milliseconds(in_time ? 30 : 150)};
     };
     RowSyncReport report = c.catch_up(2);
     EXPECT(report.caught_up());
@@ -324,9 +327,9 @@ TEST_CASE("a row in doubt is settled although its holder has a quorum without it
     EXPECT(report.caught_up());
     EXPECT(c.marks(2) == c.marks(0));
     EXPECT(c.marks(2) == c.marks(1));
-    // The quorum that was heard has decided: the row in doubt was never written.
-    std::optional<std::string> now = c.read(2, name);
-    EXPECT(now == (name == "old" ? std::optional<std::string>("chosen") : std::nullopt));
+    // The replicas that were heard decide whether the row in doubt was written.
+    const auto before = name == "old" ? std::optional<std::string>("chosen") : std::nullopt;
+    EXPECT(c.read(2, name) == (in_time ? std::optional<std::string>("in doubt") : before));
   }
 }
 
