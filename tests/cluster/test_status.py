@@ -7,11 +7,17 @@ from local import LocalCluster, running, served, status_of, wait_until
 def test_an_outage_names_buckets_that_were_just_created(request):
     for cluster in running(request, LocalCluster("fresh-buckets", nodes=5, zones=3)):
         wait_until("any zone may fail", lambda c=cluster: "any one of 3 zones may fail" in c.covey(1, "status").stdout)
-        # Two dead nodes spare one bucket in ten.
-        for n in range(12):
-            served(cluster.client(1).create_bucket, Bucket=f"new-{n}")
-        cluster.kill(4, 5)
-        for k in (1, 2, 3):
+        # Node 4 shares its partitions with node 5 or with node 2, depending on their random ids.
+        for second in (5, 2):
+            cluster.heal()
+            for n in range(12):
+                served(cluster.client(1).create_bucket, Bucket=f"new-{second}-{n}")
+            cluster.kill(4, second)
+            if cluster.status(1)["unserved"]["partitions"] > 0:
+                break
+            for n in range(12):
+                served(cluster.client(1).list_objects_v2, Bucket=f"new-{second}-{n}")
+        for k in set(cluster.nodes) - {4, second}:
             status = cluster.status(k)
             assert status["summary"].startswith("UNAVAILABLE") and not status["serves_all"], status
         assert not any(zone["may_fail"] for zone in status["zones"])
