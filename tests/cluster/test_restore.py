@@ -89,8 +89,8 @@ def test_it_undoes_ransomware_and_can_be_undone(cluster, s3, bucket):
 
 def test_a_data_set_of_then_takes_no_room_and_outlives_its_source(cluster, s3, bucket):
     def stored():
-        return sum(os.stat(os.path.join(folder, name)).st_blocks * 512
-                   for k in cluster.nodes for folder, _, names in os.walk(f"{cluster.dir}/node{k}/data") for name in names)
+        # Not the files' sizes: a node preallocates its next segment at a time of its own.
+        return sum(cluster.metrics(k)["block_used_bytes"] for k in cluster.nodes)
 
     body = os.urandom(40 << 20)
     for key in ("cats/1", "dogs/1"):
@@ -98,7 +98,6 @@ def test_a_data_set_of_then_takes_no_room_and_outlives_its_source(cluster, s3, b
     to = moment()
     s3.put_object(Bucket=bucket, Key="cats/1", Body=b"relabelled")
     s3.put_object(Bucket=bucket, Key="cats/2")
-    # A PUT returns after two copies, and the third node preallocates its files when its copy arrives.
     wait_until("all nodes have the body", lambda: all(cluster.metrics(k)["block_used_bytes"] >= len(body) for k in cluster.nodes))
     now, room = listing(s3, bucket), stored()
     restore(cluster, bucket, to, "--prefix", "cats/", "--into", "run-17")
