@@ -321,7 +321,7 @@ Health not_ready(const std::vector<NodeView>& nodes) {
 }  // namespace
 
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
-                    const std::vector<BucketRef>* buckets) {
+                    const std::vector<BucketRef>* buckets, const std::vector<uint64_t>& weights) {
   if (auto health = cut_off(nodes)) return std::move(*health);
   if (!layout || layout->current.members.empty()) return not_ready(nodes);
   Health health;
@@ -349,6 +349,9 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   tell_behind(nodes, health);
   tell_copies(nodes, health);
   if (!layout->joint()) tell_lone_box(layout->current, nodes, health);
+  if (!layout->joint() && down == 0)
+    if (auto uneven = imbalance_problem(layout->current, nodes, weights))
+      health.problems.push_back(std::move(*uneven));
   for (const NodeView& node : nodes)
     for (const Problem& problem : node.problems)
       health.problems.push_back(

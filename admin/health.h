@@ -83,7 +83,9 @@ std::string seeds_advice(const std::vector<NodeView>& nodes);
 
 // `layout` may be null while the node has not adopted one, `buckets` while nobody knows them.
 // While every partition has a quorum that takes uploads, only the available buckets matter.
+// `weights`: as in gossip/ring/room.h.
 Health judge_health(const LayoutState* layout, const std::vector<NodeView>& nodes, WallTime now,
-                    const std::vector<BucketRef>* buckets = nullptr);
+                    const std::vector<BucketRef>* buckets = nullptr,
+                    const std::vector<uint64_t>& weights = {});
 
 }  // namespace covey

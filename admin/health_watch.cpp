@@ -29,11 +29,16 @@ Task<Status> HealthWatch::look() {
   Health health = co_await judge(nodes);
   last_ = {health.healthy, health.summary}, looked_ = true, looked_at_ = now;
   if (const auto layout = topology_.layout())
-    if (const auto room = room_of(layout->current, free_bytes(layout->current, nodes)))
+    if (const auto room = room_of(layout->current, free_bytes(layout->current, nodes), weights()))
       room_bytes_ = room->bytes;
   problems_.renew(std::move(health.problems), clock_.wall_now());
   nodes_ = std::move(nodes);
   co_return Status();
+}
+
+std::vector<uint64_t> HealthWatch::weights() const {
+  if (!sizes_ || !sizes_->latest() || !topology_.layout()) return {};
+  return partition_weights(topology_.layout()->current, *sizes_->latest());
 }
 
 HealthWatch::Verdict HealthWatch::last() const {
@@ -70,7 +75,8 @@ Task<HealthWatch::BucketList> HealthWatch::relevant_buckets(const std::vector<No
 Task<Health> HealthWatch::judge(const std::vector<NodeView>& nodes) {
   const BucketList buckets = co_await relevant_buckets(nodes);
   const WallTime now = clock_.wall_now();
-  Health health = judge_health(topology_.layout().get(), nodes, now, buckets ? &*buckets : nullptr);
+  Health health =
+      judge_health(topology_.layout().get(), nodes, now, buckets ? &*buckets : nullptr, weights());
   problems_.date(health.problems, now);
   health.problems = merged(std::move(health.problems));
   co_return health;

@@ -42,6 +42,8 @@ class HealthWatch {
   Verdict last() const;
   // How much more of objects the cluster could take then. nullopt: it had no layout.
   std::optional<uint64_t> room_bytes() const { return room_bytes_; }
+  // As partition_weights(); empty while they are not known.
+  std::vector<uint64_t> weights() const;
   // The problems have their times, and are merged.
   Task<Health> judge(const std::vector<NodeView>& nodes);
   // REQUIRES: there is a layout.

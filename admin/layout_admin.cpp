@@ -132,7 +132,7 @@ Task<Result<api::LayoutPlan>> LayoutAdmin::plan(api::LayoutEdit request) {
   LayoutEdit edit{request.remove, request.add, request.accepted};
   CO_TRY(const LayoutPlan plan, co_await cluster_.planner().plan(std::move(edit)));
   shown.what = plan.what, shown.problems = plan.problems, shown.dangers = plan.dangers;
-  shown.copies = plan.next.copies;
+  shown.copies = plan.joint.next->copies;
   shown.partition_copies_to_move = plan.moves, shown.bytes_to_move = plan.bytes;
   for (const LayoutPlan::Node& node : plan.nodes)
     shown.nodes.push_back({node.name, node.in, node.out, node.in_bytes, node.out_bytes});

@@ -1,9 +1,14 @@
 #include "admin/room.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "base/core/limits.h"
 #include "base/core/round.h"
+#include "gossip/ring/balance.h"
+#include "gossip/ring/topology.h"
 
 namespace covey {
 
@@ -46,15 +51,50 @@ std::vector<uint64_t> free_bytes(const Layout& layout, const std::vector<NodeVie
   return free;
 }
 
+std::vector<uint64_t> partition_weights(const Layout& layout, const Sizes& sizes) {
+  std::vector<uint64_t> weights(layout.partitions());
+  for (const BucketRef& bucket : sizes.buckets) {
+    const auto bytes = static_cast<uint64_t>(std::max<int64_t>(sizes.of(bucket->id).bytes, 0));
+    for (uint32_t shard = 0; shard < bucket->space.shards; ++shard)
+      weights[shard_partition(bucket->id, shard, layout.partitions())] +=
+          bytes / bucket->space.shards;
+  }
+  return significant_sizes(layout, std::move(weights));
+}
+
+std::optional<Problem> imbalance_problem(const Layout& layout, const std::vector<NodeView>& nodes,
+                                         const std::vector<uint64_t>& weights) {
+  if (weights.empty()) return std::nullopt;
+  // Twice the gain that a plan needs, because the plan uses exact sizes.
+  const Room now = *weighted_room(layout, weights);
+  const uint64_t worthwhile = now.bytes + now.bytes / 10;
+  if (room_of(layout)->bytes < worthwhile) return std::nullopt;
+  const BalanceInput input{weights, free_bytes(layout, nodes)};
+  Layout balanced = layout;
+  balance_layout(layout, input, balanced);
+  const uint64_t possible = weighted_room(balanced, weights)->bytes;
+  if (possible < worthwhile) return std::nullopt;
+  Problem problem;
+  problem.kind = "unbalanced", problem.node = layout.members[now.full_first].name;
+  const bool is_urgent = room_of(layout, input.free_bytes, weights)->bytes < now.bytes / 3;
+  problem.severity = is_urgent ? Severity::kWarning : Severity::kNote;
+  problem.what = fmt::format("node {} holds more than its share of the data", problem.node);
+  problem.means = fmt::format("rebalancing raises the usable capacity from {} to about {}",
+                              human_size(now.bytes), human_size(possible));
+  problem.next = {"see what would move: covey layout plan", "move it: covey layout apply"};
+  return problem;
+}
+
 std::optional<api::Room> cluster_room(const Layout& layout, const std::vector<NodeView>& nodes,
-                                      const std::optional<Growth>& growth) {
+                                      const std::optional<Growth>& growth,
+                                      const std::vector<uint64_t>& weights) {
   std::vector<uint64_t> free = free_bytes(layout, nodes);
-  auto all = room_of(layout), left = room_of(layout, free);
+  auto all = weighted_room(layout, weights), left = room_of(layout, free, weights);
   if (!all || !left) return {};
   api::Room room{.bytes = all->bytes, .free_bytes = left->bytes};
   free[left->full_first] = UINT64_MAX;
   // Boxes differ a little, and so do their shares.
-  if (layout.members.size() > 1 && room_of(layout, free)->bytes / 10 * 9 > left->bytes)
+  if (layout.members.size() > 1 && room_of(layout, free, weights)->bytes / 10 * 9 > left->bytes)
     room.full_first = layout.members[left->full_first].name;
   const std::string& zone = layout.members.front().zone;
   const bool zones = std::any_of(layout.members.begin(), layout.members.end(),

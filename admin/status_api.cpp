@@ -100,17 +100,19 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
   status.zones = health_.zones(nodes);
   status.arbiters = arbiters_of(current, nodes);
   const std::optional<Growth> more = co_await growth(layout);
-  status.room = cluster_room(current, nodes, more);
+  status.room = cluster_room(current, nodes, more, health_.weights());
   co_return status;
 }
 
-// How much the layout would hold with one more box: some tens of milliseconds, once for each
-// layout.
+// How much the layout would hold with one more box. That takes tens of milliseconds, so it is
+// cached.
 Task<std::optional<Growth>> StatusApi::growth(std::shared_ptr<const LayoutState> layout) {
-  if (growth_of_ != layout->epoch) {
-    auto compute = [layout] { return one_more_box(layout->current); };
+  if (growth_of_ != layout->epoch || clock_.now() >= growth_until_) {
+    auto compute = [layout, weights = health_.weights()] {
+      return one_more_box(layout->current, weights);
+    };
     growth_ = co_await cpu_.run(std::move(compute));
-    growth_of_ = layout->epoch;
+    growth_of_ = layout->epoch, growth_until_ = clock_.after(std::chrono::minutes(1));
   }
   co_return growth_;
 }

@@ -40,6 +40,7 @@ class StatusApi {
   std::string region_;
   std::optional<Growth> growth_;
   uint32_t growth_of_ = 0;  // the layout's epoch
+  TimePoint growth_until_;
 };
 
 }  // namespace covey

@@ -222,7 +222,8 @@ void add_layout_commands(Command root) {
                             run_layout_plan, options.edit);
   plan.example("covey layout plan --remove node4").json();
   Command apply = layout.add(
-      "apply", "begin the change that `plan` shows: new nodes, changed zones and capacities",
+      "apply",
+      "begin the change that `plan` shows: new nodes, changed zones and capacities, rebalancing",
       [&options](const Cli& cli) { return change_layout(cli, options, nullptr); });
   for (Command command : {plan, apply})
     command.option("--remove", options.edit.remove, "remove this node (repeatable)")

@@ -44,17 +44,19 @@ Task<Status> StorageMover::purge_blocks(PartitionId partition, TimePoint deadlin
   return blocks_.purge(partition, deadline);
 }
 
-Task<Result<std::vector<uint64_t>>> StorageMover::sizes() {
-  std::vector<uint64_t> sizes;
+Task<Result<PartitionSizes>> StorageMover::sizes() {
+  PartitionSizes sizes;
   for (PartitionId p = 0; p < topology_.layout()->current.partitions(); ++p) {
-    // Small objects have no blocks, and blocks of uploads no object yet.
-    int64_t objects = 0;
+    Usage all;
     const auto usage = co_await registers_.acceptor().usage().read(p);
     if (usage)
-      for (const auto& [bucket, held] : *usage) objects += held.bytes;
+      for (const auto& [bucket, held] : *usage) all += held;
     // Coded objects take half of their size here.
-    if (topology_.layout()->current.has_columns()) objects /= 2;
-    sizes.push_back(std::max(blocks_.estimate(p), static_cast<uint64_t>(objects)));
+    if (topology_.layout()->current.has_columns()) all.bytes /= 2;
+    // Small objects have no blocks, and blocks of uploads no object yet.
+    const uint64_t blocks = blocks_.estimate(p);
+    sizes.push_back({std::max(blocks, static_cast<uint64_t>(all.bytes)), blocks,
+                     static_cast<uint64_t>(all.objects)});
   }
   co_return sizes;
 }

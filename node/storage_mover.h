@@ -33,7 +33,10 @@ class StorageMover final : public DataMover {
   Task<Status> purge_rows(PartitionId partition) override;
   Task<Status> purge_blocks(PartitionId partition, TimePoint deadline) override;
   bool wants_columns() const override { return classes_.of_any().coded; }
-  Task<Result<std::vector<uint64_t>>> sizes() override;
+  Task<Result<PartitionSizes>> sizes() override;
+  uint64_t losses(PartitionId partition) const override {
+    return blocks_.checks().losses(partition).blocks;
+  }
 
  private:
   Runtime runtime_;

@@ -12,7 +12,14 @@ namespace {
 
 constexpr size_t kErrorBytesMax = 300;
 // What moving a partition costs besides its bytes, so that empty ones count as progress too.
-constexpr uint64_t kMoveBytes = 64 * kKiB;
+constexpr double kMoveBytes = 64 * kKiB;
+// Likewise for an object's row, and for fetching its body. These dominate with small objects.
+constexpr double kRowMoveBytes = 16 * kKiB, kBodyMoveBytes = 32 * kKiB;
+constexpr double kEstimateFromWork = 0.02;
+
+double fraction(uint64_t part, uint64_t whole) {
+  return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
+}
 
 std::string_view cut(std::string_view text) { return text.substr(0, kErrorBytesMax); }
 
@@ -70,6 +77,7 @@ class PartitionJudge {
     if (everybody && is_majority(sets.next, rows)) flags |= kRowsThere;
     ++out_.view.to_settle;
     if (flags & kSettled) ++out_.view.settled;
+    add_work(kMoveBytes, flags & kSettled ? 1 : 0);
     const bool settled = (flags & kSettled) || SEEDED_BUG("layout-unsettled");
     if (!settled || !is_majority(sets.next, all)) out_.safe = false;
   }
@@ -80,10 +88,23 @@ class PartitionJudge {
     if (!done && !in_.away.contains(node)) out_.whole = false;
     const bool gets_blocks = node != sets.next_arbiter && !sets.keeps_blocks_now(node);
     if (has_node(sets.current, node) && !gets_blocks) return;
-    uint64_t bytes = gets_blocks && p < in_.bytes.size() ? in_.bytes[p] : 0;
-    ++shown.moves, shown.bytes += bytes;
-    if (done) ++shown.moves_done, shown.bytes_done += bytes;
+    ++shown.moves, shown.moves_done += done;
+    add_work(kMoveBytes, done ? 1 : 0);
+    const PartitionSize full = full_size(in_.sizes, p);
+    const PartitionSize here = in_.sizes.contains(node) ? in_.sizes.at(node)[p] : PartitionSize();
+    const double rows = done ? 1 : fraction(here.objects, full.objects);
+    add_work(static_cast<double>(full.objects) * kRowMoveBytes, rows);
+    if (!gets_blocks) return;
+    // Bodies without blocks arrive with their rows.
+    const auto in_rows = static_cast<double>(full.bytes - full.block_bytes);
+    const uint64_t arrived =
+        done ? full.bytes : here.block_bytes + static_cast<uint64_t>(in_rows * rows);
+    shown.bytes += full.bytes, shown.bytes_done += arrived;
+    add_work(static_cast<double>(full.bytes) + static_cast<double>(full.objects) * kBodyMoveBytes,
+             full.bytes == 0 ? rows : fraction(arrived, full.bytes));
   }
+
+  void add_work(double work, double done) { out_.work += work, out_.work_done += work * done; }
 
   const ChangeInput& in_;
   ChangeVerdict& out_;
@@ -213,12 +234,11 @@ std::string needed_blocks(const Layout& next) {
   return is_coded ? "a share of coded objects" : "copies of objects";
 }
 
-uint64_t estimate_left_ms(const ChangeView& view) {
-  uint64_t all = view.bytes() + (view.moves() + view.to_settle) * kMoveBytes;
-  uint64_t done = view.bytes_done() + (view.moves_done() + view.settled) * kMoveBytes;
-  if (done == 0 || view.elapsed_ms == 0 || done > all) return 0;
-  double rate = static_cast<double>(done) / static_cast<double>(view.elapsed_ms);
-  return static_cast<uint64_t>(static_cast<double>(all - done) / rate);
+uint64_t estimate_left_ms(const ChangeVerdict& verdict, double done_before, uint64_t elapsed_ms) {
+  const double done = verdict.work_done - done_before;
+  const double left = std::max(0.0, verdict.work - verdict.work_done);
+  if (done <= left * kEstimateFromWork) return 0;
+  return static_cast<uint64_t>(static_cast<double>(elapsed_ms) * left / done);
 }
 
 std::vector<Move> moves_of(const Layout& current, const Layout& next) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "cluster/layout/partition_sizes.h"
 #include "gossip/ring/layout.h"
 
 namespace covey {
@@ -65,7 +66,7 @@ struct ChangeInput {
   LayoutState state;                     // joint
   std::map<NodeId, NodeReport> reports;  // the newest of each node, of this epoch
   std::set<NodeId> away;                 // members that are not there now
-  std::vector<uint64_t> bytes;           // per partition, about; may be empty
+  SizesByNode sizes;                     // the newest of each node; may be empty
   bool empty = false;  // a quorum of each partition's old replicas held nothing when they adopted
 };
 struct ChangeVerdict {
@@ -75,14 +76,17 @@ struct ChangeVerdict {
   std::set<NodeId> needed;     // nodes without whose blocks it is not safe (is_needed_for_blocks)
   uint32_t cannot_finish = 0;  // partitions without a live quorum in the next layout
   uint32_t cannot_serve = 0;   // partitions without a live quorum in the current one
+  // For the time estimate: bytes, plus a fixed cost for each object and each partition.
+  double work = 0, work_done = 0;
 };
 ChangeVerdict judge_change(const ChangeInput& input);
 
 // What the nodes in ChangeVerdict::needed get, for people.
 std::string needed_blocks(const Layout& next);
 
-// How long the rest will take at the pace so far; 0: nobody can tell yet.
-uint64_t estimate_left_ms(const ChangeView& view);
+// How long the rest will take; 0: too early to tell. `done_before` is `work_done` of `elapsed_ms`
+// ago, since a leader may take over in the middle.
+uint64_t estimate_left_ms(const ChangeVerdict& verdict, double done_before, uint64_t elapsed_ms);
 
 // What `next` moves: per partition the nodes that get its rows or its blocks.
 struct Move {

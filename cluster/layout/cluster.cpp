@@ -4,7 +4,6 @@
 
 #include "base/async/beat.h"
 #include "base/core/advice.h"
-#include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/text.h"
 #include "proto/protocol.h"
@@ -25,8 +24,8 @@ Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
       roster_(layouts_, gossip_),
       others_(runtime.clock, layouts_, calls_, gossip_, standing_, scope_),
       changes_(layouts_, calls_, roster_, standing_, wake_),
-      planner_({options_.auto_layout, options_.closed}, runtime.clock, layouts_, calls_, gossip_,
-               roster_, standing_, changes_),
+      planner_({options_.auto_layout, options_.closed, options_.balance_from_fill}, runtime.clock,
+               layouts_, calls_, gossip_, roster_, standing_, changes_),
       leader_({runtime.clock, kv, layouts_, calls_, gossip_, roster_, changes_, planner_, scope_}),
       levels_(options_.meta.level, options_.level_pause, runtime.clock, layouts_, gossip_,
               changes_),
@@ -233,11 +232,8 @@ Task<Result<std::string>> Cluster::report(LayoutAsk ask, std::string value) {
     if (heard) mover_.hear(*heard);
     co_return encode(mover_.report());
   }
-  std::string out;
-  CO_TRY(std::vector<uint64_t> sizes, co_await mover_.data().sizes());
-  Writer w(out);
-  for (uint64_t size : sizes) w.varint(size);
-  co_return out;
+  CO_TRY(const PartitionSizes sizes, co_await mover_.data().sizes());
+  co_return encode(sizes);
 }
 
 }  // namespace covey

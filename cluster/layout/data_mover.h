@@ -10,6 +10,7 @@
 #include "base/async/task.h"
 #include "base/core/ids.h"
 #include "base/core/result.h"
+#include "cluster/layout/partition_sizes.h"
 
 namespace covey {
 
@@ -38,8 +39,9 @@ class DataMover {
   // Whether objects are to be coded, so that the layout needs columns (gossip/ring/columns.h).
   virtual bool wants_columns() const { return false; }
 
-  // About how many bytes this node holds of each partition.
-  virtual Task<Result<std::vector<uint64_t>>> sizes() = 0;
+  virtual Task<Result<PartitionSizes>> sizes() = 0;
+  // Rises whenever this node may have lost blocks of the partition. 0: none since its start.
+  virtual uint64_t losses(PartitionId) const { return 0; }
 };
 
 }  // namespace covey

@@ -1,7 +1,5 @@
 #include "cluster/layout/layout_calls.h"
 
-#include <algorithm>
-
 namespace covey {
 
 Task<Result<LayoutReply>> LayoutCalls::ask_one(NodeId node, std::string head) {
@@ -78,14 +76,11 @@ Task<std::vector<LayoutCalls::Detail>> LayoutCalls::ask_details(std::vector<Node
   co_return told;
 }
 
-Task<std::vector<uint64_t>> LayoutCalls::ask_sizes(std::vector<NodeId> nodes, uint32_t partitions,
-                                                   std::string own) {
-  std::vector<uint64_t> sizes(partitions, 0);
+Task<SizesByNode> LayoutCalls::ask_sizes(std::vector<NodeId> nodes, uint32_t partitions,
+                                         std::string own) {
+  SizesByNode sizes;
   auto told = co_await ask_details(std::move(nodes), LayoutAsk::kSizes, "", std::move(own));
-  for (const Detail& one : told) {
-    Reader r(one.detail);
-    for (uint64_t& size : sizes) size = std::max(size, r.varint());
-  }
+  for (const Detail& one : told) sizes[one.from] = decode_partition_sizes(one.detail, partitions);
   co_return sizes;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/async/runtime.h"
 #include "cluster/layout/layout_messages.h"
+#include "cluster/layout/partition_sizes.h"
 #include "proto/peers.h"
 #include "store/quorum/gather.h"
 
@@ -44,9 +45,8 @@ class LayoutCalls {
   };
   Task<std::vector<Detail>> ask_details(std::vector<NodeId> nodes, LayoutAsk ask, std::string value,
                                         std::string own);
-  // About how many bytes are stored of each of so many partitions.
-  Task<std::vector<uint64_t>> ask_sizes(std::vector<NodeId> nodes, uint32_t partitions,
-                                        std::string own);
+  // The sizes of so many partitions, from the nodes that answer.
+  Task<SizesByNode> ask_sizes(std::vector<NodeId> nodes, uint32_t partitions, std::string own);
 
  private:
   Task<Result<LayoutReply>> ask_one(NodeId node, std::string head);

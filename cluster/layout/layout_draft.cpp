@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "base/core/human.h"
+#include "cluster/layout/change.h"
 #include "gossip/ring/bucket_copies.h"
 #include "gossip/ring/columns.h"
+#include "gossip/ring/room.h"
 #include "proto/protocol.h"
 
 namespace covey {
@@ -149,6 +151,7 @@ void LayoutDrafts::add_node(LayoutDraft& draft, const MemberView& node, bool ask
 LayoutDraft LayoutDrafts::news(bool asked) const {
   auto state = layouts_.state();
   LayoutDraft draft = unchanged(*state);
+  draft.rebalances = asked;
   for (Member& member : draft.members) {
     const MemberView* node = gossip_.find(member.id);
     if (!node || node->state != MemberState::kAlive) continue;
@@ -243,7 +246,33 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
   return draft;
 }
 
-Result<LayoutState> LayoutDrafts::joint_of(const LayoutDraft& draft) const {
+// A replacement or a recovery restores lost copies, and must not wait for optional moves.
+bool LayoutDrafts::may_balance(const LayoutDraft& draft) const {
+  return draft.members.size() > kCopiesMax && draft.heirs == 0 &&
+         layouts_.state()->current.short_of_copies() == 0 &&
+         std::ranges::all_of(draft.members,
+                             [this](const Member& m) { return gossip_.alive(m.id); });
+}
+
+bool LayoutDrafts::balance(LayoutDraft& draft, std::vector<uint64_t> sizes,
+                           LayoutState& joint) const {
+  Layout& next = *joint.next;
+  if (!may_balance(draft) || (!draft.rebalances && moves_of(joint.current, next).empty()))
+    return false;
+  BalanceInput input{
+      .sizes = significant_sizes(joint.current, std::move(sizes), settings_.balance_from_fill),
+      .epoch = joint.epoch};
+  for (const Member& member : next.members) {
+    const MemberView* node = gossip_.find(member.id);
+    input.free_bytes.push_back(node != nullptr ? node->meta.free_bytes : 0);
+  }
+  if (!balance_layout(joint.current, input, next)) return false;
+  draft.what.push_back("the data is balanced by size, for a usable capacity of " +
+                       human_size(weighted_room(next, input.sizes)->bytes));
+  return true;
+}
+
+Result<LayoutState> LayoutDrafts::joint_of(LayoutDraft& draft, std::vector<uint64_t> sizes) const {
   LayoutState joint = *layouts_.state();
   joint.epoch += 1;
   joint.departed = draft.departed;
@@ -253,10 +282,11 @@ Result<LayoutState> LayoutDrafts::joint_of(const LayoutDraft& draft) const {
   });
   TRY(joint.next,
       assign_layout(&joint.current, draft.members, joint.current.partitions(), joint.epoch));
+  const bool balanced = balance(draft, std::move(sizes), joint);
   if (joint.level >= kBucketCopiesLevel) add_bucket_copies(joint.current, joint.epoch, *joint.next);
   if (joint.current.has_columns()) number_columns(joint.current, *joint.next);
   if (joint.next->members != joint.current.members || joint.current.short_of_copies() > 0 ||
-      lacks_bucket_copies(joint))
+      lacks_bucket_copies(joint) || balanced)
     return joint;
   if (joint.gateways == layouts_.state()->gateways)
     return fail(ErrorCode::kInvalid, "there is nothing to change: see covey node list");

@@ -10,6 +10,7 @@
 
 #include "cluster/layout/roster.h"
 #include "cluster/layout/standing.h"
+#include "gossip/ring/balance.h"
 
 namespace covey {
 
@@ -21,7 +22,8 @@ struct LayoutDraft {
   std::vector<NodeId> departed;
   std::vector<GatewayNode> gateways;
   std::vector<std::string> what;  // one line per member that comes, goes or changes
-  size_t heirs = 0;  // lines of `what` about nodes that take the place of one that is gone
+  size_t heirs = 0;         // lines of `what` about nodes that take the place of one that is gone
+  bool rebalances = false;  // an operator asks for balance, even if nothing else moves
 };
 
 // What is said of an arbiter or a gateway while the cluster's level is too low for it.
@@ -48,6 +50,7 @@ class LayoutDrafts {
     // While this says true no new node is taken in: the cluster's secret is being rotated. May be
     // empty.
     std::function<bool()> closed;
+    double balance_from_fill = kBalanceFromFill;
   };
   LayoutDrafts(Settings settings, const Clock& clock, const LayoutRegister& layouts,
                const GossipView& gossip, const Roster& roster, const Standing& standing)
@@ -65,8 +68,11 @@ class LayoutDrafts {
   // such node), kInvalid (nothing to change, or the last node), kConflict (a change is under way),
   // kUnavailable.
   Result<LayoutDraft> draft(const LayoutEdit& wish, bool busy) const;
-  // The state in which both layouts stand. Errors: kInvalid (nothing would change).
-  Result<LayoutState> joint_of(const LayoutDraft& draft) const;
+  // Whether joint_of() has any use for sizes.
+  bool may_balance(const LayoutDraft& draft) const;
+  // The state in which both layouts stand. If it is balanced by `sizes`, the bytes of each
+  // partition, the draft gets a line that says so. Errors: kInvalid (nothing would change).
+  Result<LayoutState> joint_of(LayoutDraft& draft, std::vector<uint64_t> sizes) const;
 
   // Nodes that are neither members nor gateways, and why not. `otherwise`: what all of them wait
   // for if nothing else stands against them.
@@ -79,6 +85,7 @@ class LayoutDrafts {
  private:
   bool closed() const { return settings_.closed && settings_.closed(); }
   bool paused(const NodeId& node) const;
+  bool balance(LayoutDraft& draft, std::vector<uint64_t> sizes, LayoutState& joint) const;
   void add_node(LayoutDraft& draft, const MemberView& node, bool asked) const;
   std::string why_role_waits(const LayoutDraft& draft, const MemberView& node, bool asked) const;
   Status remove_named(LayoutDraft& draft, const std::string& name) const;

@@ -23,7 +23,7 @@ enum class LayoutAsk : uint8_t {
   kAccept = 4,   // accept `value` under `ballot`
   kEmpty = 5,    // adopt base; are you without any data? (joint: were you, then?)
   kReport = 6,   // adopt base; value: the leader's ChangeView; reply: a NodeReport
-  kSizes = 7,    // how many bytes have you of each partition? Reply: one varint each
+  kSizes = 7,    // how much have you of each partition? Reply: PartitionSizes
 };
 struct LayoutRequest {
   LayoutAsk ask = LayoutAsk::kGet;

@@ -70,8 +70,7 @@ Task<void> LayoutPlanner::begin_when_settled() {
   Status done;
   {
     LayoutChanges::Turn turn(changes_);
-    done = co_await reach_joiners(draft);
-    if (done) done = co_await begin(std::move(draft));
+    done = co_await begin_unasked(std::move(draft));
   }
   std::string waits = done ? std::string() : done.error().message;
   if (!done && waits != waits_) log_info("the layout waits: {}", waits);
@@ -102,10 +101,30 @@ Task<Status> LayoutPlanner::reach_joiners(LayoutDraft draft) {
   co_return Status();
 }
 
-Task<Status> LayoutPlanner::begin(LayoutDraft draft) {
-  CO_TRY(LayoutState joint, drafts_.joint_of(draft));
-  std::vector<std::string> why_not = problems(joint);
+Task<std::vector<uint64_t>> LayoutPlanner::partition_bytes() {
+  const uint32_t partitions = layouts_.state()->current.partitions();
+  const SizesByNode sizes =
+      co_await calls_.ask_sizes(roster_.live_members(), partitions, layouts_.bytes());
+  std::vector<uint64_t> bytes(partitions);
+  for (PartitionId p = 0; p < partitions; ++p) bytes[p] = full_size(sizes, p).bytes;
+  co_return bytes;
+}
+
+Task<Status> LayoutPlanner::begin_unasked(LayoutDraft draft) {
+  const uint32_t epoch = layouts_.state()->epoch;
+  CO_TRY_STATUS(co_await reach_joiners(draft));
+  std::vector<uint64_t> sizes;
+  if (drafts_.may_balance(draft)) sizes = co_await partition_bytes();
+  if (layouts_.state()->epoch != epoch)
+    co_return fail(ErrorCode::kConflict, "another change of the layout came first");
+  CO_TRY(LayoutState joint, drafts_.joint_of(draft, std::move(sizes)));
+  const std::vector<std::string> why_not = problems(joint);
   if (!why_not.empty()) co_return fail(ErrorCode::kUnavailable, why_not.front());
+  co_return co_await begin(std::move(joint), std::move(draft.what));
+}
+
+// REQUIRES: `joint` was computed in this turn of the loop.
+Task<Status> LayoutPlanner::begin(LayoutState joint, std::vector<std::string> what) {
   LayoutState base = *layouts_.state();
   // Only a call shows that a gateway has the secret of today: gossip remembers it from before a
   // rotation. Its pause lets the other changes pass.
@@ -118,7 +137,7 @@ Task<Status> LayoutPlanner::begin(LayoutDraft draft) {
         ErrorCode::kUnavailable,
         "gateway " + gateway.name + " does not answer on rpc: " + answer.error().message);
   }
-  for (const std::string& line : draft.what) log_info("layout: {}", line);
+  for (const std::string& line : what) log_info("layout: {}", line);
   co_return co_await changes_.propose(std::move(base), std::move(joint));
 }
 
@@ -127,9 +146,8 @@ Task<Status> LayoutPlanner::apply(LayoutEdit wish) {
   if (!planned.problems.empty()) co_return fail(ErrorCode::kUnavailable, planned.problems.front());
   if (!planned.dangers.empty() && !wish.accepted)
     co_return fail(ErrorCode::kDenied, planned.dangers.front() + "; to do it all the same: --yes");
-  CO_TRY(LayoutDraft wanted, drafts_.draft(wish, changes_.busy()));
   LayoutChanges::Turn turn(changes_);
-  co_return co_await begin(std::move(wanted));
+  co_return co_await begin(std::move(planned.joint), std::move(planned.what));
 }
 
 // What a node gets must fit beside what it has. What leaves it is given up only afterwards.
@@ -149,9 +167,9 @@ void LayoutPlanner::look_for_room(LayoutPlan& plan, const NodeId& id,
 
 Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
   CO_TRY(LayoutDraft wanted, drafts_.draft(wish, changes_.busy()));
-  CO_TRY(LayoutState joint, drafts_.joint_of(wanted));
-  std::vector<uint64_t> sizes = co_await calls_.ask_sizes(
-      roster_.live_members(), joint.current.partitions(), layouts_.bytes());
+  const std::vector<uint64_t> sizes = co_await partition_bytes();
+  CO_TRY(wanted, drafts_.draft(wish, changes_.busy()));  // the layout may have changed meanwhile
+  CO_TRY(LayoutState joint, drafts_.joint_of(wanted, sizes));
   LayoutPlan plan;
   plan.what = std::move(wanted.what);
   plan.problems = problems(joint);
@@ -187,7 +205,7 @@ Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
     if (member.arbiter && lacks_data_nodes)
       plan.dangers.push_back("arbiter " + member.name +
                              " would keep all objects, since fewer than two data nodes stay");
-  plan.next = std::move(*joint.next);
+  plan.joint = std::move(joint);
   co_return plan;
 }
 

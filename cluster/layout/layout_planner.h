@@ -19,7 +19,7 @@ struct LayoutPlan {
   std::vector<std::string> what;      // one line per member that comes, goes or changes
   std::vector<std::string> problems;  // why it cannot start now
   std::vector<std::string> dangers;   // what it costs: an operator must agree to it
-  Layout next;
+  LayoutState joint;
   struct Node {
     std::string name;
     uint32_t in = 0, out = 0;  // copies of partitions
@@ -62,7 +62,9 @@ class LayoutPlanner {
   std::vector<std::string> problems(const LayoutState& joint) const;
   void look_for_room(LayoutPlan& plan, const NodeId& id, const LayoutPlan::Node& node) const;
   Task<Status> reach_joiners(LayoutDraft draft);
-  Task<Status> begin(LayoutDraft draft);
+  Task<std::vector<uint64_t>> partition_bytes();
+  Task<Status> begin_unasked(LayoutDraft draft);
+  Task<Status> begin(LayoutState joint, std::vector<std::string> what);
 
   const Clock& clock_;
   const LayoutRegister& layouts_;

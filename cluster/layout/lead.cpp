@@ -10,6 +10,7 @@ namespace covey {
 namespace {
 
 constexpr Duration kAskAwayEvery = std::chrono::seconds(10);
+constexpr Duration kAskSizesEvery = std::chrono::seconds(2);
 
 uint64_t ms(Duration d) { return static_cast<uint64_t>(ms_of(d)); }
 
@@ -50,10 +51,14 @@ Task<void> ChangeLeader::look() {
   } else if (may_complete(verdict)) {
     Status done = co_await end_joint(true);
     if (!done) log_debug("completing the change waits: {}", to_string(done.error()));
-  } else if (!change_.empty && !change_.asked_sizes) {
-    change_.asked_sizes = true;
-    change_.bytes = co_await uses_.calls.ask_sizes(
-        uses_.roster.live_members(), state->current.partitions(), uses_.layouts.bytes());
+  } else if (!change_.empty && now >= change_.next_sizes) {
+    std::vector<NodeId> nodes;
+    for (const auto& [node, heard] : change_.heard)
+      if (heard >= now) nodes.push_back(node);
+    SizesByNode sizes = co_await uses_.calls.ask_sizes(
+        std::move(nodes), state->current.partitions(), uses_.layouts.bytes());
+    for (auto& [node, held] : sizes) change_.sizes[node] = std::move(held);
+    change_.next_sizes = uses_.clock.after(kAskSizesEvery);
   }
 }
 
@@ -123,12 +128,16 @@ ChangeVerdict ChangeLeader::judge() {
   input.state = *uses_.layouts.state();
   input.reports = change_.reports;
   input.away = away_members();
-  input.bytes = change_.bytes;
+  input.sizes = change_.sizes;
   input.empty = change_.empty;
   ChangeVerdict verdict = judge_change(input);
   TimePoint now = uses_.clock.now();
   verdict.view.elapsed_ms = ms(now - change_.began);
-  verdict.view.left_ms = estimate_left_ms(verdict.view);
+  if (!change_.measured_from && !change_.sizes.empty())
+    change_.measured_from = now, change_.work_done_then = verdict.work_done;
+  if (change_.measured_from)
+    verdict.view.left_ms =
+        estimate_left_ms(verdict, change_.work_done_then, ms(now - *change_.measured_from));
   if (verdict.cannot_finish == 0) change_.no_quorum_since = TimePoint();
   if (verdict.cannot_finish > 0 && change_.no_quorum_since == TimePoint())
     change_.no_quorum_since = now;

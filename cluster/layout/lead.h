@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -67,9 +68,12 @@ class ChangeLeader {
 
   struct Change {  // what is known of the one under way
     uint32_t epoch = 0;
-    TimePoint began, next_report, no_quorum_since;
-    bool asked_empty = false, empty = false, asked_sizes = false;
-    std::vector<uint64_t> bytes;
+    TimePoint began, next_report, next_sizes, no_quorum_since;
+    bool asked_empty = false, empty = false;
+    SizesByNode sizes;
+    // The pace is measured from the first look with sizes.
+    std::optional<TimePoint> measured_from;
+    double work_done_then = 0;
     std::map<NodeId, NodeReport> reports;
     std::map<NodeId, TimePoint> heard, away_since;
     ChangeView view;

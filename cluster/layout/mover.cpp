@@ -39,6 +39,7 @@ Status Mover::adopted(const LayoutState& state) {
   adopted_at_ = runtime_.clock.now();
   control_ = false;
   flags_.assign(state.current.partitions(), 0);
+  losses_.assign(flags_.size(), 0);
   to_pull_.clear(), to_settle_.clear(), retries_.clear(), error_.clear(), entering_.clear();
   TRY(leaving_, load_leaving(kv_));
   if (joint_) {
@@ -62,11 +63,18 @@ void Mover::hear(const ChangeView& view) {
   wake_.set();
 }
 
+// A loss withdraws the flag, or the next layout could begin on blocks that are gone.
+bool Mover::has_blocks(PartitionId partition) const {
+  return flag(flags_, partition, kBlocksHere) && losses_[partition] == data_->losses(partition);
+}
+
 NodeReport Mover::report() const {
   NodeReport report;
   report.epoch = epoch_;
   report.control = control_;
   report.partitions = flags_;
+  for (const PartitionId p : to_pull_)
+    if (!has_blocks(p)) report.partitions[p] &= static_cast<uint8_t>(~kBlocksHere);
   report.error = error_;
   return report;
 }
@@ -87,7 +95,9 @@ Task<void> Mover::work(Scope& scope) {
     }
     const uint32_t epoch = epoch_;
     running_.insert(step);
+    const uint64_t losses = data_->losses(step.partition);
     Status done = co_await execute(step);
+    if (done && step.kind == Kind::kBlocks && epoch == epoch_) losses_[step.partition] = losses;
     if (done) done = co_await finish(step, epoch);
     running_.erase(step);
     if (!done && epoch == epoch_ && !scope.stop_requested()) failed(step, done.error());
@@ -132,7 +142,7 @@ bool Mover::take(Step& step) {
       step = {Kind::kBlocks, p};
       bool due = flag(flags_, p, kRowsHere) &&
                  (flag(flags_, p, kSettled) || (view() && flag(view_.partitions, p, kSettled)));
-      if (due && !flag(flags_, p, kBlocksHere) && ready(step)) return true;
+      if (due && !has_blocks(p) && ready(step)) return true;
     }
     return false;
   }

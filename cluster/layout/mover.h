@@ -74,6 +74,7 @@ class Mover {
   bool take(Step& step);
   bool ready(const Step& step) const;
   bool mine_to_settle(PartitionId partition) const;
+  bool has_blocks(PartitionId partition) const;
   Task<Status> execute(Step step);
   Task<Status> finish(Step step, uint32_t epoch);
   void failed(const Step& step, const Error& error);
@@ -91,6 +92,7 @@ class Mover {
   bool control_ = false;
   std::vector<uint8_t> flags_;          // per partition; durable
   std::vector<uint8_t> kept_;           // the same with what is being stored
+  std::vector<uint64_t> losses_;        // DataMover::losses() before the blocks were fetched
   std::vector<PartitionId> to_pull_;    // this node is a next replica, and the set changes
   std::vector<PartitionId> to_settle_;  // the set changes and this node is a replica
   PartitionSet leaving_;

@@ -12,12 +12,11 @@ constexpr uint32_t kIdsDrawnPerPartition = 4;
 
 // The buckets' partition has extra replicas (bucket_copies.h), so it should hold no objects.
 uint64_t room_with_id(const Layout& layout, uint32_t shards, const BucketId& id) {
-  std::vector<PartitionId> partitions;
-  for (uint32_t shard = 0; shard < shards; ++shard) {
-    partitions.push_back(shard_partition(id, shard, layout.partitions()));
-    if (partitions.back() == buckets_partition(layout.partitions())) return 0;
-  }
-  return room_in(layout, partitions).value_or(Room()).bytes;
+  std::vector<uint64_t> weights(layout.partitions());
+  for (uint32_t shard = 0; shard < shards; ++shard)
+    ++weights[shard_partition(id, shard, layout.partitions())];
+  if (weights[buckets_partition(layout.partitions())] > 0) return 0;
+  return weighted_room(layout, weights).value_or(Room()).bytes;
 }
 
 }  // namespace

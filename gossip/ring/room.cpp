@@ -5,6 +5,7 @@
 #include <set>
 
 #include "gossip/ring/arbiters.h"
+#include "gossip/ring/balance.h"
 
 namespace covey {
 namespace {
@@ -17,20 +18,16 @@ std::vector<uint64_t> capacities(const Layout& layout) {
   return bytes;
 }
 
-std::vector<PartitionId> every_partition(const Layout& layout) {
-  std::vector<PartitionId> partitions(layout.partitions());
-  std::iota(partitions.begin(), partitions.end(), 0);
-  return partitions;
-}
-
-// Of how many partitions each member keeps the objects. What the buckets' partition has beyond
-// `copies` is for their rows (bucket_copies.h).
-std::vector<uint64_t> held(const Layout& layout, const std::vector<PartitionId>& partitions) {
+// The weight of the partitions whose objects each member keeps. What the buckets' partition has
+// beyond `copies` is for their rows (bucket_copies.h).
+std::vector<uint64_t> held(const Layout& layout, const std::vector<uint64_t>& weights) {
   std::vector<uint64_t> held(layout.members.size());
-  for (const PartitionId p : partitions) {
+  for (PartitionId p = 0; p < layout.partitions(); ++p) {
+    const uint64_t weight = weights.empty() ? 1 : weights[p];
+    if (weight == 0) continue;
     const std::vector<uint16_t>& replicas = layout.assignment[p];
     for (size_t i = 0; i < std::min<size_t>(replicas.size(), layout.copies); ++i)
-      if (&layout.members[replicas[i]] != layout.arbiter(p)) ++held[replicas[i]];
+      if (&layout.members[replicas[i]] != layout.arbiter(p)) held[replicas[i]] += weight;
   }
   return held;
 }
@@ -41,31 +38,30 @@ std::set<std::string> zones_of(const Layout& layout) {
   return zones;
 }
 
-std::optional<Room> room_with(const Layout& layout, const std::vector<PartitionId>& partitions,
-                              const std::vector<uint64_t>& bytes) {
+}  // namespace
+
+std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes,
+                            const std::vector<uint64_t>& weights) {
   std::optional<Room> room;
-  const std::vector<uint64_t> counts = held(layout, partitions);
-  for (size_t i = 0; i < counts.size(); ++i) {
-    if (counts[i] == 0) continue;
-    const uint64_t fits = bytes[i] / counts[i] * partitions.size();
+  const std::vector<uint64_t> shares = held(layout, weights);
+  const __uint128_t total =
+      weights.empty() ? layout.partitions() : std::reduce(weights.begin(), weights.end());
+  for (size_t i = 0; i < shares.size(); ++i) {
+    if (shares[i] == 0) continue;
+    const auto fits =
+        static_cast<uint64_t>(std::min<__uint128_t>(bytes[i] * total / shares[i], UINT64_MAX));
     if (!room || fits < room->bytes) room = Room{fits, i};
   }
   return room;
 }
 
-}  // namespace
-
-std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes) {
-  return room_with(layout, every_partition(layout), bytes);
-}
-
-std::optional<Room> room_in(const Layout& layout, const std::vector<PartitionId>& partitions) {
-  return room_with(layout, partitions, capacities(layout));
+std::optional<Room> weighted_room(const Layout& layout, const std::vector<uint64_t>& weights) {
+  return room_of(layout, capacities(layout), weights);
 }
 
 std::optional<Room> room_of(const Layout& layout) { return room_of(layout, capacities(layout)); }
 
-std::optional<Growth> one_more_box(const Layout& layout) {
+std::optional<Growth> one_more_box(const Layout& layout, const std::vector<uint64_t>& weights) {
   std::vector<uint64_t> sizes;
   for (const Member& member : data_members(layout.members)) sizes.push_back(member.capacity_bytes);
   if (sizes.empty()) return std::nullopt;
@@ -85,7 +81,8 @@ std::optional<Growth> one_more_box(const Layout& layout) {
     std::vector<Member> members = layout.members;
     members.push_back(box);
     auto grown = assign_layout(&layout, std::move(members), layout.partitions());
-    auto room = grown ? room_of(*grown) : std::nullopt;
+    if (grown) balance_layout(layout, {weights}, *grown);
+    auto room = grown ? weighted_room(*grown, weights) : std::nullopt;
     // Shares are even to a few percent only.
     if (room && (!best || room->bytes > best->bytes + best->bytes / 20))
       best = Growth{box.capacity_bytes, zone, room->bytes};
@@ -100,8 +97,7 @@ std::optional<LoneBox> lone_box(const Layout& layout) {
   const Member& first = layout.members[room->full_first];
   const auto same_zone =
       std::ranges::count(data_members(layout.members), first.zone, &Member::zone);
-  if (same_zone > 1 ||
-      held(layout, every_partition(layout))[room->full_first] < layout.partitions())
+  if (same_zone > 1 || held(layout, {})[room->full_first] < layout.partitions())
     return std::nullopt;
   std::vector<uint64_t> bytes = capacities(layout);
   bytes[room->full_first] = UINT64_MAX;

@@ -1,5 +1,7 @@
-// Room: how much user data a layout can hold. Keys are spread evenly over the partitions, so every
-// box fills in proportion to its number of partitions, and the first full box is the limit. Pure.
+// Room: how much user data a layout can hold. The first full node is the limit. Pure.
+//
+// New data is expected to spread over the partitions in proportion to `weights`, one number for
+// each. Without weights it spreads evenly.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +19,10 @@ struct Room {
 };
 // `bytes` has for each member how much it can store: its capacity, or its free space. nullopt: no
 // member has a partition.
-std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes);
+std::optional<Room> room_of(const Layout& layout, const std::vector<uint64_t>& bytes,
+                            const std::vector<uint64_t>& weights = {});
 std::optional<Room> room_of(const Layout& layout);  // with the members' capacities
-// The same for data that is spread evenly over these partitions only. One may be listed twice.
-std::optional<Room> room_in(const Layout& layout, const std::vector<PartitionId>& partitions);
+std::optional<Room> weighted_room(const Layout& layout, const std::vector<uint64_t>& weights);
 
 // The room after adding one more box of the usual size, in the zone where it adds most.
 struct Growth {
@@ -29,7 +31,7 @@ struct Growth {
   uint64_t bytes = 0;           // the room with that box
 };
 // Computes a layout for each zone: up to some tens of milliseconds. nullopt: there is no layout.
-std::optional<Growth> one_more_box(const Layout& layout);
+std::optional<Growth> one_more_box(const Layout& layout, const std::vector<uint64_t>& weights = {});
 
 // A box that is alone in its zone and has a copy of everything, because there are no more zones
 // than copies, while the other zones share theirs among several boxes.

@@ -317,3 +317,69 @@ TEST_CASE("reports and views survive their byte form; damaged ones are refused")
   for (size_t cut = 0; cut < bytes.size(); ++cut)
     EXPECT_FALSE(decode_change_view(bytes.substr(0, cut)));
 }
+
+TEST_CASE("heavy partitions are rebalanced when the operator asks, and not during a replacement") {
+  World world(41);
+  world.start(0, false);
+  for (int n = 1; n < 4; ++n) world.start(n, true);
+  REQUIRE(world.run_until_settled(4));
+  const auto is_on_first = [&](PartitionId p) {
+    return world.at(0).layout()->tenure(p, World::id(0)).has_value();
+  };
+  for (PartitionId p = 1; world.heavy.size() < 8; ++p)
+    if (is_on_first(p)) world.heavy.insert(p);
+  // Nodes 0 and 3 share a zone. With larger disks in the other zones, they are the limit.
+  for (const int n : {1, 2}) {
+    world.stop(n);
+    world.zone_and_capacity[n + 3] = {"z" + std::to_string(n), 2 * kGiB};
+    world.start(n + 3, true, "n" + std::to_string(n));
+    REQUIRE(world.loop.run_until(
+        [&] { return world.settled(4) && world.at(0).layout()->member(World::id(n + 3)); }, 1h));
+  }
+  world.loop.run_for(60s);
+  EXPECT(std::ranges::count_if(world.heavy, is_on_first) == 8);
+  REQUIRE(world.loop.run(world.at(3).planner().apply({})));
+  REQUIRE(world.run_until_settled(4));
+  EXPECT(std::ranges::count_if(world.heavy, is_on_first) == 4);
+  EXPECT(world.loop.run(world.at(3).planner().apply({})).is(ErrorCode::kInvalid));
+}
+
+TEST_CASE("a node that loses blocks during a change withdraws its report and fetches them again") {
+  World world(42);
+  world.start(0, false);
+  world.put_row(0);
+  const std::string key = FakeData::key_of(TableId::kBlockIndex, 0, "block");
+  world.kv(0).rows[key] = "x";
+  world.start(1, true);
+  const auto reports_blocks = [&] {
+    const NodeReport report = world.at(1).mover().report();
+    return !report.partitions.empty() && (report.partitions[0] & kBlocksHere) != 0;
+  };
+  REQUIRE(world.loop.run_until(reports_blocks, 60s));
+  world.data(1).lose_blocks(0);
+  EXPECT_FALSE(reports_blocks());
+  REQUIRE(world.run_until_settled(2));
+  EXPECT(world.kv(1).rows.contains(key));
+}
+
+TEST_CASE("progress and the estimate follow the bytes of a partition that is still moving") {
+  std::vector<Member> members{{World::id(0), "n0", "z0", kGiB}};
+  ChangeInput in;
+  in.state.current = assign_layout(nullptr, members, 1).value();
+  members.push_back({World::id(1), "n1", "z1", kGiB});
+  in.state.next = assign_layout(&in.state.current, members, 1, 2).value();
+  in.sizes[World::id(0)] = {{100 * kGiB, 100 * kGiB, 100}};
+  const auto with_arrived = [&](uint64_t gib) {
+    const PartitionSizes held{{100 * kGiB, gib * kGiB, 100}};
+    in.sizes[World::id(1)] = decode_partition_sizes(encode(held), 1);
+    return judge_change(in);
+  };
+  EXPECT(estimate_left_ms(with_arrived(0), 0, 1000) == 0);
+  EXPECT(with_arrived(25).view.bytes_done() == 25 * kGiB);
+  EXPECT((estimate_left_ms(with_arrived(25), 0, 1000) + 5) / 10 == 300);
+  // A leader that took over at 50 GiB.
+  const double before = with_arrived(50).work_done;
+  EXPECT((estimate_left_ms(with_arrived(60), before, 1000) + 5) / 10 == 400);
+  const PartitionSize of_older_release = decode_partition_sizes("\x07", 1).front();
+  EXPECT((of_older_release.bytes == 7 && of_older_release.objects == 0));
+}

@@ -79,6 +79,7 @@ class World {
   SimRng rng;
   double loss = 0;
   std::set<int> cut_off;
+  std::set<PartitionId> heavy;
   uint64_t messages = 0;
   std::function<void(uint64_t)> on_message;  // before each delivery
 
@@ -300,10 +301,14 @@ class FakeData final : public DataMover {
     erase(TableId::kBlockIndex, p);
     co_return Status();
   }
-  Task<Result<std::vector<uint64_t>>> sizes() override {
-    std::vector<uint64_t> sizes(cluster_.layout()->current.partitions(), 1000);
+  Task<Result<PartitionSizes>> sizes() override {
+    PartitionSizes sizes(cluster_.layout()->current.partitions());
+    for (PartitionId p = 0; p < sizes.size(); ++p)
+      sizes[p].bytes = world_.heavy.contains(p) ? 50 * kMiB : 1000;
     co_return sizes;
   }
+  uint64_t losses(PartitionId) const override { return losses_; }
+  void lose_blocks(PartitionId p) { erase(TableId::kBlockIndex, p), ++losses_; }
 
   // A write through this node: on whoever of the replicas takes it under this node's layout. True:
   // acknowledged.
@@ -357,6 +362,7 @@ class FakeData final : public DataMover {
   World& world_;
   int n_;
   Cluster& cluster_;
+  uint64_t losses_ = 0;
 };
 
 inline World::~World() {
