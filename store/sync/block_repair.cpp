@@ -29,6 +29,11 @@ constexpr size_t kLostLogged = 8;  // in one call
 // of the other.
 constexpr Duration kAboutAsNear = std::chrono::milliseconds(20);
 
+// Waiting for an offline node must not use up every call.
+Duration list_timeout(const Topology& topology, const NodeId& node) {
+  return topology.alive(node) ? std::chrono::seconds(10) : kQuickAnswerWithin;
+}
+
 // The other node has not answered, or not to the purpose: somebody else may.
 bool silent_error(const Status& status) {
   return status.is(ErrorCode::kUnavailable) || status.is(ErrorCode::kTimeout) ||
@@ -105,8 +110,7 @@ Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
   for (const NodeId& node : run.others)
     if (topology_.alive(node)) (void)co_await adopt_cut(run, node, kQuickAnswerWithin);
   for (const NodeId& node : run.others) {
-    // Waiting for an offline node must not use up every call.
-    const Duration within = topology_.alive(node) ? kListTimeout : kQuickAnswerWithin;
+    const Duration within = list_timeout(topology_, node);
     Status done = co_await adopt_cut(run, node, within);
     if (done) done = co_await from_node(run, node, within);
     if (done) continue;
@@ -452,8 +456,7 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
     if (blocks_.coverage().column(run.partition) && !run.place->cut[node].whole) continue;
     std::vector<BlockId> ids;
     for (const Wanted& one : wanted) ids.push_back(one.id);
-    const TimePoint until =
-        runtime_.clock.after(topology_.alive(node) ? kListTimeout : kQuickAnswerWithin);
+    const TimePoint until = runtime_.clock.after(list_timeout(topology_, node));
     auto held = co_await blocks_.transfer().held_at(node, run.partition, std::move(ids), until);
     if (!held) {
       silent += blocks_.restorer().may_come_back(run.partition, node);

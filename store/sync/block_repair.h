@@ -85,7 +85,6 @@ class BlockRepair {
 
  private:
   static constexpr size_t kListedAtOnce = 1024;  // of a partition's blocks
-  static constexpr Duration kListTimeout = std::chrono::seconds(10);
   // A small block takes fewer slots, so that many share a round trip and a disk sync.
   static constexpr size_t kSlotsPerBlock = 16;
 

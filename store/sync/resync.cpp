@@ -66,8 +66,7 @@ Resync::Progress Resync::progress() const {
 
 std::optional<TimePoint> Resync::compared(PartitionId partition) const {
   auto at = states_.find(partition);
-  if (at == states_.end() || at->second.compared == TimePoint()) return std::nullopt;
-  return at->second.compared;
+  return at == states_.end() ? std::nullopt : at->second.verified;
 }
 
 bool Resync::behind(PartitionId partition) const {
@@ -171,15 +170,21 @@ bool Resync::holds_any(PartitionId partition) const {
 // A peer that comes back may know what this node missed, whichever of both was away.
 void Resync::follow_peers() {
   std::set<NodeId> now;
-  for (const NodeId& node : all_members(topology_).others)
+  const std::set<NodeId> known = std::exchange(members_, {});
+  for (const NodeId& node : all_members(topology_).others) {
+    members_.insert(node);
     if (topology_.alive(node)) now.insert(node);
+  }
   std::vector<NodeId> back;
   for (const NodeId& node : now)
     if (!alive_.contains(node)) back.push_back(node);
   alive_ = std::move(now);
   for (const NodeId& node : back) {
     for (auto& [partition, state] : states_) {
-      if (!replicas_of(topology_, partition).has(node)) continue;
+      const Replicas replicas = replicas_of(topology_, partition);
+      // A node that is just joining starts empty.
+      const bool joins = !known.contains(node) && !has_node(replicas.sets.current, node);
+      if (joins || !replicas.has(node)) continue;
       state.due = state.behind = state.blocks_due = true;
       ++state.disturbed;
       state.not_before = TimePoint{};
@@ -208,15 +213,15 @@ void Resync::follow_time() {
   const TimePoint now = runtime_.clock.now();
   const bool distant = has_distant_member(topology_);
   for (auto& [partition, state] : states_) {
-    if (state.pass) continue;  // `compared` is about to be set
-    const Duration age = now - state.compared;
+    if (state.pass && !state.pass->rows_done) continue;
+    const Duration age = now - (state.pass ? state.pass->rows_ended : state.compared);
     // Comparing costs traffic between sites, so check_resting() stands in for it.
     state.rests = distant && state.comparisons_owed == 0 && state.compared != TimePoint() &&
                   registers_.replica().changes(partition) == state.changes;
     const Duration pause = state.rests ? settings_.every * kPausesMax
                                        : comparison_pause(settings_.every, state.objects);
     if (age >= pause || (state.reconnected && age >= settings_.after_reconnect)) state.due = true;
-    if (now >= state.refetch_at && has_all_blocks && !has_all_blocks(partition))
+    if (!state.pass && now >= state.refetch_at && has_all_blocks && !has_all_blocks(partition))
       state.due = state.blocks_due = true;
   }
 }
@@ -362,6 +367,7 @@ Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
   if (state.disturbed == pass.disturbed) state.behind = false;
   if (report->rows_pulled > 0) state.blocks_due = true;
   pass.rows_done = true, pass.complete = report->complete();
+  pass.rows_ended = runtime_.clock.now();
   co_return Status();
 }
 
@@ -426,7 +432,7 @@ Task<void> Resync::work(PartitionId partition) {
   if (!caught_up && topology_.layout()->epoch == epoch)
     state.not_before = runtime_.clock.after(settings_.retry);
   if (caught_up) {
-    state.compared = runtime_.clock.now();
+    state.verified = pass->began, state.compared = runtime_.clock.now();
     const uint64_t changes = registers_.replica().changes(partition);
     const bool changed = std::exchange(state.changes, changes) != changes || !pass->complete;
     state.comparisons_owed =

@@ -66,8 +66,8 @@ class Resync {
     std::string why;          // why the last attempt on one that is behind failed; empty: none did
   };
   Progress progress() const;
-  // When this node last compared the partition with all its replicas and had everything; nullopt:
-  // not since it started.
+  // The start of the last comparison after which this node had everything of the partition;
+  // nullopt: there was none since the node started.
   std::optional<TimePoint> compared(PartitionId partition) const;
   // Not known to be up to date since the last disturbance, or not replicated here.
   bool behind(PartitionId partition) const;
@@ -75,7 +75,7 @@ class Resync {
  private:
   // Rows, then blocks, then tombstones of one partition. It may take many turns.
   struct Pass {
-    TimePoint began;
+    TimePoint began, rows_ended;
     uint32_t epoch = 0;
     uint64_t disturbed = 0;  // State::disturbed at the start
     std::optional<RowComparison> comparison;
@@ -95,11 +95,12 @@ class Resync {
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
-    TimePoint refetch_at;      // blocks that are lacking are looked for again
-    TimePoint compared;        // with all replicas
-    int64_t objects = 0;       // at that time
-    uint64_t changes = 0;      // of its rows until then
-    int comparisons_owed = 0;  // at the usual pace, since the last change
+    TimePoint refetch_at;               // blocks that are lacking are looked for again
+    std::optional<TimePoint> verified;  // the start of the last pass that succeeded
+    TimePoint compared;                 // its end
+    int64_t objects = 0;                // at that time
+    uint64_t changes = 0;               // of its rows until then
+    int comparisons_owed = 0;           // at the usual pace, since the last change
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();
@@ -135,8 +136,8 @@ class Resync {
   uint32_t epoch_ = 0;
   TimePoint adopted_;  // that epoch
   std::map<PartitionId, State> states_;
-  std::set<PartitionId> left_;  // no replica of these any more
-  std::set<NodeId> alive_;
+  std::set<PartitionId> left_;              // no replica of these any more
+  std::set<NodeId> members_, alive_;        // at the last look
   std::map<NodeId, uint64_t> connections_;  // to the nodes of `alive_`, at the last look
   std::vector<CommitNotice> missed_;
   TimePoint missed_since_, resting_checked_;

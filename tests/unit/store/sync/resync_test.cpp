@@ -321,3 +321,17 @@ TEST_CASE("blocks continue without another comparison of the rows") {
   EXPECT(c.blocks_compared == static_cast<int>(kTestPartitions));
   EXPECT(c.nodes[2]->now->sync->totals().catch_ups == kTestPartitions);
 }
+
+TEST_CASE("rows are compared during a long block pass, and their age counts from their start") {
+  using std::chrono::minutes;
+  Watched c;
+  c.blocks_take = minutes(1), c.block_timeouts = 1000;
+  c.watch(2, {.at_once = kTestPartitions});
+  c.loop.run_for(minutes(5));
+  const uint64_t comparisons = c.nodes[2]->now->sync->totals().catch_ups;
+  c.loop.run_for(minutes(10));
+  EXPECT(c.nodes[2]->now->sync->totals().catch_ups > comparisons);
+  c.block_timeouts = 0;
+  REQUIRE(c.loop.run_until([&] { return c.resync->compared(0).has_value(); }, minutes(2)));
+  EXPECT(c.nodes[2]->now->runtime.clock.now() - *c.resync->compared(0) >= minutes(2));
+}
