@@ -5,6 +5,7 @@
 
 #include "base/async/work_budget.h"
 #include "base/core/limits.h"
+#include "store/meta/snapshots.h"
 
 namespace covey {
 namespace {
@@ -30,6 +31,14 @@ Filled fill_piece(FoldCursor& cursor) {
   for (; cursor.valid() && filled.payload.size() < kPieceBytes; cursor.next(), ++filled.rows)
     append_row(filled.payload, cursor.key(), cursor.value());
   return filled;
+}
+
+// The size of a snapshot is not known in advance, and the journal usually shares its disk.
+Task<Status> check_reserve(Disk& disk, std::string folder) {
+  CO_TRY(const DiskSpace space, co_await disk.space(folder));
+  if (space.free_bytes >= snapshot_reserve(space.total_bytes)) co_return Status();
+  co_return fail(ErrorCode::kNoSpace,
+                 "the snapshot does not fit into " + folder + ": free some space there");
 }
 
 Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnapshot& snapshot,
@@ -66,6 +75,9 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
       synced = at;
     }
     if (last) break;
+    if (synced == at) {
+      CO_TRY_STATUS(co_await check_reserve(disk, folder_of(path)));
+    }
     if (target.wants_haste(at)) {
       budget.begin();
     } else {

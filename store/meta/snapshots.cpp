@@ -155,6 +155,7 @@ Task<Result<KvSnapshot>> Snapshots::make() {
   // How large it will be is not known before; the last one is a good guess.
   uint64_t wanted = snapshot_reserve(space.total_bytes) +
                     (kept_.empty() ? uint64_t{kMiB} : kept_.back().covers.bytes * 3 / 2);
+  wanted = std::max(wanted, too_little_bytes_ + too_little_bytes_ / 4);
   if (space.free_bytes < wanted)
     co_return fail(ErrorCode::kNoSpace,
                    fmt::format("{} has {} MiB free, {} are wanted: make room there", folders_.top,
@@ -164,7 +165,9 @@ Task<Result<KvSnapshot>> Snapshots::make() {
   if (!gone && !gone.is(ErrorCode::kNotFound)) co_return tl::unexpected<Error>(gone.error());
   // Rows that vanished from a damaged page are not missed by the snapshot.
   CO_TRY_STATUS(co_await verifier_.pass());
-  CO_TRY(KvSnapshot made, co_await kv_.snapshot(fresh, settings_.bytes_per_second));
+  Result<KvSnapshot> written = co_await kv_.snapshot(fresh, settings_.bytes_per_second);
+  too_little_bytes_ = written.is(ErrorCode::kNoSpace) ? space.free_bytes : 0;
+  CO_TRY(KvSnapshot made, std::move(written));
   CO_TRY_STATUS(
       co_await runtime_.disk.rename(fresh, folders_.snapshots() + "/" + snapshot_name(made)));
   CO_TRY_STATUS(co_await runtime_.disk.sync_dir(folders_.snapshots()));
@@ -173,7 +176,7 @@ Task<Result<KvSnapshot>> Snapshots::make() {
 
 Task<Status> Snapshots::take() {
   running_ = true;
-  asked_ = false;
+  if (std::exchange(asked_, false)) too_little_bytes_ = 0;
   auto made = co_await make();
   Status done;
   if (!made) done = tl::unexpected<Error>(made.error());

@@ -115,7 +115,8 @@ class Snapshots {
   bool running_ = false, asked_ = false;
   uint64_t attempts_ = 0;
   bool short_of_space_ = false;
-  uint64_t total_bytes_ = 0;  // of the file system
+  uint64_t total_bytes_ = 0;       // of the file system
+  uint64_t too_little_bytes_ = 0;  // free space into which the last snapshot did not fit
   std::string trouble_;
 };
 

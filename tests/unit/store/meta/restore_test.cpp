@@ -331,3 +331,15 @@ TEST_CASE("while nothing is written no snapshot is made or read, and the last on
   scope.request_stop();
   t.loop.run(scope.join());
 }
+
+TEST_CASE("a snapshot that does not fit stops at the disk's reserve, and leaves nothing behind") {
+  Kept t(12);
+  for (int n = 0; n < 600; ++n)
+    REQUIRE(t.loop.run(t.kv->write(one_put("k" + std::to_string(n), std::string(8000, 'v')))));
+  REQUIRE(t.loop.run(t.host.disk.make_dir(kFolders.snapshots())));
+  t.host.disk.faults.capacity_bytes = t.host.disk.used_bytes() + snapshot_reserve(0) + 3 * kMiB;
+  EXPECT(t.loop.run(t.kv->snapshot(kFolders.snapshots() + "/next", kFast)).is(ErrorCode::kNoSpace));
+  EXPECT(below(t, kFolders.snapshots()).empty());
+  t.host.disk.faults.capacity_bytes += 4 * kMiB;
+  t.snapshot();
+}
