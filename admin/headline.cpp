@@ -65,6 +65,7 @@ std::string not_healthy(const HealthFacts& facts, const Health& health) {
     return fmt::format("data lost: {} cannot be read in full; the rest is served",
                        human_count(lost, "object"));
   const Problem* worst = refusal_of(health);
+  if (!worst) worst = first_of_kind(health, kDiskFailed);
   if (!worst) worst = first_of_kind(health, kDiskMissing);
   for (const NodeView& node : facts.nodes) {
     if (worst || !node.member) continue;

@@ -281,6 +281,21 @@ std::vector<Problem> folder_problems(const std::string& node,
   return problems;
 }
 
+Problem failed_disk_problem(const std::string& node, const std::string& dir,
+                            const std::string& error) {
+  Problem problem;
+  problem.kind = kDiskFailed, problem.severity = Severity::kBroken;
+  problem.node = node, problem.disk = dir;
+  problem.what = fmt::format("node {}: a write to the data folder {} failed: {}", node, dir, error);
+  problem.means = "the node runs without it, and restores the copies on its other disks";
+  problem.next = {
+      fmt::format("check the disk. On {}: dmesg | tail", node),
+      fmt::format("repair it, replace it or take it out of data_dirs. Then, on {}: systemctl "
+                  "restart covey",
+                  node)};
+  return problem;
+}
+
 Problem descriptor_problem(const std::string& node, uint64_t limit) {
   Problem problem;
   // No `refuses_reads`: /health/read would take all nodes out of a load balancer because of one.

@@ -31,6 +31,8 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
 // `dirs`: the data folders that cannot be read, each with its error.
 std::vector<Problem> folder_problems(const std::string& node,
                                      const std::map<std::string, std::string>& dirs);
+Problem failed_disk_problem(const std::string& node, const std::string& dir,
+                            const std::string& error);
 std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits& waits,
                                         TimePoint now);
 Problem descriptor_problem(const std::string& node, uint64_t limit);

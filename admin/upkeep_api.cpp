@@ -64,7 +64,8 @@ Task<Result<api::Repair>> UpkeepApi::repair() {
       .catching_up = {catch_up.partitions, catch_up.blocks_missing, catch_up.bytes_missing,
                       catch_up.blocks_fetched, catch_up.bytes_fetched, catch_up.blocks_lost},
       .lost_objects = lost.count,
-      .lost = lost.named};
+      .lost = lost.named,
+      .interval_ms = ms_of(scrub.interval)};
 }
 
 void UpkeepApi::tell_metadata(MetricText& out) const {

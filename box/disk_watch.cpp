@@ -60,8 +60,10 @@ void DiskWatch::add(const std::string& folder, bool One::*what) {
   disk.*what = true;
 }
 
-void DiskWatch::use(Kv& kv, std::function<Task<Status>()> room_for_block) {
+void DiskWatch::use(Kv& kv, std::function<Task<Status>()> room_for_block,
+                    std::function<bool(const std::string&)> is_usable) {
   kv_ = &kv;
+  is_usable_ = std::move(is_usable);
   room_for_block_ = std::move(room_for_block);
 }
 
@@ -100,6 +102,7 @@ BoxSpace DiskWatch::space(const Blocks::Usage& blocks) const {
     box.reserved_bytes = box.capacity_bytes / kArbiterRowsShare;
   if (!config_.slow_dirs.empty()) box.slow = {blocks.slow_bytes, 0};
   for (const One& disk : disks_) {
+    if (std::ranges::none_of(disk.folders, is_usable_)) continue;
     if (disk.slow) box.slow->free_bytes += disk.space.free_bytes;
     if (disk.data)
       box.free_bytes.push_back(disk.space.free_bytes);
@@ -126,6 +129,13 @@ std::optional<Problem> DiskWatch::smaller_than_set() const {
   return problem;
 }
 
+// Writes during a check or a snapshot make the file grow, and compacting it needs a second copy.
+bool DiskWatch::is_tight_for_rows(const One& disk) const {
+  if (!disk.tables || kv_ == nullptr) return false;
+  const RowSpace rows = space_of(*kv_);
+  return disk.space.free_bytes + rows.reusable_bytes < rows.used_bytes / 2;
+}
+
 std::vector<Problem> DiskWatch::problems() const {
   std::vector<Problem> problems;
   if (auto less = smaller_than_set()) problems.push_back(std::move(*less));
@@ -139,7 +149,7 @@ std::vector<Problem> DiskWatch::problems() const {
     }
     const uint64_t total = disk.space.total_bytes, used = total - disk.space.free_bytes;
     if (total == 0 || config_.disk_warning_percent >= 100 ||
-        used < total / 100 * config_.disk_warning_percent)
+        (used < total / 100 * config_.disk_warning_percent && !is_tight_for_rows(disk)))
       continue;
     Problem problem = full(disk, false);
     problem.kind = "disk-nearly-full", problem.severity = Severity::kWarning;
@@ -149,6 +159,7 @@ std::vector<Problem> DiskWatch::problems() const {
     problem.means = "uploads are refused when it is full";
     if (!disk.slow && !config_.slow_dirs.empty())
       problem.means = "large bodies go to the slow disks; metadata and small bodies need this one";
+    if (is_tight_for_rows(disk)) problem.means += "; the metadata cannot grow by another half";
     problems.push_back(std::move(problem));
   }
   return problems;

@@ -27,7 +27,8 @@ class DiskWatch {
   // Everything handed in outlives it. REQUIRES: the folders exist.
   DiskWatch(const Config& config, Disk& disk);
   // What refuses, once there is something: the metadata, and whether a block finds its place.
-  void use(Kv& kv, std::function<Task<Status>()> room_for_block);
+  void use(Kv& kv, std::function<Task<Status>()> room_for_block,
+           std::function<bool(const std::string& folder)> is_usable);
 
   // Looks at every disk. Cheap; every few seconds. Errors: kIo.
   Task<Status> measure();
@@ -44,6 +45,7 @@ class DiskWatch {
 
  private:
   void add(const std::string& folder, bool One::*what);
+  bool is_tight_for_rows(const One& disk) const;
   Problem full(const One& disk, bool refuses_rows) const;
   Problem full_arbiter(const One& disk) const;
 
@@ -53,6 +55,7 @@ class DiskWatch {
   std::vector<uint64_t> devices_;  // of disks_
   Kv* kv_ = nullptr;
   std::function<Task<Status>()> room_for_block_;
+  std::function<bool(const std::string&)> is_usable_;
   bool no_room_ = false;
   KvFull rows_ = KvFull::kNo;
 };

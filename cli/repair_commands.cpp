@@ -42,6 +42,7 @@ void print_repair(const api::Repair& repair) {
   fmt::print("bad blocks in that pass: {}\nto repair: {}, repaired since start: {}\n",
              repair.bad_blocks, repair.to_repair, repair.repaired);
   fmt::print("copies owed to other nodes: {}\n", repair.copies_owed);
+  if (repair.interval_ms > 0) fmt::print("scrub interval: {}\n", human_span(repair.interval_ms));
   print_metadata_check(repair.metadata);
   if (repair.catching_up.partitions != 0)
     fmt::print("catching up: {} partitions, {} to fetch\n", repair.catching_up.partitions,

@@ -95,7 +95,7 @@ struct Config {
   std::chrono::seconds reclaim_delay = std::chrono::minutes(10);
   uint64_t event_backlog_bytes = uint64_t{1} << 30;  // of changes that wait for subscribers
   std::chrono::seconds lifecycle_day = std::chrono::hours(24);  // the length of a day for rules
-  std::chrono::seconds scrub_interval = std::chrono::hours(24 * 7);
+  std::chrono::seconds scrub_interval{0};                       // 0: by the amount of data
   DayHours scrub_hours;
   std::chrono::seconds metadata_check_interval = std::chrono::hours(1);
   std::chrono::seconds snapshot_interval = std::chrono::hours(24);

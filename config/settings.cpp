@@ -234,8 +234,9 @@ std::vector<Setting> disk_settings() {
       {"reclaim_delay", by_default(R"("10m")"), kRestart,
        "How long replaced data is kept for readers under way.",
        "a time of at least one second, like \"10m\"", duration(&Config::reclaim_delay, 1s)},
-      {"scrub_interval", by_default(R"("7d")"), kRestart,
-       "Every block is read and verified once in this time.",
+      {"scrub_interval", for_example(R"("7d")"), kRestart,
+       "Every block is read and verified once in this time. Unset: 7 to 90 days, so that the scrub "
+       "reads about 100 TB a year from the fullest disk.",
        "a time of at least an hour, like \"7d\"", duration(&Config::scrub_interval, 1h)},
       {"scrub_hours", by_default(R"("all")"), kReload,
        "When the scrub may read, in the node's time zone. A longer pass goes on the next day.",

@@ -246,7 +246,9 @@ Task<Status> Server::open_storage() {
       std::make_unique<ExternalKeys>(config_, clock_, storage_->accounts().encryption(), scope_);
   read_only_ =
       std::make_unique<ReadOnlyMode>(config_.name, *cluster_, storage_->rows().read_only());
-  disks_->use(local_.kv(), [this] { return storage_->blocks().make_room(); });
+  disks_->use(
+      local_.kv(), [this] { return storage_->blocks().make_room(); },
+      [this](const std::string& dir) { return storage_->blocks().watch().is_usable(dir); });
   storage_->rows().registers().stand_by(true);  // until the witness says otherwise
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());
@@ -487,6 +489,8 @@ std::vector<Problem> Server::problems() const {
   };
   const std::string& node = config_.name;
   add(folder_problems(node, storage_->blocks().watch().missing_dirs()));
+  for (const auto& [dir, error] : storage_->blocks().watch().failed_dirs())
+    all.push_back(failed_disk_problem(node, dir, error));
   add(scrub_problems(node, storage_->blocks().scrub().shortfall()));
   add(cache_problems(node, config_.cache_dir, storage_->blocks().service().usage().cache));
   if (has_descriptor_shortage()) all.push_back(descriptor_problem(node, descriptor_limit()));

@@ -70,6 +70,9 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.segment_bytes = tuning_.segment_bytes;
   segments.align_from_bytes = tuning_.align_from_bytes;
   segments.open_files_max = tuning_.open_segments_max;
+  segments.is_replicated = [this] {
+    return topology_.layout() && topology_.layout()->current.copies > 1;
+  };
   segments.fatal = std::move(fatal);
   blocks_ = std::make_unique<BlockLayer>(runtime_, scope_, memory_, config_, kv_, peers_, topology_,
                                          std::move(segments));

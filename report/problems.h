@@ -23,6 +23,7 @@ inline constexpr size_t kProblemsTold = 64;  // the most that one node reports t
 inline constexpr const char* kOutdatedSecret = "outdated-secret";
 // Kinds that the headline looks for.
 inline constexpr const char* kDiskMissing = "disk-missing";
+inline constexpr const char* kDiskFailed = "disk-failed";
 inline constexpr const char* kTooManyOpenFiles = "too-many-open-files";
 inline constexpr const char* kImportFailing = "import-failing";
 inline constexpr const char* kImportUnfinished = "import-unfinished";

@@ -48,6 +48,12 @@ Task<Status> ActiveSegment::look_for_room() {
   co_return co_await ready(kBlockBytesMax, false);
 }
 
+bool ActiveSegment::retire_if_failed(size_t dir, const Status& written) {
+  if (!written.is(ErrorCode::kIo) || !options_.can_lose(dir)) return false;
+  files_.set_failed(dir, written.error());
+  return true;
+}
+
 void ActiveSegment::found_full() { full_until_ = runtime_.clock.after(kFullFor); }
 
 Task<void> ActiveSegment::freed(size_t dir) {
@@ -64,11 +70,14 @@ Task<Status> ActiveSegment::ready(size_t payload_bytes, bool move) {
   bool fits = id_ && files_.at(id_).file_bytes == Segment::kGrowing &&
               files_.at(id_).end + needed <= segment_bytes_;
   Status ready;
+  if (fits && !move) {  // what is left of a segment made of ballast is compaction's
+    const size_t dir = files_.at(id_).dir;
+    ready = co_await ballast_.restore(dir);
+    fits = !retire_if_failed(dir, ready);
+  }
   if (!fits) {
     co_await close();
     ready = co_await next(move);
-  } else if (!move) {  // what is left of a segment made of ballast is compaction's
-    ready = co_await ballast_.restore(files_.at(id_).dir);
   }
   if (ready.is(ErrorCode::kNoSpace)) {
     tight_ = true;
@@ -83,6 +92,7 @@ Task<void> ActiveSegment::close() {
   segment.closed = true;
   id_ = 0;
   std::shared_ptr<File> file = std::move(file_);
+  if (files_.failed_dirs().contains(segment.dir)) co_return;
   Status cut = co_await file->truncate(segment.end);
   if (!cut) log_warn("a finished segment keeps its unused space: {}", to_string(cut.error()));
 }
@@ -102,21 +112,23 @@ bool ActiveSegment::takes_room_of_rows(const DiskSpace& space) const {
 Task<Status> ActiveSegment::next(bool move) {
   std::vector<std::pair<uint64_t, size_t>> dirs;  // free bytes, number
   for (const size_t dir : dirs_) {
+    if (files_.failed_dirs().contains(dir)) continue;
     auto space = co_await runtime_.disk.space(files_.dirs()[dir]);
     const bool scarce =
         space && space->free_bytes < space->total_bytes / kLeftToMetadataShare + segment_bytes_;
-    if (scarce && !move && elsewhere_ && elsewhere_()) continue;
+    // The contents of a failed disk must not crowd out the journal.
+    const bool refills = dir == 0 && !files_.failed_dirs().empty();
+    if (scarce && !move && (refills || (elsewhere_ && elsewhere_()))) continue;
     if (!move && space && takes_room_of_rows(*space)) continue;
     dirs.emplace_back(space ? space->free_bytes : 0, dir);
   }
   std::sort(dirs.rbegin(), dirs.rend());
   Status made = fail(ErrorCode::kNoSpace, "the data directories are full: delete or add space");
   for (const auto& [free_bytes, dir] : dirs) {
-    if (!move) {
-      made = co_await ballast_.restore(dir);
-      if (!made) continue;
-    }
-    made = co_await make(dir, false);
+    Status tried;
+    if (!move) tried = co_await ballast_.restore(dir);
+    if (tried) tried = co_await make(dir, false);
+    if (!retire_if_failed(dir, tried)) made = std::move(tried);
     if (made) {
       if (!move) tight_ = false;
       co_return made;
@@ -124,12 +136,15 @@ Task<Status> ActiveSegment::next(bool move) {
   }
   for (const auto& [free_bytes, dir] : dirs) {
     if (!move || !made.is(ErrorCode::kNoSpace) || !ballast_.has(dir)) continue;
-    made = co_await make(dir, true);
+    Status tried = co_await make(dir, true);
+    if (!retire_if_failed(dir, tried)) made = std::move(tried);
   }
   co_return made;
 }
 
 Task<Status> ActiveSegment::make(size_t dir, bool of_ballast) {
+  if (files_.failed_dirs().contains(dir))
+    co_return fail(ErrorCode::kIo, files_.failed_dirs().at(dir));
   uint64_t id = runtime_.rng.next() | 1;
   while (files_.contains(id)) id = runtime_.rng.next() | 1;
   Segment& segment = files_.add(id);

@@ -32,6 +32,9 @@ class ActiveSegment {
   // Nothing more is appended to the active segment; what was reserved for it beyond its end is
   // given back.
   Task<void> close();
+  // Takes the directory out of use if `written` is an I/O error and the node can do without it.
+  // Returns whether it did.
+  bool retire_if_failed(size_t dir, const Status& written);
   // A write met a full disk: puts are refused for a moment.
   void found_full();
   // Compaction has freed space in the directory. The ballast is paid back, and puts may try again.

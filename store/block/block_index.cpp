@@ -65,7 +65,7 @@ void BlockIndex::remember(WriteBatch& batch, const BlockKey& key, const BlockPla
 
 void BlockIndex::forget(WriteBatch& batch, const BlockKey& key, const BlockPlace& place) {
   batch.erase(index_key(key));
-  if (files_.holds(place)) count_dead(key.home, place);
+  if (files_.holds(place)) count_dead(key, place);
 }
 
 void BlockIndex::unforget(const Placed& blocks) {
@@ -74,20 +74,24 @@ void BlockIndex::unforget(const Placed& blocks) {
     uint64_t& dead = files_.at(place.segment).dead;
     dead -= std::min(dead, place.record_bytes());
     dead_bytes_ -= std::min(dead_bytes_, place.record_bytes());
-    count_live(key.home, place);
+    count_live(key, place);
   }
 }
 
-void BlockIndex::count_live(PartitionId home, const BlockPlace& place) {
+void BlockIndex::count_live(const BlockKey& key, const BlockPlace& place) {
   live_bytes_ += place.record_bytes();
-  home_bytes_[home] += place.record_bytes();
+  home_bytes_[key.home] += place.record_bytes();
+  if (recounted_to_.empty() || index_key(key) >= recounted_to_) return;
+  files_.at(place.segment).recounted += place.record_bytes();
+  recounted_bytes_[key.home] += place.record_bytes();
 }
 
-void BlockIndex::count_dead(PartitionId home, const BlockPlace& place) {
+void BlockIndex::count_dead(const BlockKey& key, const BlockPlace& place) {
+  const auto lower = [&place](uint64_t& bytes) { bytes -= std::min(bytes, place.record_bytes()); };
   count_garbage(place);
-  live_bytes_ -= std::min(live_bytes_, place.record_bytes());
-  uint64_t& bytes = home_bytes_[home];
-  bytes -= std::min(bytes, place.record_bytes());
+  lower(live_bytes_), lower(home_bytes_[key.home]);
+  if (recounted_to_.empty() || index_key(key) >= recounted_to_) return;
+  lower(files_.at(place.segment).recounted), lower(recounted_bytes_[key.home]);
 }
 
 void BlockIndex::count_garbage(const BlockPlace& place) {
@@ -100,28 +104,42 @@ void BlockIndex::count_removed(const Segment& segment) {
 }
 
 // What is live is what the index says; the counts in the segments' rows may be older than a drop.
-Status BlockIndex::count_all() {
-  std::map<uint64_t, uint64_t> live;
-  auto rows = kv_.scan(table_begin(TableId::kBlockIndex), table_end(TableId::kBlockIndex));
-  home_bytes_.clear();
-  for (; rows->valid(); rows->next()) {
-    auto key = decode_block_row_key(rows->key());
-    if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
-    TRY(BlockPlace place, decode_block_place(rows->value()));
-    if (!files_.holds(place)) continue;
-    live[place.segment] += place.record_bytes();
-    home_bytes_[key->home] += place.record_bytes();
+Task<Result<BlockIndex::Recounted>> BlockIndex::recount(size_t rows) {
+  if (recounted_to_.empty()) {
+    recounted_to_ = table_begin(TableId::kBlockIndex);
+    recounted_bytes_.clear();
+    for (auto& [id, segment] : files_.all()) segment.recounted = 0;
   }
-  TRY_STATUS(rows->status());
+  co_await kv_.load_rows(recounted_to_, table_end(TableId::kBlockIndex), rows + 1);
+  auto row = kv_.scan(std::exchange(recounted_to_, {}), table_end(TableId::kBlockIndex));
+  Recounted page;
+  for (; row->valid() && rows > 0; row->next(), --rows) {
+    auto key = decode_block_row_key(row->key());
+    if (!key) co_return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
+    CO_TRY(BlockPlace place, decode_block_place(row->value()));
+    if (!files_.holds(place)) {
+      page.missing.push_back(*key);
+      continue;
+    }
+    files_.at(place.segment).recounted += place.record_bytes();
+    recounted_bytes_[key->home] += place.record_bytes();
+  }
+  CO_TRY_STATUS(row->status());
+  page.more = row->valid();
+  if (page.more) {
+    recounted_to_ = row->key();
+    co_return page;
+  }
+  home_bytes_ = recounted_bytes_;
   live_bytes_ = dead_bytes_ = 0;
   for (auto& [id, segment] : files_.all()) {
     // A scan does not count a record with a bad head. Compaction must not take it for moved.
-    segment.used = std::max(segment.used, live[id]);
-    segment.dead = segment.used - live[id];
-    live_bytes_ += segment.used - segment.dead;
+    segment.used = std::max(segment.used, segment.recounted);
+    segment.dead = segment.used - segment.recounted;
+    live_bytes_ += segment.recounted;
     if (!segment.missing) dead_bytes_ += segment.dead;
   }
-  return Status();
+  co_return page;
 }
 
 uint64_t BlockIndex::bytes_of(PartitionId home) const {

@@ -81,17 +81,25 @@ class BlockIndex {
   // find more than they take at once.
   Task<Status> write_found(WriteBatch batch);
 
-  void count_live(PartitionId home, const BlockPlace& place);
+  void count_live(const BlockKey& key, const BlockPlace& place);
   // A live record became garbage.
-  void count_dead(PartitionId home, const BlockPlace& place);
+  void count_dead(const BlockKey& key, const BlockPlace& place);
   // A record that was never live.
   void count_garbage(const BlockPlace& place);
   // The segment is to be removed.
   void count_removed(const Segment& segment);
-  // Counts everything anew from the index. Errors: kCorrupt, kIo.
-  Status count_all();
+  // Counts the next `rows` of the index, and returns those of their blocks whose files are missing.
+  // Blocks may come and go between the calls. After the last row the new counts replace the old
+  // ones, and the next call starts over, as it does after an error. Errors: kCorrupt, kIo.
+  struct Recounted {
+    std::vector<BlockKey> missing;
+    bool more = false;
+  };
+  Task<Result<Recounted>> recount(size_t rows);
 
  private:
+  std::string recounted_to_;  // rows below this key; empty: no count is running
+  std::map<PartitionId, uint64_t> recounted_bytes_;
   Kv& kv_;
   SegmentFiles& files_;
   uint64_t live_bytes_ = 0, dead_bytes_ = 0;

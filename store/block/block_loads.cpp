@@ -31,10 +31,6 @@ Task<void> load_version(const BlockIndex& index, PartitionId home, VersionId ver
   co_await index.kv().load([&] { (void)index.refused(version); });
 }
 
-Task<void> load_all_places(const BlockIndex& index) {
-  return index.kv().load_rows(table_begin(TableId::kBlockIndex), table_end(TableId::kBlockIndex));
-}
-
 Task<Result<std::optional<BlockPlace>>> read_place(const BlockIndex& index, BlockKey key) {
   return index.kv().read([&index, key] { return index.find(key); });
 }

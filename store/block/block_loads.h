@@ -15,8 +15,6 @@ Task<bool> load_blocks(const BlockIndex& index, PartitionId home, std::vector<Bl
 Task<bool> load_block(const BlockIndex& index, BlockKey key);
 // Loads the places of all blocks of the version, and what else BlockIndex::drop looks up.
 Task<void> load_version(const BlockIndex& index, PartitionId home, VersionId version);
-// Loads what BlockIndex::count_all reads.
-Task<void> load_all_places(const BlockIndex& index);
 
 // As BlockIndex::find and BlockIndex::list.
 Task<Result<std::optional<BlockPlace>>> read_place(const BlockIndex& index, BlockKey key);

@@ -59,50 +59,47 @@ void DamagedBlocks::report(const BlockKey& key) {
 
 uint64_t DamagedBlocks::reports(PartitionId home) const {
   const auto found = reports_.find(home);
-  return found == reports_.end() ? 0 : found->second;
+  return files_.failed_dirs().size() + (found == reports_.end() ? 0 : found->second);
 }
 
-Task<Result<uint64_t>> DamagedBlocks::report_all(std::function<bool(const BlockPlace&)> is_lost,
-                                                 bool forgets) {
+Task<void> DamagedBlocks::report_all(std::vector<BlockKey> keys) {
+  // The repair queue looks its rows up when it hears of a block.
+  co_await kv_.load([&] {
+    for (const BlockKey& key : keys) (void)kv_.get(block_row_key(TableId::kBlockRepairs, key));
+  });
+  for (const BlockKey& key : keys) report(key);
+  co_await runtime_.loop.yield();
+}
+
+Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
   std::string begin = table_begin(TableId::kBlockIndex);
   std::string end = table_end(TableId::kBlockIndex);
   uint64_t lost = 0;
   for (bool more = true; more;) {
-    // The repair queue looks its rows up when it hears of a block.
-    co_await kv_.load_rows(table_begin(TableId::kBlockRepairs), table_end(TableId::kBlockRepairs),
-                           kRowsAtOnce);
     co_await kv_.load_rows(begin, end, kRowsAtOnce);
     BlockIndex::Placed found;
     auto rows = kv_.scan(begin, end);
     for (size_t seen = 0; rows->valid() && seen < kRowsAtOnce; rows->next(), ++seen) {
       auto key = decode_block_row_key(rows->key());
       auto place = decode_block_place(rows->value());
-      if (!key || !place || !is_lost(*place)) continue;  // count_all() says what is wrong
-      found.emplace_back(*key, *place);
+      if (!key || !place) continue;  // BlockIndex::recount() says what is wrong
+      if (place->segment == segment && files_.holds(*place)) found.emplace_back(*key, *place);
     }
     CO_TRY_STATUS(rows->status());
     more = rows->valid();
     if (more) begin = std::string(rows->key());
     rows.reset();
     lost += found.size();
-    if (forgets && !found.empty()) {
+    std::vector<BlockKey> keys;
+    if (!found.empty()) {
       WriteBatch batch;
-      for (const auto& [key, place] : found) index_.forget(batch, key, place);
+      for (const auto& [key, place] : found) index_.forget(batch, key, place), keys.push_back(key);
       Status written = co_await index_.write_found(std::move(batch));
       if (!written) index_.unforget(found);
       CO_TRY_STATUS(std::move(written));
     }
-    for (const auto& [key, place] : found) report(key);
-    co_await runtime_.loop.yield();
+    co_await report_all(std::move(keys));
   }
-  co_return lost;
-}
-
-Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
-  std::function<bool(const BlockPlace&)> is_in = [this, segment](const BlockPlace& place) {
-    return place.segment == segment && files_.holds(place);
-  };
-  CO_TRY(const uint64_t lost, co_await report_all(std::move(is_in), true));
   quarantined_ += lost;
   if (lost > 0)
     log_error("{} records in {} have a bad head; their blocks will be fetched from other nodes",
@@ -111,10 +108,12 @@ Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
 }
 
 Task<Result<uint64_t>> DamagedBlocks::report_missing() {
-  std::function<bool(const BlockPlace&)> is_missing = [this](const BlockPlace& place) {
-    return !files_.holds(place);
-  };
-  CO_TRY(const uint64_t missing, co_await report_all(std::move(is_missing), false));
+  uint64_t missing = 0;
+  for (bool more = true; more;) {
+    CO_TRY(BlockIndex::Recounted page, co_await index_.recount(kRowsAtOnce));
+    missing += page.missing.size(), more = page.more;
+    co_await report_all(std::move(page.missing));
+  }
   if (missing > 0)
     log_warn(
         "the files of {} blocks are not in this node's data folders: the blocks that it needs are "

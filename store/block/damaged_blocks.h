@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "base/async/runtime.h"
 #include "store/block/block_index.h"
@@ -25,15 +26,18 @@ class DamagedBlocks {
   Status set_aside(const BlockKey& key, const BlockPlace& place, const Error& error);
   // Sets aside all that the index still finds in the segment. Errors: kCorrupt, kIo, kNoSpace.
   Task<Status> set_all_aside(uint64_t segment);
-  // Reports the blocks whose files are missing or too short. Returns how many there are.
+  // Recounts the index, and reports the blocks whose files are missing or too short. Returns how
+  // many there are. REQUIRES: one call at a time.
   Task<Result<uint64_t>> report_missing();
   uint64_t quarantined() const { return quarantined_; }  // since the start
-  // Rises with each report of a block of the partition.
+  // Rises with each report of a block of the partition, and at once when a disk fails.
   uint64_t reports(PartitionId home) const;
+  // Directories in which a read has failed. SegmentWatch tests whether they still take writes.
+  std::set<size_t>& suspect_dirs() { return suspect_dirs_; }
 
  private:
   Task<void> keep_for_inspection(BlockKey key, BlockPlace place);
-  Task<Result<uint64_t>> report_all(std::function<bool(const BlockPlace&)> is_lost, bool forgets);
+  Task<void> report_all(std::vector<BlockKey> keys);
   void report(const BlockKey& key);
 
   Runtime runtime_;
@@ -43,6 +47,7 @@ class DamagedBlocks {
   BlockIndex& index_;
   std::function<void(const BlockKey&)> damaged_;
   std::map<PartitionId, uint64_t> reports_;
+  std::set<size_t> suspect_dirs_;
   uint64_t quarantined_ = 0;
   size_t kept_ = 0;  // records kept for inspection
 };

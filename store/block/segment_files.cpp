@@ -85,6 +85,13 @@ void SegmentFiles::set_missing(uint64_t segment) {
   ++changes_;
 }
 
+void SegmentFiles::set_failed(size_t dir, const Error& error) {
+  if (!failed_dirs_.emplace(dir, error.message).second) return;
+  log_error("the data folder {} is not used until the next start: {}", dirs_[dir], error.message);
+  for (const auto& [id, segment] : segments_)
+    if (segment.dir == dir) set_missing(id);
+}
+
 Task<Status> SegmentFiles::set_found(uint64_t segment, size_t dir, uint64_t segment_bytes) {
   CHECK(at(segment).missing);  // so compaction does not remove it meanwhile
   const uint64_t end = at(segment).end;
@@ -93,6 +100,7 @@ Task<Status> SegmentFiles::set_found(uint64_t segment, size_t dir, uint64_t segm
   if (file->size() > end || (file->size() == end && end == segment_bytes)) {
     CO_TRY_STATUS(co_await cut_unwritten(segment, end, *file));
   }
+  if (failed_dirs_.contains(dir)) co_return fail(ErrorCode::kIo, failed_dirs_[dir]);
   Segment& found = at(segment);
   found.dir = dir;
   found.file_bytes = file->size();

@@ -36,6 +36,7 @@ struct Segment {
   size_t dir = 0;                      // number of its data directory
   uint64_t end = kSegmentHeaderBytes;  // of the records known to Kv
   uint64_t used = 0, dead = 0;         // bytes of records
+  uint64_t recounted = 0;              // live bytes that BlockIndex::recount() has passed
   uint64_t file_bytes = kGrowing;      // an older copy of the file is shorter than `end`
   bool closed = true;
   bool missing = false;  // its file is in no data folder now. It may come back
@@ -81,6 +82,11 @@ class SegmentFiles {
   // The segment's file was found in this data directory, at a start or after it was missing.
   // Errors: kNotFound, kIo; the segment counts as missing then.
   Task<Status> set_found(uint64_t segment, size_t dir, uint64_t segment_bytes);
+  // A write to the data directory failed. Its segments are missing until the next start, because a
+  // later sync could succeed without the data, and reads could come from the page cache.
+  void set_failed(size_t dir, const Error& error);
+  // By the number of the directory, each with its error.
+  const std::map<size_t, std::string>& failed_dirs() const { return failed_dirs_; }
   // Rises whenever a file goes missing or is found.
   uint64_t changes() const { return changes_; }
 
@@ -104,6 +110,7 @@ class SegmentFiles {
   size_t open_max_;
   std::map<uint64_t, Segment> segments_;
   std::list<std::pair<uint64_t, std::shared_ptr<File>>> open_files_;  // most recently used first
+  std::map<size_t, std::string> failed_dirs_;
   uint64_t changes_ = 0;
 };
 

@@ -48,10 +48,15 @@ struct SegmentOptions {
   CacheOptions cache;
   // When a file was last written, for segments from before there was a slow folder. 0: not known.
   std::function<int64_t(const std::string& path)> written_ms;
-  // Called when the disk failed. Its state is unknown then: main() ends the process.
+  // Whether other nodes have copies of the blocks. Empty: no.
+  std::function<bool()> is_replicated;
+  // Called when a disk failed that the node cannot do without. Its state is unknown then: main()
+  // ends the process.
   std::function<void(const Error&)> fatal;
   DiskWaits* waits = nullptr;  // hears of writes; may be null
 
+  // The first directory also holds the node's identity, snapshots and, by default, its journal.
+  bool can_lose(size_t dir) const { return dir > 0 && is_replicated && is_replicated(); }
   Tier tier_of(size_t dir) const { return slow_dirs.contains(dir) ? Tier::kSlow : Tier::kFast; }
 };
 

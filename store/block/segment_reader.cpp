@@ -36,6 +36,7 @@ Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, i
   if (!now) return fail(ErrorCode::kNotFound, "no such block here");
   if (*now != place && tries < kMovesMax) return {};
   if (*now != place) return fail(ErrorCode::kUnavailable, "the block keeps moving");
+  if (error.code == ErrorCode::kIo) damaged_.suspect_dirs().insert(files_.at(place.segment).dir);
   // A read may fail once and the copy be good. A file that cannot be opened says nothing of it.
   const bool read_failed = error.code == ErrorCode::kIo && files_.is_open(place.segment);
   if (read_failed && tries + 1 < kFailedReadsMax) return {};

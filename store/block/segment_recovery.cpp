@@ -56,8 +56,7 @@ Task<Status> SegmentRecovery::run() {
   }
   // A data folder may be older than the metadata, or empty.
   CO_TRY_STATUS(co_await outcome_of(damaged_.report_missing()));
-  CO_TRY_STATUS(co_await save_found(0));
-  co_return index_.count_all();
+  co_return co_await save_found(0);
 }
 
 // The next start need not read again what this one has read, also when it comes soon.

@@ -13,7 +13,7 @@ SegmentStore::SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv)
       damaged_(runtime, scope_, kv, files_, index_),
       reader_(files_, index_, damaged_),
       tiers_(options_, runtime, scope_, kv, files_, index_),
-      watch_(options_, runtime.disk, files_, index_, damaged_, tiers_),
+      watch_(options_, runtime.disk, files_, damaged_, tiers_),
       compaction_(runtime.disk, kv, files_, index_, damaged_, reader_, tiers_),
       eviction_(options_, runtime, kv, files_, tiers_, compaction_) {}
 
@@ -39,12 +39,18 @@ Task<Status> SegmentStore::relocate(BlockKey key, Tier to) {
                                  MovedBy::kOther);
 }
 
-uint64_t SegmentStore::slow_bytes() const {
-  uint64_t sum = 0;
-  if (!tiers_.has_slow()) return sum;
+std::vector<uint64_t> SegmentStore::bytes_by_dir() const {
+  std::vector<uint64_t> bytes(dirs().size());
   for (const auto& [id, segment] : files_.all())
-    if (tier_of(segment.dir) == Tier::kSlow)
-      sum += segment.used - std::min(segment.used, segment.dead);
+    bytes[segment.dir] += segment.used - std::min(segment.used, segment.dead);
+  return bytes;
+}
+
+uint64_t SegmentStore::slow_bytes() const {
+  if (!tiers_.has_slow()) return 0;
+  const std::vector<uint64_t> bytes = bytes_by_dir();
+  uint64_t sum = 0;
+  for (const size_t dir : options_.slow_dirs) sum += bytes[dir];
   return sum;
 }
 

@@ -108,8 +108,8 @@ class SegmentStore {
   const SegmentOptions& options() const { return options_; }
   const std::vector<std::string>& dirs() const { return options_.dirs; }
   bool has_slow_dirs() const { return tiers_.has_slow(); }
-  Tier tier_of(size_t dir) const { return options_.tier_of(dir); }
-  uint64_t slow_bytes() const;  // of live records
+  uint64_t slow_bytes() const;                 // of live records
+  std::vector<uint64_t> bytes_by_dir() const;  // likewise
 
  private:
   SegmentOptions options_;

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/core/log.h"
-#include "store/block/block_loads.h"
 
 namespace covey {
 namespace {
@@ -30,16 +29,39 @@ Job SegmentWatch::job() {
   return job;
 }
 
+std::map<std::string, std::string> SegmentWatch::failed_dirs() const {
+  std::map<std::string, std::string> failed;
+  for (const auto& [dir, error] : files_.failed_dirs()) failed[options_.dirs[dir]] = error;
+  return failed;
+}
+
+// Tells a dead disk from a bad sector. If the file stays behind, the next start removes it.
+Task<Status> SegmentWatch::test_write(size_t dir) {
+  const std::string path = files_.folder(dir) + "/test.new";
+  (void)co_await disk_.remove(path);
+  CO_TRY(const std::unique_ptr<File> file, co_await disk_.open(path, Disk::Open::kCreate));
+  std::vector<Blob> page(1, Blob::own(std::string(kDirectAlign, '\0')));
+  CO_TRY_STATUS(co_await file->write_sync(0, std::move(page)));
+  co_return co_await disk_.remove(path);
+}
+
 bool SegmentWatch::lacks_fast_dirs() const {
   for (size_t dir = 0; dir < options_.dirs.size(); ++dir)
-    if (options_.tier_of(dir) == Tier::kFast && !missing_dirs_.contains(options_.dirs[dir]))
-      return false;
+    if (options_.tier_of(dir) == Tier::kFast && is_usable(options_.dirs[dir])) return false;
   return true;
 }
 
 Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
   if (std::exchange(looking_, true)) co_return 0;  // the scrub looks, too
   for (size_t dir = 0; dir < options_.dirs.size(); ++dir) {
+    if (damaged_.suspect_dirs().erase(dir) > 0 && options_.can_lose(dir)) {
+      const Status written = co_await test_write(dir);
+      if (written.is(ErrorCode::kIo)) files_.set_failed(dir, written.error());
+    }
+    if (files_.failed_dirs().contains(dir)) {
+      missing_dirs_.erase(options_.dirs[dir]);
+      continue;
+    }
     bool lists = true;
     if (listing == Listing::kChanged && stamp_of) lists = co_await may_have_changed(dir);
     if (lists) co_await look_into(dir);
@@ -88,9 +110,7 @@ Task<void> SegmentWatch::look_into(size_t dir) {
 
 Task<Result<uint64_t>> SegmentWatch::follow_changes() {
   if (files_.changes() == counted_) co_return 0;
-  co_await load_all_places(index_);
   const uint64_t changes = files_.changes();
-  CO_TRY_STATUS(index_.count_all());
   CO_TRY(const uint64_t missing, co_await damaged_.report_missing());
   if (missing == 0) log_info("segment files went or came back; no block is missing now");
   counted_ = changes;

@@ -10,7 +10,6 @@
 #include <string>
 
 #include "base/async/jobs.h"
-#include "store/block/block_index.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/segment_files.h"
 #include "store/block/tiers.h"
@@ -20,14 +19,9 @@ namespace covey {
 class SegmentWatch {
  public:
   // Everything outlives it.
-  SegmentWatch(const SegmentOptions& options, Disk& disk, SegmentFiles& files, BlockIndex& index,
+  SegmentWatch(const SegmentOptions& options, Disk& disk, SegmentFiles& files,
                DamagedBlocks& damaged, const Tiers& tiers)
-      : options_(options),
-        disk_(disk),
-        files_(files),
-        index_(index),
-        damaged_(damaged),
-        tiers_(tiers) {}
+      : options_(options), disk_(disk), files_(files), damaged_(damaged), tiers_(tiers) {}
 
   // The start has found and counted the files.
   void begin() { counted_ = files_.changes(); }
@@ -47,6 +41,11 @@ class SegmentWatch {
   uint64_t changes() const { return files_.changes(); }
   // The data directories that the last look could not list, each with its error.
   const std::map<std::string, std::string>& missing_dirs() const { return missing_dirs_; }
+  // Likewise those that have failed a write.
+  std::map<std::string, std::string> failed_dirs() const;
+  bool is_usable(const std::string& dir) const {
+    return !missing_dirs_.contains(dir) && !failed_dirs().contains(dir);
+  }
   // New blocks go to a fast directory, and none is there.
   bool lacks_fast_dirs() const;
 
@@ -58,12 +57,12 @@ class SegmentWatch {
   Task<Result<uint64_t>> look_into_dirs(Listing listing);
   Task<bool> may_have_changed(size_t dir);
   Task<void> look_into(size_t dir);
+  Task<Status> test_write(size_t dir);
   Task<Result<uint64_t>> follow_changes();
 
   const SegmentOptions& options_;
   Disk& disk_;
   SegmentFiles& files_;
-  BlockIndex& index_;
   DamagedBlocks& damaged_;
   const Tiers& tiers_;
   std::map<std::string, std::string> missing_dirs_;

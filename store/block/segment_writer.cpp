@@ -164,6 +164,10 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
       const DiskWaits::Timer timer(options_.waits, active_.folder(), DiskWaits::Kind::kWrite);
       written = co_await file->write_sync(begin, std::move(pieces));
     }
+    if (active_.retire_if_failed(files_.at(active_.id()).dir, written)) {
+      next = first;  // once more, in another directory
+      continue;
+    }
     if (written.is(ErrorCode::kNoSpace)) {  // a file system that cannot preallocate
       active_.found_full();
       co_await active_.close();
@@ -220,8 +224,8 @@ Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
   // Two may have brought the block at the same time: the record of the first is garbage now, as
   // is the old one of a block that was moved.
   auto before = index_.find(pending.key);
-  if (before && *before) index_.count_dead(pending.key.home, **before);
-  index_.count_live(pending.key.home, place);
+  if (before && *before) index_.count_dead(pending.key, **before);
+  index_.count_live(pending.key, place);
   BlockIndex::remember(pending.batch, pending.key, place);
   files_.remember(pending.batch, place.segment);
   return kv_.write_unlogged(std::move(pending.batch));

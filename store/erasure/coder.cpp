@@ -135,7 +135,7 @@ Task<Result<uint64_t>> Coder::cut_one(PartitionId home, uint32_t epoch, Coding c
     const BlockKey key{home, one.id};
     CO_TRY(const std::optional<BlockPlace> place, index().find(key));
     if (!place || place->segment != one.segment) continue;
-    const Tier tier = coding.slow ? Tier::kSlow : blocks_.segments().tier_of(one.dir);
+    const Tier tier = coding.slow ? Tier::kSlow : blocks_.segments().options().tier_of(one.dir);
     const Status moved = co_await blocks_.segments().relocate(key, tier);
     if (!moved) break;  // a full disk compacts for smaller gains
     CO_TRY_STATUS(co_await budget_.rest());
@@ -169,7 +169,7 @@ Task<Status> Coder::undo(PartitionId home, Coding coding) {
 Task<Status> Coder::move_to_slow(PartitionId home, VersionId version) {
   CO_TRY(const std::vector<BlockIndex::Listed> here, index().blocks_of(home, version));
   for (const BlockIndex::Listed& one : here) {
-    if (blocks_.segments().tier_of(one.dir) == Tier::kSlow) continue;
+    if (blocks_.segments().options().tier_of(one.dir) == Tier::kSlow) continue;
     const BlockKey key{home, one.id};
     CO_TRY_STATUS(co_await blocks_.segments().relocate(key, Tier::kSlow));
     CO_TRY_STATUS(co_await budget_.rest());

@@ -186,7 +186,7 @@ Result<ErasureService::Work> ErasureService::look_at(PartitionId home, const Ver
   if (!work.plan.slow || !segments.has_slow_dirs() || work.plan.step == ErasurePlan::Step::kCode)
     return work;
   for (const BlockIndex::Listed& one : facts.blocks)
-    if (segments.tier_of(one.dir) == Tier::kFast) work.to_move_bytes += one.bytes;
+    if (segments.options().tier_of(one.dir) == Tier::kFast) work.to_move_bytes += one.bytes;
   return work;
 }
 

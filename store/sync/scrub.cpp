@@ -27,8 +27,18 @@ constexpr double kBurstBytesPerSecond = 64.0 * kMiB, kPartOfInterval = 0.8;
 constexpr int kScrubRest = 1;
 constexpr Duration kSpeedKnownAfter = std::chrono::minutes(5);  // of reading
 constexpr uint32_t kMinutesOfDay = 24 * 60;
+// Common hard disks are rated for 180 TB a year, including what clients read and write.
+constexpr uint64_t kScrubbedBytesPerDay = 100'000'000'000'000 / 365;
+constexpr uint64_t kIntervalDaysMin = 7, kIntervalDaysMax = 90;
+// Then the scrub reads on. The catch-up keeps its position.
+constexpr int kTidyTurnsMax = 360;
 
 }  // namespace
+
+Duration scrub_interval_for(uint64_t disk_bytes) {
+  return std::chrono::days(
+      std::clamp(disk_bytes / kScrubbedBytesPerDay, kIntervalDaysMin, kIntervalDaysMax));
+}
 
 Scrub::Scrub(Runtime runtime, Kv& kv, const Topology& topology, BlockService& blocks,
              BlockRepair& repair, ScrubSettings settings)
@@ -39,7 +49,16 @@ Scrub::Scrub(Runtime runtime, Kv& kv, const Topology& topology, BlockService& bl
       repair_(repair),
       settings_(settings) {}
 
+// Hourly, since it visits every segment.
+void Scrub::update_interval() {
+  interval_until_ = runtime_.clock.after(std::chrono::hours(1));
+  uint64_t fullest = 0;
+  for (const uint64_t bytes : blocks_.segments().bytes_by_dir()) fullest = std::max(fullest, bytes);
+  interval_ = settings_.interval > Duration(0) ? settings_.interval : scrub_interval_for(fullest);
+}
+
 Status Scrub::open() {
+  update_interval();
   TRY(std::optional<KvValue> stored, kv_.get(node_row_key(kStateRow)));
   if (!stored) {  // a new node: nothing is due yet
     state_.started_ms = runtime_.clock.wall_now().ms;
@@ -99,6 +118,7 @@ Scrub::Progress Scrub::progress() const {
   progress.total_bytes = blocks_.segments().index().live_bytes();
   progress.bad_blocks = state_.bad_blocks;
   progress.started = {state_.started_ms}, progress.finished = {state_.finished_ms};
+  progress.interval = interval_;
   return progress;
 }
 
@@ -112,11 +132,10 @@ std::optional<Scrub::Shortfall> Scrub::shortfall() const {
     speed = static_cast<double>(read_bytes_) / Seconds(read_for_).count();
   const uint64_t bytes = blocks_.segments().index().live_bytes();
   const Seconds needed(static_cast<double>(bytes) / speed);
-  const Duration allowed = settings_.interval / kMinutesOfDay * minutes;
+  const Duration allowed = interval_ / kMinutesOfDay * minutes;
   if (needed <= allowed) return std::nullopt;
   const Seconds countable = std::min(needed, Seconds(Duration::max() / 2));
-  return Shortfall{bytes, std::chrono::duration_cast<Duration>(countable), allowed,
-                   settings_.interval};
+  return Shortfall{bytes, std::chrono::duration_cast<Duration>(countable), allowed, interval_};
 }
 
 void Scrub::begin(bool asked) {
@@ -139,7 +158,7 @@ void Scrub::pause(bool paused) {
 }
 
 bool Scrub::due() const {
-  auto interval = ms_of(settings_.interval);
+  auto interval = ms_of(interval_);
   int64_t age = runtime_.clock.wall_now().ms - state_.started_ms;
   return age >= interval || age < 0;  // the clock may have been set back
 }
@@ -155,7 +174,10 @@ Job Scrub::job() {
   job.name = "scrub";
   job.pass = [this](Scope& scope) { return pass(scope); };
   job.pause = every(kScrubLook);
-  job.due = [this] { return (state_.running || due()) && may_read(); };
+  job.due = [this] {
+    if (runtime_.clock.now() >= interval_until_) update_interval();
+    return (state_.running || due()) && may_read();
+  };
   job.progress = [this] {
     JobProgress progress;
     progress.paused = state_.paused;
@@ -241,7 +263,7 @@ Task<bool> Scrub::check_block(BlockKey key, uint32_t bytes) {
 
 double Scrub::bytes_per_second() const {
   double total = static_cast<double>(blocks_.segments().index().live_bytes());
-  double interval = std::chrono::duration<double>(settings_.interval).count();
+  double interval = std::chrono::duration<double>(interval_).count();
   return std::max(kBurstBytesPerSecond, total / (interval * kPartOfInterval));
 }
 
@@ -257,7 +279,9 @@ Task<bool> Scrub::tidy(PartitionId home) {
     done = co_await repair_.purge(home, deadline);
   }
   if (!done) log_debug("scrub: partition {}: {}", home, to_string(done.error()));
-  co_return !done.is(ErrorCode::kTimeout);
+  if (done.is(ErrorCode::kTimeout) && ++tidy_turns_ < kTidyTurnsMax) co_return false;
+  tidy_turns_ = 0;
+  co_return true;
 }
 
 }  // namespace covey

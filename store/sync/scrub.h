@@ -21,9 +21,12 @@
 namespace covey {
 
 struct ScrubSettings {
-  Duration interval = std::chrono::hours(24 * 7);  // from the start of a pass to that of the next
+  Duration interval{0};  // from the start of a pass to that of the next; 0: scrub_interval_for()
   std::function<DayHours()> hours = [] { return DayHours(); };  // in which it may read
 };
+
+// The default interval for a node whose fullest disk holds so many bytes.
+Duration scrub_interval_for(uint64_t disk_bytes);
 
 class Scrub {
  public:
@@ -47,6 +50,7 @@ class Scrub {
     uint64_t total_bytes = 0;                        // to check, about
     uint64_t bad_blocks = 0;                         // found in this pass, or the last one
     WallTime started, finished;                      // of this pass, of the last; 0: never
+    Duration interval{0};
   };
   Progress progress() const;
 
@@ -69,6 +73,7 @@ class Scrub {
   };
 
   static Result<State> decode(const std::string& value);
+  void update_interval();
   bool due() const;
   bool may_read() const;
   void begin(bool asked);
@@ -88,6 +93,9 @@ class Scrub {
   BlockRepair& repair_;
   ScrubSettings settings_;
   State state_;
+  Duration interval_{0};
+  TimePoint interval_until_;
+  int tidy_turns_ = 0;  // of the partition under way
   uint64_t begun_ = 0;  // counts begin(): what was under way before ends itself
   TimePoint kept_;
   uint64_t read_bytes_ = 0;  // since the start

@@ -59,7 +59,7 @@ Task<bool> SimDisk::delay(bool sync) {
 Status SimDisk::write_inode(const std::string& path, SimInode& inode, uint64_t offset,
                             const std::string& bytes) {
   uint64_t number = ++write_number_;
-  if (take(faults.fail_writes)) {
+  if (is_dead(path) || take(faults.fail_writes)) {
     inode.write(offset, std::string_view(bytes).substr(0, rng_.below(bytes.size() + 1)), number);
     return fail(ErrorCode::kIo, "simulated disk: write failed");
   }

@@ -30,10 +30,11 @@ struct SimDiskFaults {
   // it durable; only writing it again does ("Can applications recover from fsync failures?",
   // ATC'20).
   uint32_t fail_syncs = 0;
-  uint32_t tear_writes = 0;        // the next n report success but leave some sectors unwritten
-  uint32_t misdirect_writes = 0;   // the next n report success but go somewhere else in the file
-  std::string misdirect_below;     // only files whose path begins so
-  TimePoint no_descriptors_until;  // open, list and sync_dir fail with kOverloaded
+  uint32_t tear_writes = 0;       // the next n report success but leave some sectors unwritten
+  uint32_t misdirect_writes = 0;  // the next n report success but go somewhere else in the file
+  std::string misdirect_below;    // only files whose path begins so
+  std::string dead_below;  // files whose path begins so fail all reads and writes; empty: none
+  TimePoint no_descriptors_until;        // open, list and sync_dir fail with kOverloaded
   uint64_t capacity_bytes = UINT64_MAX;  // sum of file sizes; beyond it kNoSpace
 };
 
@@ -74,6 +75,9 @@ class SimDisk : public Disk, public SimFiles {
 
  private:
   friend class SimFile;
+  bool is_dead(const std::string& path) const {
+    return !faults.dead_below.empty() && path.starts_with(faults.dead_below);
+  }
   void crash_with(Rng* rng);
   // Counts an operation towards crash_after.
   void count_write();

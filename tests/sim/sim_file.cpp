@@ -13,6 +13,7 @@ tl::unexpected<Error> dead() {
 
 Result<Blob> SimFile::read_now(uint64_t offset, size_t size_bytes) {
   if (!disk_.alive(epoch_)) return dead();
+  if (disk_.is_dead(path_)) return fail(ErrorCode::kIo, "simulated disk: it is dead");
   if (disk_.faults.fail_reads > 0) {
     --disk_.faults.fail_reads;
     return fail(ErrorCode::kIo, "simulated disk: read failed");

@@ -62,6 +62,11 @@ void Disks::use_older(SimNode& node) {
   ++world_.counts.disks_left;
 }
 
+void Disks::kill_last(SimNode& node) {
+  world_.trace.line("the disk of {} dies in n{}", node.config.data_dirs.back(), node.number);
+  node.host.disk.faults.dead_below = node.config.data_dirs.back();
+}
+
 // With `may_lose`, either the folder or what stood in for it may be gone for good.
 void Disks::bring_back(bool may_lose) {
   for (Away& away : std::exchange(away_, {})) {
@@ -86,7 +91,14 @@ void Disks::bring_back_some() {
   if (!away_.empty() && rng_.chance(0.3)) mend();
 }
 
-void Disks::mend() { bring_back(!world_.only_victim()); }
+void Disks::mend() {
+  bring_back(!world_.only_victim());
+  for (SimNode* node : world_.in_service()) {
+    if (!node->serving() || node->now()->storage().blocks().watch().failed_dirs().empty()) continue;
+    world_.trace.line("n{} restarts with its failed disk", node->number);
+    change(*node, true, [node] { node->host.disk.faults.dead_below.clear(); });
+  }
+}
 
 void Disks::leave_and_return() {
   const std::vector<SimNode*> up = world_.in_service();

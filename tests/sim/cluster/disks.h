@@ -19,8 +19,9 @@ class Disks {
   void take_away(SimNode& node);
   // The first call keeps a copy of a folder, and the next one puts it in the folder's place.
   void use_older(SimNode& node);
+  void kill_last(SimNode& node);
   void bring_back_some();
-  // Each folder that is away returns, or is lost for good.
+  // Each folder that is away returns, or is lost for good. A node with a failed disk restarts.
   void mend();
 
   // At rest, all machines lose their folders for a while, so that no block has a copy. Afterwards

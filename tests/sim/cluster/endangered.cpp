@@ -9,6 +9,7 @@
 
 #include "gossip/ring/outage.h"
 #include "proto/rows.pb.h"
+#include "store/block/block_rows.h"
 #include "store/meta/keyspace.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/tables/keys.h"
@@ -32,7 +33,7 @@ class Look {
     for (Change change : world.knobs.changes)
       may_lose_ |= change == Change::kRemoveDead || change == Change::kReplace;
     for (Fault fault : {Fault::kBitFlip, Fault::kMisdirect, Fault::kCutFile, Fault::kRot,
-                        Fault::kDiskAway, Fault::kOlderDisk})
+                        Fault::kDiskAway, Fault::kOlderDisk, Fault::kDeadDisk})
       may_lose_ |= world.knobs.has(fault);
   }
 
@@ -121,7 +122,14 @@ class Look {
     return have;
   }
 
+  // A folder that is out of use after a failed write still has its blocks, like a node that is
+  // down.
   static bool has_block(Incarnation& at, const BlockKey& key) {
+    if (!at.storage().blocks().watch().failed_dirs().empty())
+      return at.kv()
+          .get(block_row_key(TableId::kBlockIndex, key))
+          .value_or(std::nullopt)
+          .has_value();
     return at.storage().blocks().service().segments().index().has(key);
   }
 

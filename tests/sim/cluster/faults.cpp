@@ -77,6 +77,7 @@ void Faults::strike(Fault fault) {
     case Fault::kCutFile:
     case Fault::kDiskAway:
     case Fault::kOlderDisk:
+    case Fault::kDeadDisk:
       if (!world_.only_victim()) damage(fault, *world_.nodes[world_.knobs.victim]);
       return;
     default: return strike_disk(fault, node);
@@ -128,6 +129,7 @@ void Faults::damage(Fault fault, SimNode& victim) {
   if (fault == Fault::kCutFile) return cut_file(victim);
   if (fault == Fault::kDiskAway) return world_.disks->take_away(victim);
   if (fault == Fault::kOlderDisk) return world_.disks->use_older(victim);
+  if (fault == Fault::kDeadDisk) return world_.disks->kill_last(victim);
   victim.host.disk.faults.misdirect_writes = 1;
   victim.host.disk.faults.misdirect_below = "/data/";
 }

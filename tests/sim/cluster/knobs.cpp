@@ -11,11 +11,11 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
 constexpr const char* kNames[] = {
-    "power",      "power-hard",    "power-later",   "power-all", "kill",      "restart",
-    "cut",        "cut-one-way",   "clog",          "slow-disk", "bad-write", "bad-sync",
-    "bad-read",   "full-disk",     "bit-flip",      "misdirect", "cut-file",  "rot",
-    "clock-jump", "clock-drift",   "other-release", "upgrade",   "disk-away", "older-disk",
-    "stall",      "no-descriptors"};
+    "power",      "power-hard",     "power-later",   "power-all", "kill",      "restart",
+    "cut",        "cut-one-way",    "clog",          "slow-disk", "bad-write", "bad-sync",
+    "bad-read",   "full-disk",      "bit-flip",      "misdirect", "cut-file",  "rot",
+    "clock-jump", "clock-drift",    "other-release", "upgrade",   "disk-away", "older-disk",
+    "stall",      "no-descriptors", "dead-disk"};
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
 constexpr const char* kChanges[] = {"join", "drain",    "return", "remove-dead", "replace",
@@ -35,7 +35,7 @@ SimNetworkFaults draw_network(SimRng& rng) {
 // Damages copies of blocks.
 bool is_silent(Fault fault) {
   return fault == Fault::kBitFlip || fault == Fault::kMisdirect || fault == Fault::kCutFile ||
-         fault == Fault::kDiskAway || fault == Fault::kOlderDisk;
+         fault == Fault::kDiskAway || fault == Fault::kOlderDisk || fault == Fault::kDeadDisk;
 }
 
 // Silent damage needs another good copy.
@@ -210,6 +210,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   knobs.reclaim = rng.chance(0.3);
   knobs.victim = rng.below(knobs.nodes);
   draw_changes(rng.split("changes"), only, knobs);
+  knobs.balances = !knobs.changes.empty() && SimRng(seed).split("balance").chance(0.5);
   if (rng.chance(0.5)) knobs.fold_pace = milliseconds(1 + rng.below(40));
   if (rng.chance(0.5)) knobs.reclaim_delay = std::chrono::seconds(4);
   if (rng.chance(0.5)) knobs.resync_every = std::chrono::seconds(90);

@@ -45,6 +45,7 @@ enum class Fault : uint8_t {
   kOlderDisk,      // an older copy of a data folder takes its place for a while; on that machine
   kStall,          // the disk of one node, or of all, does nothing for up to 12 s
   kNoDescriptors,  // a node can open no file for up to 12 s
+  kDeadDisk,       // the second data disk fails all reads and writes; on the machine of kBitFlip
   kCount,
 };
 const char* fault_name(Fault fault);
@@ -197,6 +198,7 @@ struct Knobs {
   // ---- how the layout changes
   std::vector<Change> changes;  // one after the other
   Duration change_pause_max{};
+  bool balances = false;  // by bytes, however few there are
 
   // `only`: a name of a fault or a change, to see it alone ("layout": all changes, "network": loss,
   // delay and the like, "slow-lines": home uplinks); empty: as the seed says.

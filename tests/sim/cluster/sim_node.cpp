@@ -128,6 +128,7 @@ Task<Status> Incarnation::open_cluster() {
   options.partitions = node_.place.partitions;
   options.disk_waits = &disk_waits_;
   options.rows_within = node_.sync_turn.value_or(options.rows_within);
+  if (node_.balances) options.balance_from_fill = 0;
   options.level_pause = kSimLevelPause;
   cluster_ = std::make_unique<Cluster>(std::move(options), runtime_, *kv_, *peers_, *membership_);
   StorageTuning tuning;

@@ -136,6 +136,7 @@ class SimNode {
   bool wanted = false;               // as a member
   uint32_t release = kClusterLevel;  // the highest level that it knows
   uint64_t capacity_bytes;
+  bool balances = false;
   Duration seek_max{0};  // of a cold row; 0: all rows are in memory
   std::function<void(const std::string& row)> on_blocked;  // as PageCache::on_blocked
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};

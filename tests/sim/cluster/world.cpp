@@ -128,7 +128,10 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     if (knobs.erasure.slow_dirs) {
       nodes.back()->config.data_dirs.emplace_back("/data/slow");
       nodes.back()->config.slow_dirs = {1};
+    } else if (i == knobs.victim && knobs.has(Fault::kDeadDisk)) {
+      nodes.back()->config.data_dirs.emplace_back("/data/second");
     }
+    nodes.back()->balances = knobs.balances;
     nodes.back()->on_trouble = [this](const std::string& what) { complain(what); };
     nodes.back()->on_layout = [this](const LayoutState& state) { adopted(state); };
   }

@@ -276,3 +276,15 @@ TEST_CASE("scrub: a pass that an operator starts does not wait for the hours") {
   c.loop.run_for(std::chrono::minutes(70));
   EXPECT(node.scrub.progress().passes == 1);  // the next one does
 }
+
+TEST_CASE("scrub: the default interval grows with the disk, and a set one is obeyed") {
+  using std::chrono::days;
+  constexpr uint64_t kTerabyte = 1'000'000'000'000;
+  EXPECT(scrub_interval_for(2 * kTerabyte) == days(7));
+  EXPECT(scrub_interval_for(8 * kTerabyte) == days(29));
+  EXPECT(scrub_interval_for(16 * kTerabyte) == days(58));
+  EXPECT(scrub_interval_for(50 * kTerabyte) == days(90));
+  ScrubCluster c(11);
+  EXPECT(ScrubNode(c.nodes[0], {}).scrub.progress().interval == days(7));
+  EXPECT(ScrubNode(c.nodes[1], {days(200)}).scrub.progress().interval == days(200));
+}
