@@ -155,7 +155,8 @@ Task<Result<KvSnapshot>> Snapshots::make() {
   // How large it will be is not known before; the last one is a good guess.
   uint64_t wanted = snapshot_reserve(space.total_bytes) +
                     (kept_.empty() ? uint64_t{kMiB} : kept_.back().covers.bytes * 3 / 2);
-  wanted = std::max(wanted, too_little_bytes_ + too_little_bytes_ / 4);
+  if (runtime_.clock.now() < too_little_until_)
+    wanted = std::max(wanted, too_little_bytes_ + too_little_bytes_ / 4);
   if (space.free_bytes < wanted)
     co_return fail(ErrorCode::kNoSpace,
                    fmt::format("{} has {} MiB free, {} are wanted: make room there", folders_.top,
@@ -167,6 +168,7 @@ Task<Result<KvSnapshot>> Snapshots::make() {
   CO_TRY_STATUS(co_await verifier_.pass());
   Result<KvSnapshot> written = co_await kv_.snapshot(fresh, settings_.bytes_per_second);
   too_little_bytes_ = written.is(ErrorCode::kNoSpace) ? space.free_bytes : 0;
+  too_little_until_ = runtime_.clock.after(settings_.interval);
   CO_TRY(KvSnapshot made, std::move(written));
   CO_TRY_STATUS(
       co_await runtime_.disk.rename(fresh, folders_.snapshots() + "/" + snapshot_name(made)));

@@ -117,6 +117,7 @@ class Snapshots {
   bool short_of_space_ = false;
   uint64_t total_bytes_ = 0;       // of the file system
   uint64_t too_little_bytes_ = 0;  // free space into which the last snapshot did not fit
+  TimePoint too_little_until_;     // it expires, since other files may have taken that space
   std::string trouble_;
 };
 
