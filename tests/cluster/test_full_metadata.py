@@ -2,6 +2,7 @@
 import errno
 import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from botocore.exceptions import ClientError
@@ -114,5 +115,23 @@ def test_a_full_metadata_disk(request, size):
         made.wait_healthy()
         made.check_told()
         check(made, "full", kept, gone)
+    finally:
+        made.down()
+
+
+def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(request):
+    made = request.module.running_cluster = LocalCluster("tight-meta", nodes=1, settings=["disk_warning = 99"])
+    try:
+        if not made.mount_small_disk("node1/meta", 300):
+            pytest.skip("a small file system cannot be mounted here")
+        client = made.up().client(1, timeout=60)
+        served(client.create_bucket, Bucket="tight")
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=bytes(4096)), range(8000)))
+        assert made.covey(1, "meta", "snapshot").returncode == 0  # folds the rows
+        assert "disk-nearly-full" not in made.problems(1)
+        fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used
+        warning = wait_until("the disk is reported", lambda: made.problems(1).get("disk-nearly-full"))
+        assert "cannot grow by another half" in warning["means"]
     finally:
         made.down()

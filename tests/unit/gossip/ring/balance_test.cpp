@@ -1,5 +1,6 @@
 #include "gossip/ring/balance.h"
 
+#include <algorithm>
 #include <set>
 
 #include "gossip/ring/room.h"

@@ -335,3 +335,22 @@ TEST_CASE("rows are compared during a long block pass, and their age counts from
   REQUIRE(c.loop.run_until([&] { return c.resync->compared(0).has_value(); }, minutes(2)));
   EXPECT(c.nodes[2]->now->runtime.clock.now() - *c.resync->compared(0) >= minutes(2));
 }
+
+TEST_CASE("a node that joins leaves no replica behind, unless it was away and returns") {
+  Watched c;
+  LayoutState state = *c.state;
+  state.epoch = 3;
+  state.current = c.layout(2, {0, 1});
+  state.current.members.pop_back();
+  for (size_t i = 0; i < 3; ++i) c.adopt(i, state);
+  c.watch(0);
+  c.loop.run_for(std::chrono::seconds(10));
+  state.epoch = 4, state.next = c.layout(3, {0, 1, 2});
+  for (size_t i = 0; i < 3; ++i) c.adopt(i, state);
+  const auto is_behind = [&] { return c.resync->progress().behind > 0; };
+  EXPECT_FALSE(c.loop.run_until(is_behind, std::chrono::seconds(10)));
+  c.crash(2);
+  c.loop.run_for(std::chrono::seconds(3));
+  c.start(2);
+  EXPECT(c.loop.run_until(is_behind, std::chrono::seconds(10)));
+}
