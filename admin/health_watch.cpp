@@ -102,7 +102,11 @@ bool HealthWatch::is_recalled() const { return std::ranges::any_of(nodes_, &Node
 
 bool HealthWatch::can_spare_this_node() const {
   const auto layout = topology_.layout();
+  const auto is_unchecked = [this](const NodeView& node) {
+    return node.member && node.metadata_unchecked && node.id != topology_.self();
+  };
   return layout && looked_ && !is_outdated() && !is_recalled() &&
+         std::ranges::none_of(nodes_, is_unchecked) &&
          outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
          !judge_departure_of(topology_.self(), nodes_).breaks_something();
 }

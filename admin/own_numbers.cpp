@@ -53,6 +53,7 @@ api::NodeNumbers OwnNumbers::numbers() {
       .detours = sources_.detours(),
       .block_bytes = usage.used_bytes,
       .written_bytes_per_hour = usage.written_bytes_per_hour};
+  own.metadata_unchecked = behind.metadata_unchecked;
   if (const auto& cache = usage.cache)
     own.cache = {cache->size_bytes, cache->used_bytes, cache->hit_bytes, cache->fetched_bytes};
   if (space.slow) own.slow = {space.slow->used_bytes, space.slow->free_bytes};
@@ -80,7 +81,7 @@ void take_numbers(const api::NodeNumbers& said, NodeView& node) {
   node.slow = said.slow, node.erasure = said.forms;
   node.copies_owed = said.copies_owed, node.leaving = said.leaving;
   node.partitions_behind = said.partitions_behind, node.rows_behind = said.rows_behind;
-  node.behind_because = said.behind_because;
+  node.behind_because = said.behind_because, node.metadata_unchecked = said.metadata_unchecked;
   node.quarantined = said.quarantined, node.to_repair = said.to_repair;
   if (said.gaps) node.gaps = copy_gaps<BlockGaps>(*said.gaps);
   node.tells_gaps = said.gaps.has_value();

@@ -64,14 +64,6 @@ Status moved(const std::string& from, const std::string& to) {
   return {};
 }
 
-Task<Status> keep(Kv& to, WriteBatch batch) {
-  WriteBatch again = batch;
-  Status kept = to.write_unlogged(std::move(batch));
-  if (!kept.is(ErrorCode::kOverloaded)) co_return kept;
-  CO_TRY_STATUS(co_await to.fold());
-  co_return to.write_unlogged(std::move(again));
-}
-
 // The rows in [begin, end).
 Task<Status> copy_rows(Kv& from, Kv& to, std::string begin, std::string end) {
   for (bool more = true; more;) {
@@ -85,7 +77,7 @@ Task<Status> copy_rows(Kv& from, Kv& to, std::string begin, std::string end) {
     more = !batch.empty();
     if (!more) break;
     begin = batch.ops().back().key + '\0';
-    CO_TRY_STATUS(co_await keep(to, std::move(batch)));
+    CO_TRY_STATUS(co_await to.write_bulk(std::move(batch)));
   }
   co_return Status();
 }

@@ -3,9 +3,6 @@
 namespace covey {
 namespace {
 
-// A version is given up when nothing of it was written for so many times the reclaim delay.
-constexpr int kOrphanDelays = 6;
-
 ScrubSettings scrub_settings(const Config& config) {
   ScrubSettings settings;
   settings.interval = config.scrub_interval;
@@ -28,7 +25,8 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
       repair_(runtime, kv, topology, service_),
       hand_over_(runtime, topology, service_),
       scrub_(runtime, kv, topology, service_, repair_, scrub_settings(config)),
-      orphans_(runtime, scope, kv, peers, topology, service_, orphan_settings(config)) {
+      orphans_(runtime, scope, kv, peers, topology, service_, orphan_settings(config)),
+      refusals_(runtime, kv, topology, service_) {
   peers.serve(PeerService::kOrphans, orphans_);
   service_.transfer().lines().background_limit = [&config, &clock = runtime.clock] {
     const bool holds = config.repair_bandwidth > 0 &&
@@ -37,9 +35,10 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
   };
 }
 
-Task<Status> BlockLayer::open() {
+Task<Status> BlockLayer::open(const IndexSummary* summary) {
   open_ = true;
-  CO_TRY_STATUS(co_await segments_.open([this](BlockKey key) { service_.recovered(key); }));
+  CO_TRY_STATUS(
+      co_await segments_.open([this](BlockKey key) { service_.recovered(key); }, summary));
   co_return scrub_.open();
 }
 

@@ -7,9 +7,14 @@
 #include "store/block/block_service.h"
 #include "store/sync/block_repair.h"
 #include "store/sync/orphans.h"
+#include "store/sync/refusal_expiry.h"
 #include "store/sync/scrub.h"
 
 namespace covey {
+
+// A version is given up when nothing of it was written for so many times the reclaim delay. That is
+// also the shortest pause between two scans of all metadata.
+inline constexpr int kOrphanDelays = 6;
 
 class BlockLayer {
  public:
@@ -18,8 +23,8 @@ class BlockLayer {
   BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, const Config& config, Kv& kv,
              Peers& peers, const Topology& topology, SegmentOptions segments);
 
-  // Errors: kCorrupt, kNoSpace, kIo.
-  Task<Status> open();
+  // `summary`: as in SegmentStore::open. Errors: kCorrupt, kNoSpace, kIo.
+  Task<Status> open(const IndexSummary* summary);
   // REQUIRES: the scope is joined.
   Task<void> close();
 
@@ -31,6 +36,7 @@ class BlockLayer {
   Job arbiter_job() { return hand_over_.arbiter_job(); }
   Scrub& scrub() { return scrub_; }
   Orphans& orphans() { return orphans_; }
+  RefusalExpiry& refusals() { return refusals_; }
 
  private:
   SegmentStore segments_;
@@ -39,6 +45,7 @@ class BlockLayer {
   HandOver hand_over_;
   Scrub scrub_;
   Orphans orphans_;
+  RefusalExpiry refusals_;
   bool open_ = false;
 };
 

@@ -59,8 +59,9 @@ std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const GrpcPeers
   return all;
 }
 
-OwnNumbers::Behind behind(Storage& storage, const Topology& topology) {
+OwnNumbers::Behind behind(Storage& storage, const Topology& topology, const Verifier& verifier) {
   OwnNumbers::Behind behind;
+  behind.metadata_unchecked = verifier.progress().verified.ms == 0;
   behind.gaps = storage.blocks().repair().checks().gaps();
   Resync::Progress progress = storage.resync_progress();
   behind.partitions = progress.behind;

@@ -12,6 +12,7 @@
 #include "gossip/swim/driver.h"
 #include "node/storage.h"
 #include "peer/grpc/grpc_peers.h"
+#include "store/meta/verifier.h"
 
 namespace covey {
 
@@ -22,7 +23,7 @@ std::vector<NodeView> node_views(const Gossip::Members& gossip, const Cluster& c
 std::vector<Neighbour> neighbours(const Gossip::Members& gossip, const GrpcPeers& links);
 
 // What this node may lack. Before the storage has started nothing is known to be up to date.
-OwnNumbers::Behind behind(Storage& storage, const Topology& topology);
+OwnNumbers::Behind behind(Storage& storage, const Topology& topology, const Verifier& verifier);
 PartitionHealth partition_health(Storage& storage, const Topology& topology, TimePoint now);
 
 }  // namespace covey

@@ -1,11 +1,15 @@
 #include "node/storage.h"
 
 #include "base/core/codec.h"
+#include "base/core/log.h"
 #include "features/events/core/service.h"
 #include "features/import/core/service.h"
 #include "features/replication/core/service.h"
 #include "store/erasure/service.h"
 #include "store/meta/node_rows.h"
+#include "store/sync/audit.h"
+#include "store/sync/changed_blocks.h"
+#include "store/sync/stop_record.h"
 #include "store/table/local_reads_setting.h"
 
 namespace covey {
@@ -56,7 +60,7 @@ Levels Storage::levels() {
 
 Storage::~Storage() { CHECK(scope_.running() == 0); }
 
-Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
+Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> fatal) {
   SegmentOptions segments;
   segments.reads_whole_blocks = config_.gateway_loops > 0;
   segments.dirs = config_.data_dirs;
@@ -76,9 +80,12 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.fatal = std::move(fatal);
   blocks_ = std::make_unique<BlockLayer>(runtime_, scope_, memory_, config_, kv_, peers_, topology_,
                                          std::move(segments));
-  CO_TRY_STATUS(co_await blocks_->open());
+  CO_TRY(const auto record, read_stop_record(kv_, peers_.self(), boot_, sequence));
+  const IndexSummary* const summary = record ? &record->index : nullptr;
+  CO_TRY_STATUS(co_await blocks_->open(summary));
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
   CO_TRY_STATUS(co_await rows_->open(tuning_.sync_sizes));
+  if (record && blocks_->watch().uses_summary()) restore_logs(record->logs);
   rows_->registers().replica().await_block = [this](PartitionId home, VersionId version,
                                                     TimePoint deadline) {
     return blocks_->service().await_copy({home, {version, 0}}, deadline);
@@ -121,12 +128,7 @@ Links& Storage::links() { return *links_; }
 
 Imports& Storage::imports() { return *imports_; }
 
-void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store) {
-  objects_ =
-      std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
-                                                      topology_, *blocks_, *rows_, *accounts_},
-                                    tuning_.reclaim_pause, tuning_.has_aes);
-  objects_->cipher_choice().start();
+void Storage::start_sync() {
   resync_ = std::make_unique<Resync>(runtime_, kv_, rows_->sync(), rows_->registers(),
                                      accounts_->tables(), topology_, tuning_.resync);
   resync_->catch_up_blocks = [this](PartitionId partition, TimePoint deadline, TimePoint since) {
@@ -135,8 +137,8 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   resync_->purge_blocks = [this](PartitionId partition, TimePoint deadline) {
     return blocks_->repair().purge(partition, deadline);
   };
-  resync_->holds_blocks = [this](PartitionId partition) {
-    return blocks_->repair().estimate(partition) > 0;
+  resync_->block_bytes = [this](PartitionId partition) {
+    return blocks_->repair().estimate(partition);
   };
   resync_->has_all_blocks = [this](PartitionId partition) {
     return blocks_->repair().checks().is_complete(partition);
@@ -146,12 +148,33 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   auto behind = [this](PartitionId partition) { return resync_->behind(partition); };
   rows_->usage().behind = behind;
   objects_->expirer().behind = behind;
+  Acceptor& acceptor = rows_->registers().acceptor();
+  changed_blocks_ =
+      std::make_unique<ChangedBlocks>(runtime_.clock, kv_, topology_, acceptor.changes().log(),
+                                      rows_->sync().cursors(), blocks_->repair());
+  resync_->changed_blocks = changed_blocks_.get();
+  const Duration pause = kOrphanDelays * config_.reclaim_delay;
+  audit_ = std::make_unique<Audit>(
+      Audit::Deps{runtime_.clock, topology_, acceptor.changes(), rows_->sync(), blocks_->repair(),
+                  *resync_, tuning_.resync.every, tuning_.audit_pause.value_or(pause)});
+  const auto stretch = [this](Duration usual) { return audit_->stretch(usual); };
+  jobs_.start(scope_, audit_->job());
+  jobs_.start(scope_, blocks_->orphans().job(stretch));
+  jobs_.start(scope_, blocks_->refusals().job(pause));
+}
+
+void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store) {
+  objects_ =
+      std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
+                                                      topology_, *blocks_, *rows_, *accounts_},
+                                    tuning_.reclaim_pause, tuning_.has_aes);
+  objects_->cipher_choice().start();
+  start_sync();
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
   if (config_.role == NodeRole::kArbiter) jobs_.start(scope_, blocks_->arbiter_job());
   jobs_.start(scope_, erasure_->job());
   jobs_.start(scope_, objects_->losses().job());
-  jobs_.start(scope_, blocks_->orphans().job());
   jobs_.start(scope_, accounts_->tables().job());
   accounts_->tables().missed().start(jobs_, scope_);
   jobs_.start(scope_, rows_->merged().job());
@@ -205,6 +228,33 @@ Task<void> Storage::stop() {
   if (rows_) co_await rows_->stop();
   co_await scope_.join();
   if (blocks_) co_await blocks_->close();
+}
+
+Task<Status> Storage::record_stop() {
+  const auto layout = topology_.layout();
+  // The scan at the start is what reports lost blocks again, also to a layout change.
+  if (!resync_ || layout->joint() || !blocks_->repair().checks().gaps().lacking.empty())
+    co_return fail(ErrorCode::kUnavailable, "the node is starting, moving data or lacks blocks");
+  StopRecord record;
+  CO_TRY(record.index,
+         co_await blocks_->service().segments().summarize(layout->current.partitions()));
+  LogCursors& cursors = rows_->sync().cursors();
+  for (const PartitionId partition : cursors.partitions(peers_.self()))
+    if (!changed_blocks_->has_cursor(partition)) changed_blocks_->forget(partition);
+  Writer logs(record.logs);
+  CO_TRY_STATUS(rows_->registers().acceptor().changes().log().save(logs));
+  cursors.save(logs);
+  co_return co_await write_stop_record(kv_, peers_.self(), boot_, std::move(record));
+}
+
+void Storage::restore_logs(std::string_view saved) {
+  log_info(
+      "the last stop was clean, and the segment files are unchanged: the index is not scanned");
+  Reader logs(saved);
+  rows_->registers().acceptor().changes().log().restore(logs);
+  rows_->sync().cursors().restore(logs);
+  for (const PartitionId partition : rows_->sync().cursors().partitions(peers_.self()))
+    blocks_->repair().checks().inherit(partition);
 }
 
 }  // namespace covey

@@ -27,6 +27,7 @@
 
 namespace covey {
 
+class Audit;
 class EventService;
 class ErasureService;
 class ImportService;
@@ -42,6 +43,7 @@ struct StorageTuning {
   size_t open_segments_max = kOpenSegmentsMax;
   Duration reclaim_pause = ReclaimSettings().pause;
   ResyncSettings resync;
+  std::optional<Duration> audit_pause;
   SyncSizes sync_sizes;
   Duration erasure_pause = std::chrono::seconds(10);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
@@ -61,8 +63,8 @@ class Storage {
   ~Storage();
 
   // Registers its handlers with the peers. Before they start. `fatal` is told once when a data disk
-  // failed. Errors: kCorrupt, kNoSpace, kIo.
-  Task<Status> open(std::function<void(const Error&)> fatal);
+  // failed. `sequence`: as for read_stop_record. Errors: kCorrupt, kNoSpace, kIo.
+  Task<Status> open(uint64_t sequence, std::function<void(const Error&)> fatal);
   // Moves what this node keeps when the layout changes.
   DataMover& mover() { return *mover_; }
   // Call it with each layout that the node adopts.
@@ -78,6 +80,9 @@ class Storage {
   // are still reached.
   Task<void> take_leave();
   Task<void> stop();
+  // Makes the next start quick. REQUIRES: stopped, and no other node is answered any more. Errors:
+  // kUnavailable (the next start has to check everything), those of Kv.
+  Task<Status> record_stop();
 
   MemoryBudget& memory() { return memory_; }
   // Of everything below the gateway. REQUIRES: open() has succeeded.
@@ -104,6 +109,8 @@ class Storage {
   }
 
  private:
+  void restore_logs(std::string_view saved);
+  void start_sync();
   Task<void> stop_events();
 
   Runtime runtime_;
@@ -129,7 +136,9 @@ class Storage {
   std::unique_ptr<EventService> events_;
   std::unique_ptr<LinkService> links_;
   std::unique_ptr<ImportService> imports_;
+  std::unique_ptr<ChangedBlocks> changed_blocks_;
   std::unique_ptr<Resync> resync_;
+  std::unique_ptr<Audit> audit_;
 };
 
 }  // namespace covey

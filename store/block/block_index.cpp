@@ -5,6 +5,7 @@
 #include "base/core/codec.h"
 #include "base/core/seeded_bug.h"
 #include "store/block/block_rows.h"
+#include "store/block/expiring_refusal.h"
 #include "store/meta/refused.h"
 
 namespace covey {
@@ -18,16 +19,18 @@ std::string index_key(const BlockKey& block) { return block_row_key(TableId::kBl
 
 Result<std::vector<BlockIndex::Listed>> list_places(Kv& kv, const SegmentFiles& files,
                                                     std::string begin, std::string end,
-                                                    size_t limit) {
+                                                    size_t limit, bool with_missing = false) {
   std::vector<BlockIndex::Listed> listed;
   auto rows = kv.scan(std::move(begin), std::move(end));
   for (; rows->valid() && listed.size() < limit; rows->next()) {
     auto key = decode_block_row_key(rows->key());
     if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
     TRY(BlockPlace place, decode_block_place(rows->value()));
-    if (!files.holds(place)) continue;
     const Segment* segment = files.find(place.segment);
-    listed.push_back({key->id, place.payload_bytes, segment->written, place.segment, segment->dir});
+    const bool missing = !files.holds(place);
+    if (!segment || (missing && !with_missing)) continue;
+    listed.push_back(
+        {key->id, place.payload_bytes, segment->written, place.segment, segment->dir, missing});
   }
   TRY_STATUS(rows->status());
   return listed;
@@ -130,16 +133,20 @@ Task<Result<BlockIndex::Recounted>> BlockIndex::recount(size_t rows) {
     recounted_to_ = row->key();
     co_return page;
   }
-  home_bytes_ = recounted_bytes_;
-  live_bytes_ = dead_bytes_ = 0;
   for (auto& [id, segment] : files_.all()) {
     // A scan does not count a record with a bad head. Compaction must not take it for moved.
     segment.used = std::max(segment.used, segment.recounted);
     segment.dead = segment.used - segment.recounted;
-    live_bytes_ += segment.recounted;
-    if (!segment.missing) dead_bytes_ += segment.dead;
   }
+  set_counts(recounted_bytes_);
   co_return page;
+}
+
+void BlockIndex::set_counts(std::map<PartitionId, uint64_t> live_bytes) {
+  home_bytes_ = std::move(live_bytes);
+  live_bytes_ = dead_bytes_ = 0;
+  for (const auto& [home, bytes] : home_bytes_) live_bytes_ += bytes;
+  for (const auto& [id, segment] : files_.all()) dead_bytes_ += segment.missing ? 0 : segment.dead;
 }
 
 uint64_t BlockIndex::bytes_of(PartitionId home) const {
@@ -147,7 +154,12 @@ uint64_t BlockIndex::bytes_of(PartitionId home) const {
   return it == home_bytes_.end() ? 0 : it->second;
 }
 
-bool BlockIndex::has(const BlockKey& key) const {
+bool BlockIndex::has(const BlockKey& key, uint32_t count) const {
+  if (count > 1) {
+    const BlockKey end{key.home, {key.id.version, key.id.index + count}};
+    const auto found = list_places(kv_, files_, index_key(key), index_key(end), count);
+    return found && found->size() == count;
+  }
   auto place = find(key);
   return place && place->has_value();
 }
@@ -170,10 +182,10 @@ Result<bool> BlockIndex::refused_for_good(VersionId version) const {
 }
 
 Result<std::vector<BlockIndex::Listed>> BlockIndex::list(PartitionId home,
-                                                         std::optional<BlockId> after,
-                                                         size_t limit) const {
+                                                         std::optional<BlockId> after, size_t limit,
+                                                         bool with_missing) const {
   std::string begin = after ? index_key({home, *after}) + '\0' : index_prefix(home);
-  return list_places(kv_, files_, std::move(begin), index_prefix(home + 1), limit);
+  return list_places(kv_, files_, std::move(begin), index_prefix(home + 1), limit, with_missing);
 }
 
 Result<std::vector<BlockIndex::Listed>> BlockIndex::blocks_of(PartitionId home,
@@ -204,7 +216,7 @@ bool BlockIndex::written_since(PartitionId home, const VersionId& version, TimeP
   return !rows->status();
 }
 
-Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
+Task<Status> BlockIndex::drop(PartitionId home, VersionId version, RefusalTerm term) {
   WriteBatch batch;
   batch.use_reserve();
   std::string begin = index_prefix(home).append(version.view());
@@ -222,6 +234,8 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
     const std::string prefix = version_row_key(table, home, version);
     rows.reset();
     rows = kv_.scan(prefix, prefix + std::string(VersionId::kSize + 1, '\xff'));
+    // Coding leaves records in segments that the index no longer names.
+    if (table == TableId::kCoded && rows->valid()) term = RefusalTerm::kPermanent;
     for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));
   }
   rows.reset();
@@ -230,6 +244,11 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version) {
   // for are not, and a position that outlives them would lose acknowledged blocks.
   if (SEEDED_BUG("block-position-logged")) {
     for (const auto& [key, place] : found) files_.remember(batch, place.segment);
+  }
+  if (term == RefusalTerm::kExpiring && !refused(version)) {
+    ExpiringRefusal expiring{home, version, {}};
+    for (const auto& [key, place] : found) expiring.segments.insert(place.segment);
+    expiring.put(batch);
   }
   batch.put(refused_store_key(version), "");
   Status written = co_await kv_.write(std::move(batch));
@@ -260,14 +279,6 @@ Task<Status> BlockIndex::fold_if_forgotten(VersionId version) {
   CO_TRY_STATUS(co_await kv_.fold());
   if (forgettings_ == before) forgotten_.clear();
   co_return Status();
-}
-
-Task<Status> BlockIndex::write_found(WriteBatch batch) {
-  WriteBatch again = batch;
-  Status kept = kv_.write_unlogged(std::move(batch));
-  if (!kept.is(ErrorCode::kOverloaded)) co_return kept;
-  CO_TRY_STATUS(co_await kv_.fold());
-  co_return kv_.write_unlogged(std::move(again));
 }
 
 }  // namespace covey

@@ -31,7 +31,8 @@ class BlockIndex {
   // The look-ups below block for a cold row. block_loads.h has what does not.
   Kv& kv() const { return kv_; }
 
-  bool has(const BlockKey& key) const;
+  // With `count`: also the following blocks of the version.
+  bool has(const BlockKey& key, uint32_t count = 1) const;
   // nullopt: no such block here. Errors: kCorrupt, kIo.
   Result<std::optional<BlockPlace>> find(const BlockKey& key) const;
   struct Listed {
@@ -40,10 +41,12 @@ class BlockIndex {
     TimePoint written;  // at the latest; blocks from before the start: at the start
     uint64_t segment = 0;
     size_t dir = 0;  // number of its data directory
+    bool missing = false;
   };
-  // Blocks of one partition in order, from behind `after` on.
-  Result<std::vector<Listed>> list(PartitionId home, std::optional<BlockId> after,
-                                   size_t limit) const;
+  // Blocks of one partition in order, from behind `after` on. `with_missing`: also those whose
+  // file is missing.
+  Result<std::vector<Listed>> list(PartitionId home, std::optional<BlockId> after, size_t limit,
+                                   bool with_missing = false) const;
   Result<std::vector<Listed>> blocks_of(PartitionId home, const VersionId& version) const;
   std::optional<BlockId> first_of(PartitionId home, const VersionId& version) const;
   // Whether a block of the version was or may have been written after `since`.
@@ -71,15 +74,12 @@ class BlockIndex {
   // Counts these records as live again.
   void unforget(const Placed& blocks);
   // Forgets every block of the version and refuses later ones; durable when it completes.
-  Task<Status> drop(PartitionId home, VersionId version);
+  Task<Status> drop(PartitionId home, VersionId version, RefusalTerm term);
   // Visible before it suspends, together with `batch`. After a crash the blocks may be back.
   Task<Status> forget(std::vector<BlockKey> keys, WriteBatch batch);
   // Before a block of the version is written. A start repeats the journal's erasures, and one of
   // them could undo a place that was saved without the journal.
   Task<Status> fold_if_forgotten(VersionId version);
-  // Writes without the journal. Folds first if the tables in memory are full, because recovery may
-  // find more than they take at once.
-  Task<Status> write_found(WriteBatch batch);
 
   void count_live(const BlockKey& key, const BlockPlace& place);
   // A live record became garbage.
@@ -96,6 +96,8 @@ class BlockIndex {
     bool more = false;
   };
   Task<Result<Recounted>> recount(size_t rows);
+  // Instead of a recount. REQUIRES: the segments' own counts are exact.
+  void set_counts(std::map<PartitionId, uint64_t> live_bytes);
 
  private:
   std::string recounted_to_;  // rows below this key; empty: no count is running

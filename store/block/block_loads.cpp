@@ -37,8 +37,8 @@ Task<Result<std::optional<BlockPlace>>> read_place(const BlockIndex& index, Bloc
 
 Task<Result<std::vector<BlockIndex::Listed>>> read_places(const BlockIndex& index, PartitionId home,
                                                           std::optional<BlockId> after,
-                                                          size_t limit) {
-  return index.kv().read([=, &index] { return index.list(home, after, limit); });
+                                                          size_t limit, bool with_missing) {
+  return index.kv().read([=, &index] { return index.list(home, after, limit, with_missing); });
 }
 
 bool has_warm_place(const BlockIndex& index, const BlockKey& key) {

@@ -20,7 +20,7 @@ Task<void> load_version(const BlockIndex& index, PartitionId home, VersionId ver
 Task<Result<std::optional<BlockPlace>>> read_place(const BlockIndex& index, BlockKey key);
 Task<Result<std::vector<BlockIndex::Listed>>> read_places(const BlockIndex& index, PartitionId home,
                                                           std::optional<BlockId> after,
-                                                          size_t limit);
+                                                          size_t limit, bool with_missing = false);
 // As BlockIndex::has, but no if the row is cold.
 bool has_warm_place(const BlockIndex& index, const BlockKey& key);
 

@@ -80,9 +80,9 @@ uint32_t BlockService::read_step(PartitionId home, BlockId id) const {
   return reads_.read_step(home, id);
 }
 
-Task<Status> BlockService::drop_local(PartitionId home, VersionId version) {
+Task<Status> BlockService::drop_local(PartitionId home, VersionId version, RefusalTerm term) {
   co_await load_version(segments_.index(), home, version);
-  co_return co_await segments_.drop(home, version);
+  co_return co_await segments_.drop(home, version, term);
 }
 
 Task<bool> BlockService::await_copy(BlockKey key, TimePoint deadline) {
@@ -143,7 +143,9 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       }
       co_return reply;
     case BlockMessageKind::kRefused:
-      co_await load_blocks(segments_.index(), message.home, message.ids);
+      co_await kv_.load([&] {
+        for (const BlockId& id : message.ids) (void)segments_.index().refused(id.version);
+      });
       for (const BlockId& id : message.ids) {
         CO_TRY(bool refused, segments_.index().refused_for_good(id.version));
         reply.head += refused ? '1' : '0';

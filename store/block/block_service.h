@@ -50,7 +50,8 @@ class BlockService : public Blocks, public PeerHandler {
                          bool sealed = false) override;
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
   uint32_t read_step(PartitionId home, BlockId id) const override;
-  Task<Status> drop_local(PartitionId home, VersionId version) override;
+  Task<Status> drop_local(PartitionId home, VersionId version,
+                          RefusalTerm term = RefusalTerm::kPermanent) override;
   void abandon(PartitionId home, VersionId version) override { writes_.abandon(home, version); }
   Usage usage() const override;
   // Whether the block is durable on this node by the deadline.

@@ -95,13 +95,10 @@ Task<bool> BlockTransfer::is_on_data_nodes(BlockKey key) {
   co_return topology_.layout()->epoch == replicas.epoch;
 }
 
-Task<Result<bool>> BlockTransfer::refused_at(NodeId node, BlockKey key, TimePoint deadline) {
-  std::vector<BlockId> one;
-  one.push_back(key.id);
-  CO_TRY(std::vector<Holding> refused,
-         co_await ask_of_each(peers_, node, BlockMessageKind::kRefused, key.home, std::move(one),
-                              deadline));
-  co_return refused[0] == Holding::kHas;
+Task<Result<std::vector<Holding>>> BlockTransfer::refused_at(NodeId node, PartitionId home,
+                                                             std::vector<BlockId> ids,
+                                                             TimePoint deadline) {
+  return ask_of_each(peers_, node, BlockMessageKind::kRefused, home, std::move(ids), deadline);
 }
 
 Task<Result<PeerMessage>> BlockTransfer::call_whole(NodeId node, const BlockMessage& message,

@@ -62,9 +62,10 @@ class BlockTransfer {
                                                  std::vector<BlockId> ids, TimePoint deadline);
   // Whether all data nodes say so of the block, in one epoch.
   Task<bool> is_on_data_nodes(BlockKey key);
-  // Whether the node has refused the block's version for good. Errors: kInvalid (its binary does
-  // not know the question), those of Peers::call.
-  Task<Result<bool>> refused_at(NodeId node, BlockKey key, TimePoint deadline);
+  // Whether the node has refused each block's version for good (kHas). Errors: kInvalid (its binary
+  // does not know the question), those of Peers::call.
+  Task<Result<std::vector<Holding>>> refused_at(NodeId node, PartitionId home,
+                                                std::vector<BlockId> ids, TimePoint deadline);
   // Who of them answers a question now, which waits behind no block and for no disk.
   Task<std::vector<NodeId>> who_answers(std::vector<NodeId> nodes, BlockKey key);
 

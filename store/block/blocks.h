@@ -70,6 +70,9 @@ struct CacheUsage {
   std::string error;                          // why it keeps no blocks; empty: it does
 };
 
+// A refusal may expire only if no row that names its version can be proposed again.
+enum class RefusalTerm : uint8_t { kPermanent, kExpiring };
+
 class Blocks {
  public:
   virtual ~Blocks() = default;
@@ -110,7 +113,8 @@ class Blocks {
   // Marks all local blocks of `version` as deleted, and refuses later ones. Compaction then frees
   // their space. Durable when it completes. REQUIRES: no row names the version any more, as the
   // caller has proved on a quorum.
-  virtual Task<Status> drop_local(PartitionId home, VersionId version) = 0;
+  virtual Task<Status> drop_local(PartitionId home, VersionId version,
+                                  RefusalTerm term = RefusalTerm::kPermanent) = 0;
   // Asks all replicas to drop the blocks of a body that could not be stored. Does not wait: what a
   // replica misses is collected as an orphan. REQUIRES: no row that names `version` was ever
   // proposed, and none will be.

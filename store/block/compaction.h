@@ -35,6 +35,12 @@ class Compaction {
   // Reads the heads of one segment with garbage, and puts needed blocks back into the index.
   // False: every segment was searched, or it is busy.
   Task<Result<bool>> search_one();
+  // Coding has freed a part of the segment. Compaction then takes it for a small gain, too.
+  void set_thinned(uint64_t segment) {
+    if (files_.contains(segment)) files_.at(segment).thinned = true;
+  }
+  // A segment whose file is only missing may come back, and does not count.
+  bool is_removed(uint64_t segment) const { return !files_.contains(segment); }
 
   // Whether this node should have a block that it lacks. Empty: it has no such duty.
   std::function<bool(const BlockKey&)> needs;

@@ -94,7 +94,7 @@ Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
     if (!found.empty()) {
       WriteBatch batch;
       for (const auto& [key, place] : found) index_.forget(batch, key, place), keys.push_back(key);
-      Status written = co_await index_.write_found(std::move(batch));
+      Status written = co_await kv_.write_bulk(std::move(batch));
       if (!written) index_.unforget(found);
       CO_TRY_STATUS(std::move(written));
     }

@@ -125,8 +125,9 @@ Task<bool> PairRestorer::is_given_back(BlockKey key, TimePoint deadline) {
   for (const NodeId& node : replicas.others) {
     if (!topology_.alive(node)) continue;
     const TimePoint until = std::min(deadline, runtime_.clock.after(kPairAnswerWithin));
-    const Result<bool> refused = co_await transfer_.refused_at(node, key, until);
-    if (refused.value_or(false)) co_return true;
+    const auto refused =
+        co_await transfer_.refused_at(node, key.home, std::vector(1, key.id), until);
+    if (refused && is_there(refused->front())) co_return true;
   }
   co_return false;
 }

@@ -177,8 +177,9 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
     damaged += fetched.is(ErrorCode::kCorrupt);
     if (done || !fetched.is(ErrorCode::kNotFound)) continue;
     ++lacking;
-    auto refused = co_await transfer_.refused_at(node, key, runtime_.clock.after(kFetchTimeout));
-    if (refused && *refused) ++refusing;
+    auto refused = co_await transfer_.refused_at(node, key.home, std::vector(1, key.id),
+                                                 runtime_.clock.after(kFetchTimeout));
+    if (refused && is_there(refused->front())) ++refusing;
   }
   bool may_come = false;
   if (!done && coverage_.is_possible()) {

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -41,7 +42,7 @@ struct Segment {
   bool closed = true;
   bool missing = false;  // its file is in no data folder now. It may come back
   // For compaction.h.
-  bool thinned = false;   // as SegmentStore::set_thinned()
+  bool thinned = false;   // as Compaction::set_thinned()
   bool searched = false;  // for needed records that the index does not name
   bool failed = false;    // its last compaction did
   TimePoint written;      // the last time something was
@@ -64,8 +65,8 @@ class SegmentFiles {
   // REQUIRES: the segment is known.
   std::string path(uint64_t segment) const;
 
-  std::map<uint64_t, Segment>& all() { return segments_; }
-  const std::map<uint64_t, Segment>& all() const { return segments_; }
+  std::unordered_map<uint64_t, Segment>& all() { return segments_; }
+  const std::unordered_map<uint64_t, Segment>& all() const { return segments_; }
   bool contains(uint64_t segment) const { return segments_.contains(segment); }
   // nullptr: it is gone.
   const Segment* find(uint64_t segment) const;
@@ -108,7 +109,7 @@ class SegmentFiles {
   Disk& disk_;
   std::vector<std::string> dirs_;
   size_t open_max_;
-  std::map<uint64_t, Segment> segments_;
+  std::unordered_map<uint64_t, Segment> segments_;
   std::list<std::pair<uint64_t, std::shared_ptr<File>>> open_files_;  // most recently used first
   std::map<size_t, std::string> failed_dirs_;
   uint64_t changes_ = 0;

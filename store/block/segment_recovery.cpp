@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/async/jobs.h"
+#include "base/async/together.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
@@ -14,18 +14,18 @@ namespace covey {
 namespace {
 
 constexpr size_t kScanBytes = 4 * kMiB;  // looked through at a time for the next record
+constexpr size_t kSegmentsOpenedAtOnce = 8;
 constexpr size_t kErasedAtOnce = 4096;
 
 }  // namespace
 
 SegmentRecovery::SegmentRecovery(Runtime runtime, Kv& kv, SegmentFiles& files, BlockIndex& index,
-                                 DamagedBlocks& damaged, Tiers& tiers, uint64_t segment_bytes,
+                                 Tiers& tiers, uint64_t segment_bytes,
                                  std::function<void(BlockKey)> recovered)
     : runtime_(runtime),
       kv_(kv),
       files_(files),
       index_(index),
-      damaged_(damaged),
       tiers_(tiers),
       segment_bytes_(segment_bytes),
       recovered_(std::move(recovered)) {}
@@ -38,6 +38,7 @@ Task<Status> SegmentRecovery::run() {
     CO_TRY_STATUS(co_await runtime_.disk.make_dir(folder));
     CO_TRY_STATUS(co_await runtime_.disk.sync_dir(files_.dirs()[dir]));
     CO_TRY(std::vector<std::string> names, co_await runtime_.disk.list(folder));
+    std::vector<uint64_t> ids;
     for (const std::string& name : names) {
       if (name.ends_with(".new")) {  // never used: it was not renamed
         CO_TRY_STATUS(co_await runtime_.disk.remove(folder + "/" + name));
@@ -49,13 +50,12 @@ Task<Status> SegmentRecovery::run() {
       } else if (files_.contains(*id) && !files_.at(*id).missing) {
         log_warn("{}/{} is left alone: {} has the same name", folder, name, files_.path(*id));
       } else {
-        CO_TRY_STATUS(co_await open_segment(*id, dir));
+        ids.push_back(*id);
       }
     }
+    CO_TRY_STATUS(co_await open_segments(std::move(ids), dir));
     CO_TRY_STATUS(co_await tiers_.active(tiers_.of_dir(dir)).open(dir));
   }
-  // A data folder may be older than the metadata, or empty.
-  CO_TRY_STATUS(co_await outcome_of(damaged_.report_missing()));
   co_return co_await save_found(0);
 }
 
@@ -120,13 +120,18 @@ Status SegmentRecovery::read_rows() {
   return rows->status();
 }
 
-Task<Status> SegmentRecovery::open_segment(uint64_t id, size_t dir) {
-  const bool has_row = files_.contains(id);
-  if (!has_row) add(id);
-  CO_TRY_STATUS(co_await files_.set_found(id, dir, segment_bytes_));
-  if (has_row && files_.at(id).end >= files_.at(id).file_bytes) co_return Status();
-  CO_TRY(std::shared_ptr<File> file, co_await files_.file(id));
-  co_return co_await scan(id, *file);
+Task<Status> SegmentRecovery::open_segments(std::vector<uint64_t> ids, size_t dir) {
+  std::set<uint64_t> without_row;
+  for (const uint64_t id : ids)
+    if (!files_.contains(id)) add(id), without_row.insert(id);
+  auto open = [&](size_t i) { return files_.set_found(ids[i], dir, segment_bytes_); };
+  CO_TRY_STATUS(co_await for_each_at_once(runtime_.loop, ids.size(), kSegmentsOpenedAtOnce, open));
+  for (const uint64_t id : ids) {
+    if (!without_row.contains(id) && files_.at(id).end >= files_.at(id).file_bytes) continue;
+    CO_TRY(const std::shared_ptr<File> file, co_await files_.file(id));
+    CO_TRY_STATUS(co_await scan(id, *file));
+  }
+  co_return Status();
 }
 
 // Reads records from the remembered end on. What is not a record there is a torn write, never
@@ -212,13 +217,13 @@ Task<Status> SegmentRecovery::scan(uint64_t id, File& file) {
   for (const auto& [key, place] : found) {
     WriteBatch batch;
     BlockIndex::remember(batch, key, place);
-    CO_TRY_STATUS(co_await index_.write_found(std::move(batch)));
+    CO_TRY_STATUS(co_await kv_.write_bulk(std::move(batch)));
     recovered_(key);
   }
   segment.end = std::max<uint64_t>(segment.end, file.size());
   WriteBatch batch;
   files_.remember(batch, id);
-  CO_TRY_STATUS(co_await index_.write_found(std::move(batch)));
+  CO_TRY_STATUS(co_await kv_.write_bulk(std::move(batch)));
   unsaved_bytes_ += segment.end - began;
   co_return co_await save_found(kUnsavedSegments * segment_bytes_);
 }

@@ -9,7 +9,6 @@
 
 #include "base/async/runtime.h"
 #include "store/block/block_index.h"
-#include "store/block/damaged_blocks.h"
 #include "store/block/segment_files.h"
 #include "store/block/tiers.h"
 #include "store/meta/kv.h"
@@ -19,9 +18,8 @@ namespace covey {
 class SegmentRecovery {
  public:
   // `recovered` is called for each block that the index did not know.
-  SegmentRecovery(Runtime runtime, Kv& kv, SegmentFiles& files, BlockIndex& index,
-                  DamagedBlocks& damaged, Tiers& tiers, uint64_t segment_bytes,
-                  std::function<void(BlockKey)> recovered);
+  SegmentRecovery(Runtime runtime, Kv& kv, SegmentFiles& files, BlockIndex& index, Tiers& tiers,
+                  uint64_t segment_bytes, std::function<void(BlockKey)> recovered);
 
   // Errors: kCorrupt, kIo, kNoSpace.
   Task<Status> run();
@@ -30,7 +28,7 @@ class SegmentRecovery {
   Task<Status> forget_old_index();
   Segment& add(uint64_t segment);
   Status read_rows();
-  Task<Status> open_segment(uint64_t segment, size_t dir);
+  Task<Status> open_segments(std::vector<uint64_t> ids, size_t dir);
   Task<Status> scan(uint64_t segment, File& file);
   Task<Status> save_found(uint64_t unless_below);
 
@@ -38,7 +36,6 @@ class SegmentRecovery {
   Kv& kv_;
   SegmentFiles& files_;
   BlockIndex& index_;
-  DamagedBlocks& damaged_;
   Tiers& tiers_;
   uint64_t segment_bytes_;
   std::function<void(BlockKey)> recovered_;

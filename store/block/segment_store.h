@@ -25,6 +25,7 @@
 #include "store/block/compaction.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/eviction.h"
+#include "store/block/index_summary.h"
 #include "store/block/segment_files.h"
 #include "store/block/segment_options.h"
 #include "store/block/segment_reader.h"
@@ -38,12 +39,14 @@ class SegmentStore {
   SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv);
 
   // Finds the segments and scans the parts that Kv does not know yet. `recovered` is called for
-  // each block found there: whether its other copies exist is no longer known. Errors: kCorrupt,
-  // kIo, kNoSpace.
-  Task<Status> open(std::function<void(BlockKey)> recovered);
+  // each block found there: whether its other copies exist is no longer known. A `summary` that
+  // matches the files saves a scan of the index. Errors: kCorrupt, kIo, kNoSpace.
+  Task<Status> open(std::function<void(BlockKey)> recovered, const IndexSummary* summary = nullptr);
   // Completes the current writes. Later requests, such as those of other nodes that do not know
   // yet, get kUnavailable. REQUIRES: completed before the store is destroyed.
   Task<void> close();
+  // For the next open(). REQUIRES: closed. Errors: kUnavailable (a recount is due), those of Kv.
+  Task<Result<IndexSummary>> summarize(PartitionId partitions);
 
   // Which blocks are here, which versions are refused, and what that takes.
   const BlockIndex& index() const { return index_; }
@@ -77,7 +80,10 @@ class SegmentStore {
   }
 
   // Forgets every block of the version and refuses later ones; durable when it completes.
-  Task<Status> drop(PartitionId home, VersionId version) { return index_.drop(home, version); }
+  Task<Status> drop(PartitionId home, VersionId version,
+                    RefusalTerm term = RefusalTerm::kPermanent) {
+    return index_.drop(home, version, term);
+  }
   // Forgets blocks that belong to other nodes now. After a crash they may be back, which does no
   // harm.
   Task<Status> forget(std::vector<BlockKey> keys) { return forget(std::move(keys), WriteBatch()); }
@@ -96,10 +102,6 @@ class SegmentStore {
   // Moves the live blocks out of the segment with the most garbage, and removes that segment. More
   // than half of it has to be garbage, or less while the disk is full. True if it did something.
   Task<Result<bool>> compact_one() { return compaction_.compact_one(); }
-  // Coding has freed a part of the segment. Compaction then takes it for a small gain, too.
-  void set_thinned(uint64_t segment) {
-    if (files_.contains(segment)) files_.at(segment).thinned = true;
-  }
 
   // Moves the bodies of one segment to the slow folders, if a fast one is too full. True if it did;
   // compaction then frees the space.

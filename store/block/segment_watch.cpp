@@ -66,7 +66,7 @@ Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
     if (listing == Listing::kChanged && stamp_of) lists = co_await may_have_changed(dir);
     if (lists) co_await look_into(dir);
   }
-  Result<uint64_t> missing = co_await follow_changes();
+  Result<uint64_t> missing = co_await follow_changes(listing == Listing::kAll && uses_summary_);
   looking_ = false;
   co_return missing;
 }
@@ -108,10 +108,12 @@ Task<void> SegmentWatch::look_into(size_t dir) {
   }
 }
 
-Task<Result<uint64_t>> SegmentWatch::follow_changes() {
-  if (files_.changes() == counted_) co_return 0;
+Task<Result<uint64_t>> SegmentWatch::follow_changes(bool recounts) {
+  if (is_counted() && !recounts) co_return 0;
   const uint64_t changes = files_.changes();
   CO_TRY(const uint64_t missing, co_await damaged_.report_missing());
+  uses_summary_ = false;
+  if (changes == counted_) co_return 0;
   if (missing == 0) log_info("segment files went or came back; no block is missing now");
   counted_ = changes;
   if (on_change) on_change();

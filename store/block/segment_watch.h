@@ -23,8 +23,11 @@ class SegmentWatch {
                DamagedBlocks& damaged, const Tiers& tiers)
       : options_(options), disk_(disk), files_(files), damaged_(damaged), tiers_(tiers) {}
 
-  // The start has found and counted the files.
-  void begin() { counted_ = files_.changes(); }
+  // The start has found the files, and has counted the index unless it used a summary.
+  void begin(bool used_summary) { counted_ = files_.changes(), uses_summary_ = used_summary; }
+  // Until the next look(), which recounts so that an error in the counts cannot last for years.
+  bool uses_summary() const { return uses_summary_; }
+  bool is_counted() const { return counted_ == files_.changes(); }
   // Lists the data folders. If files went or came, it reports all blocks that are missing now, and
   // returns their number. A file that this node has no row of waits for the next start.
   // Errors: kCorrupt, kIo (of the index).
@@ -58,7 +61,7 @@ class SegmentWatch {
   Task<bool> may_have_changed(size_t dir);
   Task<void> look_into(size_t dir);
   Task<Status> test_write(size_t dir);
-  Task<Result<uint64_t>> follow_changes();
+  Task<Result<uint64_t>> follow_changes(bool recounts);
 
   const SegmentOptions& options_;
   Disk& disk_;
@@ -68,7 +71,7 @@ class SegmentWatch {
   std::map<std::string, std::string> missing_dirs_;
   std::map<size_t, Stamps> stamps_;
   uint64_t counted_ = 0;  // changes() when the index was last counted
-  bool looking_ = false;
+  bool looking_ = false, uses_summary_ = false;
 };
 
 }  // namespace covey

@@ -145,7 +145,7 @@ Task<Result<uint64_t>> Coder::cut_one(PartitionId home, uint32_t epoch, Coding c
 
 void Coder::compact_thinned() {
   for (const uint64_t segment : std::exchange(thinned_, {}))
-    blocks_.segments().set_thinned(segment);
+    blocks_.segments().compaction().set_thinned(segment);
 }
 
 Task<Status> Coder::undo(PartitionId home, Coding coding) {

@@ -39,16 +39,16 @@ std::vector<VersionId> MergedTable::brings(std::string_view row) const {
   return versions;
 }
 
-void MergedTable::on_replace(const RegisterKey& key, std::string_view old,
+void MergedTable::on_replace(const RegisterKey& key, ReplacedRow old,
                              const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  auto before = decode_merged(old);
+  auto before = decode_merged(old.row);
   auto after = decode_merged(fresh ? std::string_view(*fresh) : std::string_view());
   if (!before || !after) return;
   for (const Sibling& one : before->siblings) {
     bool stays = std::any_of(after->siblings.begin(), after->siblings.end(), [&](const auto& now) {
       return now.dot == one.dot || (versions() && now.version == one.version);
     });
-    if (!stays && !one.tombstone) inner_.on_replace(key, one.row, std::nullopt, batch);
+    if (!stays && !one.tombstone) inner_.on_replace(key, {one.row}, std::nullopt, batch);
   }
   auto live = [](const MergedRow& row) {
     return std::ranges::count(row.siblings, false, &Sibling::tombstone);

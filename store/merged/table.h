@@ -44,8 +44,8 @@ class MergedTable final : public RegisterTable {
   std::vector<std::pair<VersionId, std::string>> attachments(std::string_view row) const override;
   std::vector<VersionId> brings(std::string_view row) const override;
   // Garbage for the versions that went, an event for each that lost.
-  void on_replace(const RegisterKey& key, std::string_view old,
-                  const std::optional<std::string>& fresh, WriteBatch& batch) const override;
+  void on_replace(const RegisterKey& key, ReplacedRow old, const std::optional<std::string>& fresh,
+                  WriteBatch& batch) const override;
 
   bool counts() const override { return inner_.counts(); }
   // Of the current sibling.

@@ -39,6 +39,7 @@ enum class TableId : uint8_t {
   kConflicts = 0x27,  // store/merged: [table][number u64 BE] -> ConflictEvent
   kUsages = 0x28,  // [table][partition u16 BE][bucket id] -> what the bucket holds there (usage.h)
   kPositions = 0x29,  // [table][partition u16 BE][bucket id][rank 32] -> a change row's key
+  kChangeLog = 0x2a,  // [table][partition u16 BE][log id][end offset] -> keys of changed rows
   // Local.
   kControl = 0x30,     // control tables (store/table): [table][table name NUL][key]
   kBlockIndex = 0x40,  // store/block: home u16 BE, version id, index u32 BE -> location
@@ -50,6 +51,7 @@ enum class TableId : uint8_t {
   kCoded = 0x45,         // store/block: home u16 BE, version id -> CodedRow
   kCopyClasses = 0x46,   // store/erasure: home u16 BE, version id, holder -> owner, storage class
   kCache = 0x47,         // store/block: as kBlockIndex, of the blocks in a gateway's cache
+  kExpiringRefusals = 0x48,  // store/block: segment id, home u16 BE, version id -> segment ids
   kNode =
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };

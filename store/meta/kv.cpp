@@ -15,4 +15,11 @@ Task<void> Kv::load_rows(std::string begin, std::string end, size_t limit) {
   }
 }
 
+Task<Status> Kv::write_bulk(WriteBatch batch) {
+  Status written = write_unlogged(batch);
+  if (!written.is(ErrorCode::kOverloaded)) co_return written;
+  CO_TRY_STATUS(co_await fold());
+  co_return write_unlogged(std::move(batch));
+}
+
 }  // namespace covey

@@ -143,6 +143,8 @@ class Kv {
   // Visible at once and as a whole, but durable only after the next fold: a crash may lose all or
   // some of its rows. For data that can be found again (block locations, committed flags).
   virtual Status write_unlogged(WriteBatch batch) = 0;
+  // The same for more rows than the tables in memory hold: folds first if they are full.
+  Task<Status> write_bulk(WriteBatch batch);
   // Whether write() refuses, or soon will, because the disk is too slow. False if waiting does not
   // help, as on a full disk. Code that decides and writes in one step checks this first, and awaits
   // relief(), which completes when the disk has caught up or at the deadline.

@@ -14,6 +14,7 @@ inline constexpr std::string_view kStartsRow = "starts";               // u64
 inline constexpr std::string_view kLeasesRow = "leases";  // this node has granted read leases
 inline constexpr std::string_view kPeersRow = "peers";
 inline constexpr std::string_view kOwnAddressRow = "own-address";
+inline constexpr std::string_view kStopRecordRow = "stop";
 inline constexpr std::string_view kTrafficRow = "traffic";
 
 inline std::string node_row_key(std::string_view name) {

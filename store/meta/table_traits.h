@@ -58,6 +58,7 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kBlockDebts:
     case TableId::kSegments:
     case TableId::kRefused:
+    case TableId::kExpiringRefusals:
     case TableId::kCoded:
     case TableId::kCopyClasses:
     case TableId::kCache:
@@ -66,6 +67,7 @@ constexpr TableTraits traits_of(TableId table) {
     // Garbage is purged by the partition that its rows name, hints when they are handed over.
     case TableId::kGarbage:
     case TableId::kHints:
+    case TableId::kChangeLog:
     case TableId::kSeals:
     case TableId::kConflicts:
     case TableId::kControl:

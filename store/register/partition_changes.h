@@ -1,26 +1,39 @@
 // PartitionChanges: counts what was done to each partition's rows since this process started.
-// Equal counts mean unchanged rows.
+// Equal counts mean unchanged rows. Its log says which rows have changed.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "store/register/messages.h"
+#include "store/register/change_log.h"
 
 namespace covey {
 
 class PartitionChanges {
  public:
+  PartitionChanges(Kv& kv, uint64_t random) : log_(kv, random) {}
+
+  ChangeLog& log() { return log_; }
   uint64_t of(PartitionId partition) const {
-    return partition < counts_.size() ? counts_[partition] : 0;
+    return partition < counts_.size() ? counts_[partition].all : 0;
   }
-  void add(PartitionId partition) {
-    if (partition >= counts_.size()) counts_.resize(partition + 1);
-    ++counts_[partition];
+  uint64_t tombstones(PartitionId partition) const {
+    return partition < counts_.size() ? counts_[partition].tombstones : 0;
   }
+  void add(PartitionId partition) { ++at(partition).all; }
+  void add_tombstone(PartitionId partition) { ++at(partition).tombstones; }
 
  private:
-  std::vector<uint64_t> counts_;
+  struct Counts {
+    uint64_t all = 0, tombstones = 0;
+  };
+  Counts& at(PartitionId partition) {
+    if (partition >= counts_.size()) counts_.resize(partition + 1);
+    return counts_[partition];
+  }
+
+  std::vector<Counts> counts_;
+  ChangeLog log_;
 };
 
 }  // namespace covey

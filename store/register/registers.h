@@ -110,6 +110,11 @@ struct Usage {
   }
 };
 
+struct ReplacedRow {
+  std::string_view row;
+  bool committed = false;  // as far as this replica knows
+};
+
 // Defines what the rows of a table mean. Pure: every replica runs the same code.
 class RegisterTable {
  public:
@@ -207,7 +212,7 @@ class RegisterTable {
   // that `old` names and `fresh` does not may be reclaimed once `fresh` is committed. (A companion
   // of `fresh` may name that data, too, so a quorum is asked first.) Additions to `batch` are
   // durable with the row.
-  virtual void on_replace(const RegisterKey& key, std::string_view old,
+  virtual void on_replace(const RegisterKey& key, ReplacedRow old,
                           const std::optional<std::string>& fresh, WriteBatch& batch) const = 0;
 
   // Whether rows of this table count for the usage of their bucket. Then their keys begin with the

@@ -6,7 +6,8 @@
 // replicas has every acknowledged block, or both other blocks of its pair. That holds
 // with an arbiter, too, which drops only what all data nodes have.
 //
-// Nothing of this is stored: after a start no partition is complete.
+// After a start no partition is complete. One that was complete at a clean stop only needs a check
+// of what has changed since (changed_blocks.h).
 //
 // Loop thread only.
 #pragma once
@@ -38,17 +39,25 @@ class BlockChecks {
   void note(PartitionId partition, Losses began, bool lacking, const Status& done);
   // The same of an arbiter. It says nothing once this node has to keep the blocks.
   void note_as_arbiter(PartitionId partition, bool lacking);
+  // The partition was complete at the last stop, and its files are unchanged.
+  void inherit(PartitionId partition) {
+    checks_[partition] = {State::kInherited, losses(partition), ""};
+  }
+  // The blocks of all changed rows are here. REQUIRES: was_complete().
+  void confirm(PartitionId partition) { note(partition, losses(partition), false, Status()); }
   // This node gives the partition up.
   void forget(PartitionId partition) { checks_.erase(partition); }
 
   bool is_complete(PartitionId partition) const { return state(partition) == State::kComplete; }
+  // Complete or inherited, with no loss since.
+  bool was_complete(PartitionId partition) const { return state(partition) >= State::kInherited; }
   // Whether the last catch-up with a result has met a block that it could not get.
   bool was_lacking(PartitionId partition) const;
   // Of the partitions that this node keeps by the current layout.
   BlockGaps gaps() const;
 
  private:
-  enum class State : uint8_t { kUnchecked, kLacking, kComplete };
+  enum class State : uint8_t { kUnchecked, kLacking, kInherited, kComplete };
   struct Check {
     State state = State::kUnchecked;
     Losses losses;

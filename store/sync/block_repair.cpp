@@ -6,24 +6,19 @@
 
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
+#include "store/sync/partition_walk.h"
+#include "store/sync/referenced_blocks.h"
 #include "store/sync/waiting_repairs.h"
 
 namespace covey {
 namespace {
 
-// On their way here at once, of all partitions: 1 MiB blocks twice in memory each. Measured with
-// three nodes on two cores: two bring 90 % of what four do, three all of it; what waits beyond,
-// requests wait behind.
-constexpr size_t kFetchesMax = 3;
-constexpr size_t kHeldMax = kFetchesMax + 1;  // with those that are being written
-constexpr Duration kFetchTimeout = std::chrono::seconds(20);
 // After a call's deadline, for blocks that are on their way then: they would have to come again.
 constexpr Duration kLastOnesWithin = std::chrono::seconds(5);
-constexpr int kBusyRetries = 6;
-constexpr Duration kBusyPause = std::chrono::milliseconds(250);
 constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 pairs each
 constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
-constexpr size_t kLostLogged = 8;  // in one call
+constexpr size_t kCheckedAtOnce = 64;  // consecutive blocks of a version
+constexpr size_t kLostLogged = 8;      // in one call
 // Round trips that differ by less than this, or by less than a factor of two, are alike. More than
 // this node's own queue adds while it is refilled: gossip measures it, of one source earlier than
 // of the other.
@@ -63,12 +58,22 @@ BlockRepair::BlockRepair(Runtime runtime, Kv& kv, const Topology& topology, Bloc
       topology_(topology),
       blocks_(blocks),
       turns_(runtime.clock),
-      pace_(kFetchesMax),
+      fetcher_(runtime.clock, blocks.transfer()),
       hand_over_(runtime, topology, blocks),
       checks_(topology, blocks.segments()) {}
 
 uint64_t BlockRepair::estimate(PartitionId partition) const {
   return blocks_.segments().index().bytes_of(partition);
+}
+
+BlockRepair::CatchUp BlockRepair::begin(PartitionId partition, const Replicas& replicas,
+                                        TimePoint deadline) const {
+  std::vector<NodeId> all = block_sources(topology_, replicas);
+  size_t near = count_near(all, topology_);
+  while (near > 1 && !replicas.sets.keeps_blocks(all[near - 1])) --near;
+  // They take turns with the lists, from partition to partition, and share in the blocks.
+  if (near > 1) std::rotate(all.begin(), all.begin() + partition % near, all.begin() + near);
+  return {partition, replicas.epoch, deadline, std::move(all), near, {}};
 }
 
 // A call that may go on.
@@ -141,12 +146,7 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
     checks_.note_as_arbiter(partition, !lost.empty());
     co_return Report();
   }
-  std::vector<NodeId> all = block_sources(topology_, replicas);
-  size_t near = count_near(all, topology_);
-  while (near > 1 && !replicas.sets.keeps_blocks(all[near - 1])) --near;
-  // They take turns with the lists, from partition to partition, and share in the blocks.
-  if (near > 1) std::rotate(all.begin(), all.begin() + partition % near, all.begin() + near);
-  CatchUp run{partition, replicas.epoch, deadline, std::move(all), near, {}};
+  CatchUp run = begin(partition, replicas, deadline);
   CO_TRY_STATUS(co_await hand_over_.verify_if_alone(partition, deadline));
   ++progress_.partitions;
   const bool resumed = places_.contains(partition);
@@ -159,7 +159,41 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   checks_.note(partition, run.place->losses, run.place->lacking, done);
   if (done.is(ErrorCode::kTimeout)) places_[partition] = std::move(run.place);
   CO_TRY_STATUS(std::move(done));
+  const auto has_listed = [&](const NodeId& node) { return run.place->blocks[node].whole; };
+  run.report.has_all_lists = std::ranges::all_of(run.others, has_listed);
   co_return run.report;
+}
+
+Task<Status> BlockRepair::check_rows(PartitionId partition, std::set<std::string>& places,
+                                     TimePoint deadline) {
+  const Replicas replicas = replicas_of(topology_, partition);
+  if (!replicas.self_keeps_blocks) co_return fail(ErrorCode::kStale, "the layout has changed");
+  CatchUp run = begin(partition, replicas, deadline);
+  run.place = std::make_unique<Place>();
+  // Coding needs every replica, so this one has missed none.
+  for (const NodeId& node : run.others) run.place->cut[node].whole = true;
+  while (!places.empty()) {
+    CO_TRY_STATUS(still(run));
+    size_t count = 0;
+    auto next_rows = [&] { return NamedBlocks(kv_, partition).at(places, count); };
+    CO_TRY(NamedBlocks::Some some, co_await kv_.read(next_rows));
+    CO_TRY(const RegisterKey first, key_of(partition, *places.begin()));
+    if (first.table == TableId::kBlockRefs) {
+      const Duration left = run.deadline - runtime_.clock.now();
+      CO_TRY(some, co_await missed_referenced_blocks(runtime_.clock, topology_, blocks_, first));
+      // Listing many parts must leave time to fetch some of them.
+      if (!some.blocks.empty()) run.deadline = runtime_.clock.after(left);
+      count = 1;
+    }
+    Status done = co_await check_named(run, std::move(some), 0);
+    // A replica that does not answer just now is no reason to check the whole partition.
+    if (!done || run.place->lacking)
+      checks_.note(partition, checks_.losses(partition), done.has_value(), done);
+    CO_TRY_STATUS(std::move(done));
+    while (count-- > 0) places.erase(places.begin());
+    co_await runtime_.loop.yield();
+  }
+  co_return Status();
 }
 
 Task<Status> BlockRepair::run_through(CatchUp& run) {
@@ -171,7 +205,7 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
   if (blocks_.coverage().is_possible()) {
     CO_TRY_STATUS(co_await complete_cut(run));
   }
-  CO_TRY_STATUS(co_await check_rows(run, silent));
+  CO_TRY_STATUS(co_await check_all_rows(run, silent));
   auto needs_one = [&] {
     return queue.has_needed(silent > 0, knows_lost_objects && knows_lost_objects());
   };
@@ -276,11 +310,19 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node, Duration within) 
     TimePoint until = std::min(run.deadline, runtime_.clock.after(within));
     CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
                                                                kListedAtOnce, until));
+    // One scan is far cheaper than a look-up for each block. With coding, a block may need another.
+    std::vector<BlockIndex::Listed> own;
+    if (!blocks_.coverage().is_possible()) {
+      CO_TRY(own, co_await read_places(blocks_.segments().index(), run.partition, walk.after,
+                                       list.items.size(), true));
+      std::erase_if(own, [](const BlockIndex::Listed& one) { return one.missing; });
+    }
     std::vector<Wanted> wanted;
     auto want_listed = [&] {
       wanted.clear();
       for (const BlockList::Item& item : list.items)
-        want(run.partition, {item.id, item.bytes}, wanted);
+        if (!std::ranges::binary_search(own, item.id, {}, &BlockIndex::Listed::id))
+          want(run.partition, {item.id, item.bytes}, wanted);
     };
     co_await kv_.load(want_listed);
     for (Wanted& one : wanted)
@@ -314,12 +356,11 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
       no_longer_open(batch, one);
       continue;
     }
-    co_await wait_for_slots(key, one.slots);
+    co_await fetcher_.reserve(key, one.slots);
     Status going = still(run);
     if (batch.failed && !going) batch.failed = std::move(going);
     if (!batch.failed) {
-      held_ -= one.slots, on_wire_ -= one.slots;
-      freed_.set();
+      fetcher_.cancel(one.slots);
       break;
     }
     batch.scope.spawn(fetch_one(run, batch, node, one, std::move(*turn)));
@@ -328,52 +369,6 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
   // What did not come is missing still, but not waited for any more.
   progress_.blocks_missing -= batch.open, progress_.bytes_missing -= batch.open_bytes;
   co_return std::move(batch.failed);
-}
-
-// Who sends least at the moment. A source that alone fills this node's link fills its own as well,
-// and what its clients and the other nodes wait for queues there behind blocks; several at once
-// meet at this node's link, and theirs stay free.
-NodeId BlockRepair::idlest(const std::vector<NodeId>& sources) const {
-  auto load = [this](const NodeId& node) {
-    auto found = sending_.find(node);
-    return found == sending_.end() ? 0 : found->second;
-  };
-  return *std::min_element(sources.begin(), sources.end(),
-                           [&](const NodeId& a, const NodeId& b) { return load(a) < load(b); });
-}
-
-Task<void> BlockRepair::wait_for_slots(BlockKey key, size_t slots) {
-  while (held_ >= kHeldMax * kSlotsPerBlock || on_wire_ >= pace_.window() * kSlotsPerBlock) {
-    freed_.reset();
-    co_await freed_.wait();
-    blocks_.transfer().arrivals().fetch_goes_on(key);
-  }
-  held_ += slots, on_wire_ += slots;
-  (void)co_await budget_.rest_after(pace_.pause() * static_cast<int64_t>(slots) /
-                                    int64_t{kSlotsPerBlock});
-}
-
-Task<Result<FetchedBlock>> BlockRepair::copy_from(NodeId node, BlockKey key, TimePoint deadline) {
-  ++sending_[node];
-  Result<FetchedBlock> copy = fail(ErrorCode::kOverloaded);
-  for (int tries = 0; tries < kBusyRetries; ++tries) {
-    TimePoint until = std::min(deadline, runtime_.clock.after(kFetchTimeout));
-    copy = co_await blocks_.transfer().fetch(node, key, until);
-    if (!copy.is(ErrorCode::kOverloaded)) break;
-    co_await runtime_.clock.sleep(kBusyPause);
-  }
-  if (--sending_[node] == 0) sending_.erase(node);
-  co_return copy;
-}
-
-Task<Status> BlockRepair::keep(FetchedBlock copy) {
-  Status kept;
-  for (int tries = 0; tries < kBusyRetries; ++tries) {
-    kept = co_await blocks_.transfer().keep(copy);
-    if (!kept.is(ErrorCode::kOverloaded)) break;
-    co_await runtime_.clock.sleep(kBusyPause);
-  }
-  co_return kept;
 }
 
 void BlockRepair::no_longer_open(Batch& batch, const Wanted& one) {
@@ -387,28 +382,25 @@ Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wante
   BlockKey key{run.partition, wanted.id};
   TimePoint start = runtime_.clock.now();
   const TimePoint until = run.deadline + kLastOnesWithin;
-  const NodeId first = idlest(batch.sources);
+  const NodeId first = fetcher_.idlest(batch.sources);
   const bool is_cut = blocks_.coverage().is_cut(key);
   Result<FetchedBlock> copy = fail(ErrorCode::kNotFound);
-  if (wanted.listed) copy = co_await copy_from(is_cut ? node : first, key, until);
+  if (wanted.listed) copy = co_await fetcher_.copy_from(is_cut ? node : first, key, until);
   if (wanted.listed && !copy && !is_cut && first != node) {
     std::erase(batch.sources, first);  // the rest it may lack as well
-    copy = co_await copy_from(node, key, until);
+    copy = co_await fetcher_.copy_from(node, key, until);
   }
   const bool not_there = copy.is(ErrorCode::kNotFound) || copy.is(ErrorCode::kCorrupt);
   if (not_there && (!wanted.listed || blocks_.coverage().is_possible()))
     copy = co_await restore(run, key, until);
-  pace_.finished(runtime_.clock.now() - start);
-  on_wire_ -= wanted.slots;
-  freed_.set();
+  fetcher_.arrived(wanted.slots, runtime_.clock.now() - start);
   Status fetched;
   if (copy) {
-    fetched = co_await keep(std::move(*copy));
+    fetched = co_await fetcher_.keep(std::move(*copy));
   } else {
     fetched = tl::unexpected<Error>(std::move(copy).error());
   }
-  held_ -= wanted.slots;
-  freed_.set();
+  fetcher_.release(wanted.slots);
   no_longer_open(batch, wanted);
   if (fetched) {
     ++run.report.blocks_fetched, run.report.bytes_fetched += wanted.bytes;
@@ -422,27 +414,41 @@ Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wante
   if (batch.failed) batch.failed = std::move(fetched);
 }
 
-Task<Status> BlockRepair::check_rows(CatchUp& run, size_t silent) {
+Task<Status> BlockRepair::check_all_rows(CatchUp& run, size_t silent) {
   NamedBlocks names = run.place->names.value_or(NamedBlocks(kv_, run.partition));
   while (!names.done()) {
     CO_TRY_STATUS(still(run));
     CO_TRY(NamedBlocks::Some some, co_await names.read_next());
-    std::vector<Wanted> wanted;
-    for (const NamedBlocks::Named& one : some.blocks) {
-      auto want_named = [&, before = wanted.size()] {
-        wanted.resize(before);
-        want(run.partition, {one.id, one.bytes}, wanted);
-      };
-      co_await kv_.load(want_named);
-      if (wanted.size() < kBlockIdsMax - 1) continue;
-      CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
-      wanted.clear();
-    }
-    if (!wanted.empty()) {
-      CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
-    }
+    CO_TRY_STATUS(co_await check_named(run, std::move(some), silent));
     run.place->names.emplace(names);
     co_await runtime_.loop.yield();
+  }
+  co_return Status();
+}
+
+Task<Status> BlockRepair::check_named(CatchUp& run, NamedBlocks::Some some, size_t silent) {
+  std::vector<Wanted> wanted;
+  for (size_t next = 0; next < some.blocks.size();) {
+    const size_t first = next, before = wanted.size();
+    const BlockId id = some.blocks[first].id;
+    while (next < some.blocks.size() && next - first < kCheckedAtOnce &&
+           some.blocks[next].id ==
+               BlockId{id.version, static_cast<uint32_t>(id.index + next - first)})
+      ++next;
+    auto want_named = [&] {
+      wanted.resize(before);
+      // One seek finds a whole run of blocks.
+      if (next - first > 1 && !blocks_.coverage().is_possible() &&
+          blocks_.segments().index().has({run.partition, id}, static_cast<uint32_t>(next - first)))
+        return;
+      for (size_t i = first; i < next; ++i)
+        want(run.partition, {some.blocks[i].id, some.blocks[i].bytes}, wanted);
+    };
+    co_await kv_.load(want_named);
+    if (wanted.size() < (next < some.blocks.size() ? kBlockIdsMax - 2 * kCheckedAtOnce : 1))
+      continue;
+    CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
+    wanted.clear();
   }
   co_return Status();
 }

@@ -26,14 +26,13 @@
 
 #include "base/async/runtime.h"
 #include "base/async/turns.h"
-#include "base/async/work_budget.h"
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
 #include "store/quorum/replicas.h"
 #include "store/sync/block_checks.h"
+#include "store/sync/block_fetcher.h"
 #include "store/sync/hand_over.h"
 #include "store/sync/named_blocks.h"
-#include "store/sync/pace.h"
 
 namespace covey {
 
@@ -45,7 +44,8 @@ class BlockRepair {
   struct Report {
     uint64_t blocks_missing = 0, bytes_missing = 0;  // found not to be here
     uint64_t blocks_fetched = 0, bytes_fetched = 0;
-    uint64_t blocks_lost = 0;  // named by a row, and no replica has them
+    uint64_t blocks_lost = 0;    // named by a row, and no replica has them
+    bool has_all_lists = false;  // every other replica has listed its blocks
   };
   // When it completes this node has, durably, every block of the partition that the other replicas
   // of every live layout version had when it began, as far as they answered, and every block that
@@ -57,6 +57,9 @@ class BlockRepair {
   // or one is silent and a block that the rows name is nowhere else), kStale (the layout changed
   // meanwhile), kTimeout, kNoSpace, kCorrupt, kIo.
   Task<Result<Report>> catch_up(PartitionId partition, TimePoint deadline, TimePoint since = {});
+  // Fetches only the blocks that the rows at `places` name, and removes the places that are done.
+  // REQUIRES: checks().was_complete(); `places` outlives the task. Errors: as catch_up.
+  Task<Status> check_rows(PartitionId partition, std::set<std::string>& places, TimePoint deadline);
 
   // Drops this node's blocks of a partition that it is no replica of, each after all data nodes had
   // it. Errors: kInvalid (it is a replica), kUnavailable (a replica does not answer; some may be
@@ -69,7 +72,7 @@ class BlockRepair {
   // Whether this node knows of objects that cannot be read in full (losses.h). May be empty.
   std::function<bool()> knows_lost_objects;
   // What the calls of catch_up() have shown.
-  const BlockChecks& checks() const { return checks_; }
+  BlockChecks& checks() { return checks_; }
 
   // Bytes of the partition's blocks here.
   uint64_t estimate(PartitionId partition) const;
@@ -85,8 +88,6 @@ class BlockRepair {
 
  private:
   static constexpr size_t kListedAtOnce = 1024;  // of a partition's blocks
-  // A small block takes fewer slots, so that many share a round trip and a disk sync.
-  static constexpr size_t kSlotsPerBlock = 16;
 
   struct Walk {  // through a list
     std::optional<BlockId> after;
@@ -126,6 +127,7 @@ class BlockRepair {
     uint64_t open = 0, open_bytes = 0;  // counted as missing in progress_
   };
 
+  CatchUp begin(PartitionId partition, const Replicas& replicas, TimePoint deadline) const;
   Status still(const CatchUp& run) const;
   bool lacks(const BlockKey& key) const;
   void want(PartitionId partition, Wanted exists, std::vector<Wanted>& wanted) const;
@@ -140,11 +142,8 @@ class BlockRepair {
   Task<Status> fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted);
   void no_longer_open(Batch& batch, const Wanted& one);
   Task<void> fetch_one(CatchUp& run, Batch& batch, NodeId node, Wanted wanted, Arrivals::Turn turn);
-  NodeId idlest(const std::vector<NodeId>& sources) const;
-  Task<Result<FetchedBlock>> copy_from(NodeId node, BlockKey key, TimePoint deadline);
-  Task<Status> keep(FetchedBlock copy);
-  Task<void> wait_for_slots(BlockKey key, size_t slots);
-  Task<Status> check_rows(CatchUp& run, size_t silent);
+  Task<Status> check_all_rows(CatchUp& run, size_t silent);
+  Task<Status> check_named(CatchUp& run, NamedBlocks::Some some, size_t silent);
   Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent,
                                bool of_objects);
 
@@ -153,14 +152,10 @@ class BlockRepair {
   const Topology& topology_;
   BlockService& blocks_;
   Turns<PartitionId> turns_;  // to catch up
-  Pace pace_;
-  WorkBudget budget_{runtime_.clock};
+  BlockFetcher fetcher_;
   HandOver hand_over_;
   BlockChecks checks_;
   std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time
-  size_t held_ = 0, on_wire_ = 0;     // slots of blocks under way; of these, not yet here
-  std::map<NodeId, size_t> sending_;  // by node; only those that do
-  Event freed_;
   Progress progress_;
 };
 

@@ -155,7 +155,36 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
     if (!all) continue;
     CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys)));
   }
+  if (all && !at.self_in) all = co_await check_missing(partition, at, deadline);
   co_return all;
+}
+
+// A folder that has failed or is not mounted may hold the only copy of a block. An operator who
+// replaces the folder accepts that loss.
+Task<Status> HandOver::check_missing(PartitionId partition, Replicas at, TimePoint deadline) {
+  const SegmentWatch& watch = blocks_.segments().watch();
+  if (watch.missing_dirs().empty() && watch.failed_dirs().empty()) co_return Status();
+  std::erase_if(missing_checked_, [&](const auto& one) { return one.second.epoch != at.epoch; });
+  const std::vector<NodeId> nodes = takers(at);
+  do {
+    CO_TRY(const std::vector<BlockIndex::Listed> found,
+           co_await read_places(blocks_.segments().index(), partition,
+                                missing_checked_[partition].last, kHandedAtOnce, true));
+    if (found.empty()) co_return Status();
+    std::vector<BlockId> ids;
+    for (const BlockIndex::Listed& one : found) ids.push_back(one.id);
+    for (const NodeId& node : nodes) {
+      const TimePoint until = runtime_.clock.after(kHeldAnswerWithin);
+      CO_TRY(const std::vector<Holding> held,
+             co_await blocks_.transfer().held_at(node, partition, ids, until));
+      if (!std::ranges::all_of(held, is_covered))
+        co_return fail(ErrorCode::kUnavailable,
+                       "a replica lacks a block whose data folder is missing or has failed here: "
+                       "mount or replace that disk, and restart this node");
+    }
+    missing_checked_[partition] = {at.epoch, ids.back()};
+  } while (runtime_.clock.now() < deadline);
+  co_return fail(ErrorCode::kTimeout, "there was more to hand over than time allowed");
 }
 
 // As give(). That a block was brought is no proof: the node may have refused it for a while.

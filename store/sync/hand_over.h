@@ -38,12 +38,13 @@ class HandOver {
   std::vector<NodeId> takers(const Replicas& at) const;
   Task<Status> give(PartitionId partition, std::vector<BlockId> ids, NodeId node,
                     TimePoint deadline);
+  Task<Status> check_missing(PartitionId partition, Replicas at, TimePoint deadline);
   Task<Status> give_verified(PartitionId partition, std::vector<BlockId> ids, NodeId node);
 
   Runtime runtime_;
   const Topology& topology_;
   BlockService& blocks_;
-  std::map<PartitionId, Verified> verified_;
+  std::map<PartitionId, Verified> verified_, missing_checked_;
   uint64_t arbiter_bytes_ = 0;  // at the last look
 };
 

@@ -56,6 +56,33 @@ Status NamedBlocks::add(const NamedData& data, Some& some) const {
   return {};
 }
 
+Status NamedBlocks::add_row(TableId table, std::string_view stored, Some& some) const {
+  auto entry = view_entry(stored);
+  if (!entry) some.unclear = true;
+  if (!entry || entry->tombstone) return {};
+  NamedData data;
+  add_named(table, entry->row, data);
+  if (some.of_objects) take_without_manifest(data, some);
+  return add(data, some);
+}
+
+Result<NamedBlocks::Some> NamedBlocks::at(const std::set<std::string>& places,
+                                          size_t& count) const {
+  Some some;
+  count = 0;
+  for (const std::string& place : places) {
+    if (place[0] != places.begin()->front() || some.blocks.size() >= kBlocksAtOnce) break;
+    ++count;
+    const auto table = static_cast<TableId>(place[0]);
+    if (traits_of(table).names == RowNames::kNothing) continue;
+    some.of_objects = traits_of(table).names == RowNames::kOfHead;
+    TRY(const auto stored, kv_.get(register_store_key({table, partition_, place.substr(1)})));
+    if (!stored) continue;
+    TRY_STATUS(add_row(table, stored->bytes, some));
+  }
+  return some;
+}
+
 Task<Result<NamedBlocks::Some>> NamedBlocks::read_next() {
   return kv_.read([this, table = table_, after = after_] {
     table_ = table, after_ = after;
@@ -74,13 +101,7 @@ Result<NamedBlocks::Some> NamedBlocks::next() {
        rows->valid() && looked < kNamingRowsAtOnce && some.blocks.size() < kBlocksAtOnce;
        ++looked, rows->next()) {
     after_ = std::string(rows->key());
-    auto entry = view_entry(rows->value());
-    if (!entry) some.unclear = true;
-    if (!entry || entry->tombstone) continue;
-    NamedData data;
-    add_named(table, entry->row, data);
-    if (some.of_objects) take_without_manifest(data, some);
-    TRY_STATUS(add(data, some));
+    TRY_STATUS(add_row(table, rows->value(), some));
   }
   TRY_STATUS(rows->status());
   if (!rows->valid()) ++table_, after_.clear();

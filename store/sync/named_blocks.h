@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,11 +38,15 @@ class NamedBlocks {
   Result<Some> next();
   // The same through Kv::read.
   Task<Result<Some>> read_next();
+  // As next(), of the rows at the first of these places (merkle.h). Sets `count` to their number.
+  Result<Some> at(const std::set<std::string>& places, size_t& count) const;
   bool done() const { return table_ == kNamingTables.size(); }
   // Adds what `data` names, and its objects' manifests. Errors: kIo.
   Status add(const NamedData& data, Some& some) const;
 
  private:
+  Status add_row(TableId table, std::string_view stored, Some& some) const;
+
   Kv& kv_;
   PartitionId partition_;
   size_t table_ = 0;

@@ -21,6 +21,8 @@ class OrphanSearch {
 
   // Versions older than `min_age` that no row here names. Errors: kCancelled, kCorrupt, kIo.
   Task<Result<std::set<VersionId>>> find(PartitionId home);
+  // Whether a search after `min_age` could find what the last one has only noted.
+  bool has_candidates() const { return !unnamed_.empty(); }
 
  private:
   // `named` outlives the tasks.

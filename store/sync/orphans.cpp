@@ -88,7 +88,7 @@ Result<Orphans::Question> Orphans::decode(std::string_view bytes) {
   return question;
 }
 
-Job Orphans::job() {
+Job Orphans::job(std::function<Duration(Duration)> stretch) {
   // Not all nodes at the same time: they would stand in each other's way.
   auto until_next = [this] {
     auto half = static_cast<uint64_t>(settings_.pause.count()) / 2;
@@ -97,7 +97,10 @@ Job Orphans::job() {
   Job job;
   job.name = "orphans";
   job.pass = [this](Scope& scope) { return pass(scope); };
-  job.pause = until_next;
+  job.pause = [this, until_next, stretch = std::move(stretch)] {
+    const Duration more = stretch(settings_.pause) - settings_.pause;
+    return until_next() + (follows_up_ ? std::min(more, settings_.min_age) : more);
+  };
   job.first_after = until_next();
   job.progress = [this] {
     JobProgress progress;
@@ -121,6 +124,7 @@ Task<Status> Orphans::pass(Scope& scope) {
     co_await runtime_.loop.yield();
   }
   at_.reset();
+  follows_up_ = !first || (!follows_up_ && search_.has_candidates());
   co_return first;
 }
 

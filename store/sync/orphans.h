@@ -46,7 +46,8 @@ class Orphans final : public PeerHandler {
   Orphans(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology,
           BlockService& blocks, OrphanSettings settings);
 
-  Job job();
+  // `stretch` lengthens the pause after a pass that leaves nothing to follow up.
+  Job job(std::function<Duration(Duration)> stretch = std::identity());
   // Looks at one partition. Returns how many versions it dropped. Errors: kUnavailable (not every
   // replica answers), kStale (the layout changes), kCorrupt, kIo, kNoSpace.
   Task<Result<size_t>> sweep(PartitionId home);
@@ -105,6 +106,7 @@ class Orphans final : public PeerHandler {
   OrphanSearch search_;
   std::map<PartitionId, std::set<VersionId>> own_;  // refusals for this node as judge, not final
   bool own_found_ = false;
+  bool follows_up_ = false;                      // the next pass does
   std::map<NodeId, std::weak_ptr<Look>> looks_;  // the latest for each judge
   std::optional<PartitionId> at_;                // under way
   uint64_t dropped_ = 0;

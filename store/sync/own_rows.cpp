@@ -56,6 +56,40 @@ Result<SyncReply> OwnRows::list(const SyncRequest& request) const {
   return reply;
 }
 
+Result<OwnRows::Marks> OwnRows::marks_at(PartitionId partition, const std::set<std::string>& places,
+                                         bool attachments) const {
+  Marks marks;
+  const auto add = [&](const std::string& place) -> Status {
+    TRY(const RegisterKey key, key_of(partition, place));
+    const PartitionWalk row(kv_, registers_.tables(), key);
+    if (!row.valid()) return row.status();
+    marks.rows.push_back(row.mark());
+    if (!attachments || row.tombstone() || is_fence(place)) return {};
+    TRY(const bool lacks, lacks_attachments(partition, place, row.value()));
+    if (lacks) marks.incomplete.push_back(place);
+    return {};
+  };
+  Status all;  // as in page()
+  for (const std::string& place : places)
+    if (Status added = add(place); all) all = std::move(added);
+  TRY_STATUS(std::move(all));
+  return marks;
+}
+
+Result<SyncReply> OwnRows::changes(const SyncRequest& request) const {
+  constexpr size_t kRowsMax = 128;  // each may cost a seek
+  const LogPosition to = LogPosition::decode(request.to);
+  TRY(const ChangeLog::Page page, registers_.acceptor().changes().log().read(
+                                      request.partition, LogPosition::decode(request.behind), to,
+                                      std::min(kRowsMax, sizes.page_rows)));
+  TRY(Marks found, marks_at(request.partition, page.places, false));
+  SyncReply reply;
+  reply.marks = std::move(found.rows);
+  reply.set_position(page.next);
+  reply.cut = page.next != to;
+  return reply;
+}
+
 std::vector<AttachmentName> OwnRows::needed(const RegisterKey& key, const Entry& entry) const {
   std::vector<AttachmentName> names = entry.names;
   const RegisterTable* table = registers_.tables().find(key.table);

@@ -19,6 +19,7 @@ inline constexpr size_t kSyncWalkRows = 64;  // walked without letting others ru
 struct SyncSizes {
   size_t page_rows = 2048;       // in one step
   size_t unsettled_rows = 1024;  // in doubt, before a comparison stops to settle them
+  size_t log_page_bytes = kLogPageBytes;
 };
 
 class OwnRows {
@@ -40,13 +41,19 @@ class OwnRows {
   struct Marks {
     std::vector<RowMark> rows;
     bool cut = false;
+    std::vector<std::string> incomplete;  // as in Page
   };
   // The rows in (behind, to]; an empty `to` is the end.
   Result<Marks> marks(PartitionId partition, const std::string& behind, const std::string& to,
                       size_t limit) const;
   // The answer to SyncVerb::kList.
   Result<SyncReply> list(const SyncRequest& request) const;
-  // Kv::read, for the three above and walk().
+  // The rows at these places. `attachments`: as in page().
+  Result<Marks> marks_at(PartitionId partition, const std::set<std::string>& places,
+                         bool attachments) const;
+  // The answer to SyncVerb::kReadLog.
+  Result<SyncReply> changes(const SyncRequest& request) const;
+  // Kv::read, for those above and walk().
   template <class LookUps>
   auto read(LookUps look_ups) const {
     return kv_.read(std::move(look_ups));

@@ -44,6 +44,15 @@ PartitionWalk::PartitionWalk(Kv& kv, const TableSet& tables, PartitionId partiti
   skip_behind(behind);
 }
 
+PartitionWalk::PartitionWalk(Kv& kv, const TableSet& tables, const RegisterKey& key)
+    : kv_(kv), tables_(tables), partition_(key.partition) {
+  if (key.table != TableId::kFences && !tables.find(key.table)) return;
+  order_.push_back(key.table);
+  const std::string store_key = register_store_key(key);
+  it_ = kv.scan(store_key, store_key + '\0');
+  settle();
+}
+
 void PartitionWalk::open(size_t table, std::string key) {
   table_ = table;
   it_.reset();

@@ -30,6 +30,8 @@ class PartitionWalk {
  public:
   // Starts at the first row behind `behind` (empty: at the first).
   PartitionWalk(Kv& kv, const TableSet& tables, PartitionId partition, std::string_view behind);
+  // Visits only this row, if it exists and counts.
+  PartitionWalk(Kv& kv, const TableSet& tables, const RegisterKey& key);
 
   // False at the end or after an error; then status() says which.
   bool valid() const { return valid_; }

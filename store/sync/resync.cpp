@@ -5,19 +5,17 @@
 #include <algorithm>
 
 #include "base/core/log.h"
-#include "store/sync/purge.h"
+#include "store/sync/changed_blocks.h"
 
 namespace covey {
 
 namespace {
 
 constexpr Duration kStep = std::chrono::seconds(5);
-// Of blocks at a time, so that a node that is stopped need not wait long. They go on where they
-// were.
-constexpr Duration kBlocksStep = std::chrono::seconds(8);
 constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests first
-// A digest reads all rows of its partition within one message.
-constexpr int64_t kRootObjectsMax = 100'000;
+// The logs of a partition that is being written are read this much more often, while its changed
+// rows are still in memory.
+constexpr int kLogReadsPerPause = 10;
 // An empty partition moves no data. It only waits for round trips, so many are checked at once.
 constexpr size_t kEmptyAtOnce = 16;
 // Blocks that are lost for good are looked for until their objects are deleted. The pause is this
@@ -25,7 +23,6 @@ constexpr size_t kEmptyAtOnce = 16;
 constexpr int kRefetchRests = 20;
 
 constexpr int64_t kObjectsPerPause = 100'000, kPausesMax = 12;
-constexpr int kComparisonsAfterChange = 2;  // they collect its tombstones
 
 // nullopt while they are not counted.
 std::optional<int64_t> objects_in(UsageRows& usage, PartitionId partition) {
@@ -74,6 +71,18 @@ bool Resync::behind(PartitionId partition) const {
   return at == states_.end() || at->second.behind;
 }
 
+std::map<PartitionId, uint64_t> Resync::large_partitions() const {
+  std::map<PartitionId, uint64_t> large;
+  for (const auto& [partition, state] : states_)
+    if (state.follows_logs) large[partition] = state.size;
+  return large;
+}
+
+uint64_t Resync::size_of(PartitionId partition) const {
+  const int64_t objects = objects_in(registers_.acceptor().usage(), partition).value_or(0);
+  return static_cast<uint64_t>(objects) + (block_bytes ? block_bytes(partition) / kMiB : 0);
+}
+
 bool Resync::replica_of(PartitionId partition) const {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   return layout && replicas_of(topology_, partition).self_in;
@@ -100,7 +109,9 @@ Job Resync::job() {
 
 // What is due is worked on beside it: the next look does not wait for that.
 Task<Status> Resync::look(Scope& scope) {
-  co_await load_for_layout();
+  co_await kv_.load([this] {
+    if (topology_.layout() && topology_.layout()->epoch != epoch_) (void)left_.find();
+  });
   follow_layout();
   follow_peers();
   follow_connections();
@@ -108,6 +119,7 @@ Task<Status> Resync::look(Scope& scope) {
   co_await bring_missed();
   co_await compare_roots();
   co_await check_resting();
+  co_await trim_logs();
   if (topology_.has_distances() && next_due(false)) co_await registers_.acceptor().usage().load();
   if (scope.stop_requested()) co_return Status();
   while (running_ < settings_.at_once && next_due(false)) {
@@ -119,7 +131,7 @@ Task<Status> Resync::look(Scope& scope) {
     work_.spawn(worker(true));
   }
   const bool settled = runtime_.clock.now() - adopted_ >= settings_.purge_after;
-  if (settled && running_ == 0 && !left_.empty()) co_await purge_left();
+  if (settled && running_ == 0) co_await left_.purge(work_);
   co_return Status();
 }
 
@@ -131,16 +143,6 @@ Task<void> Resync::end_work() {
 
 // ---- what is to be done
 
-// What follow_layout() looks up. The layout may change meanwhile.
-Task<bool> Resync::load_for_layout() {
-  return kv_.load([this] {
-    const std::shared_ptr<const LayoutState> layout = topology_.layout();
-    if (!layout || layout->epoch == epoch_) return;
-    for (PartitionId p = 0; p < layout->current.partitions(); ++p)
-      if (!replica_of(p)) (void)partition_is_empty(kv_, p);
-  });
-}
-
 void Resync::follow_layout() {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   if (!layout || layout->epoch == epoch_) return;
@@ -148,7 +150,6 @@ void Resync::follow_layout() {
   adopted_ = runtime_.clock.now();
   for (PartitionId p = 0; p < layout->current.partitions(); ++p) {
     if (replica_of(p)) {
-      left_.erase(p);
       // A replica of the next layout begins to copy; those of both need not, but compare.
       State& state = states_[p];
       state.due = state.blocks_due = true;
@@ -157,14 +158,8 @@ void Resync::follow_layout() {
       continue;
     }
     states_.erase(p);
-    if (holds_any(p)) left_.insert(p);
   }
-}
-
-// Blocks without rows: a crash may take back that a bad copy was set aside.
-bool Resync::holds_any(PartitionId partition) const {
-  auto empty = partition_is_empty(kv_, partition);
-  return !empty || !*empty || (holds_blocks && holds_blocks(partition));
+  left_.update();
 }
 
 // A peer that comes back may know what this node missed, whichever of both was away.
@@ -215,15 +210,29 @@ void Resync::follow_time() {
   for (auto& [partition, state] : states_) {
     if (state.pass && !state.pass->rows_done) continue;
     const Duration age = now - (state.pass ? state.pass->rows_ended : state.compared);
+    const bool changed = registers_.replica().changes(partition) != state.changes;
     // Comparing costs traffic between sites, so check_resting() stands in for it.
-    state.rests = distant && state.comparisons_owed == 0 && state.compared != TimePoint() &&
-                  registers_.replica().changes(partition) == state.changes;
-    const Duration pause = state.rests ? settings_.every * kPausesMax
-                                       : comparison_pause(settings_.every, state.objects);
+    state.rests = distant && state.comparisons_owed == 0 && state.verified && !changed;
+    Duration pause = comparison_pause(settings_.every, static_cast<int64_t>(state.size));
+    if (state.follows_logs) pause = settings_.every / (changed ? kLogReadsPerPause : 1);
+    if (state.rests) pause = settings_.every * kPausesMax;
     if (age >= pause || (state.reconnected && age >= settings_.after_reconnect)) state.due = true;
     if (!state.pass && now >= state.refetch_at && has_all_blocks && !has_all_blocks(partition))
       state.due = state.blocks_due = true;
   }
+}
+
+Task<void> Resync::trim_logs() {
+  if (runtime_.clock.now() - logs_trimmed_ < settings_.every / kLogReadsPerPause) co_return;
+  ChangeLog& log = registers_.acceptor().changes().log();
+  const std::vector<PartitionId> partitions = log.partitions();
+  for (const PartitionId partition : partitions) {
+    const uint64_t size = co_await kv_.read([&] { return size_of(partition); });
+    const Replicas replicas = replicas_of(topology_, partition);
+    log.keep_readers(partition, replicas.self_in ? replicas.all : std::vector<NodeId>(), size);
+  }
+  const Result<bool> more = co_await log.trim();
+  if (!more.value_or(false)) logs_trimmed_ = runtime_.clock.now();
 }
 
 Task<void> Resync::sync_control(NodeId node) {
@@ -262,7 +271,7 @@ Task<void> Resync::bring_missed() {
 }
 
 // The replicas of each partition whose rows are those of this node. It takes one message per peer.
-Task<Resync::SameRoots> Resync::same_roots(std::vector<PartitionId> partitions) {
+Task<Resync::SameRoots> Resync::same_roots(std::vector<PartitionId> partitions, Compare what) {
   SameRoots same;
   for (PartitionId partition : partitions) same[partition].push_back(topology_.self());
   std::set<NodeId> ask = alive_;
@@ -271,7 +280,7 @@ Task<Resync::SameRoots> Resync::same_roots(std::vector<PartitionId> partitions) 
     for (PartitionId partition : partitions)
       if (replicas_of(topology_, partition).has(node)) shared.push_back(partition);
     if (shared.empty()) continue;
-    auto equal = co_await rows_.same_roots(node, shared, runtime_.clock.after(kStep));
+    auto equal = co_await rows_.same_roots(node, shared, runtime_.clock.after(kStep), what);
     // After a timeout the peer may still be reading, and another request would add to that.
     if (!equal && !equal.is(ErrorCode::kTimeout)) roots_due_ = true;
     if (!equal) continue;
@@ -285,10 +294,13 @@ Task<Resync::SameRoots> Resync::same_roots(std::vector<PartitionId> partitions) 
 Task<void> Resync::check_resting() {
   if (runtime_.clock.now() - resting_checked_ < settings_.every) co_return;
   resting_checked_ = runtime_.clock.now();
-  std::vector<PartitionId> resting;
+  std::vector<PartitionId> by_rows, by_logs;
   for (const auto& [partition, state] : states_)
-    if (state.rests && resting.size() < kRootsMax) resting.push_back(partition);
-  const SameRoots same = co_await same_roots(std::move(resting));
+    if (state.rests && by_rows.size() + by_logs.size() < kRootsMax)
+      (state.follows_logs ? by_logs : by_rows).push_back(partition);
+  SameRoots same = co_await same_roots(std::move(by_rows), Compare::kAllRows);
+  SameRoots unchanged = co_await same_roots(std::move(by_logs), Compare::kChanges);
+  same.merge(unchanged);
   for (const auto& [partition, nodes] : same) {
     const auto state = states_.find(partition);
     if (state != states_.end() && nodes.size() < replicas_of(topology_, partition).all.size())
@@ -301,15 +313,13 @@ Task<void> Resync::compare_roots() {
   if (!std::exchange(roots_due_, false)) co_return;
   co_await registers_.acceptor().usage().load();
   std::vector<PartitionId> due;
-  int64_t objects = 0;
   for (const auto& [partition, state] : states_) {
     if (!state.due || !state.behind || state.pass || due.size() == kRootsMax) continue;
-    const int64_t more = objects_in(registers_.acceptor().usage(), partition).value_or(0);
-    if (objects + more > kRootObjectsMax) continue;
-    due.push_back(partition), objects += more;
+    // A digest reads all rows of its partition within one message.
+    if (size_of(partition) < settings_.large_from) due.push_back(partition);
   }
   if (due.size() <= kFewDue) co_return;
-  const SameRoots same = co_await same_roots(std::move(due));
+  const SameRoots same = co_await same_roots(std::move(due), Compare::kAllRows);
   if (topology_.layout()->epoch != epoch_) co_return;
   for (const auto& [partition, nodes] : same) {
     auto state = states_.find(partition);
@@ -354,8 +364,13 @@ Task<void> Resync::worker(bool only_empty) {
 
 // Errors: kTimeout (it continues in the next turn), others (the partition is not caught up).
 Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
-  const auto report =
-      co_await rows_.catch_up(partition, runtime_.clock.after(settings_.work), &pass.comparison);
+  const uint64_t size = co_await kv_.read([&] { return size_of(partition); });
+  const Compare what = size < settings_.large_from ? Compare::kAllRows : Compare::kChanges;
+  const auto report = co_await rows_.catch_up(partition, runtime_.clock.after(settings_.work),
+                                              &pass.comparison, what);
+  // A replica whose log is gone may have lost or regained blocks, too.
+  if (report && report->peers_by_log < report->peers_done && changed_blocks)
+    changed_blocks->forget(partition);
   if (report.is(ErrorCode::kTimeout)) co_return tl::unexpected<Error>(report.error());
   const auto at = states_.find(partition);
   if (at == states_.end()) co_return fail(ErrorCode::kStale, "this node has left the partition");
@@ -364,9 +379,11 @@ Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
   state.why = report ? report->why : to_string(report.error());
   if (!report || !report->caught_up()) co_return fail(ErrorCode::kUnavailable, state.why);
   state.why.clear();
+  state.follows_logs = what == Compare::kChanges && report->peers_with_log == report->peers_done;
   if (state.disturbed == pass.disturbed) state.behind = false;
   if (report->rows_pulled > 0) state.blocks_due = true;
   pass.rows_done = true, pass.complete = report->complete();
+  pass.collected = state.follows_logs;
   pass.rows_ended = runtime_.clock.now();
   co_return Status();
 }
@@ -374,14 +391,22 @@ Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
 // Errors: as work_on_rows(). REQUIRES: the partition has a state.
 Task<Status> Resync::work_on_blocks(PartitionId partition, Pass& pass) {
   State& state = states_.at(partition);
+  ChangedBlocks* const changes = state.follows_logs ? changed_blocks : nullptr;
+  // The cursor has to keep up with the log. A new one needs all blocks and all replicas.
+  if (changes && (changes->has_cursor(partition) || (pass.complete && has_all_blocks(partition))))
+    state.blocks_due = true;
   if (state.blocks_due && catch_up_blocks) {
     const TimePoint deadline = runtime_.clock.after(settings_.work);
     const TimePoint since = state.blocks_since.value_or(runtime_.clock.now());
     state.blocks_since = since;
     Status brought = fail(ErrorCode::kTimeout);
     while (brought.is(ErrorCode::kTimeout) && runtime_.clock.now() < deadline &&
-           !work_.stop_requested())
-      brought = co_await catch_up_blocks(partition, runtime_.clock.after(kBlocksStep), since);
+           !work_.stop_requested()) {
+      const TimePoint until = runtime_.clock.after(kBlocksTurn);
+      Task<Status> turn = changes ? changes->catch_up(partition, until, since)
+                                  : catch_up_blocks(partition, until, since);
+      brought = co_await std::move(turn);
+    }
     CO_TRY_STATUS(std::move(brought));
   }
   pass.blocks_done = true;
@@ -416,8 +441,7 @@ Task<void> Resync::work(PartitionId partition) {
     pass->collected = !collected.is(ErrorCode::kTimeout);
     paused = paused || (caught_up && !pass->collected);
   }
-  const auto objects =
-      co_await kv_.read([&] { return objects_in(registers_.acceptor().usage(), partition); });
+  const uint64_t size = co_await kv_.read([&] { return size_of(partition); });
   at = states_.find(partition);
   if (at == states_.end() || at->second.pass != pass) co_return;
   State& state = at->second;
@@ -435,32 +459,13 @@ Task<void> Resync::work(PartitionId partition) {
     state.verified = pass->began, state.compared = runtime_.clock.now();
     const uint64_t changes = registers_.replica().changes(partition);
     const bool changed = std::exchange(state.changes, changes) != changes || !pass->complete;
-    state.comparisons_owed =
-        changed ? kComparisonsAfterChange : std::max(state.comparisons_owed - 1, 0);
+    state.comparisons_owed = changed ? kWalksToCollect : std::max(state.comparisons_owed - 1, 0);
   }
   if (caught_up && has_all_blocks && !has_all_blocks(partition)) {
     const Duration rest = kRefetchRests * (state.compared - pass->began);
     state.refetch_at = state.compared + std::min(std::max(rest, settings_.retry), settings_.every);
   }
-  state.objects = objects.value_or(0);
-}
-
-Task<void> Resync::purge_left() {
-  std::set<PartitionId> left = left_;
-  for (PartitionId partition : left) {
-    if (replica_of(partition)) continue;
-    Status gone;
-    if (purge_blocks) gone = co_await purge_blocks(partition, runtime_.clock.after(kBlocksStep));
-    if (!gone) {
-      log_debug("partition {} cannot be handed over yet: {}", partition, to_string(gone.error()));
-      continue;
-    }
-    std::function<bool()> go_on = [this, partition] { return !replica_of(partition); };
-    gone = co_await purge_partition(kv_, partition, std::move(go_on));
-    registers_.replica().purged(partition);
-    if (gone) left_.erase(partition);
-    if (work_.stop_requested()) co_return;
-  }
+  state.size = size;
 }
 
 }  // namespace covey

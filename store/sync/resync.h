@@ -1,6 +1,9 @@
 // Resync: decides when partitions are compared. At start, when a peer comes back or has a new
 // connection, when others speak of rows that this node does not have, and from time to time.
 //
+// A small partition is compared in full. A large one follows the change logs, and leaves full
+// comparisons and tombstones to the audit (audit.h).
+//
 // Loop thread only.
 #pragma once
 
@@ -13,10 +16,13 @@
 
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
+#include "store/sync/left_partitions.h"
 #include "store/sync/row_sync.h"
 #include "store/table/control_store.h"
 
 namespace covey {
+
+class ChangedBlocks;
 
 struct ResyncSettings {
   Duration tick = std::chrono::seconds(1);
@@ -30,6 +36,7 @@ struct ResyncSettings {
   Duration retry = std::chrono::seconds(5);
   Duration work = std::chrono::seconds(120);  // on one partition, before another gets its turn
   size_t at_once = 2;                         // partitions
+  uint64_t large_from = 256;  // the size of a partition: its objects plus its MiB of blocks
   // After a layout, or a start. What a node gives up it lets go of earlier, and remembers
   // (cluster/layout/mover.h): this is for what nobody remembers, as after metadata was rebuilt.
   Duration purge_after = std::chrono::seconds(60);
@@ -49,9 +56,10 @@ class Resync {
   // starts. Each may be empty. `since`: as in BlockRepair::catch_up.
   std::function<Task<Status>(PartitionId, TimePoint deadline, TimePoint since)> catch_up_blocks;
   std::function<Task<Status>(PartitionId, TimePoint)> purge_blocks;
-  std::function<bool(PartitionId)> holds_blocks;
+  std::function<uint64_t(PartitionId)> block_bytes;
   // Whether this node has the blocks of the partition. If not, they are fetched again and again.
   std::function<bool(PartitionId)> has_all_blocks;
+  ChangedBlocks* changed_blocks = nullptr;  // replaces catch_up_blocks in large partitions
 
   // Segment files went or came back, perhaps with blocks of partitions that this node has left.
   void files_changed() { epoch_ = 0; }
@@ -71,6 +79,8 @@ class Resync {
   std::optional<TimePoint> compared(PartitionId partition) const;
   // Not known to be up to date since the last disturbance, or not replicated here.
   bool behind(PartitionId partition) const;
+  // The sizes of the partitions that follow the change logs.
+  std::map<PartitionId, uint64_t> large_partitions() const;
 
  private:
   // Rows, then blocks, then tombstones of one partition. It may take many turns.
@@ -88,23 +98,23 @@ class Resync {
     bool behind = true;  // not proven to be up to date since the start or a peer's return
     bool due = true;     // may be set again while it is worked on
     bool running = false;
-    bool rests = false;        // unchanged, in a cluster with distant members
-    bool blocks_due = true;    // blocks have to be compared too
-    bool reconnected = false;  // to a replica, since the last comparison began
-    uint64_t disturbed = 0;    // how often a peer came back: what was compared before may be old
+    bool follows_logs = false;  // large, and no replica runs a release without change logs
+    bool rests = false;         // unchanged, in a cluster with distant members
+    bool blocks_due = true;     // blocks have to be compared too
+    bool reconnected = false;   // to a replica, since the last comparison began
+    uint64_t disturbed = 0;     // how often a peer came back: what was compared before may be old
     uint64_t left = 0;
     std::string why;  // the last attempt failed
     TimePoint not_before;
     TimePoint refetch_at;               // blocks that are lacking are looked for again
     std::optional<TimePoint> verified;  // the start of the last pass that succeeded
     TimePoint compared;                 // its end
-    int64_t objects = 0;                // at that time
+    uint64_t size = 0;                  // at that time
     uint64_t changes = 0;               // of its rows until then
     int comparisons_owed = 0;           // at the usual pace, since the last change
   };
   Task<Status> look(Scope& scope);
   Task<void> end_work();
-  Task<bool> load_for_layout();
   void follow_layout();
   void follow_peers();
   void follow_connections();
@@ -112,7 +122,9 @@ class Resync {
   Task<void> sync_control(NodeId node);
   Task<void> bring_missed();
   using SameRoots = std::map<PartitionId, std::vector<NodeId>>;
-  Task<SameRoots> same_roots(std::vector<PartitionId> partitions);
+  Task<SameRoots> same_roots(std::vector<PartitionId> partitions, Compare what);
+  Task<void> trim_logs();
+  uint64_t size_of(PartitionId partition) const;
   Task<void> check_resting();
   Task<void> compare_roots();
   // `only_empty`: one that has no objects here, nor on a quorum, and whose blocks are to be
@@ -122,9 +134,7 @@ class Resync {
   Task<void> work(PartitionId partition);
   Task<Status> work_on_rows(PartitionId partition, Pass& pass);
   Task<Status> work_on_blocks(PartitionId partition, Pass& pass);
-  Task<void> purge_left();
   bool replica_of(PartitionId partition) const;
-  bool holds_any(PartitionId partition) const;
 
   Runtime runtime_;
   Kv& kv_;
@@ -136,11 +146,12 @@ class Resync {
   uint32_t epoch_ = 0;
   TimePoint adopted_;  // that epoch
   std::map<PartitionId, State> states_;
-  std::set<PartitionId> left_;              // no replica of these any more
+  LeftPartitions left_{
+      {runtime_.clock, kv_, registers_.replica(), topology_, block_bytes, purge_blocks}};
   std::set<NodeId> members_, alive_;        // at the last look
   std::map<NodeId, uint64_t> connections_;  // to the nodes of `alive_`, at the last look
   std::vector<CommitNotice> missed_;
-  TimePoint missed_since_, resting_checked_;
+  TimePoint missed_since_, resting_checked_, logs_trimmed_;
   bool roots_due_ = false;
   size_t running_ = 0, running_empty_ = 0;
   Scope work_;

@@ -4,6 +4,7 @@
 
 #include "base/core/log.h"
 #include "base/core/node_names.h"
+#include "base/core/seeded_bug.h"
 
 namespace covey {
 
@@ -21,11 +22,18 @@ constexpr Duration kWalkRetryAfter = std::chrono::seconds(1);
 }  // namespace
 
 RowCatchUp::RowCatchUp(Clock& clock, Kv& kv, RegisterService& registers, SyncPeers& peers,
-                       const OwnRows& own)
-    : clock_(clock), kv_(kv), registers_(registers), peers_(peers), own_(own), turns_(clock) {}
+                       const OwnRows& own, LogCursors& cursors)
+    : clock_(clock),
+      kv_(kv),
+      registers_(registers),
+      peers_(peers),
+      own_(own),
+      cursors_(cursors),
+      turns_(clock) {}
 
 Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoint deadline,
-                                                 std::optional<RowComparison>* paused) {
+                                                 std::optional<RowComparison>* paused,
+                                                 Compare what) {
   const std::optional<Turns<PartitionId>::Turn> turn = co_await turns_.take(partition, deadline);
   if (!turn) co_return fail(ErrorCode::kTimeout, "others have the partition's rows compared");
   CO_TRY(Replicas at, peers_.place(partition));
@@ -33,7 +41,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
   std::optional<Session>& session = paused ? *paused : unkept;
   // The deadline cuts no message short, so that every call completes a step.
   if (!session || !peers_.current(session->at))
-    begin(session.emplace(clock_, partition, std::move(at), Kv::kNoDeadline));
+    begin(session.emplace(clock_, partition, std::move(at), Kv::kNoDeadline), what);
   for (bool first = true; next_walk(*session); first = false) {
     if (peers_.stopped()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
     if (!first && peers_.over(deadline))
@@ -63,11 +71,12 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
   co_return report;
 }
 
-void RowCatchUp::begin(Session& session) {
+void RowCatchUp::begin(Session& session, Compare what) {
   session.report.partition = session.partition;
   session.report.epoch = session.at.epoch;
   session.report.peers = session.at.others.size();
   for (const NodeId& node : session.at.others) session.walks.emplace_back().node = node;
+  for (Walk& walk : session.walks) walk.opens_log = what == Compare::kChanges;
   session.changes = registers_.replica().changes(session.partition);
   const auto checked = attachments_checked_.find(session.partition);
   session.check_attachments =
@@ -88,8 +97,10 @@ RowCatchUp::Walk* RowCatchUp::next_walk(Session& session) const {
 // A step that fails leaves the walk's position unchanged.
 Task<Status> RowCatchUp::step(Session& session, Walk& walk) {
   session.unsettled.clear();
+  if (walk.opens_log) co_return co_await open_log(session, walk);
   if (walk.rows_in_doubt < own_.sizes.unsettled_rows) {
-    if (!walk.differing.empty()) co_return co_await bring_range(session, walk);
+    if (!walk.differing.empty() && walk.incomplete.size() <= own_.sizes.page_rows)
+      co_return co_await bring_range(session, walk);
     if (!walk.incomplete.empty()) {
       CO_TRY_STATUS(co_await repair_attachments(session, walk.incomplete));
       walk.incomplete.clear();
@@ -111,14 +122,19 @@ RowSyncReport RowCatchUp::finish(Session& session) {
   std::vector<NodeId> done{peers_.self()};
   for (const Walk& walk : session.walks) {
     report.left = std::max(report.left, walk.left);  // most replicas report the same rows
-    if (!walk.abandoned) done.push_back(walk.node);
+    if (walk.abandoned) continue;
+    done.push_back(walk.node);
+    if (!walk.log_end) continue;
+    ++report.peers_with_log, report.peers_by_log += walk.by_log;
+    if (walk.left == 0 || SEEDED_BUG("changelog-passes-doubts"))
+      cursors_.set(session.partition, walk.node, session.at.epoch, *walk.log_end);
   }
   report.peers_done = done.size() - 1;
   report.quorum = session.at.sets.quorum(done);
   if (report.complete()) report.why.clear();
   if (report.left > 0 && report.why.empty()) report.why = "rows in doubt are not settled";
   // As of the start: what came since may have come behind the walk.
-  if (session.check_attachments && report.complete())
+  if (session.check_attachments && report.complete() && report.peers_by_log == 0)
     attachments_checked_[session.partition] = session.changes;
   totals_.rows_pulled += report.rows_pulled;
   totals_.attachments_pulled += report.attachments_pulled;
@@ -157,10 +173,28 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
   co_return left;
 }
 
+Task<Status> RowCatchUp::open_log(Session& session, Walk& walk) {
+  const LogPosition cursor = cursors_.get(session.partition, walk.node);
+  SyncRequest request;
+  request.verb = SyncVerb::kOpenLog;
+  request.epoch = session.at.epoch;
+  request.partition = session.partition;
+  request.behind = cursor.encode();
+  auto answer = co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline));
+  walk.opens_log = false;
+  if (answer.is(ErrorCode::kInvalid)) co_return Status();
+  CO_TRY(const SyncReply reply, std::move(answer));
+  walk.log_end = reply.position();
+  walk.whole = walk.by_log = reply.same.size() == 1 && reply.same.front();
+  if (walk.by_log && cursor != reply.position())
+    walk.differing.push_back({cursor.encode(), reply.position().encode()});
+  co_return Status();
+}
+
 Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
   const bool attachments =
       session.check_attachments && std::ranges::none_of(session.walks, [](const Walk& other) {
-        return other.whole && !other.abandoned;
+        return other.whole && !other.abandoned && !other.by_log;
       });
   auto own_page = [&] { return own_.page(session.partition, walk.behind, attachments); };
   CO_TRY(OwnRows::Page page, co_await kv_.read(own_page));
@@ -189,7 +223,7 @@ Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
 Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
   Range& range = walk.differing.front();
   SyncRequest request;
-  request.verb = SyncVerb::kList;
+  request.verb = walk.by_log ? SyncVerb::kReadLog : SyncVerb::kList;
   request.epoch = session.at.epoch;
   request.partition = session.partition;
   request.behind = range.behind;
@@ -198,13 +232,19 @@ Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
   CO_TRY(SyncReply theirs,
          co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline)));
   const Duration took = clock_.now() - asked;
-  if (theirs.cut && theirs.marks.empty())
+  std::string end = walk.by_log ? theirs.position().encode() : range.to;
+  if (theirs.cut && !walk.by_log) end = theirs.marks.empty() ? "" : theirs.marks.back().place;
+  if (theirs.cut && end <= range.behind)
     co_return fail(ErrorCode::kInvalid, "a list that ends before it begins");
-  std::string end = theirs.cut ? theirs.marks.back().place : range.to;
   auto own_marks = [&] {
-    return own_.marks(session.partition, range.behind, end, 2 * own_.sizes.page_rows);
+    if (!walk.by_log)
+      return own_.marks(session.partition, range.behind, end, 2 * own_.sizes.page_rows);
+    std::set<std::string> listed;
+    for (const RowMark& mark : theirs.marks) listed.insert(mark.place);
+    return own_.marks_at(session.partition, listed, true);
   };
   CO_TRY(OwnRows::Marks mine, co_await kv_.read(own_marks));
+  walk.incomplete.insert(walk.incomplete.end(), mine.incomplete.begin(), mine.incomplete.end());
   if (mine.cut) {
     end = mine.rows.back().place;
     std::erase_if(theirs.marks, [&end](const RowMark& mark) { return mark.place > end; });

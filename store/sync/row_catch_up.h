@@ -6,6 +6,9 @@
 // to write that row again, and also a row that a floor keeps out. The fences of buckets are pulled
 // in the same way; the higher generation wins.
 //
+// With Compare::kChanges it lists only the rows that a replica's change log names after this node's
+// cursor. Without a valid cursor it compares all rows, and gets one.
+//
 // A comparison is a sequence of short steps. It pauses at the caller's deadline and continues in
 // the next call, so it finishes however large the partition is. Layout changes and the resync take
 // turns on a partition, and the second caller finds the rows already pulled.
@@ -20,6 +23,7 @@
 #include <vector>
 
 #include "base/async/turns.h"
+#include "store/sync/log_cursors.h"
 #include "store/sync/own_rows.h"
 #include "store/sync/sync_peers.h"
 
@@ -27,12 +31,16 @@ namespace covey {
 
 inline constexpr int kSyncRoundsMax = 6;  // comparisons of a range that has rows in doubt
 
+enum class Compare : uint8_t { kAllRows, kChanges };
+
 struct RowSyncReport {
   PartitionId partition = 0;
   uint32_t epoch = 0;
-  uint64_t peers = 0;        // other replicas
-  uint64_t peers_done = 0;   // compared to the end
-  uint64_t rows_pulled = 0;  // rows and fences
+  uint64_t peers = 0;           // other replicas
+  uint64_t peers_done = 0;      // compared to the end
+  uint64_t peers_with_log = 0;  // of these, the ones that keep a change log for this node
+  uint64_t peers_by_log = 0;    // of these, the ones whose log was enough
+  uint64_t rows_pulled = 0;     // rows and fences
   uint64_t attachments_pulled = 0;
   uint64_t bytes_pulled = 0;
   uint64_t flagged = 0;  // rows of which this replica learnt that they are committed
@@ -57,14 +65,16 @@ struct RowComparison {
   };
   using UnsettledRows = std::map<std::string, Unsettled>;  // by place
   struct Range {
-    std::string behind, to;
+    std::string behind, to;  // places, or positions in a log
     int round = 0;
     UnsettledRows unsettled = {};  // in the previous round
   };
   // The progress with one other replica.
   struct Walk {
     NodeId node;
-    std::string behind;  // digests are compared up to here
+    bool opens_log = false, by_log = false;
+    std::optional<LogPosition> log_end;  // from before the first row was compared
+    std::string behind;                  // digests are compared up to here
     bool whole = false;
     std::deque<Range> differing;
     std::vector<std::string> incomplete;  // own rows that lack attachments
@@ -94,12 +104,12 @@ struct RowComparison {
 class RowCatchUp {
  public:
   // Everything outlives it.
-  RowCatchUp(Clock& clock, Kv& kv, RegisterService& registers, SyncPeers& peers,
-             const OwnRows& own);
+  RowCatchUp(Clock& clock, Kv& kv, RegisterService& registers, SyncPeers& peers, const OwnRows& own,
+             LogCursors& cursors);
 
   // As RowSync::catch_up and RowSync::bring.
   Task<Result<RowSyncReport>> catch_up(PartitionId partition, TimePoint deadline,
-                                       std::optional<RowComparison>* paused);
+                                       std::optional<RowComparison>* paused, Compare what);
   Task<Result<size_t>> bring(PartitionId partition, std::vector<CommitNotice> rows,
                              TimePoint deadline);
 
@@ -115,10 +125,11 @@ class RowCatchUp {
   using Range = Session::Range;
   using Walk = Session::Walk;
 
-  void begin(Session& session);
+  void begin(Session& session, Compare what);
   Walk* next_walk(Session& session) const;
   Task<Status> step(Session& session, Walk& walk);
   RowSyncReport finish(Session& session);
+  Task<Status> open_log(Session& session, Walk& walk);
   Task<Status> compare_page(Session& session, Walk& walk);
   Task<Status> bring_range(Session& session, Walk& walk);
   Task<void> tell_fence(Session& session, RowMark mark);
@@ -136,6 +147,7 @@ class RowCatchUp {
   RegisterService& registers_;
   SyncPeers& peers_;
   const OwnRows& own_;
+  LogCursors& cursors_;
   Turns<PartitionId> turns_;
   Totals totals_;
   std::map<PartitionId, uint64_t> attachments_checked_;  // at this count of changes

@@ -5,19 +5,20 @@ namespace covey {
 RowSync::RowSync(Runtime runtime, Kv& kv, RegisterService& registers, const Topology& topology,
                  Peers& peers)
     : topology_(topology),
+      log_(registers.acceptor().changes().log()),
       peers_(runtime.clock, topology, peers),
       own_(kv, registers),
       roots_(runtime.loop, registers, own_),
       server_(kv, registers, topology, peers_, own_, roots_),
-      catch_up_(runtime.clock, kv, registers, peers_, own_),
+      catch_up_(runtime.clock, kv, registers, peers_, own_, cursors_),
       settler_(runtime.clock, kv, registers, peers_, own_),
       tombstones_(runtime.loop, registers, peers_, own_) {}
 
 Task<Result<std::vector<bool>>> RowSync::same_roots(NodeId node,
                                                     std::vector<PartitionId> partitions,
-                                                    TimePoint deadline) {
+                                                    TimePoint deadline, Compare what) {
   SyncRequest request;
-  request.verb = SyncVerb::kRoots;
+  request.verb = what == Compare::kChanges ? SyncVerb::kLogEnds : SyncVerb::kRoots;
   request.epoch = topology_.layout()->epoch;
   request.partitions = partitions;
   CO_TRY(SyncReply reply, co_await peers_.ask(node, std::move(request), deadline));
@@ -25,6 +26,11 @@ Task<Result<std::vector<bool>>> RowSync::same_roots(NodeId node,
     co_return fail(ErrorCode::kInvalid, "an answer about other partitions than asked for");
   std::vector<bool> same;
   for (size_t i = 0; i < partitions.size(); ++i) {
+    if (what == Compare::kChanges) {
+      const LogPosition cursor = cursors_.get(partitions[i], node);
+      same.push_back(cursor != LogPosition() && cursor.hash() == reply.roots[i]);
+      continue;
+    }
     CO_TRY(uint64_t mine, co_await roots_.of(partitions[i]));
     same.push_back(mine == reply.roots[i]);
   }

@@ -34,9 +34,11 @@ class RowSync {
   // next layout), kStale (the layout changed meanwhile: call again), kCancelled, kNoSpace,
   // kCorrupt.
   Task<Result<RowSyncReport>> catch_up(PartitionId partition, TimePoint deadline,
-                                       std::optional<RowComparison>* paused = nullptr) {
-    return catch_up_.catch_up(partition, deadline, paused);
+                                       std::optional<RowComparison>* paused = nullptr,
+                                       Compare what = Compare::kAllRows) {
+    return catch_up_.catch_up(partition, deadline, paused, what);
   }
+  LogCursors& cursors() { return cursors_; }
   // Pulls single rows that this replica is known to lack, from any replica that has them. Returns
   // how many are still missing. Errors: as catch_up.
   Task<Result<size_t>> bring(PartitionId partition, std::vector<CommitNotice> rows,
@@ -63,9 +65,10 @@ class RowSync {
     return settler_.settle(partition, deadline);
   }
   // Whether the digests of whole partitions are the same here and on `node`. Such partitions need
-  // no comparison. Errors: kStale, kTimeout, kUnavailable.
+  // no comparison. With kChanges: whether this node's cursor is at the end of the node's log.
+  // Errors: kStale, kTimeout, kUnavailable.
   Task<Result<std::vector<bool>>> same_roots(NodeId node, std::vector<PartitionId> partitions,
-                                             TimePoint deadline);
+                                             TimePoint deadline, Compare what = Compare::kAllRows);
   // As Peers::connection.
   uint64_t connection(NodeId node) const { return peers_.connection(node); }
   // Only the node that dialled knows that its connection broke, and that the other one missed rows.
@@ -73,7 +76,7 @@ class RowSync {
   bool has_reconnected(NodeId node) { return server_.has_reconnected(node); }
 
   // Before anything is asked for.
-  void set_sizes(SyncSizes sizes) { own_.sizes = sizes; }
+  void set_sizes(SyncSizes sizes) { own_.sizes = sizes, log_.page_bytes = sizes.log_page_bytes; }
   void spread_with(std::function<Task<Status>(RegisterKey, TimePoint)> spread) {
     settler_.spread = std::move(spread);
   }
@@ -89,6 +92,8 @@ class RowSync {
 
  private:
   const Topology& topology_;
+  ChangeLog& log_;
+  LogCursors cursors_{topology_};
   SyncPeers peers_;
   OwnRows own_;
   PartitionRoots roots_;

@@ -131,7 +131,7 @@ Result<SyncRequest> decode_sync_request(std::string_view bytes) {
   q.epoch = r.u32();
   q.partition = r.u16();
   bool good = verb >= static_cast<uint8_t>(SyncVerb::kRoots) &&
-              verb <= static_cast<uint8_t>(SyncVerb::kReconnected) &&
+              verb <= static_cast<uint8_t>(SyncVerb::kLogEnds) &&
               read_numbers(r, kRootsMax, q.partitions, [&r] { return r.u16(); });
   q.behind = std::string(r.bytes());
   q.to = std::string(r.bytes());

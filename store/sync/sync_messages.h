@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "store/register/change_log.h"
 #include "store/register/entry.h"
 #include "store/register/registers.h"
 #include "store/sync/merkle.h"
@@ -26,6 +27,10 @@ enum class SyncVerb : uint8_t {
   kPull = 4,         // committed rows, with attachments
   kProve = 5,        // the ranks of some rows, and the floor
   kReconnected = 6,  // a hint: the sender has a new connection, and messages may have been lost
+  // At any level. A release without change logs answers kInvalid, and is compared in full.
+  kOpenLog = 7,  // subscribes at `behind`. Reply: the log's end, and whether it contains `behind`
+  kReadLog = 8,  // the rows that [behind, to) of the log names. Reply: marks, the next position
+  kLogEnds = 9,  // as kRoots, with the hash of each log's end
 };
 
 struct SyncRequest {
@@ -55,6 +60,12 @@ struct SyncReply {
   uint32_t looked_at = 0;       // kPull: places, from the first on
   std::vector<PulledRow> rows;  // kPull
   Rank floor;                   // kProve
+
+  // kOpenLog, kReadLog: travels in `roots`, so that all releases share one format.
+  LogPosition position() const {
+    return roots.size() == 2 ? LogPosition{roots[0], roots[1]} : LogPosition();
+  }
+  void set_position(LogPosition position) { roots = {position.log, position.offset}; }
 };
 
 std::string encode_sync(const SyncRequest& request);

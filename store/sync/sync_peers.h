@@ -20,6 +20,9 @@ namespace covey {
 inline constexpr Duration kSyncStep = std::chrono::seconds(5);  // one message
 inline constexpr size_t kSettlesAtOnce = 16;  // keys that their holder is to write again
 
+// Of background work on blocks. It is short, so that a node that is stopped need not wait long.
+inline constexpr Duration kBlocksTurn = std::chrono::seconds(8);
+
 class SyncPeers {
  public:
   // Everything outlives it.

@@ -16,12 +16,12 @@ Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
   }
   SyncReply reply;
   const uint32_t epoch = layout->epoch;
-  const bool placed =
-      request.verb == SyncVerb::kRoots || peers_.place(request.partition).has_value();
+  const bool placed = request.verb == SyncVerb::kRoots || request.verb == SyncVerb::kLogEnds ||
+                      peers_.place(request.partition).has_value();
   if (request.epoch == epoch && !placed)
     co_return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
   if (request.epoch == epoch) {
-    CO_TRY(reply, co_await answer(std::move(request)));
+    CO_TRY(reply, co_await answer(from, std::move(request)));
     // What is told must not be forgotten.
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
   }
@@ -35,7 +35,7 @@ Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
   co_return out;
 }
 
-Task<Result<SyncReply>> SyncServer::answer(SyncRequest request) {
+Task<Result<SyncReply>> SyncServer::answer(NodeId from, SyncRequest request) {
   switch (request.verb) {
     case SyncVerb::kRoots: co_return co_await answer_roots(std::move(request));
     case SyncVerb::kCompare: co_return co_await kv_.read([&] { return answer_compare(request); });
@@ -46,6 +46,9 @@ Task<Result<SyncReply>> SyncServer::answer(SyncRequest request) {
       co_return reply;
     }
     case SyncVerb::kProve: co_return co_await kv_.read([&] { return answer_prove(request); });
+    case SyncVerb::kOpenLog:
+    case SyncVerb::kLogEnds: co_return answer_log(from, request);
+    case SyncVerb::kReadLog: co_return co_await kv_.read([&] { return own_.changes(request); });
     case SyncVerb::kReconnected: break;
   }
   co_return fail(ErrorCode::kInvalid, "an unknown sync message: upgrade this node");
@@ -58,6 +61,17 @@ Task<Result<SyncReply>> SyncServer::answer_roots(SyncRequest request) {
     reply.roots.push_back(digest);
   }
   co_return reply;
+}
+
+Result<SyncReply> SyncServer::answer_log(const NodeId& from, const SyncRequest& request) {
+  ChangeLog& log = registers_.acceptor().changes().log();
+  SyncReply reply;
+  for (const PartitionId partition : request.partitions)
+    reply.roots.push_back(log.end(partition).hash());
+  if (request.verb == SyncVerb::kLogEnds) return reply;
+  reply.same.push_back(log.subscribe(request.partition, from, LogPosition::decode(request.behind)));
+  reply.set_position(log.end(request.partition));
+  return reply;
 }
 
 Result<SyncReply> SyncServer::answer_compare(const SyncRequest& request) const {

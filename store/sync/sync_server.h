@@ -30,9 +30,10 @@ class SyncServer final : public PeerHandler {
   bool has_reconnected(const NodeId& node) { return reconnected_.erase(node) > 0; }
 
  private:
-  Task<Result<SyncReply>> answer(SyncRequest request);
+  Task<Result<SyncReply>> answer(NodeId from, SyncRequest request);
   Task<Result<SyncReply>> answer_roots(SyncRequest request);
   Result<SyncReply> answer_compare(const SyncRequest& request) const;
+  Result<SyncReply> answer_log(const NodeId& from, const SyncRequest& request);
   Result<SyncReply> answer_pull(const SyncRequest& request);
   Result<SyncReply> answer_prove(const SyncRequest& request) const;
 

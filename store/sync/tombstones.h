@@ -13,6 +13,9 @@
 
 namespace covey {
 
+// The first walk after a deletion only notes its rank.
+inline constexpr int kWalksToCollect = 2;
+
 class TombstoneCollector {
  public:
   // Everything outlives it.

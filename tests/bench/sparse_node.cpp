@@ -70,7 +70,7 @@ class SparseNode {
     return found;
   }
 
-  Task<Status> flush() { return index_.write_found(std::exchange(batch_, WriteBatch())); }
+  Task<Status> flush() { return kv_.write_bulk(std::exchange(batch_, WriteBatch())); }
 
   // Each table is written in key order, which is many times faster.
   Task<Status> add_shard(std::string prefix, Entry entry) {
@@ -130,7 +130,6 @@ class SparseNode {
   Disk& disk_;
   Kv& kv_;
   SegmentFiles files_;
-  BlockIndex index_{kv_, files_};
   uint32_t objects_;
   WriteBatch batch_;
 };

@@ -13,15 +13,15 @@ from local import LONG, LocalCluster, running, served, wait_until
 from process import BINARY
 
 MIB = 1 << 20
-ROUNDS, KEYS = 6 * LONG, 40
+ROUNDS, KEYS, BODY_BYTES = 6 * LONG, 40, 20_000
 WATCHED, RESTARTED = (1, 2), 3
 # With so few descriptors a node keeps 9 segments open, and the first half of a short run fills more than that.
 DESCRIPTORS, LARGE_PER_ROUND, LARGE_KEYS = 144, 3, 18
 # What the second half may add to the peak of the first. For rows, that is less than one per key and round.
 SLACK = {"descriptors": 6, "threads": 4, "memory": 48 * MIB, "bytes beyond the blocks": 192 * MIB}
 ROW_SLACK = KEYS
-UPLOADS, BLOCK_INDEX, SEGMENTS, REFUSALS = (f"rows of table {table:#x}" for table in (0x11, 0x40, 0x42, 0x43))
-# Rows that a round leaves for each key, as docs/reference/limits.md says: ended uploads for a day, and deleted versions forever.
+UPLOADS, BLOCK_INDEX, SEGMENTS, REFUSALS, EXPIRING = (f"rows of table {table:#x}" for table in (0x11, 0x40, 0x42, 0x43, 0x48))
+# Rows that a round leaves for each key, as docs/reference/limits.md says: ended uploads for a day, and deleted versions until compaction or forever.
 UPLOADS_PER_KEY, REFUSALS_PER_KEY = 2, 3
 
 
@@ -71,6 +71,7 @@ def sample(cluster, k, rounds):
     used[SEGMENTS] -= large
     used[UPLOADS] -= rounds * KEYS * UPLOADS_PER_KEY
     used[REFUSALS] -= rounds * (KEYS * REFUSALS_PER_KEY + LARGE_PER_ROUND) - large
+    used[EXPIRING] -= cluster.metrics(k)["block_reclaimable_bytes"] // BODY_BYTES  # each needs a record that awaits compaction
     used["bytes beyond the blocks"] = on_disk - large * 64 * MIB
     status = dict(line.split(":", 1) for line in (process / "status").read_text().splitlines())
     used["memory"], used["threads"] = int(status["RssAnon"].split()[0]) * 1024, int(status["Threads"])
@@ -83,7 +84,7 @@ def work_on_key(s3, number, round_number):
     def at(name):
         return {"Bucket": "soak", "Key": f"{name}/{number}"}
 
-    body, temporary = os.urandom(20_000), at(f"temporary-{round_number}")
+    body, temporary = os.urandom(BODY_BYTES), at(f"temporary-{round_number}")
     served(s3.put_object, **at("small"), Body=body[:500])
     served(s3.put_object, **temporary, Body=body)
     served(s3.copy_object, **at("renamed"), CopySource=temporary)

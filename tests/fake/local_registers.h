@@ -150,7 +150,8 @@ class LocalRegisters : public Registers {
     if (!tombstone) fresh = row;
     ++ranks_[name].seq;
     auto old = rows_.find(name);
-    if (old != rows_.end()) tables_.at(key.table)->on_replace(key, old->second, fresh, displaced);
+    if (old != rows_.end())
+      tables_.at(key.table)->on_replace(key, {old->second, true}, fresh, displaced);
     if (fresh)
       rows_[name] = *fresh;
     else
@@ -189,7 +190,7 @@ class LocalBlocks : public Blocks {
                           [this](const BlockId& id) { return !blocks.contains(id); });
   }
   uint32_t read_step(PartitionId, BlockId) const override { return 256 * 1024; }
-  Task<Status> drop_local(PartitionId, VersionId version) override {
+  Task<Status> drop_local(PartitionId, VersionId version, RefusalTerm) override {
     std::erase_if(blocks, [&](const auto& entry) { return entry.first.version == version; });
     co_return Status();
   }

@@ -28,6 +28,15 @@ bool needs_manifest(const rows::GarbageRow& garbage) {
          head.chunk_offset_size() > 0;
 }
 
+// A plain PUT is never proposed again once it was committed. Other requests may write the head of a
+// multipart, imported or replicated version, and a head that was not committed may be retried.
+RefusalTerm refusal_term(const rows::GarbageRow& garbage, const rows::HeadRow& head) {
+  const bool is_plain = head.parts() == 0 && head.id().empty() && head.extents_size() == 1 &&
+                        head.extents(0).version() == head.version();
+  const bool is_committed = garbage.committed() || SEEDED_BUG("refusal-of-uncommitted");
+  return is_plain && is_committed ? RefusalTerm::kExpiring : RefusalTerm::kPermanent;
+}
+
 std::string attachment_rows(PartitionId partition, std::string_view version) {
   std::string prefix = table_begin(TableId::kAttachments);
   Writer writer(prefix);
@@ -125,11 +134,12 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
   Result<Verdict> verdict = Verdict::kForget;
   std::vector<rows::Extent> extents;
   std::string version;
+  RefusalTerm term = RefusalTerm::kPermanent;
   TableId table = static_cast<TableId>(garbage.row.table());
   if (is_heads(table)) {
     rows::HeadRow head;
     if (head.ParseFromString(garbage.row.row())) {
-      version = head.version();
+      version = head.version(), term = refusal_term(garbage.row, head);
       verdict = co_await judge_head(garbage.row, head);
       if (verdict && *verdict == Verdict::kReclaim) {
         auto parts = co_await read_parts(rows_of(table), garbage.row.partition(), head,
@@ -167,7 +177,7 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
     batch.put(parked_garbage_prefix(garbage.row.partition()) + version + garbage.kv_key,
               garbage.row.SerializeAsString());
   } else if (what == Verdict::kReclaim) {
-    CO_TRY_STATUS(co_await release(std::move(extents)));
+    CO_TRY_STATUS(co_await release(std::move(extents), term));
     std::string prefix = attachment_rows(garbage.row.partition(), version);
     co_await kv_.load_rows(prefix, prefix_end(prefix));
     auto rows = kv_.scan(prefix, prefix_end(prefix));
@@ -323,7 +333,7 @@ Task<Result<bool>> Reclaimer::referenced(PartitionId partition, VersionId owner)
   }
 }
 
-Task<Status> Reclaimer::release(std::vector<rows::Extent> extents) {
+Task<Status> Reclaimer::release(std::vector<rows::Extent> extents, RefusalTerm term) {
   std::set<std::pair<PartitionId, std::string>> owned;
   std::set<std::tuple<uint32_t, std::string, std::string>> refs;
   for (const auto& extent : extents) {
@@ -344,8 +354,8 @@ Task<Status> Reclaimer::release(std::vector<rows::Extent> extents) {
                                              runtime_.clock.after(kStep)));
   }
   for (const auto& [home, version] : owned) {
-    CO_TRY_STATUS(
-        co_await blocks_.drop_local(home, VersionId::from_bytes(version).value_or(VersionId{})));
+    CO_TRY_STATUS(co_await blocks_.drop_local(
+        home, VersionId::from_bytes(version).value_or(VersionId{}), term));
   }
   co_return Status();
 }

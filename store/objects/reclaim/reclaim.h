@@ -79,7 +79,8 @@ class Reclaimer {
     return {part.part().extents().begin(), part.part().extents().end()};
   }
   // Drops the blocks these extents own and the references they hold to others' data.
-  Task<Status> release(std::vector<rows::Extent> extents);
+  Task<Status> release(std::vector<rows::Extent> extents,
+                       RefusalTerm term = RefusalTerm::kPermanent);
   Task<Result<bool>> referenced(PartitionId partition, VersionId owner);
 
   // reclaim_uploads.cpp

@@ -82,12 +82,13 @@ std::string garbage_key(const GarbageClock& clock, std::string_view name) {
 }
 
 void add_garbage(const GarbageClock& clock, const RegisterKey& key, std::string_view version,
-                 std::string_view old, WriteBatch& batch) {
+                 ReplacedRow old, WriteBatch& batch) {
   rows::GarbageRow row;
   row.set_table(static_cast<uint32_t>(key.table));
   row.set_partition(key.partition);
   row.set_key(key.key);
-  row.set_row(std::string(old));
+  row.set_row(std::string(old.row));
+  row.set_committed(old.committed);
   batch.put(garbage_key(clock, version), row.SerializeAsString());
 }
 
@@ -413,7 +414,7 @@ Usage usage_in(std::string_view head_row) {
 Usage HeadTable::usage(std::string_view row) const { return usage_in(row); }
 
 // On a full disk an upload may end, or return from a failed completion so that it can be aborted.
-void UploadTable::on_replace(const RegisterKey&, std::string_view,
+void UploadTable::on_replace(const RegisterKey&, ReplacedRow,
                              const std::optional<std::string>& fresh, WriteBatch& batch) const {
   if (!fresh) return batch.use_allowance();  // an available bucket does not pass the new row
   const auto upload = parse<rows::UploadRow>(*fresh, "upload row");
@@ -456,14 +457,14 @@ static std::optional<rows::VersionMessage> newly_owed(std::string_view old,
   return std::move(*next->mutable_owed());
 }
 
-void HeadTable::on_replace(const RegisterKey& key, std::string_view old,
+void HeadTable::on_replace(const RegisterKey& key, ReplacedRow old,
                            const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  const auto displaced = read_fields(old);
+  const auto displaced = read_fields(old.row);
   if (!displaced) return;  // nothing can be told from it; the scrub will find its blocks
   if (fresh) {
     const auto next = read_fields(*fresh);
     if (next && next->has_owed) {
-      if (auto owed = newly_owed(old, *fresh)) add_owed(garbage_, key, *owed, batch);
+      if (auto owed = newly_owed(old.row, *fresh)) add_owed(garbage_, key, *owed, batch);
     }
     // A legal hold may have to be lifted, or a tag set, before the object can be deleted.
     if (next && next->version == displaced->version) return batch.use_allowance();
@@ -474,9 +475,9 @@ void HeadTable::on_replace(const RegisterKey& key, std::string_view old,
   add_garbage(garbage_, key, displaced->version, old, batch);
 }
 
-void VersionTable::on_replace(const RegisterKey& key, std::string_view old,
+void VersionTable::on_replace(const RegisterKey& key, ReplacedRow old,
                               const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  auto displaced = parse<rows::HeadRow>(old, "past version");
+  auto displaced = parse<rows::HeadRow>(old.row, "past version");
   if (!displaced || displaced->deletion()) return;
   if (fresh && version_of_head(*fresh).view() == displaced->version()) return;
   add_garbage(garbage_, key, displaced->version(), old, batch);
@@ -521,9 +522,9 @@ Result<RegisterTable::Write> PartTable::apply(const std::optional<std::string>&,
   return write;
 }
 
-void PartTable::on_replace(const RegisterKey& key, std::string_view old,
+void PartTable::on_replace(const RegisterKey& key, ReplacedRow old,
                            const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  auto displaced = parse<rows::PartRow>(old, "part row");
+  auto displaced = parse<rows::PartRow>(old.row, "part row");
   if (!displaced) return;
   if (fresh) {
     auto next = parse<rows::PartRow>(*fresh, "part row");

@@ -102,8 +102,8 @@ class HeadTable : public RegisterTable {
   // The inline body, or the chunks of the manifest.
   std::vector<std::pair<VersionId, std::string>> attachments(std::string_view row) const override;
   std::vector<VersionId> brings(std::string_view row) const override;
-  void on_replace(const RegisterKey& key, std::string_view old,
-                  const std::optional<std::string>& fresh, WriteBatch& batch) const override;
+  void on_replace(const RegisterKey& key, ReplacedRow old, const std::optional<std::string>& fresh,
+                  WriteBatch& batch) const override;
   bool counts() const override { return true; }
   Usage usage(std::string_view row) const override;
 
@@ -131,8 +131,8 @@ class VersionTable final : public RegisterTable {
     return heads_.attachments(row);
   }
   std::vector<VersionId> brings(std::string_view row) const override { return heads_.brings(row); }
-  void on_replace(const RegisterKey& key, std::string_view old,
-                  const std::optional<std::string>& fresh, WriteBatch& batch) const override;
+  void on_replace(const RegisterKey& key, ReplacedRow old, const std::optional<std::string>& fresh,
+                  WriteBatch& batch) const override;
   bool counts() const override { return true; }
   Usage usage(std::string_view row) const override;
 
@@ -149,7 +149,7 @@ class PlainTable : public RegisterTable {
       std::string_view) const override {
     return std::nullopt;
   }
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch&) const override {}
 };
 
@@ -179,8 +179,8 @@ class UploadTable : public PlainTable {
  public:
   TableId id() const override { return TableId::kUploads; }
   bool can_repeat(const Mutation&) const override { return true; }
-  void on_replace(const RegisterKey& key, std::string_view old,
-                  const std::optional<std::string>& fresh, WriteBatch& batch) const override;
+  void on_replace(const RegisterKey& key, ReplacedRow old, const std::optional<std::string>& fresh,
+                  WriteBatch& batch) const override;
   // While the upload is being completed: the attachments of its future head.
   std::vector<std::pair<VersionId, std::string>> attachments(std::string_view row) const override;
   bool counts() const override { return true; }
@@ -198,8 +198,8 @@ class PartTable : public PlainTable {
   Result<Write> apply(const std::optional<std::string>& current,
                       const Mutation& mutation) const override;
   std::vector<VersionId> brings(std::string_view row) const override;
-  void on_replace(const RegisterKey& key, std::string_view old,
-                  const std::optional<std::string>& fresh, WriteBatch& batch) const override;
+  void on_replace(const RegisterKey& key, ReplacedRow old, const std::optional<std::string>& fresh,
+                  WriteBatch& batch) const override;
 
  private:
   const GarbageClock& garbage_;
@@ -209,7 +209,7 @@ class BucketTable : public PlainTable {
  public:
   TableId id() const override { return TableId::kBuckets; }
   // Lifecycle rules, policies and DeleteBucket are needed to free a full disk.
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch& batch) const override {
     batch.use_reserve();
   }

@@ -77,6 +77,20 @@ void draw_changes(SimRng rng, const std::string& only, Knobs& knobs) {
   knobs.change_pause_max = 2 * busy / static_cast<int64_t>(knobs.changes.size());
 }
 
+void draw_sync(uint64_t seed, Knobs& knobs) {
+  SimRng rows = SimRng(seed).split("unsettled");
+  if (rows.chance(0.25)) knobs.sync_sizes.unsettled_rows = 1 + rows.below(4);
+  if (rows.chance(0.25)) {
+    knobs.sync_sizes.page_rows = 2 + rows.below(15);
+    knobs.sync_turn = milliseconds(2 + rows.below(30));
+  }
+  SimRng logs = SimRng(seed).split("logs");
+  if (logs.chance(0.5)) return;
+  knobs.large_from = logs.chance(0.7) ? 0 : 1 + logs.below(3);
+  if (logs.chance(0.7)) knobs.sync_sizes.log_page_bytes = 16 + logs.below(200);
+  if (logs.chance(0.2)) knobs.audit_pause = std::chrono::seconds(10 + logs.below(50));
+}
+
 // What the stores of all nodes have in common.
 void draw_store(SimRng rng, Knobs& knobs) {
   if (rng.chance(0.25)) {
@@ -215,12 +229,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   if (rng.chance(0.5)) knobs.reclaim_delay = std::chrono::seconds(4);
   if (rng.chance(0.5)) knobs.resync_every = std::chrono::seconds(90);
   draw_store(SimRng(seed).split("store"), knobs);
-  SimRng rows = SimRng(seed).split("unsettled");
-  if (rows.chance(0.25)) knobs.sync_sizes.unsettled_rows = 1 + rows.below(4);
-  if (rows.chance(0.25)) {
-    knobs.sync_sizes.page_rows = 2 + rows.below(15);
-    knobs.sync_turn = milliseconds(2 + rows.below(30));
-  }
+  draw_sync(seed, knobs);
   SimRng walks = SimRng(seed).split("walks");
   if (walks.chance(0.5)) knobs.dead_run_rows = 1 + walks.below(2);
   SimRng memory = SimRng(seed).split("memory");
@@ -366,6 +375,7 @@ std::string Knobs::describe() const {
     text += fmt::format(", a scrub every {} s for {} min", scrub_interval.count(), scrub_minutes);
   if (sites > 1) text += fmt::format(", {} sites {} ms apart", sites, 2 * ms_of(between_sites));
   if (seek_max > Duration(0)) text += ", cold rows";
+  if (large_from) text += fmt::format(", change logs from size {}", *large_from);
   if (sync_turn) text += fmt::format(", pages of {} rows", sync_sizes.page_rows);
   if (restore) text += ", a restore";
   if (peers) text += ", listed peers";

@@ -160,6 +160,8 @@ struct Knobs {
   // In some seeds so small that every comparison pauses many times, as with millions of rows.
   SyncSizes sync_sizes;
   std::optional<Duration> sync_turn;
+  std::optional<uint64_t> large_from;             // so that tiny partitions follow the change logs
+  Duration audit_pause = std::chrono::hours(24);  // a short one would hide mistakes of the logs
   // In some seeds so small that walks pause at every few dead rows, and remember them.
   size_t dead_run_rows = WalkLimits().run_rows;
   // Small files of the journal serve again soon, and slow folds still need what stood in them.

@@ -6,6 +6,10 @@ cluster_sim = executable('cluster_sim', 'main.cpp', cpp_args: no_exceptions, lin
 # A box is replaced by an empty one: each block comes once.
 replaced_box = executable('replaced_box', 'replaced_box_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 300)
+large_partitions = executable('large_partitions', 'large_partitions_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
+test('large_partitions', large_partitions, suite: 'sim', timeout: 600)
+executable('large_partitions_seeded', 'large_partitions_main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
+  link_whole: [seeded['disks'], seeded['rows'], seeded['objects'], seeded['repair']], kwargs: in_world)
 round_trips = executable('round_trips', 'round_trips_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('round_trips', round_trips, suite: 'sim', timeout: 600)
 # cluster_sim with seeded bugs, one at a time (base/core/seeded_bug.h).

@@ -67,6 +67,7 @@ Task<Status> Incarnation::open_metadata() {
   options.fatal = [this](const Error& error) { disk_failed(error); };
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.dir));
   CO_TRY(kv_, co_await open_kv(std::move(options), runtime_, *target_));
+  recovered_ = kv_->durable_sequence();
   CO_TRY(boot_, co_await count_start(*kv_));
   co_return Status{};
 }
@@ -138,6 +139,8 @@ Task<Status> Incarnation::open_cluster() {
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
+  tuning.resync.large_from = node_.large_from;
+  tuning.audit_pause = node_.audit_pause;
   tuning.sync_sizes = node_.sync_sizes;
   tuning.resync.work = node_.sync_turn.value_or(tuning.resync.work);
   tuning.erasure_pause = node_.erasure_pause;
@@ -150,7 +153,8 @@ Task<Status> Incarnation::open_cluster() {
   for (const std::string& dir : node_.config.data_dirs) {
     CO_TRY_STATUS(co_await runtime_.disk.make_dir(dir));
   }
-  CO_TRY_STATUS(co_await storage_->open([this](const Error& error) { disk_failed(error); }));
+  CO_TRY_STATUS(
+      co_await storage_->open(recovered_, [this](const Error& error) { disk_failed(error); }));
   storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());
@@ -224,6 +228,7 @@ Task<void> Incarnation::wind_up(bool in_order) {
     peers_->down();
     co_await peers_->idle();
   }
+  if (storage_ && in_order) (void)co_await storage_->record_stop();
   if (kv_ && in_order) (void)co_await kv_->fold();
   if (kv_) co_await kv_->close();
   if (!cluster_started_) co_return;  // its storage may not be open

@@ -71,7 +71,7 @@ class Incarnation final : public PeerHandler {
   const NodeId id_;
   Runtime runtime_;
   bool dead_ = false, serving_ = false, winding_up_ = false, cluster_started_ = false;
-  uint64_t boot_ = 0, disk_crashes_ = 0;
+  uint64_t boot_ = 0, recovered_ = 0, disk_crashes_ = 0;
   DiskWaits disk_waits_{runtime_.clock};
   std::unique_ptr<MemoryTarget> target_;
   std::unique_ptr<Kv> kv_;
@@ -142,7 +142,8 @@ class SimNode {
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
   SyncSizes sync_sizes;
-  std::optional<Duration> sync_turn;
+  std::optional<Duration> sync_turn, audit_pause;
+  uint64_t large_from = ResyncSettings().large_from;
   size_t dead_run_rows = WalkLimits().run_rows;
   Duration erasure_pause = StorageTuning().erasure_pause;
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;

@@ -106,6 +106,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->resync_every = knobs.resync_every;
     nodes.back()->sync_sizes = knobs.sync_sizes;
     nodes.back()->sync_turn = knobs.sync_turn;
+    if (knobs.large_from) nodes.back()->large_from = *knobs.large_from;
+    nodes.back()->audit_pause = knobs.audit_pause;
     nodes.back()->dead_run_rows = knobs.dead_run_rows;
     nodes.back()->reclaim_pause = knobs.reclaim_pause;
     nodes.back()->links = knobs.links.settings;

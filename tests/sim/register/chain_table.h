@@ -52,7 +52,7 @@ class ChainTable final : public RegisterTable {
       std::string_view) const override {
     return std::nullopt;
   }
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch&) const override {}
 
   bool repeats = false;  // puts
@@ -73,7 +73,7 @@ class ChainLinks final : public RegisterTable {
       std::string_view) const override {
     return std::nullopt;
   }
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch&) const override {}
 };
 

@@ -21,7 +21,7 @@ class NumberTable final : public RegisterTable {
                       const Mutation& mutation) const override;
   std::optional<std::pair<VersionId, std::string>> inline_attachment(
       std::string_view row) const override;
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch&) const override {}
 
   static bool has_body(int value) { return value != 0 && value % 3 == 0; }

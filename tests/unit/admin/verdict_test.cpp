@@ -310,3 +310,12 @@ TEST_CASE("what is broken on a gateway is a warning for the cluster") {
   full.elsewhere = false;
   EXPECT_FALSE(boxes.health().healthy);
 }
+
+TEST_CASE("no other node may be unplugged before a restarted one has checked its metadata") {
+  ThreeBoxes cluster;
+  cluster.nodes[1].metadata_unchecked = true;
+  EXPECT(cluster.health().healthy);
+  EXPECT(cluster.without(1).reasons.empty());
+  EXPECT(cluster.without(0).reasons ==
+         std::vector<std::string>{"node n2 is still checking its metadata"});
+}

@@ -62,7 +62,7 @@ TEST_CASE("a segment that coding has thinned is compacted for a small gain") {
   const uint64_t segment = store.index().find(freed).value()->segment;
   REQUIRE(t.loop.run(store.forget({freed})));
   EXPECT(!t.loop.run(store.compact_one()).value());
-  store.set_thinned(segment);
+  store.compaction().set_thinned(segment);
   EXPECT(t.loop.run(store.compact_one()).value());
   EXPECT(store.index().dead_bytes() == 0);
 }

@@ -197,7 +197,7 @@ TEST_CASE_FIXTURE(ReclaimFixture, "a version that was written again under a high
   rows::HeadRow first_try = parse_head(head.row.value()).value();
   first_try.set_order(taken);
   REQUIRE(put("k", "a later write").has_value());
-  HeadTable(garbage).on_replace(key, first_try.SerializeAsString(), {}, registers.displaced);
+  HeadTable(garbage).on_replace(key, {first_try.SerializeAsString()}, {}, registers.displaced);
   run_reclaimer();
   GetRequest request;
   request.bucket = b, request.key = "k", request.version = version;
@@ -206,7 +206,7 @@ TEST_CASE_FIXTURE(ReclaimFixture, "a version that was written again under a high
   DeleteRequest removal;
   removal.bucket = b, removal.key = "k", removal.version = version;
   REQUIRE(loop.run(store->remove(removal, later())).has_value());
-  HeadTable(garbage).on_replace(key, first_try.SerializeAsString(), {}, registers.displaced);
+  HeadTable(garbage).on_replace(key, {first_try.SerializeAsString()}, {}, registers.displaced);
   run_reclaimer();
   EXPECT(reclaimer->progress().reclaimed > 0);
 }

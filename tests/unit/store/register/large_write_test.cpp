@@ -37,7 +37,7 @@ class LetterTable final : public RegisterTable {
       std::string_view row) const override {
     return std::pair(owner_of_letter(row), std::string("b"));
   }
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch&) const override {}
 
  private:

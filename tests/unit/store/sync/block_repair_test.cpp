@@ -335,6 +335,18 @@ TEST_CASE("block repair: a node that left gives up its blocks only when all repl
   }
 }
 
+TEST_CASE(
+    "block repair: a hand-over does not end while a missing disk has blocks that others lack") {
+  RepairCluster c(8, 4);
+  c.fill();
+  (void)c.nodes[0].node.host.disk.take_folder("/data/segments");
+  REQUIRE(c.loop.run(c.nodes[0].node.store->watch().look()).value() == kBlocks);
+  c.adopt(c.state(3, {1, 2, 3}));
+  EXPECT(c.purge(0).is(ErrorCode::kUnavailable));
+  REQUIRE(c.catch_up(3));
+  EXPECT(c.purge(0).has_value());
+}
+
 TEST_CASE("block repair: a replica that is gone does not keep the others from what a node left") {
   for (size_t gone : {1, 2, 3}) {
     RepairCluster c(8, 4);

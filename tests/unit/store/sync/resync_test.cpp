@@ -22,9 +22,7 @@ struct Watched : SyncCluster {
       return note(partition);
     };
     resync->purge_blocks = [this](PartitionId partition, TimePoint) { return let_go(partition); };
-    resync->holds_blocks = [this](PartitionId partition) {
-      return blocks_left.contains(partition);
-    };
+    resync->block_bytes = [this](PartitionId partition) { return blocks_left.count(partition); };
     jobs.start(scope, resync->job());
   }
   Task<Status> let_go(PartitionId partition) {

@@ -48,7 +48,7 @@ class TextTable final : public RegisterTable {
     return {};
   }
   bool dead(std::string_view row, const RowLookup&) const override { return row == "?"; }
-  void on_replace(const RegisterKey&, std::string_view, const std::optional<std::string>&,
+  void on_replace(const RegisterKey&, ReplacedRow, const std::optional<std::string>&,
                   WriteBatch&) const override {}
   bool counts() const override { return true; }
   Usage usage(std::string_view row) const override {

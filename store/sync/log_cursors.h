@@ -1,0 +1,42 @@
+// LogCursors: how far this node has processed each change log. Before the cursor in another node's
+// log, it has all rows of that node, or later ones. Before the cursor in its own log, it has the
+// blocks of all its rows.
+//
+// Cursors are valid for one layout epoch, because a node may lose a partition and get it back
+// empty.
+//
+// Loop thread only.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include "gossip/ring/topology.h"
+#include "store/register/change_log.h"
+
+namespace covey {
+
+class LogCursors {
+ public:
+  // `topology` outlives it.
+  explicit LogCursors(const Topology& topology) : topology_(topology) {}
+
+  // The default position if there is no cursor.
+  LogPosition get(PartitionId partition, const NodeId& node) const;
+  // `epoch`: the one in which the work began. Work of an earlier epoch is ignored.
+  void set(PartitionId partition, const NodeId& node, uint32_t epoch, LogPosition position);
+  void erase(PartitionId partition, const NodeId& node) { cursors_.erase({partition, node}); }
+  // Those with a cursor in the node's log, of whatever epoch.
+  std::vector<PartitionId> partitions(const NodeId& node) const;
+
+  // For the stop record.
+  void save(Writer& record) const;
+  void restore(Reader& record);
+
+ private:
+  const Topology& topology_;
+  uint32_t epoch_ = 0;
+  std::map<std::pair<PartitionId, NodeId>, LogPosition> cursors_;
+};
+
+}  // namespace covey

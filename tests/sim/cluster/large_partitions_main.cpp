@@ -1,0 +1,324 @@
+// large_partitions: scenarios for stop records, change logs, the audit and expiring refusals. A few
+// objects make a partition large here. With seeded bugs, each scenario must also catch its bug.
+//
+//   large_partitions [SEEDS]
+#include <sodium.h>
+
+#include <cstdlib>
+#include <set>
+
+#include "base/core/log.h"
+#include "base/core/seeded_bug.h"
+#include "store/block/block_rows.h"
+#include "tests/sim/cluster/three_nodes.h"
+
+#define EXPECT(condition) c.expect((condition), #condition)
+
+namespace covey::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int kObjects = 160;
+constexpr size_t kBodyBytes = 6000;
+
+struct LargeCluster : ThreeNodes {
+  explicit LargeCluster(uint64_t seed) : ThreeNodes(seed, Trace::Print::kNothing) {
+    for (auto& node : nodes) {
+      node->large_from = 4, node->sync_sizes.log_page_bytes = 200;
+      node->resync_every = 2min, node->audit_pause = 24h, node->reclaim_pause = 2s;
+    }
+  }
+
+  void expect(bool holds, const char* what) {
+    if (!holds && wrong.empty()) wrong = what;
+  }
+
+  // Afterwards every node has its cursors, and full scans of the bucket's partitions are counted.
+  void fill() {
+    CHECK(form());
+    loop.run_for(40s);
+    put_range(0, kObjects);
+    loop.run_for(130s);
+    for (const auto& [block, bytes] : blocks_of(0)) homes.insert(block.home);
+    net.on_arrival([this](const NodeId&, const NodeId&, uint8_t service, std::string_view head) {
+      if (static_cast<PeerService>(service) == PeerService::kSync) {
+        const auto rows = decode_sync_request(head);
+        scans += rows && rows->verb == SyncVerb::kCompare && homes.contains(rows->partition);
+      } else if (static_cast<PeerService>(service) == PeerService::kBlock) {
+        const auto list = decode_block_message(head);
+        scans += list && list->kind == BlockMessageKind::kList && !list->after &&
+                 homes.contains(list->home);
+      }
+    });
+  }
+  void put_range(int first, int count, size_t bytes = kBodyBytes) {
+    for (int i = first; i < first + count; ++i) expect(put(i, bytes), "a PUT succeeds");
+  }
+  void remove_range(int first, int count) {
+    for (int i = first; i < first + count; ++i) {
+      DeleteRequest request;
+      request.bucket = bucket, request.key = key(i);
+      expect(loop.run(at(0).objects().remove(request, soon())).has_value(), "a DELETE succeeds");
+    }
+  }
+  void drop_requests(std::function<bool(const NodeId& to, const std::string& head)> drops) {
+    net.script = [drops = std::move(drops)](const NodeId&, const NodeId& to, bool reply,
+                                            const std::string& head) {
+      return !reply && drops(to, head) ? std::optional(std::vector<Duration>()) : std::nullopt;
+    };
+  }
+  void drop_verbs(std::set<Verb> verbs) {
+    drop_requests([verbs = std::move(verbs)](const NodeId&, const std::string& head) {
+      const auto request = decode_request(head);
+      return request && verbs.contains(request->verb);
+    });
+  }
+
+  void stop(size_t node) { loop.run(nodes[node]->stop()), loop.run_for(5s); }
+  // Returns at the first moment at which all nodes claim to have everything.
+  void start(size_t node) {
+    nodes[node]->start();
+    const auto is_complete = [](const auto& one) {
+      const BlockGaps gaps = one->now()->storage().blocks().repair().checks().gaps();
+      return gaps.unchecked.empty() && gaps.lacking.empty();
+    };
+    const auto is_healthy = [&] {
+      return is_caught_up() && std::ranges::all_of(nodes, is_complete);
+    };
+    expect(loop.run_until(is_healthy, kWithin), "the cluster becomes healthy");
+  }
+  // That closes the active segments, so that compaction can take them.
+  void restart_all() {
+    for (size_t node = 0; node < kNodes; ++node) stop(node), start(node);
+    loop.run_for(40s);
+  }
+
+  size_t rows(size_t node, TableId table) const {
+    size_t count = 0;
+    for (auto row = at(node).kv().scan(table_begin(table), table_end(table)); row->valid();
+         row->next())
+      ++count;
+    return count;
+  }
+  std::map<std::string, Rank> heads(size_t node) const {
+    std::map<std::string, Rank> ranks;
+    auto row = at(node).kv().scan(table_begin(TableId::kHeads), table_end(TableId::kHeads));
+    for (; row->valid(); row->next())
+      ranks[std::string(row->key())] = view_entry(row->value())->rank;
+    return ranks;
+  }
+
+  std::set<PartitionId> homes;
+  size_t scans = 0;
+  std::string wrong;
+};
+
+void clean_restarts_scan_nothing(LargeCluster& c) {
+  for (auto& node : c.nodes) node->config.reclaim_delay = 2s;
+  c.fill();
+  c.remove_range(0, 10);
+  c.loop.run_for(20s);
+  const uint64_t live = c.segments(2).index().live_bytes();
+  const uint64_t dead = c.segments(2).index().dead_bytes();
+  c.restart_all(), c.restart_all();
+  EXPECT(c.scans == 0 && c.segments(2).watch().uses_summary());
+  EXPECT(c.segments(2).index().live_bytes() == live);
+  EXPECT(c.segments(2).index().dead_bytes() == dead && dead > 0);
+}
+
+void missed_writes_arrive_before_healthy(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  c.put_range(kObjects - 10, 30), c.put_range(0, 10, 100), c.remove_range(10, 10);
+  for (int i = kObjects; i < kObjects + 5; ++i) {  // renames
+    CopyRequest copy;
+    copy.source_bucket = copy.bucket = c.bucket;
+    copy.source_key = ThreeNodes::key(i), copy.key = ThreeNodes::key(-i);
+    EXPECT(c.loop.run(c.at(0).objects().copy(copy, c.soon())).has_value());
+    c.remove_range(i, 1);
+  }
+  c.drop_requests([&c](const NodeId& to, const std::string& head) {  // no owed copy is delivered
+    const auto message = decode_block_message(head);
+    return to == c.nodes[2]->id && message && message->kind == BlockMessageKind::kHas;
+  });
+  c.start(2);
+  EXPECT(c.heads(2) == c.heads(0) && c.blocks_of(2) == c.blocks_of(0));
+  EXPECT(c.rows(2, TableId::kAttachments) == 10);
+  EXPECT(c.scans == 0);
+}
+
+void a_record_serves_one_start(LargeCluster& c) {
+  c.fill();
+  c.stop(2), c.start(2);
+  c.nodes[2]->crash(SimNode::Crash::kPower);
+  c.start(2);
+  EXPECT(c.scans > 0 && !c.segments(2).watch().uses_summary());
+}
+
+void a_shortened_file_is_noticed(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  for (const std::string& path : c.nodes[2]->host.disk.paths())
+    if (path.ends_with(".seg")) c.nodes[2]->host.disk.cut_file(path, 20 * kBodyBytes);
+  c.start(2);
+  EXPECT(c.blocks_of(2) == c.blocks_of(0));
+}
+
+void a_new_log_is_not_the_old_one(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  c.put_range(kObjects, 20);
+  for (const size_t node : {0, 1})
+    c.nodes[node]->crash(SimNode::Crash::kPower), c.nodes[node]->start();
+  c.loop.run_for(90s);
+  c.start(2);
+  EXPECT(c.heads(2) == c.heads(0));
+}
+
+void a_cursor_waits_for_rows_in_doubt(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  const auto before = c.heads(1);
+  c.put_range(kObjects, 1);
+  c.stop(0);
+  WriteBatch doubt;  // as if the notice of its commit was lost
+  for (const auto& [key, rank] : c.heads(1)) {
+    Entry entry = *decode_entry((*c.at(1).kv().get(key))->bytes);
+    entry.committed = false;
+    if (!before.contains(key)) doubt.put(key, encode_entry(entry));
+  }
+  EXPECT(c.at(1).kv().write_unlogged(std::move(doubt)).has_value());
+  c.drop_verbs({Verb::kSettle, Verb::kPrepare, Verb::kLearn, Verb::kAccept});
+  c.nodes[2]->start();
+  c.loop.run_for(5min);
+  EXPECT(c.heads(2) != c.heads(1) && c.at(2).storage().resync_progress().behind > 0);
+  c.net.script = {};
+  c.start(0);
+  c.loop.run_for(30s);
+  EXPECT(c.heads(2) == c.heads(1));
+}
+
+void a_new_epoch_ends_the_cursors(LargeCluster& c) {
+  c.fill();
+  const uint32_t epoch = c.at(0).cluster().layout()->epoch;
+  LogCursors& cursors = c.at(0).storage().rows().sync().cursors();
+  EXPECT(cursors.get(*c.homes.begin(), c.nodes[1]->id) != LogPosition());
+  c.stop(2);
+  c.nodes[2]->wipe(), c.nodes[2]->start();
+  EXPECT(c.loop.run_until([&] { return c.at(0).cluster().layout()->epoch > epoch; }, 10min));
+  EXPECT(cursors.get(*c.homes.begin(), c.nodes[1]->id) == LogPosition());
+}
+
+void an_offline_reader_does_not_pin_the_log(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  for (int i = 0; i < 60; ++i) c.put_range(0, 1, 10);
+  c.loop.run_for(3min);
+  EXPECT(c.rows(0, TableId::kChangeLog) > 0);
+  for (int i = 0; i < 300; ++i) c.put_range(0, 1, 10);
+  c.loop.run_for(5min);
+  EXPECT(c.rows(0, TableId::kChangeLog) == 0);
+  c.start(2);
+  EXPECT(c.heads(2) == c.heads(0));
+}
+
+void the_audit_finds_what_no_log_names(LargeCluster& c) {
+  c.nodes[2]->audit_pause = 7min;
+  c.fill();
+  WriteBatch rot;
+  rot.erase(c.heads(2).begin()->first);
+  rot.erase(block_row_key(TableId::kBlockIndex, c.blocks_of(2).rbegin()->first));
+  EXPECT(c.at(2).kv().write_unlogged(std::move(rot)).has_value());
+  c.loop.run_for(130s);
+  EXPECT(c.heads(2) != c.heads(0) && c.blocks_of(2) != c.blocks_of(0));
+  c.loop.run_for(5min);
+  EXPECT(c.heads(2) == c.heads(0) && c.blocks_of(2) == c.blocks_of(0));
+}
+
+void tombstones_do_not_wait_for_the_audit(LargeCluster& c) {
+  c.fill();
+  c.put_range(kObjects, kObjects, 10), c.remove_range(kObjects, kObjects);
+  c.loop.run_for(7min);
+  EXPECT(c.heads(0).size() == kObjects && c.scans == 0);
+}
+
+void refusals_expire_after_compaction(LargeCluster& c) {
+  for (auto& node : c.nodes) node->config.reclaim_delay = 2s;
+  c.fill();
+  c.remove_range(0, kObjects);
+  c.loop.run_for(1min);
+  EXPECT(c.rows(0, TableId::kRefused) == kObjects);
+  c.restart_all();
+  for (const size_t node : {0, 1, 2})
+    for (const TableId table :
+         {TableId::kRefused, TableId::kExpiringRefusals, TableId::kBlockIndex})
+      EXPECT(c.rows(node, table) == 0);
+}
+
+void refusals_wait_for_other_replicas(LargeCluster& c) {
+  c.nodes[0]->config.reclaim_delay = 2s;
+  c.fill();
+  c.remove_range(0, kObjects);
+  c.restart_all(), c.restart_all();
+  EXPECT(c.blocks_of(1).size() == kObjects && c.segments(0).index().dead_bytes() == 0);
+  EXPECT(c.blocks_of(0).empty() && c.rows(0, TableId::kRefused) == kObjects);
+}
+
+void refusals_of_uncommitted_heads_stay(LargeCluster& c) {
+  for (auto& node : c.nodes) node->config.reclaim_delay = 2s, node->large_from = kObjects;
+  CHECK(c.form());
+  c.loop.run_for(40s);
+  c.drop_verbs({Verb::kCommitted});
+  c.put_range(0, 20), c.remove_range(0, 20);
+  c.net.script = {};
+  c.restart_all(), c.restart_all();
+  EXPECT(c.blocks_of(2).empty() && c.rows(2, TableId::kExpiringRefusals) == 0);
+  EXPECT(c.rows(2, TableId::kRefused) > 0);
+}
+
+struct Scenario {
+  const char* name;
+  void (*run)(LargeCluster&);
+  std::string_view bug = {};
+};
+constexpr Scenario kScenarios[] = {
+    {"clean restarts", clean_restarts_scan_nothing},
+    {"missed writes", missed_writes_arrive_before_healthy, "changelog-blocks-unchecked"},
+    {"crash", a_record_serves_one_start, "changelog-record-reused"},
+    {"short file", a_shortened_file_is_noticed, "changelog-files-unchecked"},
+    {"new log", a_new_log_is_not_the_old_one, "changelog-any-id"},
+    {"rows in doubt", a_cursor_waits_for_rows_in_doubt, "changelog-passes-doubts"},
+    {"new epoch", a_new_epoch_ends_the_cursors, "changelog-any-epoch"},
+    {"offline reader", an_offline_reader_does_not_pin_the_log},
+    {"audit", the_audit_finds_what_no_log_names},
+    {"tombstones", tombstones_do_not_wait_for_the_audit},
+    {"expiry", refusals_expire_after_compaction, "refusal-before-compaction"},
+    {"slow replica", refusals_wait_for_other_replicas, "refusal-peers-unasked"},
+    {"uncommitted heads", refusals_of_uncommitted_heads_stay, "refusal-of-uncommitted"}};
+
+bool passes(const Scenario& scenario, uint64_t seed) {
+  std::string_view bug;
+#ifdef COVEY_SEEDED_BUGS
+  seeded_bug = bug = scenario.bug;
+#endif
+  LargeCluster cluster(seed);
+  scenario.run(cluster);
+  const bool passed = cluster.wrong.empty() == bug.empty();
+  fmt::print("{} seed {}, {} {} {}\n", passed ? "ok  " : "FAIL", seed, scenario.name, bug,
+             cluster.wrong);
+  return passed;
+}
+
+}  // namespace
+}  // namespace covey::sim
+
+int main(int argc, char** argv) {
+  covey::sim::use_seeded_sodium();
+  if (sodium_init() < 0) return 2;
+  covey::set_log_level("off");
+  bool good = true;
+  for (uint64_t seed = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1; seed > 0; --seed)
+    for (const auto& scenario : covey::sim::kScenarios) good = passes(scenario, seed) && good;
+  return good ? 0 : 1;
+}
