@@ -13,6 +13,34 @@
 #include "store/table/local_reads_setting.h"
 
 namespace covey {
+namespace {
+
+bool is_catching_up(Storage& storage) {
+  return storage.resync_progress().behind > 0 ||
+         !storage.blocks().repair().checks().gaps().unchecked.empty();
+}
+
+Task<Status> wait_and_run(Storage& storage, Clock& clock, Scope& scope, Task<Status> pass) {
+  constexpr uint64_t kCostlyScanBytes = 4 * kGiB;
+  constexpr Duration kPause = std::chrono::seconds(5), kWaitMax = std::chrono::hours(1);
+  const BlockIndex& index = storage.blocks().service().segments().index();
+  const TimePoint until = clock.after(kWaitMax);
+  while (index.live_bytes() >= kCostlyScanBytes && is_catching_up(storage) && clock.now() < until) {
+    const bool goes_on = co_await scope.sleep(clock, kPause);
+    if (!goes_on) co_return Status();
+  }
+  co_return co_await std::move(pass);
+}
+
+// A job that scans all metadata would take the page cache and the loop from a catch-up.
+Job after_catch_up(Storage& storage, Clock& clock, Job job) {
+  job.pass = [&storage, &clock, pass = std::move(job.pass)](Scope& scope) {
+    return wait_and_run(storage, clock, scope, pass(scope));
+  };
+  return job;
+}
+
+}  // namespace
 
 Task<Result<uint64_t>> count_start(Kv& kv) {
   std::string key = node_row_key(kStartsRow);
@@ -158,8 +186,8 @@ void Storage::start_sync() {
       Audit::Deps{runtime_.clock, topology_, acceptor.changes(), rows_->sync(), blocks_->repair(),
                   *resync_, tuning_.resync.every, tuning_.audit_pause.value_or(pause)});
   const auto stretch = [this](Duration usual) { return audit_->stretch(usual); };
-  jobs_.start(scope_, audit_->job());
-  jobs_.start(scope_, blocks_->orphans().job(stretch));
+  jobs_.start(scope_, after_catch_up(*this, runtime_.clock, audit_->job()));
+  jobs_.start(scope_, after_catch_up(*this, runtime_.clock, blocks_->orphans().job(stretch)));
   jobs_.start(scope_, blocks_->refusals().job(pause));
 }
 
@@ -173,7 +201,7 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
   if (config_.role == NodeRole::kArbiter) jobs_.start(scope_, blocks_->arbiter_job());
-  jobs_.start(scope_, erasure_->job());
+  jobs_.start(scope_, after_catch_up(*this, runtime_.clock, erasure_->job()));
   jobs_.start(scope_, objects_->losses().job());
   jobs_.start(scope_, accounts_->tables().job());
   accounts_->tables().missed().start(jobs_, scope_);
