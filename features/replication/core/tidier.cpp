@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/backoff.h"
 #include "base/async/together.h"
 #include "base/core/seeded_bug.h"
 #include "features/events/core/subscriptions.h"
@@ -38,8 +39,14 @@ Job Tidier::job() {
 Task<Status> Tidier::pass(Scope& scope) {
   Status graves;
   if (deps_.runtime.clock.now() >= graves_after_) {
-    graves = co_await forget_graves(scope);
-    graves_after_ = deps_.runtime.clock.after(look_again_in(deps_.settings.grave_time));
+    bool skipped = false;
+    graves = co_await forget_graves(scope, skipped);
+    // Soon after a start the links' cursors are not known yet, and a node may restart every day.
+    const Backoff retry{deps_.settings.tidy_pause, look_again_in(deps_.settings.grave_time)};
+    grave_retries_ = graves && !skipped ? 0 : grave_retries_ + 1;
+    graves_after_ =
+        deps_.runtime.clock.after(grave_retries_ > 0 ? retry.pause(grave_retries_)
+                                                     : look_again_in(deps_.settings.grave_time));
   }
   CO_TRY_STATUS(co_await look_after_backups(scope));
   co_return graves;
@@ -79,7 +86,7 @@ Task<Result<bool>> Tidier::has_passed(const Dated& one, Duration age) {
 
 // ---- graves
 
-Task<Status> Tidier::forget_graves(Scope& scope) {
+Task<Status> Tidier::forget_graves(Scope& scope, bool& skipped) {
   Status worst;
   for (std::string next = table_begin(TableId::kGraves); !next.empty();) {
     co_await deps_.kv.load_rows(next, table_end(TableId::kGraves), kTidyRowsAtOnce);
@@ -89,6 +96,7 @@ Task<Status> Tidier::forget_graves(Scope& scope) {
     for (Dated& grave : old)
       if (deps_.progress.all_told(grave.head, grave.rank) || SEEDED_BUG("link-grave-early"))
         writes.push_back(forget_grave(std::move(grave)));
+    skipped = skipped || writes.size() < old.size();
     Status written = co_await together(std::move(writes));
     if (!written) worst = std::move(written);
     if (next.empty()) break;

@@ -40,7 +40,8 @@ class Tidier {
   // Looks at some rows from the store key `next` on, and moves that; it is empty at `end`.
   Result<std::vector<Dated>> find_dated(std::string& next, const std::string& end, Duration age);
   Task<Result<bool>> has_passed(const Dated& one, Duration age);
-  Task<Status> forget_graves(Scope& scope);
+  // Sets `skipped`, which outlives the task, if an old grave still waits for a link.
+  Task<Status> forget_graves(Scope& scope, bool& skipped);
   Task<Status> forget_grave(Dated grave);
   Task<Status> look_after_backups(Scope& scope);
   Task<Status> look_after_backup(Scope& scope, BucketRef bucket, TableId table,
@@ -49,6 +50,7 @@ class Tidier {
 
   Deps deps_;
   TimePoint graves_after_;
+  uint32_t grave_retries_ = 0;
   std::map<BucketId, TimePoint> backups_after_;
 };
 
