@@ -228,7 +228,9 @@ Levels KvStore::levels() const {
 bool KvStore::busy() const {
   if (durability_.failed() || upkeep_.no_space() || rows_.no_space()) return false;
   size_t tables = rows_.bytes();
-  const uint64_t margin = options_.journal_file_bytes / 16;  // of a file that no spare follows
+  // Of a file that no spare follows. Even in a small file, a row with an inline body has to fit.
+  const uint64_t margin = std::max<uint64_t>(options_.journal_file_bytes / 16,
+                                             std::min(2 * kTriedBytes, options_.batch_bytes_max));
   const bool last_file = files_.spares() <= 1 && queue_.padded() + margin > journal_.room();
   return last_file || tables > options_.table_bytes_max - options_.table_bytes_max / 8 ||
          queue_.bytes() > options_.waiting_bytes_max / 2;
