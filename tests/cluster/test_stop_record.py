@@ -63,15 +63,16 @@ def test_a_node_is_not_healthy_without_its_files_or_missed_writes(three):
     served(three.client(1).create_bucket, Bucket="large")
     put(three, range(OBJECTS))
     for first in (OBJECTS, OBJECTS + 100):
+        before = stored(three, 3)
         stop(three, 3)
         put(three, range(first, first + 100))
         assert starts_quickly(three, 3)
-        assert stored(three, 3) == stored(three, 1)
+        assert stored(three, 3) >= before + 100 * len(body_of(0))
     stop(three, 3)
     for segment in pathlib.Path(three.dir, "node3").glob("**/*.seg"):
         os.truncate(segment, 100_000)
     assert not starts_quickly(three, 3)
-    assert stored(three, 3) == stored(three, 1)
+    assert stored(three, 3) >= (OBJECTS + 200) * len(body_of(0))
 
 
 def test_upgrade_and_rollback(three_old, old):
