@@ -235,7 +235,12 @@ std::vector<MemberView> SwimMembers::views() const {
 }
 
 void SwimMembers::measured(Member& member, Duration round_trip) {
-  member.rtt = member.rtt.count() == 0 ? round_trip : (member.rtt * 7 + round_trip) / 8;
+  // After unanswered probes, a late answer measures the outage rather than the network. It would
+  // lengthen every back-off for minutes.
+  if (member.rtt == Duration::zero())
+    member.rtt = round_trip;
+  else if (health_.is_good() || round_trip < 2 * member.rtt)
+    member.rtt = (member.rtt * 7 + round_trip) / 8;
   member.slow_probes =
       round_trip < kDistantRoundTrip ? 0 : std::min(member.slow_probes + 1, kDistantProbes);
   if (!config_.announces_distances) return;

@@ -21,6 +21,7 @@ class LocalHealth {
   explicit LocalHealth(uint32_t worst) : worst_(worst) {}
   void worsen(uint32_t by) { bad_ = std::min(bad_ + by, worst_); }
   void improve() { bad_ -= bad_ > 0; }
+  bool is_good() const { return bad_ == 0; }
   Duration stretched(Duration d) const { return d * (1 + bad_); }
 
  private:

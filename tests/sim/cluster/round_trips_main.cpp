@@ -237,13 +237,14 @@ class Sites {
       PutRequest request;
       request.bucket = bucket, request.key = std::to_string(++writes_);
       if (writes_ % 2 == 0) request.conditions.if_none_match.emplace_back("*");
+      const std::string key = request.key;
       ChunkSource body({writes_, 0, bytes});
       const TimePoint began = loop_.now();
       const auto written =
           co_await node.objects().put(std::move(request), body, node.clock().after(1min));
       if (!written) {
         ++failures;
-        fmt::print("{} PUT of {} bytes, after {} ms: {}\n", bucket->name, bytes,
+        fmt::print("PUT {}/{} of {} bytes, after {} ms: {}\n", bucket->name, key, bytes,
                    ms_of(loop_.now() - began), to_string(written.error()));
       }
       co_await loop_.sleep(100ms);
@@ -355,8 +356,11 @@ int main() {
                       Sites(3, 3, true).copies_that_are_cut_off_leave_nothing();
   bool flaps = true;
   for (uint64_t seed = 1; seed <= kFlappingSeeds; ++seed)
-    for (const bool holds_leases : {false, true})
-      flaps = Sites(3, 3, true, seed).a_flapping_site_fails_no_put(holds_leases) && flaps;
+    for (const bool holds_leases : {false, true}) {
+      if (Sites(3, 3, true, seed).a_flapping_site_fails_no_put(holds_leases)) continue;
+      fmt::print("the flapping site fails with seed {}, leases {}\n", seed, holds_leases);
+      flaps = false;
+    }
   const bool reads =
       Sites(3, 3, true).reads_stay_at_home() && Sites(5, 3, true).reads_stay_at_home();
   const bool leases = Sites(3, 2, false).writers_get_rid_of_an_unused_lease() &&

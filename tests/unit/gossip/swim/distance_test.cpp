@@ -34,3 +34,18 @@ TEST_CASE(
     for (const auto& [member, ms] : view.meta.distances) EXPECT((ms >= 40 && ms <= 100));
   }
 }
+
+TEST_CASE("an answer that has waited out an outage does not count as a round trip") {
+  const SwimConfig config;
+  LocalHealth health(8);
+  SimRng rng(1);
+  SwimMembers members(config, health, rng, {});
+  SwimMembers::Member far;
+  members.measured(far, 100ms);
+  health.worsen(1);
+  members.measured(far, 1900ms);
+  EXPECT(far.rtt == 100ms);
+  health.improve();
+  members.measured(far, 900ms);
+  EXPECT(far.rtt == 200ms);
+}
