@@ -85,14 +85,16 @@ bool LinkLog::removal_reaches(size_t from, size_t to) const {
   return from == to || (knobs_.removals && reaches(from, to) && (aged_ || !is_backup(to)));
 }
 
-// A grave goes after its time, once the links that were on have been told. From then on a site that
-// still has the version may bring it again.
-bool LinkLog::removal_is_certain(const LinkDeed& removal, size_t site) const {
-  if (!removal.acknowledged || !removal_reaches(removal.site, site)) return false;
-  if (!knobs_.short_graves && !ageing_) return true;
+bool LinkLog::can_return(const LinkDeed& removal, size_t site) const {
   for (size_t other = 0; other < knobs_.sites; ++other)
-    if (reaches(other, site) && !removal_reaches(removal.site, other)) return false;
-  return !knobs_.short_graves || removal.called_ns > linked_ns_;
+    if (reaches(other, site) && !removal_reaches(removal.site, other))
+      return knobs_.short_graves || ageing_;
+  return false;
+}
+
+bool LinkLog::removal_is_certain(const LinkDeed& removal, size_t site) const {
+  return removal.acknowledged && removal_reaches(removal.site, site) && !can_return(removal, site) &&
+         (!knobs_.short_graves || removal.called_ns > linked_ns_);
 }
 
 // Also on its way: a site in between passes on only what it has.
@@ -130,7 +132,7 @@ bool LinkLog::Story::has_had_wanted_tag() const {
 bool LinkLog::mirrors(size_t a, size_t b) const {
   return std::all_of(deeds_.begin(), deeds_.end(), [&](const LinkDeed& deed) {
     if (deed.kind != Kind::kRemove) return reaches(deed.site, a) == reaches(deed.site, b);
-    return removal_reaches(deed.site, a) && removal_reaches(deed.site, b) &&
+    return removal_reaches(deed.site, a) && removal_reaches(deed.site, b) && !can_return(deed, a) &&
            (!knobs_.short_graves || deed.called_ns > linked_ns_);
   });
 }
@@ -240,7 +242,8 @@ std::string LinkLog::has_arrived(const Story& story, size_t from, size_t to) con
   const bool removed_beyond = any_deed(story.deeds, [&](const LinkDeed& deed) {
     if (deed.kind != Kind::kRemove || !reaches(deed.site, to)) return false;
     const bool forgotten = knobs_.short_graves && deed.called_ns <= linked_ns_;
-    return (removal_reaches(deed.site, to) && !removal_reaches(deed.site, from)) || forgotten;
+    const bool may_stay = !removal_reaches(deed.site, from) || can_return(deed, from);
+    return (removal_reaches(deed.site, to) && may_stay) || forgotten;
   });
   if (!target) return removed_beyond ? "" : fmt::format("is missing, and stands at site {}", from);
   const auto differ = [from](const std::string& there, const std::string& here) {
