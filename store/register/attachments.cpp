@@ -10,11 +10,10 @@ Task<Result<std::string>> look_for_attachment(ReplicaCalls& calls, ReplicasRef a
                                               PartitionId partition, VersionId owner,
                                               std::string suffix, TimePoint deadline,
                                               std::vector<NodeId>& without) {
-  Request request;
-  request.verb = Verb::kReadAttachment;
+  ReadAttachmentRequest request;
   request.epoch = at->epoch;
   request.key.partition = partition;
-  request.attachments.push_back({owner, std::move(suffix), {}});
+  request.name = {owner, std::move(suffix)};
   Error error{ErrorCode::kUnavailable, "no replica that answered has the attachment", {}};
   for (const NodeId& node : calls.nearest(*at)) {
     Reply reply =
@@ -43,12 +42,11 @@ Task<Result<std::string>> read_attachment(ReplicaCalls& calls, PartitionId parti
 Task<Status> put_attachments(ReplicaCalls& calls, PartitionId partition,
                              std::vector<Attachment> rows, Fence fence, TimePoint deadline) {
   CO_TRY(ReplicasRef at, calls.replicas(partition));
-  Request request;
-  request.verb = Verb::kPutAttachments;
+  PutAttachmentsRequest request;
   request.key.partition = partition;
   request.attachments = std::move(rows);
   request.fence = fence;
-  co_return co_await calls.on_quorum_patiently(at, std::move(request), deadline);
+  co_return co_await calls.on_quorum_patiently(at, request, deadline);
 }
 
 }  // namespace covey

@@ -10,7 +10,16 @@ constexpr Duration kProbeEvery = std::chrono::milliseconds(500);
 constexpr Duration kBackOffMin = std::chrono::milliseconds(3);
 // A takeover and a write take three or four round trips.
 constexpr int kBackOffRoundTripsMax = 6;
+
+Task<Reply> answer_copy(Replica& replica, std::unique_ptr<Request> request) {
+  co_return co_await replica.answer(*request);
+}
+
 }  // namespace
+
+void ReplicaCalls::ask_self(Replies& replies, const Request& request) {
+  replies.ask(scope_, self_, answer_copy(replica_, copy_request(request)));
+}
 
 Task<Reply> ReplicaCalls::call(NodeId to, std::string head, TimePoint deadline, SentUnder under) {
   PeerMessage message;
@@ -27,8 +36,8 @@ Task<Reply> ReplicaCalls::call(NodeId to, std::string head, TimePoint deadline, 
   co_return std::move(*reply);
 }
 
-Task<Reply> ReplicaCalls::ask(NodeId node, Request request, TimePoint deadline) {
-  if (node == self_) co_return co_await replica_.answer(std::move(request));
+Task<Reply> ReplicaCalls::ask(NodeId node, const Request& request, TimePoint deadline) {
+  if (node == self_) co_return co_await replica_.answer(request);
   co_return co_await call(node, encode_request(request), deadline);
 }
 
@@ -39,14 +48,14 @@ void ReplicaCalls::ask_others(Replies& replies, const Replicas& at, const Reques
   for (const NodeId& node : at.others) ask(replies, node, head, deadline, under);
 }
 
-Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint deadline,
+Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request& request, TimePoint deadline,
                                      Replies replies) {
   request.epoch = at->epoch;
   ask_others(replies, *at, request, deadline);
-  if (at->self_in && request.verb == Verb::kPrepare) {
+  if (at->self_in && request.verb() == Verb::kPrepare) {
     ask_self(replies, replica_.decide(request));
   } else if (at->self_in) {
-    ask_self(replies, std::move(request));
+    ask_self(replies, request);
   }
   Error error = no_quorum();
   while (true) {
@@ -65,7 +74,7 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request request, TimePoint 
   }
 }
 
-Task<Status> ReplicaCalls::on_quorum_patiently(ReplicasRef at, Request request, TimePoint deadline,
+Task<Status> ReplicaCalls::on_quorum_patiently(ReplicasRef at, Request& request, TimePoint deadline,
                                                Replies replies) {
   while (true) {
     const TimePoint until = extended(deadline);
@@ -112,7 +121,7 @@ void ReplicaCalls::suspect(const NodeId& node) {
 }
 
 Task<void> ReplicaCalls::probe(NodeId node) {
-  const std::string ping = encode_request(Request{});
+  const std::string ping = encode_request(PingRequest());
   while (true) {
     bool go_on = co_await scope_.sleep(runtime_.clock, kProbeEvery);
     if (!go_on) break;

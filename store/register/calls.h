@@ -58,7 +58,7 @@ class ReplicaCalls : public Deadlines {
   // A call that failed is an answer, too: Answer::kError.
   Task<Reply> call(NodeId to, std::string head, TimePoint deadline, SentUnder under = {});
   // The same; this node answers without a message.
-  Task<Reply> ask(NodeId node, Request request, TimePoint deadline);
+  Task<Reply> ask(NodeId node, const Request& request, TimePoint deadline);
   void ask(Replies& replies, const NodeId& to, std::string head, TimePoint deadline,
            SentUnder under = {}) {
     replies.ask(scope_, to, call(to, std::move(head), deadline, under));
@@ -70,20 +70,19 @@ class ReplicaCalls : public Deadlines {
     replies.ask(scope_, self_, replica_.finish(std::move(own)));
   }
   // Asked as by another node: what it promises ends what this node holds.
-  void ask_self(Replies& replies, Request request) {
-    replies.ask(scope_, self_, replica_.answer(std::move(request)));
-  }
+  void ask_self(Replies& replies, const Request& request);
   // Waits for one more answer. False at the deadline, or when all have answered.
   Task<bool> more(const Replies& replies, TimePoint deadline) {
     return replies.more(runtime_.clock, deadline);
   }
   // Asks every replica until a quorum said yes. The others may still answer in `replies`. Errors:
   // kStale, kNoSpace, kUnavailable.
-  Task<Status> on_quorum(ReplicasRef at, Request request, TimePoint deadline, Replies replies = {});
+  Task<Status> on_quorum(ReplicasRef at, Request& request, TimePoint deadline,
+                         Replies replies = {});
 
   // The same for an operation that is only this. It asks again while slow disks put the deadline
   // off.
-  Task<Status> on_quorum_patiently(ReplicasRef at, Request request, TimePoint deadline,
+  Task<Status> on_quorum_patiently(ReplicasRef at, Request& request, TimePoint deadline,
                                    Replies replies = {});
 
   // ---- who answers

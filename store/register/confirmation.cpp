@@ -53,11 +53,10 @@ std::string KeyRanges::next(const std::string& key, const std::string& end) cons
   return after == ranges_.end() ? end : std::min(end, after->first);
 }
 
-Result<Request> confirmation_of(Kv& kv, PartitionId partition, std::string begin,
-                                const std::string& end) {
+Result<ConfirmRequest> confirmation_of(Kv& kv, PartitionId partition, std::string begin,
+                                       const std::string& end) {
   TRY(const Reply own, ranks_of(kv, begin, end, kConfirmRows));
-  Request question;
-  question.verb = Verb::kConfirm;
+  ConfirmRequest question;
   question.key.partition = partition;
   question.key.key = std::move(begin);
   question.end = own.cut ? own.visits.back().key + '\0' : end;
@@ -65,7 +64,7 @@ Result<Request> confirmation_of(Kv& kv, PartitionId partition, std::string begin
   return question;
 }
 
-Reply answer_confirmation(Kv& kv, Acceptor& acceptor, const Request& question) {
+Reply answer_confirmation(Kv& kv, Acceptor& acceptor, const ConfirmRequest& question) {
   if (auto refused = acceptor.fenced(question.key.partition, question.fence))
     if (!SEEDED_BUG("lease-fence-unconfirmed")) return std::move(refused->reply);
   auto ranks = ranks_of(kv, question.key.key, question.end, 2 * kConfirmRows);

@@ -29,10 +29,10 @@ class KeyRanges {
 };
 
 // A lease holder's kConfirm for the first rows of [begin, end). Errors: kCorrupt, kIo.
-Result<Request> confirmation_of(Kv& kv, PartitionId partition, std::string begin,
-                                const std::string& end);
+Result<ConfirmRequest> confirmation_of(Kv& kv, PartitionId partition, std::string begin,
+                                       const std::string& end);
 // A grantor's answer. It lists ranks only if its digest differs.
-Reply answer_confirmation(Kv& kv, Acceptor& acceptor, const Request& question);
+Reply answer_confirmation(Kv& kv, Acceptor& acceptor, const ConfirmRequest& question);
 // The keys of an answer for which this replica has neither that row nor a later one.
 std::vector<std::string> keys_behind(Acceptor& acceptor, PartitionId partition,
                                      const Reply& answer);

@@ -20,12 +20,11 @@ std::optional<NodeId> FarProposals::partner_of(const NodeId& holder, const Repli
 
 Task<std::optional<NearAnswer>> FarProposals::learn(NodeId partner, RegisterKey key,
                                                     Ballot ballot) {
-  Request request;
-  request.verb = Verb::kLearn;
+  LearnRequest request;
   request.epoch = ballot.epoch;
   request.key = std::move(key);
   request.ballot = ballot;
-  const std::optional<Reply> reply = co_await near_.ask(partner, std::move(request));
+  const std::optional<Reply> reply = co_await near_.ask(partner, request);
   if (!reply) co_return std::nullopt;
   co_return NearAnswer{partner, ballot, summary_of(*reply)};
 }
@@ -38,13 +37,12 @@ bool FarProposals::names_only_these(const Proposal& proposal, PartitionId partit
   return at && (*at)->epoch == proposal.epoch && (*at)->covers(named, {proposal.holder});
 }
 
-Task<void> FarProposals::stored(NodeId from, Request notice) {
+Task<void> FarProposals::stored(NodeId from, StoredRequest notice) {
   const auto found = open_.find(notice.number);
   if (found == open_.end()) co_return;
   Proposal proposal = found->second;
-  if (from != proposal.holder || notice.above.ballot.epoch != proposal.epoch) co_return;
-  Request read;
-  read.verb = Verb::kRead;
+  if (from != proposal.holder || notice.rank.ballot.epoch != proposal.epoch) co_return;
+  ReadRequest read;
   read.epoch = proposal.epoch;
   read.key = std::move(notice.key);
   // A reader may have brought the row after the bucket had changed. That does not count.
@@ -52,13 +50,13 @@ Task<void> FarProposals::stored(NodeId from, Request notice) {
   for (int looks = 1; !SEEDED_BUG("register-answer-without-partner"); ++looks) {
     const std::optional<Reply> here = co_await near_.ask(proposal.partner, read);
     if (here && !names_only_these(proposal, read.key.partition, here->named)) co_return;
-    if (here && here->entry.rank == notice.above) break;
+    if (here && here->entry.rank == notice.rank) break;
     if (!here || looks == kPartnerLooksMax) co_return;
     co_await calls_.pause(kPartnerLookPause);
   }
   Reply chosen;
-  chosen.floor = notice.above;
-  chosen.text = std::move(notice.body);
+  chosen.floor = notice.rank;
+  chosen.text = std::move(notice.reply);
   proposal.replies.expect(from);
   proposal.replies.heard(from, std::move(chosen));
 }

@@ -28,7 +28,7 @@ class FarProposals {
   void begin(uint64_t number, Proposal proposal) { open_.emplace(number, std::move(proposal)); }
   void end(uint64_t number) { open_.erase(number); }
   // Takes a kStored. REQUIRES: it names this node's boot epoch.
-  Task<void> stored(NodeId from, Request notice);
+  Task<void> stored(NodeId from, StoredRequest notice);
 
  private:
   bool names_only_these(const Proposal& proposal, PartitionId partition, NodeMask named) const;

@@ -18,8 +18,7 @@ constexpr Duration kTellFor = std::chrono::hours(1);
 }  // namespace
 
 Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadline) {
-  Request request;
-  request.verb = Verb::kFence;
+  FenceRequest request;
   request.key.partition = partition;
   request.fence = fence;
   ReplicasRef at;
@@ -49,7 +48,7 @@ Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadlin
   co_return raised;
 }
 
-Task<void> Fences::tell_rest(Replies replies, ReplicasRef at, Request request) {
+Task<void> Fences::tell_rest(Replies replies, ReplicasRef at, FenceRequest request) {
   const TimePoint end = calls_.clock().after(kTellFor);
   for (uint32_t tries = 0;; ++tries) {
     co_await replies.rest();

@@ -20,7 +20,7 @@ class Fences {
   size_t owed() const { return owed_; }
 
  private:
-  Task<void> tell_rest(Replies replies, ReplicasRef at, Request request);
+  Task<void> tell_rest(Replies replies, ReplicasRef at, FenceRequest request);
 
   ReplicaCalls& calls_;
   Scope& scope_;

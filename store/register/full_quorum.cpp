@@ -17,13 +17,10 @@ TimePoint end_of_step(ReplicaCalls& calls, Duration step, TimePoint deadline) {
   return calls.within(step, now + (deadline - now) / 4);
 }
 
-Request about_leases(Verb verb, const Replicas& at, PartitionId partition, NodeMask holders) {
-  Request request;
-  request.verb = verb;
-  request.epoch = at.epoch;
-  request.key.partition = partition;
-  request.holders = holders;
-  return request;
+std::string encode_revoke(const Replicas& at, PartitionId partition, NodeMask holders) {
+  RevokeRequest request;
+  request.epoch = at.epoch, request.key.partition = partition, request.holders = holders;
+  return encode_request(request);
 }
 
 }  // namespace
@@ -45,7 +42,9 @@ Task<bool> await_lease_holders(ReplicaCalls& calls, ReplicasRef at, PartitionId 
 
   // A node that confirms the key again asks a replica of the majority, which has the row by now.
   Replies cleared;
-  const std::string forget = encode_request(about_leases(Verb::kForget, *at, partition, 0));
+  ForgetRequest request;
+  request.epoch = at->epoch, request.key.partition = partition;
+  const std::string forget = encode_request(request);
   for (const NodeId& node : at->all)
     if ((awaited & at->mask_of(node)) != 0) calls.ask(cleared, node, forget, deadline);
   const TimePoint silent = end_of_step(calls, kFailOverAfter, deadline);
@@ -53,7 +52,7 @@ Task<bool> await_lease_holders(ReplicaCalls& calls, ReplicasRef at, PartitionId 
   awaited = without(awaited, cleared.who(said_yes));
   if (awaited == 0) co_return true;
 
-  const std::string revoke = encode_request(about_leases(Verb::kRevoke, *at, partition, awaited));
+  const std::string revoke = encode_revoke(*at, partition, awaited);
   for (const NodeId& node : majority.nodes) calls.ask(cleared, node, revoke, deadline);
   while (true) {
     std::vector<NodeId> yes = cleared.who(said_yes);
@@ -69,8 +68,7 @@ Task<bool> await_lease_holders(ReplicaCalls& calls, ReplicasRef at, PartitionId 
 Task<Status> outlast_leases(ReplicaCalls& calls, PartitionId partition, TimePoint deadline) {
   CO_TRY(const ReplicasRef at, calls.replicas(partition));
   if (at->sets.next.empty()) co_return fail(ErrorCode::kUnavailable, "the layout has changed");
-  const std::string revoke =
-      encode_request(about_leases(Verb::kRevoke, *at, partition, at->mask_of(at->all)));
+  const std::string revoke = encode_revoke(*at, partition, at->mask_of(at->all));
   Replies replies;
   for (const NodeId& node : at->all) calls.ask(replies, node, revoke, deadline);
   while (!at->sets.quorum(replies.who(said_yes))) {

@@ -48,7 +48,7 @@ NodeMask LeaseGrants::holders(PartitionId partition) {
   return mask;
 }
 
-bool LeaseGrants::may_grant(const NodeId& to, const Request& request) {
+bool LeaseGrants::may_grant(const NodeId& to, const LeaseRequest& request) {
   return std::ranges::all_of(request.partitions, [&](PartitionId partition) {
     const auto at = placement_.of(partition);
     return at && (*at)->epoch == request.epoch && (*at)->sets.next.empty() && (*at)->self_in &&
@@ -56,7 +56,7 @@ bool LeaseGrants::may_grant(const NodeId& to, const Request& request) {
   });
 }
 
-Task<Reply> LeaseGrants::grant(NodeId to, Request request) {
+Task<Reply> LeaseGrants::grant(NodeId to, LeaseRequest request) {
   if (!noted_ && !request.partitions.empty() && may_grant(to, request)) {
     noting_ = true;
     WriteBatch batch;

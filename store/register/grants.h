@@ -27,7 +27,7 @@ class LeaseGrants {
     return grants_.empty() && !forgot_ ? NodeMask{0} : holders(partition);
   }
   // Answers kLease.
-  Task<Reply> grant(NodeId to, Request request);
+  Task<Reply> grant(NodeId to, LeaseRequest request);
   // Answers kRevoke, once the grants to these nodes have run out.
   Task<Reply> revoke(ReplicasRef at, PartitionId partition, NodeMask nodes);
 
@@ -38,7 +38,7 @@ class LeaseGrants {
     TimePoint until, barred_until;          // by Clock::since_boot()
   };
   NodeMask holders(PartitionId partition);
-  bool may_grant(const NodeId& to, const Request& request);
+  bool may_grant(const NodeId& to, const LeaseRequest& request);
   Task<void> outlast_last_process();
 
   Clock& clock_;

@@ -105,7 +105,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
     if (mutation.block && !writer_.may_guard(key.partition)) co_return block_late();
     const std::optional<Rank> rank = holdings_.next_rank(key.partition, ballot);
     if (!rank) continue;
-    Request accept = accept_of(*table, key, write, mutation, state.entry, *rank);
+    AcceptRequest accept = accept_of(*table, key, write, mutation, state.entry, *rank);
     accept.guard = {state.unconfirmed, mutation.block};
     Lost lost{mutation.operation, *rank, {}, false, mutation.fence};
     // A change row needs no barrier: one that stands without its head is checked before it is told.
@@ -140,8 +140,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
 // Nothing may suspend between a write's rank and this replica's Accept, so its rows are loaded now.
 Task<Status> Holder::load_write(const RegisterKey& key, const RegisterTable::Write& write,
                                 const Mutation& mutation, TimePoint deadline) {
-  Request accept;
-  accept.verb = Verb::kAccept;
+  AcceptRequest accept;
   accept.key = key, accept.fence = mutation.fence;
   accept.entry.tombstone = write.tombstone, accept.entry.row = write.row;
   for (const RegisterTable::Write::Companion& row : write.companions) {
@@ -255,16 +254,16 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
 
 // The write as it is sent under its rank. The holder alone decides whether it gets a change row:
 // what a gateway knows of the bucket may be old.
-Request Holder::accept_of(const RegisterTable& table, const RegisterKey& key,
-                          RegisterTable::Write& write, const Mutation& mutation,
-                          const Entry& before, const Rank& rank) const {
+AcceptRequest Holder::accept_of(const RegisterTable& table, const RegisterKey& key,
+                                RegisterTable::Write& write, const Mutation& mutation,
+                                const Entry& before, const Rank& rank) const {
   if (key.table == TableId::kEventStreams) {
     begin_cursors(write.row, rank);
   } else if (holdings_.streams.records(key)) {
     auto change = table.change_of(key.key, mutation, write, rank, calls_.clock().wall_now());
     if (change) write.companions.push_back(std::move(*change));
   }
-  Request accept;
+  AcceptRequest accept;
   accept.key = key;
   accept.entry = entry_of(table, write, mutation, before);
   accept.entry.rank = rank;

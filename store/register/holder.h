@@ -79,8 +79,9 @@ class Holder {
                                                                 Ballot ballot,
                                                                 std::vector<CompanionRange> ranges,
                                                                 TimePoint deadline);
-  Request accept_of(const RegisterTable& table, const RegisterKey& key, RegisterTable::Write& write,
-                    const Mutation& mutation, const Entry& before, const Rank& rank) const;
+  AcceptRequest accept_of(const RegisterTable& table, const RegisterKey& key,
+                          RegisterTable::Write& write, const Mutation& mutation,
+                          const Entry& before, const Rank& rank) const;
   Companions companions_of(RegisterTable::Write& write) const;
 
   // ---- look_up.cpp: what became of a write whose answers were lost

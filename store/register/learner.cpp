@@ -101,10 +101,9 @@ bool may_be_collected(const std::vector<Replies::Answer>& answers, std::string_v
   });
 }
 
-Request positions_request(const StreamName& stream, const Ballot& ballot, const Rank& after,
-                          size_t limit) {
-  Request request;
-  request.verb = Verb::kLearnPositions;
+LearnPositionsRequest positions_request(const StreamName& stream, const Ballot& ballot,
+                                        const Rank& after, size_t limit) {
+  LearnPositionsRequest request;
   request.epoch = ballot.epoch;
   request.key = stream.key();
   request.above = after;
@@ -123,8 +122,7 @@ Task<Result<KeyState>> Learner::learn(RegisterKey key, Ballot ballot, TimePoint 
 
 Task<Result<KeyState>> Learner::learn_above(RegisterKey key, Ballot ballot, Rank above,
                                             TimePoint deadline) {
-  Request request;
-  request.verb = Verb::kLearn;
+  LearnRequest request;
   request.epoch = ballot.epoch;
   request.key = std::move(key);
   request.ballot = ballot;
@@ -162,8 +160,8 @@ Task<Result<KeyState>> Learner::learn_above(RegisterKey key, Ballot ballot, Rank
 // lost.
 Task<std::optional<KeyState>> Learner::learn_here(RegisterKey key, Ballot ballot,
                                                   std::optional<NearAnswer> near) {
-  Request request;
-  request.verb = Verb::kLearn, request.key = std::move(key), request.ballot = ballot;
+  LearnRequest request;
+  request.key = std::move(key), request.ballot = ballot;
   const bool loaded = co_await replica_.load(request, calls_.clock().after(kFailOverAfter));
   const auto at = calls_.replicas(request.key.partition);
   if (!loaded || !at || (*at)->epoch != ballot.epoch) co_return std::nullopt;
@@ -184,7 +182,7 @@ Task<std::optional<KeyState>> Learner::learn_here(RegisterKey key, Ballot ballot
   co_return state;
 }
 
-Task<Result<KeyState>> Learner::judge(Request request, ReplicasRef at, Replies replies,
+Task<Result<KeyState>> Learner::judge(LearnRequest request, ReplicasRef at, Replies replies,
                                       TimePoint deadline) {
   int asked_again = 0;
   while (true) {
@@ -228,8 +226,8 @@ Task<bool> Learner::again(const Request& request, NodeId node, Replies replies,
 
 // ---- rows of a range
 
-Task<Result<std::vector<Replies::Answer>>> Learner::ask_rows(ReplicasRef at, Request request,
-                                                             TimePoint deadline) {
+Task<Result<std::vector<Replies::Answer>>> Learner::ask_rows(ReplicasRef at, const Request& request,
+                                                             Ballot ballot, TimePoint deadline) {
   CO_TRY_STATUS(co_await calls_.load_as_holder(request, deadline));
   if (calls_.epoch() != at->epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
   deadline = calls_.extended(deadline);
@@ -241,7 +239,7 @@ Task<Result<std::vector<Replies::Answer>>> Learner::ask_rows(ReplicasRef at, Req
     bool arrived = false;
     if (!heard.nacked) arrived = co_await calls_.more(replies, deadline);
     if (arrived) continue;
-    if (heard.nacked) holdings_.drop(request.key.partition, request.ballot);
+    if (heard.nacked) holdings_.drop(request.key.partition, ballot);
     co_return tl::unexpected<Error>(no_quorum());
   }
   // What comes later is not looked at.
@@ -255,8 +253,7 @@ Task<Result<Learner::Rows>> Learner::learn_rows(PartitionId partition, Ballot ba
                                                 CompanionRange range, TimePoint deadline) {
   CO_TRY(ReplicasRef at, calls_.replicas(partition));
   if (at->epoch != ballot.epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
-  Request request;
-  request.verb = Verb::kLearnRows;
+  LearnRowsRequest request;
   request.epoch = at->epoch;
   request.key = {range.table, partition, range.begin};
   request.end = range.end;
@@ -266,7 +263,7 @@ Task<Result<Learner::Rows>> Learner::learn_rows(PartitionId partition, Ballot ba
   std::set<std::pair<std::string, Rank>> asked_again;
   int floors_met = 0;
   while (true) {
-    CO_TRY(std::vector<Replies::Answer> answers, co_await ask_rows(at, request, deadline));
+    CO_TRY(std::vector<Replies::Answer> answers, co_await ask_rows(at, request, ballot, deadline));
     std::string end;  // what lies behind it was not looked at everywhere
     bool cut = false;
     std::map<std::string_view, Stand> rows;
@@ -300,8 +297,8 @@ Task<Result<Learner::Changes>> Learner::learn_changes(StreamName stream, Ballot 
                                                       size_t limit, TimePoint deadline) {
   CO_TRY(ReplicasRef at, calls_.replicas(stream.partition));
   if (at->epoch != ballot.epoch) co_return fail(ErrorCode::kStale, "the layout has changed");
-  const Request request = positions_request(stream, ballot, after, limit);
-  CO_TRY(std::vector<Replies::Answer> answers, co_await ask_rows(at, request, deadline));
+  const LearnPositionsRequest request = positions_request(stream, ballot, after, limit);
+  CO_TRY(std::vector<Replies::Answer> answers, co_await ask_rows(at, request, ballot, deadline));
   Changes learnt;
   learnt.reach = {ballot, 0};
   std::map<Rank, std::string_view> positions;
@@ -334,9 +331,9 @@ Task<Result<std::optional<Companion>>> Learner::change_of(const RegisterTable& t
       SEEDED_BUG("feed-companion-alone"))
     co_return change;
   CO_TRY(const ReplicasRef at, calls_.replicas(key.partition));
-  Request request = positions_request(stream_of(key.partition, key.key), ballot, below(rank), 1);
-  Reply reply =
-      co_await calls_.ask(from, std::move(request), calls_.within(*at, kChangeStep, deadline));
+  LearnPositionsRequest request =
+      positions_request(stream_of(key.partition, key.key), ballot, below(rank), 1);
+  Reply reply = co_await calls_.ask(from, request, calls_.within(*at, kChangeStep, deadline));
   if (!said_yes(reply)) co_return tl::unexpected<Error>(no_quorum());
   for (Companion& one : reply.companions) {
     one.name.key.erase(0, kSortableRankBytes);

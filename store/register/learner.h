@@ -55,13 +55,13 @@ class Learner {
                                                    TimePoint deadline);
 
  private:
-  Task<Result<KeyState>> judge(Request request, ReplicasRef at, Replies replies,
+  Task<Result<KeyState>> judge(LearnRequest request, ReplicasRef at, Replies replies,
                                TimePoint deadline);
   // Asks the replica again, and takes that for its answer. True: the key is missing there now.
   Task<bool> again(const Request& request, NodeId node, Replies replies, TimePoint deadline);
   // The answers of a quorum.
-  Task<Result<std::vector<Replies::Answer>>> ask_rows(ReplicasRef at, Request request,
-                                                      TimePoint deadline);
+  Task<Result<std::vector<Replies::Answer>>> ask_rows(ReplicasRef at, const Request& request,
+                                                      Ballot ballot, TimePoint deadline);
 
   ReplicaCalls& calls_;
   Replica& replica_;

@@ -114,8 +114,7 @@ void ReadLeases::ask_grantors() {
   ++requests_;
   for (auto& [node, partitions] : lists) {
     if (!partitions.empty()) grantors_.insert(node);
-    Request request;
-    request.verb = Verb::kLease;
+    LeaseRequest request;
     request.epoch = calls_.epoch();
     request.from_boot = boot_, request.number = requests_;
     request.partitions = std::move(partitions);
@@ -123,7 +122,7 @@ void ReadLeases::ask_grantors() {
   }
 }
 
-Task<void> ReadLeases::renew(NodeId grantor, Request request) {
+Task<void> ReadLeases::renew(NodeId grantor, LeaseRequest request) {
   Clock& clock = calls_.clock();
   TimePoint until = clock.since_boot() + kHeldFor;
   ++renewals_under_way_;
@@ -279,7 +278,7 @@ Reply ReadLeases::read(const RegisterKey& key, Want want_row, const Fence& fence
 }
 
 // The lease is needed when the walk begins. Rows only get newer after that.
-Task<Reply> ReadLeases::range(Request query) {
+Task<Reply> ReadLeases::range(RangeRequest query) {
   const PartitionId partition = query.key.partition;
   Lease* const lease = lease_for_read(partition);
   if (!lease) co_return not_leased();
@@ -289,8 +288,7 @@ Task<Reply> ReadLeases::range(Request query) {
               kPagesForListing};
   const std::string confirmed_until = reach(*lease, begin, query.fence);
   if (confirmed_until > begin) {
-    query.verb = Verb::kRange;
-    Reply walk = co_await replica_.answer(std::move(query));
+    Reply walk = co_await replica_.answer(query);
     if (confirmed_until >= (walk.cut ? base + walk.last + '\0' : rest.end)) co_return walk;
   }
   if (const auto still = leases_.find(partition); still != leases_.end())

@@ -36,7 +36,7 @@ class ReadLeases {
   Reply read(const RegisterKey& key, Want want, const Fence& fence);
   // Before read(); as Replica::load.
   Task<bool> load(const Request& read, TimePoint deadline) { return replica_.load(read, deadline); }
-  Task<Reply> range(Request query);
+  Task<Reply> range(RangeRequest query);
   // Answers kForget.
   void forget(PartitionId partition);
   // Another node writes in the partition, and has to wait for the lease holders.
@@ -74,7 +74,7 @@ class ReadLeases {
 
   Task<void> renew_all();
   void ask_grantors();
-  Task<void> renew(NodeId grantor, Request request);
+  Task<void> renew(NodeId grantor, LeaseRequest request);
 
   void want(PartitionId partition, Lease& lease, std::string begin, Wanted wanted);
   void start_confirming(PartitionId partition);

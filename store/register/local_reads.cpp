@@ -27,7 +27,7 @@ bool LocalReads::has_healthy_quorum(const Replicas& at) const {
 
 Task<bool> LocalReads::hears_quorum(ReplicasRef at, TimePoint deadline) {
   const TimePoint until = calls_.within(kFailOverAfter, deadline);
-  const std::string ping = encode_request(Request{});
+  const std::string ping = encode_request(PingRequest());
   Replies replies;
   for (const NodeId& node : at->all) calls_.ask(replies, node, ping, until);
   for (bool more = true; more;) {
@@ -60,15 +60,14 @@ Task<Result<ReadResult>> LocalReads::read(ReadMode mode, RegisterKey key, bool w
   if (const std::optional<NodeId> holder = lease_holder(key.partition)) {
     const Want want = with_inline ? Want::kRowInline : Want::kRow;
     std::optional<Reply> reply;
-    Request request;
-    request.verb = Verb::kReadLeased;
+    ReadLeasedRequest request;
     request.epoch = calls_.epoch();
     request.key = key, request.want = want, request.fence = fence;
     if (*holder == calls_.self()) {
       const bool loaded = co_await leases_.load(request, calls_.within(kColdLeasedRead));
       if (loaded) reply = leases_.read(key, want, fence);
     } else {
-      reply = co_await near_.ask(*holder, std::move(request));
+      reply = co_await near_.ask(*holder, request);
     }
     if (reply && said_yes(*reply)) {
       ++counts_.leased;
@@ -88,16 +87,16 @@ Task<Result<ReadResult>> LocalReads::read(ReadMode mode, RegisterKey key, bool w
 Task<Result<RangePage>> LocalReads::range(RangeQuery query, TimePoint deadline) {
   const std::optional<NodeId> holder = lease_holder(query.partition);
   if (holder && query.limit > 0) {
-    Request request = RangeReader::request_of(query);
-    request.verb = Verb::kRangeLeased;
+    RangeRequest request = RangeReader::request_of(query);
     request.epoch = calls_.epoch();
     request.range_want = RangeWant::kRows;
     Reply walk;
-    if (*holder == calls_.self())
+    if (*holder == calls_.self()) {
       walk = co_await leases_.range(std::move(request));
-    else
-      walk =
-          co_await calls_.ask(*holder, std::move(request), calls_.within(kFailOverAfter, deadline));
+    } else {
+      const auto leased = convert_request<RangeLeasedRequest>(request);
+      walk = co_await calls_.ask(*holder, leased, calls_.within(kFailOverAfter, deadline));
+    }
     if (said_yes(walk)) {
       const TimePoint until = calls_.within(kQuorumPatience, deadline);
       auto page = co_await ranges_.settle_doubts(query, std::move(walk), until);

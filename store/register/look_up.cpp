@@ -126,8 +126,8 @@ Task<Result<std::string>> Holder::find(RegisterKey key, Mutation mutation, Rank 
                       "the write may or may not have happened: read the key to see");
   if (!can_find(key, mutation)) co_return unknown;
   std::string store_key = register_store_key(key);
-  Request prepare;
-  prepare.verb = Verb::kPrepare, prepare.key.partition = key.partition;
+  PrepareRequest prepare;
+  prepare.key.partition = key.partition;
   const bool loaded = co_await replica_.load(prepare, calls_.extended(deadline));
   if (!loaded) co_return unknown;
   bool turn = co_await take_turn(store_key, deadline);

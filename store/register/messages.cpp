@@ -79,138 +79,236 @@ bool read_companions(Reader& r, Companions& rows) {
   return true;
 }
 
-void write_range(Writer& w, const Request& q) {
-  w.bytes(q.end), w.bytes(q.stop), w.varint(q.limit), w.bytes(q.delimiter);
-  w.varint(q.delimiter_from), w.u8(static_cast<uint8_t>(q.range_want));
-  w.u8(q.with_hidden ? 1 : 0);
-}
-
-bool read_range(Reader& r, Request& q) {
-  q.end = std::string(r.bytes());
-  q.stop = std::string(r.bytes());
-  q.limit = r.varint();
-  q.delimiter = std::string(r.bytes());
-  uint64_t from = r.varint();
-  uint8_t want = r.u8();
-  q.with_hidden = r.u8() != 0;
-  q.delimiter_from = static_cast<uint32_t>(from);
-  q.range_want = static_cast<RangeWant>(want);
-  return from <= UINT32_MAX && want <= static_cast<uint8_t>(RangeWant::kRows);
-}
-
-bool read_notices(Reader& r, std::vector<CommitNotice>& notices) {
-  uint64_t count = r.varint();
-  if (count > kCommitNoticesMax) return false;
-  for (uint64_t i = 0; i < count && r.ok(); ++i) {
-    CommitNotice notice;
-    notice.key = read_key(r);
-    notice.rank = read_rank(r);
-    notices.push_back(std::move(notice));
-  }
-  return true;
-}
-
-bool read_operation(Reader& r, Request& q) {
-  auto operation = OperationId::from_bytes(r.raw(OperationId::kSize));
-  if (!operation) return false;
-  q.operation = *operation;
-  q.body = std::string(r.bytes());
-  q.budget_ms = r.u32();
-  return read_attachments(r, q.attachments) && read_fence(r, q.fence);
-}
-
-bool read_proposal(Reader& r, Request& q) {
-  q.from_boot = r.u32();
-  q.to_boot = r.u32();
-  q.number = r.varint();
-  if (r.ok() && !r.done()) q.up_to = read_ballot(r);
-  return r.ok();
-}
-
 void write_summary(Writer& w, const KeySummary& key) {
   write_rank(w, key.rank), write_rank(w, key.floor), w.u8(key.gone ? 1 : 0);
 }
 
 KeySummary read_summary(Reader& r) { return {read_rank(r), read_rank(r), r.u8() != 0}; }
 
-// The fields of kOneRoundTripLevel follow the key, in a request whose verb has this bit.
+// The fields of kOneRoundTripLevel follow the key, in a request whose verb has this bit. Earlier
+// releases also send them with a look-up, which ignores them.
 constexpr uint8_t kAcrossSites = 128;
 constexpr uint8_t kHasBase = 1, kHasBlock = 2, kHasNear = 4, kWantsStored = 8;
 
-uint8_t fields_across_sites(const Request& q) {
-  return static_cast<uint8_t>((q.guard.base ? kHasBase : 0) | (q.guard.block ? kHasBlock : 0) |
-                              (q.near ? kHasNear : 0) | (q.wants_stored ? kWantsStored : 0));
+struct AcrossSites {
+  Guard guard;
+  std::optional<NearAnswer> near;
+  bool wants_stored = false;
+
+  uint8_t flags() const {
+    return static_cast<uint8_t>((guard.base ? kHasBase : 0) | (guard.block ? kHasBlock : 0) |
+                                (near ? kHasNear : 0) | (wants_stored ? kWantsStored : 0));
+  }
+};
+
+AcrossSites across_sites_of(const Request& q) {
+  if (q.verb() == Verb::kAccept) return {q.as<AcceptRequest>().guard};
+  if (q.verb() != Verb::kPropose) return {};
+  const auto& proposal = q.as<ProposeRequest>();
+  return {{std::nullopt, proposal.block}, proposal.near, proposal.wants_stored};
 }
 
-void write_across_sites(Writer& w, const Request& q) {
-  w.u8(fields_across_sites(q));
+void write_across_sites(Writer& w, const AcrossSites& q) {
+  w.u8(q.flags());
   if (q.guard.base) write_summary(w, *q.guard.base);
   if (q.guard.block) w.raw(q.guard.block->version.view()), w.raw(q.guard.block->stored_at.view());
   if (!q.near) return;
   w.raw(q.near->replica.view()), write_ballot(w, q.near->ballot), write_summary(w, q.near->key);
 }
 
-bool read_across_sites(Reader& r, Request& q) {
+bool read_across_sites(Reader& r, Request& request) {
   auto node = [&r] { return NodeId::from_bytes(r.raw(NodeId::kSize)).value_or(NodeId{}); };
+  AcrossSites q;
   const uint8_t has = r.u8();
   if (has & kHasBase) q.guard.base = read_summary(r);
   if (has & kHasBlock)
     q.guard.block = {VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{}), node()};
   if (has & kHasNear) q.near = {node(), read_ballot(r), read_summary(r)};
   q.wants_stored = has & kWantsStored;
-  return has == fields_across_sites(q);
-}
-
-bool read_want(Reader& r, Request& q) {
-  uint8_t want = r.u8();
-  q.want = static_cast<Want>(want);
-  return want <= static_cast<uint8_t>(Want::kAll);
-}
-
-bool read_partitions(Reader& r, Request& q) {
-  while (r.ok() && !r.done()) q.partitions.push_back(r.u16());
-  return r.ok();
-}
-
-bool complete(const Request& accept) {
-  return accept.entry.companions.empty() ? accept.companions.empty()
-                                         : belong(accept.entry, accept.companions);
-}
-
-bool read_rest(Reader& r, Request& q) {
-  switch (q.verb) {
-    case Verb::kPing: return true;
-    case Verb::kPrepare: return q.ballot = read_ballot(r), true;
-    case Verb::kLearn: return q.ballot = read_ballot(r), true;
-    case Verb::kAccept:
-      return read_entry(r, q.entry) && read_attachments(r, q.attachments) &&
-             read_fence(r, q.fence) && (q.repair = r.u8() != 0, true) &&
-             (r.done() || read_companions(r, q.companions)) && complete(q);
-    case Verb::kReadLeased:
-    case Verb::kRead: return read_want(r, q) && read_fence(r, q.fence);
-    case Verb::kRangeLeased:
-    case Verb::kRange: return read_range(r, q) && read_fence(r, q.fence);
-    case Verb::kCommitted: return read_notices(r, q.notices);
-    case Verb::kPutAttachments: return read_attachments(r, q.attachments) && read_fence(r, q.fence);
-    case Verb::kReadAttachment: return read_attachments(r, q.attachments);
-    case Verb::kFence: return read_fence(r, q.fence);
-    case Verb::kPropose: return read_operation(r, q) && read_proposal(r, q);
-    case Verb::kLookUp: return read_operation(r, q) && (r.done() || (q.above = read_rank(r), true));
-    case Verb::kSettle: return q.budget_ms = r.u32(), q.above = read_rank(r), true;
-    case Verb::kLearnRows:
-      return q.ballot = read_ballot(r), q.end = std::string(r.bytes()), q.limit = r.varint(), true;
-    case Verb::kLearnPositions:
-      return q.ballot = read_ballot(r), q.above = read_rank(r), q.limit = r.varint(), true;
-    case Verb::kStored:
-      q.from_boot = r.u32(), q.number = r.varint(), q.above = read_rank(r), q.body = r.bytes();
-      return true;
-    case Verb::kLease: return q.from_boot = r.u32(), q.number = r.varint(), read_partitions(r, q);
-    case Verb::kConfirm: return q.end = r.bytes(), q.digest = r.u64(), read_fence(r, q.fence);
-    case Verb::kRevoke: return q.holders = r.u16(), true;
-    case Verb::kForget: return true;
+  if (request.verb() == Verb::kAccept) request.as<AcceptRequest>().guard = q.guard;
+  if (request.verb() == Verb::kPropose) {
+    auto& proposal = request.as<ProposeRequest>();
+    proposal.block = q.guard.block, proposal.near = q.near, proposal.wants_stored = q.wants_stored;
   }
-  return false;
+  return has == q.flags();
 }
+
+void write_operation(Writer& w, const OperationFields& q, const std::vector<Attachment>& rows) {
+  w.raw(q.operation.view()), w.bytes(q.body), w.u32(q.budget_ms);
+  write_attachments(w, rows), write_fence(w, q.fence);
+}
+
+bool read_operation(Reader& r, OperationFields& q, std::vector<Attachment>& rows) {
+  q.operation = OperationId::from_bytes(r.raw(OperationId::kSize)).value_or(OperationId{});
+  q.body = r.bytes(), q.budget_ms = r.u32();
+  return read_attachments(r, rows) && read_fence(r, q.fence);
+}
+
+// ---- the fields of each verb
+
+void write_fields(Writer&, const NoFields&) {}
+bool read_fields(Reader&, NoFields&) { return true; }
+
+void write_fields(Writer& w, const BallotFields& q) { write_ballot(w, q.ballot); }
+bool read_fields(Reader& r, BallotFields& q) { return q.ballot = read_ballot(r), true; }
+
+void write_fields(Writer& w, const LearnRowsRequest& q) {
+  write_ballot(w, q.ballot), w.bytes(q.end), w.varint(q.limit);
+}
+bool read_fields(Reader& r, LearnRowsRequest& q) {
+  return q.ballot = read_ballot(r), q.end = r.bytes(), q.limit = r.varint(), true;
+}
+
+void write_fields(Writer& w, const LearnPositionsRequest& q) {
+  write_ballot(w, q.ballot), write_rank(w, q.above), w.varint(q.limit);
+}
+bool read_fields(Reader& r, LearnPositionsRequest& q) {
+  return q.ballot = read_ballot(r), q.above = read_rank(r), q.limit = r.varint(), true;
+}
+
+void write_fields(Writer& w, const AcceptRequest& q) {
+  w.bytes(encode_entry(q.entry)), write_attachments(w, q.attachments), write_fence(w, q.fence);
+  w.u8(q.repair ? 1 : 0);
+  if (!q.companions.empty()) write_companions(w, q.companions);
+}
+bool read_fields(Reader& r, AcceptRequest& q) {
+  if (!read_entry(r, q.entry) || !read_attachments(r, q.attachments) || !read_fence(r, q.fence))
+    return false;
+  q.repair = r.u8() != 0;
+  if (!r.done() && !read_companions(r, q.companions)) return false;
+  return q.entry.companions.empty() ? q.companions.empty() : belong(q.entry, q.companions);
+}
+
+void write_fields(Writer& w, const CommittedRequest& q) {
+  w.varint(q.notices.size());
+  for (const CommitNotice& n : q.notices) write_key(w, n.key), write_rank(w, n.rank);
+}
+bool read_fields(Reader& r, CommittedRequest& q) {
+  const uint64_t count = r.varint();
+  if (count > kCommitNoticesMax) return false;
+  for (uint64_t i = 0; i < count && r.ok(); ++i) q.notices.push_back({read_key(r), read_rank(r)});
+  return true;
+}
+
+void write_fields(Writer& w, const ReadFields& q) {
+  w.u8(static_cast<uint8_t>(q.want)), write_fence(w, q.fence);
+}
+bool read_fields(Reader& r, ReadFields& q) {
+  q.want = static_cast<Want>(r.u8());
+  return q.want <= Want::kAll && read_fence(r, q.fence);
+}
+
+void write_fields(Writer& w, const RangeFields& q) {
+  w.bytes(q.end), w.bytes(q.stop), w.varint(q.limit), w.bytes(q.delimiter);
+  w.varint(q.delimiter_from), w.u8(static_cast<uint8_t>(q.range_want));
+  w.u8(q.with_hidden ? 1 : 0), write_fence(w, q.fence);
+}
+bool read_fields(Reader& r, RangeFields& q) {
+  q.end = r.bytes(), q.stop = r.bytes(), q.limit = r.varint(), q.delimiter = r.bytes();
+  const uint64_t from = r.varint();
+  q.delimiter_from = static_cast<uint32_t>(from);
+  q.range_want = static_cast<RangeWant>(r.u8()), q.with_hidden = r.u8() != 0;
+  return from <= UINT32_MAX && q.range_want <= RangeWant::kRows && read_fence(r, q.fence);
+}
+
+void write_fields(Writer& w, const PutAttachmentsRequest& q) {
+  write_attachments(w, q.attachments), write_fence(w, q.fence);
+}
+bool read_fields(Reader& r, PutAttachmentsRequest& q) {
+  return read_attachments(r, q.attachments) && read_fence(r, q.fence);
+}
+
+void write_fields(Writer& w, const ReadAttachmentRequest& q) {
+  write_attachments(w, {{q.name.owner, q.name.suffix, {}}});
+}
+bool read_fields(Reader& r, ReadAttachmentRequest& q) {
+  std::vector<Attachment> one;
+  if (!read_attachments(r, one) || one.size() != 1) return false;
+  q.name = {one[0].owner, std::move(one[0].suffix)};
+  return true;
+}
+
+void write_fields(Writer& w, const FenceRequest& q) { write_fence(w, q.fence); }
+bool read_fields(Reader& r, FenceRequest& q) { return read_fence(r, q.fence); }
+
+void write_fields(Writer& w, const ProposeRequest& q) {
+  write_operation(w, q, q.attachments), w.u32(q.from_boot), w.u32(q.to_boot), w.varint(q.number);
+  if (q.up_to) write_ballot(w, *q.up_to);
+}
+bool read_fields(Reader& r, ProposeRequest& q) {
+  if (!read_operation(r, q, q.attachments)) return false;
+  q.from_boot = r.u32(), q.to_boot = r.u32(), q.number = r.varint();
+  if (!r.done()) q.up_to = read_ballot(r);
+  return true;
+}
+
+void write_fields(Writer& w, const LookUpRequest& q) {
+  write_operation(w, q, {});
+  if (q.above != Rank{}) write_rank(w, q.above);
+}
+bool read_fields(Reader& r, LookUpRequest& q) {
+  std::vector<Attachment> none;
+  return read_operation(r, q, none) && (r.done() || (q.above = read_rank(r), true));
+}
+
+void write_fields(Writer& w, const SettleRequest& q) { w.u32(q.budget_ms), write_rank(w, q.above); }
+bool read_fields(Reader& r, SettleRequest& q) {
+  return q.budget_ms = r.u32(), q.above = read_rank(r), true;
+}
+
+void write_fields(Writer& w, const StoredRequest& q) {
+  w.u32(q.from_boot), w.varint(q.number), write_rank(w, q.rank), w.bytes(q.reply);
+}
+bool read_fields(Reader& r, StoredRequest& q) {
+  q.from_boot = r.u32(), q.number = r.varint(), q.rank = read_rank(r), q.reply = r.bytes();
+  return true;
+}
+
+void write_fields(Writer& w, const LeaseRequest& q) {
+  w.u32(q.from_boot), w.varint(q.number);
+  for (const PartitionId partition : q.partitions) w.u16(static_cast<uint16_t>(partition));
+}
+bool read_fields(Reader& r, LeaseRequest& q) {
+  q.from_boot = r.u32(), q.number = r.varint();
+  while (r.ok() && !r.done()) q.partitions.push_back(r.u16());
+  return true;
+}
+
+void write_fields(Writer& w, const ConfirmRequest& q) {
+  w.bytes(q.end), w.u64(q.digest), write_fence(w, q.fence);
+}
+bool read_fields(Reader& r, ConfirmRequest& q) {
+  return q.end = r.bytes(), q.digest = r.u64(), read_fence(r, q.fence);
+}
+
+void write_fields(Writer& w, const RevokeRequest& q) { w.u16(q.holders); }
+bool read_fields(Reader& r, RevokeRequest& q) { return q.holders = r.u16(), true; }
+
+// Calls `use<T>()` with the verb's type, unless the verb is unknown.
+template <class Use>
+void with_type_of(Verb verb, Use use) {
+  const auto among = [&]<class... T>() {
+    (void)((verb == T::kVerb && (use.template operator()<T>(), true)) || ...);
+  };
+  among.template
+  operator()<PingRequest, PrepareRequest, LearnRequest, AcceptRequest, ReadRequest, RangeRequest,
+             CommittedRequest, PutAttachmentsRequest, ReadAttachmentRequest, FenceRequest,
+             ProposeRequest, LookUpRequest, SettleRequest, LearnRowsRequest, LearnPositionsRequest,
+             StoredRequest, LeaseRequest, ConfirmRequest, RevokeRequest, ForgetRequest,
+             ReadLeasedRequest, RangeLeasedRequest>();
+}
+
+template <class T>
+size_t expected_bytes(const T& q) {
+  size_t bytes = 128 + q.key.key.size();
+  if constexpr (requires { q.entry; }) bytes += q.entry.row.size();
+  if constexpr (requires { q.body; }) bytes += q.body.size();
+  if constexpr (requires { q.attachments; })
+    for (const Attachment& row : q.attachments) bytes += 32 + row.value.size();
+  return bytes;
+}
+
+// ---- replies
 
 void write_state(Writer& w, const Reply& reply) {
   w.u8(static_cast<uint8_t>((reply.present ? 1 : 0) | (reply.has_entry ? 2 : 0) |
@@ -277,73 +375,35 @@ constexpr uint8_t kHasText = 1, kHasVisits = 2, kHasAttachments = 4, kHasState =
 
 std::string encode_request(const Request& q) {
   std::string out;
-  size_t bytes = 128 + q.key.key.size() + q.entry.row.size() + q.body.size();
-  for (const Attachment& row : q.attachments) bytes += 32 + row.value.size();
-  out.reserve(bytes);
+  with_type_of(q.verb(), [&]<class T>() { out.reserve(expected_bytes(q.as<T>())); });
   Writer w(out);
-  const bool across_sites = fields_across_sites(q) != 0;
-  w.u8(static_cast<uint8_t>(q.verb) | (across_sites ? kAcrossSites : 0));
+  const AcrossSites across = across_sites_of(q);
+  w.u8(static_cast<uint8_t>(q.verb()) | (across.flags() != 0 ? kAcrossSites : 0));
   w.u32(q.epoch);
   write_key(w, q.key);
-  if (across_sites) write_across_sites(w, q);
-  switch (q.verb) {
-    case Verb::kPing:
-    case Verb::kForget: break;
-    case Verb::kPrepare:
-    case Verb::kLearn: write_ballot(w, q.ballot); break;
-    case Verb::kAccept:
-      w.bytes(encode_entry(q.entry)), write_attachments(w, q.attachments), write_fence(w, q.fence);
-      w.u8(q.repair ? 1 : 0);
-      if (!q.companions.empty()) write_companions(w, q.companions);
-      break;
-    case Verb::kReadLeased:
-    case Verb::kRead: w.u8(static_cast<uint8_t>(q.want)), write_fence(w, q.fence); break;
-    case Verb::kRangeLeased:
-    case Verb::kRange: write_range(w, q), write_fence(w, q.fence); break;
-    case Verb::kCommitted:
-      w.varint(q.notices.size());
-      for (const CommitNotice& n : q.notices) write_key(w, n.key), write_rank(w, n.rank);
-      break;
-    case Verb::kPutAttachments: write_attachments(w, q.attachments), write_fence(w, q.fence); break;
-    case Verb::kReadAttachment: write_attachments(w, q.attachments); break;
-    case Verb::kFence: write_fence(w, q.fence); break;
-    case Verb::kPropose:
-    case Verb::kLookUp:
-      w.raw(q.operation.view()), w.bytes(q.body), w.u32(q.budget_ms);
-      write_attachments(w, q.attachments), write_fence(w, q.fence);
-      if (q.verb == Verb::kPropose) w.u32(q.from_boot), w.u32(q.to_boot), w.varint(q.number);
-      if (q.verb == Verb::kPropose && q.up_to) write_ballot(w, *q.up_to);
-      if (q.verb == Verb::kLookUp && q.above != Rank{}) write_rank(w, q.above);
-      break;
-    case Verb::kSettle: w.u32(q.budget_ms), write_rank(w, q.above); break;
-    case Verb::kLearnRows: write_ballot(w, q.ballot), w.bytes(q.end), w.varint(q.limit); break;
-    case Verb::kLearnPositions:
-      write_ballot(w, q.ballot), write_rank(w, q.above), w.varint(q.limit);
-      break;
-    case Verb::kStored:
-      w.u32(q.from_boot), w.varint(q.number), write_rank(w, q.above), w.bytes(q.body);
-      break;
-    case Verb::kLease:
-      w.u32(q.from_boot), w.varint(q.number);
-      for (const PartitionId partition : q.partitions) w.u16(static_cast<uint16_t>(partition));
-      break;
-    case Verb::kConfirm: w.bytes(q.end), w.u64(q.digest), write_fence(w, q.fence); break;
-    case Verb::kRevoke: w.u16(q.holders); break;
-  }
+  if (across.flags() != 0) write_across_sites(w, across);
+  with_type_of(q.verb(), [&]<class T>() { write_fields(w, q.as<T>()); });
   return out;
 }
 
-Result<Request> decode_request(std::string_view bytes) {
+Result<std::unique_ptr<Request>> decode_request(std::string_view bytes) {
   Reader r(bytes);
-  Request q;
-  const uint8_t verb = r.u8();
-  q.verb = static_cast<Verb>(verb & ~kAcrossSites);
-  q.epoch = r.u32();
-  q.key = read_key(r);
-  const bool good = !(verb & kAcrossSites) || read_across_sites(r, q);
-  if (!good || !r.ok() || !read_rest(r, q) || !r.done())
+  const uint8_t first = r.u8();
+  const auto verb = static_cast<Verb>(first & ~kAcrossSites);
+  std::unique_ptr<Request> q;
+  with_type_of(verb, [&]<class T>() { q = std::make_unique<T>(); });
+  if (q) q->epoch = r.u32(), q->key = read_key(r);
+  bool good = q && (!(first & kAcrossSites) || read_across_sites(r, *q)) && r.ok();
+  if (good) with_type_of(verb, [&]<class T>() { good = read_fields(r, q->as<T>()); });
+  if (!good || !r.done())
     return fail(ErrorCode::kInvalid, "a malformed register message: do the nodes run one version?");
   return q;
+}
+
+std::unique_ptr<Request> copy_request(const Request& request) {
+  std::unique_ptr<Request> copy;
+  with_type_of(request.verb(), [&]<class T>() { copy = std::make_unique<T>(request.as<T>()); });
+  return copy;
 }
 
 std::string encode_reply(const Reply& reply) {

@@ -11,11 +11,11 @@ std::optional<NodeId> NearReplica::find(const Replicas& at) const {
   return std::nullopt;
 }
 
-Task<std::optional<Reply>> NearReplica::ask(NodeId node, Request request) {
+Task<std::optional<Reply>> NearReplica::ask(NodeId node, const Request& request) {
   const TimePoint until = calls_.clock().after(kNearAnswersWithin);
   Replies replies;
   if (node == calls_.self())
-    calls_.ask_self(replies, std::move(request));
+    calls_.ask_self(replies, request);
   else
     calls_.ask(replies, node, encode_request(request), until);
   co_await calls_.more(replies, until);
@@ -34,12 +34,11 @@ Task<std::optional<std::string>> NearReplica::guess(RegisterKey key) {
   if (!at || !is_quorum_far(calls_.topology(), **at)) co_return std::nullopt;
   const std::optional<NodeId> near = find(**at);
   if (!near) co_return std::nullopt;
-  Request request;
-  request.verb = Verb::kRead;
+  ReadRequest request;
   request.epoch = (*at)->epoch;
   request.key = std::move(key);
   request.want = Want::kRow;
-  std::optional<Reply> reply = co_await ask(*near, std::move(request));
+  std::optional<Reply> reply = co_await ask(*near, request);
   if (!reply || !reply->present || reply->entry.tombstone) co_return std::nullopt;
   co_return std::move(reply->entry.row);
 }

@@ -13,7 +13,7 @@ class NearReplica final : public SiteShortcuts {
   // A healthy one: this node, if it is a replica.
   std::optional<NodeId> find(const Replicas& at) const;
   // Its Yes. A slow replica is not waited for, because the way over the line works, too.
-  Task<std::optional<Reply>> ask(NodeId node, Request request);
+  Task<std::optional<Reply>> ask(NodeId node, const Request& request);
 
   std::optional<NodeId> holder(PartitionId partition) const override;
   Task<std::optional<std::string>> guess(RegisterKey key) override;

@@ -35,8 +35,7 @@ void CommitNotices::flush() {
       replica_.mark_committed(list);
       continue;
     }
-    Request told;
-    told.verb = Verb::kCommitted;
+    CommittedRequest told;
     told.epoch = placement_.epoch();
     told.notices = std::move(list);
     peers_.tell(node, PeerService::kRegister, encode_request(told));

@@ -103,9 +103,8 @@ std::vector<std::string> differing(const BothLists& keys, std::string_view begin
 
 }  // namespace
 
-Request RangeReader::request_of(const RangeQuery& query) {
-  Request q;
-  q.verb = Verb::kRange;
+RangeRequest RangeReader::request_of(const RangeQuery& query) {
+  RangeRequest q;
   q.key.table = query.table;
   q.key.partition = query.partition;
   q.key.key = query.begin;
@@ -127,22 +126,22 @@ Task<Result<RangePage>> RangeReader::settle_doubts(RangeQuery query, Reply walk,
                                   &KeyReader::read, deadline);
 }
 
-Task<Attempt<Reply>> RangeReader::walk_of(NodeId node, Request query, TimePoint deadline) {
-  Reply reply = co_await calls_.ask(node, std::move(query), deadline);
+Task<Attempt<Reply>> RangeReader::walk_of(NodeId node, RangeRequest query, TimePoint deadline) {
+  Reply reply = co_await calls_.ask(node, query, deadline);
   if (reply.answer == Answer::kStale) co_return bucket_changed();
   if (reply.answer != Answer::kYes)
     co_return try_again({ErrorCode::kUnavailable, std::move(reply.message), {}});
   co_return std::move(reply);
 }
 
-void RangeReader::ask(Replies& replies, const NodeId& node, const Request& query,
+void RangeReader::ask(Replies& replies, const NodeId& node, const RangeRequest& query,
                       TimePoint deadline) {
   if (node == calls_.self()) return calls_.ask_self(replies, query);
   calls_.ask(replies, node, encode_request(query), deadline);
 }
 
 Task<Attempt<Replies>> RangeReader::walk_elsewhere(ReplicasRef at, std::vector<NodeId> order,
-                                                   Request query, TimePoint deadline) {
+                                                   RangeRequest query, TimePoint deadline) {
   Replies replies;
   const TimePoint late = calls_.within(kRangeHedgeAfter, deadline);
   size_t asked = 1;
@@ -181,7 +180,7 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
                                                  TimePoint deadline) {
   const TimePoint until = calls_.within(*at, kRangeStep, deadline);
   std::vector<NodeId> order = calls_.nearest(*at);
-  Request request = request_of(query);
+  RangeRequest request = request_of(query);
   request.epoch = at->epoch;
   request.range_want = RangeWant::kRows;
   Attempt<Reply> mine = try_again();
@@ -230,7 +229,7 @@ Task<Result<RangePage>> RangeReader::range_left(RangeQuery query, TimePoint dead
   const TimePoint until = calls_.within(kRangeStep, deadline);
   if (query.limit == 0) co_return RangePage{};
   CO_TRY(ReplicasRef at, calls_.replicas_for_looking(query.partition));
-  Request request = request_of(query);
+  RangeRequest request = request_of(query);
   request.epoch = at->epoch;
   request.range_want = RangeWant::kRows;
   std::optional<Reply> mine;
@@ -256,7 +255,7 @@ Task<Result<RangePage>> RangeReader::range_left(RangeQuery query, TimePoint dead
                                   &KeyReader::read_left, deadline);
 }
 
-Task<Attempt<Reply>> RangeReader::merged_walk(std::vector<NodeId> nodes, Request query,
+Task<Attempt<Reply>> RangeReader::merged_walk(std::vector<NodeId> nodes, RangeRequest query,
                                               TimePoint deadline) {
   query.range_want = RangeWant::kRanks;
   Replies replies;

@@ -38,11 +38,10 @@ Task<Result<ReadResult>> KeyReader::read(RegisterKey key, bool with_inline, Fenc
     if (tries > 0) co_await calls_.pause(kRetryPause);
     CO_TRY(ReplicasRef at, calls_.replicas(wanted.key.partition));
     if (at->alone()) {
-      Request request;
-      request.verb = Verb::kRead;
+      ReadRequest request;
       request.key = wanted.key, request.fence = wanted.fence;
       request.want = with_inline ? Want::kRowInline : Want::kRow;
-      Reply reply = co_await replica_.answer(std::move(request));
+      Reply reply = co_await replica_.answer(request);
       if (!said_yes(reply) && at->epoch != calls_.epoch()) continue;
       if (is_stale(reply)) co_return bucket_changed();
       if (!said_yes(reply)) co_return fail(reply.code, reply.message, reply.detail);
@@ -61,8 +60,7 @@ Task<Result<ReadResult>> KeyReader::read_left(RegisterKey key, bool with_inline,
                                               TimePoint deadline) {
   const TimePoint until = calls_.within(kReadStep, deadline);
   CO_TRY(ReplicasRef at, calls_.replicas_for_looking(key.partition));
-  Request request;
-  request.verb = Verb::kRead;
+  ReadRequest request;
   request.epoch = at->epoch;
   request.key = key;
   request.fence = fence;
@@ -71,7 +69,7 @@ Task<Result<ReadResult>> KeyReader::read_left(RegisterKey key, bool with_inline,
   Replies replies;
   for (const NodeId& node : at->others)
     if (calls_.healthy(node)) calls_.ask(replies, node, head, until);
-  if (at->self_in) calls_.ask_self(replies, std::move(request));
+  if (at->self_in) calls_.ask_self(replies, request);
   while (!replies.complete()) {
     bool arrived = co_await calls_.more(replies, until);
     if (!arrived) break;
@@ -122,8 +120,7 @@ KeyReader::Judged KeyReader::judge(const Replicas& at, const Replies& replies) {
 Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
   const TimePoint until = calls_.within(*at, kReadStep, wanted.deadline);
   const Want full = wanted.with_inline ? Want::kRowInline : Want::kRow;
-  Request request;
-  request.verb = Verb::kRead;
+  ReadRequest request;
   request.epoch = at->epoch;
   request.key = wanted.key;
   request.fence = wanted.fence;
@@ -141,7 +138,7 @@ Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
   };
   ask_until(at->sets.next.empty() ? order.size() / 2 + 1 : order.size());
   request.want = full;
-  if (here) calls_.ask_self(replies, std::move(request));
+  if (here) calls_.ask_self(replies, request);
 
   const TimePoint hedge = calls_.clock().after(kHedgeAfter);
   Judged judged;
@@ -212,13 +209,12 @@ Task<Result<ReadResult>> KeyReader::result_of(Wanted wanted, Reply reply) {
 
 Task<Attempt<Reply>> KeyReader::fetch(RegisterKey key, Judged judged, Want want, Fence fence,
                                       TimePoint deadline) {
-  Request request;
-  request.verb = Verb::kRead;
+  ReadRequest request;
   request.epoch = calls_.epoch();
   request.key = std::move(key);
   request.want = want;
   request.fence = fence;
-  Reply reply = co_await calls_.ask(judged.highest_at, std::move(request), deadline);
+  Reply reply = co_await calls_.ask(judged.highest_at, request, deadline);
   if (!said_yes(reply) || !reply.present || reply.entry.rank != judged.rank) co_return try_again();
   co_return std::move(reply);
 }
@@ -230,8 +226,7 @@ Task<Attempt<ReadResult>> KeyReader::relay(Wanted wanted, ReplicasRef at, Judged
   if (!belong(found->entry, found->companions)) co_return try_again();
   if (SEEDED_BUG("register-relay-skipped"))
     co_return co_await result_of(std::move(wanted), std::move(*found));
-  Request request;
-  request.verb = Verb::kAccept;
+  AcceptRequest request;
   request.epoch = at->epoch;
   request.key = wanted.key;
   request.entry = found->entry;

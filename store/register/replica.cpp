@@ -15,11 +15,11 @@ Reply unavailable_here(std::string why) {
 
 }  // namespace
 
-Task<Reply> Replica::answer(Request request) {
-  if (request.verb == Verb::kRange) co_return co_await range(std::move(request));
+Task<Reply> Replica::answer(const Request& request) {
+  if (request.verb() == Verb::kRange) co_return co_await range(request.as<RangeRequest>());
   const uint32_t epoch = placement_.epoch();
   const bool took_part = placement_.of(request.key.partition).has_value();
-  const bool reads = only_reads(request.verb);
+  const bool reads = only_reads(request.verb());
   Acceptor::Outcome outcome;
   auto look_ups = [&] {
     if (reads) outcome = decide(request);
@@ -32,18 +32,21 @@ Task<Reply> Replica::answer(Request request) {
     co_return unavailable_here("the layout has changed");
   if (!reads) outcome = decide(request);
   if (outcome.reply.answer == Answer::kYes) {
-    if (request.verb == Verb::kPrepare)
-      holdings_.promised(request.key.partition, request.ballot, clock_);
-    if (request.verb == Verb::kAccept)
-      holdings_.promised(request.key.partition, request.entry.rank.ballot, clock_);
+    if (request.verb() == Verb::kPrepare)
+      holdings_.promised(request.key.partition, request.as<PrepareRequest>().ballot, clock_);
+    if (request.verb() == Verb::kAccept)
+      holdings_.promised(request.key.partition, request.as<AcceptRequest>().entry.rank.ballot,
+                         clock_);
   }
   Reply reply = co_await finish(std::move(outcome));
-  if (!request.repair || reply.answer != Answer::kError || reply.code != ErrorCode::kTooLarge)
+  if (reply.answer != Answer::kError || reply.code != ErrorCode::kTooLarge ||
+      request.verb() != Verb::kAccept || !request.as<AcceptRequest>().repair)
     co_return reply;
-  Status stored = co_await store_singly(request.key.partition, std::move(request.attachments));
+  AcceptRequest bare = request.as<AcceptRequest>();
+  Status stored = co_await store_singly(bare.key.partition, std::move(bare.attachments));
   if (!stored) co_return refusal(stored.error()).reply;
-  request.attachments.clear();
-  co_return co_await finish(decide(request));
+  bare.attachments.clear();
+  co_return co_await finish(decide(bare));
 }
 
 Task<Status> Replica::store_singly(PartitionId partition, std::vector<Attachment> attachments) {
@@ -73,20 +76,27 @@ Acceptor::Outcome Replica::decide(const Request& request) {
   return out;
 }
 
-Acceptor::Outcome Replica::outcome_of(const Request& q) {
-  switch (q.verb) {
+Acceptor::Outcome Replica::outcome_of(const Request& request) {
+  switch (request.verb()) {
     case Verb::kPrepare: {
+      const auto& q = request.as<PrepareRequest>();
       Acceptor::Outcome out = acceptor_.prepare(q.key.partition, q.ballot);
       if (SEEDED_BUG("register-promise-unsynced") && !out.batch.empty())
         (void)kv_.write_unlogged(std::exchange(out.batch, WriteBatch()));
       return out;
     }
-    case Verb::kLearn: return acceptor_.learn(q.key, q.ballot);
-    case Verb::kLearnRows: return acceptor_.learn_rows(q.key, q.end, q.limit, q.ballot);
-    case Verb::kLearnPositions:
+    case Verb::kLearn: return acceptor_.learn(request.key, request.as<LearnRequest>().ballot);
+    case Verb::kLearnRows: {
+      const auto& q = request.as<LearnRowsRequest>();
+      return acceptor_.learn_rows(q.key, q.end, q.limit, q.ballot);
+    }
+    case Verb::kLearnPositions: {
+      const auto& q = request.as<LearnPositionsRequest>();
       return acceptor_.learn_positions(stream_of(q.key.partition, q.key.key), q.above, q.limit,
                                        q.ballot);
+    }
     case Verb::kAccept: {
+      const auto& q = request.as<AcceptRequest>();
       if (q.guard.base && !is_overtaken(q) && !SEEDED_BUG("register-guard-unchecked")) {
         Acceptor::Outcome here = acceptor_.read(q.key, Want::kRow, q.fence);
         if (here.reply.answer != Answer::kYes) return here;
@@ -101,14 +111,20 @@ Acceptor::Outcome Replica::outcome_of(const Request& q) {
       out.batch.use_repair_share();
       return out;
     }
-    case Verb::kRead: return acceptor_.read(q.key, q.want, q.fence);
-    case Verb::kPutAttachments:
+    case Verb::kRead: {
+      const auto& q = request.as<ReadRequest>();
+      return acceptor_.read(q.key, q.want, q.fence);
+    }
+    case Verb::kPutAttachments: {
+      const auto& q = request.as<PutAttachmentsRequest>();
       return acceptor_.put_attachments(q.key.partition, q.attachments, q.fence);
-    case Verb::kReadAttachment:
-      if (q.attachments.empty()) break;
-      return acceptor_.read_attachment(q.key.partition, q.attachments[0].owner,
-                                       q.attachments[0].suffix);
-    case Verb::kFence: return acceptor_.fence(q.key.partition, q.fence);
+    }
+    case Verb::kReadAttachment: {
+      const auto& q = request.as<ReadAttachmentRequest>();
+      return acceptor_.read_attachment(q.key.partition, q.name.owner, q.name.suffix);
+    }
+    case Verb::kFence:
+      return acceptor_.fence(request.key.partition, request.as<FenceRequest>().fence);
     default: break;
   }
   return refusal(Error{ErrorCode::kInvalid, "not a request to a replica", {}});
@@ -131,7 +147,7 @@ Task<Reply> Replica::finish(Acceptor::Outcome outcome) {
   co_return std::move(outcome.reply);
 }
 
-Task<Reply> Replica::range(Request query) {
+Task<Reply> Replica::range(const RangeRequest& query) {
   const uint32_t epoch = placement_.epoch();
   RangeWalk walker(kv_, acceptor_.dead_runs(), walk_limits_, query);
   while (true) {
@@ -163,7 +179,7 @@ Task<Reply> Replica::range(Request query) {
   co_return std::move(reply);
 }
 
-bool Replica::is_overtaken(const Request& accept) {
+bool Replica::is_overtaken(const AcceptRequest& accept) {
   KvVersion after = 0;
   const auto state = acceptor_.partition(accept.key.partition, after);
   return state && accept.entry.rank.ballot < state->promised;

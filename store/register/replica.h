@@ -38,7 +38,7 @@ class Replica {
 
   // What another node asks. A promise to it ends what this node holds. Completes when what the
   // reply reports is durable.
-  Task<Reply> answer(Request request);
+  Task<Reply> answer(const Request& request);
   // What this node asks of itself, in three steps: loaded (Kv::load), decided at once, and
   // answered.
   Task<bool> load(const Request& request, TimePoint deadline) {
@@ -55,7 +55,7 @@ class Replica {
 
   // Such an Accept gets its Nack whatever its guard says: the Nack can prove that it was not
   // written.
-  bool is_overtaken(const Request& accept);
+  bool is_overtaken(const AcceptRequest& accept);
   // Waits for a moment until the block is durable here, too. True: it is on a quorum.
   Task<bool> completes_quorum(PartitionId partition, BlockUnderWay block);
   // Whether the first block of a version is durable here by the deadline. Empty: it never is.
@@ -102,7 +102,7 @@ class Replica {
  private:
   void look_up(const Request& request);
   Acceptor::Outcome outcome_of(const Request& request);
-  Task<Reply> range(Request query);
+  Task<Reply> range(const RangeRequest& query);
   std::vector<Attachment> lacking(PartitionId partition, std::vector<Attachment> all);
   // kStale: this node has adopted another epoch, or is no replica.
   Status placed(PartitionId partition, uint32_t under);

@@ -21,29 +21,37 @@ void Replica::look_up_replaced(const RegisterKey& key, const Entry& fresh) {
     (void)kv_.get(refused_store_key(version));
 }
 
-void Replica::look_up(const Request& q) {
-  const PartitionId partition = q.key.partition;
+void Replica::look_up(const Request& request) {
+  const PartitionId partition = request.key.partition;
   KvVersion after = 0;
-  switch (q.verb) {
+  switch (request.verb()) {
     case Verb::kPrepare:
       (void)acceptor_.partition(partition, after), (void)has_event_streams(kv_, partition);
       return;
-    case Verb::kAccept:
+    case Verb::kAccept: {
+      const auto& q = request.as<AcceptRequest>();
       (void)acceptor_.fenced(partition, q.fence), (void)acceptor_.partition(partition, after);
       look_up_replaced(q.key, q.entry);
       for (const Companion& one : q.companions)
         look_up_replaced({one.name.table, partition, one.name.key}, one.entry);
       if (q.repair) (void)lacking(partition, q.attachments);
       return;
+    }
     case Verb::kCommitted:
-      for (const CommitNotice& one : q.notices) (void)kv_.get(register_store_key(one.key));
+      for (const CommitNotice& one : request.as<CommittedRequest>().notices)
+        (void)kv_.get(register_store_key(one.key));
       return;
-    case Verb::kReadLeased: (void)acceptor_.read(q.key, q.want, q.fence); return;
-    case Verb::kConfirm: (void)answer_confirmation(kv_, acceptor_, q); return;
-    case Verb::kFence:
-    case Verb::kPutAttachments: (void)acceptor_.fenced(partition, q.fence); return;
+    case Verb::kReadLeased: {
+      const auto& q = request.as<ReadLeasedRequest>();
+      return (void)acceptor_.read(q.key, q.want, q.fence);
+    }
+    case Verb::kConfirm:
+      return (void)answer_confirmation(kv_, acceptor_, request.as<ConfirmRequest>());
+    case Verb::kFence: return (void)acceptor_.fenced(partition, request.as<FenceRequest>().fence);
+    case Verb::kPutAttachments:
+      return (void)acceptor_.fenced(partition, request.as<PutAttachmentsRequest>().fence);
     default:
-      if (only_reads(q.verb)) (void)outcome_of(q);
+      if (only_reads(request.verb())) (void)outcome_of(request);
   }
 }
 

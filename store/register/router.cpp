@@ -46,7 +46,7 @@ Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadli
       continue;
     }
     // Slow or gone? A holder is left to finish while it answers pings.
-    const Request ping;
+    const PingRequest ping;
     Reply pong = co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter));
     if (pong.answer != Answer::kYes) break;
     if (replies.answers().empty())
@@ -77,22 +77,19 @@ uint32_t Router::boot_of(const NodeId& node, uint64_t connection) const {
   return same ? known->second.boot : 0;
 }
 
-Request Router::proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch,
-                            bool bound, TimePoint deadline) {
-  Request request;
-  request.verb = Verb::kPropose;
+ProposeRequest Router::proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch,
+                                   bool bound, TimePoint deadline) {
+  ProposeRequest request;
   request.epoch = epoch;
   request.key = key;
   request.operation = mutation.operation;
   request.body = mutation.body;
   request.attachments = mutation.attachments;
   request.fence = mutation.fence;
-  request.guard.block = mutation.block;
+  request.block = mutation.block;
   request.budget_ms = budget_ms(calls_, deadline);
-  if (bound && topology_.layout()->level >= kSlowLinesLevel && holder_.can_find(key, mutation)) {
-    request.above = ranks_[key.partition];
-    request.up_to = request.above.ballot;
-  }
+  if (bound && topology_.layout()->level >= kSlowLinesLevel && holder_.can_find(key, mutation))
+    request.up_to = ranks_[key.partition].ballot;
   return request;
 }
 
@@ -111,7 +108,9 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
       if (other == at->others.end()) co_return fail(done.error().code, done.error().message);
       to = *other;
     }
-    Request request = proposal_of(key, mutation, at->epoch, refused < kBoundProposalsMax, deadline);
+    ProposeRequest request =
+        proposal_of(key, mutation, at->epoch, refused < kBoundProposalsMax, deadline);
+    const Rank known = request.up_to ? ranks_[key.partition] : Rank();
     const std::optional<NodeId> partner = far_.partner_of(to, *at);
     request.wants_stored = partner.has_value();
     if (partner && !holder_.is_blind(key, mutation))
@@ -133,7 +132,9 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
     if (!in_doubt && !sent.answered) calls_.suspect(to), in_doubt = sent.delivered;
     if (in_doubt && request.up_to == Ballot{}) continue;  // no holder executes that
     if (in_doubt) {
-      auto found = co_await look_elsewhere(at, to, std::move(request), deadline);
+      auto look_up = convert_request<LookUpRequest>(request);
+      look_up.above = known;
+      auto found = co_await look_elsewhere(at, to, std::move(look_up), deadline);
       if (found.is(ErrorCode::kConflict)) continue;
       co_return found;
     }
@@ -159,10 +160,8 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
 }
 
 // The holder's answer was lost, so the operation is looked for. Errors: those of Holder::find.
-Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried, Request request,
-                                                 TimePoint deadline) {
-  request.verb = Verb::kLookUp;
-  request.attachments.clear();
+Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried,
+                                                 LookUpRequest request, TimePoint deadline) {
   for (const NodeId& node : at->all) {
     if (node == tried || !calls_.healthy(node)) continue;
     if (calls_.clock().now() >= calls_.extended(deadline)) break;
@@ -190,8 +189,7 @@ Task<Status> Router::settle(RegisterKey key, Rank above, TimePoint deadline) {
   CO_TRY(ReplicasRef at, calls_.replicas(key.partition));
   const NodeId to = calls_.first(*at);
   if (to == calls_.self()) co_return co_await holder_.settle(std::move(key), above, deadline);
-  Request request;
-  request.verb = Verb::kSettle;
+  SettleRequest request;
   request.epoch = at->epoch;
   request.key = std::move(key);
   request.above = above;

@@ -46,10 +46,10 @@ class Router {
     Reply reply;
   };
   Task<Sent> propose(NodeId to, std::string head, TimePoint deadline, Replies replies = {});
-  Task<Result<std::string>> look_elsewhere(ReplicasRef at, NodeId tried, Request request,
+  Task<Result<std::string>> look_elsewhere(ReplicasRef at, NodeId tried, LookUpRequest request,
                                            TimePoint deadline);
-  Request proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch, bool bound,
-                      TimePoint deadline);
+  ProposeRequest proposal_of(const RegisterKey& key, const Mutation& mutation, uint32_t epoch,
+                             bool bound, TimePoint deadline);
   uint32_t boot_of(const NodeId& node, uint64_t connection) const;
 
   ReplicaCalls& calls_;

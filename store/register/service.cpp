@@ -38,18 +38,25 @@ Reply reply_of(Result<std::string> result) {
   return reply;
 }
 
+Mutation take_mutation(OperationFields& request) {
+  Mutation mutation;
+  mutation.operation = request.operation;
+  mutation.body = std::move(request.body);
+  mutation.fence = request.fence;
+  return mutation;
+}
+
 // Sends kStored for a proposal. It is a call, because a hint would wait for the next frame.
-auto stored_notifier(ReplicaCalls& calls, const NodeId& gateway, const Request& proposal) {
+auto stored_notifier(ReplicaCalls& calls, const NodeId& gateway, const ProposeRequest& proposal) {
   return [&calls, gateway, key = proposal.key, boot = proposal.from_boot, number = proposal.number](
              const Rank& rank, const std::string& reply, NodeMask named) {
     // The gateway sees only its own replica and this one. Another lease holder may lack the row.
     const auto at = calls.replicas(key.partition);
     if (!(at && (*at)->covers(named, {gateway})) && !SEEDED_BUG("lease-early-answer")) return;
-    Request notice;
-    notice.verb = Verb::kStored;
+    StoredRequest notice;
     notice.key = key;
     notice.from_boot = boot, notice.number = number;
-    notice.above = rank, notice.body = reply;
+    notice.rank = rank, notice.reply = reply;
     Replies unheard;
     calls.ask(unheard, gateway, encode_request(notice), calls.within(kFailOverAfter));
   };
@@ -167,7 +174,7 @@ Task<Status> RegisterService::fence(PartitionId partition, Fence fence, TimePoin
 Task<Result<std::vector<WallTime>>> RegisterService::clocks(PartitionId partition,
                                                             TimePoint deadline) {
   CO_TRY(ReplicasRef at, calls_.replicas(partition));
-  const std::string ping = encode_request(Request{});
+  const std::string ping = encode_request(PingRequest());
   Replies replies;
   for (const NodeId& node : at->others) calls_.ask(replies, node, ping, deadline);
   while (true) {
@@ -214,43 +221,45 @@ Levels RegisterService::levels() const {
 
 Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage message) {
   PeerMessage out;
-  auto request = decode_request(message.head);
-  if (!request) co_return fail(ErrorCode::kInvalid, request.error().message);
+  CO_TRY(const std::unique_ptr<Request> request, decode_request(message.head));
   Reply reply;
-  switch (request->verb) {
+  switch (request->verb()) {
     case Verb::kPing: {
       Writer w(reply.text.emplace());
       w.u64(static_cast<uint64_t>(clock_.wall_now().ms));
       break;
     }
     case Verb::kCommitted:
-      for (const CommitNotice& notice : request->notices)
+      for (const CommitNotice& notice : request->as<CommittedRequest>().notices)
         holdings_.heard(notice.key, notice.rank.ballot);
       co_await replica_.load(*request, Kv::kNoDeadline);
-      replica_.mark_committed(request->notices);
+      replica_.mark_committed(request->as<CommittedRequest>().notices);
       co_return out;  // nobody waits for an answer
     case Verb::kStored:
-      if (request->from_boot == boot_) co_await router_.far().stored(from, std::move(*request));
+      if (request->as<StoredRequest>().from_boot == boot_)
+        co_await router_.far().stored(from, request->as<StoredRequest>());
       break;
-    case Verb::kLease: reply = co_await grants_.grant(from, std::move(*request)); break;
+    case Verb::kLease: reply = co_await grants_.grant(from, request->as<LeaseRequest>()); break;
     case Verb::kForget: leases_.forget(request->key.partition); break;
-    case Verb::kPropose: reply = co_await serve_proposal(from, std::move(*request)); break;
-    default: reply = co_await serve_placed(from, std::move(*request));
+    case Verb::kPropose:
+      reply = co_await serve_proposal(from, request->as<ProposeRequest>());
+      break;
+    default: reply = co_await serve_placed(from, *request);
   }
   out.head = encode_reply(reply);
   co_return out;
 }
 
-Task<Reply> RegisterService::serve_proposal(NodeId from, Request request) {
+Task<Reply> RegisterService::serve_proposal(NodeId from, ProposeRequest& request) {
   if (request.to_boot != boot_) co_return other(Answer::kBoot, boot_);
   const uint32_t boot = request.from_boot;
   const uint64_t number = request.number;
   ProposalBook::Meeting met = proposed_.meet(from, boot, number);
   if (!met.served) co_return refuse(ErrorCode::kTimeout, "a proposal came too late");
   if (!met.first && SEEDED_BUG("register-proposal-twice"))
-    co_return co_await serve_placed(from, std::move(request));
+    co_return co_await serve_placed(from, request);
   if (met.first) {
-    Reply reply = co_await serve_placed(from, std::move(request));
+    Reply reply = co_await serve_placed(from, request);
     proposed_.finish(from, boot, number, met.served, reply);
     co_return reply;
   }
@@ -260,18 +269,21 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, Request request) {
   co_return *met.served->reply;
 }
 
-Task<Reply> RegisterService::serve_placed(NodeId from, Request request) {
+Task<Reply> RegisterService::serve_placed(NodeId from, Request& request) {
+  const AcceptRequest* accept =
+      request.verb() == Verb::kAccept ? &request.as<AcceptRequest>() : nullptr;
+  const bool awaits_block = accept && accept->guard.block;
   // Replica::answer loads for the others.
-  if (request.guard.block || request.verb == Verb::kConfirm || request.verb == Verb::kReadLeased) {
+  if (awaits_block || request.verb() == Verb::kConfirm || request.verb() == Verb::kReadLeased) {
     const bool loaded = co_await replica_.load(request, clock_.after(kDiskPatience));
     if (!loaded) co_return refuse(ErrorCode::kUnavailable, "a disk with metadata is too slow");
   }
-  if (request.verb == Verb::kAccept && request.guard.block && !replica_.is_overtaken(request)) {
+  if (awaits_block && !replica_.is_overtaken(*accept)) {
     const bool stored =
-        co_await replica_.completes_quorum(request.key.partition, *request.guard.block);
+        co_await replica_.completes_quorum(request.key.partition, *accept->guard.block);
     if (!stored) co_return refusal(block_late().value()).reply;
   }
-  const bool writes = request.verb == Verb::kAccept || request.verb == Verb::kPropose;
+  const bool writes = accept || request.verb() == Verb::kPropose;
   if (writes && replica_.behind()) co_await replica_.relief(clock_.after(kReliefMax));
   auto at = placement_.of(request.key.partition);
   if (!at || scope_.stop_requested())
@@ -280,46 +292,54 @@ Task<Reply> RegisterService::serve_placed(NodeId from, Request request) {
     co_return other(Answer::kEpoch, (*at)->epoch);
   if (!(*at)->self_in)
     co_return refuse(ErrorCode::kUnavailable, "this node is no replica of the partition");
-  switch (request.verb) {
+  switch (request.verb()) {
     case Verb::kPropose:
     case Verb::kLookUp:
-    case Verb::kSettle: co_return co_await serve_holder(from, std::move(request));
-    case Verb::kConfirm: co_return answer_confirmation(kv_, replica_.acceptor(), request);
+    case Verb::kSettle: co_return co_await serve_holder(from, request);
+    case Verb::kConfirm:
+      co_return answer_confirmation(kv_, replica_.acceptor(), request.as<ConfirmRequest>());
     case Verb::kRevoke:
-      co_return co_await grants_.revoke(*at, request.key.partition, request.holders);
-    case Verb::kReadLeased: co_return leases_.read(request.key, request.want, request.fence);
-    case Verb::kRangeLeased: co_return co_await leases_.range(std::move(request));
+      co_return co_await grants_.revoke(*at, request.key.partition,
+                                        request.as<RevokeRequest>().holders);
+    case Verb::kReadLeased: {
+      const auto& read = request.as<ReadLeasedRequest>();
+      co_return leases_.read(read.key, read.want, read.fence);
+    }
+    case Verb::kRangeLeased: {
+      auto range = convert_request<RangeRequest>(request.as<RangeLeasedRequest>());
+      co_return co_await leases_.range(std::move(range));
+    }
     case Verb::kAccept: leases_.count_write(request.key.partition); break;
     default: break;
   }
-  co_return co_await replica_.answer(std::move(request));
+  co_return co_await replica_.answer(request);
 }
 
-Task<Reply> RegisterService::serve_holder(NodeId from, Request request) {
+Task<Reply> RegisterService::serve_holder(NodeId from, Request& request) {
   if (in_flight_ >= kRegisterCallsMax)
     co_return refuse(ErrorCode::kOverloaded, "too many writes are under way: try again");
   Counted counted(in_flight_);
-  TimePoint deadline = clock_.after(std::chrono::milliseconds(request.budget_ms));
-  if (request.verb == Verb::kSettle) {
-    Status done = co_await holder_.settle(std::move(request.key), request.above, deadline);
+  const auto after_ms = [this](uint32_t ms) { return clock_.after(std::chrono::milliseconds(ms)); };
+  if (request.verb() == Verb::kSettle) {
+    const auto& settle = request.as<SettleRequest>();
+    Status done = co_await holder_.settle(settle.key, settle.above, after_ms(settle.budget_ms));
     co_return done ? Reply() : refusal(done.error()).reply;
   }
-  Mutation mutation;
-  mutation.operation = request.operation;
-  mutation.body = std::move(request.body);
-  mutation.attachments = std::move(request.attachments);
-  mutation.fence = request.fence;
-  if (request.verb == Verb::kLookUp)
-    co_return reply_of(co_await holder_.find(std::move(request.key), std::move(mutation),
-                                             request.above, deadline));
-  const PartitionId partition = request.key.partition;
-  mutation.up_to = request.up_to;
-  mutation.block = request.guard.block;
-  mutation.near = request.near;
-  if (request.wants_stored) mutation.on_stored = stored_notifier(calls_, from, request);
-  Reply reply =
-      reply_of(co_await holder_.execute(std::move(request.key), std::move(mutation), deadline));
-  if (request.up_to && reply.answer == Answer::kYes) reply.floor = holdings_.last_rank(partition);
+  if (request.verb() == Verb::kLookUp) {
+    auto& lost = request.as<LookUpRequest>();
+    Mutation sought = take_mutation(lost);
+    co_return reply_of(
+        co_await holder_.find(lost.key, std::move(sought), lost.above, after_ms(lost.budget_ms)));
+  }
+  auto& proposal = request.as<ProposeRequest>();
+  const PartitionId partition = proposal.key.partition;
+  Mutation mutation = take_mutation(proposal);
+  mutation.attachments = std::move(proposal.attachments);
+  mutation.up_to = proposal.up_to, mutation.block = proposal.block, mutation.near = proposal.near;
+  if (proposal.wants_stored) mutation.on_stored = stored_notifier(calls_, from, proposal);
+  Reply reply = reply_of(co_await holder_.execute(std::move(proposal.key), std::move(mutation),
+                                                  after_ms(proposal.budget_ms)));
+  if (proposal.up_to && reply.answer == Answer::kYes) reply.floor = holdings_.last_rank(partition);
   if (reply.detail == kBallotAbove)
     reply.answer = Answer::kNack, reply.promised = holdings_.last_rank(partition).ballot;
   co_return reply;

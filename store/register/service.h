@@ -78,10 +78,10 @@ class RegisterService final : public Registers, public PeerHandler {
                   std::vector<const RegisterTable*> tables, uint32_t boot);
 
   // A proposal is executed once; its copies get the first one's answer.
-  Task<Reply> serve_proposal(NodeId from, Request request);
+  Task<Reply> serve_proposal(NodeId from, ProposeRequest& request);
   // What is asked of a replica of the key's partition, or of its holder.
-  Task<Reply> serve_placed(NodeId from, Request request);
-  Task<Reply> serve_holder(NodeId from, Request request);
+  Task<Reply> serve_placed(NodeId from, Request& request);
+  Task<Reply> serve_holder(NodeId from, Request& request);
 
   Clock& clock_;
   Kv& kv_;

@@ -17,9 +17,9 @@ constexpr int kStepsInDeadline = 12;  // so a back-off takes half of the time th
 
 bool has_stream_rows(const Reply& promise) { return said_yes(promise) && promise.text; }
 
-Request prepare_of(PartitionId partition) {
-  Request prepare;
-  prepare.verb = Verb::kPrepare, prepare.key.partition = partition;
+PrepareRequest prepare_of(PartitionId partition) {
+  PrepareRequest prepare;
+  prepare.key.partition = partition;
   return prepare;
 }
 }  // namespace
@@ -31,7 +31,7 @@ Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) 
     if (held && held->epoch == calls_.epoch()) co_return *held;
     if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
     if (!std::exchange(loaded, true)) {
-      const Request prepare = prepare_of(partition);
+      const PrepareRequest prepare = prepare_of(partition);
       CO_TRY_STATUS(co_await calls_.load_as_holder(prepare, deadline));
       continue;
     }
@@ -105,7 +105,7 @@ TimePoint Takeovers::end_of_rivals_turn(const Replicas& at, PartitionId partitio
 Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, TimePoint deadline) {
   Error error = no_quorum();
   while (calls_.in_time(deadline)) {
-    Request request = prepare_of(partition);
+    PrepareRequest request = prepare_of(partition);
     // The tries may take a minute, in which the kernel evicts pages again.
     CO_TRY_STATUS(co_await calls_.load_as_holder(request, deadline));
     CO_TRY(ReplicasRef at, calls_.replicas(partition));
@@ -131,7 +131,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     request.ballot = ballot;
     Replies replies;
     const TimePoint began = calls_.clock().now();
-    Status done = co_await calls_.on_quorum(at, std::move(request),
+    Status done = co_await calls_.on_quorum(at, request,
                                             calls_.within(*at, kTakeOverStep, deadline), replies);
     // Another node may have gone above it meanwhile; then this replica has promised that.
     auto now = replica_.acceptor().partition(partition, after);

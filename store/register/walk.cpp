@@ -15,7 +15,7 @@ size_t folded_prefix(std::string_view key, std::string_view delimiter, size_t fr
   return at == std::string_view::npos ? 0 : at + delimiter.size();
 }
 
-RangeWalk::RangeWalk(Kv& kv, DeadRuns& runs, const WalkLimits& limits, const Request& query)
+RangeWalk::RangeWalk(Kv& kv, DeadRuns& runs, const WalkLimits& limits, const RangeRequest& query)
     : kv_(kv),
       runs_(runs),
       limits_(limits),

@@ -30,7 +30,7 @@ struct Walk {
 class RangeWalk {
  public:
   // Everything outlives it.
-  RangeWalk(Kv& kv, DeadRuns& runs, const WalkLimits& limits, const Request& query);
+  RangeWalk(Kv& kv, DeadRuns& runs, const WalkLimits& limits, const RangeRequest& query);
 
   // False: the walk has ended. Errors: kCorrupt, kIo.
   Result<bool> step();
@@ -51,7 +51,7 @@ class RangeWalk {
   Kv& kv_;
   DeadRuns& runs_;
   const WalkLimits& limits_;
-  const Request& query_;
+  const RangeRequest& query_;
   const std::string base_, end_;  // of store keys
   std::string next_;              // where the next step begins
   Walk walk_;

@@ -51,8 +51,7 @@ SendResult without_quorum(SendResult result, const Replicas& at, const Replies& 
   return result;
 }
 
-void address_to(const Replicas& at, Request& accept) {
-  accept.verb = Verb::kAccept;
+void address_to(const Replicas& at, AcceptRequest& accept) {
   accept.epoch = at.epoch;
   accept.entry.committed = at.alone();  // one replica: whoever sees it waits until it is durable
   accept.entry.companions.clear();
@@ -65,7 +64,7 @@ void address_to(const Replicas& at, Request& accept) {
 
 // An Accept's time limit is set before a stall is known. Giving up then would leave the write in
 // doubt, so it is sent again while a replica that has not answered reports a slow disk.
-bool repeat_for_slow_disks(ReplicaCalls& calls, const Replicas& at, const Request& accept,
+bool repeat_for_slow_disks(ReplicaCalls& calls, const Replicas& at, const AcceptRequest& accept,
                            Replies& replies, TimePoint& until, TimePoint deadline) {
   const auto refused = [](const Reply& reply) {
     return !said_yes(reply) && reply.answer != Answer::kError;
@@ -86,7 +85,8 @@ bool repeat_for_slow_disks(ReplicaCalls& calls, const Replicas& at, const Reques
 
 }  // namespace
 
-Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline, OnStored on_stored) {
+Task<SendResult> RowWriter::replicate(AcceptRequest&& accept, TimePoint deadline,
+                                      OnStored on_stored) {
   size_t changes = 0;
   for (const Companion& one : accept.companions) changes += one.name.table == TableId::kChanges;
   CHECK(changes <= 1);  // a rank is the position of one change row
@@ -97,7 +97,8 @@ Task<SendResult> RowWriter::replicate(Request&& accept, TimePoint deadline, OnSt
 
 // Who reads the event stream waits for this write. It then takes the rank for chosen or for
 // nowhere, if the ballot is still held: so the ballot is given up here, before the write ends.
-Task<SendResult> RowWriter::send_to_stream(Request accept, TimePoint deadline, OnStored on_stored) {
+Task<SendResult> RowWriter::send_to_stream(AcceptRequest accept, TimePoint deadline,
+                                           OnStored on_stored) {
   HeldEventStreams& streams = holdings_.streams;
   const StreamName stream = stream_of(accept.key.partition, accept.key.key);
   const Rank rank = accept.entry.rank;
@@ -116,7 +117,7 @@ Task<SendResult> RowWriter::send_to_stream(Request accept, TimePoint deadline, O
   co_return sent;
 }
 
-Task<SendResult> RowWriter::send(Request accept, TimePoint deadline, OnStored on_stored) {
+Task<SendResult> RowWriter::send(AcceptRequest accept, TimePoint deadline, OnStored on_stored) {
   SendResult result;
   result.rank = accept.entry.rank;
   const PartitionId partition = accept.key.partition;
@@ -190,7 +191,8 @@ Task<SendResult> RowWriter::send(Request accept, TimePoint deadline, OnStored on
 }
 
 // The row must not stand here before: a reader or the next holder would send it on without a guard.
-Task<bool> RowWriter::pass_guard(ReplicasRef at, Request accept, Replies replies, TimePoint until) {
+Task<bool> RowWriter::pass_guard(ReplicasRef at, AcceptRequest accept, Replies replies,
+                                 TimePoint until) {
   const SentUnder under{accept.key.partition, accept.entry.rank.ballot};
   auto refused = [](const Reply& reply) {
     return reply.answer != Answer::kError || reply.code == ErrorCode::kConflict;
@@ -245,14 +247,14 @@ Task<Status> RowWriter::learn_fence(RegisterKey key, Ballot ballot, Fence fence,
   constexpr size_t kFencesLearntMax = 65'536;
   const PartitionId partition = key.partition;
   CO_TRY(const ReplicasRef at, calls_.replicas(partition));
-  Request request;
-  request.verb = Verb::kRead, request.want = Want::kRank;
+  ReadRequest request;
+  request.want = Want::kRank;
   request.key = std::move(key), request.fence = fence;
   Replies replies;
   Status asked;
   if (!at->alone())
-    asked = co_await calls_.on_quorum(at, std::move(request),
-                                      calls_.within(*at, kAcceptStep, deadline), replies);
+    asked =
+        co_await calls_.on_quorum(at, request, calls_.within(*at, kAcceptStep, deadline), replies);
   if (asked.is(ErrorCode::kStale)) co_await raise_fence(partition, fence);
   if (!asked) co_return asked;
   if (fences_learnt_.size() >= kFencesLearntMax) fences_learnt_.clear();
@@ -264,12 +266,11 @@ Task<Status> RowWriter::learn_fence(RegisterKey key, Ballot ballot, Fence fence,
 // go on to take rows that no quorum takes, and gateways would never hear that the bucket has
 // changed.
 Task<void> RowWriter::raise_fence(PartitionId partition, Fence missed) {
-  Request request;
-  request.verb = Verb::kFence;
+  FenceRequest request;
   request.key.partition = partition;
   request.fence = missed;
   ++request.fence.generation;
-  const Reply done = co_await replica_.answer(std::move(request));
+  const Reply done = co_await replica_.answer(request);
   if (done.answer != Answer::kYes) log_debug("a fence was not raised: {}", done.message);
 }
 
@@ -304,8 +305,7 @@ Task<SendResult> RowWriter::recommit(RegisterKey key, KeyState state, Ballot bal
     result.error = std::move(attachments.error());
     co_return result;
   }
-  Request rows;  // what the Accept will look up
-  rows.verb = Verb::kAccept;
+  AcceptRequest rows;  // what the Accept will look up
   rows.key = key, rows.fence = fence, rows.entry = state.entry, rows.companions = state.companions;
   Status loaded = co_await calls_.load_as_holder(rows, deadline);
   if (!loaded) {
@@ -319,7 +319,7 @@ Task<SendResult> RowWriter::recommit(RegisterKey key, KeyState state, Ballot bal
   }
   holdings_.streams.record_recommit(tables_.find(key.table), key, *rank, calls_.clock().wall_now(),
                                     state);
-  Request accept;
+  AcceptRequest accept;
   accept.entry = std::move(state.entry);
   if (!state.present) accept.entry.tombstone = true;
   accept.entry.rank = *rank;

@@ -43,7 +43,7 @@ class RowWriter {
   // fresh, under a ballot held a moment ago. `on_stored`: the row is durable here, and not chosen
   // yet.
   using OnStored = std::function<void(NodeMask named)>;
-  Task<SendResult> replicate(Request&& accept, TimePoint deadline, OnStored on_stored = {});
+  Task<SendResult> replicate(AcceptRequest&& accept, TimePoint deadline, OnStored on_stored = {});
   // Whether a guard saves a round trip between sites, and is likely to hold.
   bool may_guard(PartitionId partition) const;
 
@@ -62,12 +62,12 @@ class RowWriter {
   Task<Status> learn_fence(RegisterKey key, Ballot ballot, Fence fence, TimePoint deadline);
 
  private:
-  Task<SendResult> send(Request accept, TimePoint deadline, OnStored on_stored);
+  Task<SendResult> send(AcceptRequest accept, TimePoint deadline, OnStored on_stored);
   // Waits until another replica has taken a guarded row, then stores it here. False: none did.
-  Task<bool> pass_guard(ReplicasRef at, Request accept, Replies replies, TimePoint until);
+  Task<bool> pass_guard(ReplicasRef at, AcceptRequest accept, Replies replies, TimePoint until);
   void pause_guards(PartitionId partition);
   // The same for a stream row, or a head with a change row.
-  Task<SendResult> send_to_stream(Request accept, TimePoint deadline, OnStored on_stored);
+  Task<SendResult> send_to_stream(AcceptRequest accept, TimePoint deadline, OnStored on_stored);
 
   // The attachments that the state names. Errors: kUnavailable: one may be on a replica that does
   // not answer.

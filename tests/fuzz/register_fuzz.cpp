@@ -9,7 +9,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   std::string_view bytes = text_of(data + 1, size - 1);
   switch (data[0] % 4) {
-    case 0: round_trip(bytes, decode_request, encode_request); break;
+    case 0:
+      round_trip(bytes, decode_request, [](const auto& one) { return encode_request(*one); });
+      break;
     case 1: round_trip(bytes, decode_reply, encode_reply); break;
     case 2: round_trip(bytes, decode_partition_state, encode_partition_state); break;
     default: {

@@ -114,7 +114,7 @@ std::string RegisterScript::describe(const NodeId& from, const NodeId& to, bool 
                                      const std::string& head) {
   if (!reply) {
     auto request = decode_request(head);
-    return request ? words(*request, letters_) : "?";
+    return request ? words(**request, letters_) : "?";
   }
   std::deque<Verb>& open = asked_[{to, from}];
   const Verb verb = open.empty() ? Verb::kPing : open.front();

@@ -38,22 +38,24 @@ std::string words_of_body(const std::string& body) {
 }  // namespace
 
 std::string words(const Request& request, const NodeLetters& letters) {
-  switch (request.verb) {
+  switch (request.verb()) {
     case Verb::kPing: return "";
-    case Verb::kPrepare: return "Prepare " + words(request.ballot, letters);
-    case Verb::kLearn: return "Learn under " + words(request.ballot, letters);
-    case Verb::kAccept: return "Accept " + words(request.entry, letters);
-    case Verb::kRead: return request.want == Want::kRank ? "Read the rank" : "Read the row";
+    case Verb::kPrepare: return "Prepare " + words(request.as<PrepareRequest>().ballot, letters);
+    case Verb::kLearn: return "Learn under " + words(request.as<LearnRequest>().ballot, letters);
+    case Verb::kAccept: return "Accept " + words(request.as<AcceptRequest>().entry, letters);
+    case Verb::kRead:
+      return request.as<ReadRequest>().want == Want::kRank ? "Read the rank" : "Read the row";
     case Verb::kCommitted:
-      if (request.notices.empty()) return "";
-      return "Committed " + words(request.notices.back().rank, letters);
-    case Verb::kPropose: return "Propose: " + words_of_body(request.body);
-    case Verb::kLookUp: return "Look up: " + words_of_body(request.body);
-    case Verb::kStored: return "Stored " + words(request.above, letters);
-    case Verb::kSettle: return "Settle above " + words(request.above, letters);
+      if (request.as<CommittedRequest>().notices.empty()) return "";
+      return "Committed " + words(request.as<CommittedRequest>().notices.back().rank, letters);
+    case Verb::kPropose: return "Propose: " + words_of_body(request.as<ProposeRequest>().body);
+    case Verb::kLookUp: return "Look up: " + words_of_body(request.as<LookUpRequest>().body);
+    case Verb::kStored: return "Stored " + words(request.as<StoredRequest>().rank, letters);
+    case Verb::kSettle: return "Settle above " + words(request.as<SettleRequest>().above, letters);
     case Verb::kPutAttachments: return "Put attachments";
     case Verb::kReadAttachment: return "Read an attachment";
-    case Verb::kFence: return "Fence generation " + std::to_string(request.fence.generation);
+    case Verb::kFence:
+      return "Fence generation " + std::to_string(request.as<FenceRequest>().fence.generation);
     case Verb::kRange: return "List a range";
     case Verb::kLease: return "Ask for leases";
     case Verb::kConfirm: return "Confirm a range";
@@ -61,8 +63,10 @@ std::string words(const Request& request, const NodeLetters& letters) {
     case Verb::kForget: return "Forget the confirmations";
     case Verb::kReadLeased: return "Read under a lease";
     case Verb::kRangeLeased: return "List under a lease";
-    case Verb::kLearnPositions: return "Learn positions under " + words(request.ballot, letters);
-    case Verb::kLearnRows: return "Learn rows under " + words(request.ballot, letters);
+    case Verb::kLearnPositions:
+      return "Learn positions under " + words(request.as<LearnPositionsRequest>().ballot, letters);
+    case Verb::kLearnRows:
+      return "Learn rows under " + words(request.as<LearnRowsRequest>().ballot, letters);
   }
   return "?";
 }

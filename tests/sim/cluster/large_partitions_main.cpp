@@ -71,7 +71,7 @@ struct LargeCluster : ThreeNodes {
   void drop_verbs(std::set<Verb> verbs) {
     drop_requests([verbs = std::move(verbs)](const NodeId&, const std::string& head) {
       const auto request = decode_request(head);
-      return request && verbs.contains(request->verb);
+      return request && verbs.contains((*request)->verb());
     });
   }
 

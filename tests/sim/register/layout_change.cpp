@@ -137,8 +137,7 @@ Task<bool> RegisterCluster::settle(PartitionId p, int index, SimRng& rng) {
   RegisterNode* node = some_node(nodes_, rng);
   if (!node || node->epoch() != layout_->epoch) co_return false;
   auto at = node->now;
-  Request request;
-  request.verb = Verb::kSettle;
+  SettleRequest request;
   request.epoch = layout_->epoch;
   request.key.table = table_.id();
   request.key.partition = p;

@@ -62,14 +62,13 @@ TEST_CASE("an entry, a partition state and messages survive coding; anything cut
   for (size_t n = 0; n + entry.row.size() < bytes.size(); ++n)
     EXPECT_FALSE(decode_entry(bytes.substr(0, n)).has_value());
 
-  Request request;
-  request.verb = Verb::kAccept;
+  AcceptRequest request;
   request.key = {TableId::kHeads, 3, "key"};
   request.entry = entry;
   request.attachments.push_back({VersionId{}, "b", Blob::own("body")});
   std::string head = encode_request(request);
-  EXPECT(decode_request(head)->entry == entry);
-  EXPECT(decode_request(head)->attachments[0].value.view() == "body");
+  EXPECT(decode_request(head).value()->as<AcceptRequest>().entry == entry);
+  EXPECT(decode_request(head).value()->as<AcceptRequest>().attachments[0].value.view() == "body");
   for (size_t n = 0; n < head.size(); ++n)
     EXPECT_FALSE(decode_request(head.substr(0, n)).has_value());
   EXPECT_FALSE(decode_request(head + "x").has_value());

@@ -46,13 +46,13 @@ struct DeadRows : Three {
   uint64_t rows_walked() {
     return replica(kA).rows_walked() + replica(kB).rows_walked() + replica(kC).rows_walked();
   }
-  Request walk_of_all() const {
-    Request request;
-    request.verb = Verb::kRange, request.key.table = key.table, request.limit = UINT64_MAX;
+  RangeRequest walk_of_all() const {
+    RangeRequest request;
+    request.key.table = key.table, request.limit = UINT64_MAX;
     return request;
   }
-  Task<void> walk_into(Request request, std::optional<Reply>* out) {
-    *out = co_await replica(kA).answer(std::move(request));
+  Task<void> walk_into(RangeRequest request, std::optional<Reply>* out) {
+    *out = co_await replica(kA).answer(request);
   }
 };
 
@@ -102,7 +102,7 @@ TEST_CASE_FIXTURE(DeadRows, "a listing with hidden rows does not jump over them"
 
 TEST_CASE_FIXTURE(DeadRows, "a jump gives the digest of the rows, whatever comes before them") {
   bury(40, NumberTable::hide());
-  Request every_row = walk_of_all();
+  RangeRequest every_row = walk_of_all();
   every_row.with_hidden = true;
   for (int value : {1, 2}) {
     const uint64_t digest = loop.run(replica(kA).answer(every_row)).digest;
@@ -153,11 +153,12 @@ TEST_CASE_FIXTURE(DeadRows, "a walk over dead rows lets other work run, and sees
   EXPECT(turns >= 320 / kRunRows - 1);
   EXPECT(said_yes(*reply));
 
-  Request fenced = walk_of_all();
+  RangeRequest fenced = walk_of_all();
   fenced.fence.bucket.bytes.fill(1), fenced.fence.generation = 1;
   scope.spawn(walk_into(fenced, &reply));
-  fenced.verb = Verb::kFence, fenced.fence.generation = 2;
-  loop.run(replica(kA).answer(fenced));
+  FenceRequest raise;
+  raise.fence = {fenced.fence.bucket, 2};
+  loop.run(replica(kA).answer(raise));
   loop.run(scope.join());
   EXPECT(is_stale(*reply));
 }

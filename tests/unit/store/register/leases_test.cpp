@@ -50,10 +50,12 @@ struct Leased : Three {
   }
   // As from a holder that reaches C alone.
   void tell_c(Verb verb) {
-    Request request;
-    request.verb = verb, request.key = key;
-    request.ballot = {1, 100, 0, 0};
-    request.entry.rank = {request.ballot, 1}, request.entry.row = std::to_string(kNew);
+    PrepareRequest prepare;
+    AcceptRequest accept;
+    prepare.key = accept.key = key;
+    prepare.ballot = {1, 100, 0, 0};
+    accept.entry.rank = {prepare.ballot, 1}, accept.entry.row = std::to_string(kNew);
+    const Request& request = verb == Verb::kAccept ? static_cast<Request&>(accept) : prepare;
     EXPECT(said_yes(loop.run(at(kC).replica().answer(request))));
   }
   void begin_change_without_c() {
