@@ -11,11 +11,9 @@ Task<Result<LayoutReply>> LayoutCalls::ask_one(NodeId node, std::string head) {
 }
 
 Task<LayoutCalls::Answers> LayoutCalls::ask_all(std::vector<NodeId> nodes, LayoutRequest request) {
-  Gather<Result<LayoutReply>> replies;
-  Scope scope;
-  std::string head = encode(request);
-  for (const NodeId& node : nodes) replies.ask(scope, node, ask_one(node, head));
-  co_await scope.join();
+  const std::string head = encode(request);
+  const auto ask = [&](const NodeId& node) { return ask_one(node, head); };
+  auto replies = co_await ask_each<Result<LayoutReply>>(std::move(nodes), ask);
   co_return std::move(replies.answers());
 }
 

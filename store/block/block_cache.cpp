@@ -10,6 +10,7 @@
 #include "base/core/round.h"
 #include "store/block/block_rows.h"
 #include "store/block/segment_format.h"
+#include "store/meta/range_scan.h"
 
 namespace covey {
 namespace {
@@ -210,19 +211,14 @@ Task<Status> BlockCache::erase_stale_places(Scope& scope) {
   (void)co_await open();  // usage() has the error
   if (!is_open_) co_return Status();
   gone_bytes_ = 0;
-  std::string begin = table_begin(TableId::kCache);
-  for (bool more = true; more && !scope.stop_requested();) {
-    co_await kv_.load_rows(begin, table_end(TableId::kCache), kCachePlacesAtOnce);
+  for (RangeScan scan(kv_, table_begin(TableId::kCache));
+       !scan.done() && !scope.stop_requested();) {
+    CO_TRY(const RangeScan::Page page, co_await scan.next(kCachePlacesAtOnce));
     WriteBatch batch;
-    auto rows = kv_.scan(begin, table_end(TableId::kCache));
-    for (size_t seen = 0; rows->valid() && seen < kCachePlacesAtOnce; ++seen, rows->next()) {
-      const std::optional<CachePlace> place = decode_cache_place(rows->value());
-      if (!place || !files_.contains(place->file)) batch.erase(std::string(rows->key()));
+    for (const RangeScan::Row& row : page) {
+      const std::optional<CachePlace> place = decode_cache_place(row.value);
+      if (!place || !files_.contains(place->file)) batch.erase(row.key);
     }
-    CO_TRY_STATUS(rows->status());
-    more = rows->valid();
-    if (more) begin = std::string(rows->key());
-    rows.reset();
     if (!batch.empty()) {
       CO_TRY_STATUS(kv_.write_unlogged(std::move(batch)));
     }

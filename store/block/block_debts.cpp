@@ -140,23 +140,17 @@ Job BlockDebts::job() {
   return copies;
 }
 
-// The debts of the next page that are old enough. Afterwards `begin` is empty if it was the last.
-Task<Result<std::vector<BlockKey>>> BlockDebts::next_page(std::string& begin) {
-  const std::string end = table_end(TableId::kBlockDebts);
-  co_await kv_.load_rows(begin, end, kDebtsPerRound + 1);
+// The debts of the next page that are old enough.
+Task<Result<std::vector<BlockKey>>> BlockDebts::next_page(RangeScan& scan) {
+  CO_TRY(const RangeScan::Page page, co_await scan.next(kDebtsPerRound));
   std::vector<BlockKey> owed;
-  auto rows = kv_.scan(begin, end);
   const TimePoint now = runtime_.clock.now();
-  for (size_t seen = 0; rows->valid() && seen < kDebtsPerRound; rows->next(), ++seen) {
-    const BlockKey key = decode_block_row_key(rows->key()).value_or(BlockKey{});
+  for (const RangeScan::Row& row : page) {
+    const BlockKey key = decode_block_row_key(row.key).value_or(BlockKey{});
     const auto young = young_.find(hash_of(key.id));
     if (young == young_.end() || now >= young->second) owed.push_back(key);
   }
-  CO_TRY_STATUS(rows->status());
-  begin = rows->valid() ? rows->key() : "";
-  rows.reset();
-  if (!begin.empty()) co_await runtime_.loop.yield();
-  if (scope_.stop_requested()) begin.clear();
+  if (!scan.done()) co_await runtime_.loop.yield();
   co_return owed;
 }
 
@@ -164,13 +158,15 @@ Task<Result<std::vector<BlockKey>>> BlockDebts::next_page(std::string& begin) {
 Task<Status> BlockDebts::settle_all() {
   forwarded_bytes_ /= 2;
   uint64_t count = 0, unpaid = 0;
-  for (std::string begin = table_begin(TableId::kBlockDebts); !begin.empty();) {
-    CO_TRY(const std::vector<BlockKey> owed, co_await next_page(begin));
+  for (RangeScan scan(kv_, table_begin(TableId::kBlockDebts));
+       !scan.done() && !scope_.stop_requested();) {
+    CO_TRY(const std::vector<BlockKey> owed, co_await next_page(scan));
     count += owed.size();
   }
   count_ = count;
-  for (std::string begin = table_begin(TableId::kBlockDebts); count > 0 && !begin.empty();) {
-    CO_TRY(const std::vector<BlockKey> owed, co_await next_page(begin));
+  for (RangeScan scan(kv_, table_begin(TableId::kBlockDebts));
+       count > 0 && !scan.done() && !scope_.stop_requested();) {
+    CO_TRY(const std::vector<BlockKey> owed, co_await next_page(scan));
     count_ = std::max(count_, unpaid + owed.size());
     Round round;
     for (size_t next = 0; next < owed.size() && !scope_.stop_requested();) {
@@ -183,7 +179,7 @@ Task<Status> BlockDebts::settle_all() {
       count_ -= round.paid - paid_before;
     }
     unpaid += owed.size() - round.paid;
-    if (begin.empty()) break;
+    if (scan.done()) break;
     forwarded_bytes_ /= 2;
     count_ = std::max<uint64_t>(count_, 1);
     if (round.paid == 0 && !owed.empty())

@@ -22,6 +22,7 @@
 #include "store/block/block_transfer.h"
 #include "store/block/segment_store.h"
 #include "store/meta/kv.h"
+#include "store/meta/range_scan.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -63,8 +64,8 @@ class BlockDebts {
     std::map<BlockId, std::set<NodeId>> covered;
     uint64_t paid = 0;
   };
-  // `begin` and `round` outlive the tasks.
-  Task<Result<std::vector<BlockKey>>> next_page(std::string& begin);
+  // `scan` and `round` outlive the tasks.
+  Task<Result<std::vector<BlockKey>>> next_page(RangeScan& scan);
   Task<Status> settle_all();
   Task<void> settle_batch(PartitionId home, std::vector<BlockId> ids, Round& round);
   Task<void> settle(BlockKey key, Round& round, bool announce);

@@ -237,17 +237,15 @@ Level BlockTransfer::sending() const {
 }
 
 Task<std::vector<NodeId>> BlockTransfer::who_answers(std::vector<NodeId> nodes, BlockKey key) {
-  Scope scope;
-  Gather<Result<std::vector<Holding>>> asked;
   const std::vector<BlockId> ids;  // none, so that the answer needs no disk
   const TimePoint until = runtime_.clock.after(kDoubtAnswer + distance_of(topology_).beyond_usual);
-  for (const NodeId& node : nodes)
-    if (node != peers_.self()) asked.ask(scope, node, held_at(node, key.home, ids, until));
-  co_await scope.join();
+  const bool includes_self = std::erase(nodes, peers_.self()) > 0;
+  const auto ask = [&](const NodeId& node) { return held_at(node, key.home, ids, until); };
+  const auto asked = co_await ask_each<Result<std::vector<Holding>>>(std::move(nodes), ask);
   std::vector<NodeId> there = asked.who([](const Result<std::vector<Holding>>& held) {
     return !held.is(ErrorCode::kTimeout) && !held.is(ErrorCode::kUnavailable);
   });
-  if (has_node(nodes, peers_.self())) there.push_back(peers_.self());
+  if (includes_self) there.push_back(peers_.self());
   co_return there;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/core/log.h"
 #include "store/block/block_rows.h"
+#include "store/meta/range_scan.h"
 
 namespace covey {
 namespace {
@@ -72,23 +73,16 @@ Task<void> DamagedBlocks::report_all(std::vector<BlockKey> keys) {
 }
 
 Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
-  std::string begin = table_begin(TableId::kBlockIndex);
-  std::string end = table_end(TableId::kBlockIndex);
   uint64_t lost = 0;
-  for (bool more = true; more;) {
-    co_await kv_.load_rows(begin, end, kRowsAtOnce);
+  for (RangeScan scan(kv_, table_begin(TableId::kBlockIndex)); !scan.done();) {
+    CO_TRY(const RangeScan::Page page, co_await scan.next(kRowsAtOnce));
     BlockIndex::Placed found;
-    auto rows = kv_.scan(begin, end);
-    for (size_t seen = 0; rows->valid() && seen < kRowsAtOnce; rows->next(), ++seen) {
-      auto key = decode_block_row_key(rows->key());
-      auto place = decode_block_place(rows->value());
+    for (const RangeScan::Row& row : page) {
+      auto key = decode_block_row_key(row.key);
+      auto place = decode_block_place(row.value);
       if (!key || !place) continue;  // BlockIndex::recount() says what is wrong
       if (place->segment == segment && files_.holds(*place)) found.emplace_back(*key, *place);
     }
-    CO_TRY_STATUS(rows->status());
-    more = rows->valid();
-    if (more) begin = std::string(rows->key());
-    rows.reset();
     lost += found.size();
     std::vector<BlockKey> keys;
     if (!found.empty()) {

@@ -2,6 +2,7 @@
 
 #include "proto/rows.pb.h"
 #include "store/merged/row.h"
+#include "store/meta/range_scan.h"
 #include "store/meta/table_traits.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
@@ -54,41 +55,28 @@ Task<Status> ProfileWalk::add_object(std::string_view row, bool available) {
   co_return Status();
 }
 
-// True: there are more.
-Result<bool> ProfileWalk::read_some(TableId table, std::string& from,
-                                    std::vector<std::string>& objects) {
-  auto rows = kv_.scan(from, prefix_end(register_store_prefix(table, home_)));
-  for (size_t seen = 0; rows->valid() && seen < kProfileRowsAtOnce; rows->next(), ++seen) {
-    TRY(const EntryView entry, view_entry(rows->value()));
-    if (entry.tombstone) continue;
-    if (!traits_of(table).joined) {
-      objects.emplace_back(entry.row);
-      continue;
-    }
-    TRY(MergedRow joined, decode_merged(entry.row));
-    for (Sibling& one : joined.siblings)
-      if (!one.tombstone) objects.push_back(std::move(one.row));
+Task<Status> ProfileWalk::add_row(TableId table, std::string_view stored) {
+  CO_TRY(const EntryView entry, view_entry(stored));
+  if (entry.tombstone) co_return Status();
+  if (!traits_of(table).joined) co_return co_await add_object(entry.row, false);
+  CO_TRY(const MergedRow joined, decode_merged(entry.row));
+  for (const Sibling& one : joined.siblings) {
+    if (one.tombstone) continue;
+    CO_TRY_STATUS(co_await add_object(one.row, true));
   }
-  TRY_STATUS(rows->status());
-  const bool more = rows->valid();
-  if (more) from = rows->key();
-  return more;
+  co_return Status();
 }
 
 Task<Status> ProfileWalk::run(const Scope& scope) {
   for (const TableId table : kObjectTables) {
-    std::string from = register_store_prefix(table, home_);
-    for (bool more = true; more;) {
+    for (RangeScan scan(kv_, register_store_prefix(table, home_)); !scan.done();) {
       if (scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
-      co_await kv_.load_rows(from, prefix_end(register_store_prefix(table, home_)),
-                             kProfileRowsAtOnce);
-      std::vector<std::string> objects;
-      CO_TRY(more, read_some(table, from, objects));
-      for (const std::string& row : objects) {
-        CO_TRY_STATUS(co_await add_object(row, traits_of(table).joined));
+      CO_TRY(const RangeScan::Page page, co_await scan.next(kProfileRowsAtOnce));
+      for (const RangeScan::Row& row : page) {
+        CO_TRY_STATUS(co_await add_row(table, row.value));
       }
       if (copies_.is_full()) co_await copies_.tell();
-      if (more) co_await loop_.yield();
+      if (!scan.done()) co_await loop_.yield();
     }
   }
   size_t seen = 0;

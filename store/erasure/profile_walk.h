@@ -36,7 +36,7 @@ class ProfileWalk {
   Task<Status> run(const Scope& scope);
 
  private:
-  Result<bool> read_some(TableId table, std::string& from, std::vector<std::string>& objects);
+  Task<Status> add_row(TableId table, std::string_view stored);
   Task<Status> add_object(std::string_view row, bool available);
   void add_extent(const rows::Extent& extent, const std::string& storage_class,
                   StorageProfile profile);

@@ -8,6 +8,7 @@
 #include "gossip/ring/columns.h"
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
+#include "store/meta/range_scan.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -298,15 +299,13 @@ Task<Status> ErasureService::follow_hints() {
 Task<Status> ErasureService::forget_rows_of(PartitionId home) {
   counted_[home] = {};
   for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
-    co_await deps_.kv.load_rows(block_row_prefix(table, home), block_row_prefix(table, home + 1));
-    while (deps_.blocks.segments().index().bytes_of(home) == 0 &&
-           !replicas_of(deps_.topology, home).self_keeps_blocks) {
+    for (RangeScan scan(deps_.kv, block_row_prefix(table, home)); !scan.done();) {
+      CO_TRY(const RangeScan::Page page, co_await scan.next(kErasureBlocksAtOnce));
+      if (deps_.blocks.segments().index().bytes_of(home) > 0 ||
+          replicas_of(deps_.topology, home).self_keeps_blocks)
+        break;
       WriteBatch batch;
-      auto rows = deps_.kv.scan(block_row_prefix(table, home), block_row_prefix(table, home + 1));
-      for (; rows->valid() && batch.ops().size() < kErasureBlocksAtOnce; rows->next())
-        batch.erase(std::string(rows->key()));
-      CO_TRY_STATUS(rows->status());
-      rows.reset();
+      for (const RangeScan::Row& row : page) batch.erase(row.key);
       if (batch.empty()) break;
       CO_TRY_STATUS(co_await deps_.kv.write(std::move(batch)));
     }

@@ -15,8 +15,6 @@ constexpr size_t kOwedPerRound = 256;
 constexpr Duration kCountHintsEvery = std::chrono::minutes(1);
 constexpr size_t kAttachmentBytesMax = 1 << 20;  // with one row
 
-constexpr char kFirstHint = static_cast<char>(TableId::kHints);
-
 std::string place_of_row(const RegisterKey& key) {
   std::string place(1, static_cast<char>(key.table));
   return place.append(key.key);
@@ -61,21 +59,11 @@ Task<Status> RowDelivery::hand_over(Scope& scope) {
     co_await kv_.load_rows(table_begin(TableId::kHints), table_end(TableId::kHints));
     CO_TRY_STATUS(local_.count_hints());
   }
-  std::vector<std::string> keys;
-  const std::string begin = next_hint_.empty() ? std::string(1, kFirstHint) : next_hint_;
-  const std::string end(1, kFirstHint + 1);
-  co_await kv_.load_rows(begin, end, kHintsPerRound);
-  {
-    auto rows = kv_.scan(begin, end);
-    for (; rows->valid() && keys.size() < kHintsPerRound; rows->next())
-      keys.emplace_back(rows->key());
-    CO_TRY_STATUS(rows->status());
-    next_hint_ = rows->valid() ? std::string(rows->key()) : std::string();
-  }
-  for (std::string& hint : keys) {
+  CO_TRY(const RangeScan::Page page, co_await hints_.next(kHintsPerRound));
+  for (const RangeScan::Row& row : page) {
     if (scope.stop_requested()) co_return Status();
-    CO_TRY(RegisterKey key, key_of_hint(hint));
-    Status done = co_await hand_over_one(std::move(hint), std::move(key));
+    CO_TRY(RegisterKey key, key_of_hint(row.key));
+    Status done = co_await hand_over_one(row.key, std::move(key));
     // The replicas of this one do not answer; those of the others may.
     if (!done && !done.is(ErrorCode::kUnavailable)) co_return done;
   }

@@ -16,6 +16,7 @@
 #include "store/merged/calls.h"
 #include "store/merged/local_rows.h"
 #include "store/meta/kv.h"
+#include "store/meta/range_scan.h"
 
 namespace covey {
 
@@ -46,7 +47,7 @@ class RowDelivery {
   NodeId self_;
   std::map<NodeId, std::set<std::pair<PartitionId, std::string>>> owed_;  // partition, place
   size_t owed_count_ = 0;
-  std::string next_hint_;  // where the next round begins to hand over; empty: at the first
+  RangeScan hints_{kv_, table_begin(TableId::kHints)};
   TimePoint count_hints_at_;
   uint64_t handed_over_ = 0;
 };

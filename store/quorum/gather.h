@@ -100,4 +100,14 @@ class Gather {
   StateRef state_ = std::make_shared<State>();
 };
 
+// Calls `ask(node)` for all nodes at once, and waits for all answers.
+template <class Reply, class Ask>
+Task<Gather<Reply>> ask_each(std::vector<NodeId> nodes, Ask ask) {
+  Gather<Reply> replies;
+  Scope scope;
+  for (const NodeId& node : nodes) replies.ask(scope, node, ask(node));
+  co_await scope.join();
+  co_return replies;
+}
+
 }  // namespace covey

@@ -5,6 +5,7 @@
 
 #include "base/core/log.h"
 #include "proto/rows.pb.h"
+#include "store/meta/range_scan.h"
 #include "store/meta/table_traits.h"
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/named_data.h"
@@ -105,30 +106,22 @@ Task<Status> Losses::pass() {
 // Versions of the heads whose manifests name one of `versions`.
 Task<Result<std::set<VersionId>>> Losses::manifests_with(std::set<VersionId> versions) {
   std::set<VersionId> found;
-  std::string next = table_begin(TableId::kAttachments), end = table_end(TableId::kAttachments);
   const char manifest = manifest_suffix(0)[0];
-  for (bool more = true; more;) {
-    co_await kv_.load_rows(next, end, kRowsAtOnce);
-    auto rows = kv_.scan(next, end);
-    for (size_t looked = 0; rows->valid() && looked < kRowsAtOnce; ++looked, rows->next()) {
-      std::string_view key = rows->key();
-      next = std::string(key) + '\0';
+  for (RangeScan scan(kv_, table_begin(TableId::kAttachments)); !scan.done();) {
+    CO_TRY(const RangeScan::Page page, co_await scan.next(kRowsAtOnce));
+    for (const RangeScan::Row& row : page) {
+      std::string_view key = row.key;
       auto owner = VersionId::from_bytes(
           key.substr(std::min(key.size(), kStorePrefixBytes), VersionId::kSize));
       std::string_view suffix =
           key.substr(std::min(key.size(), kStorePrefixBytes + VersionId::kSize));
       rows::ManifestChunk chunk;
-      if (!owner || !suffix.starts_with(manifest) ||
-          !chunk.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size())))
-        continue;
+      if (!owner || !suffix.starts_with(manifest) || !chunk.ParseFromString(row.value)) continue;
       NamedData data;
       for (const rows::ManifestPart& part : chunk.parts())
         data.extents.insert(data.extents.end(), part.extents().begin(), part.extents().end());
       if (names_one(data, versions)) found.insert(*owner);
     }
-    more = rows->valid();
-    CO_TRY_STATUS(rows->status());
-    rows.reset();
     co_await runtime_.loop.yield();
   }
   co_return found;
@@ -148,23 +141,17 @@ Task<Status> Losses::find_names() {
   versions.merge(heads);
   std::set<std::pair<std::string, std::string>> found;  // bucket id, shard, key; version
   for (TableId table : kObjectTables) {
-    std::string next = table_begin(table), end = table_end(table);
-    for (bool more = true; more && found.size() < kObjectsMax;) {
-      co_await kv_.load_rows(next, end, kRowsAtOnce);
-      auto rows = kv_.scan(next, end);
-      for (size_t looked = 0; rows->valid() && looked < kRowsAtOnce; ++looked, rows->next()) {
-        next = std::string(rows->key()) + '\0';
-        if (!entry_names_one(table, rows->value(), versions)) continue;
-        std::string key(rows->key().substr(kStorePrefixBytes)), version;
+    for (RangeScan scan(kv_, table_begin(table)); !scan.done() && found.size() < kObjectsMax;) {
+      CO_TRY(const RangeScan::Page page, co_await scan.next(kRowsAtOnce));
+      for (const RangeScan::Row& row : page) {
+        if (!entry_names_one(table, row.value, versions)) continue;
+        std::string key(row.key.substr(kStorePrefixBytes)), version;
         if (table == TableId::kVersions) {
-          version = version_in(rows->value());
+          version = version_in(row.value);
           key = head_key_of(key);
         }
         found.emplace(std::move(key), std::move(version));
       }
-      more = rows->valid();
-      CO_TRY_STATUS(rows->status());
-      rows.reset();
       co_await runtime_.loop.yield();
     }
   }

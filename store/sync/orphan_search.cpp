@@ -1,6 +1,7 @@
 #include "store/sync/orphan_search.h"
 
 #include "store/block/block_loads.h"
+#include "store/meta/range_scan.h"
 #include "store/register/entry.h"
 #include "store/sync/named_versions.h"
 
@@ -61,19 +62,13 @@ Task<Result<std::set<VersionId>>> OrphanSearch::with_attachments(PartitionId hom
                                                                  const VersionFilter& named) {
   std::set<VersionId> objects;
   const std::string prefix = register_store_prefix(TableId::kAttachments, home);
-  std::string begin = prefix;
-  for (bool more = true;
-       more && objects.size() < kFoundWithAttachmentsMax && !scope_.stop_requested();) {
-    co_await kv_.load_rows(begin, prefix_end(prefix), kSearchPageRows);
-    auto rows = kv_.scan(begin, prefix_end(prefix));
-    for (size_t seen = 0; rows->valid() && seen < kSearchPageRows; ++seen, rows->next()) {
-      begin = std::string(rows->key()) + '\0';
-      auto object = VersionId::from_bytes(rows->key().substr(prefix.size(), VersionId::kSize));
+  for (RangeScan scan(kv_, prefix);
+       !scan.done() && objects.size() < kFoundWithAttachmentsMax && !scope_.stop_requested();) {
+    CO_TRY(const RangeScan::Page page, co_await scan.next(kSearchPageRows));
+    for (const RangeScan::Row& row : page) {
+      auto object = VersionId::from_bytes(row.key.substr(prefix.size(), VersionId::kSize));
       if (object && !named.may_contain(*object)) objects.insert(*object);
     }
-    CO_TRY_STATUS(rows->status());
-    more = rows->valid();
-    rows.reset();
     co_await runtime_.loop.yield();
   }
   co_return objects;

@@ -5,6 +5,7 @@
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
+#include "store/meta/range_scan.h"
 #include "store/meta/refused.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
@@ -158,22 +159,15 @@ bool Orphans::young(PartitionId home, const VersionId& version) {
 
 // Refusals of this node's own that an earlier process left; later ones are counted as they come.
 Task<Status> Orphans::find_own_refusals() {
-  std::string begin = table_begin(TableId::kRefused);
-  std::string end = table_end(TableId::kRefused);
-  for (bool more = true; more;) {
+  for (RangeScan scan(kv_, table_begin(TableId::kRefused)); !scan.done();) {
     if (scope_.stop_requested()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
-    co_await kv_.load_rows(begin, end, kSearchedAtOnce);
-    auto rows = kv_.scan(begin, end);
-    for (size_t looked = 0; rows->valid() && looked < kSearchedAtOnce; ++looked, rows->next()) {
-      begin = std::string(rows->key()) + '\0';
-      auto pending = decode_pending(rows->value());
-      auto version = VersionId::from_bytes(rows->key().substr(1));
+    CO_TRY(const RangeScan::Page page, co_await scan.next(kSearchedAtOnce));
+    for (const RangeScan::Row& row : page) {
+      auto pending = decode_pending(row.value);
+      auto version = VersionId::from_bytes(row.key.substr(1));
       if (pending && version && pending->judge == peers_.self())
         own_[pending->home].insert(*version);
     }
-    CO_TRY_STATUS(rows->status());
-    more = rows->valid();
-    rows.reset();
     co_await runtime_.loop.yield();
   }
   own_found_ = true;

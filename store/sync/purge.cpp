@@ -6,6 +6,7 @@
 #include "proto/rows.pb.h"
 #include "store/merged/hint_rows.h"
 #include "store/meta/keyspace.h"
+#include "store/meta/range_scan.h"
 #include "store/meta/table_traits.h"
 #include "store/register/entry.h"
 #include "store/register/usage.h"
@@ -16,10 +17,13 @@ namespace covey {
 namespace {
 
 constexpr size_t kPurgeBatchRows = 1000, kPurgeBatchBytes = 32 * kKiB;
+// With more, all attachments stay until the next purge of the partition.
+constexpr size_t kKeptOwnersMax = 100'000;
 constexpr auto kPurgedTables = tables_with<[](TableTraits t) { return t.purged; }>();
 
 // Which attachments a joined row needs; the owner of each is a version.
 void add_owners(TableId table, const MergedRow& row, std::set<VersionId>& owners) {
+  if (owners.size() >= kKeptOwnersMax) return;
   for (const Sibling& one : row.siblings) {
     if (one.version != VersionId{}) owners.insert(one.version);
     rows::UploadRow upload;
@@ -38,15 +42,13 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
                                                 std::function<bool()> go_on) {
   std::set<VersionId> owners;
   for (TableId table : kJoinedTables) {
-    std::string behind = hint_prefix(table, partition), end = prefix_end(behind);
-    co_await kv.load_rows(behind, end);
-    {
-      auto hints = kv.scan(behind, end);
-      for (; hints->valid(); hints->next()) {
-        CO_TRY(Hint hint, decode_hint(hints->value()));
+    for (RangeScan scan(kv, hint_prefix(table, partition));
+         !scan.done() && owners.size() < kKeptOwnersMax;) {
+      CO_TRY(const RangeScan::Page page, co_await scan.next(kPurgeBatchRows));
+      for (const RangeScan::Row& row : page) {
+        CO_TRY(const Hint hint, decode_hint(row.value));
         add_owners(table, hint.row, owners);
       }
-      CO_TRY_STATUS(hints->status());
     }
     const std::string begin = register_store_prefix(table, partition);
     bool more = true;
@@ -130,6 +132,7 @@ Task<Status> purge_partition(Kv& kv, PartitionId partition, std::function<bool()
   }
   CO_TRY(std::set<VersionId> kept, co_await keep_as_hints(kv, partition, go_on));
   for (TableId table : kPurgedTables) {
+    if (table == TableId::kAttachments && kept.size() >= kKeptOwnersMax) continue;
     const std::string prefix = register_store_prefix(table, partition);
     auto goes = [&](const KvIterator& row) {
       auto owner = VersionId::from_bytes(row.key().substr(prefix.size(), VersionId::kSize));

@@ -60,10 +60,8 @@ void SyncPeers::pull_took(const NodeId& node, size_t rows, Duration took) {
 
 Task<std::vector<SyncPeers::Answer>> SyncPeers::ask_others(Replicas at, SyncRequest request,
                                                            TimePoint deadline) {
-  Gather<Result<SyncReply>> replies;
-  Scope scope;
-  for (const NodeId& node : at.others) replies.ask(scope, node, ask(node, request, deadline));
-  co_await scope.join();
+  const auto ask_one = [&](const NodeId& node) { return ask(node, request, deadline); };
+  auto replies = co_await ask_each<Result<SyncReply>>(at.others, ask_one);
   std::vector<Answer> told;
   for (auto& one : replies.answers())
     if (one.reply) told.push_back({one.from, std::move(*one.reply)});

@@ -31,11 +31,10 @@ Task<Status> MissedPushes::retry() {
     return !layout->member(one.first) && !layout->gateway(one.first);
   });
   const std::map<NodeId, Missed> before = missed_;
-  Gather<Status> sent;
-  Scope sending;
+  std::vector<NodeId> alive;
   for (const auto& [node, missed] : before)
-    if (topology_.alive(node)) sent.ask(sending, node, send_all_(node));
-  co_await sending.join();
+    if (topology_.alive(node)) alive.push_back(node);
+  const auto sent = co_await ask_each<Status>(std::move(alive), send_all_);
   for (const NodeId& node : sent.who([](const Status& done) { return done.has_value(); }))
     if (missed_.at(node).pushes == before.at(node).pushes) missed_.erase(node);
   co_return Status();  // by_node() reports the rest

@@ -46,10 +46,8 @@ Task<Result<rows::EventAnswer>> EventCalls::send(NodeId node, std::string head,
 Task<std::vector<EventCalls::Answer>> EventCalls::ask_all(std::vector<NodeId> nodes,
                                                           rows::EventCall call,
                                                           TimePoint deadline) {
-  Gather<Result<rows::EventAnswer>> answers;
-  Scope scope;
-  for (const NodeId& node : nodes) answers.ask(scope, node, ask(node, call, deadline));
-  co_await scope.join();
+  const auto ask_one = [&](const NodeId& node) { return ask(node, call, deadline); };
+  auto answers = co_await ask_each<Result<rows::EventAnswer>>(std::move(nodes), ask_one);
   std::vector<Answer> all;
   for (auto& [node, answer] : answers.answers()) all.push_back({node, std::move(answer)});
   co_return all;

@@ -283,11 +283,11 @@ Task<std::vector<LinkService::Answer>> LinkService::ask_all(rows::LinkNodeCall::
   if (deps_.topology.layout()->level < kLinkLevel) co_return all;
   rows::LinkNodeCall call;
   call.set_verb(verb), call.set_link(link);
-  Gather<Result<rows::LinkNodeAnswer>> answers;
-  Scope scope;
-  for (const NodeId& node : deps_.streams.calls().members())
-    answers.ask(scope, node, ask(node, call.SerializeAsString(), deadline));
-  co_await scope.join();
+  const auto ask_one = [&](const NodeId& node) {
+    return ask(node, call.SerializeAsString(), deadline);
+  };
+  auto answers =
+      co_await ask_each<Result<rows::LinkNodeAnswer>>(deps_.streams.calls().members(), ask_one);
   for (auto& [node, answer] : answers.answers()) all.push_back({node, std::move(answer)});
   co_return all;
 }
