@@ -183,7 +183,7 @@ void Storage::start_sync() {
   resync_->changed_blocks = changed_blocks_.get();
   const Duration pause = kOrphanDelays * config_.reclaim_delay;
   audit_ = std::make_unique<Audit>(
-      Audit::Deps{runtime_.clock, topology_, acceptor.changes(), rows_->sync(), blocks_->repair(),
+      Audit::Deps{runtime_, topology_, acceptor.changes(), rows_->sync(), blocks_->repair(),
                   *resync_, tuning_.resync.every, tuning_.audit_pause.value_or(pause)});
   const auto stretch = [this](Duration usual) { return audit_->stretch(usual); };
   jobs_.start(scope_, after_catch_up(*this, runtime_.clock, audit_->job()));

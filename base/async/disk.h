@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/async/disk_budget.h"
 #include "base/async/task.h"
 #include "base/core/blob.h"
 #include "base/core/result.h"
@@ -70,6 +71,11 @@ class Disk {
   // The names in a folder, sorted.
   virtual Task<Result<std::vector<std::string>>> list(std::string path) = 0;
   virtual Task<Result<DiskSpace>> space(std::string path) = 0;
+
+  DiskBudget& budget() { return budget_; }
+
+ private:
+  DiskBudget budget_;
 };
 
 }  // namespace covey

@@ -19,11 +19,8 @@ Status WorkBudget::check_open() const {
 }
 
 Task<Status> WorkBudget::rest_after(Duration worked, uint64_t bytes) {
-  constexpr Duration kJitter = std::chrono::milliseconds(5);
-  if (fastest_ == Duration::zero() || worked < fastest_) fastest_ = worked;
-  const bool busy = limits.busy_rest_per_work > 0 && worked > 4 * fastest_ + kJitter;
-  const double factor = busy ? limits.busy_rest_per_work : limits.rest_per_work;
-  owed_ += std::chrono::duration_cast<Duration>(worked * factor);
+  owed_ += disks_ ? disks_->charge(work_, worked, clock_.now())
+                  : std::chrono::duration_cast<Duration>(worked * limits.rest_per_work);
   Duration pause = std::clamp(owed_, limits.rest_min, limits.rest_max);
   if (bytes > 0) {
     book(clock_.now() - worked, bytes);

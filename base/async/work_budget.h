@@ -1,8 +1,8 @@
-// WorkBudget: the time and bandwidth that background work may take. The work rests in proportion to
-// the time that its steps took, so a slow or busy disk sets its own pace. Loop thread only.
+// WorkBudget: the rests and the bandwidth of one background job. The job rests in proportion to the
+// time that its steps took, so a slow or busy disk sets its own pace. Loop thread only.
 #pragma once
 
-#include "base/async/scope.h"
+#include "base/async/runtime.h"
 #include "base/core/result.h"
 
 namespace covey {
@@ -11,9 +11,8 @@ namespace covey {
 inline constexpr Duration kShortestRest = std::chrono::milliseconds(1);
 
 struct WorkLimits {
-  double rest_per_work = 1;       // 1 leaves half of the time to clients, 3 three quarters
-  double busy_rest_per_work = 0;  // if set, for a step that took far longer than the fastest
-  Duration rest_min{0}, rest_max = Duration::max();
+  double rest_per_work = 0;  // for work that spares another system: 3 leaves it three quarters
+  Duration rest_min{0}, rest_max = std::chrono::seconds(10);
   Duration gather{0};             // shorter rests are added up until they are this long
   uint64_t bytes_per_second = 0;  // 0: no limit
 };
@@ -23,6 +22,11 @@ class WorkBudget {
   // Both outlive it. A stop of `scope` ends the rests.
   explicit WorkBudget(Clock& clock, Scope* scope = nullptr, WorkLimits initial = {})
       : limits(initial), clock_(clock), scope_(scope), since_(clock.now()), free_at_(since_) {}
+  // For work on this node's disks, which gets its share of their DiskBudget.
+  WorkBudget(const Runtime& runtime, Work work, Scope* scope = nullptr, WorkLimits initial = {})
+      : WorkBudget(runtime.clock, scope, initial) {
+    disks_ = &runtime.disk.budget(), work_ = work;
+  }
 
   WorkLimits limits;  // a change counts from the next step
 
@@ -44,9 +48,11 @@ class WorkBudget {
 
   Clock& clock_;
   Scope* scope_;
+  DiskBudget* disks_ = nullptr;
+  Work work_ = Work::kRows;
   TimePoint since_;
   TimePoint free_at_;  // when all bytes so far have had their time
-  Duration owed_{0}, fastest_{0};
+  Duration owed_{0};
   Event closed_;
 };
 

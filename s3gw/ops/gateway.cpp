@@ -213,6 +213,7 @@ static ReplyTask dispatch(Call& call) {
     co_return s3_error(S3Code::kNotImplemented, std::string(route.operation) +
                                                     " is not implemented by this version of "
                                                     "Covey.");
+  call.store().note_client();
   auto done = co_await route.handler(call);
   if (!done && hides_missing(call, done.error()))
     co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
@@ -372,6 +373,7 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
   if (!settings_.domains.empty()) {
     call.bucket_name = website_of_host(request.header("host").value_or(""), settings_);
     if (!call.bucket_name.empty()) {
+      call.store().note_client();
       HttpResponse page = co_await serve_website(call);
       set_common_headers(page, call.request_id);
       mark_if_stale(call, page);

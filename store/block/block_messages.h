@@ -41,6 +41,9 @@ enum class BlockMessageKind : uint8_t {
                  // kStale: the node has another epoch
   // At any level: a release that does not know it ignores it, and collects the blocks as orphans.
   kAbandon = 14,  // id: no row will ever name its version, so the blocks are dropped. No reply
+  // At any level: a release that does not know them answers kInvalid.
+  kFetchGroup = 15,    // ids. Reply: some of the blocks (block_group.h)
+  kClientActive = 16,  // the sender is serving a client. No reply
 };
 
 // What a node has of a block. The last two are of coded versions only (coverage.h).

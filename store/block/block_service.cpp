@@ -5,6 +5,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
+#include "store/block/block_group.h"
 #include "store/block/block_loads.h"
 #include "store/block/segment_jobs.h"
 #include "store/block/verify.h"
@@ -27,10 +28,11 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
       topology_(topology),
       segments_(segments),
       transfer_(runtime, scope, memory, peers, topology, segments),
+      fetcher_(runtime, topology, segments, transfer_),
       coverage_(kv, topology, segments.index()),
       restorer_(runtime, topology, segments, coverage_, transfer_),
       debts_(runtime, scope, kv, peers, topology, segments, transfer_),
-      repairs_(runtime, scope, kv, topology, segments, coverage_, transfer_, restorer_),
+      repairs_(runtime, scope, kv, topology, segments, coverage_, transfer_, fetcher_, restorer_),
       writes_(runtime, scope, memory, peers, topology, segments, transfer_, debts_),
       reads_(runtime, scope, topology, segments, coverage_, transfer_, restorer_, repairs_),
       pieces_(runtime, memory.copies, segments, transfer_.lines(), transfer_.arrivals(),
@@ -55,18 +57,21 @@ Levels BlockService::levels() const {
 
 Task<Status> BlockService::put(PartitionId home, BlockId id, BlockOwner owner, Blob payload,
                                TimePoint deadline, PlaceInBody place) {
+  note_client();
   return writes_.put(home, id, std::move(owner), std::move(payload), false, deadline,
                      std::move(place));
 }
 
 Task<Status> BlockService::put_any_copy(PartitionId home, BlockId id, BlockOwner owner,
                                         Blob payload, TimePoint deadline, PlaceInBody place) {
+  note_client();
   TimePoint until = std::min(deadline, runtime_.clock.after(kAnyCopyAfter));
   return writes_.put(home, id, std::move(owner), std::move(payload), true, until, std::move(place));
 }
 
 Task<Result<Blob>> BlockService::get(PartitionId home, BlockId id, uint32_t offset, uint32_t size,
                                      TimePoint deadline, CheckedBy by, bool sealed) {
+  note_client();
   if (cache_ && topology_.is_gateway())
     return cache_->get({home, id}, offset, size, deadline, sealed);
   return reads_.get(home, id, offset, size, deadline, by, sealed);
@@ -166,6 +171,12 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       reply.body = std::move(record.second);
       co_return reply;
     }
+    case BlockMessageKind::kFetchGroup:
+      co_return co_await read_block_group(runtime_.loop, segments_, message.home,
+                                          std::move(message.ids));
+    case BlockMessageKind::kClientActive:
+      runtime_.disk.budget().note_client(runtime_.clock.now());
+      co_return reply;
     case BlockMessageKind::kAbandon: {
       CO_TRY_STATUS(co_await drop_local(message.home, message.id.version));
       co_return reply;
@@ -228,7 +239,7 @@ Result<std::string> BlockService::serve_list(const BlockMessage& message) {
 }
 
 std::vector<Job> BlockService::jobs() {
-  Job compaction = compaction_job(runtime_.clock, segments_, repairs_);
+  Job compaction = compaction_job(runtime_, segments_, repairs_);
   Job space;
   space.name = "disk-space";
   space.pass = [this](Scope&) {
@@ -242,7 +253,7 @@ std::vector<Job> BlockService::jobs() {
   all.push_back(debts_.job());
   for (Job* one : {&compaction, &space, &files}) all.push_back(std::move(*one));
   if (cache_) all.push_back(cache_->job());
-  if (segments_.has_slow_dirs()) all.push_back(eviction_job(runtime_.clock, segments_));
+  if (segments_.has_slow_dirs()) all.push_back(eviction_job(runtime_, segments_));
   return all;
 }
 

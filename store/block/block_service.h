@@ -53,16 +53,16 @@ class BlockService : public Blocks, public PeerHandler {
   Task<Status> drop_local(PartitionId home, VersionId version,
                           RefusalTerm term = RefusalTerm::kPermanent) override;
   void abandon(PartitionId home, VersionId version) override { writes_.abandon(home, version); }
+  void note_client() override { transfer_.note_client(); }
   Usage usage() const override;
   // Whether the block is durable on this node by the deadline.
   Task<bool> await_copy(BlockKey key, TimePoint deadline);
-  // Memory of copies whose writers have gone on.
-  size_t trailing_bytes() const { return writes_.trailing().bytes(); }
   Levels levels() const;
 
   // ---- for store/sync
   SegmentStore& segments() { return segments_; }
   BlockTransfer& transfer() { return transfer_; }
+  BlockFetcher& fetcher() { return fetcher_; }
   Coverage& coverage() { return coverage_; }
   PairRestorer& restorer() { return restorer_; }
   RepairQueue& repairs() { return repairs_; }
@@ -82,6 +82,7 @@ class BlockService : public Blocks, public PeerHandler {
   const Topology& topology_;
   SegmentStore& segments_;
   BlockTransfer transfer_;
+  BlockFetcher fetcher_;
   Coverage coverage_;
   PairRestorer restorer_;
   BlockDebts debts_;

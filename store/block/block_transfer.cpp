@@ -167,11 +167,26 @@ Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimeP
   co_return fetched;
 }
 
-Task<Status> BlockTransfer::keep(FetchedBlock fetched) {
-  WriteBatch no_debt;  // who gave it has it, and the others look for themselves
-  co_return co_await segments_.put(fetched.key, std::move(fetched.owner),
-                                   std::move(fetched.payload), std::move(no_debt),
-                                   std::move(fetched.chunk_crcs));
+Task<Result<std::vector<FetchedBlock>>> BlockTransfer::fetch_group(NodeId from, PartitionId home,
+                                                                   std::vector<BlockId> ids,
+                                                                   TimePoint deadline) {
+  BlockMessage ask;
+  ask.kind = BlockMessageKind::kFetchGroup;
+  ask.home = home;
+  ask.ids = std::move(ids);
+  CO_TRY(const PeerMessage reply, co_await call_whole(from, ask, Blob(), deadline));
+  co_return decode_block_group(reply);
+}
+
+void BlockTransfer::note_client() {
+  const TimePoint now = runtime_.clock.now();
+  runtime_.disk.budget().note_client(now);
+  if (now < next_client_hint_ || !topology_.layout()) return;
+  next_client_hint_ = now + kClientsActiveFor / 2;
+  BlockMessage hint;
+  hint.kind = BlockMessageKind::kClientActive;
+  for (const NodeId& node : all_members(topology_).others)
+    if (topology_.alive(node)) peers_.tell(node, PeerService::kBlock, encode_block_message(hint));
 }
 
 Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {

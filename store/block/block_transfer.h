@@ -16,6 +16,7 @@
 #include "gossip/ring/topology.h"
 #include "proto/peers.h"
 #include "store/block/arrivals.h"
+#include "store/block/block_group.h"
 #include "store/block/block_messages.h"
 #include "store/block/blocks.h"
 #include "store/block/piece_transfer.h"
@@ -30,14 +31,6 @@ inline constexpr Duration kDoubtAfter = std::chrono::seconds(3);
 
 // While pieces get through, nobody is asked that.
 inline constexpr Duration kLookAtPiecesEvery = std::chrono::milliseconds(500);
-
-// A copy as it came from another node, verified.
-struct FetchedBlock {
-  BlockKey key;
-  BlockOwner owner;
-  Blob payload;
-  std::vector<uint32_t> chunk_crcs;
-};
 
 class BlockTransfer {
  public:
@@ -68,6 +61,8 @@ class BlockTransfer {
                                                 std::vector<BlockId> ids, TimePoint deadline);
   // Who of them answers a question now, which waits behind no block and for no disk.
   Task<std::vector<NodeId>> who_answers(std::vector<NodeId> nodes, BlockKey key);
+  // As Blocks::note_client.
+  void note_client();
 
   // The following go in pieces where the line needs it. The time until their deadline then counts
   // from the last progress.
@@ -82,9 +77,10 @@ class BlockTransfer {
   Task<Result<FetchedBlock>> fetch(NodeId from, BlockKey key, TimePoint deadline,
                                    Urgency urgency = kInBackground,
                                    std::function<bool()> is_wanted = {}, bool sealed = false);
-  // Makes it this node's own; durable when it completes. Errors: kStale (refused here), kNoSpace,
-  // kOverloaded, kIo.
-  Task<Status> keep(FetchedBlock fetched);
+  // Those of the blocks that the node sends in one message, which is never cut into pieces.
+  // Errors: those of Peers::call.
+  Task<Result<std::vector<FetchedBlock>>> fetch_group(NodeId from, PartitionId home,
+                                                      std::vector<BlockId> ids, TimePoint deadline);
   // Whoever fetches a block for this node takes its turn here.
   Arrivals& arrivals() { return arrivals_; }
   // The other way round: the node is covered for the block when it completes, or has refused its
@@ -110,6 +106,7 @@ class BlockTransfer {
   Arrivals arrivals_;
   Lines lines_;
   PieceTransfer pieces_;
+  TimePoint next_client_hint_;
   // Our part of a node's memory for copies.
   struct Sending {
     std::unique_ptr<MemoryShare> share;

@@ -119,6 +119,8 @@ class Blocks {
   // replica misses is collected as an orphan. REQUIRES: no row that names `version` was ever
   // proposed, and none will be.
   virtual void abandon(PartitionId home, VersionId version) = 0;
+  // A client is active, so background work yields on all nodes. put() and get() imply it.
+  virtual void note_client() {}
 
   struct Usage {
     uint64_t used_bytes = 0;         // live records

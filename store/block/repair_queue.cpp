@@ -14,7 +14,6 @@ namespace covey {
 namespace {
 
 constexpr size_t kQueueMax = 65536;
-constexpr size_t kAtOnce = 4;
 constexpr size_t kPerRound = 1024;
 constexpr Duration kLook = std::chrono::seconds(1);
 constexpr Duration kAgain = std::chrono::seconds(10);  // what could not be fetched
@@ -26,7 +25,7 @@ std::string row_of(const BlockKey& key) { return block_row_key(TableId::kBlockRe
 
 RepairQueue::RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& topology,
                          SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
-                         PairRestorer& restorer)
+                         BlockFetcher& fetcher, PairRestorer& restorer)
     : runtime_(runtime),
       scope_(scope),
       kv_(kv),
@@ -34,6 +33,7 @@ RepairQueue::RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& 
       segments_(segments),
       coverage_(coverage),
       transfer_(transfer),
+      fetcher_(fetcher),
       restorer_(restorer) {}
 
 // Rows of earlier releases are empty.
@@ -109,7 +109,7 @@ Task<Status> RepairQueue::repair_round() {
   cursor_ = keys.size() == kPerRound ? keys.back() : BlockKey();
   if (keys.size() == kPerRound) fresh_ = true;  // go on with the rest
   auto repair = [&](size_t i) { return repair_one(keys[i]); };
-  co_return co_await for_each_at_once(runtime_.loop, keys.size(), kAtOnce, repair);
+  co_return co_await for_each_at_once(runtime_.loop, keys.size(), kFetchLanes, repair);
 }
 
 // What is needed in its place joins the queue.
@@ -122,17 +122,29 @@ bool RepairQueue::is_needed(const BlockKey& key) {
   return needed;
 }
 
-Task<Status> RepairQueue::restore(BlockKey key) {
+Task<Result<FetchedBlock>> RepairQueue::find_copy(BlockKey key, Search& search) {
+  for (const NodeId& node : search.nodes) {
+    if (!topology_.alive(node) || scope_.stop_requested()) continue;
+    auto copy = co_await fetcher_.copy_from(node, key, runtime_.clock.after(kFetchTimeout));
+    if (copy) {
+      search.source = node;
+      co_return copy;
+    }
+    log_debug("block {} {} is not repaired from {}: {}", key.id.version.hex(), key.id.index,
+              short_name(node), to_string(copy.error()));
+    search.damaged += copy.is(ErrorCode::kCorrupt);
+    if (!copy.is(ErrorCode::kNotFound)) continue;
+    ++search.lacking;
+    auto refused = co_await transfer_.refused_at(node, key.home, std::vector(1, key.id),
+                                                 runtime_.clock.after(kFetchTimeout));
+    if (refused && is_there(refused->front())) ++search.refusing;
+  }
+  if (!coverage_.is_possible()) co_return fail(ErrorCode::kNotFound, "no replica has sent it");
   const auto lost = co_await restorer_.lost_of(key.home, std::vector(1, key.id),
                                                runtime_.clock.after(kFetchTimeout));
   if (lost && !lost->empty())
     co_return fail(ErrorCode::kNotFound, "two blocks of its pair are lost");
-  CO_TRY(FetchedBlock block,
-         co_await restorer_.compute(key, runtime_.clock.after(2 * kFetchTimeout)));
-  CO_TRY_STATUS(co_await transfer_.keep(std::move(block)));
-  ++repaired_;
-  log_info("block {} {} was computed from its pair", key.id.version.hex(), key.id.index);
-  co_return Status();
+  co_return co_await restorer_.compute(key, runtime_.clock.after(2 * kFetchTimeout));
 }
 
 // A replica can be left with a row of an object that others have given back: the parts of an upload
@@ -144,9 +156,6 @@ Task<Status> RepairQueue::restore(BlockKey key) {
 // nothing is lost: the comparison looks for what rows name, in the queue or not.
 Task<Status> RepairQueue::repair_one(BlockKey key) {
   if (scope_.stop_requested()) co_return Status();
-  std::optional<Arrivals::Turn> turn =
-      co_await transfer_.arrivals().take_turn(key, runtime_.clock.after(kFetchTimeout));
-  if (!turn) co_return Status();  // it stays in the queue
   co_await load_block(segments_.index(), key);
   const Replicas replicas = replicas_of(topology_, key.home);
   auto given_back = [&] {
@@ -155,45 +164,36 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
   bool done = !replicas.self_in || given_back() || !is_needed(key);
   // An arbiter needs a block that it has lost only while a data node lacks it.
   if (!done && !replicas.self_keeps_blocks) done = co_await transfer_.is_on_data_nodes(key);
-  size_t lacking = 0, damaged = 0, refusing = 0;
-  for (const NodeId& node : replicas.others) {
-    if (done || !topology_.alive(node)) continue;
-    auto copy = co_await transfer_.fetch(node, key, runtime_.clock.after(kFetchTimeout));
-    Status fetched;
-    if (copy) {
-      fetched = co_await transfer_.keep(std::move(*copy));
-    } else {
-      fetched = tl::unexpected<Error>(std::move(copy).error());
-    }
-    done = fetched.has_value() || given_back();
-    if (fetched) {
-      ++repaired_;
-      log_info("block {} {} was repaired from {}", key.id.version.hex(), key.id.index,
-               short_name(node));
-    } else {
-      log_debug("block {} {} is not repaired from {}: {}", key.id.version.hex(), key.id.index,
-                short_name(node), to_string(fetched.error()));
-    }
-    damaged += fetched.is(ErrorCode::kCorrupt);
-    if (done || !fetched.is(ErrorCode::kNotFound)) continue;
-    ++lacking;
-    auto refused = co_await transfer_.refused_at(node, key.home, std::vector(1, key.id),
-                                                 runtime_.clock.after(kFetchTimeout));
-    if (refused && is_there(refused->front())) ++refusing;
-  }
+  Search search{replicas.others};
   bool may_come = false;
-  if (!done && coverage_.is_possible()) {
-    const Status restored = co_await restore(key);
-    done = restored.has_value();
-    may_come = !restored.is(ErrorCode::kNotFound) && !restored.is(ErrorCode::kCorrupt);
+  if (!done) {
+    FetchOrder order;
+    order.home = key.home, order.ids.push_back(key.id), order.sources = replicas.others;
+    order.copies = fetcher_.copies_elsewhere(key.home, coverage_.is_cut(key));
+    order.deadline = runtime_.clock.after(kFetchTimeout);
+    order.is_needed = [this](const BlockKey& one) { return !segments_.index().has(one); };
+    order.obtain = [&](BlockKey one) { return find_copy(one, search); };
+    const BlockFetcher::Outcomes outcomes = co_await fetcher_.fetch(std::move(order));
+    const Result<bool>& fetched = outcomes.front();
+    // The new copy may have been found bad again during the fetcher's rest.
+    co_await load_block(segments_.index(), key);
+    done = segments_.index().has(key) || given_back();
+    may_come = !fetched.is(ErrorCode::kNotFound) && !fetched.is(ErrorCode::kCorrupt);
+    if (fetched.value_or(false)) {
+      ++repaired_;
+      log_info(
+          "block {} {} was {}", key.id.version.hex(), key.id.index,
+          search.source ? "repaired from " + short_name(*search.source) : "computed from its pair");
+    }
   }
   bool unchanged = replicas_of(topology_, key.home).all == replicas.all;
-  if (!done && refusing > 0 && lacking == replicas.others.size() && unchanged) {
+  if (!done && search.refusing > 0 && search.lacking == replicas.others.size() && unchanged) {
     done = true;
     log_info("block {} {} is not repaired: no replica has it, and its version was given back",
              key.id.version.hex(), key.id.index);
   }
-  if (!done && !may_come && lacking + damaged == replicas.others.size() && unchanged && on_lost) {
+  if (!done && !may_come && search.lacking + search.damaged == replicas.others.size() &&
+      unchanged && on_lost) {
     auto since = wanted_since(key);
     if (since && *since) on_lost(key, **since);
   }

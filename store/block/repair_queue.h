@@ -14,6 +14,7 @@
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
 #include "gossip/ring/topology.h"
+#include "store/block/block_fetcher.h"
 #include "store/block/pair_restorer.h"
 #include "store/block/segment_store.h"
 #include "store/meta/kv.h"
@@ -24,7 +25,7 @@ class RepairQueue {
  public:
   RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& topology,
               SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
-              PairRestorer& restorer);
+              BlockFetcher& fetcher, PairRestorer& restorer);
 
   // This node should have the block and has no good copy: it will be fetched, soon and until it
   // comes. Of a coded version, the block is fetched that makes this node covered.
@@ -48,10 +49,16 @@ class RepairQueue {
   uint64_t repaired() const { return repaired_; }  // since the start
 
  private:
+  struct Search {
+    std::vector<NodeId> nodes;
+    size_t lacking = 0, damaged = 0, refusing = 0;  // among them
+    std::optional<NodeId> source;
+  };
   Task<Status> repair_round();
   Task<Status> repair_one(BlockKey key);
   bool is_needed(const BlockKey& key);
-  Task<Status> restore(BlockKey key);
+  // `search` outlives the task.
+  Task<Result<FetchedBlock>> find_copy(BlockKey key, Search& search);
 
   Runtime runtime_;
   Scope& scope_;
@@ -60,6 +67,7 @@ class RepairQueue {
   SegmentStore& segments_;
   const Coverage& coverage_;
   BlockTransfer& transfer_;
+  BlockFetcher& fetcher_;
   PairRestorer& restorer_;
   BlockKey cursor_;
   uint64_t size_ = 0, repaired_ = 0;

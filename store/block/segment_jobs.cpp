@@ -11,9 +11,10 @@ constexpr Duration kSegmentJobPause = std::chrono::seconds(5);
 
 // It goes on while there is garbage, with rests: a coded terabyte leaves thousands of segments.
 // While blocks wait for their repair, it also searches the garbage for them.
-Task<Status> compact_all(Clock& clock, Scope& scope, SegmentStore& segments,
+Task<Status> compact_all(Runtime runtime, Scope& scope, SegmentStore& segments,
                          const RepairQueue& repairs) {
-  WorkBudget budget(clock, &scope, {.rest_min = kShortestRest, .rest_max = kSegmentJobPause});
+  WorkBudget budget(runtime, Work::kCompaction, &scope,
+                    {.rest_min = kShortestRest, .rest_max = kSegmentJobPause});
   for (bool more = true; more && !scope.stop_requested();) {
     for (size_t i = 0; i < kCompactionsPerRound && more && !scope.stop_requested(); ++i) {
       CO_TRY(more, co_await segments.compact_one());
@@ -25,9 +26,8 @@ Task<Status> compact_all(Clock& clock, Scope& scope, SegmentStore& segments,
   co_return Status();
 }
 
-// At the pace of the slow disk, which has half of its time for clients.
-Task<Status> evict_all(Clock& clock, Scope& scope, SegmentStore& segments) {
-  WorkBudget budget(clock, &scope, {.rest_min = kShortestRest});
+Task<Status> evict_all(Runtime runtime, Scope& scope, SegmentStore& segments) {
+  WorkBudget budget(runtime, Work::kCompaction, &scope, {.rest_min = kShortestRest});
   while (!scope.stop_requested()) {
     CO_TRY(const bool evicted, co_await segments.evict_one());
     if (!evicted) break;
@@ -39,19 +39,19 @@ Task<Status> evict_all(Clock& clock, Scope& scope, SegmentStore& segments) {
 
 }  // namespace
 
-Job compaction_job(Clock& clock, SegmentStore& segments, const RepairQueue& repairs) {
+Job compaction_job(Runtime runtime, SegmentStore& segments, const RepairQueue& repairs) {
   Job job;
   job.name = "compaction";
-  job.pass = [&](Scope& scope) { return compact_all(clock, scope, segments, repairs); };
+  job.pass = [&, runtime](Scope& scope) { return compact_all(runtime, scope, segments, repairs); };
   job.pause = every(kSegmentJobPause);
   job.warns = true;
   return job;
 }
 
-Job eviction_job(Clock& clock, SegmentStore& segments) {
+Job eviction_job(Runtime runtime, SegmentStore& segments) {
   Job job;
   job.name = "slow-disks";
-  job.pass = [&](Scope& scope) { return evict_all(clock, scope, segments); };
+  job.pass = [&, runtime](Scope& scope) { return evict_all(runtime, scope, segments); };
   job.pause = every(kSegmentJobPause);
   job.progress = [&segments] {
     return JobProgress{human_size(segments.slow_bytes()) + " are on slow disks"};

@@ -7,8 +7,8 @@
 
 namespace covey {
 
-Job compaction_job(Clock& clock, SegmentStore& segments, const RepairQueue& repairs);
+Job compaction_job(Runtime runtime, SegmentStore& segments, const RepairQueue& repairs);
 // REQUIRES: segments.has_slow_dirs().
-Job eviction_job(Clock& clock, SegmentStore& segments);
+Job eviction_job(Runtime runtime, SegmentStore& segments);
 
 }  // namespace covey

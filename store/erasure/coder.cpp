@@ -34,13 +34,17 @@ bool Coder::has_column(PartitionId home, uint32_t epoch, const Coding& coding) c
 }
 
 Task<Status> Coder::bring_here(BlockKey key) {
-  const TimePoint until = runtime_.clock.after(kCodedBlockWithin);
-  const std::optional<Arrivals::Turn> turn =
-      co_await blocks_.transfer().arrivals().take_turn(key, until);
-  if (!turn) co_return fail(ErrorCode::kUnavailable, "a block is on its way here");
   if (index().has(key)) co_return Status();
-  CO_TRY(FetchedBlock block, co_await blocks_.restorer().obtain(key, until));
-  co_return co_await blocks_.transfer().keep(std::move(block));
+  FetchOrder order;
+  order.home = key.home, order.ids.push_back(key.id);
+  order.copies = blocks_.fetcher().copies_elsewhere(key.home, false) + 1;  // no copy is missing
+  order.deadline = runtime_.clock.after(kCodedBlockWithin);
+  order.is_needed = [this](const BlockKey& one) { return !index().has(one); };
+  order.obtain = [this](BlockKey one) {
+    return blocks_.restorer().obtain(one, runtime_.clock.after(kCodedBlockWithin));
+  };
+  const BlockFetcher::Outcomes outcomes = co_await blocks_.fetcher().fetch(std::move(order));
+  co_return outcomes.front() ? Status() : tl::unexpected<Error>(outcomes.front().error());
 }
 
 Task<Status> Coder::prepare(PartitionId home, Coding coding) {

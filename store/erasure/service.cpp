@@ -33,7 +33,7 @@ ErasureService::ErasureService(Deps deps)
     : deps_(deps),
       classes_(deps.tables),
       copies_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks.segments().index()),
-      budget_(deps.runtime.clock, &deps.scope, kErasureLimits),
+      budget_(deps.runtime, covey::Work::kErasure, &deps.scope, kErasureLimits),
       coder_(deps.runtime, deps.kv, deps.peers, deps.topology, deps.blocks, budget_) {
   deps.peers.serve(PeerService::kErasure, *this);
   classes_.on_change([this] { changed_ = true, budget_.set_open(!classes_.is_paused()); });

@@ -47,7 +47,8 @@ Job Compactor::job() {
 
 Task<Status> Compactor::pass(Scope& scope) {
   const RowSpace before = lmdb_.space();
-  WorkBudget budget(runtime_.clock, &scope, {.bytes_per_second = kCompactBytesPerSecond});
+  WorkBudget budget(runtime_, Work::kMetadata, &scope,
+                    {.bytes_per_second = kCompactBytesPerSecond});
   LmdbCompaction::AfterStep go_on = [this, &budget](uint64_t bytes) {
     return after_step(budget, bytes);
   };

@@ -53,7 +53,7 @@ Task<Status> FoldedReads::verify_now(uint64_t bytes_per_second) {
   co_await rows_.folds_ended();
   CO_TRY(std::unique_ptr<FoldCheck> check, target_.check());
   const uint64_t bytes = std::max(kVerifyStepBytesMin, bytes_per_second / kVerifyStepsPerSecond);
-  WorkBudget budget(runtime_.clock, nullptr, {.bytes_per_second = bytes_per_second});
+  WorkBudget budget(runtime_, Work::kMetadata, nullptr, {.bytes_per_second = bytes_per_second});
   budget.limits.rest_max = Duration(std::chrono::seconds(1)) / kVerifyStepsPerSecond;
   for (uint64_t read = bytes; check; read += bytes) {
     Result<bool> done = false;

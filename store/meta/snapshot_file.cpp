@@ -47,7 +47,7 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
   FoldTarget& target = source.target;
   FoldCursor& cursor = *source.cursor;
   const std::string header = encode_snapshot_header(snapshot);
-  WorkBudget budget(clock, nullptr, {.rest_per_work = 0, .bytes_per_second = bytes_per_second});
+  WorkBudget budget(clock, nullptr, {.bytes_per_second = bytes_per_second});
   uint64_t at = header.size(), synced = 0;
   CO_TRY_STATUS(co_await file->write(0, one_piece(header)));
   bool first = true;

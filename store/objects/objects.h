@@ -25,6 +25,8 @@ class ObjectStore {
 
   virtual Buckets& buckets() = 0;
   virtual Uploads& uploads() = 0;
+  // A client has sent a request, so background work yields.
+  virtual void note_client() {}
 
   // Reads, hashes and stores the body, then writes the head. No lock is held meanwhile. A failed
   // condition is kPreconditionFailed (if_match on a missing key: kNoSuchKey).

@@ -236,7 +236,7 @@ Task<Status> Rewrapper::walk_bucket(Scope& scope, Walk& walk, BucketRef bucket) 
   if (walk.row.key().empty()) {  // first: what is completed meanwhile is listed behind it
     CO_TRY_STATUS(co_await count_uploads(walk, bucket));
   }
-  WorkBudget budget(runtime_.clock, &scope, {.rest_min = kShortestRest});
+  WorkBudget budget(runtime_, Work::kRewrap, &scope, {.rest_min = kShortestRest});
   for (bool more = true; more && !scope.stop_requested();) {
     ListVersionsRequest request;
     request.bucket = OpenBucket(bucket);

@@ -7,6 +7,7 @@ namespace covey {
 Store::Store(Runtime runtime, Scope& scope, MemoryBudget& memory, Registers& registers,
              Blocks& blocks, const Topology& topology, Available available)
     : clock_(runtime.clock),
+      blocks_(blocks),
       available_(available.rows),
       directory_(runtime, registers, topology, available.control),
       bucket_register_(runtime, registers, topology, available_, directory_),

@@ -56,6 +56,7 @@ class Store final : public ObjectStore {
 
   Buckets& buckets() override { return buckets_; }
   Uploads& uploads() override { return uploads_; }
+  void note_client() override { blocks_.note_client(); }
   Task<Result<ObjectInfo>> put(PutRequest request, BodySource& body, TimePoint deadline) override;
   Task<Result<GetResult>> get(GetRequest request, TimePoint deadline) override;
   Task<Result<GetResult>> head(GetRequest request, TimePoint deadline) override;
@@ -94,6 +95,7 @@ class Store final : public ObjectStore {
                                                       TimePoint deadline);
 
   Clock& clock_;
+  Blocks& blocks_;
   MergedRows* available_;
   // Each may use those above it.
   BucketDirectory directory_;

@@ -99,6 +99,10 @@ Duration quorum_disk_wait(const Topology& topology, const Replicas& at) {
   return Duration(0);
 }
 
+bool all_alive(const Topology& topology, const std::vector<NodeId>& nodes) {
+  return std::ranges::all_of(nodes, [&](const NodeId& node) { return topology.alive(node); });
+}
+
 bool has_distant_member(const Topology& topology) {
   const auto layout = topology.layout();
   return layout && std::ranges::any_of(layout->current.members, [&](const Member& member) {

@@ -64,4 +64,6 @@ std::vector<NodeId> nearest_first(const Topology& topology, std::vector<NodeId> 
                                   const std::function<bool(const NodeId&)>& alive);
 std::vector<NodeId> nearest_first(const Topology& topology, std::vector<NodeId> nodes);
 
+bool all_alive(const Topology& topology, const std::vector<NodeId>& nodes);
+
 }  // namespace covey

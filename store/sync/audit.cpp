@@ -55,7 +55,7 @@ JobProgress Audit::progress() const {
   if (size_left_ == 0) return progress;
   progress.doing =
       fmt::format("checking large partitions: {} %", 100 * size_done_ / (size_done_ + size_left_));
-  const auto elapsed_ms = static_cast<uint64_t>(ms_of(deps_.clock.now() - began_));
+  const auto elapsed_ms = static_cast<uint64_t>(ms_of(deps_.runtime.clock.now() - began_));
   if (size_done_ > 0)
     progress.doing += fmt::format(
         ", about {} left", human_span(static_cast<int64_t>(elapsed_ms * size_left_ / size_done_)));
@@ -63,13 +63,13 @@ JobProgress Audit::progress() const {
 }
 
 bool Audit::needs_comparison(PartitionId partition) {
-  return deps_.clock.now() >= states_[partition].due.value_or(started_ + deps_.shortest_pause);
+  return deps_.runtime.clock.now() >=
+         states_[partition].due.value_or(started_ + deps_.shortest_pause);
 }
 
 bool Audit::needs_collection(PartitionId partition) {
-  const auto is_alive = [this](const NodeId& node) { return deps_.topology.alive(node); };
   return states_[partition].collections_owed > 0 &&
-         std::ranges::all_of(replicas_of(deps_.topology, partition).others, is_alive);
+         all_alive(deps_.topology, replicas_of(deps_.topology, partition).others);
 }
 
 // With their sizes.
@@ -88,9 +88,9 @@ std::map<PartitionId, uint64_t> Audit::due_partitions() {
 
 Task<Status> Audit::pass(Scope& scope) {
   const std::map<PartitionId, uint64_t> due = due_partitions();
-  began_ = deps_.clock.now(), size_done_ = 0;
+  began_ = deps_.runtime.clock.now(), size_done_ = 0;
   for (const auto& [partition, size] : due) size_left_ += size;
-  WorkBudget budget(deps_.clock, &scope, {.rest_min = kShortestRest});
+  WorkBudget budget(deps_.runtime, Work::kRows, &scope, {.rest_min = kShortestRest});
   Status all;
   for (const auto& [partition, size] : due) {
     if (scope.stop_requested()) break;
@@ -109,10 +109,10 @@ Task<Status> Audit::pass(Scope& scope) {
 
 Task<Status> Audit::compare(PartitionId partition, WorkBudget& budget) {
   State& state = states_[partition];
-  state.due = deps_.clock.after(deps_.shortest_pause);  // if it fails
+  state.due = deps_.runtime.clock.after(deps_.shortest_pause);  // if it fails
   std::optional<RowComparison> comparison;
   const std::function<Task<Result<RowSyncReport>>()> rows = [&] {
-    return deps_.rows.catch_up(partition, deps_.clock.after(kAuditRowsTurn), &comparison);
+    return deps_.rows.catch_up(partition, deps_.runtime.clock.after(kAuditRowsTurn), &comparison);
   };
   CO_TRY(const RowSyncReport report, co_await in_turns(budget, rows));
   // Without cursors the resync meets these rows too, and reports them.
@@ -120,17 +120,17 @@ Task<Status> Audit::compare(PartitionId partition, WorkBudget& budget) {
     if (report.left > 0) deps_.rows.cursors().erase(partition, node);
   if (!report.caught_up()) co_return fail(ErrorCode::kUnavailable, report.why);
   const std::function<Task<Result<BlockRepair::Report>>()> blocks = [&] {
-    return deps_.blocks.catch_up(partition, deps_.clock.after(kBlocksTurn));
+    return deps_.blocks.catch_up(partition, deps_.runtime.clock.after(kBlocksTurn));
   };
   CO_TRY_STATUS(co_await outcome_of(in_turns(budget, blocks)));
-  state.due = deps_.clock.after(stretch(deps_.shortest_pause));
+  state.due = deps_.runtime.clock.after(stretch(deps_.shortest_pause));
   state.collections_owed = kWalksToCollect;
   co_return Status();
 }
 
 Task<Status> Audit::collect(PartitionId partition, WorkBudget& budget) {
   const std::function<Task<Result<size_t>>()> turn = [&] {
-    return deps_.rows.collect_tombstones(partition, deps_.clock.after(kAuditRowsTurn));
+    return deps_.rows.collect_tombstones(partition, deps_.runtime.clock.after(kAuditRowsTurn));
   };
   CO_TRY_STATUS(co_await outcome_of(in_turns(budget, turn)));
   --states_[partition].collections_owed;

@@ -19,7 +19,7 @@ Duration audit_pause(Duration shortest, uint64_t size);
 class Audit {
  public:
   struct Deps {  // everything outlives the audit
-    Clock& clock;
+    Runtime runtime;
     const Topology& topology;
     const PartitionChanges& changes;
     RowSync& rows;
@@ -28,7 +28,7 @@ class Audit {
     Duration collection_pause;
     Duration shortest_pause;  // also from the start to the first audit
   };
-  explicit Audit(Deps deps) : deps_(deps), started_(deps.clock.now()) {}
+  explicit Audit(Deps deps) : deps_(deps), started_(deps.runtime.clock.now()) {}
 
   Job job();
   // audit_pause() for this node.

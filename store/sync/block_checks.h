@@ -39,7 +39,7 @@ class BlockChecks {
   void note(PartitionId partition, Losses began, bool lacking, const Status& done);
   // The same of an arbiter. It says nothing once this node has to keep the blocks.
   void note_as_arbiter(PartitionId partition, bool lacking);
-  // The partition was complete at the last stop, and its files are unchanged.
+  // The partition is complete up to its cursor, as after a clean stop. Later rows need a check.
   void inherit(PartitionId partition) {
     checks_[partition] = {State::kInherited, losses(partition), ""};
   }

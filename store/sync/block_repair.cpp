@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/async/together.h"
+#include "base/async/work_budget.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/sync/partition_walk.h"
@@ -18,7 +20,9 @@ constexpr Duration kLastOnesWithin = std::chrono::seconds(5);
 constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 pairs each
 constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
 constexpr size_t kCheckedAtOnce = 64;  // consecutive blocks of a version
-constexpr size_t kLostLogged = 8;      // in one call
+constexpr size_t kSmallBlockBytes = 64 * kKiB, kSmallBlocksAtOnce = 12;
+constexpr WorkLimits kCheckLimits{.rest_max = std::chrono::milliseconds(500)};
+constexpr size_t kLostLogged = 8;  // in one call
 // Round trips that differ by less than this, or by less than a factor of two, are alike. More than
 // this node's own queue adds while it is refilled: gossip measures it, of one source earlier than
 // of the other.
@@ -58,7 +62,6 @@ BlockRepair::BlockRepair(Runtime runtime, Kv& kv, const Topology& topology, Bloc
       topology_(topology),
       blocks_(blocks),
       turns_(runtime.clock),
-      fetcher_(runtime.clock, blocks.transfer()),
       hand_over_(runtime, topology, blocks),
       checks_(topology, blocks.segments()) {}
 
@@ -137,8 +140,7 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
     co_return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
   if (!replicas.self_keeps_blocks) {
     CO_TRY(std::vector<BlockKey> lost, co_await blocks_.repairs().read_waiting(partition));
-    const auto is_alive = [this](const NodeId& node) { return topology_.alive(node); };
-    if (!lost.empty() && std::ranges::all_of(replicas.others, is_alive)) {
+    if (!lost.empty() && all_alive(topology_, replicas.others)) {
       WaitingRepairs queue(runtime_, kv_, blocks_, partition);
       CO_TRY_STATUS(co_await queue.give_up_unneeded(std::move(lost)));
       CO_TRY(lost, co_await blocks_.repairs().read_waiting(partition));
@@ -186,9 +188,10 @@ Task<Status> BlockRepair::check_rows(PartitionId partition, std::set<std::string
       count = 1;
     }
     Status done = co_await check_named(run, std::move(some), 0);
-    // A replica that does not answer just now is no reason to check the whole partition.
-    if (!done || run.place->lacking)
-      checks_.note(partition, checks_.losses(partition), done.has_value(), done);
+    // An online replica that fails to answer once is no reason to check the whole partition.
+    const bool lacking = run.place->lacking && (done || !all_alive(topology_, run.others));
+    if (run.place->lacking && checks_.was_complete(partition)) checks_.inherit(partition);
+    if (!done || lacking) checks_.note(partition, checks_.losses(partition), lacking, done);
     CO_TRY_STATUS(std::move(done));
     while (count-- > 0) places.erase(places.begin());
     co_await runtime_.loop.yield();
@@ -310,6 +313,7 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node, Duration within) 
     TimePoint until = std::min(run.deadline, runtime_.clock.after(within));
     CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
                                                                kListedAtOnce, until));
+    WorkBudget budget(runtime_, Work::kBlocks, nullptr, kCheckLimits);
     // One scan is far cheaper than a look-up for each block. With coding, a block may need another.
     std::vector<BlockIndex::Listed> own;
     if (!blocks_.coverage().is_possible()) {
@@ -325,8 +329,8 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node, Duration within) 
           want(run.partition, {item.id, item.bytes}, wanted);
     };
     co_await kv_.load(want_listed);
-    for (Wanted& one : wanted)
-      if (one.listed) one.slots = std::min(one.slots, 1 + one.bytes * kSlotsPerBlock / kBlockBytes);
+    for (Wanted& one : wanted) one.exact = one.listed;
+    if (list.more) (void)co_await budget.rest();
     CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
     if (!list.items.empty()) walk.after = list.items.back().id;
     walk.whole = !list.more || list.items.empty();
@@ -336,91 +340,90 @@ Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node, Duration within) 
 
 Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted) {
   co_await leave_out_lost(run, wanted);
-  Batch batch;
+  std::ranges::stable_sort(wanted, {}, &Wanted::id);
+  wanted.erase(std::ranges::unique(wanted, {}, &Wanted::id).begin(), wanted.end());
+  Batch batch{node};
   // What `node` has can most likely be had from all that are about as near as the nearest.
   batch.sources.assign(run.others.begin(), run.others.begin() + run.near);
   if (!has_node(batch.sources, node)) batch.sources.assign(1, node);
   for (const Wanted& one : wanted) ++batch.open, batch.open_bytes += one.bytes;
   run.report.blocks_missing += batch.open, run.report.bytes_missing += batch.open_bytes;
   progress_.blocks_missing += batch.open, progress_.bytes_missing += batch.open_bytes;
-  for (const Wanted& one : wanted) {
-    const BlockKey key{run.partition, one.id};
-    std::optional<Arrivals::Turn> turn =
-        co_await blocks_.transfer().arrivals().take_turn(key, run.deadline);
-    if (!turn) {
-      if (batch.failed) batch.failed = fail(ErrorCode::kTimeout, "a block comes from elsewhere");
-      break;
-    }
-    co_await load_block(blocks_.segments().index(), key);
-    if (!lacks(key)) {  // it has come from there
-      no_longer_open(batch, one);
-      continue;
-    }
-    co_await fetcher_.reserve(key, one.slots);
-    Status going = still(run);
-    if (batch.failed && !going) batch.failed = std::move(going);
-    if (!batch.failed) {
-      fetcher_.cancel(one.slots);
-      break;
-    }
-    batch.scope.spawn(fetch_one(run, batch, node, one, std::move(*turn)));
+  const auto is_small = [](const Wanted& one) {
+    return one.listed && one.bytes <= kSmallBlockBytes;
+  };
+  std::ranges::stable_partition(wanted, is_small);
+  std::vector<std::span<const Wanted>> groups;
+  for (size_t first = 0, end = 0; first < wanted.size(); first = end) {
+    uint64_t bytes = wanted[end++].bytes;
+    while (end < wanted.size() && is_small(wanted[end]) && end - first < kFetchGroupBlocksMax &&
+           bytes + wanted[end].bytes <= kFetchGroupBytesMax)
+      bytes += wanted[end++].bytes;
+    groups.emplace_back(&wanted[first], end - first);
   }
-  co_await batch.scope.join();
+  auto fetch = [&](size_t i) { return fetch_some(run, batch, groups[i]); };
+  const Status done = co_await for_each_at_once(runtime_.loop, groups.size(), kFetchLanes, fetch);
   // What did not come is missing still, but not waited for any more.
   progress_.blocks_missing -= batch.open, progress_.bytes_missing -= batch.open_bytes;
-  co_return std::move(batch.failed);
+  co_return done;
 }
 
-void BlockRepair::no_longer_open(Batch& batch, const Wanted& one) {
-  --batch.open, batch.open_bytes -= one.bytes;
-  --progress_.blocks_missing, progress_.bytes_missing -= one.bytes;
+Task<Status> BlockRepair::fetch_some(CatchUp& run, Batch& batch, std::span<const Wanted> some) {
+  CO_TRY_STATUS(still(run));
+  const Wanted& first = some.front();
+  FetchOrder order;
+  order.home = run.partition, order.deadline = run.deadline, order.sources = batch.sources;
+  for (const Wanted& one : some) order.ids.push_back(one.id);
+  order.at_once = first.exact ? kSmallBlocksAtOnce : 1;
+  order.copies = blocks_.fetcher().copies_elsewhere(run.partition, !first.listed);
+  order.is_needed = [this](const BlockKey& key) { return lacks(key); };
+  order.obtain = [&](BlockKey key) { return obtain(run, batch, key, first.listed); };
+  const BlockFetcher::Outcomes outcomes = co_await blocks_.fetcher().fetch(std::move(order));
+  Status all;
+  for (size_t i = 0; i < some.size(); ++i) {
+    const Result<bool>& fetched = outcomes[i];
+    --batch.open, batch.open_bytes -= some[i].bytes;
+    --progress_.blocks_missing, progress_.bytes_missing -= some[i].bytes;
+    if (fetched.value_or(false)) {
+      ++run.report.blocks_fetched, run.report.bytes_fetched += some[i].bytes;
+      ++progress_.blocks_fetched, progress_.bytes_fetched += some[i].bytes;
+    }
+    // Reclaimed meanwhile, here or there, or bad there: whether it is still wanted the rows say.
+    if (fetched || fetched.is(ErrorCode::kNotFound) || fetched.is(ErrorCode::kCorrupt) ||
+        (fetched.is(ErrorCode::kStale) && blocks_.segments().index().refused(some[i].id.version)))
+      continue;
+    if (all) all = tl::unexpected<Error>(fetched.error());
+  }
+  co_return all;
 }
 
-Task<void> BlockRepair::fetch_one(CatchUp& run, Batch& batch, NodeId node, Wanted wanted,
-                                  Arrivals::Turn turn) {
-  const Arrivals::Turn until_stored = std::move(turn);
-  BlockKey key{run.partition, wanted.id};
-  TimePoint start = runtime_.clock.now();
+Task<Result<FetchedBlock>> BlockRepair::obtain(CatchUp& run, Batch& batch, BlockKey key,
+                                               bool listed) {
+  BlockFetcher& fetcher = blocks_.fetcher();
   const TimePoint until = run.deadline + kLastOnesWithin;
-  const NodeId first = fetcher_.idlest(batch.sources);
-  const bool is_cut = blocks_.coverage().is_cut(key);
+  const NodeId first = blocks_.coverage().is_cut(key) ? batch.node : fetcher.idlest(batch.sources);
   Result<FetchedBlock> copy = fail(ErrorCode::kNotFound);
-  if (wanted.listed) copy = co_await fetcher_.copy_from(is_cut ? node : first, key, until);
-  if (wanted.listed && !copy && !is_cut && first != node) {
+  if (listed) copy = co_await fetcher.copy_from(first, key, until);
+  if (listed && !copy && first != batch.node) {
     std::erase(batch.sources, first);  // the rest it may lack as well
-    copy = co_await fetcher_.copy_from(node, key, until);
+    copy = co_await fetcher.copy_from(batch.node, key, until);
   }
   const bool not_there = copy.is(ErrorCode::kNotFound) || copy.is(ErrorCode::kCorrupt);
-  if (not_there && (!wanted.listed || blocks_.coverage().is_possible()))
+  if (not_there && (!listed || blocks_.coverage().is_possible()))
     copy = co_await restore(run, key, until);
-  fetcher_.arrived(wanted.slots, runtime_.clock.now() - start);
-  Status fetched;
-  if (copy) {
-    fetched = co_await fetcher_.keep(std::move(*copy));
-  } else {
-    fetched = tl::unexpected<Error>(std::move(copy).error());
-  }
-  fetcher_.release(wanted.slots);
-  no_longer_open(batch, wanted);
-  if (fetched) {
-    ++run.report.blocks_fetched, run.report.bytes_fetched += wanted.bytes;
-    ++progress_.blocks_fetched, progress_.bytes_fetched += wanted.bytes;
-    co_return;
-  }
-  // Reclaimed meanwhile, here or there, or bad there: whether it is still wanted the rows say.
-  if (fetched.is(ErrorCode::kNotFound) || fetched.is(ErrorCode::kCorrupt) ||
-      (fetched.is(ErrorCode::kStale) && blocks_.segments().index().refused(wanted.id.version)))
-    co_return;
-  if (batch.failed) batch.failed = std::move(fetched);
+  co_return copy;
 }
 
 Task<Status> BlockRepair::check_all_rows(CatchUp& run, size_t silent) {
   NamedBlocks names = run.place->names.value_or(NamedBlocks(kv_, run.partition));
   while (!names.done()) {
     CO_TRY_STATUS(still(run));
+    WorkBudget budget(runtime_, Work::kBlocks, nullptr, kCheckLimits);
     CO_TRY(NamedBlocks::Some some, co_await names.read_next());
+    const bool is_large = some.blocks.size() >= kCheckedAtOnce;
     CO_TRY_STATUS(co_await check_named(run, std::move(some), silent));
     run.place->names.emplace(names);
+    if (is_large) (void)co_await budget.rest();
     co_await runtime_.loop.yield();
   }
   co_return Status();

@@ -22,6 +22,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/async/runtime.h"
@@ -30,7 +31,6 @@
 #include "store/block/block_service.h"
 #include "store/quorum/replicas.h"
 #include "store/sync/block_checks.h"
-#include "store/sync/block_fetcher.h"
 #include "store/sync/hand_over.h"
 #include "store/sync/named_blocks.h"
 
@@ -118,12 +118,11 @@ class BlockRepair {
     BlockId id;
     uint64_t bytes = 0;
     bool listed = true;  // the node has this very block, and not just another one of its pair
-    size_t slots = kSlotsPerBlock;
+    bool exact = false;  // else `bytes` is only the part that a row names
   };
-  struct Batch {  // fetches under way
-    Scope scope;
+  struct Batch {                        // fetches under way
+    NodeId node;                        // that has listed them
     std::vector<NodeId> sources;        // that most likely have all of it
-    Status failed;                      // the first failure that ends the batch
     uint64_t open = 0, open_bytes = 0;  // counted as missing in progress_
   };
 
@@ -140,8 +139,8 @@ class BlockRepair {
   Task<Result<FetchedBlock>> restore(CatchUp& run, BlockKey key, TimePoint deadline);
   Task<Status> from_node(CatchUp& run, NodeId node, Duration within);
   Task<Status> fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted);
-  void no_longer_open(Batch& batch, const Wanted& one);
-  Task<void> fetch_one(CatchUp& run, Batch& batch, NodeId node, Wanted wanted, Arrivals::Turn turn);
+  Task<Status> fetch_some(CatchUp& run, Batch& batch, std::span<const Wanted> some);
+  Task<Result<FetchedBlock>> obtain(CatchUp& run, Batch& batch, BlockKey key, bool listed);
   Task<Status> check_all_rows(CatchUp& run, size_t silent);
   Task<Status> check_named(CatchUp& run, NamedBlocks::Some some, size_t silent);
   Task<Status> look_everywhere(CatchUp& run, std::vector<Wanted> wanted, size_t silent,
@@ -152,7 +151,6 @@ class BlockRepair {
   const Topology& topology_;
   BlockService& blocks_;
   Turns<PartitionId> turns_;  // to catch up
-  BlockFetcher fetcher_;
   HandOver hand_over_;
   BlockChecks checks_;
   std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time

@@ -23,8 +23,7 @@ constexpr Duration kArbiterStep = std::chrono::seconds(10);
 
 // A copy that went bad is good enough for whoever asks whether it is here, until somebody reads it.
 // When all others let go of theirs that would be too late, so this node reads all of its own while
-// they still have them; what is bad is set aside, and fetched with what is missing. It rests for as
-// long as it reads.
+// they still have them; what is bad is set aside, and fetched with what is missing.
 Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline) {
   const Replicas at = replicas_of(topology_, partition);
   if (!at.sets.changes() || at.sets.next != std::vector<NodeId>(1, topology_.self()))
@@ -35,7 +34,7 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
   if (!so_far.whole && !so_far.last) {  // a file that is open can be read after it has gone
     CO_TRY_STATUS(co_await outcome_of(blocks_.segments().watch().look()));
   }
-  WorkBudget budget(runtime_.clock);
+  WorkBudget budget(runtime_, Work::kBlocks);
   while (!so_far.whole) {
     CO_TRY(std::vector<BlockIndex::Listed> found,
            co_await read_places(blocks_.segments().index(), partition, so_far.last, kHandedAtOnce));
@@ -104,8 +103,7 @@ Task<Status> HandOver::empty_arbiter(Scope& scope) {
     const auto& arbiter = at.sets.next.empty() ? at.sets.arbiter : at.sets.next_arbiter;
     if (at.self_keeps_blocks || arbiter != topology_.self()) continue;
     // Until then nothing can be dropped, and the debts bring the copies.
-    const auto is_alive = [this](const NodeId& node) { return topology_.alive(node); };
-    if (std::ranges::all_of(takers(at), is_alive)) {
+    if (all_alive(topology_, takers(at))) {
       const Status done = co_await purge(p, runtime_.clock.after(kArbiterStep));
       if (!done) log_debug("blocks of partition {} stay: {}", p, to_string(done.error()));
     }

@@ -20,10 +20,7 @@ Job RefusalExpiry::job(Duration pause) {
   job.pass = [this](Scope& scope) { return pass(scope); };
   job.first_after = pause;
   job.pause = every(pause);
-  job.due = [this] {
-    const auto is_alive = [this](const NodeId& node) { return topology_.alive(node); };
-    return std::ranges::all_of(all_members(topology_).others, is_alive);
-  };
+  job.due = [this] { return all_alive(topology_, all_members(topology_).others); };
   job.progress = [this] { return JobProgress{std::to_string(expired_) + " expired"}; };
   return job;
 }

@@ -41,7 +41,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
   std::optional<Session>& session = paused ? *paused : unkept;
   // The deadline cuts no message short, so that every call completes a step.
   if (!session || !peers_.current(session->at))
-    begin(session.emplace(clock_, partition, std::move(at), Kv::kNoDeadline), what);
+    begin(session.emplace(partition, std::move(at), Kv::kNoDeadline), what);
   for (bool first = true; next_walk(*session); first = false) {
     if (peers_.stopped()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
     if (!first && peers_.over(deadline))
@@ -146,7 +146,7 @@ RowSyncReport RowCatchUp::finish(Session& session) {
 Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<CommitNotice> rows,
                                        TimePoint deadline) {
   CO_TRY(Replicas at, peers_.place(partition));
-  Session session(clock_, partition, std::move(at), deadline);
+  Session session(partition, std::move(at), deadline);
   std::vector<std::string> places;
   for (const NodeId& node : session.at.others) {
     places.clear();
@@ -192,6 +192,7 @@ Task<Status> RowCatchUp::open_log(Session& session, Walk& walk) {
 }
 
 Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
+  const TimePoint began = clock_.now();
   const bool attachments =
       session.check_attachments && std::ranges::none_of(session.walks, [](const Walk& other) {
         return other.whole && !other.abandoned && !other.by_log;
@@ -204,7 +205,6 @@ Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
   request.partition = session.partition;
   request.behind = walk.behind;
   request.ranges = page.ranges;
-  const TimePoint asked = clock_.now();
   CO_TRY(SyncReply reply,
          co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline)));
   if (reply.same.size() != page.ranges.size())
@@ -215,7 +215,7 @@ Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
   }
   walk.whole = page.whole;
   walk.incomplete = std::move(page.incomplete);
-  if (walk.differing.empty()) (void)co_await session.budget.rest_after(clock_.now() - asked);
+  if (walk.differing.empty()) co_await peers_.rest_since(began);
   co_return Status();
 }
 
@@ -231,7 +231,6 @@ Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
   const TimePoint asked = clock_.now();
   CO_TRY(SyncReply theirs,
          co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline)));
-  const Duration took = clock_.now() - asked;
   std::string end = walk.by_log ? theirs.position().encode() : range.to;
   if (theirs.cut && !walk.by_log) end = theirs.marks.empty() ? "" : theirs.marks.back().place;
   if (theirs.cut && end <= range.behind)
@@ -260,15 +259,13 @@ Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
   for (const RowMark& mark : differ.unsettled) session.unsettled[mark.place] = {mark.rank, false};
   std::vector<std::string> places;
   for (const RowMark& mark : differ.lacking) places.push_back(mark.place);
+  if (theirs.cut || mine.cut) co_await peers_.rest_since(asked);
   CO_TRY_STATUS(co_await pull(session, walk.node, std::move(places)));
   for (RowMark& mark : compare_rows(theirs.marks, mine.rows).lacking)
     if (is_fence(mark.place)) co_await tell_fence(session, std::move(mark));
   keep_doubts(session, walk, range, end);
   range.behind = std::move(end);
-  if (theirs.cut || mine.cut)
-    (void)co_await session.budget.rest_after(took);
-  else
-    walk.differing.pop_front();
+  if (!theirs.cut && !mine.cut) walk.differing.pop_front();
   co_return Status();
 }
 
@@ -301,7 +298,7 @@ Task<Status> RowCatchUp::pull(Session& session, NodeId node, std::vector<std::st
       co_return fail(ErrorCode::kInvalid, "an answer about other rows than asked for");
     at += reply.looked_at;
     CO_TRY_STATUS(co_await take(session, std::move(reply.rows)));
-    (void)co_await session.budget.rest_after(took);
+    co_await peers_.rest_since(asked);
   }
   co_return Status();
 }

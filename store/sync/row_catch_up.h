@@ -85,15 +85,11 @@ struct RowComparison {
     bool abandoned = false;
   };
 
-  RowComparison(Clock& clock, PartitionId home, Replicas replicas, TimePoint until)
-      : partition(home),
-        at(std::move(replicas)),
-        deadline(until),
-        budget(clock, nullptr, kSyncLimits) {}
+  RowComparison(PartitionId home, Replicas replicas, TimePoint until)
+      : partition(home), at(std::move(replicas)), deadline(until) {}
   PartitionId partition;
   Replicas at;
   TimePoint deadline;  // for messages
-  WorkBudget budget;
   RowSyncReport report;
   std::vector<Walk> walks;
   UnsettledRows unsettled;  // of the current step

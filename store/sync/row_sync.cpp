@@ -6,7 +6,7 @@ RowSync::RowSync(Runtime runtime, Kv& kv, RegisterService& registers, const Topo
                  Peers& peers)
     : topology_(topology),
       log_(registers.acceptor().changes().log()),
-      peers_(runtime.clock, topology, peers),
+      peers_(runtime, topology, peers),
       own_(kv, registers),
       roots_(runtime.loop, registers, own_),
       server_(kv, registers, topology, peers_, own_, roots_),

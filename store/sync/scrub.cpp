@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/meta/node_rows.h"
@@ -22,9 +23,6 @@ constexpr Duration kCatchUpWithin = std::chrono::minutes(1);  // then the scrub 
 constexpr Duration kSleepMin = std::chrono::milliseconds(50);
 // A burst reads this fast, or faster if a pass would take more than this part of its interval.
 constexpr double kBurstBytesPerSecond = 64.0 * kMiB, kPartOfInterval = 0.8;
-// Of the time a read takes: clients keep half of the disk's time. A busy disk answers slowly and so
-// gets more rest.
-constexpr int kScrubRest = 1;
 constexpr Duration kSpeedKnownAfter = std::chrono::minutes(5);  // of reading
 constexpr uint32_t kMinutesOfDay = 24 * 60;
 // Common hard disks are rated for 180 TB a year, including what clients read and write.
@@ -185,6 +183,15 @@ Job Scrub::job() {
     progress.doing = "partition " + std::to_string(state_.home);
     if (!state_.paused && !may_read()) progress.doing += ", waits for scrub_hours";
     progress.done = state_.checked_bytes, progress.total = blocks_.segments().index().live_bytes();
+    if (may_read() && read_for_ >= kSpeedKnownAfter && read_bytes_ > 0 &&
+        progress.done < progress.total) {
+      const double ratio =
+          static_cast<double>(progress.total - progress.done) / static_cast<double>(read_bytes_);
+      progress.doing +=
+          ", about " +
+          human_span(static_cast<int64_t>(ratio * static_cast<double>(ms_of(read_for_)))) +
+          " of reading left";
+    }
     progress.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
     return progress;
   };
@@ -194,7 +201,8 @@ Job Scrub::job() {
 // From where the last one was, until all is verified, it is paused or its hours end.
 Task<Status> Scrub::pass(Scope& scope) {
   if (!state_.running) begin(false);
-  WorkBudget budget(runtime_.clock, &scope, {.rest_per_work = kScrubRest, .gather = kSleepMin});
+  WorkBudget budget(runtime_, Work::kScrub, &scope,
+                    {.rest_max = std::chrono::minutes(1), .gather = kSleepMin});
   while (state_.home < topology_.layout()->current.partitions()) {
     if (scope.stop_requested() || !may_read()) {
       keep();

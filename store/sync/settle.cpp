@@ -34,7 +34,6 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
     const TimePoint until = std::max(deadline, clock_.after(kSyncStep));
     CO_TRY_STATUS(co_await registers_.local_reads().outlast_leases(partition, until));
   }
-  WorkBudget budget(clock_, nullptr, kSyncLimits);
   SettleReport report;
   report.partition = partition;
   report.epoch = session.at.epoch;
@@ -59,7 +58,6 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))
       co_return fail(ErrorCode::kStale, "the layout has changed: settle again");
-    Duration took = clock_.now() - asked;
     for (size_t i = 0; i < page.ranges.size(); ++i) {
       std::vector<NodeId> same{peers_.self()};
       for (const SyncPeers::Answer& one : verdicts)
@@ -70,7 +68,7 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
       }
       behind = page.ranges[i].end;
     }
-    (void)co_await budget.rest_after(took);
+    co_await peers_.rest_since(asked);
     CO_TRY_STATUS(advance(session, report, behind));
   }
   report.done = report.left == 0 && peers_.current(session.at);

@@ -7,6 +7,9 @@ namespace covey {
 namespace {
 
 constexpr size_t kPulledRowsMin = 4, kPulledRowsAtFirst = 32;
+// Requests wait while the rows of one answer are merged.
+constexpr size_t kPulledRowsBesideClients = 64;
+constexpr Duration kSyncRestMax = std::chrono::milliseconds(500);
 constexpr Duration kPullTime = std::chrono::milliseconds(80);  // beyond the round trip
 
 }  // namespace
@@ -44,9 +47,17 @@ void SyncPeers::tell_reconnected(NodeId node) {
   peers_.tell(node, PeerService::kSync, encode_sync(hint));
 }
 
+Task<void> SyncPeers::rest_since(TimePoint began) {
+  WorkBudget budget(runtime_, Work::kRows, nullptr, {.rest_max = kSyncRestMax});
+  const Duration worked = runtime_.clock.now() - began - distance_of(topology_).round_trip;
+  (void)co_await budget.rest_after(std::max(worked, Duration::zero()));
+}
+
 size_t SyncPeers::rows_to_pull(const NodeId& node) const {
   const auto known = rows_to_pull_.find(node);
-  return known == rows_to_pull_.end() ? kPulledRowsAtFirst : known->second;
+  const size_t rows = known == rows_to_pull_.end() ? kPulledRowsAtFirst : known->second;
+  const bool has_clients = runtime_.disk.budget().has_clients(runtime_.clock.now());
+  return has_clients ? std::min(rows, kPulledRowsBesideClients) : rows;
 }
 
 void SyncPeers::pull_took(const NodeId& node, size_t rows, Duration took) {

@@ -26,8 +26,8 @@ inline constexpr Duration kBlocksTurn = std::chrono::seconds(8);
 class SyncPeers {
  public:
   // Everything outlives it.
-  SyncPeers(Clock& clock, const Topology& topology, Peers& peers)
-      : clock_(clock), topology_(topology), peers_(peers) {}
+  SyncPeers(Runtime runtime, const Topology& topology, Peers& peers)
+      : runtime_(runtime), topology_(topology), peers_(peers) {}
 
   NodeId self() const { return peers_.self(); }
   uint64_t connection(NodeId node) const { return peers_.connection(node); }
@@ -45,30 +45,30 @@ class SyncPeers {
   // All others at once: the answers of those that give one.
   Task<std::vector<Answer>> ask_others(Replicas at, SyncRequest request, TimePoint deadline);
 
+  // After a step of a comparison.
+  Task<void> rest_since(TimePoint began);
   // How many rows to pull from the node at once. Their answer shares its connection with ballots
   // and reads, so on a slow line it has to be short.
   size_t rows_to_pull(const NodeId& node) const;
   void pull_took(const NodeId& node, size_t rows, Duration took);
 
   // For one message of work that has until `deadline`.
-  TimePoint step(TimePoint deadline) const { return std::min(deadline, clock_.after(kSyncStep)); }
+  TimePoint step(TimePoint deadline) const {
+    return std::min(deadline, runtime_.clock.after(kSyncStep));
+  }
 
   // Makes all running work end soon.
   void stop() { stopped_ = true; }
   bool stopped() const { return stopped_; }
   // Whether work that has until `deadline` is to end.
-  bool over(TimePoint deadline) const { return stopped_ || clock_.now() >= deadline; }
+  bool over(TimePoint deadline) const { return stopped_ || runtime_.clock.now() >= deadline; }
 
  private:
-  Clock& clock_;
+  Runtime runtime_;
   const Topology& topology_;
   Peers& peers_;
   std::map<NodeId, size_t> rows_to_pull_;
   bool stopped_ = false;
 };
-
-// For the messages of one comparison, which slows down when the other side is busy.
-inline constexpr WorkLimits kSyncLimits{
-    .rest_per_work = 0.5, .busy_rest_per_work = 4, .rest_max = std::chrono::milliseconds(500)};
 
 }  // namespace covey

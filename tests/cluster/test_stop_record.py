@@ -89,3 +89,15 @@ def test_upgrade_and_rollback(three_old, old):
         wait_until("all nodes hold the same blocks", lambda: len({stored(cluster, node) for node in cluster.nodes}) == 1)
     kept = range(len(steps), count)
     assert all(for_each(cluster, kept, lambda s3, number, **at: served(s3.get_object, **at)["Body"].read() == body_of(number)))
+
+
+def test_a_node_is_refilled_from_the_other_release(three_old, old):
+    cluster = three_old
+    served(cluster.client(1).create_bucket, Bucket="large")
+    put(cluster, range(OBJECTS))
+    for k, program in ((3, BINARY), (2, BINARY), (1, old)):
+        cluster.wipe(k)
+        cluster.start(k, covey=program)
+        wait_until("the node is refilled", lambda k=k: stored(cluster, k) >= OBJECTS * len(body_of(0)) and not cluster.status(k)["layout"]["changing"])
+        cluster.wait_healthy()
+    assert all(for_each(cluster, range(OBJECTS), lambda s3, number, **at: served(s3.get_object, **at)["Body"].read() == body_of(number)))

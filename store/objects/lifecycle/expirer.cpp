@@ -133,7 +133,7 @@ Task<Result<uint64_t>> Expirer::work(Scope& scope, Shard at) {
   DueWalk walk(kv_, at.bucket.state(), {at.number, at.partition, at.now, day_});
   const uint64_t refused = progress_.refused;
   uint64_t due = 0;
-  WorkBudget budget(runtime_.clock, &scope, {.rest_min = kShortestRest});
+  WorkBudget budget(runtime_, Work::kLifecycle, &scope, {.rest_min = kShortestRest});
   while (!walk.done() && !scope.stop_requested()) {
     CO_TRY(std::vector<DueVersion> page, co_await walk.page());
     std::vector<Task<Status>> acts;

@@ -148,6 +148,25 @@ void missed_writes_arrive_before_healthy(LargeCluster& c) {
   EXPECT(c.scans == 0);
 }
 
+void a_block_out_of_reach_is_not_healthy(LargeCluster& c) {
+  c.fill();
+  BlockChecks& checks = c.at(2).storage().blocks().repair().checks();
+  const auto is_complete = [&] {
+    return checks.gaps().unchecked.empty() && checks.gaps().lacking.empty();
+  };
+  c.net.script = [&c](const NodeId& from, const NodeId& to, bool reply, const std::string& head) {
+    const bool drops =
+        !reply && (from == c.nodes[2]->id || to == c.nodes[2]->id) && decode_block_message(head);
+    return drops ? std::optional(std::vector<Duration>()) : std::nullopt;
+  };
+  c.put_range(kObjects, 1);
+  c.loop.run_for(3min);
+  EXPECT(c.blocks_of(2) != c.blocks_of(0) && !is_complete());
+  c.net.script = {};
+  EXPECT(c.loop.run_until(is_complete, 5min));
+  EXPECT(c.blocks_of(2) == c.blocks_of(0) && c.scans == 0);
+}
+
 void a_record_serves_one_start(LargeCluster& c) {
   c.fill();
   c.stop(2), c.start(2);
@@ -285,6 +304,7 @@ struct Scenario {
 constexpr Scenario kScenarios[] = {
     {"clean restarts", clean_restarts_scan_nothing},
     {"missed writes", missed_writes_arrive_before_healthy, "changelog-blocks-unchecked"},
+    {"block out of reach", a_block_out_of_reach_is_not_healthy},
     {"crash", a_record_serves_one_start, "changelog-record-reused"},
     {"short file", a_shortened_file_is_noticed, "changelog-files-unchecked"},
     {"new log", a_new_log_is_not_the_old_one, "changelog-any-id"},

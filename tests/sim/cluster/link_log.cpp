@@ -92,11 +92,6 @@ bool LinkLog::can_return(const LinkDeed& removal, size_t site) const {
   return false;
 }
 
-bool LinkLog::removal_is_certain(const LinkDeed& removal, size_t site) const {
-  return removal.acknowledged && removal_reaches(removal.site, site) && !can_return(removal, site) &&
-         (!knobs_.short_graves || removal.called_ns > linked_ns_);
-}
-
 // Also on its way: a site in between passes on only what it has.
 bool LinkLog::may_be_removed(const Story& story, size_t site) const {
   return any_deed(story.deeds, [&](const LinkDeed& deed) {
@@ -164,7 +159,11 @@ std::string LinkLog::is_kept(const Story& story, size_t site) const {
 std::string LinkLog::stays_removed(const Story& story, size_t site) const {
   if (!story.at[site]) return {};
   for (const LinkDeed* removal : story.deeds) {
-    if (removal->kind != Kind::kRemove || !removal_is_certain(*removal, site)) continue;
+    if (removal->kind != Kind::kRemove || !removal->acknowledged ||
+        !removal_reaches(removal->site, site))
+      continue;
+    if (can_return(*removal, site) || (knobs_.short_graves && removal->called_ns <= linked_ns_))
+      continue;
     const bool outweighed = any_deed(story.deeds, [&](const LinkDeed& deed) {
       if (!is_lock(deed) || !reaches(deed.site, site)) return false;
       // A backup has the last word: nobody bypasses its locks from outside.

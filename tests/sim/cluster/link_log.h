@@ -98,7 +98,6 @@ class LinkLog {
   bool removal_reaches(size_t from, size_t to) const;
   // Once the grave has expired, a site that the removal never reached may send the version again.
   bool can_return(const LinkDeed& removal, size_t site) const;
-  bool removal_is_certain(const LinkDeed& removal, size_t site) const;
   bool lock_reaches(const LinkDeed& lock, size_t site) const;
   bool may_be_overwritten(const LinkDeed& write) const;
   bool may_be_removed(const Story& story, size_t site) const;

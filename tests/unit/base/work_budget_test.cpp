@@ -11,7 +11,7 @@ namespace {
 struct Budgeted {
   SimLoop loop;
   Scope scope;
-  WorkBudget budget{loop, &scope};
+  WorkBudget budget{loop, &scope, {.rest_per_work = 1}};
 
   // Works for so long, and returns the length of the rest.
   Duration step(Duration work, uint64_t bytes = 0) {
@@ -38,13 +38,6 @@ TEST_CASE_FIXTURE(Budgeted, "budget: short rests are added up") {
   EXPECT(step(30ms) == 0ms);
 }
 
-TEST_CASE_FIXTURE(Budgeted, "budget: a step far slower than the fastest gets a longer rest") {
-  budget.limits.busy_rest_per_work = 4;
-  EXPECT(step(10ms) == 10ms);
-  EXPECT(step(100ms) == 400ms);
-  EXPECT(step(40ms) == 40ms);
-}
-
 TEST_CASE_FIXTURE(Budgeted, "budget: the stricter of rate and share holds; idling earns little") {
   budget.limits.bytes_per_second = 1000;
   EXPECT(step(100ms, 1000) == 900ms);
@@ -67,4 +60,23 @@ TEST_CASE_FIXTURE(Budgeted, "budget: closing ends a wait for bandwidth, and a st
   loop.schedule(began + 2s, [this] { scope.request_stop(); });
   EXPECT(loop.run(budget.rest_after(1h)).is(ErrorCode::kCancelled));
   EXPECT(loop.now() - began == 2s);
+}
+
+TEST_CASE("disk budget: without clients repair never rests, and routine work yields to it") {
+  DiskBudget budget;
+  const TimePoint now;
+  EXPECT(budget.charge(Work::kScrub, 10ms, now) == 0ms);
+  EXPECT(budget.charge(Work::kBlocks, 10ms, now) == 0ms);
+  EXPECT(budget.charge(Work::kScrub, 10ms, now) == 40ms);
+  EXPECT(budget.charge(Work::kScrub, 10ms, now + 1s) == 0ms);
+}
+
+TEST_CASE("disk budget: all kinds of work together leave half of the time to clients") {
+  DiskBudget budget;
+  const TimePoint now;
+  budget.note_client(now);
+  EXPECT(budget.charge(Work::kBlocks, 8ms, now) == 8ms);
+  EXPECT(budget.charge(Work::kScrub, 8ms, now) == 72ms);   // a tenth
+  EXPECT(budget.charge(Work::kBlocks, 8ms, now) == 12ms);  // four tenths
+  EXPECT(budget.charge(Work::kBlocks, 8ms, now + kClientsActiveFor) == 0ms);
 }

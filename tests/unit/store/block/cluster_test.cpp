@@ -6,6 +6,12 @@ using namespace covey;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+static uint64_t trailing_bytes(const BlockMember& node) {
+  for (const Level& level : node.service->levels())
+    if (std::string_view(level.name) == "memory_trailing_bytes") return level.used;
+  return UINT64_MAX;
+}
+
 TEST_CASE("blocks: stored through any node, read through any node, on all three soon") {
   BlockCluster c(1);
   for (uint32_t i = 0; i < 12; ++i) REQUIRE(c.put(i % 3, block(1, i)));
@@ -63,10 +69,10 @@ TEST_CASE(
     EXPECT(most > 0);
     EXPECT(most <= 6 * kMiB);
     // What waited for its turn at the one that hangs was given up, but for what may trail: 4 MiB.
-    EXPECT(c.nodes[0].service->trailing_bytes() <= 10 * kMiB);
+    EXPECT(trailing_bytes(c.nodes[0]) <= 10 * kMiB);
     c.net.heal();
     c.loop.run_for(seconds(120));
-    EXPECT(c.nodes[0].service->trailing_bytes() == 0);
+    EXPECT(trailing_bytes(c.nodes[0]) == 0);
     for (uint32_t i = 0; i < kCount; ++i) EXPECT(c.holds(2, block(1, i)));
   }
 }
@@ -78,9 +84,9 @@ TEST_CASE(
   c.net.cut_both(c.nodes[0].id, c.nodes[2].id);
   for (uint32_t i = 0; i < 100; ++i) {
     REQUIRE(c.put(0, block(1, i), kSize));
-    EXPECT(c.nodes[0].service->trailing_bytes() < TrailingCopies::kNodeBytesMax + kSize);
+    EXPECT(trailing_bytes(c.nodes[0]) < TrailingCopies::kNodeBytesMax + kSize);
   }
-  EXPECT(c.nodes[0].service->trailing_bytes() >= TrailingCopies::kNodeBytesMax);
+  EXPECT(trailing_bytes(c.nodes[0]) >= TrailingCopies::kNodeBytesMax);
   // Back, and at once needed for a majority although it counts as behind.
   c.net.heal();
   c.net.cut_both(c.nodes[0].id, c.nodes[1].id);
@@ -88,7 +94,7 @@ TEST_CASE(
   EXPECT(c.holds(2, block(2, 0)));
   c.net.heal();
   c.loop.run_for(seconds(120));
-  EXPECT(c.nodes[0].service->trailing_bytes() == 0);
+  EXPECT(trailing_bytes(c.nodes[0]) == 0);
   for (uint32_t i = 0; i < 100; ++i) EXPECT(c.holds(2, block(1, i)));
   EXPECT(c.holds(1, block(2, 0)));
 }

@@ -68,7 +68,8 @@ class CodingCluster : public BlockCluster {
  private:
   struct Answerer : PeerHandler {
     explicit Answerer(BlockMember& member)
-        : budget(member.node.host.loop, &*member.scope, {.rest_max = 2s, .gather = 50ms}),
+        : budget(member.node.host.loop, &*member.scope,
+                 {.rest_per_work = 1, .rest_max = 2s, .gather = 50ms}),
           coder(member.node.host.runtime(), *member.node.kv, *member.peers.back(), member.topology,
                 *member.service, budget) {
       member.peers.back()->serve(PeerService::kErasure, *this);

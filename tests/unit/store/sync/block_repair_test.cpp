@@ -95,10 +95,13 @@ struct RepairCluster : BlockCluster {
   }
   // From now on, of each node: the copies it was asked for.
   void count_asked() {
-    asked.clear();
+    asked.clear(), requests.clear();
     net.script = [this](const NodeId&, const NodeId& to, bool reply, const std::string& head) {
       auto message = decode_block_message(head);
-      if (!reply && message && message->kind == BlockMessageKind::kFetch) ++asked[to];
+      if (reply || !message) return std::nullopt;
+      if (message->kind == BlockMessageKind::kFetch) ++requests[to], ++asked[to];
+      if (message->kind == BlockMessageKind::kFetchGroup)
+        ++requests[to], asked[to] += message->ids.size();
       return std::nullopt;
     };
   }
@@ -129,7 +132,7 @@ struct RepairCluster : BlockCluster {
   }
 
   std::unique_ptr<BlockRepair> repair;
-  std::map<NodeId, size_t> asked;
+  std::map<NodeId, size_t> asked, requests;  // blocks, and messages that asked for them
 };
 
 }  // namespace
@@ -239,7 +242,7 @@ TEST_CASE(
   c.count_asked();
   REQUIRE(c.catch_up(0));
   EXPECT(c.held(0) == kBlocks);
-  EXPECT(c.asked[one] < kBlocks / 4);
+  EXPECT(c.requests[one] < kBlocks / 4);
   EXPECT(c.asked[other] == kBlocks);
 }
 

@@ -38,6 +38,9 @@ struct ScrubCluster : BlockCluster {
     for (uint32_t i = 0; i < kScrubbedBlocks; ++i) REQUIRE(put(i % 3, block(1, i), kScrubbedBytes));
     loop.run_for(seconds(30));
   }
+  void keep_clients_active() {
+    nodes[0].node.host.disk.budget().note_client(loop.after(std::chrono::days(9)));
+  }
   std::vector<std::string> segments(size_t at) {
     std::vector<std::string> found;
     for (const std::string& p : nodes[at].node.host.disk.paths())
@@ -207,7 +210,7 @@ TEST_CASE("scrub: it goes on where it was after a restart, and rests while pause
   EXPECT_FALSE(node.scrub.progress().running);
 }
 
-TEST_CASE("scrub: the slower the disk answers the more it rests") {
+TEST_CASE("scrub: beside clients, the slower the disk answers the more it rests") {
   ScrubCluster c(6);
   constexpr uint32_t kLarge = 20;  // small ones are read without a thread in between
   for (uint32_t i = 0; i < kLarge; ++i) REQUIRE(c.put(0, block(1, i), 200000));
@@ -215,6 +218,7 @@ TEST_CASE("scrub: the slower the disk answers the more it rests") {
   ScrubNode node(c.nodes[0]);
   c.nodes[0].node.host.disk.faults.latency_min = std::chrono::milliseconds(200);
   c.nodes[0].node.host.disk.faults.latency_max = std::chrono::milliseconds(200);
+  c.keep_clients_active();
   TimePoint start = c.loop.now();
   node.scrub.start();
   EXPECT(c.loop.run_until([&] { return node.scrub.progress().passes == 1; }, seconds(6000)));
@@ -243,6 +247,7 @@ TEST_CASE("scrub: it reads only in its hours, goes on the next day, and says if 
   using std::chrono::hours, std::chrono::minutes;
   ScrubCluster c(9);
   c.fill_slow_disk();
+  c.keep_clients_active();
   DayHours allowed = c.hours_from_now(26 * 60, 30);
   ScrubNode node(c.nodes[0], {hours(24), [&allowed] { return allowed; }});
   c.loop.run_for(hours(26) - minutes(1));  // it has been due for two hours
