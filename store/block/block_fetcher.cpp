@@ -76,15 +76,14 @@ void BlockFetcher::renew_turns(const FetchOrder& order) {
 }
 
 Task<void> BlockFetcher::fetch_group(const FetchOrder& order, Outcomes& outcomes) {
-  const NodeId node = idlest(order.sources);
-  if (transfer_.lines().needs_pieces(node, kInBackground)) co_return;
   std::vector<BlockId> ids;
   auto find_needed = [&] {
     ids = order.ids;
     std::erase_if(ids, [&](const BlockId& id) { return !order.is_needed({order.home, id}); });
   };
   co_await segments_.index().kv().load(find_needed);
-  if (ids.empty()) co_return;
+  const NodeId node = idlest(order.sources);
+  if (ids.empty() || transfer_.lines().needs_pieces(node, kInBackground)) co_return;
   ++sending_[node];
   auto group = co_await transfer_.fetch_group(node, order.home, std::move(ids),
                                               runtime_.clock.after(kGroupTimeout));

@@ -373,6 +373,7 @@ Task<Status> BlockRepair::fetch_some(CatchUp& run, Batch& batch, std::span<const
   const Wanted& first = some.front();
   FetchOrder order;
   order.home = run.partition, order.deadline = run.deadline, order.sources = batch.sources;
+  std::ranges::rotate(batch.sources, batch.sources.begin() + 1);  // equally idle ones take turns
   for (const Wanted& one : some) order.ids.push_back(one.id);
   order.at_once = first.exact ? kSmallBlocksAtOnce : 1;
   order.copies = blocks_.fetcher().copies_elsewhere(run.partition, !first.listed);
