@@ -147,6 +147,8 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
       problem.next = {};
     if (is_heard_without_path(nodes, member.id))
       problem.means = "its gossip arrives, so it runs", problem.next = {};
+    if (layout.replaced(member.id) && !outage.any())
+      problem.next = {"a new node is taking its place: wait until the layout change has ended"};
     if (!outage.no_quorum.empty() && is_seen_by_gateway(nodes)) problem.next = {};
     if (node && node->since_seen > Duration::zero())
       problem.since.ms = now.ms - ms_of(node->since_seen);

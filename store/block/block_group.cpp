@@ -8,15 +8,14 @@
 namespace covey {
 namespace {
 
-constexpr size_t kGroupReadsAtOnce = 4;
+// Each round of reads also waits for the loop, which comparisons may keep busy.
+constexpr size_t kGroupReadsAtOnce = 16;
 
-// Fails when the group is full.
 Task<Status> append_to_group(SegmentStore& segments, BlockKey key, std::string& head,
                              std::string& body) {
   auto record = co_await segments.read_record(key);
   if (!record) co_return Status();
   const std::string_view payload = record->second.view();
-  if (body.size() + payload.size() > kFetchGroupBytesMax) co_return fail(ErrorCode::kTooLarge);
   BlockMessage one;
   one.kind = BlockMessageKind::kFetch;
   one.home = key.home, one.id = key.id;
@@ -34,11 +33,19 @@ Task<PeerMessage> read_block_group(Loop& loop, SegmentStore& segments, Partition
                                    std::vector<BlockId> ids) {
   PeerMessage reply;
   std::string body;
-  auto append = [&](size_t i) {
-    return append_to_group(segments, {home, ids[i]}, reply.head, body);
+  std::vector<BlockKey> keys;
+  auto select = [&] {
+    keys.clear();
+    for (size_t i = 0, bytes = 0; i < std::min(ids.size(), kFetchGroupBlocksMax); ++i) {
+      const auto place = segments.index().find({home, ids[i]}).value_or(std::nullopt);
+      if (!place || bytes + place->payload_bytes > kFetchGroupBytesMax) continue;
+      bytes += place->payload_bytes;
+      keys.push_back({home, ids[i]});
+    }
   };
-  (void)co_await for_each_at_once(loop, std::min(ids.size(), kFetchGroupBlocksMax),
-                                  kGroupReadsAtOnce, append);
+  co_await segments.index().kv().load(select);
+  auto append = [&](size_t i) { return append_to_group(segments, keys[i], reply.head, body); };
+  (void)co_await for_each_at_once(loop, keys.size(), kGroupReadsAtOnce, append);
   reply.body = Blob::own(std::move(body));
   co_return reply;
 }

@@ -66,6 +66,15 @@ TEST_CASE("any of three boxes may go while all have their blocks") {
   EXPECT((boxes.health().serves_all && boxes.health().fully_replicated));
 }
 
+TEST_CASE("status does not advise to restart or remove a node that is being replaced") {
+  ThreeBoxes boxes;
+  boxes.nodes[2].silent = true;
+  boxes.layout.next = boxes.layout.current;
+  boxes.layout.next->members[2].id.bytes[0] = 9;
+  const auto advice = boxes.problem("node-down").value().next;
+  EXPECT((advice.size() == 1 && advice[0].starts_with("a new node is taking its place")));
+}
+
 TEST_CASE("no other box may go while one lacks blocks") {
   ThreeBoxes boxes;
   boxes.nodes[1].gaps.lacking = {2, 5};
