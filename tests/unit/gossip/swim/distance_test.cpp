@@ -1,4 +1,5 @@
 #include "tests/sim/gossip/gossip_net.h"
+#include "tests/sim/sim_rng.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
