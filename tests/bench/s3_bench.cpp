@@ -7,7 +7,7 @@
 //
 // Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. get, head and
 // delete use the keys that a put of the same --prefix and --keys made; fill puts each of them once.
-// distinct is a fill whose bodies differ, for stores that deduplicate; readback gets each key once.
+// readback gets each of them once.
 // --first N begins with that key, and --stride N goes over the keys in steps of N.
 #include <algorithm>
 #include <atomic>
@@ -123,9 +123,7 @@ class Worker {
   void run(Steady::time_point until, Totals& totals) {
     while (Steady::now() < until) {
       uint64_t n = next_++;
-      const bool once =
-          o_.op == "delete" || o_.op == "fill" || o_.op == "distinct" || o_.op == "readback";
-      if (once && n >= o_.keys) break;
+      if ((o_.op == "delete" || o_.op == "fill" || o_.op == "readback") && n >= o_.keys) break;
       auto start = Steady::now();
       bool ok = one(n);
       micros_.push_back(static_cast<uint32_t>(
@@ -157,8 +155,6 @@ class Worker {
   bool one(uint64_t n) {
     std::string path = "/" + o_.bucket + "/" + o_.prefix + std::to_string(n * o_.stride % o_.keys);
     if (o_.op == "put" || o_.op == "fill") return call("PUT", path, "", body_, sha_, 200);
-    if (o_.op == "distinct")
-      return call("PUT", path, "", (path + body_).substr(0, body_.size()), "UNSIGNED-PAYLOAD", 200);
     if (o_.op == "get" || o_.op == "readback") return call("GET", path, "", "", kEmptySha, 200);
     if (o_.op == "head") return call("HEAD", path, "", "", kEmptySha, 200);
     if (o_.op == "delete") return call("DELETE", path, "", "", kEmptySha, 204);
