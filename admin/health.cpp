@@ -121,8 +121,9 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
   for (const Member& member : layout.current.members) {
     if (up.contains(member.id) || has_outdated_secret(nodes, member.name)) continue;
     const NodeView* node = find(nodes, member.id);
-    const std::string called = fmt::format("node {} (zone {}{})", member.name, member.zone,
-                                           node ? ", " + node->address : "");
+    const std::string called =
+        fmt::format("node {} (zone {}{})", member.name, member.zone,
+                    node && !node->address.empty() ? ", " + node->address : "");
     Problem problem;
     problem.kind = "node-down", problem.severity = Severity::kBroken, problem.node = member.name;
     problem.what = called + " does not answer";
@@ -147,8 +148,12 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
       problem.next = {};
     if (is_heard_without_path(nodes, member.id))
       problem.means = "its gossip arrives, so it runs", problem.next = {};
-    if (layout.replaced(member.id) && !outage.any())
-      problem.next = {"a new node is taking its place: wait until the layout change has ended"};
+    if (layout.replaced(member.id) && !outage.any()) {
+      const auto heir = std::ranges::find(layout.next->members, member.name, &Member::name);
+      problem.next.resize(std::min<size_t>(problem.next.size(), 1));
+      if (up.contains(heir->id))
+        problem.next = {"a new node is taking its place: wait until the layout change has ended"};
+    }
     if (!outage.no_quorum.empty() && is_seen_by_gateway(nodes)) problem.next = {};
     if (node && node->since_seen > Duration::zero())
       problem.since.ms = now.ms - ms_of(node->since_seen);

@@ -100,7 +100,10 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
   status.zones = health_.zones(nodes);
   status.arbiters = arbiters_of(current, nodes);
   const std::optional<Growth> more = co_await growth(layout);
-  status.room = cluster_room(current, nodes, more, health_.weights());
+  // A node that is being replaced reports no free space.
+  const bool replaces = std::ranges::any_of(
+      current.members, [&](const Member& one) { return layout->replaced(one.id); });
+  status.room = cluster_room(replaces ? *layout->next : current, nodes, more, health_.weights());
   co_return status;
 }
 

@@ -66,11 +66,16 @@ TEST_CASE("any of three boxes may go while all have their blocks") {
   EXPECT((boxes.health().serves_all && boxes.health().fully_replicated));
 }
 
-TEST_CASE("status does not advise to restart or remove a node that is being replaced") {
+TEST_CASE("status advises to wait for a replacement only while it answers") {
   ThreeBoxes boxes;
   boxes.nodes[2].silent = true;
   boxes.layout.next = boxes.layout.current;
   boxes.layout.next->members[2].id.bytes[0] = 9;
+  const auto while_down = boxes.problem("node-down").value().next;
+  EXPECT((while_down.size() == 1 && while_down[0].ends_with("systemctl restart covey")));
+  NodeView heir = boxes.nodes[2];
+  heir.id = boxes.layout.next->members[2].id, heir.silent = false;
+  boxes.nodes.push_back(heir);
   const auto advice = boxes.problem("node-down").value().next;
   EXPECT((advice.size() == 1 && advice[0].starts_with("a new node is taking its place")));
 }
