@@ -7,7 +7,8 @@
 //
 // Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. get, head and
 // delete use the keys that a put of the same --prefix and --keys made; fill puts each of them once.
-// readback gets each of them once.
+// distinct is a fill whose bodies differ, for stores that deduplicate; readback gets each key once.
+// rename copies each key and deletes the original.
 // --first N begins with that key, and --stride N goes over the keys in steps of N.
 #include <algorithm>
 #include <atomic>
@@ -123,7 +124,9 @@ class Worker {
   void run(Steady::time_point until, Totals& totals) {
     while (Steady::now() < until) {
       uint64_t n = next_++;
-      if ((o_.op == "delete" || o_.op == "fill" || o_.op == "readback") && n >= o_.keys) break;
+      const bool once = o_.op == "delete" || o_.op == "rename" || o_.op == "fill" ||
+                        o_.op == "distinct" || o_.op == "readback";
+      if (once && n >= o_.keys) break;
       auto start = Steady::now();
       bool ok = one(n);
       micros_.push_back(static_cast<uint32_t>(
@@ -142,9 +145,11 @@ class Worker {
       "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
   bool call(const std::string& method, const std::string& path, const std::string& query,
-            std::string_view body, const std::string& sha, int want, Response* out = nullptr) {
+            std::string_view body, const std::string& sha, int want, Response* out = nullptr,
+            const std::string& copy_source = "") {
     Response reply = client_.send(
-        signed_head(o_.who, method, client_.host(), path, query, sha, body.size()), body, &bytes_);
+        signed_head(o_.who, method, client_.host(), path, query, sha, body.size(), copy_source),
+        body, &bytes_);
     bytes_ += body.size();
     if (reply.status != want && error_.empty())
       error_ = method + " " + path + ": " + std::to_string(reply.status) + " " +
@@ -155,9 +160,14 @@ class Worker {
   bool one(uint64_t n) {
     std::string path = "/" + o_.bucket + "/" + o_.prefix + std::to_string(n * o_.stride % o_.keys);
     if (o_.op == "put" || o_.op == "fill") return call("PUT", path, "", body_, sha_, 200);
+    if (o_.op == "distinct")
+      return call("PUT", path, "", (path + body_).substr(0, body_.size()), "UNSIGNED-PAYLOAD", 200);
     if (o_.op == "get" || o_.op == "readback") return call("GET", path, "", "", kEmptySha, 200);
     if (o_.op == "head") return call("HEAD", path, "", "", kEmptySha, 200);
     if (o_.op == "delete") return call("DELETE", path, "", "", kEmptySha, 204);
+    if (o_.op == "rename")
+      return call("PUT", path + "-renamed", "", "", kEmptySha, 200, nullptr, path) &&
+             call("DELETE", path, "", "", kEmptySha, 204);
     if (o_.op == "list")
       return call("GET", "/" + o_.bucket, "list-type=2&max-keys=1000", "", kEmptySha, 200);
     if (o_.op == "multipart") return multipart(path);
@@ -197,7 +207,7 @@ class Worker {
 
 int main(int argc, char** argv) {
   Options o = parse(argc, argv);
-  const bool puts = o.op == "put" || o.op == "fill";
+  const bool puts = o.op == "distinct" || o.op == "put" || o.op == "fill";
   std::string body(o.op == "multipart" ? 8 << 20 : puts ? o.size : 0, '\0');
   uint64_t state = 88172645463325252ull;
   for (char& c : body)

@@ -41,7 +41,11 @@ struct Credentials {
 inline std::string signed_head(const Credentials& who, const std::string& method,
                                const std::string& host, const std::string& path,
                                const std::string& query, const std::string& payload_sha256,
-                               size_t body_bytes) {
+                               size_t body_bytes, const std::string& copy_source = "") {
+  const bool copies = !copy_source.empty();
+  const std::string source = copies ? "\nx-amz-copy-source:" + copy_source : "";
+  const char* names = copies ? "host;x-amz-content-sha256;x-amz-copy-source;x-amz-date"
+                             : "host;x-amz-content-sha256;x-amz-date";
   char stamp[32], day[16];
   std::time_t now = std::time(nullptr);
   std::tm utc{};
@@ -49,8 +53,8 @@ inline std::string signed_head(const Credentials& who, const std::string& method
   std::strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
   std::strftime(day, sizeof day, "%Y%m%d", &utc);
   std::string canonical = method + "\n" + path + "\n" + query + "\nhost:" + host +
-                          "\nx-amz-content-sha256:" + payload_sha256 + "\nx-amz-date:" + stamp +
-                          "\n\nhost;x-amz-content-sha256;x-amz-date\n" + payload_sha256;
+                          "\nx-amz-content-sha256:" + payload_sha256 + source +
+                          "\nx-amz-date:" + stamp + "\n\n" + names + "\n" + payload_sha256;
   std::string scope = std::string(day) + "/" + who.region + "/s3/aws4_request";
   std::string to_sign =
       "AWS4-HMAC-SHA256\n" + std::string(stamp) + "\n" + scope + "\n" + sha256_hex(canonical);
@@ -62,10 +66,9 @@ inline std::string signed_head(const Credentials& who, const std::string& method
   }
   return method + " " + path + (query.empty() ? "" : "?" + query) + " HTTP/1.1\r\nHost: " + host +
          "\r\nx-amz-date: " + stamp + "\r\nx-amz-content-sha256: " + payload_sha256 +
-         "\r\nContent-Length: " + std::to_string(body_bytes) +
+         (copies ? "\r" + source : "") + "\r\nContent-Length: " + std::to_string(body_bytes) +
          "\r\nAuthorization: AWS4-HMAC-SHA256 Credential=" + who.access_key + "/" + scope +
-         ", SignedHeaders=host;x-amz-content-sha256;x-amz-date, Signature=" +
-         hex(hmac(cached_key, to_sign)) + "\r\n\r\n";
+         ", SignedHeaders=" + names + ", Signature=" + hex(hmac(cached_key, to_sign)) + "\r\n\r\n";
 }
 
 }  // namespace covey::bench
