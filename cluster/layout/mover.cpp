@@ -1,5 +1,7 @@
 #include "cluster/layout/mover.h"
 
+#include <algorithm>
+
 #include "base/async/backoff.h"
 #include "base/async/beat.h"
 #include "base/core/log.h"
@@ -9,6 +11,9 @@ namespace covey {
 namespace {
 
 constexpr Duration kIdle = std::chrono::milliseconds(500);
+// Of one kind. The indexes of more large partitions would push each other out of memory. Between
+// sites there is no limit, because a step mostly waits for round trips.
+constexpr int kLongStepsAtOnce = 2;
 
 const char* name_of(uint8_t kind) {
   constexpr const char* kNames[] = {"control tables", "rows", "settling", "blocks", "purge"};
@@ -75,7 +80,8 @@ NodeReport Mover::report() const {
   report.partitions = flags_;
   for (const PartitionId p : to_pull_)
     if (!has_blocks(p)) report.partitions[p] &= static_cast<uint8_t>(~kBlocksHere);
-  report.error = error_;
+  if (std::ranges::any_of(retries_, [](const auto& one) { return one.second.failures > 0; }))
+    report.error = error_;
   return report;
 }
 
@@ -107,7 +113,12 @@ Task<void> Mover::work(Scope& scope) {
 bool Mover::ready(const Step& step) const {
   if (running_.contains(step)) return false;
   auto retry = retries_.find(step);
-  return retry == retries_.end() || retry->second.at <= runtime_.clock.now();
+  if (retry == retries_.end()) return true;
+  if (retry->second.failures > 0) return retry->second.at <= runtime_.clock.now();
+  const auto is_long = [&](const Step& other) {
+    return other.kind == step.kind && retries_.contains(other) && retries_.at(other).failures == 0;
+  };
+  return topology_.has_distances() || std::ranges::count_if(running_, is_long) < kLongStepsAtOnce;
 }
 
 // Settled by whoever comes first among the live replicas; the others wait longer each.
@@ -175,7 +186,6 @@ Task<Status> Mover::execute(Step step) {
 Task<Status> Mover::finish(Step step, uint32_t epoch) {
   if (epoch != epoch_) co_return Status();
   retries_.erase(step);
-  if (retries_.empty()) error_.clear();
   if (step.kind == Kind::kControl) {
     control_ = true;
     co_return Status();

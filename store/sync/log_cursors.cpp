@@ -1,11 +1,29 @@
 #include "store/sync/log_cursors.h"
 
+#include "base/core/limits.h"
 #include "base/core/seeded_bug.h"
 
 namespace covey {
+namespace {
+
+// Whether a cursor from `epoch` is still valid.
+bool cursor_holds(const Topology& topology, PartitionId partition, const NodeId& node,
+                  uint32_t epoch) {
+  const auto layout = topology.layout();
+  if (epoch == layout->epoch || SEEDED_BUG("changelog-any-tenure")) return true;
+  const std::optional<uint32_t> since = layout->tenure(partition, topology.self());
+  const bool recovered = !layout->former.empty() && layout->former.back().epoch >= epoch;
+  if (!since || *since > epoch || recovered) return false;
+  if (node != topology.self()) return layout->tenure(partition, node).value_or(epoch + 1) <= epoch;
+  // Except among three full copies, a layout also decides which blocks a replica needs.
+  const ReplicaSets sets = replica_sets(*layout, partition);
+  return sets.current.size() == kCopiesMax && !sets.has_arbiter() && !layout->current.has_columns();
+}
+
+}  // namespace
 
 LogPosition LogCursors::get(PartitionId partition, const NodeId& node) const {
-  if (epoch_ != topology_.layout()->epoch && !SEEDED_BUG("changelog-any-epoch")) return {};
+  if (!cursor_holds(topology_, partition, node, epoch_)) return {};
   const auto found = cursors_.find({partition, node});
   return found == cursors_.end() ? LogPosition() : found->second;
 }
@@ -13,7 +31,10 @@ LogPosition LogCursors::get(PartitionId partition, const NodeId& node) const {
 void LogCursors::set(PartitionId partition, const NodeId& node, uint32_t epoch,
                      LogPosition position) {
   if (epoch != topology_.layout()->epoch) return;
-  if (std::exchange(epoch_, epoch) != epoch) cursors_.clear();
+  if (const uint32_t before = std::exchange(epoch_, epoch); before != epoch)
+    std::erase_if(cursors_, [&](const auto& cursor) {
+      return !cursor_holds(topology_, cursor.first.first, cursor.first.second, before);
+    });
   cursors_[{partition, node}] = position;
 }
 

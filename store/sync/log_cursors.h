@@ -2,7 +2,7 @@
 // log, it has all rows of that node, or later ones. Before the cursor in its own log, it has the
 // blocks of all its rows.
 //
-// Cursors are valid for one layout epoch, because a node may lose a partition and get it back
+// A cursor is valid while both nodes remain replicas. A node that loses a partition gets it back
 // empty.
 //
 // Loop thread only.

@@ -19,6 +19,17 @@ constexpr uint64_t kShortWalkSteps = 16;
 constexpr int kWalkFailuresMax = 5;
 constexpr Duration kWalkRetryAfter = std::chrono::seconds(1);
 
+// A replica that is being filled differs everywhere, and has no chosen row that a quorum lacks.
+void skip_joining_replicas(RowComparison& session, const NodeId& self) {
+  const ReplicaSets& sets = session.at.sets;
+  if (!sets.changes() || !has_node(sets.current, self)) return;
+  std::vector<NodeId> staying{self};
+  for (const RowComparison::Walk& walk : session.walks)
+    if (!walk.abandoned && has_node(sets.current, walk.node)) staying.push_back(walk.node);
+  for (RowComparison::Walk& walk : session.walks)
+    walk.skipped = !has_node(sets.current, walk.node) && sets.quorum(staying);
+}
+
 }  // namespace
 
 RowCatchUp::RowCatchUp(Clock& clock, Kv& kv, RegisterService& registers, SyncPeers& peers,
@@ -61,6 +72,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
       co_await clock_.sleep(kWalkRetryAfter);
     } else {
       walk.abandoned = true;
+      skip_joining_replicas(*session, peers_.self());
       session->report.why =
           "comparing with " + node_name(walk.node) + ": " + to_string(done.error());
       log_debug("partition {}: {}", partition, session->report.why);
@@ -77,6 +89,7 @@ void RowCatchUp::begin(Session& session, Compare what) {
   session.report.peers = session.at.others.size();
   for (const NodeId& node : session.at.others) session.walks.emplace_back().node = node;
   for (Walk& walk : session.walks) walk.opens_log = what == Compare::kChanges;
+  skip_joining_replicas(session, peers_.self());
   session.changes = registers_.replica().changes(session.partition);
   const auto checked = attachments_checked_.find(session.partition);
   session.check_attachments =
@@ -87,7 +100,8 @@ void RowCatchUp::begin(Session& session, Compare what) {
 // Rows in doubt come last, because another replica may know that they are committed.
 RowCatchUp::Walk* RowCatchUp::next_walk(Session& session) const {
   for (Walk& walk : session.walks)
-    if (!walk.abandoned && !(walk.whole && walk.differing.empty() && walk.incomplete.empty()))
+    if (!walk.abandoned && !walk.skipped &&
+        !(walk.whole && walk.differing.empty() && walk.incomplete.empty()))
       return &walk;
   for (Walk& walk : session.walks)
     if (!walk.abandoned && !walk.in_doubt.empty()) return &walk;
@@ -122,7 +136,7 @@ RowSyncReport RowCatchUp::finish(Session& session) {
   std::vector<NodeId> done{peers_.self()};
   for (const Walk& walk : session.walks) {
     report.left = std::max(report.left, walk.left);  // most replicas report the same rows
-    if (walk.abandoned) continue;
+    if (walk.abandoned || walk.skipped) continue;
     done.push_back(walk.node);
     if (!walk.log_end) continue;
     ++report.peers_with_log, report.peers_by_log += walk.by_log;
@@ -215,7 +229,7 @@ Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
   }
   walk.whole = page.whole;
   walk.incomplete = std::move(page.incomplete);
-  if (walk.differing.empty()) co_await peers_.rest_since(began);
+  co_await peers_.rest_since(began);
   co_return Status();
 }
 

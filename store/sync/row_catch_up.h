@@ -83,6 +83,7 @@ struct RowComparison {
     uint64_t left = 0, steps = 0;
     int failures = 0;  // in a row
     bool abandoned = false;
+    bool skipped = false;  // the node is joining, and the others form a quorum
   };
 
   RowComparison(PartitionId home, Replicas replicas, TimePoint until)

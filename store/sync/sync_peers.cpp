@@ -48,9 +48,13 @@ void SyncPeers::tell_reconnected(NodeId node) {
 }
 
 Task<void> SyncPeers::rest_since(TimePoint began) {
-  WorkBudget budget(runtime_, Work::kRows, nullptr, {.rest_max = kSyncRestMax});
-  const Duration worked = runtime_.clock.now() - began - distance_of(topology_).round_trip;
-  (void)co_await budget.rest_after(std::max(worked, Duration::zero()));
+  const TimePoint now = runtime_.clock.now();
+  const Duration worked =
+      std::max(now - began - distance_of(topology_).round_trip, Duration::zero());
+  const Duration rest = runtime_.disk.budget().charge(Work::kRows, worked, now);
+  if (rest == Duration::zero()) co_return;
+  rested_at_ = std::min(std::max(rested_at_ + worked, now) + rest, now + kSyncRestMax);
+  co_await runtime_.clock.sleep(rested_at_ - now);
 }
 
 size_t SyncPeers::rows_to_pull(const NodeId& node) const {

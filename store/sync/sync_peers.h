@@ -45,7 +45,7 @@ class SyncPeers {
   // All others at once: the answers of those that give one.
   Task<std::vector<Answer>> ask_others(Replicas at, SyncRequest request, TimePoint deadline);
 
-  // After a step of a comparison.
+  // After a step of a comparison. All partitions share one pace.
   Task<void> rest_since(TimePoint began);
   // How many rows to pull from the node at once. Their answer shares its connection with ballots
   // and reads, so on a slow line it has to be short.
@@ -68,6 +68,7 @@ class SyncPeers {
   const Topology& topology_;
   Peers& peers_;
   std::map<NodeId, size_t> rows_to_pull_;
+  TimePoint rested_at_;  // when the last step has had its rest
   bool stopped_ = false;
 };
 

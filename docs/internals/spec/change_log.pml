@@ -28,7 +28,7 @@ active proctype Source() {
      }
   :: d_step { events < EVENTS -> events++; /* the reader loses the partition, and gets it back empty */
        epoch++; copy[0] = 0; copy[1] = 0;
-#ifndef BUG_ANY_EPOCH
+#ifndef BUG_ANY_TENURE
        cursor_id = 0
 #endif
      }

@@ -218,15 +218,40 @@ void a_cursor_waits_for_rows_in_doubt(LargeCluster& c) {
   EXPECT(c.heads(2) == c.heads(1));
 }
 
-void a_new_epoch_ends_the_cursors(LargeCluster& c) {
+void cursors_last_for_one_tenure(LargeCluster& c) {
   c.fill();
-  const uint32_t epoch = c.at(0).cluster().layout()->epoch;
-  LogCursors& cursors = c.at(0).storage().rows().sync().cursors();
-  EXPECT(cursors.get(*c.homes.begin(), c.nodes[1]->id) != LogPosition());
+  const PartitionId home = *c.homes.begin();
+  const NodeId self = c.nodes[0]->id, peer = c.nodes[1]->id;
+  const auto before = c.at(0).cluster().layout();
+  const LogCursors& cursors = c.at(0).storage().rows().sync().cursors();
+  const auto survives = [&](const NodeId& log, const std::function<void(LayoutState&)>& change) {
+    SimTopology topology(self, before);
+    LogCursors copy(topology);
+    copy.set(home, log, before->epoch, cursors.get(home, log));
+    LayoutState after = *before;
+    after.epoch += 4, change(after);
+    topology.adopt(std::make_shared<LayoutState>(after));
+    copy.set(home, c.nodes[2]->id, after.epoch, LogPosition());
+    return copy.get(home, log) != LogPosition();
+  };
+  const auto leave_and_return = [&](LayoutState& state) {
+    for (size_t i = 0; i < ThreeNodes::kNodes; ++i)
+      if (state.current.replicas(home)[i] == self) state.current.since[home][i] = state.epoch - 1;
+  };
+  const auto add_columns = [](LayoutState& state) {
+    state.current.columns.assign(state.current.partitions(), {0, 1, 2});
+  };
+  EXPECT(!survives(peer, leave_and_return) && !survives(self, leave_and_return));
+  EXPECT(survives(peer, add_columns) && !survives(self, add_columns));
+
   c.stop(2);
   c.nodes[2]->wipe(), c.nodes[2]->start();
-  EXPECT(c.loop.run_until([&] { return c.at(0).cluster().layout()->epoch > epoch; }, 10min));
-  EXPECT(cursors.get(*c.homes.begin(), c.nodes[1]->id) == LogPosition());
+  EXPECT(c.loop.run_until([&] { return c.at(0).cluster().layout()->joint(); }, 10min));
+  EXPECT(cursors.get(home, peer) != LogPosition() && cursors.get(home, self) != LogPosition());
+  c.put_range(kObjects, 20);
+  EXPECT(c.loop.run_until([&] { return c.is_caught_up(); }, 10min));
+  c.loop.run_for(3min);
+  EXPECT(c.heads(2) == c.heads(0) && c.blocks_of(2) == c.blocks_of(0));
 }
 
 void an_offline_reader_does_not_pin_the_log(LargeCluster& c) {
@@ -309,7 +334,7 @@ constexpr Scenario kScenarios[] = {
     {"short file", a_shortened_file_is_noticed, "changelog-files-unchecked"},
     {"new log", a_new_log_is_not_the_old_one, "changelog-any-id"},
     {"rows in doubt", a_cursor_waits_for_rows_in_doubt, "changelog-passes-doubts"},
-    {"new epoch", a_new_epoch_ends_the_cursors, "changelog-any-epoch"},
+    {"new layout", cursors_last_for_one_tenure, "changelog-any-tenure"},
     {"offline reader", an_offline_reader_does_not_pin_the_log},
     {"audit", the_audit_finds_what_no_log_names},
     {"tombstones", tombstones_do_not_wait_for_the_audit},

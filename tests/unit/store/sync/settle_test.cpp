@@ -57,6 +57,18 @@ TEST_CASE("new replicas catch up while joint, the partition settles, and the new
          4);
 }
 
+TEST_CASE("an old replica compares with a joining one only if it needs it for a quorum") {
+  Moving c;
+  c.joint.next = c.layout(2, {0, 1, 3});
+  for (size_t i = 0; i < 5; ++i) c.adopt(i, c.joint);
+  const RowSyncReport report = c.catch_up(0);
+  EXPECT((report.caught_up() && report.peers_done == 2 && !report.complete()));
+  c.crash(1);
+  EXPECT(c.catch_up(0).caught_up());
+  c.crash(3);
+  EXPECT(!c.catch_up(0).caught_up());
+}
+
 TEST_CASE("settling writes again what new replicas do not have, and needs both quorums") {
   Moving c;
   for (int i = 0; i < 100; ++i) c.put(0, "k" + std::to_string(i), "v" + std::to_string(i));
