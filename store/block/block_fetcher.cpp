@@ -75,6 +75,8 @@ void BlockFetcher::renew_turns(const FetchOrder& order) {
   for (const BlockId& id : order.ids) transfer_.arrivals().fetch_goes_on({order.home, id});
 }
 
+// A source may lack the blocks, as when two nodes join together. The next one is then asked for the
+// rest, because single requests cost several times as much.
 Task<void> BlockFetcher::fetch_group(const FetchOrder& order, Outcomes& outcomes) {
   std::vector<BlockId> ids;
   auto find_needed = [&] {
@@ -82,18 +84,24 @@ Task<void> BlockFetcher::fetch_group(const FetchOrder& order, Outcomes& outcomes
     std::erase_if(ids, [&](const BlockId& id) { return !order.is_needed({order.home, id}); });
   };
   co_await segments_.index().kv().load(find_needed);
-  const NodeId node = idlest(order.sources);
-  if (ids.empty() || transfer_.lines().needs_pieces(node, kInBackground)) co_return;
-  ++sending_[node];
-  auto group = co_await transfer_.fetch_group(node, order.home, std::move(ids),
-                                              runtime_.clock.after(kGroupTimeout));
-  if (--sending_[node] == 0) sending_.erase(node);
-  if (!group) co_return;
   Scope writes;
-  for (FetchedBlock& copy : *group) {
-    const auto at = std::ranges::find(order.ids, copy.key.id);
-    if (at != order.ids.end() && copy.key.home == order.home)
-      writes.spawn(store(std::move(copy), outcomes[static_cast<size_t>(at - order.ids.begin())]));
+  size_t bytes = 0;
+  for (auto sources = order.sources;
+       !ids.empty() && !sources.empty() && bytes < kFetchGroupBytesMax;) {
+    const NodeId node = idlest(sources);
+    std::erase(sources, node);
+    if (transfer_.lines().needs_pieces(node, kInBackground)) break;
+    ++sending_[node];
+    auto group =
+        co_await transfer_.fetch_group(node, order.home, ids, runtime_.clock.after(kGroupTimeout));
+    if (--sending_[node] == 0) sending_.erase(node);
+    if (!group) break;
+    for (FetchedBlock& copy : *group) {
+      if (copy.key.home != order.home || std::erase(ids, copy.key.id) == 0) continue;
+      const auto at = std::ranges::find(order.ids, copy.key.id) - order.ids.begin();
+      bytes += copy.payload.size();
+      writes.spawn(store(std::move(copy), outcomes[static_cast<size_t>(at)]));
+    }
   }
   co_await writes.join();
 }

@@ -187,10 +187,13 @@ Task<Status> BlockRepair::check_rows(PartitionId partition, std::set<std::string
       if (!some.blocks.empty()) run.deadline = runtime_.clock.after(left);
       count = 1;
     }
+    run.report = {};
     Status done = co_await check_named(run, std::move(some), 0);
+    const bool unfetched = !done && run.report.blocks_fetched < run.report.blocks_missing;
     // An online replica that fails to answer once is no reason to check the whole partition.
     const bool lacking = run.place->lacking && (done || !all_alive(topology_, run.others));
-    if (run.place->lacking && checks_.was_complete(partition)) checks_.inherit(partition);
+    if ((run.place->lacking || unfetched) && checks_.was_complete(partition))
+      checks_.inherit(partition);
     if (!done || lacking) checks_.note(partition, checks_.losses(partition), lacking, done);
     CO_TRY_STATUS(std::move(done));
     while (count-- > 0) places.erase(places.begin());

@@ -6,6 +6,7 @@
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/entry.h"
+#include "store/sync/partition_walk.h"
 #include "tests/unit/store/block/block_cluster.h"
 
 using namespace covey;
@@ -243,6 +244,7 @@ TEST_CASE(
   REQUIRE(c.catch_up(0));
   EXPECT(c.held(0) == kBlocks);
   EXPECT(c.requests[one] < kBlocks / 4);
+  EXPECT(c.requests[other] < kBlocks / 4);
   EXPECT(c.asked[other] == kBlocks);
 }
 
@@ -613,4 +615,25 @@ TEST_CASE("block repair: small blocks share their disk syncs") {
   }
   for (uint32_t i = 0; i < kSmallBlocks; ++i) REQUIRE(c.holds(3, block(version, i)));
   EXPECT(disk.syncs_done() - syncs < kSmallBlocks / 8);
+}
+
+TEST_CASE("block repair: a partition is not complete after a fetch for a changed row timed out") {
+  RepairCluster c(14);
+  c.fill();
+  REQUIRE(c.catch_up(0));
+  const BlockKey key{kHome, block(1, 0)};
+  REQUIRE(c.loop.run(c.nodes[0].node.store->forget({key})));
+  c.name(0, 1, kBlocks);
+  REQUIRE(c.repair->checks().is_complete(kHome));
+  std::set<std::string> places{place_of({TableId::kHeads, kHome, "key"})};
+  auto check = [&] {
+    return c.loop.run(c.repair->check_rows(kHome, places, c.loop.after(seconds(1))));
+  };
+  auto stalled = c.loop.run(
+      c.nodes[0].service->transfer().arrivals().take_turn(key, c.loop.after(seconds(1))));
+  EXPECT(check().is(ErrorCode::kTimeout));
+  EXPECT(c.repair->checks().gaps().unchecked.contains(kHome));
+  stalled.reset();
+  EXPECT(check());
+  EXPECT(c.held(0) == kBlocks);
 }
