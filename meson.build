@@ -81,6 +81,8 @@ needs = {
   'events': [cpp.find_library('hiredis', static: true)],
   'import': [dependency('zlib'), dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
   'admin': [declare_dependency(sources: admin_api[0])],
+  # The shared libarchive would load libxml2 and ICU, which its tar reader does not need.
+  'bulk': [cpp.find_library('archive', static: true), dependency('libzstd'), dependency('liblz4'), cpp.find_library('bz2')],
   'node': [jemalloc_dep],
 }
 generated = {'settings': [version_source], 'admin': [console_files, admin_api[1]], 'cli': [commit_source]}

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "features/apply/cli/apply_commands.h"
 #include "features/events/cli/event_commands.h"
+#include "features/find/cli/find_command.h"
 #include "features/import/cli/import_commands.h"
 #include "features/replication/cli/link_commands.h"
 #include "features/restore/cli/restore_command.h"
@@ -16,6 +17,7 @@ int main(int argc, char** argv) {
   constexpr const char* kFlows = "Events, replication and migration";
   return covey::run_cli(argc, argv, covey::serve_node,
                         {{"Buckets and users", covey::add_restore_command},
+                         {"Buckets and users", covey::add_find_command},
                          {"A cluster from a file", covey::add_apply_commands},
                          {kFlows, covey::add_event_commands},
                          {kFlows, covey::add_link_commands},

@@ -8,11 +8,11 @@
 #include "config/live_config.h"
 #include "config/own_addresses.h"
 #include "features/events/s3/service.h"
-#include "features/mc_admin/s3/service.h"
 #include "features/replication/core/links.h"
 #include "features/replication/s3/service.h"
 #include "features/replication/users/receiver.h"
 #include "features/replication/users/sender.h"
+#include "node/minio_extensions.h"
 #include "remote/web_fetch.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/iam/oidc.h"
@@ -49,7 +49,9 @@ S3Endpoint::S3Endpoint(Deps deps)
       user_receiver_(std::make_unique<UserSyncReceiver>(user_sync_deps(deps_))),
       user_sender_(std::make_unique<UserSyncSender>(user_sync_deps(deps_))),
       link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *user_receiver_)),
-      mc_admin_api_(make_mc_admin_api(deps_.storage.objects().sizes(), deps_.minio_info)),
+      minio_api_(std::make_unique<MinioExtensions>(
+          make_mc_admin_api(deps_.storage.objects().sizes(), deps_.minio_info), deps_.runtime,
+          deps_.config.meta_dir)),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),
@@ -70,7 +72,7 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.ignore_acls = deps_.config.ignore_acls;
   settings.any_role = deps_.config.any_role;
   settings.cors_origins = deps_.config.cors_origins;
-  settings.minio_admin = mc_admin_api_.get();
+  settings.minio = minio_api_.get();
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";
   settings.accounts = &deps_.storage.accounts();

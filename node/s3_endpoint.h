@@ -79,7 +79,7 @@ class S3Endpoint {
   std::unique_ptr<UserSyncReceiver> user_receiver_;
   std::unique_ptr<UserSyncSender> user_sender_;
   std::unique_ptr<LinkApi> link_api_;
-  std::unique_ptr<MinioAdminApi> mc_admin_api_;
+  std::unique_ptr<MinioApi> minio_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;
   S3Gate gate_;

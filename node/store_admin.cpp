@@ -12,6 +12,7 @@
 #include "admin/users_api.h"
 #include "features/apply/admin/apply_api.h"
 #include "features/events/admin/events_feature.h"
+#include "features/find/admin/find_api.h"
 #include "features/import/admin/import_feature.h"
 #include "features/replication/admin/replication_feature.h"
 #include "features/restore/admin/restore_api.h"
@@ -46,6 +47,7 @@ void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const 
   add_replication_admin(parts, core, storage.links(), storage.events(), is_importing);
   add_import_admin(parts, core, runtime, storage.imports(), storage.links());
   parts.make<RestoreApi>(core, runtime, store, objects.restorer());
+  parts.make<FindApi>(core, runtime.loop, store);
   add_apply_admin(parts, core,
                   ApplySources{runtime.cpu, store, objects.quotas(), storage.erasure().classes(),
                                storage.events(), storage.links().table(), root_key});

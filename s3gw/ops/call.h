@@ -110,7 +110,7 @@ Result<Route> find_route(Call& call);
 // Describes the sender and the request for all decisions about rights (request_context.cpp). Call
 // it again after `who` or the headers have changed, as the fields of a form change them.
 AskerRef asker_of(const Call& call);
-// For the source of a copy, which has conditions of its own.
+// For an object that the request reads but does not address, such as the source of a copy.
 AskerRef asker_of_source(const Call& call);
 // For one key of DeleteObjects.
 AskerRef asker_with_etag(const Call& call, const std::string& etag);
@@ -188,6 +188,7 @@ ReplyTask get_bucket_location(Call&);
 
 ReplyTask get_object(Call&);
 ReplyTask put_object(Call&);
+ReplyTask put_archive(Call&);
 ReplyTask delete_object(Call&);
 ReplyTask delete_objects(Call&);
 ReplyTask copy_object(Call&);

@@ -28,14 +28,30 @@ BucketLogLine bare_log_line(const BucketState& bucket, std::string_view who,
   return line;
 }
 
+namespace {
+
+struct DeedNames {
+  std::string_view operation, action, in_bucket_log;
+  int status;
+};
+
+DeedNames deed_names(const Call& call, const ObjectDeed& deed) {
+  if (deed.extracted) return {"PutObject", "s3:PutObject", "REST.PUT.OBJECT", 200};
+  if (deed.copy.empty()) return {"DeleteObject", "s3:DeleteObject", "BATCH.DELETE.OBJECT", 204};
+  const bool part = (call.route.needs & kPartNumber) != 0;
+  return {"GetObject", "s3:GetObject", part ? "REST.COPY.PART_GET" : "REST.COPY.OBJECT_GET", 200};
+}
+
+}  // namespace
+
 void tell_deed(Call& call, ObjectDeed deed) {
   RequestWatcher* watcher = call.gateway.settings().watcher;
   if (!watcher) return;
   const bool taken = !deed.copy.empty();
-  const bool part = (call.route.needs & kPartNumber) != 0;
+  const DeedNames names = deed_names(call, deed);
   RequestRecord record;
   record.outcome.writes = !taken;
-  record.outcome.status = taken ? 200 : 204;
+  record.outcome.status = names.status;
   if (deed.error) {
     const S3CodeRow& answer = describe(answer_of(*deed.error, false));
     record.outcome.status = answer.status, record.error = answer.name;
@@ -45,10 +61,7 @@ void tell_deed(Call& call, ObjectDeed deed) {
   } else {
     record.reason = std::move(deed.reason);
   }
-  record.log = bare_log_line(*deed.bucket, call.user(), call.request_id,
-                             !taken ? "BATCH.DELETE.OBJECT"
-                             : part ? "REST.COPY.PART_GET"
-                                    : "REST.COPY.OBJECT_GET",
+  record.log = bare_log_line(*deed.bucket, call.user(), call.request_id, names.in_bucket_log,
                              deed.key, deed.version_id, deed.bytes);
   record.outcome.to_bucket = !record.log.target.empty();
   if (!watcher->wants(record.outcome)) return;
@@ -57,12 +70,12 @@ void tell_deed(Call& call, ObjectDeed deed) {
   record.remote = call.http.remote;
   record.access_key = call.who.identity.access_key;
   record.user = call.who.identity.display_name;
-  record.operation = taken ? "GetObject" : "DeleteObject";
-  record.action = taken ? "s3:GetObject" : "s3:DeleteObject";
+  record.operation = names.operation;
+  record.action = names.action;
   record.bucket = deed.bucket->name;
   record.key = std::move(deed.key);
   record.agent = call.header_or_empty("user-agent");
-  record.bytes_out = deed.bytes;
+  (deed.extracted ? record.bytes_in : record.bytes_out) = deed.bytes;
   watcher->took(record);
 }
 

@@ -1,6 +1,7 @@
 // What a request does to objects that its address does not name: the keys of DeleteObjects, the
-// source of a copy. The watcher hears of each as of a request without a method, under the id of the
-// one that did it, and the log of the object's bucket gets AWS's line for it.
+// source of a copy, the entries of an archive. The watcher hears of each as of a request without a
+// method, under the id of the one that did it, and the log of the object's bucket gets AWS's line
+// for it.
 #pragma once
 
 #include <string>
@@ -13,9 +14,10 @@ namespace covey {
 struct ObjectDeed {
   OpenBucket bucket;
   std::string key, version_id;
-  std::string reason;            // of a deletion: the version or the delete marker
-  std::string copy;              // "BUCKET/KEY" that was made of it; empty: it was to be deleted
-  uint64_t bytes = 0;            // that were copied
+  std::string reason;            // the deleted version, the delete marker, or the archive
+  std::string copy;              // "BUCKET/KEY" that was made of it; empty: it was no source
+  bool extracted = false;        // from an archive. Otherwise it was a source, or was to be deleted
+  uint64_t bytes = 0;            // that were copied or extracted
   const Error* error = nullptr;  // null: it was done
 };
 void tell_deed(Call& call, ObjectDeed deed);

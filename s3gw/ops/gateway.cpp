@@ -123,9 +123,9 @@ Task<Status> identify_surely(Call& call) {
 
 // Policies ask for what their documents and forms say: they read these first, then authorize().
 static bool asks_itself(const Route& route) {
-  static constexpr Handler kThese[] = {post_object,           delete_objects,
-                                       put_object_tagging,    put_object_retention,
-                                       put_object_legal_hold, replicate_objects};
+  static constexpr Handler kThese[] = {
+      post_object,           delete_objects,    put_object_tagging, put_object_retention,
+      put_object_legal_hold, replicate_objects, put_archive};
   return std::find(std::begin(kThese), std::end(kThese), route.handler) != std::end(kThese);
 }
 

@@ -62,12 +62,15 @@ class LinkApi {
   virtual Task<Result<HttpResponse>> receive_users(Call& call) = 0;
 };
 
-// The part of MinIO's admin API that Covey has (features/mc_admin).
-class MinioAdminApi {
+// MinIO's own requests. They check their permissions themselves.
+class MinioApi {
  public:
-  virtual ~MinioAdminApi() = default;
+  virtual ~MinioApi() = default;
   // `operation` is the path after the API's version: "add-user". nullopt: it is not here.
-  virtual Task<Result<std::optional<HttpResponse>>> serve(Call& call, std::string operation) = 0;
+  virtual Task<Result<std::optional<HttpResponse>>> serve_admin(Call& call,
+                                                                std::string operation) = 0;
+  // A PutObject whose body is a tar archive of objects.
+  virtual Task<Result<HttpResponse>> extract_archive(Call& call) = 0;
 };
 
 struct GatewaySettings {
@@ -96,7 +99,7 @@ struct GatewaySettings {
   ServiceApi* services = nullptr;
   EventApi* events = nullptr;  // outlives the answers under way; null: there are no events
   LinkApi* links = nullptr;    // likewise
-  MinioAdminApi* minio_admin = nullptr;  // likewise
+  MinioApi* minio = nullptr;   // likewise
   // As Imports::wait_until_open. Null: a bucket that is closed for an import is refused at once.
   std::function<Task<Result<BucketRef>>(BucketRef)> wait_until_open;
   // The cluster's (docs/internals/adr/0012-levels.md). Null: the highest that this release knows.

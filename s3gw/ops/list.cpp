@@ -5,6 +5,7 @@
 
 #include "base/core/limits.h"
 #include "s3gw/ops/fields.h"
+#include "s3gw/ops/list_metadata.h"
 #include "s3gw/ops/reply.h"
 #include "s3gw/ops/text.h"
 #include "store/objects/versions/version_name.h"
@@ -18,6 +19,7 @@ struct Page {
   ListRequest request;
   bool url = false;  // encoding-type=url
   ListResult found;
+  std::unique_ptr<ListMetadataWriter> metadata;  // null: not requested
 
   std::string shown(std::string_view text) const {
     if (!url) return std::string(text);
@@ -37,6 +39,12 @@ Result<Page> read_page(Call& call) {
   page.request.delimiter = call.param_or_empty("delimiter");
   TRY(page.request.limit, read_limit(call, "max-keys", kListKeysMax));
   TRY(page.url, read_encoding(call));
+  // Version 2 does not sign this parameter, so the holder of a presigned URL could add it.
+  const VerifiedSignature& signature = call.who.identity.signature;
+  const bool is_v2_url =
+      signature.version == 2 && signature.place == VerifiedSignature::Place::kQuery;
+  page.request.with_rows = call.param_or_empty("metadata") == "true" && !is_v2_url;
+  if (page.request.with_rows) page.metadata = std::make_unique<ListMetadataWriter>(call);
   return page;
 }
 
@@ -103,9 +111,9 @@ void write_details(std::string& out, const ListedObject& info) {
 }
 
 // One <Contents> or <Version>.
-void write_object(XmlWriter& xml, const Page& page, const ListedObject& info,
-                  std::string_view element, OwnerWriter* owners,
-                  const ListedVersion* version = nullptr) {
+Status write_object(XmlWriter& xml, const Page& page, const ListedObject& info,
+                    std::string_view element, OwnerWriter* owners,
+                    const ListedVersion* version = nullptr) {
   std::string& out = xml.text();
   RowText(out, element.size() + 8) << "<" << element << "><Key>";
   append_key(out, page, info.key);
@@ -116,10 +124,14 @@ void write_object(XmlWriter& xml, const Page& page, const ListedObject& info,
   }
   write_details(out, info);
   if (owners) owners->write(xml, "Owner", info.owner);
+  if (page.metadata) {
+    TRY_STATUS(page.metadata->write(xml, info, version));
+  }
   const std::string_view name =
       info.storage_class.empty() ? "STANDARD" : std::string_view(info.storage_class);
   RowText(out, name.size() + element.size() + 32)
       << "<StorageClass>" << name << "</StorageClass></" << element << ">";
+  return {};
 }
 
 void write_common_prefixes(XmlWriter& xml, const Page& page) {
@@ -139,10 +151,12 @@ void write_head(XmlWriter& xml, const Page& page) {
   xml.flag("IsTruncated", page.found.truncated);
 }
 
-void write_contents(XmlWriter& xml, const Page& page, OwnerWriter* owners) {
-  for (const ListedObject& info : page.found.objects)
-    write_object(xml, page, info, "Contents", owners);
+Status write_contents(XmlWriter& xml, const Page& page, OwnerWriter* owners) {
+  for (const ListedObject& info : page.found.objects) {
+    TRY_STATUS(write_object(xml, page, info, "Contents", owners));
+  }
   write_common_prefixes(xml, page);
+  return {};
 }
 
 ReplyTask list_v1(Call& call) {
@@ -156,7 +170,7 @@ ReplyTask list_v1(Call& call) {
   if (page.found.truncated && !page.request.delimiter.empty())
     xml.element("NextMarker", page.shown(page.found.next));
   OwnerWriter owners(call.gateway.users());
-  write_contents(xml, page, &owners);
+  CO_TRY_STATUS(write_contents(xml, page, &owners));
   co_return xml_reply(xml.take());
 }
 
@@ -186,7 +200,7 @@ ReplyTask list_v2(Call& call) {
   if (page.found.truncated) xml.element("NextContinuationToken", hex_encode(page.found.next));
   OwnerWriter owners(call.gateway.users());
   bool with_owner = lower(call.param_or_empty("fetch-owner")) == "true";
-  write_contents(xml, page, with_owner ? &owners : nullptr);
+  CO_TRY_STATUS(write_contents(xml, page, with_owner ? &owners : nullptr));
   co_return xml_reply(xml.take());
 }
 
@@ -197,12 +211,10 @@ ReplyTask list_objects(Call& call) {
   co_return co_await list_v1(call);
 }
 
-static void write_version(XmlWriter& xml, const Page& page, const ListedVersion& version,
-                          OwnerWriter& owners) {
-  if (!version.deletion) {
-    write_object(xml, page, version.object, "Version", &owners, &version);
-    return;
-  }
+static Status write_version(XmlWriter& xml, const Page& page, const ListedVersion& version,
+                            OwnerWriter& owners) {
+  if (!version.deletion)
+    return write_object(xml, page, version.object, "Version", &owners, &version);
   xml.open("DeleteMarker");
   xml.element("Key", page.shown(version.object.key));
   xml.element("VersionId", version.version_id);
@@ -210,6 +222,7 @@ static void write_version(XmlWriter& xml, const Page& page, const ListedVersion&
   xml.raw_element("LastModified", iso8601(version.object.modified));
   if (!version.object.owner.empty()) owners.write(xml, "Owner", version.object.owner);
   xml.close("DeleteMarker");
+  return {};
 }
 
 // In a bucket without versions, the only version of a key has the id "null". In an available bucket
@@ -223,6 +236,7 @@ ReplyTask list_object_versions(Call& call) {
   request.key_marker = call.param_or_empty("key-marker");
   request.version_marker = call.param_or_empty("version-id-marker");
   request.limit = page.request.limit;
+  request.with_rows = page.request.with_rows;
   if (request.key_marker.empty() && !request.version_marker.empty())
     co_return call.bad_argument("A version-id marker cannot be specified without a key marker.",
                                 "version-id-marker", request.version_marker);
@@ -244,7 +258,9 @@ ReplyTask list_object_versions(Call& call) {
     if (!found.next_version.empty()) xml.element("NextVersionIdMarker", found.next_version);
   }
   OwnerWriter owners(call.gateway.users());
-  for (const ListedVersion& version : found.versions) write_version(xml, page, version, owners);
+  for (const ListedVersion& version : found.versions) {
+    CO_TRY_STATUS(write_version(xml, page, version, owners));
+  }
   write_common_prefixes(xml, page);
   co_return xml_reply(xml.take());
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/core/text.h"
 #include "s3gw/ops/call.h"
 #include "s3gw/ops/settings.h"
 
@@ -232,10 +233,18 @@ static Result<Route> look_up(Call& call) {
   return match(call, kBucketRoutes, asked);
 }
 
+static bool is_archive(const Call& call) {
+  const auto extract = call.header("x-amz-meta-snowball-auto-extract");
+  return extract && lower(*extract) == "true" && !call.header("x-amz-copy-source") &&
+         call.gateway.settings().minio;
+}
+
 Result<Route> find_route(Call& call) {
   TRY(Route route, look_up(call));
   if (route.rights.empty()) route.rights = rights_for(call, route);
   if (!route.rights.empty()) route.action = route.rights.front().action;
+  if (route.handler == put_object && is_archive(call))
+    route.operation = "PutObjectExtract", route.handler = put_archive;
   return route;
 }
 

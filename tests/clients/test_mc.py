@@ -197,3 +197,11 @@ def test_admin_info(plain, cluster, nodes, home):
     host = cluster.endpoint(1).replace("http://", f"http://{key['access_key']}:{key['secret_key']}@")
     said = run([tool("mc"), "admin", "info", "covey"], nodes.environment(home, MC_HOST_covey=host)).decode()
     assert said.count("Version: Covey") == len(cluster.nodes), said
+
+
+def test_find_by_metadata_and_tags(plain, bucket, home):
+    (home / "file").write_bytes(b"1")
+    for key in "ab":
+        plain("cp", "--attr", f"model={key}", "--tags", f"set={key}", str(home / "file"), f"covey/{bucket}/{key}")
+    assert plain("find", f"covey/{bucket}", "--metadata", "X-Amz-Meta-Model=a").decode().split() == [f"covey/{bucket}/a"]
+    assert plain("find", f"covey/{bucket}", "--tags", "set=b").decode().split() == [f"covey/{bucket}/b"]

@@ -1,5 +1,6 @@
 """minio-go, by a small program (minio-go/main.go) that does one operation at a time."""
 import itertools
+import os
 import urllib.request
 
 import pytest
@@ -84,3 +85,12 @@ def test_odd_keys(minio_go, bucket, home):
     assert len(minio_go("list", bucket, "").splitlines()) == len(FILE_KEYS)
     minio_go("remove-all", bucket, "")
     assert minio_go("list", bucket, "") == b""
+
+
+@pytest.mark.parametrize("compression", ["none", "s2"])
+def test_snowball(minio_go, bucket, home, compression):
+    data = b"".join(b"line %d\n" % (n * n % 9973) for n in range(200_000)) + bytes(300_000) + os.urandom(2_000_000)
+    (home / "file").write_bytes(data)
+    listed = minio_go("snowball", bucket, str(home / "file"), compression)
+    assert listed.decode().splitlines() == [f"{key} {key} a b+c" for key in ("one", "two/ü")]
+    assert minio_go("range", bucket, "two/ü", "0", str(len(data) - 1)) == data

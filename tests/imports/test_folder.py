@@ -61,11 +61,21 @@ def test_files_come_with_type_and_date_and_only_once(single, folder):
     assert (film["ContentType"], film["Metadata"], film["ETag"][-3:]) == ("video/mp4", {"mtime": "1400000000"}, '-3"')
     assert single.covey(1, "key", "list", "--json").stdout == keys
 
+    assert "from an archive" in single.covey(1, "who", "files/many/7").stdout
+
     (folder / "many/7").write_bytes(b"8")
     os.utime(folder / "many/7", (0, 1))
     done = copy(single, folder)
     assert (done["made"], done["sent"], done["were_there"]) == (False, 1, len(files) - 1)
     assert contents(single.s3) == {**files, "many/7": b"8"}
+
+
+def test_a_refused_archive_is_traced_to_its_file(single, folder):
+    write(folder, {name: b"1" for name in ("a.txt", "denied", "z.txt")})
+    single.s3.create_bucket(Bucket="files")
+    single.s3.put_bucket_policy(Bucket="files", Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+        {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::files/denied"}]}))
+    assert "covey: denied: " in single.refusal_of("folder", str(folder), "--bucket", "files")
 
 
 def open_uploads(s3):

@@ -3,6 +3,7 @@ import os
 
 import pytest
 
+from archives import tar_of
 from local import wait_until
 from other_store import other_store
 from sites import MIB, become_equal, has, listed_versions, objects, put_in_parts, set_tags
@@ -189,3 +190,13 @@ def test_an_object_that_the_store_refuses_holds_up_no_other(edge, minio, line_to
     plain.put("fine")
     wait_until("the other one arrives", lambda: has(minio.s3, plain.there, "fine"))
     assert "a/../b" in str(edge.catch_up(plain.link, failed=1)["some_failed"])
+
+
+def test_a_stored_archive_is_not_extracted_by_the_other_store(edge, store, plain):
+    tar = tar_of({"inner": b"1"})
+    plain.put("kept.tar", tar)
+    edge.s3.copy_object(Bucket=plain.here, Key="kept.tar", CopySource=f"{plain.here}/kept.tar", MetadataDirective="REPLACE",
+                        Metadata={"snowball-auto-extract": "true"})
+    plain.add()
+    listed = wait_until("it arrives", lambda: store.s3.list_objects_v2(Bucket=plain.there).get("Contents"))
+    assert [(one["Key"], one["Size"]) for one in listed] == [("kept.tar", len(tar))]

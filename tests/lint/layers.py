@@ -39,7 +39,9 @@ INSIDE = {
     "features": {
         "events": set(),
         "replication": {"events"},
-        "import": {"events", "replication"},
+        "bulk": set(),
+        "find": set(),
+        "import": {"bulk", "events", "replication"},
         "mc_admin": {"import"},
         "restore": set(),
         "apply": {"events", "replication"},

@@ -9,6 +9,7 @@ import boto3
 import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
+from minio import Minio
 
 from wire import Wire
 
@@ -39,6 +40,11 @@ def make_client(endpoint, keys=MAIN, token=None, **options):
     )
     return boto3.client("s3", endpoint_url=endpoint, region_name=REGION, aws_access_key_id=keys[0],
                         aws_secret_access_key=keys[1], aws_session_token=token, config=config)
+
+
+def minio_client(keys=MAIN):
+    scheme, host = ENDPOINTS[0].split("://")
+    return Minio(host, access_key=keys[0], secret_key=keys[1], secure=scheme == "https", region=REGION)
 
 
 @pytest.fixture(scope="session")

@@ -90,8 +90,8 @@ Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
   session.policy = folder_policy(name);
   const SessionCredentials made = seal_session(session, sealer);
   const api::FolderBucket target{name, makes, key.display_name};
-  co_return api::FolderSession{target, made.access_key, made.secret_key, made.token,
-                               kFolderSessionSeconds};
+  co_return api::FolderSession{target,     made.access_key,       made.secret_key,
+                               made.token, kFolderSessionSeconds, true};
 }
 
 }  // namespace covey

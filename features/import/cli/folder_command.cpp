@@ -24,7 +24,7 @@
 namespace covey {
 namespace {
 
-constexpr size_t kFolderFilesAtOnce = 16, kFolderThreads = 4;
+constexpr size_t kFolderFilesAtOnce = 2 * kFolderArchiveFiles, kFolderThreads = 4;
 constexpr size_t kFolderSkipsKept = 10000;  // for --json
 constexpr int kFolderTries = 7;
 constexpr Backoff kFolderRetry{std::chrono::seconds(1), std::chrono::seconds(32)};
@@ -74,11 +74,11 @@ struct FolderPlan {
 
 class FolderImport {
  public:
-  FolderImport(Runtime runtime, const FolderPlan& plan)
+  FolderImport(Runtime runtime, const FolderPlan& plan, bool uses_archives)
       : runtime_(runtime),
         plan_(plan),
-        sender_({runtime, plan.bucket, plan.pace.bytes_per_second(), [this] { return client(); }}) {
-  }
+        sender_({runtime, plan.bucket, plan.pace.bytes_per_second(), [this] { return client(); },
+                 uses_archives}) {}
 
   void count(FolderWalk walk) {
     while (const std::optional<FolderEntry> entry = walk.next()) {
@@ -92,6 +92,7 @@ class FolderImport {
     began_ = runtime_.clock.now();
     Scope workers, display;
     display.spawn(show_progress(display));
+    co_await sender_.check_if_empty(plan_.prefix);
     for (size_t i = 0; i < kFolderFilesAtOnce; ++i) workers.spawn(work(walk));
     co_await workers.join();
     display.request_stop();
@@ -273,7 +274,9 @@ Exit run_import_folder(const Cli& cli, const FolderOptions& given) {
   UvPool pool("files", kFolderThreads);
   OsDisk disk(pool);
   OsRng rng;
-  FolderImport folder(Runtime{loop, loop, rng, pool, disk}, *plan);
+  // A node writes an archive in one burst, which would defeat a bandwidth limit.
+  FolderImport folder(Runtime{loop, loop, rng, pool, disk}, *plan,
+                      session.archives && plan->pace.bytes_per_second() == 0);
   folder.count(std::move(*counted));
   run_task(loop, folder.copy(std::move(*copied)));
   return folder.conclude(cli.json, session.target);

@@ -16,7 +16,8 @@
 namespace covey {
 namespace {
 
-constexpr size_t kFolderBodiesAtOnce = 8, kFolderPartsAtOnce = 4;
+constexpr uint64_t kArchivedFileBytesMax = 64 * kKiB;
+constexpr size_t kFolderFilesOpen = 16, kFolderBodiesAtOnce = 8, kFolderPartsAtOnce = 4;
 constexpr uint64_t kFolderPartBytes = 16 * kMiB;  // a larger file goes in parts
 constexpr uint64_t kFolderPieceBytes = 1 * kMiB;
 constexpr size_t kFolderLabelBytes = 61;  // those of links have at least 64
@@ -38,6 +39,13 @@ Result<Blob> read_piece(int fd, uint64_t at, uint64_t left) {
   if (got == 0) return file_changed();
   piece.resize(static_cast<size_t>(got));
   return Blob::own(std::move(piece));
+}
+
+using FolderTurn = std::unique_ptr<Semaphore, void (*)(Semaphore*)>;
+
+Task<FolderTurn> take_folder_turn(Semaphore& turns) {
+  co_await turns.acquire();
+  co_return FolderTurn(&turns, [](Semaphore* held) { held->release(); });
 }
 
 struct FileDigests {
@@ -138,12 +146,56 @@ class FolderSender::RangeReader final : public BodyReader {
 };
 
 FolderSender::FolderSender(Deps deps)
-    : deps_(std::move(deps)), throttle_(deps_.runtime), bodies_(kFolderBodiesAtOnce) {
+    : deps_(std::move(deps)),
+      throttle_(deps_.runtime),
+      files_(kFolderFilesOpen),
+      bodies_(kFolderBodiesAtOnce),
+      archives_(deps_.runtime.clock, deps_.client) {
   throttle_.set_rate(deps_.bytes_per_second);
+}
+
+Task<void> FolderSender::check_if_empty(std::string prefix) {
+  const auto client = co_await deps_.client();
+  if (!client) co_return;
+  S3Call call{.bucket = deps_.bucket};
+  call.query = {{"list-type", "2"}, {"max-keys", "1"}, {"prefix", std::move(prefix)}};
+  const Result<S3Reply> listed = co_await (*client)->call(std::move(call));
+  is_empty_ = listed && listed->body.find("<KeyCount>0</KeyCount>") != std::string::npos;
+}
+
+// The PUT of the file, with its content unless it was there.
+Task<Result<S3Call>> FolderSender::load_small(FolderEntry entry, std::string key,
+                                              Progress& progress) {
+  const FolderTurn turn = co_await take_folder_turn(files_);
+  Source source;
+  source.bucket = deps_.bucket, source.key = std::move(key);
+  CO_TRY_STATUS(source.open(entry));
+  if (!is_empty_) {
+    CO_TRY(progress.was_there, co_await is_there(source));
+  }
+  S3Call put = source.call("PUT");
+  if (progress.was_there) co_return put;
+  RangeReader reader(deps_.runtime.cpu, source.fd, 0, std::min(source.size, kArchivedFileBytesMax));
+  CO_TRY(put.body, co_await reader.next());
+  if (put.body.size() != source.size) co_return file_changed();
+  CO_TRY_STATUS(source.check_unchanged());
+  co_return put;
 }
 
 Task<Status> FolderSender::send(FolderEntry entry, std::string key, Progress& progress) {
   progress = {};
+  if (deps_.uses_archives && archives_.is_usable() && entry.size <= kArchivedFileBytesMax) {
+    Result<S3Call> put = co_await load_small(entry, key, progress);
+    if (progress.was_there) co_return Status();
+    if (put) {
+      const size_t bytes = put->body.size();
+      const Status stored = co_await archives_.put(std::move(*put));
+      if (stored) co_return sent_bytes_ += bytes, stored;
+    }
+    // A request for this file alone shows whether the error concerns it.
+    is_empty_ = false;
+  }
+  const FolderTurn turn = co_await take_folder_turn(files_);
   Source source;
   source.bucket = deps_.bucket, source.key = std::move(key);
   CO_TRY_STATUS(source.open(entry));
@@ -167,9 +219,7 @@ Task<Result<bool>> FolderSender::is_there(const Source& source) {
 // The digests go in the head, so the range is read twice. The second time it comes from the cache.
 Task<Result<S3Reply>> FolderSender::send_range(S3Call call, const Source& source, uint64_t first,
                                                uint64_t bytes) {
-  co_await bodies_.acquire();
-  const std::unique_ptr<Semaphore, void (*)(Semaphore*)> turn(
-      &bodies_, [](Semaphore* held) { held->release(); });
+  const FolderTurn turn = co_await take_folder_turn(bodies_);
   CO_TRY(const std::shared_ptr<S3Client> client, co_await deps_.client());
   auto digest_range = [fd = source.fd, first, bytes] { return digests_of(fd, first, bytes); };
   CO_TRY(const FileDigests digests, co_await deps_.runtime.cpu.run(digest_range));

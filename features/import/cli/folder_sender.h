@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "features/import/cli/folder_archives.h"
 #include "features/import/cli/folder_walk.h"
 #include "features/replication/core/throttle.h"
 #include "remote/s3_uploads.h"
@@ -21,7 +22,8 @@ class FolderSender {
     std::string bucket;
     uint64_t bytes_per_second = 0;  // 0: no limit
     // For the next requests. It waits while nothing may be sent.
-    std::function<Task<Result<std::shared_ptr<S3Client>>>()> client;
+    FolderArchives::Client client;
+    bool uses_archives = false;  // for small files
   };
   // Of one file, over all its tries.
   struct Progress {
@@ -30,6 +32,8 @@ class FolderSender {
   };
   explicit FolderSender(Deps deps);
 
+  // If the bucket has nothing below `prefix`, send() need not ask for each small file.
+  Task<void> check_if_empty(std::string prefix);
   // Errors: kCorrupt (the file cannot be read), kStale (it changed meanwhile), those of S3Client.
   // An upload stays open after an error only if a later call can go on with it.
   Task<Status> send(FolderEntry entry, std::string key, Progress& progress);
@@ -40,6 +44,7 @@ class FolderSender {
   struct Source;
   struct Upload;
   class RangeReader;
+  Task<Result<S3Call>> load_small(FolderEntry entry, std::string key, Progress& progress);
   Task<Result<bool>> is_there(const Source& source);
   Task<Result<S3Reply>> send_range(S3Call call, const Source& source, uint64_t first,
                                    uint64_t bytes);
@@ -50,7 +55,9 @@ class FolderSender {
 
   Deps deps_;
   Throttle throttle_;
-  Semaphore bodies_;
+  Semaphore files_, bodies_;
+  FolderArchives archives_;
+  bool is_empty_ = false;  // no unsent file can be in the bucket
   uint64_t sent_bytes_ = 0;
 };
 

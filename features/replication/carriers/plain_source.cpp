@@ -22,6 +22,8 @@ constexpr std::string_view kMetaPrefix = "x-amz-meta-";
 // an upload in other parts, and in a bucket that encrypts.
 constexpr std::string_view kStampHeader = "x-amz-meta-covey-source";
 constexpr std::string_view kSourceMeta = kStampHeader.substr(kMetaPrefix.size());
+// With it, the other store would unpack the object into other keys.
+constexpr std::string_view kExtractMeta = "snowball-auto-extract";
 constexpr std::string_view kContentHeaders[] = {
     "cache-control", "content-disposition", "content-encoding", "content-language", "content-type",
     "expires",       kRedirectHeader};
@@ -30,7 +32,7 @@ constexpr std::string_view kContentHeaders[] = {
 HeaderMap shown_fields(const ObjectInfo& object) {
   HeaderMap fields = object.headers;
   for (const auto& [name, value] : object.user_metadata)
-    if (name != kSourceMeta && is_header_name(name))
+    if (name != kSourceMeta && lower(name) != kExtractMeta && is_header_name(name))
       fields.emplace(std::string(kMetaPrefix) + lower(name), value);
   return fields;
 }

@@ -143,6 +143,7 @@ Task<Result<ListVersionsResult>> list_merged_versions(MergedRows& rows, const Cl
         co_return result;
       }
       CO_TRY(ListedVersion one, listed(key, *versions[i], i == 0));
+      if (request.with_rows && !one.deletion) one.object.row = versions[i]->row;
       result.next_key = key, result.next_version = one.version.hex();
       result.versions.push_back(std::move(one));
     }

@@ -194,13 +194,14 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
       continue;
     }
     if (!key) break;
-    if (const RangeItem& item = stream.items[stream.at]; item.is_prefix) {
+    if (RangeItem& item = stream.items[stream.at]; item.is_prefix) {
       last = &result.common_prefixes.emplace_back(*key);
     } else {
       ListedObject& object = result.objects.emplace_back();
       last = &object.key.assign(*key);
       if (!read_listed(item.row, object))
         co_return fail(ErrorCode::kCorrupt, "a head row does not decode");
+      if (request.with_rows) object.row = std::move(item.row);
     }
     ++stream.at, look_at(least);
   }

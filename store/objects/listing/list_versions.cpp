@@ -121,12 +121,14 @@ ListedVersion listed_version(const BucketState& bucket, std::string key, const r
 // Adds versions until the page is full.
 class VersionPage {
  public:
-  VersionPage(const OpenBucket& bucket, size_t limit) : bucket_(bucket), limit_(limit) {}
+  VersionPage(const OpenBucket& bucket, const ListVersionsRequest& request)
+      : bucket_(bucket), request_(request) {}
 
   // False: the page is full, and there is more.
   bool add(const std::string& key, const rows::HeadRow& row, bool latest) {
     if (full()) return false;
     ListedVersion version = listed_version(*bucket_, key, row, latest);
+    if (request_.with_rows) version.object.row = row.SerializeAsString();
     result.next_key = key, result.next_version = version.version_id;
     result.versions.push_back(std::move(version));
     return true;
@@ -141,18 +143,18 @@ class VersionPage {
 
  private:
   bool full() {
-    result.truncated = result.versions.size() + result.common_prefixes.size() == limit_;
+    result.truncated = result.versions.size() + result.common_prefixes.size() == request_.limit;
     return result.truncated;
   }
   const OpenBucket& bucket_;
-  const size_t limit_;
+  const ListVersionsRequest& request_;
 };
 
 Task<Result<ListVersionsResult>> list_versions(BucketRows& rows, ListVersionsRequest request,
                                                TimePoint deadline) {
   OpenBucket at = request.bucket;
   if (request.limit == 0) co_return ListVersionsResult();
-  VersionPage page(at, request.limit);
+  VersionPage page(at, request);
   const bool within = !request.version_marker.empty();
   const std::string first =
       first_key(request.prefix, request.delimiter, request.key_marker, within);

@@ -170,6 +170,7 @@ struct ListRequest {
   std::string prefix, delimiter;
   std::string after;    // keys strictly greater than this (marker, start-after, continuation)
   size_t limit = 1000;  // keys and common prefixes together
+  bool with_rows = false;
 };
 // An object in a listing. Small, because a page has a thousand of them.
 struct ListedObject {
@@ -182,6 +183,7 @@ struct ListedObject {
   std::string checksum_algorithm;  // empty: none
   bool checksum_full_object = true;
   std::string key_name;  // Encryption::key_name
+  std::string row;       // for ListedDetails, if requested `with_rows`
 };
 struct ListResult {
   std::vector<ListedObject> objects;  // strictly byte-ordered
@@ -196,6 +198,7 @@ struct ListVersionsRequest {
   std::string prefix, delimiter, key_marker;
   std::string version_marker;  // a version_id: begins after this version of key_marker
   size_t limit = 1000;         // versions and common prefixes together
+  bool with_rows = false;
 };
 struct ListedVersion {
   ListedObject object;

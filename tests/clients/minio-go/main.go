@@ -7,6 +7,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -64,6 +65,22 @@ type operation struct {
 }
 
 var operations = map[string]operation{
+	// bucket file compression: uploads the file twice in one archive, and lists keys, metadata and tags
+	"snowball": {3, func(ctx context.Context, c *minio.Client, a []string) {
+		data, err := os.ReadFile(a[1])
+		check(err)
+		objects := make(chan minio.SnowballObject, 2)
+		for _, key := range []string{"one", "two/ü"} {
+			objects <- minio.SnowballObject{Key: key, Size: int64(len(data)), Content: bytes.NewReader(data),
+				Headers: map[string][]string{"X-Amz-Meta-Name": {key}, "X-Amz-Tagging": {"t=a+b%2Bc"}}}
+		}
+		close(objects)
+		check(c.PutObjectsSnowball(ctx, a[0], minio.SnowballOptions{InMemory: true, Compress: a[2] == "s2"}, objects))
+		for object := range c.ListObjects(ctx, a[0], minio.ListObjectsOptions{Recursive: true, WithMetadata: true}) {
+			check(object.Err)
+			fmt.Println(object.Key, object.UserMetadata["X-Amz-Meta-Name"], object.UserTags["t"])
+		}
+	}},
 	// bucket
 	"make-bucket": {1, func(ctx context.Context, c *minio.Client, a []string) {
 		check(c.MakeBucket(ctx, a[0], minio.MakeBucketOptions{}))

@@ -1,0 +1,125 @@
+#include "features/bulk/s3/entry_rules.h"
+
+#include "base/core/limits.h"
+#include "s3gw/ops/encryption.h"
+#include "s3gw/ops/fields.h"
+#include "s3gw/ops/text.h"
+
+namespace covey {
+namespace {
+
+bool controls_extraction(const std::string& name) {
+  return name == "x-amz-meta-snowball-auto-extract" ||
+         name.starts_with("x-amz-meta-minio-snowball-");
+}
+
+bool describes_archive(const std::pair<std::string, std::string>& header) {
+  const std::string& name = header.first;
+  return name == "content-type" || name == "content-encoding" || controls_extraction(name);
+}
+
+// Other headers could change what policies see of the sender, such as the user agent.
+bool may_describe_entry(const std::string& name) {
+  return name.starts_with("x-amz-meta-") || is_kept_header(name) || name == "x-amz-tagging" ||
+         name == "x-amz-storage-class";
+}
+
+Status add_entry_headers(const TarEntry& entry, HttpRequest& http) {
+  size_t bytes = 0;
+  for (const auto& [record, value] : entry.records) {
+    if (record == "minio.versionId")
+      return s3_error(S3Code::kNotImplemented, "An entry cannot choose its version ID.");
+    if (!record.starts_with(kPaxHeaderPrefix)) continue;
+    const std::string name = lower(record.substr(kPaxHeaderPrefix.size()));
+    if (controls_extraction(name)) continue;
+    bytes += name.size() + value.size();
+    if (bytes > kHttpHeaderBytesMax || http.headers.size() > kHttpHeadersMax)
+      return s3_error(S3Code::kMetadataTooLarge);
+    if (!is_header_name(name) || has_control(value))
+      return s3_error(S3Code::kInvalidArgument, "An entry has an invalid header.");
+    if (may_describe_entry(name)) {
+      std::erase_if(http.headers, [&name](const auto& header) { return header.first == name; });
+      http.headers.emplace_back(name, trim(value));
+    } else if (name.starts_with("x-amz-")) {
+      return s3_error(S3Code::kNotImplemented,
+                      "An entry cannot have the header " + name + ". Set it on the request.");
+    }
+  }
+  return {};
+}
+
+Task<Result<OpenBucket>> open_for_entry(Call& call, const std::string& key) {
+  return open_bucket(call, {.asks = questions_of(call, key, {}), .bucket = call.bucket_name});
+}
+
+}  // namespace
+
+Task<Result<EntryRules>> EntryRules::of(Call& call) {
+  const Identity& sender = call.who.identity;
+  if (sender.anonymous) {
+    CO_TRY_STATUS(co_await authorize(call));
+  } else if (sender.signature.place != VerifiedSignature::Place::kHeader) {
+    co_return s3_error(S3Code::kAccessDenied,
+                       "A presigned URL is valid for one key, so it cannot extract an archive.");
+  }
+  auto option = [&call](const std::string& name) {
+    return call.header_or_empty("x-amz-meta-minio-snowball-" + name);
+  };
+  EntryRules rules(call);
+  rules.ignores_directories_ = lower(option("ignore-dirs")) == "true";
+  rules.ignores_errors_ = lower(option("ignore-errors")) == "true";
+  rules.prefix_ = option("prefix");
+  rules.prefix_.erase(0, rules.prefix_.find_first_not_of('/'));
+  if (!rules.prefix_.empty() && !rules.prefix_.ends_with('/')) rules.prefix_ += '/';
+  std::erase_if(call.http.headers, describes_archive);
+  CO_TRY(rules.shared_.attributes, read_attributes(call));
+  CO_TRY(rules.shared_.client_key, read_client_key(call));
+  rules.shared_.conditions = read_write_conditions(call);
+  co_return rules;
+}
+
+std::string EntryRules::key_of(const TarEntry& entry) const {
+  std::string_view name = entry.name;
+  if (name.starts_with("./")) name.remove_prefix(2);  // `tar -C FOLDER .` adds it
+  const bool is_directory = entry.kind == TarEntry::Kind::kDirectory;
+  if (name.empty() || (is_directory && (ignores_directories_ || name == "." || name == "/")))
+    return {};
+  return std::string(prefix_).append(name).append(is_directory && !name.ends_with('/') ? "/" : "");
+}
+
+Task<Result<PutRequest>> EntryRules::authorize_entry(const TarEntry& entry, std::string key) const {
+  PutRequest request = shared_;
+  if (key.empty()) co_return s3_error(S3Code::kInvalidArgument, "An entry has no name.");
+  if (entry.records.empty()) {
+    CO_TRY(request.bucket, co_await open_for_entry(*call_, key));
+  } else {
+    HttpRequest http = call_->http;
+    CO_TRY_STATUS(add_entry_headers(entry, http));
+    Call put{call_->gateway, http,        call_->request_id, {}, call_->bucket_name, key, {},
+             call_->who,     call_->route};
+    put.asker = asker_of(put);
+    CO_TRY(put.bucket, co_await open_for_entry(put, key));
+    CO_TRY_STATUS(check_storage_class(put.header_or_empty("x-amz-storage-class")));
+    CO_TRY(request.attributes, read_attributes(put));
+    request.bucket = std::move(put.bucket);
+  }
+  const Status valid = check_key(*call_, key);
+  call_->error_elements.clear();  // they would accumulate over skipped entries
+  if (!valid && is(valid.error(), S3Code::kInvalidURI))
+    co_return s3_error(S3Code::kInvalidArgument, "A key must be UTF-8 without NUL characters.");
+  CO_TRY_STATUS(valid);
+  if (entry.kind == TarEntry::Kind::kHardLink)
+    co_return s3_error(S3Code::kInvalidArgument,
+                       "A hard link has no content. Use tar --hard-dereference.");
+  request.key = std::move(key);
+  co_return request;
+}
+
+// A denial or a failure of the cluster is never hidden behind a success.
+bool EntryRules::ignores(const Error& error) const {
+  if (!ignores_errors_) return false;
+  const int status = describe(answer_of(error, true)).status;
+  return status == 400 || status == 412 || status == 501;
+}
+
+}  // namespace covey
