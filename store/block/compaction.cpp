@@ -5,6 +5,7 @@
 #include "base/async/together.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
+#include "store/block/expiring_refusal.h"
 
 namespace covey {
 
@@ -21,6 +22,21 @@ bool may_join(const std::vector<RecordWalk::Record>& batch, const RecordWalk::Re
     bytes += record.place.payload_bytes;
   }
   return batch.size() < kRecordsMovedAtOnce && bytes <= kBlockBytes;
+}
+
+// A block that is dropped during its move leaves a record in the target segment. If its refusal
+// expired before that segment is removed, rescue() would bring the block back as an orphan.
+// The refusal of a version that begins in an earlier segment is not found.
+Task<Status> extend_refusal(Kv& kv, BlockKey block, uint64_t source, uint64_t target) {
+  const std::string key = ExpiringRefusal{block.home, block.id.version, {source}}.key();
+  CO_TRY(const std::optional<KvValue> stored, co_await kv.read([&] { return kv.get(key); }));
+  if (!stored) co_return Status();
+  CO_TRY(ExpiringRefusal refusal, ExpiringRefusal::decode(key, stored->bytes));
+  refusal.segments.insert(target);
+  WriteBatch batch;
+  batch.use_reserve();
+  batch.erase(key), refusal.put(batch);
+  co_return co_await kv.write(std::move(batch));
 }
 
 }  // namespace
@@ -180,8 +196,8 @@ Task<Status> Compaction::move(RecordWalk::Record record, Purpose purpose) {
   // put() would find the block there already: write it as a new record.
   Status moved =
       co_await tiers_.move(to, key, std::move(record.head.owner), std::move(live.second), by);
-  if (moved.is(ErrorCode::kStale)) co_return Status();  // dropped meanwhile
-  co_return moved;
+  if (!moved.is(ErrorCode::kStale)) co_return moved;
+  co_return co_await extend_refusal(kv_, key, place->segment, tiers_.active(to).id());
 }
 
 Task<Status> Compaction::remove_segment(uint64_t segment) {

@@ -31,7 +31,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view input = text_of(data, size);
   read_all(decoded_s2(in_pieces(input)));
 
-  const std::string name = "k" + std::string(input.substr(0, 1000)) + "k";
+  std::string name = "k" + std::string(input.substr(0, 1000)) + "k";
+  std::erase(name, '\0');  // no key or file name has it
   std::string tar;
   append_tar_entry(tar, name, {{"a", name}}, input);
   append_tar_end(tar);

@@ -1,4 +1,5 @@
 #include "store/block/block_rows.h"
+#include "store/block/expiring_refusal.h"
 #include "tests/unit/store/block/block_node.h"
 
 using namespace covey;
@@ -286,4 +287,29 @@ TEST_CASE("compaction moves many small records with one sync") {
   at.node.stop();
   at.start();
   for (uint32_t i = 0; i < kRecords; ++i) REQUIRE(at.node.get_now(block(2, i), 0, 100));
+}
+
+TEST_CASE("a block that is dropped while compaction moves it stays refused for its new record") {
+  FilledNode at;
+  at.restart([] {});
+  const BlockKey key = BlockNode::at(block(2, 0));
+  REQUIRE(at.node.put_now(key.id, 5000));
+  REQUIRE(at.node.put_now(block(3, 0), kStoredBytes));
+  at.restart([] {});
+  REQUIRE(at.node.drop_now(block(3, 0)));
+  SegmentStore& store = *at.node.store;
+  const uint64_t source = (*store.index().find(key))->segment;
+  const size_t files = at.disk().copy_folder(kSegmentsFolder).size();
+  Scope scope;
+  scope.spawn(
+      [](SegmentStore& segments) -> Task<void> { (void)co_await segments.compact_one(); }(store));
+  // The move creates its target file.
+  EXPECT(at.loop.run_until([&] { return at.disk().copy_folder(kSegmentsFolder).size() > files; }));
+  EXPECT(at.loop.run(store.drop(key.home, key.id.version, RefusalTerm::kExpiring)));
+  at.loop.run(scope.join());
+  REQUIRE(store.index().dead_bytes() > 5000);
+  const std::string row = ExpiringRefusal{key.home, key.id.version, {source}}.key();
+  const auto refusal = ExpiringRefusal::decode(row, at.node.kv->get(row).value().value().bytes);
+  EXPECT(store.compaction().is_removed(source));
+  EXPECT_FALSE(store.compaction().is_removed(*refusal.value().segments.rbegin()));
 }
