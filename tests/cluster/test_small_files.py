@@ -9,7 +9,9 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
 from archives import put_archive, tar_of
-from local import served, wait_until
+from local import LocalCluster, running, served, wait_until
+from process import BINARY
+from release import built, named
 
 
 def find(cluster, *arguments, k=1):
@@ -107,3 +109,21 @@ def test_find_fails_instead_of_finding_nothing(cluster, bucket):
     done = cluster.covey(1, "find", bucket, "--sum", timeout=120)
     assert (done.returncode, done.stdout) == (1, "")
     cluster.heal()
+
+
+@pytest.fixture
+def old_node(request):
+    yield from running(request, LocalCluster("bulk-old", nodes=1), covey=built(named("a058018")["commit"]))
+
+
+@pytest.mark.long
+def test_an_earlier_release_gets_no_archives_and_keeps_those_it_stored(old_node, tmp_path):
+    tar = tar_of({"inner": b"1"})
+    old_node.client(1).create_bucket(Bucket="files")
+    put_archive(old_node.client(1), "files", tar)
+    (tmp_path / "small").write_bytes(b"1")
+    assert old_node.covey(1, "import", "folder", str(tmp_path), "--bucket", "files").returncode == 0
+    old_node.kill(1)
+    old_node.start(1, covey=BINARY)
+    assert [one["key"] for one in find(old_node, "files")] == ["bulk.tar", "small"]
+    assert [one["size"] for one in find(old_node, "files", "--meta", "snowball-auto-extract")] == [len(tar)]
