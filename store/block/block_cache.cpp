@@ -193,23 +193,32 @@ Task<Status> BlockCache::keep(BlockKey key, Blob payload) {
   w.u64(head.segment), w.u32(static_cast<uint32_t>(start));
   w.u32(static_cast<uint32_t>(head.head_bytes()));
   WriteBatch batch;
-  batch.put(block_row_key(TableId::kCache, key), std::move(place));
+  batch.put(block_row_key(TableId::kCache, key), place);
   (void)kv_.write_unlogged(std::move(batch));  // else the block is fetched once more
+  unlogged_.put(block_row_key(TableId::kCache, key), std::move(place));
+  if (unlogged_.ops().size() >= kCachePlacesAtOnce) (void)co_await log_places();
   co_return Status();
+}
+
+Task<Status> BlockCache::log_places() { return kv_.write(std::exchange(unlogged_, WriteBatch())); }
+
+bool BlockCache::has_stale_places() const {
+  return gone_bytes_ >= options_.bytes / kStalePlacesShare;
 }
 
 Job BlockCache::job() {
   Job job;
   job.name = "cache";
-  job.pass = [this](Scope& scope) { return erase_stale_places(scope); };
+  job.pass = [this](Scope& scope) { return maintain(scope); };
   job.pause = every(kCacheLookEvery);
-  job.due = [this] { return !is_open_ || gone_bytes_ >= options_.bytes / kStalePlacesShare; };
+  job.due = [this] { return !is_open_ || has_stale_places() || !unlogged_.empty(); };
   return job;
 }
 
-Task<Status> BlockCache::erase_stale_places(Scope& scope) {
-  (void)co_await open();  // usage() has the error
-  if (!is_open_) co_return Status();
+Task<Status> BlockCache::maintain(Scope& scope) {
+  (void)co_await log_places();  // a full metadata disk costs only cache hits after a crash
+  (void)co_await open();        // usage() has the error
+  if (!is_open_ || !has_stale_places()) co_return Status();
   gone_bytes_ = 0;
   for (RangeScan scan(kv_, table_begin(TableId::kCache));
        !scan.done() && !scope.stop_requested();) {

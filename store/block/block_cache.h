@@ -2,7 +2,8 @@
 //
 // A block never changes, so a copy is good for as long as a head names it. Records are appended to
 // files of the cache's folder, and the oldest file goes when room is needed. Kv has their places.
-// Nothing is synced: each read verifies its record, and whatever fails is a miss.
+// The files are not synced: each read verifies its record, and whatever fails is a miss. New places
+// reach the journal in groups, so a crash loses only those of the last seconds.
 //
 // Loop thread only.
 #pragma once
@@ -35,7 +36,7 @@ class BlockCache {
                          bool sealed);
 
   const CacheUsage& usage() const { return usage_; }
-  // Opens the folder, and erases the places of records whose files are gone.
+  // Opens the folder, logs new places, and erases the places of records whose files are gone.
   Job job();
 
  private:
@@ -45,7 +46,9 @@ class BlockCache {
   Task<Status> keep(BlockKey key, Blob payload);
   Task<Status> begin_file();
   Task<Status> remove_oldest();
-  Task<Status> erase_stale_places(Scope& scope);
+  Task<Status> log_places();
+  bool has_stale_places() const;
+  Task<Status> maintain(Scope& scope);
   Status note(Status done);
   std::string path_of(uint64_t file) const;
 
@@ -62,6 +65,7 @@ class BlockCache {
   bool is_open_ = false;
   TimePoint open_again_at_;
   uint64_t gone_bytes_ = 0;  // since places were last erased
+  WriteBatch unlogged_;      // places that a crash would lose
   CacheUsage usage_;
 };
 

@@ -3,6 +3,7 @@ import json
 import pathlib
 import random
 import shutil
+import time
 
 import pytest
 from botocore.exceptions import ClientError
@@ -75,6 +76,17 @@ def test_a_second_pass_fetches_nothing(cluster, bucket, gateway):
     assert cluster.client(3).get_object(Bucket=bucket, Key="result")["Body"].read() == b"r" * MIB
     assert figure(gateway, "block_used_bytes") == 0
     assert f"gateway {gateway.name}: its cache holds" in cluster.covey(1, "status").stdout
+
+
+@pytest.mark.long
+def test_the_cache_survives_a_crash(cluster, bucket, gateway):
+    bodies = training_set(cluster, bucket, "crash/", 10)
+    assert fetched_by_a_pass(gateway, bucket, bodies) > 0
+    time.sleep(20)  # new entries reach the journal every 5 s
+    gateway.process.kill()
+    gateway.process.wait()
+    gateway.start()
+    assert fetched_by_a_pass(gateway, bucket, bodies) == 0
 
 
 @pytest.mark.long
