@@ -31,7 +31,12 @@ struct Answered {
 struct Terms {
   std::optional<std::string> expected_owner;
   bool pays = false;
+  std::optional<uint64_t> generation;  // the only one under which the request may proceed
 };
+
+tl::unexpected<Error> assumption_failed() {
+  return fail(ErrorCode::kUnavailable, "the bucket's settings have changed: try again");
+}
 
 static Terms terms_of(const Call& call, std::string_view expected_owner_header) {
   Terms terms;
@@ -42,6 +47,7 @@ static Terms terms_of(const Call& call, std::string_view expected_owner_header) 
 
 // Where requesters pay they must say that they know; the owner does not.
 static Status check(const Terms& terms, const Identity& who, const BucketState& bucket) {
+  if (terms.generation && *terms.generation != bucket.generation) return assumption_failed();
   if (bucket.import.closed) return closed_for_import(bucket);
   if (terms.expected_owner && *terms.expected_owner != bucket.owner)
     return fail(ErrorCode::kDenied, "the bucket has another owner than the request expects");
@@ -119,6 +125,8 @@ Status check_terms(const Call& call, const BucketState& bucket,
 // Reads the object where its ACL or tags decide.
 Task<Result<OpenBucket>> open_state(Call& call, BucketRef state, AccessRequest wish) {
   Terms terms = terms_of(call, wish.expected_owner_header);
+  // Encryption, storage class and quotas are chosen once, so they must not come from old settings.
+  if (state == call.assumed && !call.only_reads()) terms.generation = state->generation;
   const AskerRef asker = wish.asker ? wish.asker : call.asker;
   call.judged_on_stale |= state->stale;
   CO_TRY_STATUS(check(terms, asker->who, *state));
@@ -158,7 +166,11 @@ Task<bool> policies_changed(Call& call) {
   co_return changed;
 }
 
+static Task<Result<BucketRef>> known_bucket(BucketRef state) { co_return state; }
+
 Task<Result<BucketRef>> find_bucket(Call& call, std::string name, Freshness freshness) {
+  if (call.assumed && freshness == Freshness::kCached && call.assumed->name == name)
+    return known_bucket(call.assumed);
   const ReadMode mode = call.only_reads() ? ReadMode::kStale : ReadMode::kQuorum;
   return call.store().buckets().find(std::move(name), call.soon(), freshness, mode);
 }
@@ -185,7 +197,8 @@ Task<Result<OpenBucket>> open_bucket(Call& call, AccessRequest wish) {
     found = co_await find_open_bucket(call, name, wish.freshness);
   CO_TRY(BucketRef state, std::move(found));
   auto opened = co_await open_state(call, state, wish);
-  if (!opened.is(ErrorCode::kDenied)) co_return opened;
+  // The gateway repeats a request that an assumed state has refused.
+  if (!opened.is(ErrorCode::kDenied) || call.assumed) co_return opened;
   // A right given a moment ago through another node counts.
   bool changed = co_await policies_changed(call);
   if (wish.freshness != Freshness::kNow) {

@@ -58,6 +58,7 @@ struct Call {
   Route route;        // the requested operation
   AskerRef asker;     // `who`, and all that policies may check in the request
   OpenBucket bucket;  // opened before the handler runs, unless there is none yet (CreateBucket)
+  BucketRef assumed;  // an expired state that find_bucket() returns while it is being refreshed
   ServiceApi* service = nullptr;                                    // null: the request is for S3
   std::vector<std::pair<std::string, std::string>> error_elements;  // <Key>, <ArgumentName>, ...
   std::vector<std::pair<std::string, std::string>> error_headers;   // ETag of a 304 or 412, ...
@@ -145,7 +146,9 @@ struct AccessRequest {
 // kUnavailable.
 Task<Result<BucketRef>> find_bucket(Call& call, std::string name,
                                     Freshness freshness = Freshness::kCached);
-// The same, once no import keeps it closed. Errors: kNoSuchBucket, kUnavailable.
+// For a write that was prepared under Call::assumed, when the bucket has changed.
+tl::unexpected<Error> assumption_failed();
+// As find_bucket(), once no import keeps it closed. Errors: kNoSuchBucket, kUnavailable.
 Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness freshness);
 // Whether a version of the bucket may have this id, which is none of Covey's.
 Task<bool> may_have_old_id(Call& call, std::string bucket, std::string version);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/async/scope.h"
 #include "base/core/log.h"
 #include "s3gw/ops/browser.h"
 #include "s3gw/ops/bucket_log.h"
@@ -129,6 +130,12 @@ static bool asks_itself(const Route& route) {
   return std::find(std::begin(kThese), std::end(kThese), route.handler) != std::end(kThese);
 }
 
+static bool concerns_objects(const Call& call) {
+  const Handler handler = call.route.handler;
+  if (handler == preflight) return false;
+  return !call.key.empty() || handler == list_objects || handler == list_object_versions;
+}
+
 // The addressed bucket, if the sender may do there what the route says.
 static Task<Status> open_addressed(Call& call) {
   const Route& route = call.route;
@@ -138,9 +145,7 @@ static Task<Status> open_addressed(Call& call) {
   if (call.bucket_name.empty()) co_return outcome(decide_alone(*call.asker, *route.action, {}));
   if (route.handler == create_bucket) co_return Status();
   // What concerns the bucket itself must see the last change of it.
-  bool listing = route.handler == list_objects || route.handler == list_object_versions;
-  bool of_bucket = call.key.empty() && !listing;
-  Freshness freshness = of_bucket ? Freshness::kNow : Freshness::kCached;
+  const Freshness freshness = concerns_objects(call) ? Freshness::kCached : Freshness::kNow;
   if (const std::string* version = call.param("versionId"); version && !parse_version(*version)) {
     call.has_old_id = co_await may_have_old_id(call, call.bucket_name, *version);
   }
@@ -189,6 +194,61 @@ static ServiceApi* service_for(const Call& call) {
   return call.bucket_name.empty() ? settings.services : nullptr;
 }
 
+static ReplyTask run_operation(Call& call) {
+  const Route& route = call.route;
+  CO_TRY_STATUS(co_await open_addressed(call));
+  CO_TRY_STATUS(refuse_unsupported(call));
+  if (!route.handler)
+    co_return s3_error(S3Code::kNotImplemented, std::string(route.operation) +
+                                                    " is not implemented by this version of "
+                                                    "Covey.");
+  call.store().note_client();
+  auto done = co_await route.handler(call);
+  if (!done && hides_missing(call, done.error()))
+    co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
+  co_return done;
+}
+
+static Task<void> refresh_bucket(Call& call, Result<BucketRef>& state) {
+  state = co_await find_bucket(call, call.bucket_name, Freshness::kNow);
+}
+
+// Longer writes gain little, and should survive a change of the bucket.
+static bool is_short_write(const Call& call) {
+  const Handler handler = call.route.handler;
+  return handler == delete_object ||
+         (handler == put_object && !call.header("x-amz-copy-source") && !call.http.chunked &&
+          std::cmp_less_equal(call.http.content_length, kBlockBytes));
+}
+
+// Saves a round trip after a pause (docs/internals/adr/0026-one-round-trip.md). A read is repeated
+// if the bucket has changed. A write has consumed its body by then, so it first checks this site's
+// replica. If that replica has missed a change, the fences stop the write.
+static ReplyTask run_beside_refresh(Call& call, BucketRef expired) {
+  if (!call.only_reads()) {
+    bool may_assume = is_short_write(call);
+    if (may_assume) may_assume = co_await call.store().buckets().is_current_at_site(expired);
+    if (!may_assume) co_return co_await run_operation(call);
+  }
+  Result<BucketRef> now;
+  Scope beside;
+  beside.spawn(refresh_bucket(call, now));
+  call.assumed = expired;
+  auto done = co_await run_operation(call);
+  co_await beside.join();
+  call.assumed = nullptr;
+  const bool same = now && (*now)->id == expired->id && (*now)->generation == expired->generation;
+  call.judged_on_stale |= same && (*now)->stale;
+  const bool tried_write = call.bucket && !call.only_reads();
+  if ((same && call.bucket) || (tried_write && (done || done.is(ErrorCode::kUnknownOutcome))))
+    co_return done;
+  call.bucket = OpenBucket();
+  call.error_elements.clear(), call.error_headers.clear();
+  if (!now) co_return tl::unexpected<Error>(std::move(now).error());
+  if (tried_write) co_return assumption_failed();
+  co_return co_await run_operation(call);
+}
+
 static ReplyTask dispatch(Call& call) {
   CO_TRY_STATUS(read_address(call));
   if (call.bucket_name.empty())
@@ -205,19 +265,11 @@ static ReplyTask dispatch(Call& call) {
     CO_TRY_STATUS(check_key(call, call.key));
   }
   CO_TRY(call.route, find_route(call));
-  const Route& route = call.route;
   call.asker = asker_of(call);
-  CO_TRY_STATUS(co_await open_addressed(call));
-  CO_TRY_STATUS(refuse_unsupported(call));
-  if (!route.handler)
-    co_return s3_error(S3Code::kNotImplemented, std::string(route.operation) +
-                                                    " is not implemented by this version of "
-                                                    "Covey.");
-  call.store().note_client();
-  auto done = co_await route.handler(call);
-  if (!done && hides_missing(call, done.error()))
-    co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
-  co_return done;
+  BucketRef expired =
+      concerns_objects(call) ? call.store().buckets().expired(call.bucket_name) : nullptr;
+  if (expired) co_return co_await run_beside_refresh(call, std::move(expired));
+  co_return co_await run_operation(call);
 }
 
 static std::string new_request_id(Rng& rng) {

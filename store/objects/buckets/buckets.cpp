@@ -71,6 +71,12 @@ Task<Result<BucketRef>> Buckets::find(std::string name, TimePoint deadline, Fres
   return directory_.find(std::move(name), freshness, step(runtime_.clock, deadline), mode);
 }
 
+BucketRef Buckets::expired(const std::string& name) const { return directory_.expired(name); }
+
+Task<bool> Buckets::is_current_at_site(BucketRef state) {
+  return directory_.is_current_at_site(std::move(state));
+}
+
 Task<Result<std::vector<BucketRef>>> Buckets::all(TimePoint deadline) {
   std::vector<BucketRef> found;
   const uint32_t partitions = topology_.layout()->current.partitions();

@@ -53,6 +53,10 @@ class Buckets {
   Task<Result<BucketRef>> find(std::string name, TimePoint deadline,
                                Freshness freshness = Freshness::kCached,
                                ReadMode mode = ReadMode::kQuorum);
+  // The cached state of a strong bucket, if find() would have to ask another site. Else nullptr.
+  BucketRef expired(const std::string& name) const;
+  // Whether this site has a replica of the bucket's row, and that replica has this state.
+  Task<bool> is_current_at_site(BucketRef state);
   Task<Status> remove(std::string name, TimePoint deadline);  // kBucketNotEmpty
   // Every bucket, by name.
   Task<Result<std::vector<BucketRef>>> all(TimePoint deadline);

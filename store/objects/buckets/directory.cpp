@@ -14,6 +14,10 @@ constexpr Duration kKnownFor = std::chrono::seconds(2);
 constexpr Duration kSettingKnownFor = std::chrono::seconds(30);
 constexpr const char* kPublished = "available-buckets";
 
+bool describes(const rows::BucketRow& row, const BucketState& state) {
+  return state.id.view() == row.id() && state.generation == row.generation();
+}
+
 }  // namespace
 
 Status check_conditions_allowed(const BucketState& bucket, const Conditions& conditions) {
@@ -89,8 +93,7 @@ BucketRef BucketDirectory::remember(const std::string& name, const rows::BucketR
   if (known_.size() >= kKnownBucketsMax) known_.clear();
   Known& known = known_[name];
   known.read = runtime_.clock.now();
-  bool same = known.state && known.state->id.view() == row.id() &&
-              known.state->generation == row.generation();
+  const bool same = known.state && describes(row, *known.state);
   if (!same) known.state = bucket_from_row(name, row, topology_.layout()->current.partitions());
   return known.state;
 }
@@ -130,6 +133,23 @@ Task<Result<BucketRef>> BucketDirectory::find(std::string name, Freshness freshn
   auto it = known_.find(name);
   if (it == known_.end()) co_return fail(ErrorCode::kUnavailable, "the bucket changed meanwhile");
   co_return it->second.state;
+}
+
+BucketRef BucketDirectory::expired(const std::string& name) const {
+  if (!registers_.shortcuts()) return nullptr;
+  const auto it = known_.find(name);
+  if (it == known_.end() || runtime_.clock.now() - it->second.read < kKnownFor) return nullptr;
+  const BucketRef& state = it->second.state;
+  return state->space.available || state->deleting || state->import.closed ? nullptr : state;
+}
+
+Task<bool> BucketDirectory::is_current_at_site(BucketRef state) {
+  SiteShortcuts* const site = registers_.shortcuts();
+  if (!site) co_return false;
+  const std::optional<std::string> stored =
+      co_await site->guess(bucket_key(state->name, topology_.layout()->current.partitions()));
+  rows::BucketRow row;
+  co_return stored&& row.ParseFromString(*stored) && describes(row, *state);
 }
 
 std::optional<rows::BucketRow> BucketDirectory::published(const std::string& name) const {

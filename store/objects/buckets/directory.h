@@ -40,6 +40,9 @@ class BucketDirectory {
   // A stale state is returned only of a bucket that allows it.
   Task<Result<BucketRef>> find(std::string name, Freshness freshness, TimePoint deadline,
                                ReadMode mode = ReadMode::kQuorum);
+  // As in Buckets.
+  BucketRef expired(const std::string& name) const;
+  Task<bool> is_current_at_site(BucketRef state);
   // The row itself, from the register: for changes.
   Task<Result<rows::BucketRow>> row(std::string name, TimePoint deadline);
   // The state that the row describes: the one that is known already if nothing changed.
