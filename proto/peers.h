@@ -42,6 +42,9 @@ struct PeerMessage {
   bool body_back = false;  // in a request: the answer will have a body
   // In a request: its body and the answer's are encrypted under a key that only members can know.
   bool sealed = false;
+  // In a request: its small body, or the answer's, takes the stream. That connection is always up
+  // and has no backlog of blocks. The caller limits such bytes, because they delay ballots.
+  bool express = false;
 };
 
 // Serves one PeerService on this node.

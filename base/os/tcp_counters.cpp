@@ -26,6 +26,13 @@ static_assert(offsetof(KernelTcpInfo, bytes_sent) == 200);
 
 }  // namespace
 
+std::chrono::microseconds shortest_round_trip(int fd) {
+  KernelTcpInfo info{};
+  socklen_t size = sizeof info;
+  (void)::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return std::chrono::microseconds(info.min_rtt == UINT32_MAX ? 0 : info.min_rtt);
+}
+
 std::vector<TcpCounters> tcp_counters() {
   std::vector<TcpCounters> all;
   std::error_code error;
@@ -41,7 +48,7 @@ std::vector<TcpCounters> tcp_counters() {
     const uint64_t header = is_ipv6(peer.host) ? kTcpIpv6HeaderBytes : kTcpIpv4HeaderBytes;
     const uint64_t headers = header * info.segs_out + header * info.segs_in;
     all.push_back({file.st_ino, std::move(peer), info.bytes_sent + info.bytes_received + headers,
-                   info.data_segs_out, info.old.tcpi_total_retrans});
+                   info.data_segs_out, info.old.tcpi_total_retrans, fd});
   }
   return all;
 }

@@ -80,7 +80,8 @@ uint16_t local_port(int fd) {
   return from_sockaddr(reinterpret_cast<sockaddr*>(&name)).port;
 }
 
-Socket::Socket(Sockets& owner, int fd) : owner_(owner), fd_(fd), closed_(owner.closed_) {
+Socket::Socket(Sockets& owner, int fd)
+    : owner_(owner), fd_(fd), path_(select_congestion_control(fd)), closed_(owner.closed_) {
   set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
   limit_undelivered(kUndeliveredMax);
   auto poll = std::make_unique<uv_poll_t>();
@@ -236,6 +237,7 @@ Task<Result<SocketRef>> Sockets::connect(Address address, TimePoint deadline) {
   socklen_t size = sizeof error;
   (void)::getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
   if (error != 0) co_return socket_error(error);
+  socket->path_ = select_congestion_control(fd);
   co_return socket;
 }
 

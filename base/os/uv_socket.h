@@ -8,6 +8,7 @@
 
 #include "base/async/net.h"
 #include "base/core/result.h"
+#include "base/os/tcp_congestion.h"
 #include "base/os/uv_loop.h"
 
 namespace covey {
@@ -53,6 +54,7 @@ class Socket : public std::enable_shared_from_this<Socket> {
   // Gives the descriptor to the caller. REQUIRES: no operation waits, and none follows.
   int release();
   Address peer() const;
+  TcpPath path() const { return path_; }
 
  private:
   friend class Sockets;
@@ -63,6 +65,7 @@ class Socket : public std::enable_shared_from_this<Socket> {
 
   Sockets& owner_;
   int fd_;
+  TcpPath path_;
   UvHandle<uv_poll_t> poll_;
   Event readable_, writable_;
   int watched_ = 0;

@@ -60,9 +60,10 @@ stage() { # folder binary root command that runs it...
   local at=$1 binary=$2 root=$3 version file
   shift 3
   rm -rf "$at"
-  mkdir -p "$at"/{bin,man,bash,zsh,fish}
+  mkdir -p "$at"/{bin,man,bash,zsh,fish,modules}
   cp -r deploy/packaging/debian "$at/debian"
   cp deploy/covey.service "$at/debian/covey.service"
+  cp deploy/packaging/modules-load.conf "$at/modules/covey.conf"
   cp "$binary" "$at/bin/covey"
   "$@" manual 1 >"$at/man/covey.1"
   "$@" manual 5 >"$at/man/covey.toml.5"

@@ -48,6 +48,7 @@ Task<Result<std::shared_ptr<DataConnection>>> DataClient::connect(Address addres
   const std::optional<DataGrant> grant = DataGrant::decode(answer);
   if (!grant) co_return fail(ErrorCode::kInvalid, "its ticket cannot be read");
   CO_TRY(SocketRef socket, co_await sockets_.connect(std::move(address), deadline));
+  path_ = socket->path();
   const std::string greeting = kDataMark + grant->ticket;
   CO_TRY_STATUS(co_await socket->write(greeting, deadline));
   auto connection = std::make_shared<DataConnection>(clock_, scope_, std::move(socket),

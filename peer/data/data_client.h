@@ -25,6 +25,8 @@ class DataClient {
   // Errors: kTimeout (the peer may or may not have acted).
   Task<Result<BulkMessage>> call(BulkMessage request, TimePoint deadline);
   size_t calls() const { return calls_.size(); }
+  // Of the latest connection.
+  TcpPath path() const { return path_; }
 
   // Ends the connection with its calls, and forgets failures.
   void reset();
@@ -49,6 +51,7 @@ class DataClient {
   bool running_ = false;                        // run()
   uint64_t resets_ = 0, last_id_ = 0;
   uint32_t failures_ = 0;
+  TcpPath path_ = TcpPath::kLocal;
   TimePoint connect_from_;
   std::map<uint64_t, Call*> calls_;
   Scope scope_;

@@ -4,12 +4,33 @@
 
 namespace covey {
 
+// Without BBR, each lost packet slows a connection down, and each one starts slowly after a pause.
+static constexpr int kConnectionsWithoutBbr = 4;
+
+BulkCalls::BulkCalls(Clock& clock, const DataOptions& options, NodeId peer,
+                     const DataClient::Ask& ask)
+    : clock_(clock), options_(options), peer_(peer) {
+  for (int i = 0; i < kConnectionsWithoutBbr; ++i)
+    data_.emplace_back(clock, options.sockets, peer, ask);
+}
+
+DataClient* BulkCalls::least_busy_connection(const Address& address) {
+  DataClient* best = nullptr;
+  for (DataClient& one : data_) {
+    if (one.want(address) && (best == nullptr || one.calls() < best->calls())) best = &one;
+    if (data_.front().path() != TcpPath::kDistantWithoutBbr) break;
+  }
+  return best;
+}
+
 Task<Result<BulkMessage>> BulkCalls::call(const Routes::Opened& route, BulkMessage request,
                                           bool sealed, TimePoint deadline) {
-  if (!sealed || !options_.enabled || !data_.want(route.address))
+  DataClient* const data =
+      sealed && options_.enabled ? least_busy_connection(route.address) : nullptr;
+  if (data == nullptr)
     co_return co_await call_in_tls(*route.channels, std::move(request), deadline);
   const size_t bytes = request.body.size();
-  CO_TRY(BulkMessage reply, co_await data_.call(std::move(request), deadline));
+  CO_TRY(BulkMessage reply, co_await data->call(std::move(request), deadline));
   options_.bytes += bytes + reply.body.size();
   co_return reply;
 }
@@ -34,7 +55,17 @@ Task<Result<BulkMessage>> BulkCalls::call_in_tls(PeerChannels& channels, BulkMes
 
 void BulkCalls::end() {
   for (BulkCall* call : in_tls_) call->cancel();
-  data_.reset();
+  for (DataClient& one : data_) one.reset();
+}
+
+size_t BulkCalls::count() const {
+  size_t calls = in_tls_.size();
+  for (const DataClient& one : data_) calls += one.calls();
+  return calls;
+}
+
+Task<void> BulkCalls::drained() {
+  for (DataClient& one : data_) co_await one.drained();
 }
 
 }  // namespace covey

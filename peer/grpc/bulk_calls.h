@@ -1,7 +1,8 @@
-// BulkCalls: the calls with a body to one peer. A sealed body takes the data connection while that
+// BulkCalls: the calls with a body to one peer. A sealed body takes a data connection while one
 // is up, and every other one takes gRPC's bulk channel. Loop thread only.
 #pragma once
 
+#include <list>
 #include <unordered_set>
 
 #include "peer/data/data_client.h"
@@ -19,29 +20,27 @@ struct DataOptions {
 
 class BulkCalls {
  public:
-  BulkCalls(Clock& clock, const DataOptions& options, NodeId peer, DataClient::Ask ask)
-      : clock_(clock),
-        options_(options),
-        peer_(peer),
-        data_(clock, options.sockets, peer, std::move(ask)) {}
+  BulkCalls(Clock& clock, const DataOptions& options, NodeId peer, const DataClient::Ask& ask);
 
   // `route` has to last only until the call first waits. Errors: kTimeout.
   Task<Result<BulkMessage>> call(const Routes::Opened& route, BulkMessage request, bool sealed,
                                  TimePoint deadline);
-  size_t count() const { return in_tls_.size() + data_.calls(); }
-  // Ends the calls under way, and the data connection.
+  size_t count() const;
+  // Ends the calls under way, and the data connections.
   void end();
   // REQUIRES: end(), and no call since.
-  Task<void> drained() { return data_.drained(); }
+  Task<void> drained();
 
  private:
+  // nullptr: none is up.
+  DataClient* least_busy_connection(const Address& address);
   Task<Result<BulkMessage>> call_in_tls(PeerChannels& channels, BulkMessage request,
                                         TimePoint deadline);
 
   Clock& clock_;
   DataOptions options_;
   NodeId peer_;
-  DataClient data_;
+  std::list<DataClient> data_;
   std::unordered_set<BulkCall*> in_tls_;
 };
 

@@ -144,7 +144,7 @@ class Channels final : public PeerChannels {
         poller_(poller),
         peer_{peer, std::make_shared<Trust>(tls.ca_keys)},
         methods_(protocol),
-        target_(target_of(address)),
+        address_(address),
         connect_timeout_ms_(is_local(address) ? kTunnelTimeoutMs : kConnectTimeoutMs) {
     grpc_ssl_pem_key_cert_pair pair{tls.private_key.c_str(), tls.certificate.c_str()};
     credentials_.reset(
@@ -156,6 +156,10 @@ class Channels final : public PeerChannels {
   }
 
   std::shared_ptr<FrameStream> open_stream(StreamEvents events) override {
+    events.up = [address = address_, up = std::move(events.up)] {
+      select_congestion_control(address);
+      up();
+    };
     GrpcCall call = new_call(*control_, methods_.frames, gpr_inf_future(GPR_CLOCK_MONOTONIC));
     auto stream =
         std::make_shared<ClientStream>(loop_, poller_, std::move(call), peer_, std::move(events));
@@ -172,6 +176,15 @@ class Channels final : public PeerChannels {
                     number_setting(GRPC_ARG_TCP_READ_CHUNK_SIZE, 1 * kMiB),
                     number_setting(GRPC_ARG_TCP_MAX_READ_CHUNK_SIZE, 4 * kMiB),
                     number_setting(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, kBulkIdleMs)});
+    // gRPC does not hand out its sockets, so a new one is looked up after its first reply.
+    if (grpc_channel_check_connectivity_state(bulk_.get(), 0) != GRPC_CHANNEL_READY) {
+      *bulk_is_new_ = true;
+      done = [address = address_, is_new = bulk_is_new_,
+              next = std::move(done)](Result<BulkMessage> reply) {
+        if (reply && std::exchange(*is_new, false)) select_congestion_control(address);
+        next(std::move(reply));
+      };
+    }
     const gpr_timespec deadline = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                                                gpr_time_from_nanos(timeout.count(), GPR_TIMESPAN));
     auto call = std::make_shared<ClientCall>(new_call(*bulk_, methods_.call, deadline), peer_);
@@ -198,7 +211,7 @@ class Channels final : public PeerChannels {
          number_setting(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1)});
     add_common_settings(settings);
     const grpc_channel_args all{settings.size(), settings.data()};
-    return GrpcChannel(grpc_channel_create(target_.c_str(), credentials_.get(), &all));
+    return GrpcChannel(grpc_channel_create(target_of(address_).c_str(), credentials_.get(), &all));
   }
 
   GrpcCall new_call(grpc_channel& channel, const std::string& method, gpr_timespec deadline) const {
@@ -213,10 +226,11 @@ class Channels final : public PeerChannels {
   Poller& poller_;
   Dialled peer_;
   PeerMethods methods_;
-  std::string target_;
+  Address address_;
   int connect_timeout_ms_;
   ChannelCredentials credentials_;
   GrpcChannel control_, bulk_;
+  std::shared_ptr<bool> bulk_is_new_ = std::make_shared<bool>();
 };
 
 }  // namespace

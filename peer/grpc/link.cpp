@@ -177,19 +177,20 @@ Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, T
   } else if (in_flight() >= kPeerCallsInFlightMax) {
     result = fail(ErrorCode::kOverloaded,
                   fmt::format("too many calls to node {} are under way", node_name(peer_)));
-  } else if (request.body_back || !request.body.empty()) {
+  } else if (!request.express && (request.body_back || !request.body.empty())) {
     result = co_await bulk_call(service, std::move(request), deadline);
   } else {
-    result = co_await stream_call(service, std::move(request.head), deadline);
+    result = co_await stream_call(service, std::move(request), deadline);
   }
   if (--callers_ == 0) idle_.set();
   co_return std::move(*result);
 }
 
-Task<Result<PeerMessage>> Link::stream_call(PeerService service, std::string head,
+Task<Result<PeerMessage>> Link::stream_call(PeerService service, PeerMessage request,
                                             TimePoint deadline) {
   uint64_t id = next_id_++;
-  wire::Entry entry = make_entry(wire::Entry::REQUEST, id, service, std::move(head));
+  wire::Entry entry = make_entry(wire::Entry::REQUEST, id, service, std::move(request.head));
+  if (!request.body.empty()) entry.set_body(request.body.data(), request.body.size());
   CO_TRY_STATUS(stream()->append(entry));
   stream()->flush();
   Pending pending;
@@ -216,7 +217,8 @@ Task<Result<PeerMessage>> Link::bulk_call(PeerService service, PeerMessage reque
 }
 
 Task<Result<std::string>> Link::ask_for_data(bool has_aes, TimePoint deadline) {
-  std::string request(1, has_aes ? 1 : 0);
+  PeerMessage request;
+  request.head.assign(1, has_aes ? 1 : 0);
   CO_TRY(PeerMessage grant, co_await stream_call(static_cast<PeerService>(kDataService),
                                                  std::move(request), deadline));
   co_return std::move(grant.head);

@@ -61,7 +61,8 @@ class Link {
 
   FrameStream* stream() const { return dialer_.connection().stream.get(); }
   Task<Status> ready(TimePoint deadline);
-  Task<Result<PeerMessage>> stream_call(PeerService service, std::string head, TimePoint deadline);
+  Task<Result<PeerMessage>> stream_call(PeerService service, PeerMessage request,
+                                        TimePoint deadline);
   Task<Result<PeerMessage>> bulk_call(PeerService service, PeerMessage request, TimePoint deadline);
   Task<Result<std::string>> ask_for_data(bool has_aes, TimePoint deadline);
   void on_up();

@@ -35,6 +35,12 @@ Task<Result<std::vector<Holding>>> ask_of_each(Peers& peers, NodeId node, BlockM
   co_return answers;
 }
 
+Task<Result<PeerMessage>> ask_about_no_block(Peers& peers, NodeId node, TimePoint deadline) {
+  PeerMessage request;
+  request.head = encode_block_message({BlockMessageKind::kHas});
+  return peers.call(node, PeerService::kBlock, std::move(request), deadline);
+}
+
 Status covered_by(std::string_view answer) {
   if (answer.empty() || is_covered(static_cast<Holding>(answer[0]))) return {};
   return fail(ErrorCode::kConflict, "the node still has to compute its share of a coded block");
@@ -50,7 +56,7 @@ BlockTransfer::BlockTransfer(Runtime runtime, Scope& scope, MemoryBudget& memory
       topology_(topology),
       segments_(segments),
       arrivals_(runtime.clock),
-      lines_(runtime.clock, scope, topology),
+      lines_(runtime.clock, scope, topology, std::bind_front(ask_about_no_block, std::ref(peers))),
       pieces_(runtime, peers, lines_, arrivals_) {}
 
 Task<Result<BlockList>> BlockTransfer::list_at(NodeId node, PartitionId home,

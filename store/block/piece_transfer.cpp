@@ -47,8 +47,8 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   put.chunk_crcs.clear();
   Sending sending{line_transfer(node, LineWay::kOut, payload.size(), std::move(options)),
                   std::move(put), std::move(payload)};
-  sending.line.piece = [this, &sending](size_t offset, size_t size, TimePoint deadline) {
-    return send_piece(sending, offset, size, deadline);
+  sending.line.piece = [this, &sending](LinePiece piece, TimePoint deadline) {
+    return send_piece(sending, piece, deadline);
   };
   const Status sent = co_await lines_.run(sending.line);
   if (sending.answer) co_return std::move(*sending.answer);
@@ -58,13 +58,14 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   co_return fail(ErrorCode::kUnavailable, "the other node has lost pieces of the block");
 }
 
-Task<Result<PieceTimes>> PieceTransfer::send_piece(Sending& sending, size_t offset, size_t size,
+Task<Result<PieceTimes>> PieceTransfer::send_piece(Sending& sending, LinePiece piece,
                                                    TimePoint deadline) {
-  sending.message.offset = static_cast<uint32_t>(offset);
+  sending.message.offset = static_cast<uint32_t>(piece.offset);
   PeerMessage request;
   request.head = encode_block_message(sending.message);
-  request.body = sending.payload.slice(offset, size);
+  request.body = sending.payload.slice(piece.offset, piece.size);
   request.sealed = sending.message.sealed;
+  request.express = piece.express;
   CO_TRY(const PeerMessage reply, co_await peers_.call(sending.line.node, PeerService::kBlock,
                                                        std::move(request), deadline));
   CO_TRY(PieceAnswer answer, decode_piece_answer(reply.head));
@@ -91,23 +92,24 @@ Task<Result<PieceTransfer::Fetched>> PieceTransfer::fetch(NodeId node, BlockMess
   }
   Fetching fetching{line_transfer(node, LineWay::kIn, bytes, std::move(options)), std::move(ask),
                     first};
-  fetching.line.piece = [this, &fetching](size_t offset, size_t size, TimePoint deadline) {
-    return fetch_piece(fetching, offset, size, deadline);
+  fetching.line.piece = [this, &fetching](LinePiece piece, TimePoint deadline) {
+    return fetch_piece(fetching, piece, deadline);
   };
   CO_TRY_STATUS(co_await lines_.run(fetching.line));
   Fetched fetched{std::move(fetching.owner), Blob::own(std::move(fetching.bytes))};
   co_return fetched;
 }
 
-Task<Result<PieceTimes>> PieceTransfer::fetch_piece(Fetching& fetching, size_t offset, size_t size,
+Task<Result<PieceTimes>> PieceTransfer::fetch_piece(Fetching& fetching, LinePiece piece,
                                                     TimePoint deadline) {
-  const size_t at = fetching.first + offset;
+  const size_t offset = piece.offset, size = piece.size, at = fetching.first + offset;
   fetching.message.offset = static_cast<uint32_t>(at);
   fetching.message.size = static_cast<uint32_t>(size);
   PeerMessage request;
   request.head = encode_block_message(fetching.message);
   request.body_back = true;
   request.sealed = fetching.message.sealed;
+  request.express = piece.express;
   CO_TRY(const PeerMessage reply, co_await peers_.call(fetching.line.node, PeerService::kBlock,
                                                        std::move(request), deadline));
   CO_TRY(PieceAnswer answer, decode_piece_answer(reply.head));

@@ -42,10 +42,8 @@ class PieceTransfer {
  private:
   struct Sending;
   struct Fetching;
-  Task<Result<PieceTimes>> send_piece(Sending& sending, size_t offset, size_t size,
-                                      TimePoint deadline);
-  Task<Result<PieceTimes>> fetch_piece(Fetching& fetching, size_t offset, size_t size,
-                                       TimePoint deadline);
+  Task<Result<PieceTimes>> send_piece(Sending& sending, LinePiece piece, TimePoint deadline);
+  Task<Result<PieceTimes>> fetch_piece(Fetching& fetching, LinePiece piece, TimePoint deadline);
 
   Runtime runtime_;
   Peers& peers_;

@@ -26,6 +26,7 @@ constexpr uint64_t kSmallRequestBytes = 64 * kKiB;
 constexpr double kGuessedBytesPerSecond = 12.5e6;
 constexpr Duration kSpeedKeptFor = std::chrono::minutes(5);
 constexpr double kBacklogSecondsMax = 0.25;  // of a line that does not hold clients back
+constexpr Duration kLinePingEvery = std::chrono::milliseconds(250);
 constexpr Duration kBusyGapMax = std::chrono::seconds(1);
 
 }  // namespace
@@ -43,6 +44,9 @@ struct Lines::Running {
   Scope pieces = {};
 
   size_t unsent() const { return transfer.bytes - std::min(next, transfer.bytes); }
+  bool is_small() const {
+    return next + unsent() + transfer.urgency.bytes_after <= kSmallRequestBytes;
+  }
   size_t ready() const {
     return status ? std::min(unsent(), allowed - std::min(next, allowed)) : 0;
   }
@@ -176,8 +180,11 @@ bool Lines::send_next(LineWay way) {
       Lane& lane = line.lane(way, background);
       Running* const running = next_of(lane, background && clients_wait);
       if (running == nullptr) continue;
+      const bool express =
+          share_window(*running) != Sharing::kYield && running->is_small() &&
+          lane.express_bytes < std::min<size_t>(lane.window.bytes(), kSmallRequestBytes);
       const bool early = clock_.now() < lane.window.next_piece_at();
-      if (early || !lane.window.has_room()) {
+      if (!express && (early || !lane.window.has_room())) {
         if (early) dispatch_at(way, lane.window.next_piece_at());
         clients_wait = clients_wait || (!background && !is_late(line, lane));
         continue;
@@ -187,11 +194,38 @@ bool Lines::send_next(LineWay way) {
       const size_t offset = std::exchange(running->next, running->next + size);
       running->sent = lane.sent = clock_.now();
       ++running->in_flight;
-      running->pieces.spawn(move_piece(*running, offset, size));
+      running->pieces.spawn(move_piece(*running, {offset, size, express}));
       return true;
     }
   }
   return false;
+}
+
+Sharing Lines::share_window(const Running& running) {
+  Line& line = running.line;
+  const NodeId& node = running.transfer.node;
+  const Duration distance = topology_.round_trip(node);
+  Sharing sharing = Sharing::kYield;
+  if (!running.transfer.urgency.background && distance > kLocalRoundTrip && is_slow(node))
+    sharing = has_bbr && has_bbr() ? Sharing::kFair : Sharing::kFairIfNeeded;
+  LineWindow& window = running.lane.window;
+  if (line.ping == Duration::zero() || clock_.now() - line.next_ping >= kLineIdleAfter)
+    line.ping = distance;
+  window.share(clock_.now(), sharing, line.ping);
+  if (window.is_fair() && !window.has_room() && clock_.now() >= line.next_ping &&
+      !scope_.stop_requested())
+    scope_.spawn(ping(node, line));
+  return sharing;
+}
+
+// Gossip measures too seldom to notice the queue of another program's upload.
+Task<void> Lines::ping(NodeId node, Line& line) {
+  const TimePoint sent = clock_.now();
+  line.next_ping = sent + kPieceLateAfter + line.ping;
+  const auto answer = co_await ping_(node, line.next_ping);
+  if (answer || answer.is(ErrorCode::kTimeout))
+    line.ping = std::min((line.ping + (clock_.now() - sent)) / 2, kPieceLateAfter);
+  line.next_ping = sent + kLinePingEvery;
 }
 
 // Small requests go first. The others go by what is left of them, so equal parts of an upload go
@@ -204,9 +238,8 @@ Lines::Running* Lines::next_of(const Lane& lane, bool gives_way) const {
   };
   auto rank = [&](const Running* one) {
     const uint64_t left = one->unsent() + one->transfer.urgency.bytes_after;
-    const bool small = one->next + left <= kSmallRequestBytes;
     const bool in_order = one->transfer.urgency.background || now - one->began >= kOverdueAfter;
-    return std::tuple(!starves(one), !small, !in_order, in_order ? 0 : left);
+    return std::tuple(!starves(one), !one->is_small(), !in_order, in_order ? 0 : left);
   };
   Running* best = nullptr;
   for (Running* one : lane.transfers) {
@@ -216,8 +249,10 @@ Lines::Running* Lines::next_of(const Lane& lane, bool gives_way) const {
   return best;
 }
 
-Task<void> Lines::move_piece(Running& running, size_t offset, size_t size) {
+Task<void> Lines::move_piece(Running& running, LinePiece piece) {
   Lane& lane = running.lane;
+  const size_t size = piece.size, express_bytes = piece.express ? size : 0;
+  lane.express_bytes += express_bytes;
   const LineWay way = running.transfer.way;
   const TimePoint first = clock_.now();
   const auto waiting = lane.unanswered.insert(first);
@@ -228,7 +263,9 @@ Task<void> Lines::move_piece(Running& running, size_t offset, size_t size) {
   for (; running.status; timeout *= 2) {
     timeout = std::min(timeout, kPieceTimeoutMax);
     const TimePoint sent = clock_.now(), deadline = sent + timeout;
-    Result<PieceTimes> moved = co_await running.transfer.piece(offset, size, deadline);
+    Result<PieceTimes> moved = co_await running.transfer.piece(piece, deadline);
+    piece.express =
+        false;  // the stream cannot withdraw a piece, so repeated ones would pile up there
     if (moved) {
       count_answer(running, sent, size, *moved);
       break;
@@ -241,14 +278,17 @@ Task<void> Lines::move_piece(Running& running, size_t offset, size_t size) {
     }
     const bool being_stored = moved.is(ErrorCode::kUnknownOutcome);
     if (being_stored) running.line.silent_since.reset();
+    // On a link that has become slower, a piece waits behind others that do get through.
+    const TimePoint progress = being_stored ? first : std::max(first, lane.answered);
     const bool again = (moved.is(ErrorCode::kTimeout) || being_stored) &&
-                       deadline - first < running.transfer.patience;
+                       deadline - progress < running.transfer.patience;
     if (!again && running.status) running.status = tl::unexpected(std::move(moved).error());
     // A broken connection fails at once.
     if (again && clock_.now() < deadline) (void)co_await scope_.sleep(clock_, kTransferLook);
   }
   lane.unanswered.erase(waiting);
   lane.window.ended(size);
+  lane.express_bytes -= express_bytes;
   --running.in_flight;
   dispatch(way);
   running.changed.set();
@@ -261,7 +301,9 @@ void Lines::count_answer(Running& running, TimePoint sent, size_t size, PieceTim
   line.silent_since.reset();
   const Duration round_trip =
       line.meter.piece_answered(sent, now, size, running.transfer.way, there);
-  lane.window.answered(now, sent, size, round_trip, line.meter.base());
+  const Duration both_ways = std::max(round_trip, now - sent - there.held);
+  lane.window.answered(now, sent, size, lane.window.is_fair() ? both_ways : round_trip,
+                       line.meter.base());
   lane.answered = now;
   lane.round_trip = (7 * lane.round_trip + (now - sent)) / 8;
   Direction& direction = directions_[size_t(running.transfer.way)];
@@ -276,8 +318,9 @@ void Lines::count_answer(Running& running, TimePoint sent, size_t size, PieceTim
 }
 
 bool Lines::is_late(const Line& line, const Lane& lane) const {
-  return !lane.unanswered.empty() &&
-         clock_.now() - *lane.unanswered.begin() >= kPieceLateAfter + 2 * line.meter.base();
+  const Duration base = line.meter.base();
+  return !lane.unanswered.empty() && clock_.now() - *lane.unanswered.begin() >=
+                                         kPieceLateAfter + base + lane.window.allowed_time(base);
 }
 
 bool Lines::is_moving(const NodeId& node, LineWay way) const {

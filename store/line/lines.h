@@ -16,6 +16,7 @@
 
 #include "base/async/work_budget.h"
 #include "gossip/ring/topology.h"
+#include "proto/peers.h"
 #include "store/line/window.h"
 
 namespace covey {
@@ -26,6 +27,11 @@ struct Urgency {
 };
 inline constexpr Urgency kInBackground{.background = true};
 
+struct LinePiece {
+  size_t offset = 0, size = 0;
+  bool express = false;  // as in PeerMessage
+};
+
 struct LineTransfer {
   NodeId node;
   LineWay way = LineWay::kOut;
@@ -34,7 +40,7 @@ struct LineTransfer {
   Duration patience{0};  // without progress
   // Moves one piece. It is tried again after kTimeout, and after kUnknownOutcome (it has arrived,
   // but the other node's disk is not done). Any other error ends the transfer.
-  std::function<Task<Result<PieceTimes>>(size_t offset, size_t size, TimePoint deadline)> piece;
+  std::function<Task<Result<PieceTimes>>(LinePiece piece, TimePoint deadline)> piece;
   std::function<bool()> is_wanted;  // empty: always
   std::function<void()> on_sent;    // the last piece has left; may be empty
 };
@@ -51,14 +57,18 @@ struct LineLoad {
 
 class Lines {
  public:
+  // A call without a body that the node answers at once.
+  using Ping = std::function<Task<Result<PeerMessage>>(NodeId node, TimePoint deadline)>;
   // Everything outlives it. A stop of `scope` ends the transfers.
-  Lines(Clock& clock, Scope& scope, const Topology& topology)
-      : clock_(clock), scope_(scope), topology_(topology) {}
+  Lines(Clock& clock, Scope& scope, const Topology& topology, Ping ping)
+      : clock_(clock), scope_(scope), topology_(topology), ping_(std::move(ping)) {}
   ~Lines();
 
   // Bytes a second that background transfers may take in each direction now. Empty or 0: no limit.
   // A fast line within the zone has no limit.
   std::function<uint64_t()> background_limit;
+  // Whether TCP keeps the router's queue short by itself. Empty: no.
+  std::function<bool()> has_bbr;
 
   // Whether a body should cross this line only if a quorum needs it there.
   bool is_slow(const NodeId& node) const;
@@ -93,7 +103,8 @@ class Lines {
     std::list<Running*> transfers;
     std::multiset<TimePoint> unanswered;  // when the pieces in flight first left
     TimePoint sent, answered;
-    Duration round_trip{0};  // smoothed, with the time that the other node takes
+    size_t express_bytes = 0;  // in flight
+    Duration round_trip{0};    // smoothed, with the time that the other node takes
   };
   struct Line {
     Line();
@@ -105,6 +116,8 @@ class Lines {
     std::array<Lane, 4> lanes;
     std::optional<TimePoint> silent_since;  // no piece was answered since one timed out
     TimePoint timed_out;
+    Duration ping{0};  // smoothed
+    TimePoint next_ping;
   };
   struct Direction {
     Direction(Clock& clock, Scope& scope) : budget(clock, &scope) {}
@@ -124,13 +137,16 @@ class Lines {
   void dispatch_at(LineWay way, TimePoint at);
   bool send_next(LineWay way);
   Running* next_of(const Lane& lane, bool gives_way) const;
-  Task<void> move_piece(Running& running, size_t offset, size_t size);
+  Task<void> move_piece(Running& running, LinePiece piece);
+  Sharing share_window(const Running& running);
+  Task<void> ping(NodeId node, Line& line);
   void count_answer(Running& running, TimePoint sent, size_t size, PieceTimes there);
   bool is_late(const Line& line, const Lane& lane) const;
 
   Clock& clock_;
   Scope& scope_;
   const Topology& topology_;
+  Ping ping_;
   std::map<NodeId, Line> lines_;
   std::array<Direction, 2> directions_{Direction(clock_, scope_), Direction(clock_, scope_)};
   TimePoint stops_at_{INT64_MAX};

@@ -1,6 +1,7 @@
 #include "store/line/window.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey {
 namespace {
@@ -15,6 +16,19 @@ constexpr Duration kBasePeriod = std::chrono::seconds(10);
 
 constexpr size_t kWindowBytesMin = 2 * kLinePieceMin, kWindowBytesMax = 16 * kMiB;
 constexpr Duration kPieceTime = std::chrono::milliseconds(5);
+
+// A lost packet holds back the answers behind it for another round trip or two.
+constexpr double kFairRoundTrips = 3;
+// Also limits the queue that this window can cause in a router with a very large buffer.
+constexpr Duration kFairPieceTimeMax = std::chrono::seconds(1);
+constexpr size_t kFairPieces = 16;  // in a window
+// The link may have become slower during the pause.
+constexpr size_t kBytesAfterPauseMax = 512 * kKiB;
+constexpr Duration kLinePause = std::chrono::seconds(1);
+// Below kBasePeriod, so that the round trip of the empty link is still known afterwards.
+constexpr Duration kFairPeriod = std::chrono::seconds(8);
+// A queue that outlasts so many cuts is not this window's.
+constexpr int kFutileCuts = 3;
 
 size_t scaled(size_t bytes, double factor) {
   return static_cast<size_t>(static_cast<double>(bytes) * factor);
@@ -59,24 +73,40 @@ bool LineMeter::takes_whole_bodies(TimePoint now) const {
 
 Duration LineMeter::base() const { return std::min(shortest_[0], shortest_before_[0]); }
 
+void LineWindow::share(TimePoint now, Sharing sharing, Duration round_trip) {
+  round_trip_ = round_trip;
+  if (in_flight_ == 0 && now - answered_ >= kLinePause && sharing != Sharing::kYield) {
+    bytes_ = std::clamp(bytes_, kFirstBytes, kBytesAfterPauseMax);
+    fair_until_ = std::max(fair_until_, now + kLinePause);
+  } else if (in_flight_ == 0 && now - answered_ >= kLineIdleAfter) {
+    bytes_ = kFirstBytes, doubles_until_ = SIZE_MAX, first_round_ = true;
+  }
+  if (cuts_ >= kFutileCuts) cuts_ = 0, fair_until_ = now + kFairPeriod;
+  fair_ = sharing == Sharing::kFair || (sharing == Sharing::kFairIfNeeded && now < fair_until_);
+}
+
+Duration LineWindow::allowed_time(Duration base) const {
+  if (!fair_) return base + target_;
+  const auto supplied = std::chrono::duration_cast<Duration>(round_trip_ * kFairRoundTrips);
+  return std::min(supplied + target_, kFairPieceTimeMax);
+}
+
 size_t LineWindow::piece_bytes(Duration base) const {
+  if (fair_) return std::clamp(bytes_ / kFairPieces, kLinePieceMin, kLinePieceMax);
   if (base == Duration::zero()) return kLinePieceMin;
   const double share = std::min(0.5, std::chrono::duration<double>(kPieceTime) / base);
   return std::clamp(scaled(bytes_, share), kLinePieceMin, kLinePieceMax);
 }
 
 void LineWindow::sent(TimePoint now, size_t bytes, Duration base) {
-  if (in_flight_ == 0) {
-    if (now - answered_ >= kLineIdleAfter)
-      bytes_ = kFirstBytes, doubles_until_ = SIZE_MAX, first_round_ = true;
-    round_ = {.began = now};
-  }
+  if (in_flight_ == 0) round_ = {.began = now};
+  in_flight_ += bytes;
+  round_.filled = round_.filled || !has_room();
+  if (fair_) return;
   const double gain = bytes_ < doubles_until_ ? 2 : 1.25;
   const double share = static_cast<double>(bytes) / static_cast<double>(bytes_) / gain;
   next_piece_at_ = std::max(next_piece_at_, now - kPieceTime) +
                    std::chrono::duration_cast<Duration>(base * share);
-  in_flight_ += bytes;
-  round_.filled = round_.filled || !has_room();
 }
 
 void LineWindow::answered(TimePoint now, TimePoint sent_at, size_t bytes, Duration round_trip,
@@ -85,7 +115,14 @@ void LineWindow::answered(TimePoint now, TimePoint sent_at, size_t bytes, Durati
   round_.answered += bytes;
   // The first pieces may still meet the queue of a background transfer.
   delayed_ = round_trip - base > target_ && !first_round_ ? delayed_ + 1 : 0;
-  if (bytes_ < doubles_until_) {
+  if (fair_) {
+    // Over one window of answers, this scales the window to the allowed time.
+    const double factor = std::chrono::duration<double>(allowed_time(base)) / round_trip;
+    const size_t grown =
+        bytes_ + scaled(bytes, std::clamp(factor, 0.5, round_.filled ? kFairRoundTrips : 1));
+    bytes_ = std::clamp(grown - std::min(grown, bytes), kWindowBytesMin, kWindowBytesMax);
+    doubles_until_ = 0, was_fair_ = true;
+  } else if (bytes_ < doubles_until_) {
     if (delayed_ >= 3) doubles_until_ = bytes_;
     if (delayed_ == 0 && round_.filled) bytes_ = std::min(kWindowBytesMax, bytes_ + bytes);
   }
@@ -103,18 +140,25 @@ void LineWindow::end_round(TimePoint now, Duration base) {
                         std::chrono::duration<double>(now - round_.began).count();
     rate_ = rate_ == 0 ? rate : (3 * rate_ + rate) / 4;
   }
+  if (!fair_) follow_queue(base);
+  first_round_ = false;
+  round_ = {.began = now, .filled = !has_room()};
+}
+
+void LineWindow::follow_queue(Duration base) {
   const Duration queue = round_.shortest - base;
+  const double deepest_cut = std::exchange(was_fair_, false) ? 0 : 0.5;
+  cuts_ = queue > target_ ? cuts_ + 1 : 0;
   calm_rounds_ = queue < target_ / 8 && round_.filled ? std::min(calm_rounds_ + 1, 8) : 0;
   if (queue > target_ && !first_round_) {
     const double empty = std::chrono::duration<double>(base) / round_.shortest;
-    bytes_ = doubles_until_ = std::max(kWindowBytesMin, scaled(bytes_, std::max(0.5, 0.9 * empty)));
+    bytes_ = doubles_until_ =
+        std::max(kWindowBytesMin, scaled(bytes_, std::max(deepest_cut, 0.9 * empty)));
   } else if (round_.filled) {
     const size_t step = std::max(kLinePieceMin / 2, bytes_ / 8);
     bytes_ = std::min(kWindowBytesMax,
                       bytes_ + step * static_cast<size_t>(std::max(1, calm_rounds_ - 3)));
   }
-  first_round_ = false;
-  round_ = {.began = now, .filled = !has_room()};
 }
 
 void LineWindow::timed_out() {

@@ -55,22 +55,42 @@ class LineMeter {
   Delays shortest_{}, shortest_before_{};
 };
 
-// How many bytes may be on a line at once: about its bandwidth-delay product, so that no router has
-// a queue for small messages to wait in. The window grows while the delay stays below a target. It
-// then shrinks so far that the queue empties, which keeps LineMeter::base() true.
+// How a window treats other traffic on its link.
+enum class Sharing : uint8_t {
+  kYield,  // gives way to any queue
+  kFair,   // TCP sets the speed
+  // For TCP without BBR, which would fill the router's queue on an idle link. As kYield, but as
+  // kFair after a pause, and when yielding does not remove the delay.
+  kFairIfNeeded,
+};
+
+// How many bytes may be unanswered at once.
+//
+// A yielding window is about the bandwidth-delay product, so that no router has a queue for small
+// messages to wait in. It grows while the delay stays below a target. It then shrinks so far that
+// the queue empties, which keeps LineMeter::base() true.
+//
+// A fair window only keeps TCP supplied. It limits the backlog in the sockets, where an urgent
+// piece cannot overtake.
 class LineWindow {
  public:
   // A window with a lower target gives way to one with a higher target, also on another node.
   explicit LineWindow(Duration target) : target_(target) {}
 
+  // Call it before each piece is chosen. `round_trip` is that of a small message on another
+  // connection, so it includes the routers' queues and not the sockets'.
+  void share(TimePoint now, Sharing sharing, Duration round_trip);
+  bool is_fair() const { return fair_; }
   bool has_room() const { return in_flight_ < bytes_; }
   // Pieces are spread over the round trip, because a whole window at once would be a queue.
   TimePoint next_piece_at() const { return next_piece_at_; }
-  // About 5 ms of the line: a small message waits for at most one piece.
+  // While yielding, about 5 ms of the line: a small message waits for at most one piece.
   size_t piece_bytes(Duration base) const;
 
   void sent(TimePoint now, size_t bytes, Duration base);
   void answered(TimePoint now, TimePoint sent_at, size_t bytes, Duration round_trip, Duration base);
+  // How long a piece may take before the window shrinks.
+  Duration allowed_time(Duration base) const;
   // A piece got no answer in time.
   void timed_out();
   // A piece is not waited for any more, answered or not.
@@ -90,12 +110,17 @@ class LineWindow {
     bool filled = false;  // the window was the limit
   };
   void end_round(TimePoint now, Duration base);
+  void follow_queue(Duration base);
 
-  Duration target_;
+  Duration target_, round_trip_{0};
+  bool fair_ = false;
+  bool was_fair_ = false;  // its backlog has not been cut yet
+  TimePoint fair_until_;
   size_t bytes_ = kFirstBytes, in_flight_ = 0;
   size_t doubles_until_ = SIZE_MAX;  // slow start
   bool first_round_ = true;          // since the line was idle
   int calm_rounds_ = 0;              // in a row, without any queue
+  int cuts_ = 0;                     // rounds in a row in which the window shrank
   int delayed_ = 0;                  // answers in a row above the target
   Round round_;
   TimePoint answered_, next_piece_at_;

@@ -18,15 +18,14 @@ import botocore.config
 
 HERE = pathlib.Path(__file__).resolve().parent
 COVEY = os.environ.get("COVEY") or str(HERE.parents[1] / "build/release/node/covey")
-CONGESTION = os.environ.get("COVEY_LAB_TCP", "cubic")  # Debian's default
 ACCESS_KEY, SECRET = "GK" + secrets.token_hex(12), secrets.token_hex(32)  # Garage takes no other form
 TUNSETIFF, TUN_WITHOUT_HEADER = 0x400454CA, 0x1001
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 class Line(ctypes.Structure):
-    """Of one site, as in relay.c. `loss` is of what it sends; larger packets than `packet_bytes_max` do not reach it."""
-    _fields_ = [(name, ctypes.c_double) for name in "up_mbit down_mbit queue_s delay_s loss packet_bytes_max off sent_bytes".split()]
+    """Of one site, as in relay.c. `jitter_s` and `loss` are of what it sends; larger packets than `packet_bytes_max` do not reach it."""
+    _fields_ = [(name, ctypes.c_double) for name in "up_mbit down_mbit queue_s delay_s jitter_s loss packet_bytes_max off sent_bytes".split()]
 
 
 def run(*args):
@@ -45,11 +44,14 @@ def entered(namespace):
 
 
 class Lab:
-    """Three sites with a healthy cluster and a bucket. Their lines have no delay and no limit at first."""
+    """Three sites with a healthy cluster and a bucket. Their lines have no limit at first."""
 
-    def __init__(self, sites=3, covey=COVEY):
+    def __init__(self, sites=3, covey=COVEY, round_trip_ms=0, allows_bbr=True):
+        self.round_trip_ms = round_trip_ms  # from the start, as real nodes meet it
+        self.congestion = "cubic" if allows_bbr else "lock cubic"  # Debian's default; a socket cannot change a locked one
         self.sites, self.program = range(sites), covey
         self.name = "covey-lab-" + secrets.token_hex(3)
+        self.outside = sites  # one more site, without a node: the far end of other traffic
         self.nodes = {}
         self.cleanup = contextlib.ExitStack()
         self.bucket = "photos"
@@ -59,6 +61,7 @@ class Lab:
             self.dir = pathlib.Path(tempfile.mkdtemp(prefix=self.name))
             self.cleanup.callback(shutil.rmtree, self.dir)
             self.connect()
+            self.shape(0, self.round_trip_ms)
             self.start_cluster()
             with self.inside(min(self.nodes)):
                 self.client(tries=10).create_bucket(Bucket=self.bucket)
@@ -83,11 +86,11 @@ class Lab:
 
     def connect(self):
         shared = os.memfd_create("lines")
-        size = ctypes.sizeof(Line) * len(self.sites)
+        size = ctypes.sizeof(Line) * (self.outside + 1)
         os.ftruncate(shared, size)
-        self.lines = (Line * len(self.sites)).from_buffer(mmap.mmap(shared, size))
+        self.lines = (Line * (self.outside + 1)).from_buffer(mmap.mmap(shared, size))
         devices = []
-        for site in self.sites:
+        for site in (*self.sites, self.outside):
             namespace = self.line_namespace(site)
             run("ip", "netns", "add", namespace)
             self.cleanup.callback(run, "ip", "netns", "del", namespace)
@@ -95,7 +98,7 @@ class Lab:
                 devices.append(os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK))
                 fcntl.ioctl(devices[-1], TUNSETIFF, struct.pack("16sH22x", b"wan", TUN_WITHOUT_HEADER))
             for command in ("link set lo up", "link set wan txqueuelen 20000 up", f"address add {self.address(site)} dev wan",
-                            f"route add default dev wan congctl {CONGESTION}"):
+                            f"route add default dev wan congctl {self.congestion}"):
                 run("ip", "-n", namespace, *command.split())
         run("cc", "-O1", HERE / "relay.c", "-o", self.dir / "relay")
         self.spawn(self.dir / "relay", shared, *devices, pass_fds=[shared, *devices])
@@ -113,15 +116,16 @@ class Lab:
         """This thread, and the threads and processes that it starts meanwhile, are at the site."""
         return entered(self.namespace(site))
 
-    def shape(self, up_mbit, round_trip_ms=60, loss=0):
+    def shape(self, up_mbit, round_trip_ms=60, loss=0, jitter_ms=0):
         """Gives every site a home line: at least 50 Mbit/s down, and a router with a queue of 100 ms."""
         for line in self.lines:
             line.up_mbit, line.down_mbit = up_mbit, up_mbit and max(50, up_mbit)
             line.queue_s, line.delay_s, line.loss = 0.1, round_trip_ms / 4000, loss
+            line.jitter_s = jitter_ms / 1000
 
     def sent(self):
         """Bytes that have left each site, with all headers."""
-        return [line.sent_bytes for line in self.lines]
+        return [self.lines[site].sent_bytes for site in self.sites]
 
     @staticmethod
     def address(site):

@@ -29,12 +29,11 @@ def is_listening(wireguard, device):
 class NatLab(Lab):
     """Site 0 can be dialled, by PUBLIC_NAME. With `wireguard` the others have a tunnel to it, and none to each other."""
 
-    def __init__(self, behind_nat=(1, 2), wireguard=False, ipv6=False, firewall="", round_trip_ms=0, options=None, **more):
+    def __init__(self, behind_nat=(1, 2), wireguard=False, ipv6=False, firewall="", options=None, **more):
         super().__init__(**more)
         self.behind_nat, self.wireguard, self.ipv6, self.first_firewall = behind_nat, wireguard, ipv6, firewall
         self.options = options or {}  # of `covey init` or `covey join`, by site
         self.names = {}  # by site, instead of boxN
-        self.round_trip_ms = round_trip_ms  # from the start, as real nodes meet it
         self.public = "2001:db8:1::1" if ipv6 else self.address(0)
 
     def namespace(self, site):
@@ -59,14 +58,14 @@ class NatLab(Lab):
         if self.wireguard:
             self.add_wireguard()
         self.firewall(0, self.first_firewall)
-        self.shape(0, self.round_trip_ms)
 
     def add_router(self, site):
         router, box = self.line_namespace(site), self.namespace(site)
         run("ip", "netns", "add", box)
         self.cleanup.callback(run, "ip", "netns", "del", box)
         self.ip(router, f"link add lan type veth peer name eth0 netns {box}", "address add 192.168.1.1/24 dev lan", "link set lan up")
-        self.ip(box, "link set lo up", "address add 192.168.1.10/24 dev eth0", "link set eth0 up", "route add default via 192.168.1.1")
+        self.ip(box, "link set lo up", "address add 192.168.1.10/24 dev eth0", "link set eth0 up",
+                f"route add default via 192.168.1.1 congctl {self.congestion}")
         run("ip", "netns", "exec", router, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward")
         self.nft(router, ROUTER)
 

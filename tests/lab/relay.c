@@ -15,7 +15,7 @@ enum { kSites = 8, kPacketsMax = 1 << 18, kBurst = 64 };
 // As Line in lab.py, which changes it while the relay runs.
 typedef struct {
   double up_mbit, down_mbit;  // 0: no limit
-  double queue_s, delay_s, loss, packet_bytes_max, off;
+  double queue_s, delay_s, jitter_s, loss, packet_bytes_max, off;
   double sent_bytes;
 } Line;
 
@@ -103,6 +103,18 @@ static int site_of(const unsigned char* bytes, int size) {
   return -1;
 }
 
+// As on a radio link: the extra delay changes every 50 ms, and packets keep their order.
+static double add_jitter(int from, double left) {
+  static double extra[kSites], changes_at[kSites], latest[kSites];
+  if (lines[from].jitter_s == 0) return left;
+  if (left >= changes_at[from]) {
+    extra[from] = drand48() * lines[from].jitter_s;
+    changes_at[from] = left + 0.05;
+  }
+  if (left + extra[from] > latest[from]) latest[from] = left + extra[from];
+  return latest[from];
+}
+
 static void take(int from, const unsigned char* bytes, int size) {
   const int to = site_of(bytes, size);
   if (to < 0 || to >= sites || lines[from].off) return;
@@ -112,7 +124,7 @@ static void take(int from, const unsigned char* bytes, int size) {
   lines[from].sent_bytes += size;
   const double most = lines[to].packet_bytes_max;
   if (lines[to].off || drand48() < lines[from].loss || (most > 0 && size > most)) return;
-  const double due = left + lines[from].delay_s + lines[to].delay_s;
+  const double due = add_jitter(from, left) + lines[from].delay_s + lines[to].delay_s;
   push((Packet){.due = due, .to = to, .size = size, .bytes = memcpy(malloc(size), bytes, size)});
 }
 

@@ -52,11 +52,11 @@ def get(lab, site, key):
         return lab.client().get_object(Bucket=lab.bucket, Key=key)["Body"].read()
 
 
-def upload(lab, files, up_mbit, loss=0):
+def upload(lab, files, up_mbit):
     """Files of 20 MB as `aws s3 cp` sends them (parts of 8 MiB, 10 at once, 60 s of patience), but with one try."""
     body, problems = os.urandom(FILE_BYTES), set()
     put(lab, 0, "small", b"x" * 4000)
-    lab.shape(up_mbit, loss=loss)
+    lab.shape(up_mbit)
     gets = Probe(lab, 0, lambda s3, _: s3.get_object(Bucket=lab.bucket, Key="small")["Body"].read())
     status = Probe(lab, 0, lambda *_: problems.update(one["kind"] for one in lab.status(0)["problems"]), pause_s=10)
     config = boto3.s3.transfer.TransferConfig(preferred_transfer_client="classic")

@@ -103,6 +103,11 @@ Task<void> bodies(Node& a, Node& b, Clock& clock) {
   auto small = co_await ask(a, b.id(), text_for_body("echo"), clock);
   REQUIRE(small.has_value());
   EXPECT(small->body.empty());
+  PeerMessage express = text("echo", body.slice(0, 60'000));
+  express.express = true;
+  small = co_await ask(a, b.id(), std::move(express), clock);
+  REQUIRE(small.has_value());
+  EXPECT(small->body.view() == bytes.substr(0, 60'000));
   co_await stop_all(a, b);
 }
 

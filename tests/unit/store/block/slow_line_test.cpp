@@ -72,6 +72,20 @@ struct HomeSites : BlockCluster {
     }
   }
 
+  // The share of the uplink that `work` reaches with so many blocks.
+  double share_of_uplink(uint32_t blocks, Task<void> work) {
+    const TimePoint began = loop.now();
+    loop.run(std::move(work));
+    return blocks * kBlockBytes / seconds_since(began) /
+           static_cast<double>(net.faults.uplink_bytes_per_second);
+  }
+  // As the queue of another program's upload: a delay that rises to 100 ms, and seldom vanishes.
+  void add_foreign_queue() {
+    net.one_way = [this, began = loop.now()](const NodeId& from, const NodeId&) -> Duration {
+      return from == nodes[0].id ? std::min<Duration>((loop.now() - began) % 5s / 4, 100ms) : 0ms;
+    };
+  }
+
   std::vector<uint8_t> done;
 };
 
@@ -98,6 +112,49 @@ TEST_CASE("slow line: a body leaves its site once, fills the line, and keeps its
     EXPECT(static_cast<double>(sites.sent(0)) <= 1.1 * bytes);
     for (BlockMember& node : sites.nodes) EXPECT(node.service->usage().copies_owed == 0);
   }
+}
+
+TEST_CASE("slow line: repair yields to a queue that others cause, and an upload does not") {
+  for (const bool bbr : {false, true}) {
+    CAPTURE(bbr);
+    HomeSites sites(20 * kMbit);
+    sites.lines(0).has_bbr = sites.lines(2).has_bbr = [bbr] { return bbr; };
+    sites.put_without_third(2, 2);
+    sites.add_foreign_queue();
+    EXPECT(sites.share_of_uplink(2, sites.repair(2, 2)) < 0.2);
+    EXPECT(sites.share_of_uplink(40, sites.put_body(1, 40)) > 0.7);
+    EXPECT(sites.done.size() == 1);
+  }
+}
+
+TEST_CASE(
+    "slow line: without BBR, the router's queue is short again when the others have finished") {
+  HomeSites sites(10 * kMbit);
+  sites.add_foreign_queue();
+  Scope scope;
+  scope.spawn(sites.put_body(1, 64));
+  Duration longest{0};
+  for (int i = 0; i < 100; ++i, sites.loop.run_for(100ms))
+    longest = std::max(longest, sites.net.queue_of(sites.nodes[0].id));
+  EXPECT(longest < 1500ms);  // this router never drops a packet
+  sites.net.one_way = nullptr;
+  sites.loop.run_for(30s);
+  EXPECT(scope.running() == 1);
+  for (; scope.running() > 0; sites.loop.run_for(500ms))
+    EXPECT(sites.net.queue_of(sites.nodes[0].id) <= 60ms);
+}
+
+TEST_CASE("slow line: a pause does not slow the next upload, and the link may shrink meanwhile") {
+  HomeSites sites(1000 * kMbit);
+  for (uint8_t body = 1; body <= 3; ++body) sites.loop.run(sites.put_body(body, 3));
+  sites.loop.run_for(12s);
+  const TimePoint began = sites.loop.now();
+  sites.loop.run(sites.put_body(4, 3));
+  EXPECT(sites.seconds_since(began) < 5 * 0.06);
+  sites.loop.run_for(12s);
+  sites.net.faults.uplink_bytes_per_second = 2 * kMbit;
+  sites.loop.run(sites.put_body(5, 3));
+  EXPECT(sites.done.size() == 5);
 }
 
 TEST_CASE("slow line: short bodies end first, equal ones in their order, and none waits too long") {
@@ -276,7 +333,7 @@ TEST_CASE("slow line: a replica that was left out gets its copy, though its line
     LineTransfer quick;
     quick.node = sites.nodes[other].id, quick.way = LineWay::kOut;
     quick.bytes = kBlockBytes, quick.patience = 1s;
-    quick.piece = [&](size_t, size_t, TimePoint) -> Task<Result<PieceTimes>> {
+    quick.piece = [&](LinePiece, TimePoint) -> Task<Result<PieceTimes>> {
       co_return PieceTimes{sites.loop.now()};
     };
     REQUIRE(sites.loop.run(sites.lines(0).run(quick)));

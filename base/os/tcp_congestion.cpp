@@ -1,0 +1,52 @@
+#include "base/os/tcp_congestion.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <string_view>
+
+#include "base/core/limits.h"
+#include "base/core/log.h"
+#include "base/os/tcp_counters.h"
+
+namespace covey {
+namespace {
+
+constexpr auto kDistantRoundTrip = std::chrono::milliseconds(3);
+// The rest waits in this process, where a call that has timed out can still be withdrawn.
+constexpr int kTcpUnsentBytesMax = 64 * kKiB;
+
+std::atomic<TcpPath>& last_distant_path() {
+  static std::atomic<TcpPath> path = TcpPath::kLocal;
+  return path;
+}
+
+}  // namespace
+
+TcpPath select_congestion_control(int fd) {
+  if (shortest_round_trip(fd) < kDistantRoundTrip) return TcpPath::kLocal;
+  (void)::setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kTcpUnsentBytesMax,
+                     sizeof kTcpUnsentBytesMax);
+  constexpr std::string_view kBbr = "bbr";
+  if (::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, kBbr.data(), kBbr.size()) == 0)
+    return last_distant_path() = TcpPath::kDistantWithBbr;
+  const int error = errno;
+  if (last_distant_path().exchange(TcpPath::kDistantWithoutBbr) == TcpPath::kLocal)
+    log_info(
+        "cannot select BBR for connections to distant nodes ({}). It is faster on lossy links: run "
+        "`modprobe tcp_bbr` on the host, and check net.ipv4.tcp_allowed_congestion_control",
+        std::strerror(error));
+  return TcpPath::kDistantWithoutBbr;
+}
+
+void select_congestion_control(const Address& peer) {
+  for (const TcpCounters& connection : tcp_counters())
+    if (connection.peer == peer) (void)select_congestion_control(connection.fd);
+}
+
+bool is_bbr_in_use() { return last_distant_path() == TcpPath::kDistantWithBbr; }
+
+}  // namespace covey
