@@ -1,6 +1,5 @@
 #include "node/block_layer.h"
 
-#include "base/os/tcp_congestion.h"
 namespace covey {
 namespace {
 
@@ -29,7 +28,6 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
       orphans_(runtime, scope, kv, peers, topology, service_, orphan_settings(config)),
       refusals_(runtime, kv, topology, service_) {
   peers.serve(PeerService::kOrphans, orphans_);
-  service_.transfer().lines().has_bbr = is_bbr_in_use;
   service_.transfer().lines().background_limit = [&config, &clock = runtime.clock] {
     const bool holds = config.repair_bandwidth > 0 &&
                        config.repair_bandwidth_hours.contains(local_minute(clock.wall_now()));

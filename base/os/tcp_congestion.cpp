@@ -19,11 +19,6 @@ constexpr auto kDistantRoundTrip = std::chrono::milliseconds(3);
 // The rest waits in this process, where a call that has timed out can still be withdrawn.
 constexpr int kTcpUnsentBytesMax = 64 * kKiB;
 
-std::atomic<TcpPath>& last_distant_path() {
-  static std::atomic<TcpPath> path = TcpPath::kLocal;
-  return path;
-}
-
 }  // namespace
 
 TcpPath select_congestion_control(int fd) {
@@ -32,9 +27,10 @@ TcpPath select_congestion_control(int fd) {
                      sizeof kTcpUnsentBytesMax);
   constexpr std::string_view kBbr = "bbr";
   if (::setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, kBbr.data(), kBbr.size()) == 0)
-    return last_distant_path() = TcpPath::kDistantWithBbr;
+    return TcpPath::kDistantWithBbr;
   const int error = errno;
-  if (last_distant_path().exchange(TcpPath::kDistantWithoutBbr) == TcpPath::kLocal)
+  static std::atomic_flag logged;
+  if (!logged.test_and_set())
     log_info(
         "cannot select BBR for connections to distant nodes ({}). It is faster on lossy links: run "
         "`modprobe tcp_bbr` on the host, and check net.ipv4.tcp_allowed_congestion_control",
@@ -46,7 +42,5 @@ void select_congestion_control(const Address& peer) {
   for (const TcpCounters& connection : tcp_counters())
     if (connection.peer == peer) (void)select_congestion_control(connection.fd);
 }
-
-bool is_bbr_in_use() { return last_distant_path() == TcpPath::kDistantWithBbr; }
 
 }  // namespace covey

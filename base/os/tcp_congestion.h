@@ -1,5 +1,5 @@
 // Selects the congestion control of connections to other sites. BBR keeps its speed when packets
-// are lost and after a pause, and it keeps the router's queue short. On a local network its pacing
+// are lost and after a pause. On a local network its pacing
 // would only cost CPU time, so those connections keep the system's default. Any thread.
 #pragma once
 
@@ -15,7 +15,5 @@ enum class TcpPath : uint8_t { kLocal, kDistantWithBbr, kDistantWithoutBbr };
 TcpPath select_congestion_control(int fd);
 // For all connections of this process to `peer`, including those that a library owns.
 void select_congestion_control(const Address& peer);
-// Whether the kernel allowed BBR for the most recent distant connection.
-bool is_bbr_in_use();
 
 }  // namespace covey

@@ -180,8 +180,9 @@ bool Lines::send_next(LineWay way) {
       Lane& lane = line.lane(way, background);
       Running* const running = next_of(lane, background && clients_wait);
       if (running == nullptr) continue;
+      update_window(*running);
       const bool express =
-          share_window(*running) != Sharing::kYield && running->is_small() &&
+          claims_share(running->transfer) && running->is_small() &&
           lane.express_bytes < std::min<size_t>(lane.window.bytes(), kSmallRequestBytes);
       const bool early = clock_.now() < lane.window.next_piece_at();
       if (!express && (early || !lane.window.has_room())) {
@@ -201,21 +202,21 @@ bool Lines::send_next(LineWay way) {
   return false;
 }
 
-Sharing Lines::share_window(const Running& running) {
+bool Lines::claims_share(const LineTransfer& transfer) const {
+  return !transfer.urgency.background && is_slow(transfer.node) &&
+         topology_.round_trip(transfer.node) > kLocalRoundTrip;
+}
+
+void Lines::update_window(const Running& running) {
   Line& line = running.line;
   const NodeId& node = running.transfer.node;
-  const Duration distance = topology_.round_trip(node);
-  Sharing sharing = Sharing::kYield;
-  if (!running.transfer.urgency.background && distance > kLocalRoundTrip && is_slow(node))
-    sharing = has_bbr && has_bbr() ? Sharing::kFair : Sharing::kFairIfNeeded;
   LineWindow& window = running.lane.window;
   if (line.ping == Duration::zero() || clock_.now() - line.next_ping >= kLineIdleAfter)
-    line.ping = distance;
-  window.share(clock_.now(), sharing, line.ping);
+    line.ping = topology_.round_trip(node);
+  window.share(clock_.now(), claims_share(running.transfer), line.ping);
   if (window.is_fair() && !window.has_room() && clock_.now() >= line.next_ping &&
       !scope_.stop_requested())
     scope_.spawn(ping(node, line));
-  return sharing;
 }
 
 // Gossip measures too seldom to notice the queue of another program's upload.

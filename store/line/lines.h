@@ -67,8 +67,6 @@ class Lines {
   // Bytes a second that background transfers may take in each direction now. Empty or 0: no limit.
   // A fast line within the zone has no limit.
   std::function<uint64_t()> background_limit;
-  // Whether TCP keeps the router's queue short by itself. Empty: no.
-  std::function<bool()> has_bbr;
 
   // Whether a body should cross this line only if a quorum needs it there.
   bool is_slow(const NodeId& node) const;
@@ -138,7 +136,8 @@ class Lines {
   bool send_next(LineWay way);
   Running* next_of(const Lane& lane, bool gives_way) const;
   Task<void> move_piece(Running& running, LinePiece piece);
-  Sharing share_window(const Running& running);
+  bool claims_share(const LineTransfer& transfer) const;
+  void update_window(const Running& running);
   Task<void> ping(NodeId node, Line& line);
   void count_answer(Running& running, TimePoint sent, size_t size, PieceTimes there);
   bool is_late(const Line& line, const Lane& lane) const;

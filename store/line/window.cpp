@@ -18,17 +18,20 @@ constexpr size_t kWindowBytesMin = 2 * kLinePieceMin, kWindowBytesMax = 16 * kMi
 constexpr Duration kPieceTime = std::chrono::milliseconds(5);
 
 // A lost packet holds back the answers behind it for another round trip or two.
-constexpr double kFairRoundTrips = 3;
+constexpr double kFairRoundTrips = 2.5;
 // Also limits the queue that this window can cause in a router with a very large buffer.
 constexpr Duration kFairPieceTimeMax = std::chrono::seconds(1);
 constexpr size_t kFairPieces = 16;  // in a window
 // The link may have become slower during the pause.
-constexpr size_t kBytesAfterPauseMax = 512 * kKiB;
+constexpr size_t kBytesAfterPauseMax = 256 * kKiB;
 constexpr Duration kLinePause = std::chrono::seconds(1);
+constexpr Duration kFairAfterPause = std::chrono::milliseconds(1500);  // includes one measurement
 // Below kBasePeriod, so that the round trip of the empty link is still known afterwards.
 constexpr Duration kFairPeriod = std::chrono::seconds(8);
-// A queue that outlasts so many cuts is not this window's.
+// One cut removes the window's own queue at almost no cost in speed.
 constexpr int kFutileCuts = 3;
+constexpr double kNearlyFullRate = 0.8, kVeryPoorRate = 0.65;
+constexpr int kPoorSeconds = 2;  // one may be due to the pause in which BBR measures the round trip
 
 size_t scaled(size_t bytes, double factor) {
   return static_cast<size_t>(static_cast<double>(bytes) * factor);
@@ -73,16 +76,18 @@ bool LineMeter::takes_whole_bodies(TimePoint now) const {
 
 Duration LineMeter::base() const { return std::min(shortest_[0], shortest_before_[0]); }
 
-void LineWindow::share(TimePoint now, Sharing sharing, Duration round_trip) {
-  round_trip_ = round_trip;
-  if (in_flight_ == 0 && now - answered_ >= kLinePause && sharing != Sharing::kYield) {
+void LineWindow::share(TimePoint now, bool claims_share, Duration round_trip) {
+  round_trip_ = round_trip, claims_share_ = claims_share;
+  if (in_flight_ == 0 && now - answered_ >= kLinePause && claims_share) {
+    cuts_ = poor_seconds_ = 0, full_rate_ = 0, second_ = {now};
     bytes_ = std::clamp(bytes_, kFirstBytes, kBytesAfterPauseMax);
-    fair_until_ = std::max(fair_until_, now + kLinePause);
+    fair_until_ = std::max(fair_until_, now + kFairAfterPause);
   } else if (in_flight_ == 0 && now - answered_ >= kLineIdleAfter) {
     bytes_ = kFirstBytes, doubles_until_ = SIZE_MAX, first_round_ = true;
   }
-  if (cuts_ >= kFutileCuts) cuts_ = 0, fair_until_ = now + kFairPeriod;
-  fair_ = sharing == Sharing::kFair || (sharing == Sharing::kFairIfNeeded && now < fair_until_);
+  if (cuts_ >= kFutileCuts || poor_seconds_ >= kPoorSeconds)
+    cuts_ = poor_seconds_ = 0, fair_until_ = now + kFairPeriod;
+  fair_ = claims_share && now < fair_until_;
 }
 
 Duration LineWindow::allowed_time(Duration base) const {
@@ -113,6 +118,10 @@ void LineWindow::answered(TimePoint now, TimePoint sent_at, size_t bytes, Durati
                           Duration base) {
   answered_ = now;
   round_.answered += bytes;
+  if (claims_share_)
+    measure_rate(now, bytes);
+  else
+    full_rate_ = 0;
   // The first pieces may still meet the queue of a background transfer.
   delayed_ = round_trip - base > target_ && !first_round_ ? delayed_ + 1 : 0;
   if (fair_) {
@@ -134,6 +143,21 @@ void LineWindow::answered(TimePoint now, TimePoint sent_at, size_t bytes, Durati
   if (2 * round_.own >= bytes_) end_round(now, base);
 }
 
+// Over a whole second, because answers arrive in bursts after a lost packet.
+void LineWindow::measure_rate(TimePoint now, size_t bytes) {
+  second_.answered += bytes;
+  const double seconds = std::chrono::duration<double>(now - second_.began).count();
+  if (seconds < 1) return;
+  const double rate = static_cast<double>(second_.answered) / seconds;
+  // TCP is still speeding up, so the full rate is not known yet.
+  if (fair_ && kNearlyFullRate * rate > full_rate_)
+    fair_until_ = std::max(fair_until_, now + kFairAfterPause);
+  full_rate_ = fair_ ? rate : std::max(full_rate_, rate);
+  poor_seconds_ = second_.had_cut && rate < kNearlyFullRate * full_rate_ ? poor_seconds_ + 1 : 0;
+  if (second_.had_cut && rate < kVeryPoorRate * full_rate_) poor_seconds_ = kPoorSeconds;
+  second_ = {now};
+}
+
 void LineWindow::end_round(TimePoint now, Duration base) {
   if (round_.filled && now > round_.began) {
     const double rate = static_cast<double>(round_.answered) /
@@ -152,8 +176,12 @@ void LineWindow::follow_queue(Duration base) {
   calm_rounds_ = queue < target_ / 8 && round_.filled ? std::min(calm_rounds_ + 1, 8) : 0;
   if (queue > target_ && !first_round_) {
     const double empty = std::chrono::duration<double>(base) / round_.shortest;
-    bytes_ = doubles_until_ =
-        std::max(kWindowBytesMin, scaled(bytes_, std::max(deepest_cut, 0.9 * empty)));
+    // So little cannot cause a queue on a link that has just carried the full rate.
+    const auto harmless = static_cast<size_t>(kNearlyFullRate * full_rate_ *
+                                              std::chrono::duration<double>(base).count());
+    bytes_ = doubles_until_ = std::max({kWindowBytesMin, std::min(bytes_, harmless),
+                                        scaled(bytes_, std::max(deepest_cut, 0.9 * empty))});
+    second_.had_cut = true;
   } else if (round_.filled) {
     const size_t step = std::max(kLinePieceMin / 2, bytes_ / 8);
     bytes_ = std::min(kWindowBytesMax,

@@ -55,15 +55,6 @@ class LineMeter {
   Delays shortest_{}, shortest_before_{};
 };
 
-// How a window treats other traffic on its link.
-enum class Sharing : uint8_t {
-  kYield,  // gives way to any queue
-  kFair,   // TCP sets the speed
-  // For TCP without BBR, which would fill the router's queue on an idle link. As kYield, but as
-  // kFair after a pause, and when yielding does not remove the delay.
-  kFairIfNeeded,
-};
-
 // How many bytes may be unanswered at once.
 //
 // A yielding window is about the bandwidth-delay product, so that no router has a queue for small
@@ -77,9 +68,11 @@ class LineWindow {
   // A window with a lower target gives way to one with a higher target, also on another node.
   explicit LineWindow(Duration target) : target_(target) {}
 
-  // Call it before each piece is chosen. `round_trip` is that of a small message on another
-  // connection, so it includes the routers' queues and not the sockets'.
-  void share(TimePoint now, Sharing sharing, Duration round_trip);
+  // Call it before each piece is chosen. With `claims_share`, the window is fair after a pause, and
+  // when yielding costs speed without removing the delay. Otherwise it always yields. `round_trip`
+  // is that of a small message on another connection, so it includes the routers' queues and not
+  // the sockets'.
+  void share(TimePoint now, bool claims_share, Duration round_trip);
   bool is_fair() const { return fair_; }
   bool has_room() const { return in_flight_ < bytes_; }
   // Pieces are spread over the round trip, because a whole window at once would be a queue.
@@ -109,11 +102,17 @@ class LineWindow {
     Duration shortest = Duration::max();
     bool filled = false;  // the window was the limit
   };
+  struct Second {
+    TimePoint began;
+    size_t answered = 0;
+    bool had_cut = false;
+  };
   void end_round(TimePoint now, Duration base);
   void follow_queue(Duration base);
+  void measure_rate(TimePoint now, size_t bytes);
 
   Duration target_, round_trip_{0};
-  bool fair_ = false;
+  bool claims_share_ = false, fair_ = false;
   bool was_fair_ = false;  // its backlog has not been cut yet
   TimePoint fair_until_;
   size_t bytes_ = kFirstBytes, in_flight_ = 0;
@@ -125,6 +124,9 @@ class LineWindow {
   Round round_;
   TimePoint answered_, next_piece_at_;
   double rate_ = 0;
+  double full_rate_ = 0;  // of the last fair second, or of a better second since
+  Second second_;
+  int poor_seconds_ = 0;  // in a row, with a cut and well below the full rate
 };
 
 }  // namespace covey

@@ -115,20 +115,15 @@ TEST_CASE("slow line: a body leaves its site once, fills the line, and keeps its
 }
 
 TEST_CASE("slow line: repair yields to a queue that others cause, and an upload does not") {
-  for (const bool bbr : {false, true}) {
-    CAPTURE(bbr);
-    HomeSites sites(20 * kMbit);
-    sites.lines(0).has_bbr = sites.lines(2).has_bbr = [bbr] { return bbr; };
-    sites.put_without_third(2, 2);
-    sites.add_foreign_queue();
-    EXPECT(sites.share_of_uplink(2, sites.repair(2, 2)) < 0.2);
-    EXPECT(sites.share_of_uplink(40, sites.put_body(1, 40)) > 0.7);
-    EXPECT(sites.done.size() == 1);
-  }
+  HomeSites sites(20 * kMbit);
+  sites.put_without_third(2, 2);
+  sites.add_foreign_queue();
+  EXPECT(sites.share_of_uplink(2, sites.repair(2, 2)) < 0.2);
+  EXPECT(sites.share_of_uplink(40, sites.put_body(1, 40)) > 0.7);
+  EXPECT(sites.done.size() == 1);
 }
 
-TEST_CASE(
-    "slow line: without BBR, the router's queue is short again when the others have finished") {
+TEST_CASE("slow line: the router's queue is short again when the others have finished") {
   HomeSites sites(10 * kMbit);
   sites.add_foreign_queue();
   Scope scope;
