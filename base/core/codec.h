@@ -3,12 +3,15 @@
 // input: after the first short read every call returns zero and ok() is false.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <string>
 #include <string_view>
 
 namespace covey {
+
+static_assert(std::endian::native == std::endian::little);
 
 class Writer {
  public:
@@ -31,11 +34,9 @@ class Writer {
 
  private:
   void little(uint64_t v, int n) {
-    for (int i = 0; i < n; ++i) u8(static_cast<uint8_t>(v >> (8 * i)));
+    out_.append(reinterpret_cast<const char*>(&v), static_cast<size_t>(n));
   }
-  void big(uint64_t v, int n) {
-    for (int i = n - 1; i >= 0; --i) u8(static_cast<uint8_t>(v >> (8 * i)));
-  }
+  void big(uint64_t v, int n) { little(__builtin_bswap64(v << (64 - 8 * n)), n); }
   std::string& out_;
 };
 
@@ -43,13 +44,18 @@ class Reader {
  public:
   explicit Reader(std::string_view in) : in_(in) {}
 
-  uint8_t u8() { return static_cast<uint8_t>(little(1)); }
-  uint16_t u16() { return static_cast<uint16_t>(little(2)); }
-  uint32_t u32() { return static_cast<uint32_t>(little(4)); }
-  uint64_t u64() { return little(8); }
-  uint16_t u16_be() { return static_cast<uint16_t>(big(2)); }
-  uint32_t u32_be() { return static_cast<uint32_t>(big(4)); }
-  uint64_t u64_be() { return big(8); }
+  uint8_t u8() {
+    if (in_.empty()) return bad(), 0;
+    const auto byte = static_cast<uint8_t>(in_.front());
+    in_.remove_prefix(1);
+    return byte;
+  }
+  uint16_t u16() { return little<uint16_t>(); }
+  uint32_t u32() { return little<uint32_t>(); }
+  uint64_t u64() { return little<uint64_t>(); }
+  uint16_t u16_be() { return __builtin_bswap16(u16()); }
+  uint32_t u32_be() { return __builtin_bswap32(u32()); }
+  uint64_t u64_be() { return __builtin_bswap64(u64()); }
   uint64_t varint() {
     uint64_t value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
@@ -78,16 +84,12 @@ class Reader {
 
  private:
   void bad() { ok_ = false, in_ = {}; }
-  uint64_t little(int n) {
-    std::string_view b = raw(static_cast<size_t>(n));
-    uint64_t v = 0;
-    for (size_t i = 0; i < b.size(); ++i)
-      v |= static_cast<uint64_t>(static_cast<uint8_t>(b[i])) << (8 * i);
-    return v;
-  }
-  uint64_t big(int n) {
-    uint64_t v = 0;
-    for (char c : raw(static_cast<size_t>(n))) v = v << 8 | static_cast<uint8_t>(c);
+  template <class T>
+  T little() {
+    T v = 0;
+    if (in_.size() < sizeof v) return bad(), v;
+    std::memcpy(&v, in_.data(), sizeof v);
+    in_.remove_prefix(sizeof v);
     return v;
   }
   std::string_view in_;

@@ -59,6 +59,16 @@ inline std::string_view take_item(std::string_view& list, char separator) {
   return item;
 }
 
+// Allocates once, unlike a chain of `+`.
+inline std::string concat(std::initializer_list<std::string_view> parts) {
+  size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  std::string text(size, '\0');
+  char* to = text.data();
+  for (const std::string_view part : parts) to += part.copy(to, part.size());
+  return text;
+}
+
 // `words` are separated by single spaces.
 inline bool has_word(std::string_view words, std::string_view word) {
   while (!words.empty())

@@ -34,10 +34,11 @@ void UvPool::submit(std::function<void()> work, std::function<void()> done) {
   CHECK(loop != nullptr);
   Job job{std::move(work), std::move(done), loop};
   {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     CHECK(!stopping_);
     if (jobs_.size() < kPoolQueueMax) {
       jobs_.push_back(std::move(job));
+      lock.unlock();  // or the worker would wake only to wait for it
       changed_.notify_one();
       return;
     }

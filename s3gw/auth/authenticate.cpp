@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <set>
+#include <utility>
 
 #include "base/core/limits.h"
 #include "s3gw/auth/auth.h"
@@ -24,11 +24,12 @@ tl::unexpected<Error> wrong_signature() {
                   "signing method.");
 }
 
-// What either form of a signature says.
+// What either form of a signature says. The views point into the request or its parameters.
 struct Claim {
   sigv4::Credential credential;
-  std::vector<std::string> signed_headers;
-  std::string signature, stamp;
+  std::vector<std::string_view> signed_headers;
+  std::string_view signature;
+  std::string stamp;
   bool presigned = false;
 };
 
@@ -37,8 +38,10 @@ S3Code malformed_code(const Claim& claim) {
                          : S3Code::kAuthorizationHeaderMalformed;
 }
 
-std::vector<std::string> split(std::string_view text, char separator) {
-  std::vector<std::string> parts;
+std::vector<std::string_view> split(std::string_view text, char separator) {
+  constexpr size_t kUsualParts = 12;
+  std::vector<std::string_view> parts;
+  parts.reserve(kUsualParts);
   while (true) {
     size_t end = text.find(separator);
     parts.emplace_back(text.substr(0, end));
@@ -47,22 +50,17 @@ std::vector<std::string> split(std::string_view text, char separator) {
   }
 }
 
-std::string trimmed(std::string_view value) {
-  while (value.starts_with(' ')) value.remove_prefix(1);
+void append_trimmed(std::string& out, std::string_view value) {
   // Nearly always. find_first_of would look at each byte by itself.
-  if (value.find(' ') == value.npos && value.find('\t') == value.npos) return std::string(value);
-  std::string out;
-  bool space = false;
-  for (char c : value) {
-    if (c == ' ' || c == '\t') {
-      space = !out.empty();
-      continue;
-    }
-    if (space) out.push_back(' ');
-    space = false;
-    out.push_back(c);
+  if (value.find(' ') == value.npos && value.find('\t') == value.npos) {
+    out.append(value);
+    return;
   }
-  return out;
+  bool space = false;
+  for (char c : trim(value)) {
+    const bool after_space = std::exchange(space, c == ' ' || c == '\t');
+    if (!space || !after_space) out.push_back(space ? ' ' : c);
+  }
 }
 
 // In which order the values of a repeated parameter are signed. AWS sorts them. minio-go signs them
@@ -94,43 +92,45 @@ Result<std::string> canonical_request(const HttpRequest& request, const Claim& c
                                       std::string_view host) {
   std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   TRY(std::string decoded, percent_decode(path));
-  std::string text = request.method;
-  text.append("\n").append(aws_uri_encode(decoded, true)).append("\n");
+  std::string text;
+  text.reserve(kKiB);
+  text.append(request.method).append("\n").append(aws_uri_encode(decoded, true)).append("\n");
   text.append(query).append("\n");
-  std::string names;
-  for (const std::string& name : claim.signed_headers) {
+  for (const std::string_view name : claim.signed_headers) {
     text.append(name).append(":");
     bool first = true;
     for (const auto& [key, value] : request.headers) {
       if (key != name) continue;
       if (!first) text.push_back(',');
       first = false;
-      text.append(name == "host" && !host.empty() ? std::string(host) : trimmed(value));
+      append_trimmed(text, name == "host" && !host.empty() ? host : value);
     }
     // A proxy such as nginx consumes these two headers. Each has only one possible value.
     if (first && name == "expect") text.append("100-continue");
     if (first && name == "transfer-encoding") text.append("chunked");
     text.push_back('\n');
-    if (!names.empty()) names.push_back(';');
-    names.append(name);
   }
-  text.append("\n").append(names).append("\n").append(payload);
+  char before = '\n';
+  for (const std::string_view name : claim.signed_headers)
+    (text += std::exchange(before, ';')) += name;
+  text.append("\n").append(payload);
   return text;
 }
 
 // Every x-amz-* header must be covered, or somebody on the way could add one.
 Status check_signed_headers(const HttpRequest& request, const Claim& claim) {
-  std::set<std::string_view> covered(claim.signed_headers.begin(), claim.signed_headers.end());
+  std::vector<std::string_view> covered = claim.signed_headers;
+  std::ranges::sort(covered);
   // Else one long header, named a thousand times, would make a canonical request of any size.
-  if (covered.size() != claim.signed_headers.size() || covered.size() > kHttpHeadersMax) {
+  if (std::ranges::adjacent_find(covered) != covered.end() || covered.size() > kHttpHeadersMax) {
     return s3_error(malformed_code(claim), "SignedHeaders must name each signed header once");
   }
-  if (!covered.contains("host"))
+  if (!std::ranges::binary_search(covered, std::string_view("host")))
     return s3_error(S3Code::kAccessDenied, "The host header must be signed");
   for (const auto& [name, value] : request.headers) {
     bool sensitive =
-        name.compare(0, 6, "x-amz-") == 0 && !(claim.presigned && name == "x-amz-content-sha256");
-    if (sensitive && !covered.contains(name)) {
+        name.starts_with("x-amz-") && !(claim.presigned && name == "x-amz-content-sha256");
+    if (sensitive && !std::ranges::binary_search(covered, std::string_view(name))) {
       return s3_error(S3Code::kAccessDenied,
                       "There were headers present in the request which were not signed: " + name);
     }
@@ -139,7 +139,7 @@ Status check_signed_headers(const HttpRequest& request, const Claim& claim) {
 }
 
 Status check_scope(const Claim& claim, const Users& users, const AuthSettings& settings) {
-  std::string lead = claim.presigned ? "Error parsing the X-Amz-Credential parameter; "
+  const char* lead = claim.presigned ? "Error parsing the X-Amz-Credential parameter; "
                                      : "The authorization header is malformed; ";
   const sigv4::Credential& given = claim.credential;
   auto malformed = [&](std::string what) { return s3_error(malformed_code(claim), lead + what); };
@@ -179,11 +179,11 @@ Result<Claim> header_claim(const HttpRequest& request, std::string_view authoriz
   }
   Claim claim;
   std::string_view rest = authorization.substr(sigv4::kAlgorithm.size());
-  for (const std::string& field : split(rest, ',')) {
-    std::string text = trimmed(field);
+  for (const std::string_view field : split(rest, ',')) {
+    const std::string_view text = trim(field);
     size_t equals = text.find('=');
     if (equals == std::string::npos) return malformed("a component has no '='");
-    std::string name = text.substr(0, equals), value = text.substr(equals + 1);
+    const std::string_view name = text.substr(0, equals), value = text.substr(equals + 1);
     if (name == "Credential") {
       auto credential = sigv4::parse_credential(value);
       if (!credential) {
@@ -191,7 +191,7 @@ Result<Claim> header_claim(const HttpRequest& request, std::string_view authoriz
             "the Credential is mal-formed; expecting "
             "\"<YOUR-AKID>/YYYYMMDD/REGION/SERVICE/aws4_request\".");
       }
-      claim.credential = *credential;
+      claim.credential = std::move(*credential);
     } else if (name == "SignedHeaders") {
       claim.signed_headers = split(value, ';');
     } else if (name == "Signature") {
@@ -298,12 +298,12 @@ Status read_payload_mode(std::string_view given, Authenticated& out) {
 }
 
 // The hash of the body that was signed along, or the word that stands for it.
-std::string signed_payload(const HttpRequest& request, const Claim& claim,
-                           const QueryParams& params) {
+std::string_view signed_payload(const HttpRequest& request, const Claim& claim,
+                                const QueryParams& params) {
   if (claim.presigned)
     for (const char* name : {"X-Amz-Content-Sha256", "x-amz-content-sha256"})
       if (const std::string* value = find_param(params, name)) return *value;
-  return std::string(request.header("x-amz-content-sha256").value_or("UNSIGNED-PAYLOAD"));
+  return request.header("x-amz-content-sha256").value_or("UNSIGNED-PAYLOAD");
 }
 
 // Of a session. Both forms of a signature cover it.
@@ -327,9 +327,8 @@ std::vector<std::string> other_hosts(std::string_view host) {
 Status check_signature(const HttpRequest& request, const Claim& claim, const QueryParams& params,
                        std::string_view payload, Authenticated& out) {
   auto signs = [&](std::string_view digest) {
-    std::string to_sign(sigv4::kAlgorithm);
-    to_sign.append("\n").append(out.date).append("\n").append(out.scope).append("\n");
-    to_sign.append(digest);
+    const std::string to_sign =
+        concat({sigv4::kAlgorithm, "\n", out.date, "\n", out.scope, "\n", digest});
     out.seed_signature = sigv4::hmac_hex(out.signing_key, to_sign);
     return sigv4::equal(out.seed_signature, claim.signature);
   };
@@ -431,7 +430,7 @@ Result<Authenticated> authenticate(const HttpRequest& request, const Users& user
     }
     return without_signed_chunks(std::move(out));
   }
-  TRY(Claim claim,
+  TRY(const Claim& claim,
       authorization ? header_claim(request, *authorization) : query_claim(params, now));
   TRY_STATUS(check_scope(claim, users, settings));
   if (!claim.presigned) {
@@ -445,11 +444,11 @@ Result<Authenticated> authenticate(const HttpRequest& request, const Users& user
                       "Missing required header for this request: x-amz-content-sha256");
     }
   }
-  std::string payload =
+  const std::string_view payload =
       settings.service == "s3" ? signed_payload(request, claim, params) : settings.body_sha256;
   TRY_STATUS(read_payload_mode(payload, out));
   const std::string& access_key = claim.credential.access_key;
-  TRY(Signer signer, find_signer(access_key, token_of(request, params), users, settings, now));
+  TRY(Signer && signer, find_signer(access_key, token_of(request, params), users, settings, now));
   TRY_STATUS(check_signed_headers(request, claim));
   out.scope = claim.credential.scope();
   out.date = claim.stamp;

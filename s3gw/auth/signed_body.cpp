@@ -40,12 +40,12 @@ struct Expected {
 // The digests, shared by the source and the jobs on the pool. Only one job of each touches its
 // digests at a time.
 struct BodyHashes {
-  explicit BodyHashes(const Expected& expected) : expect(expected) {
-    if (expected.compute) checksum.emplace(expected.compute->digest);
-    if (expected.crc64nvme) crc64nvme.emplace(DigestKind::kCrc64Nvme);
-    if (expected.who.payload == Payload::kSigned || signed_chunks())
+  explicit BodyHashes(Expected given) : expect(std::move(given)) {
+    if (expect.compute) checksum.emplace(expect.compute->digest);
+    if (expect.crc64nvme) crc64nvme.emplace(DigestKind::kCrc64Nvme);
+    if (expect.who.payload == Payload::kSigned || signed_chunks())
       sha256.emplace(DigestKind::kSha256);
-    previous = expected.who.seed_signature;
+    previous = expect.who.seed_signature;
   }
   bool signed_chunks() const {
     return expect.who.payload == Payload::kStreaming ||
@@ -84,9 +84,9 @@ class SignedBody : public BodySource {
  public:
   // `hashing`: null for a body that is hashed by itself.
   SignedBody(HttpBody& body, Expected expected, Pool& cpu, HashQueues* hashing)
-      : body_(body), hashes_(std::make_shared<BodyHashes>(expected)), cpu_(cpu) {
-    if (hashing && (expected.bytes < 0 || expected.bytes >= kLanesFromBytes))
-      upload_.emplace(hashing->md5);
+      : body_(body), hashes_(std::make_shared<BodyHashes>(std::move(expected))), cpu_(cpu) {
+    const int64_t bytes = hashes_->expect.bytes;
+    if (hashing && (bytes < 0 || bytes >= kLanesFromBytes)) upload_.emplace(hashing->md5);
     const Authenticated& who = hashes_->expect.who;
     if (upload_ && hashing->uses_sha256 && who.payload == Payload::kSigned) {
       sha256_upload_.emplace(hashing->sha256);

@@ -33,6 +33,7 @@ struct Hashes {
   std::unique_ptr<EVP_MD, Free<EVP_MD_free>> sha256{EVP_MD_fetch(nullptr, "SHA256", nullptr)};
   std::unique_ptr<EVP_MD_CTX, Free<EVP_MD_CTX_free>> digest{EVP_MD_CTX_new()};
   std::unique_ptr<EVP_MAC_CTX, Free<EVP_MAC_CTX_free>> mac;
+  std::string mac_key;  // setting a key costs two of a signature's six blocks
 
   Hashes() {
     std::unique_ptr<EVP_MAC, Free<EVP_MAC_free>> hmac(EVP_MAC_fetch(nullptr, "HMAC", nullptr));
@@ -70,14 +71,9 @@ std::optional<WallTime> make_time(std::optional<int> year, std::optional<int> mo
   if (*month < 1 || *month > 12 || *day < 1 || *day > 31 || *hour > 23 || *minute > 59 ||
       *second > 60)
     return std::nullopt;
-  std::tm utc{};
-  utc.tm_year = *year - 1900;
-  utc.tm_mon = *month - 1;
-  utc.tm_mday = *day;
-  utc.tm_hour = *hour;
-  utc.tm_min = *minute;
-  utc.tm_sec = *second;
-  return WallTime{static_cast<int64_t>(timegm(&utc)) * 1000};
+  const std::chrono::sys_days date = std::chrono::year(*year) / *month / *day;
+  const int64_t hours = int64_t{date.time_since_epoch().count()} * 24 + *hour;
+  return WallTime{((hours * 60 + *minute) * 60 + *second) * 1000};
 }
 
 }  // namespace
@@ -92,10 +88,14 @@ std::string sha256_hex(std::string_view text) {
 }
 
 std::string hmac(std::string_view key, std::string_view text) {
-  EVP_MAC_CTX* mac = Hashes::of_thread().mac.get();
+  Hashes& with = Hashes::of_thread();
+  EVP_MAC_CTX* mac = with.mac.get();
+  const bool has_key = !key.empty() && equal(key, with.mac_key);
+  if (!has_key) with.mac_key = key;
   std::string digest(kSha256Bytes, '\0');
   size_t size = 0;
-  CHECK(EVP_MAC_init(mac, bytes(key), key.size(), nullptr) &&
+  CHECK(EVP_MAC_init(mac, has_key ? nullptr : bytes(with.mac_key), has_key ? 0 : key.size(),
+                     nullptr) &&
         EVP_MAC_update(mac, bytes(text), text.size()) &&
         EVP_MAC_final(mac, bytes(digest), &size, digest.size()));
   return digest;
@@ -112,7 +112,7 @@ std::string signing_key(const std::string& access_key, const std::string& secret
     std::string secret, key;
   };
   static thread_local std::unordered_map<std::string, Known> known;
-  std::string name = access_key + "/" + day + "/" + region + "/" + service;
+  std::string name = concat({access_key, "/", day, "/", region, "/", service});
   auto it = known.find(name);
   if (it != known.end() && it->second.secret == secret) return it->second.key;
   if (known.size() >= kSigningKeysMax) known.clear();
@@ -159,7 +159,7 @@ std::optional<Credential> parse_credential(std::string_view text) {
   for (size_t i = 0; i < 5; ++i) {
     size_t slash = text.find('/');
     if ((slash == std::string_view::npos) != (i == 4)) return std::nullopt;
-    *fields[i] = std::string(text.substr(0, slash));
+    *fields[i] = text.substr(0, slash);
     // MinIO's admin clients sign for no region.
     if (fields[i]->empty() && fields[i] != &credential.region) return std::nullopt;
     if (i < 4) text.remove_prefix(slash + 1);

@@ -7,6 +7,7 @@
 
 #include "base/async/clock.h"
 #include "base/core/result.h"
+#include "base/core/text.h"
 #include "store/objects/users/users.h"
 
 namespace covey::sigv4 {
@@ -35,7 +36,7 @@ std::optional<WallTime> parse_iso8601(std::string_view text);
 // "ACCESSKEY/20261121/us-east-1/s3/aws4_request"; the access key itself has no slash.
 struct Credential {
   std::string access_key, day, region, service, terminator;
-  std::string scope() const { return day + "/" + region + "/" + service + "/" + terminator; }
+  std::string scope() const { return concat({day, "/", region, "/", service, "/", terminator}); }
 };
 std::optional<Credential> parse_credential(std::string_view text);
 // Whether it may sign for a store in `region`; empty: in any. Keys from MinIO may name any region,

@@ -332,12 +332,13 @@ Task<bool> HttpConnection::send_response(HttpResponse response) {
   }
   if (!framing.head_only) report_.transfer.bytes_out = first.size();
   std::vector<Blob> pieces;
-  if (!framing.head_only && first.size() <= kCopyBytesMax) {
+  pieces.reserve(2);
+  if (tls_ && !framing.head_only && first.size() <= kCopyBytesMax) {  // one record
     head.append(first.view());
     pieces.push_back(Blob::own(std::move(head)));
   } else {
     pieces.push_back(Blob::own(std::move(head)));
-    if (!framing.head_only) pieces.push_back(std::move(first));
+    if (!framing.head_only && !first.empty()) pieces.push_back(std::move(first));
   }
   co_return co_await send(std::move(pieces));
 }
@@ -396,6 +397,7 @@ Task<bool> HttpConnection::send(std::vector<Blob> pieces) {
     pieces.push_back(Blob::own(tls_->take_output()));
   }
   std::vector<uv_buf_t> bufs;
+  bufs.reserve(pieces.size());
   size_t total = 0;
   for (const Blob& piece : pieces) {
     bufs.push_back(

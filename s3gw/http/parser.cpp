@@ -35,7 +35,8 @@ bool exact_request_line(std::string_view line) {
   size_t first = line.find(' '), last = line.rfind(' ');
   if (first == std::string_view::npos || first == 0 || last <= first + 1) return false;
   std::string_view target = line.substr(first + 1, last - first - 1);
-  return last + 1 < line.size() && target.find_first_of(" \t") == std::string_view::npos;
+  return last + 1 < line.size() && target.find(' ') == target.npos &&
+         target.find('\t') == target.npos;
 }
 
 // "h:80" and "h:443" are "h": clients leave the port away that their scheme implies, or do not.
@@ -187,6 +188,8 @@ bool HttpParser::parse_head(std::string_view head) {
     return fail_with(431, "the headers are too long"), false;
   if (!exact_request_line(head.substr(0, line)))
     return fail_with(400, "a malformed request line"), false;
+  constexpr size_t kUsualHeaders = 16;
+  request_.headers.reserve(kUsualHeaders);
   llhttp_errno_t result = llhttp_execute(&parser_, head.data(), head.size());
   head_.clear();
   if (result == HPE_PAUSED_UPGRADE || parser_.upgrade)

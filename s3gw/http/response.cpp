@@ -1,7 +1,7 @@
 #include "s3gw/http/response.h"
 
-#include <cstdio>
-#include <ctime>
+#include <algorithm>
+#include <chrono>
 
 #include "s3gw/http/header_text.h"
 
@@ -11,13 +11,21 @@ std::string http_date(WallTime at) {
   static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
   static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                             "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  std::time_t seconds = static_cast<std::time_t>(at.ms / 1000);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  char text[64];
-  std::snprintf(text, sizeof text, "%s, %02d %s %04d %02d:%02d:%02d GMT", kDays[utc.tm_wday % 7],
-                utc.tm_mday, kMonths[utc.tm_mon % 12], utc.tm_year + 1900, utc.tm_hour, utc.tm_min,
-                utc.tm_sec);
+  // gmtime_r() and snprintf() would take a fortieth of a small GET.
+  using namespace std::chrono;
+  const sys_seconds time{seconds(at.ms / 1000)};
+  const sys_days day = floor<days>(time);
+  const year_month_day date(day);
+  const hh_mm_ss clock(time - day);
+  std::string text = "Www, DD Mmm YYYY hh:mm:ss GMT";
+  const auto put = [&text](size_t begin, size_t digits, uint64_t value) {
+    for (; digits > 0; value /= 10) text[begin + --digits] = static_cast<char>('0' + value % 10);
+  };
+  std::copy_n(kDays[weekday(day).c_encoding()], 3, &text[0]);
+  std::copy_n(kMonths[(unsigned{date.month()} - 1) % 12], 3, &text[8]);
+  put(5, 2, unsigned{date.day()}), put(12, 4, int{date.year()});
+  put(17, 2, clock.hours().count()), put(20, 2, clock.minutes().count());
+  put(23, 2, clock.seconds().count());
   return text;
 }
 
@@ -57,12 +65,11 @@ std::string_view reason_phrase(int status) {
 namespace {
 
 void add_header(std::string& head, std::string_view name, std::string_view value) {
-  head.append(name).append(": ");
-  size_t begin = head.size();
-  head.append(value);
-  for (size_t i = begin; i < head.size(); ++i)
-    if (is_control(head[i])) head[i] = ' ';
-  head.append("\r\n");
+  const size_t begin = head.size();
+  head.resize(begin + name.size() + value.size() + 4);
+  char* to = std::copy_n(": ", 2, std::copy(name.begin(), name.end(), &head[begin]));
+  for (const char c : value) *to++ = is_control(c) ? ' ' : c;
+  std::copy_n("\r\n", 2, to);
 }
 
 }  // namespace

@@ -98,9 +98,8 @@ static Status apply_overrides(Call& call, ObjectInfo& info) {
   return {};
 }
 
-static void set_range_headers(HttpResponse& reply, const GetResult& got,
-                              const GetRequest& request) {
-  if (request.part_number > 0 && got.info.parts > 0)
+static void set_range_headers(HttpResponse& reply, const GetResult& got, bool of_part) {
+  if (of_part && got.info.parts > 0)
     reply.set("x-amz-mp-parts-count", std::to_string(got.info.parts));
   if (!got.partial) return;
   reply.status = 206;
@@ -132,16 +131,15 @@ static Task<Status> set_body(HttpResponse& reply, std::unique_ptr<BodyReader> re
   co_return Status();
 }
 
-// (A co_await inside ?: is miscompiled by GCC 12.)
-static Task<Result<GetResult>> read_object(Call& call, GetRequest request) {
-  if (call.head()) co_return co_await call.store().head(std::move(request), call.soon());
-  co_return co_await call.store().get(std::move(request), call.long_after());
+static Task<Result<GetResult>> read_object(Call& call, GetRequest&& request) {
+  if (call.head()) return call.store().head(std::move(request), call.soon());
+  return call.store().get(std::move(request), call.long_after());
 }
 
 ReplyTask get_object(Call& call) {
-  CO_TRY(GetRequest request, read_get_request(call));
-  GetRequest sent = request;
-  CO_TRY(GetResult got, co_await read_object(call, std::move(sent)));
+  CO_TRY(GetRequest && request, read_get_request(call));
+  const bool of_part = request.part_number > 0;
+  CO_TRY(GetResult && got, co_await read_object(call, std::move(request)));
   CO_TRY_STATUS(check_object(call, got.info));
   if (got.refused) co_return refuse_read(call, std::move(got));
   CO_TRY_STATUS(apply_overrides(call, got.info));
@@ -151,7 +149,7 @@ ReplyTask get_object(Call& call) {
   set_encryption_headers(call, got.info.encryption, reply);
   set_version_header(call, reply, got.info);
   set_expiration_header(call, got.info, reply);
-  set_range_headers(reply, got, request);
+  set_range_headers(reply, got, of_part);
   if (call.bucket->replicates || got.info.replica)
     co_await set_replication_status(call, got.info, reply);
   if (lower(call.header_or_empty("x-amz-checksum-mode")) == "enabled")

@@ -26,7 +26,8 @@ ReplyTask put_object(Call& call) {
   ChecksumPlan plan{std::string(kDefaultChecksum)};
   CO_TRY(auto body, open_body(call.http, call.who, std::move(plan), call.gateway.hashing()));
   CO_TRY_STATUS(check_size(call, *body));
-  CO_TRY(ObjectInfo made, co_await call.store().put(std::move(request), *body, call.long_after()));
+  CO_TRY(const ObjectInfo& made,
+         co_await call.store().put(std::move(request), *body, call.long_after()));
   HttpResponse reply = empty_reply(200);
   reply.set("ETag", quoted(made.etag));
   set_checksum_headers(reply, made.checksum);

@@ -13,7 +13,9 @@ namespace covey {
 
 HttpResponse empty_reply(int status) {
   HttpResponse reply;
+  constexpr size_t kUsualHeaders = 16;
   reply.status = status;
+  reply.headers.reserve(kUsualHeaders);
   return reply;
 }
 
@@ -136,7 +138,6 @@ void set_made_version(HttpResponse& reply, const ObjectInfo& made) {
 }
 
 void set_object_headers(HttpResponse& reply, const ObjectInfo& info) {
-  reply.headers.reserve(16 + info.user_metadata.size());
   reply.set("ETag", quoted(info.etag));
   reply.set("Last-Modified", http_date(info.modified));
   reply.set("Accept-Ranges", "bytes");

@@ -201,6 +201,8 @@ static std::shared_ptr<Asker> ask_for(const Call& call, std::string_view operati
   asker->limits = limits_of(call);
   call.request_id.copy(asker->request_id.data(), asker->request_id.size());
   RequestContext& context = asker->context;
+  constexpr size_t kUsualKeys = 12;
+  context.reserve(kUsualKeys);
   const auto& session = asker->who.session;
   if (session) tell_session(*session, context);
   if (const Iam* iam = call.gateway.iam(); iam && !asker->who.anonymous)

@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "s3gw/xml/xml.h"
@@ -17,7 +19,13 @@ static void append_control(std::string& out, unsigned char c) {
 }
 
 static bool needs_escape(unsigned char c) {
-  return c < 0x20 || c == '&' || c == '<' || c == '>' || c == '"' || c == '\'';
+  static constexpr auto kEscaped = [] {
+    std::array<bool, 256> table{};
+    std::fill_n(table.begin(), 0x20, true);
+    for (const unsigned char special : std::string_view("&<>\"'")) table[special] = true;
+    return table;
+  }();
+  return kEscaped[c];
 }
 
 static void append_one(std::string& out, unsigned char c) {

@@ -25,35 +25,40 @@ void MergeIterator::seek(std::string_view key) {
 }
 
 void MergeIterator::next() {
-  // The views stay valid: rows of tables do not move, and the cursor is stepped last.
-  step_past(key_);
+  step_past();
   settle();
 }
 
-void MergeIterator::step_past(std::string_view key) {
-  bool folded_too = folded_->valid() && folded_->key() == key;
+void MergeIterator::step_past() {
   for (Layer& layer : layers_)
-    if (layer.here() && layer.at->first == key) ++layer.at;
-  if (folded_too) folded_->next();
+    if (layer.has_key) ++layer.at;
+  if (folded_has_key_) folded_->next();
 }
 
 void MergeIterator::settle() {
   valid_ = false;
   while (true) {
-    if (!folded_->valid() && !folded_->status()) return;  // an error hides what follows
-    const Layer* best = nullptr;
-    for (const Layer& layer : layers_)
-      if (layer.here() && (!best || layer.at->first < best->at->first)) best = &layer;
-    if (folded_->valid() && (!best || folded_->key() < best->at->first)) {
+    const bool has_folded = folded_->valid();
+    auto& [newer, older] = layers_;
+    newer.has_key = older.has_key = folded_has_key_ = false;
+    if (!has_folded && !folded_->status()) return;  // an error hides what follows
+    const int tables = !older.here()   ? -1
+                       : !newer.here() ? 1
+                                       : newer.at->first.compare(older.at->first);
+    const Layer* best = tables > 0 ? &older : newer.here() ? &newer : nullptr;
+    const int order = !has_folded ? 1 : !best ? -1 : folded_->key().compare(best->at->first);
+    folded_has_key_ = order <= 0;
+    if (order < 0) {
       key_ = folded_->key();
       value_ = folded_->value();
       version_ = 0;
     } else if (best) {
+      newer.has_key = tables <= 0, older.has_key = tables >= 0;
       const auto& [key, row] = *best->at;
       if (!row.value) {
         if (key >= end_) return;
         ++erased_passed_;
-        step_past(key);
+        step_past();
         continue;
       }
       key_ = key;

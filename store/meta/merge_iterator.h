@@ -30,18 +30,19 @@ class MergeIterator final : public KvIterator {
   struct Layer {
     const MemTable* table;
     MemTable::Rows::const_iterator at;
+    bool has_key = false;  // the smallest one
     bool here() const { return table && at != table->rows().end(); }
   };
   // Chooses the smallest key; skips erased rows and what a newer layer hides.
   void settle();
-  void step_past(std::string_view key);
+  void step_past();
 
   std::shared_ptr<const MemTable> active_, folding_;
   std::unique_ptr<FoldCursor> folded_;
   std::string end_;
   uint64_t& erased_passed_;
   Layer layers_[2];
-  bool valid_ = false;
+  bool valid_ = false, folded_has_key_ = false;
   std::string_view key_, value_;
   KvVersion version_ = 0;
 };

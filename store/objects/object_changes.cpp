@@ -46,8 +46,9 @@ Task<Result<DeleteResult>> ObjectChanges::remove(DeleteRequest request, TimePoin
   want.set_kind(rows::HeadMutation::DELETE);
   want.set_row(row.SerializeAsString());
   std::vector<Attachment> none;
-  CO_TRY(rows::HeadRow done, co_await heads_.change(at, std::move(request.key), std::move(want),
-                                                    std::move(made), std::move(none), deadline));
+  CO_TRY(const rows::HeadRow& done,
+         co_await heads_.change(at, std::move(request.key), std::move(want), std::move(made),
+                                std::move(none), deadline));
   co_return deleted(at, done);
 }
 

@@ -67,10 +67,9 @@ Task<Status> ObjectReader::apply_part_range(HeadAt& head, uint32_t part, GetResu
 }
 
 Task<Result<GetResult>> ObjectReader::open(GetRequest request, bool with_body, TimePoint deadline) {
-  CO_TRY(HeadAt head,
-         co_await heads_.find(request.bucket, request.key, request.version, with_body, deadline));
-  GetResult result;
-  result.info = object_info(*head.at, request.key, head.row);
+  CO_TRY(HeadAt && head, co_await heads_.find(std::move(request.bucket), request.key,
+                                              request.version, with_body, deadline));
+  GetResult result{.info = object_info(*head.at, std::move(request.key), head.row)};
   result.length = head.row.size();
   result.checksum = result.info.checksum;
   Status fits = check_read_conditions(request.conditions, head.row);
@@ -89,7 +88,7 @@ Task<Result<GetResult>> ObjectReader::open(GetRequest request, bool with_body, T
   if (!with_body || result.refused) co_return result;
   const uint64_t first = result.first, length = result.length;
   head.client_key = std::move(request.client_key);
-  CO_TRY(result.body, co_await data_.open(std::move(head), first, length));
+  CO_TRY(result.body, co_await data_.take_body(head, first, length));
   co_return result;
 }
 

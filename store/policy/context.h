@@ -33,6 +33,7 @@ std::string role_arn(std::string_view role_id, std::string_view role);
 // What a request says by itself.
 class RequestContext {
  public:
+  void reserve(size_t keys) { said_.reserve(keys); }
   // `key`: the name of a PolicyKey, or any text that lives for ever.
   void set(std::string_view key, std::string value) { said_.emplace_back(key, std::move(value)); }
   // nullptr: the request has no such value.

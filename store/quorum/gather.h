@@ -58,6 +58,7 @@ class Gather {
   template <class Counts>
   std::vector<NodeId> who(Counts counts) const {
     std::vector<NodeId> nodes;
+    nodes.reserve(answers().size());
     for (const Answer& one : answers())
       if (counts(one.reply)) nodes.push_back(one.from);
     return nodes;
@@ -74,7 +75,10 @@ class Gather {
   Task<void> rest() const { return all(state_); }
 
  private:
+  // Replies are large, and a growing vector would move them.
+  static constexpr size_t kUsualReplicas = 3;
   struct State {
+    State() { answers.reserve(kUsualReplicas), silent.reserve(kUsualReplicas); }
     std::vector<Answer> answers;
     std::vector<NodeId> silent;
     Event progress;

@@ -28,7 +28,7 @@ class PageMaker {
   }
 
   // False: the page is full, and goes on at this key.
-  bool add(std::string key, std::string row) {
+  bool add(std::string&& key, std::string&& row) {
     size_t fold = folded_prefix(key, query_.delimiter, query_.delimiter_from);
     if (fold > 0 && !page.items.empty() && page.items.back().is_prefix &&
         std::string_view(key).substr(0, fold) == page.items.back().key)
@@ -38,11 +38,8 @@ class PageMaker {
       page.next = fold > 0 ? std::max(query_.begin, key.substr(0, fold)) : key;
       return false;
     }
-    RangeItem item;
-    item.is_prefix = fold > 0;
-    item.key = fold > 0 ? key.substr(0, fold) : std::move(key);
-    if (fold == 0) item.row = std::move(row);
-    page.items.push_back(std::move(item));
+    if (fold > 0) key.resize(fold), row.clear();
+    page.items.push_back({std::move(key), std::move(row), fold > 0});
     return true;
   }
   void cut_after(const std::string& last) {
@@ -307,7 +304,7 @@ Task<Result<RangePage>> RangeReader::settle_range(RangeQuery query, Reply mine, 
                        maker.page.items.back().key == view.substr(0, fold);
     if (have_prefix) continue;
     if (!both.differ()) {
-      if (both.mine->live && !maker.add(key, both.mine->row)) break;
+      if (both.mine->live && !maker.add(std::move(key), std::string(both.mine->row))) break;
       continue;
     }
     if (!read_now.contains(key)) {
@@ -318,7 +315,7 @@ Task<Result<RangePage>> RangeReader::settle_range(RangeQuery query, Reply mine, 
     }
     ReadResult& now = read_now.find(key)->second;
     if (now.row && (!now.hidden || query.with_hidden)) {
-      if (!maker.add(key, std::move(*now.row))) break;
+      if (!maker.add(std::move(key), std::move(*now.row))) break;
       continue;
     }
     bool skipped = (both.mine && both.mine->skipped) || (both.theirs && both.theirs->skipped);

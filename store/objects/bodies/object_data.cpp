@@ -79,6 +79,11 @@ Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
 
 Task<Result<std::unique_ptr<BodyReader>>> ObjectData::open(HeadAt head, uint64_t first,
                                                            uint64_t length) {
+  co_return co_await take_body(head, first, length);
+}
+
+Task<Result<std::unique_ptr<BodyReader>>> ObjectData::take_body(HeadAt& head, uint64_t first,
+                                                                uint64_t length) {
   if (head.row.far()) co_return co_await open_far(std::move(head), first, length);
   if (head.row.inline_body()) {
     CO_TRY_STATUS(co_await load_inline_body(head, runtime_.clock.after(kLookAgainWithin)));

@@ -53,6 +53,9 @@ class ObjectData {
   //
   // The body's bytes [first, first + length).
   Task<Result<std::unique_ptr<BodyReader>>> open(HeadAt head, uint64_t first, uint64_t length);
+  // The same without moving the row twice, which is costly. `head` is unusable afterwards.
+  Task<Result<std::unique_ptr<BodyReader>>> take_body(HeadAt& head, uint64_t first,
+                                                      uint64_t length);
   // When it completes head.inline_body is there. REQUIRES: head.row.inline_body().
   Task<Status> load_inline_body(HeadAt& head, TimePoint deadline);
   Task<Result<std::vector<rows::ManifestPart>>> parts(HeadAt& head, TimePoint deadline);

@@ -44,7 +44,7 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
   if (name && head.at->has_versions()) {
     CO_TRY_STATUS(co_await find_past_version(head, *name, with_inline, deadline));
   } else {
-    CO_TRY(ReadResult read,
+    CO_TRY(ReadResult && read,
            co_await rows_.read(head.at, head_key(head.at->space, head.key), with_inline, deadline));
     if (!read.row) co_return fail(ErrorCode::kNoSuchKey, "no such key");
     if (!head.row.ParseFromString(*read.row))
@@ -139,9 +139,7 @@ Task<Result<rows::HeadRow>> Heads::change(OpenBucket& at, std::string key, rows:
                                           std::string made, std::vector<Attachment> attachments,
                                           TimePoint deadline, PendingBlock* block) {
   // `at` has the newest state whenever the body is built.
-  BucketRows::BodyOf body = [this, &at, want = std::move(want)](const BucketState&) {
-    return encode(at, want);
-  };
+  BucketRows::BodyOf body = [this, &at, &want](const BucketState&) { return encode(at, want); };
   auto reply = co_await rows_.mutate(at, head_key(at->space, key), std::move(body),
                                      std::move(attachments), deadline, block);
   if (reply.is(ErrorCode::kUnknownOutcome) && at->has_versions() && !made.empty()) {
@@ -151,7 +149,7 @@ Task<Result<rows::HeadRow>> Heads::change(OpenBucket& at, std::string key, rows:
   }
   CO_TRY(std::string told, std::move(reply));
   rows::HeadRow row;
-  if (!row.ParseFromString(told))
+  if (!told.empty() && !row.ParseFromString(told))
     co_return fail(ErrorCode::kCorrupt, "what was written does not decode");
   co_return row;
 }
@@ -227,7 +225,7 @@ Task<Status> Heads::write(OpenBucket& at, std::string key, rows::HeadRow& row,
     CO_TRY(WallTime from, co_await retained_from(rows_, at, key, deadline));
     want.set_now_ms(from.ms);
   }
-  CO_TRY(rows::HeadRow written,
+  CO_TRY(const rows::HeadRow& written,
          co_await change(at, std::move(key), std::move(want), std::move(made),
                          std::move(attachments), deadline, block));
   row.set_order(written.order());

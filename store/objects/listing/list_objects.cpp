@@ -164,19 +164,20 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
   std::string first = first_key(request.prefix, request.delimiter, request.after, false);
   std::vector<ShardStream> streams =
       head_streams(*at, request.prefix, request.delimiter, first, request.limit);
-  // The next key of each stream, if it has one. Only the stream that moves is looked at again.
-  std::vector<std::optional<std::string_view>> heads(streams.size());
+  // The next key of each stream that has one, and the stream's number; the least comes last.
+  std::vector<std::pair<std::string_view, size_t>> heads;
   bool dry = true;
   const auto look_at = [&](size_t i) {
-    heads[i] = streams[i].empty() ? std::nullopt : std::optional(streams[i].key());
     dry = dry || streams[i].dry();
+    if (streams[i].empty()) return;
+    const std::pair head(streams[i].key(), i);
+    heads.insert(std::ranges::lower_bound(heads, head, std::greater()), head);
   };
   std::string* last = nullptr;  // in the result
   while (true) {
+    std::optional<std::string_view> key;
     size_t least = 0;
-    for (size_t i = 1; i < heads.size(); ++i)
-      if (heads[i] && (!heads[least] || *heads[i] < *heads[least])) least = i;
-    const std::optional<std::string_view> key = heads[least];
+    if (!heads.empty()) std::tie(key, least) = heads.back(), heads.pop_back();
     ShardStream& stream = streams[least];
     // Every shard may have the same prefix.
     if (key && last && stream.items[stream.at].is_prefix && *key == *last) {
@@ -190,7 +191,8 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
     if (dry && (!key || may_precede(streams, *key))) {
       CO_TRY_STATUS(co_await refill_once(rows, at, streams, deadline));
       dry = false;
-      for (size_t i = 0; i < heads.size(); ++i) look_at(i);
+      heads.clear();
+      for (size_t i = 0; i < streams.size(); ++i) look_at(i);
       continue;
     }
     if (!key) break;
