@@ -65,6 +65,13 @@ protoc = find_program('protoc')
 no_exceptions = ['-fno-exceptions', '-DJSON_THROW_USER(error)=std::__throw_runtime_error((error).what())']
 with_exceptions = ['base', 'cli']  # for spdlog and CLI11
 
+# Code that the training does not reach is optimised as usual. Threads race for the counters, which needs the correction.
+profile_flags = {
+  'off': [],
+  'record': ['-fprofile-generate', '-Wno-error'],
+  'use': ['-fprofile-use', '-fprofile-partial-training', '-fprofile-correction', '--param=hot-bb-count-ws-permille=999', '-flto=auto', '-Wno-error'],
+}[get_option('profile')]
+
 subdir('proto')
 subdir('report')
 subdir('console')
@@ -91,7 +98,7 @@ unit_source = {}
 unit_options = {}
 up_to = {}   # for a program: this unit and all above it
 seeded = {}  # for link_whole: this unit with its seeded bugs (base/core/seeded_bug.h)
-needed = [declare_dependency(include_directories: root_inc)]
+needed = [declare_dependency(include_directories: root_inc, link_args: profile_flags)]
 libraries = []
 optimised = {'3': [], '2': [], 'g': []}
 together = find_program('deploy/together')
@@ -108,6 +115,9 @@ foreach line : import('fs').read('units.txt').split('\n')
   endif
   needed += needs.get(name, [])
   flags = name in with_exceptions ? [] : no_exceptions
+  if words[1] == '3' or name in ['gossip', 'cluster']
+    flags += profile_flags
+  endif
   how = {'sources': [unit_source[name], generated.get(name, [])], 'dependencies': needed, 'override_options': unit_options[name]}
   libraries += static_library(name, cpp_args: flags, kwargs: how)
   optimised += {words[1]: optimised[words[1]] + [libraries[-1]]}

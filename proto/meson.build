@@ -8,7 +8,7 @@ foreach name : protos
   proto_sources += target
   proto_headers += target[1]
 endforeach
-proto_lib = static_library('proto', proto_sources, cpp_args: no_exceptions,
+proto_lib = static_library('proto', proto_sources, cpp_args: [no_exceptions, profile_flags],
   include_directories: root_inc, dependencies: [protobuf_dep], override_options: ['werror=false', 'warning_level=0'])
 # Depending on the headers orders the generated ones before their users.
 proto_dep = declare_dependency(link_with: proto_lib, sources: proto_headers, include_directories: root_inc,
