@@ -177,8 +177,9 @@ class Channels final : public PeerChannels {
                     number_setting(GRPC_ARG_TCP_MAX_READ_CHUNK_SIZE, 4 * kMiB),
                     number_setting(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, kBulkIdleMs)});
     // gRPC does not hand out its sockets, so a new one is looked up after its first reply.
-    if (grpc_channel_check_connectivity_state(bulk_.get(), 0) != GRPC_CHANNEL_READY) {
+    if (grpc_channel_check_connectivity_state(bulk_.get(), 0) != GRPC_CHANNEL_READY)
       *bulk_is_new_ = true;
+    if (*bulk_is_new_) {
       done = [address = address_, is_new = bulk_is_new_,
               next = std::move(done)](Result<BulkMessage> reply) {
         if (reply && std::exchange(*is_new, false)) select_congestion_control(address);

@@ -448,7 +448,7 @@ Result<Authenticated> authenticate(const HttpRequest& request, const Users& user
       settings.service == "s3" ? signed_payload(request, claim, params) : settings.body_sha256;
   TRY_STATUS(read_payload_mode(payload, out));
   const std::string& access_key = claim.credential.access_key;
-  TRY(Signer && signer, find_signer(access_key, token_of(request, params), users, settings, now));
+  TRY(auto&& signer, find_signer(access_key, token_of(request, params), users, settings, now));
   TRY_STATUS(check_signed_headers(request, claim));
   out.scope = claim.credential.scope();
   out.date = claim.stamp;

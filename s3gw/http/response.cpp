@@ -13,9 +13,13 @@ std::string http_date(WallTime at) {
                                             "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   // gmtime_r() and snprintf() would take a fortieth of a small GET.
   using namespace std::chrono;
-  const sys_seconds time{seconds(at.ms / 1000)};
+  // A lifecycle rule may lead beyond the years of std::chrono. The calendar repeats every 400
+  // years.
+  constexpr int64_t kCycleMs = milliseconds(years(400)).count();
+  const sys_seconds time{seconds(at.ms % kCycleMs / 1000)};
   const sys_days day = floor<days>(time);
   const year_month_day date(day);
+  const int64_t year = int{date.year()} + at.ms / kCycleMs * 400;
   const hh_mm_ss clock(time - day);
   std::string text = "Www, DD Mmm YYYY hh:mm:ss GMT";
   const auto put = [&text](size_t begin, size_t digits, uint64_t value) {
@@ -23,9 +27,10 @@ std::string http_date(WallTime at) {
   };
   std::copy_n(kDays[weekday(day).c_encoding()], 3, &text[0]);
   std::copy_n(kMonths[(unsigned{date.month()} - 1) % 12], 3, &text[8]);
-  put(5, 2, unsigned{date.day()}), put(12, 4, int{date.year()});
+  put(5, 2, unsigned{date.day()}), put(12, 4, year);
   put(17, 2, clock.hours().count()), put(20, 2, clock.minutes().count());
   put(23, 2, clock.seconds().count());
+  if (year > 9999) text.insert(12, std::to_string(year / 10'000));
   return text;
 }
 

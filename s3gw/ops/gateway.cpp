@@ -216,9 +216,10 @@ static Task<void> refresh_bucket(Call& call, Result<BucketRef>& state) {
 // Longer writes gain little, and should survive a change of the bucket.
 static bool is_short_write(const Call& call) {
   const Handler handler = call.route.handler;
-  return handler == delete_object ||
-         (handler == put_object && !call.header("x-amz-copy-source") && !call.http.chunked &&
-          std::cmp_less_equal(call.http.content_length, kBlockBytes));
+  if (handler != put_object || call.header("x-amz-copy-source")) return handler == delete_object;
+  if (!call.http.chunked) return std::cmp_less_equal(call.http.content_length, kBlockBytes);
+  const auto bytes = parse_number(call.header("x-amz-decoded-content-length").value_or(""));
+  return bytes && *bytes <= kBlockBytes;
 }
 
 // Saves a round trip after a pause (docs/internals/adr/0026-one-round-trip.md). A read is repeated

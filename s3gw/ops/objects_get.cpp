@@ -137,9 +137,9 @@ static Task<Result<GetResult>> read_object(Call& call, GetRequest&& request) {
 }
 
 ReplyTask get_object(Call& call) {
-  CO_TRY(GetRequest && request, read_get_request(call));
+  CO_TRY(auto&& request, read_get_request(call));
   const bool of_part = request.part_number > 0;
-  CO_TRY(GetResult && got, co_await read_object(call, std::move(request)));
+  CO_TRY(auto&& got, co_await read_object(call, std::move(request)));
   CO_TRY_STATUS(check_object(call, got.info));
   if (got.refused) co_return refuse_read(call, std::move(got));
   CO_TRY_STATUS(apply_overrides(call, got.info));

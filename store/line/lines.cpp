@@ -47,6 +47,7 @@ struct Lines::Running {
   bool is_small() const {
     return next + unsent() + transfer.urgency.bytes_after <= kSmallRequestBytes;
   }
+  bool has_large_in_flight() const { return in_flight > 0 && !is_small(); }
   size_t ready() const {
     return status ? std::min(unsent(), allowed - std::min(next, allowed)) : 0;
   }
@@ -265,6 +266,12 @@ Task<void> Lines::move_piece(Running& running, LinePiece piece) {
     timeout = std::min(timeout, kPieceTimeoutMax);
     const TimePoint sent = clock_.now(), deadline = sent + timeout;
     Result<PieceTimes> moved = co_await running.transfer.piece(piece, deadline);
+    // Such an answer says nothing about the connection that the large bodies are waiting on.
+    if (moved && piece.express &&
+        std::ranges::any_of(lane.transfers, &Running::has_large_in_flight)) {
+      directions_[size_t(way)].bytes += size;
+      break;
+    }
     piece.express =
         false;  // the stream cannot withdraw a piece, so repeated ones would pile up there
     if (moved) {

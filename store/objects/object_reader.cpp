@@ -67,8 +67,8 @@ Task<Status> ObjectReader::apply_part_range(HeadAt& head, uint32_t part, GetResu
 }
 
 Task<Result<GetResult>> ObjectReader::open(GetRequest request, bool with_body, TimePoint deadline) {
-  CO_TRY(HeadAt && head, co_await heads_.find(std::move(request.bucket), request.key,
-                                              request.version, with_body, deadline));
+  CO_TRY(auto&& head, co_await heads_.find(std::move(request.bucket), request.key, request.version,
+                                           with_body, deadline));
   GetResult result{.info = object_info(*head.at, std::move(request.key), head.row)};
   result.length = head.row.size();
   result.checksum = result.info.checksum;

@@ -48,7 +48,7 @@ Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
   std::optional<NodeId> holder;
   if (const SiteShortcuts* shortcuts = rows_.of(at).shortcuts())
     holder = shortcuts->holder(at->space.partition(request.key));
-  CO_TRY(StoredBody && stored,
+  CO_TRY(auto&& stored,
          co_await bodies_.store(at, request.key, version, 0,
                                 sealed_by(encryption, request.client_key), body, deadline, holder));
   const std::shared_ptr<PendingBlock> pending = std::move(stored.pending);

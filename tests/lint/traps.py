@@ -33,7 +33,7 @@ def behind_parenthesis(text, start):
 def condition(code, at):
     """Why the co_await at AT stands where it must not, or None."""
     start = max(code.rfind(c, 0, at) for c in ";{}") + 1
-    before = code[start:at]
+    before = code[start:at].replace("auto&&", "auto")  # a reference, not an operator
     while head := HEAD.match(before):
         end = behind_parenthesis(before, head.end())
         if end is None:

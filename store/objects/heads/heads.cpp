@@ -44,7 +44,7 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
   if (name && head.at->has_versions()) {
     CO_TRY_STATUS(co_await find_past_version(head, *name, with_inline, deadline));
   } else {
-    CO_TRY(ReadResult && read,
+    CO_TRY(auto&& read,
            co_await rows_.read(head.at, head_key(head.at->space, head.key), with_inline, deadline));
     if (!read.row) co_return fail(ErrorCode::kNoSuchKey, "no such key");
     if (!head.row.ParseFromString(*read.row))

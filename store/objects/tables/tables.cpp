@@ -326,8 +326,7 @@ void change_row(rows::HeadRow& row, const rows::HeadMutation& want) {
 
 Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& current,
                                               const Mutation& mutation) const {
-  TRY(rows::HeadMutation && want,
-      parse_mutation<rows::HeadMutation>(mutation, "change of an object"));
+  TRY(auto&& want, parse_mutation<rows::HeadMutation>(mutation, "change of an object"));
   std::optional<rows::HeadRow> now;
   if (current && !blind(mutation)) {
     TRY(now, parse<rows::HeadRow>(*current, "head row"));

@@ -7,6 +7,7 @@
 
 TEST_CASE("dates are formatted and parsed as the C library does it") {
   constexpr std::time_t kYear9999 = 253'370'764'800, kStep = 9'999'991;
+  REQUIRE(covey::http_date({100'000'000'000'000'000}) == "Sat, 07 Nov 3170843 09:46:40 GMT");
   for (std::time_t second = -kStep; second < kYear9999; second += kStep) {
     std::tm utc{};
     gmtime_r(&second, &utc);
