@@ -21,11 +21,11 @@ constexpr Duration kPieceTime = std::chrono::milliseconds(5);
 constexpr double kFairRoundTrips = 2.5;
 // Also limits the queue that this window can cause in a router with a very large buffer.
 constexpr Duration kFairPieceTimeMax = std::chrono::seconds(1);
-constexpr size_t kFairPieces = 16;  // in a window
+constexpr double kStillGrowing = 2;  // the factor above which the link cannot be full yet
+constexpr size_t kFairPieces = 16;   // in a window
 // The link may have become slower during the pause.
 constexpr size_t kBytesAfterPauseMax = 256 * kKiB;
 constexpr Duration kLinePause = std::chrono::seconds(1);
-constexpr Duration kFairAfterPause = std::chrono::milliseconds(1500);  // includes one measurement
 // Below kBasePeriod, so that the round trip of the empty link is still known afterwards.
 constexpr Duration kFairPeriod = std::chrono::seconds(8);
 // One cut removes the window's own queue at almost no cost in speed.
@@ -77,22 +77,24 @@ bool LineMeter::takes_whole_bodies(TimePoint now) const {
 Duration LineMeter::base() const { return std::min(shortest_[0], shortest_before_[0]); }
 
 void LineWindow::share(TimePoint now, bool claims_share, Duration round_trip) {
-  round_trip_ = round_trip, claims_share_ = claims_share;
+  claims_share_ = claims_share;
   if (in_flight_ == 0 && now - answered_ >= kLinePause && claims_share) {
     cuts_ = poor_seconds_ = 0, full_rate_ = 0, second_ = {now};
     bytes_ = std::clamp(bytes_, kFirstBytes, kBytesAfterPauseMax);
-    fair_until_ = std::max(fair_until_, now + kFairAfterPause);
   } else if (in_flight_ == 0 && now - answered_ >= kLineIdleAfter) {
     bytes_ = kFirstBytes, doubles_until_ = SIZE_MAX, first_round_ = true;
   }
   if (cuts_ >= kFutileCuts || poor_seconds_ >= kPoorSeconds)
     cuts_ = poor_seconds_ = 0, fair_until_ = now + kFairPeriod;
-  fair_ = claims_share && now < fair_until_;
+  // After a pause, it is fair until the full rate is known. Any queue may be its own then.
+  fair_ = claims_share && (now < fair_until_ || full_rate_ == 0);
+  round_trip_ = now < fair_until_ ? round_trip : Duration::zero();
 }
 
 Duration LineWindow::allowed_time(Duration base) const {
   if (!fair_) return base + target_;
-  const auto supplied = std::chrono::duration_cast<Duration>(round_trip_ * kFairRoundTrips);
+  const auto supplied = std::chrono::duration_cast<Duration>(
+      (round_trip_ > Duration::zero() ? round_trip_ : base) * kFairRoundTrips);
   return std::min(supplied + target_, kFairPieceTimeMax);
 }
 
@@ -130,6 +132,7 @@ void LineWindow::answered(TimePoint now, TimePoint sent_at, size_t bytes, Durati
     const size_t grown =
         bytes_ + scaled(bytes, std::clamp(factor, 0.5, round_.filled ? kFairRoundTrips : 1));
     bytes_ = std::clamp(grown - std::min(grown, bytes), kWindowBytesMin, kWindowBytesMax);
+    if (full_rate_ == 0 && round_.filled && factor > kStillGrowing) second_ = {now};
     doubles_until_ = 0, was_fair_ = true;
   } else if (bytes_ < doubles_until_) {
     if (delayed_ >= 3) doubles_until_ = bytes_;
@@ -149,9 +152,6 @@ void LineWindow::measure_rate(TimePoint now, size_t bytes) {
   const double seconds = std::chrono::duration<double>(now - second_.began).count();
   if (seconds < 1) return;
   const double rate = static_cast<double>(second_.answered) / seconds;
-  // TCP is still speeding up, so the full rate is not known yet.
-  if (fair_ && kNearlyFullRate * rate > full_rate_)
-    fair_until_ = std::max(fair_until_, now + kFairAfterPause);
   full_rate_ = fair_ ? rate : std::max(full_rate_, rate);
   poor_seconds_ = second_.had_cut && rate < kNearlyFullRate * full_rate_ ? poor_seconds_ + 1 : 0;
   if (second_.had_cut && rate < kVeryPoorRate * full_rate_) poor_seconds_ = kPoorSeconds;
