@@ -212,7 +212,7 @@ void Lines::update_window(const Running& running) {
   Line& line = running.line;
   const NodeId& node = running.transfer.node;
   LineWindow& window = running.lane.window;
-  if (line.ping == Duration::zero() || clock_.now() - line.next_ping >= kLineIdleAfter)
+  if (line.ping == Duration::zero() || clock_.now() - line.next_ping >= 2 * kLinePingEvery)
     line.ping = topology_.round_trip(node);
   window.share(clock_.now(), claims_share(running.transfer), line.ping);
   if (window.is_fair() && !window.has_room() && clock_.now() >= line.next_ping &&
@@ -328,7 +328,7 @@ void Lines::count_answer(Running& running, TimePoint sent, size_t size, PieceTim
 bool Lines::is_late(const Line& line, const Lane& lane) const {
   const Duration base = line.meter.base();
   return !lane.unanswered.empty() && clock_.now() - *lane.unanswered.begin() >=
-                                         kPieceLateAfter + base + lane.window.allowed_time(base);
+                                         kPieceLateAfter + 2 * lane.window.allowed_time(base);
 }
 
 bool Lines::is_moving(const NodeId& node, LineWay way) const {

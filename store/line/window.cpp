@@ -79,7 +79,7 @@ Duration LineMeter::base() const { return std::min(shortest_[0], shortest_before
 void LineWindow::share(TimePoint now, bool claims_share, Duration round_trip) {
   claims_share_ = claims_share;
   if (in_flight_ == 0 && now - answered_ >= kLinePause && claims_share) {
-    cuts_ = poor_seconds_ = 0, full_rate_ = 0, second_ = {now};
+    cuts_ = poor_seconds_ = 0, full_rate_ = 0, second_ = {now}, round_trip_ = round_trip;
     bytes_ = std::clamp(bytes_, kFirstBytes, kBytesAfterPauseMax);
   } else if (in_flight_ == 0 && now - answered_ >= kLineIdleAfter) {
     bytes_ = kFirstBytes, doubles_until_ = SIZE_MAX, first_round_ = true;
@@ -88,13 +88,13 @@ void LineWindow::share(TimePoint now, bool claims_share, Duration round_trip) {
     cuts_ = poor_seconds_ = 0, fair_until_ = now + kFairPeriod;
   // After a pause, it is fair until the full rate is known. Any queue may be its own then.
   fair_ = claims_share && (now < fair_until_ || full_rate_ == 0);
-  round_trip_ = now < fair_until_ ? round_trip : Duration::zero();
+  if (now < fair_until_) round_trip_ = round_trip;
 }
 
 Duration LineWindow::allowed_time(Duration base) const {
   if (!fair_) return base + target_;
-  const auto supplied = std::chrono::duration_cast<Duration>(
-      (round_trip_ > Duration::zero() ? round_trip_ : base) * kFairRoundTrips);
+  const auto supplied =
+      std::chrono::duration_cast<Duration>(std::max(round_trip_, base) * kFairRoundTrips);
   return std::min(supplied + target_, kFairPieceTimeMax);
 }
 
