@@ -2,8 +2,9 @@
 #include <array>
 #include <ctime>
 
+#include "s3gw/auth/sigv4.h"
 #include "s3gw/http/response.h"
-#include "tests/unit/s3gw/auth/requests.h"
+#include "tests/unit/test.h"
 
 TEST_CASE("dates are formatted and parsed as the C library does it") {
   constexpr std::time_t kYear9999 = 253'370'764'800, kStep = 9'999'991;
