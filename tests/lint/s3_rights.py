@@ -23,10 +23,10 @@ WORDS = {
     "kNotPrivate": "`{}` other than `private`",
     "kETag": "`{}` with an ETag",
     "kElement": "`{}`",
-    "kSource": "of the source",
-    "kSourceTags": "of a source with tags, unless they are replaced",
-    "kEffect": "`{}: true`, which has no effect without it",
-    "kShown": "`{}` in the answer",
+    "kSource": "on the source",
+    "kSourceTags": "on a source with tags, unless they are replaced",
+    "kEffect": "`{}: true` (ignored without this action)",
+    "kShown": "`{}` in the response",
 }
 
 
@@ -70,8 +70,8 @@ def of_settings(all_rows):
 
 
 def tables():
-    return (BEGIN + "\n" + table(["operation", "with", "action"], operations(rows())) +
-            "\n## Settings of a bucket\n\n" + table(["setting", "GET", "PUT", "DELETE"], of_settings(rows())))
+    return (BEGIN + "\n" + table(["operation", "condition", "action"], operations(rows())) +
+            "\n## Bucket settings\n\n" + table(["setting", "GET", "PUT", "DELETE"], of_settings(rows())))
 
 
 def problems():
