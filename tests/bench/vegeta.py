@@ -29,24 +29,28 @@ def cpu_seconds(pids):
     return sum(time.clock_gettime(~int(pid) << 3 | 2) for pid in pids)
 
 
-def targets(server, method, paths, body):
+def targets(server, method, paths, size, folder):
+    """Each key gets its own body, because Garage stores identical bodies once."""
     signer = botocore.auth.SigV4Auth(botocore.credentials.Credentials(server.key["access_key"], server.key["secret_key"]), "s3", "us-east-1")
-    digest = hashlib.sha256(body).hexdigest()
     for number, path in enumerate(paths):
+        body = os.urandom(size) if method == "PUT" else b""
+        digest = hashlib.sha256(body).hexdigest()
         request = botocore.awsrequest.AWSRequest(method, server.urls[number % len(server.urls)] + path, {"X-Amz-Content-SHA256": digest})
         signer.add_auth(request)
-        yield f"{method} {request.url}\n" + "".join(f"{name}: {value}\n" for name, value in request.headers.items()) + "Accept-Encoding: identity\n\n"
+        yield f"{method} {request.url}\n" + "".join(f"{name}: {value}\n" for name, value in request.headers.items()) + "Accept-Encoding: identity\n"
+        if body:
+            pathlib.Path(folder, str(number)).write_bytes(body)
+            yield f"@{number}\n"
+        yield "\n"
 
 
 def run(server, op, size, keys, inflight, seconds):
     """As s3_bench: `fill` and `delete` use each key once, and the other operations repeat."""
-    body = os.urandom(size) if METHODS[op] == "PUT" else b""
     paths = ["/bench?list-type=2"] * len(server.urls) if op == "list" else [f"/bench/{n % PREFIXES:02x}/{size}-{n}" for n in range(keys)]
-    with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "body").write_bytes(body)
-        pathlib.Path(folder, "targets").write_text("".join(targets(server, METHODS[op], paths, body)))
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
+        pathlib.Path(folder, "targets").write_text("".join(targets(server, METHODS[op], paths, size, folder)))
         before = cpu_seconds(server.pids)
-        subprocess.run(["taskset", "--cpu-list", "1", PROGRAM, "attack", "-targets=targets", "-body=body", "-output=results", "-rate=0", "-max-body=0",
+        subprocess.run(["taskset", "--cpu-list", "1", PROGRAM, "attack", "-targets=targets", "-output=results", "-rate=0", "-max-body=0",
                         f"-workers={inflight}", f"-max-workers={inflight}", f"-duration={seconds}s", f"-lazy={op in ('fill', 'delete')}", "-timeout=120s"],
                        cwd=folder, env={}, check=True)
         cpu = cpu_seconds(server.pids) - before
