@@ -208,14 +208,17 @@ Exit run_bench(const Cli& cli, const BenchOptions& options) {
 
 void add_bench_command(Command root) {
   auto& options = root.arguments<BenchOptions>();
-  root.add("bench", "measure small and large PUT and GET through this node, and what limits each",
+  root.add("bench",
+           "benchmark small and large PUTs and GETs through this node and report the bottlenecks",
            run_bench, options)
       .example("covey bench --seconds 30")
       .json()
-      .option("--seconds", options.seconds, "how long each of the four loads runs (default: 10)",
+      .option("--seconds", options.seconds, "duration of each of the four workloads (default: 10)",
               300)
       .option("--clients", options.clients,
-              "small requests at once (default: 16); a quarter as many large ones", 200);
+              "number of concurrent small requests (default: 16); large requests use a quarter of "
+              "this number",
+              200);
 }
 
 }  // namespace covey

@@ -66,11 +66,11 @@ void print_bucket(const api::Bucket& bucket) {
 }
 
 void add_bucket_commands(Command root) {
-  Command group = root.group("bucket", "buckets and who may use them");
+  Command group = root.group("bucket", "manage buckets and their permissions");
   auto add = [&group](const char* name, const char* help, std::string& bucket, auto run,
                       auto&... values) {
     Command command = group.add(name, help, run, values...).json();
-    return command.option("bucket", bucket, "the bucket's name").required();
+    return command.option("bucket", bucket, "the bucket name").required();
   };
   auto& create = root.arguments<api::NewBucket>();
   add("create", "create a bucket", create.name, showing(api::kCreateBucket, print_bucket), create)
@@ -78,17 +78,16 @@ void add_bucket_commands(Command root) {
       .option("--key", create.owner.key, "an access key of the owner")
       .required()
       .option("--consistency", create.consistency,
-              "`strong` (default), or `available`: every site accepts writes while it is cut off, "
-              "and concurrent writes are merged")
+              "`strong` (default) or `available`, in which disconnected sites keep accepting "
+              "writes and concurrent writes are merged")
       .one_of({"strong", "available"});
   auto& named = root.arguments<api::ByBucket>();
   add("conflicts",
-      "list the writes to an `available` bucket that lost to concurrent ones, as this node saw "
-      "them",
+      "list the writes to an `available` bucket that were superseded by concurrent writes, as seen "
+      "by this node",
       named.bucket, showing(api::kListConflicts, print_conflicts), named)
       .example("covey bucket conflicts photos");
-  group
-      .add("list", "list all buckets and what they hold", showing(api::kListBuckets, print_buckets))
+  group.add("list", "list all buckets and their usage", showing(api::kListBuckets, print_buckets))
       .json();
   add("show", "show a bucket's owner, grants, size and quota", named.bucket,
       showing(api::kGetBucket, print_bucket), named);
@@ -96,30 +95,33 @@ void add_bucket_commands(Command root) {
   add("delete", "delete an empty bucket", drop.name, showing(api::kDeleteBucket, print_deleted),
       drop);
   auto& allow = root.arguments<api::GrantChange>();
-  add("allow", "set what a user may do in a bucket; without --read, --write and --owner: nothing",
+  add("allow",
+      "set a user's permissions on a bucket; omit --read, --write and --owner to revoke them",
       allow.bucket, showing(api::kGrantBucket, print_bucket), allow)
       .example("covey bucket allow photos --key CV... --read --write")
-      .option("--key", allow.grantee.key, "the user, by an access key")
-      .option("--user,--user-id", allow.grantee.user, "the user, by name or id")
+      .option("--key", allow.grantee.key, "the user, by access key")
+      .option("--user,--user-id", allow.grantee.user, "the user name or ID")
       .option("--read", allow.read, "list the bucket and read objects")
       .option("--write", allow.write, "write and delete objects")
       .option("--owner", allow.owner, "read, write, and change all settings except the policy");
   auto& give = root.arguments<api::OwnerChange>();
-  add("give", "give a bucket to another user", give.bucket, run_bucket_give, give)
+  add("give", "transfer a bucket to another user", give.bucket, run_bucket_give, give)
       .example("covey bucket give photos --user alice")
-      .option("--user,--user-id", give.owner.user, "the new owner, by name or id")
+      .option("--user,--user-id", give.owner.user, "the name or ID of the new owner")
       .required();
   auto& limits = root.arguments<QuotaOptions>();
-  Command quota =
-      add("quota", "limit what a bucket may hold; a limit that is not named does not change",
-          named.bucket, run_bucket_quota, named.bucket, limits);
+  Command quota = add("quota", "set a bucket's quota; omitted limits are unchanged", named.bucket,
+                      run_bucket_quota, named.bucket, limits);
   add_quota_options(quota, limits)
       .example("covey bucket quota photos --bytes 10G --objects 100000");
   auto& state = root.arguments<std::string>();
-  add("stale-reads", "let a site that is cut off read its own copy of a bucket, instead of 503",
+  add("stale-reads",
+      "let a disconnected site serve reads from its own copy of a bucket instead of returning 503",
       named.bucket, run_stale_reads, named.bucket, state)
       .example("covey bucket stale-reads registry on")
-      .option("state", state, "`on`: such answers may be old, and have the header x-covey-stale")
+      .option(
+          "state", state,
+          "`on` or `off`; these responses may be out of date and carry the x-covey-stale header")
       .required()
       .one_of({"on", "off"});
 }

@@ -102,16 +102,14 @@ std::string forms_text(const api::ClusterStatus& status) {
 
 void add_class_commands(Command root) {
   constexpr const char* kClassHelp = "a storage class, such as STANDARD_IA";
-  Command group = root.group(
-      "class", "keep the objects of a storage class in half the space, or on slow disks");
+  Command group = root.group("class", "configure erasure coding and tiering for storage classes");
   auto add = [&group](const char* name, const char* help, auto run, auto&... values) {
     return group.add(name, help, run, values...).json();
   };
-  add("list", "show how the objects of each class are kept",
-      showing(api::kListClasses, print_classes))
+  add("list", "show how each storage class is stored", showing(api::kListClasses, print_classes))
       .example("covey class list");
   auto& set = root.arguments<ClassOptions>();
-  add("set", "change how the objects of a class are kept, old ones too; what you do not give stays",
+  add("set", "change how a class stores new and existing objects; omitted settings are unchanged",
       run_class_set, set)
       .example(
           "covey class set STANDARD_IA --coded\n"
@@ -119,22 +117,25 @@ void add_class_commands(Command root) {
       .option("class", set.name, kClassHelp)
       .required()
       .option("--coded", set.coded,
-              "two halves and their XOR: 1.5 times the size, and any one box may die")
-      .option("--copies", set.copies, "three copies, as at first")
-      .option("--slow", set.slow, "on the slow disks of each box that has any")
-      .option("--fast", set.fast, "the opposite of --slow; what has moved stays where it is");
+              "use 2+1 erasure coding, which takes 1.5 times the object size and tolerates the "
+              "loss of one node")
+      .option("--copies", set.copies, "store three copies (the initial setting)")
+      .option("--slow", set.slow, "store objects on slow disks, on nodes that have them")
+      .option("--fast", set.fast, "turn off --slow; data is not moved back");
   auto& request = root.arguments<api::BucketClass>();
-  add("default", "set the class of a bucket's new objects, where the client names none",
+  add("default", "set the default storage class for new objects in a bucket",
       showing(api::kSetBucketClass, print_bucket), request)
       .example("covey class default archive STANDARD_IA")
-      .option("bucket", request.bucket, "the bucket's name")
+      .option("bucket", request.bucket, "the bucket name")
       .required()
       .option("class", request.storage_class, kClassHelp)
       .required();
-  add("pause", "stop this work on all nodes; a fast disk that fills up still moves bodies",
+  add("pause",
+      "pause erasure coding and tiering on all nodes; data is still moved off a fast disk that is "
+      "filling up",
       showing(api::kPauseClasses, print_changed_classes))
       .example("covey class pause");
-  add("resume", "go on after a pause", showing(api::kResumeClasses, print_changed_classes))
+  add("resume", "resume after a pause", showing(api::kResumeClasses, print_changed_classes))
       .example("covey class resume");
 }
 

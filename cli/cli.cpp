@@ -192,22 +192,22 @@ Exit run_manual(const Cli&, CLI::App& app, const std::vector<std::string>& words
 
 void add_all_commands(Command root, CLI::App& app, ServeNode serve,
                       const std::vector<CommandFamily>& features) {
-  constexpr const char *kSetUp = "Set up", *kWatch = "Watch", *kNodes = "Nodes and repair",
-                       *kData = "Buckets and users", *kProgram = "This program";
+  constexpr const char *kSetUp = "Setup", *kWatch = "Monitoring", *kNodes = "Nodes and repair",
+                       *kData = "Buckets and users", *kProgram = "General";
   app.require_subcommand(1);
   app.formatter_fn(help_of);
   app.set_help_flag("-h,--help", "show this help");
-  root.option("--config", root.cli().config_file,
-              "the settings file (default: $COVEY_CONFIG, ./covey.toml, /etc/covey/covey.toml)");
+  root.option(
+      "--config", root.cli().config_file,
+      "the configuration file (default: $COVEY_CONFIG, ./covey.toml, /etc/covey/covey.toml)");
   app.set_version_flag("--version", version_line(), "show the version");
   // A command takes the group that its parent has when it is added.
   auto under = [&](const char* topic) { return app.group(topic), root; };
   auto& words = root.arguments<std::vector<std::string>>();
   under(kProgram)
-      .add("help", "show the help of a command, as `covey COMMAND --help` does", run_help, app,
-           words)
+      .add("help", "show help for a command, like `covey COMMAND --help`", run_help, app, words)
       .json()
-      .option("command", words, "such as: node remove");
+      .option("command", words, "the command, such as `node remove`");
   add_setup_commands(under(kSetUp), serve);
   add_invite_commands(root);
   for (auto add : {add_status_command, add_trace_command, add_who_command, add_doctor_command,
@@ -222,11 +222,9 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
     add(under(kData));
   for (const CommandFamily& family : features) family.add(under(family.topic));
   under(kProgram)
-      .add("version", "show the version and the highest cluster level that it supports",
-           run_version)
+      .add("version", "show the version and the highest supported cluster level", run_version)
       .json();
-  root.add("completion", "print a script with which a shell completes covey's commands",
-           run_completion, app, words)
+  root.add("completion", "print a shell completion script", run_completion, app, words)
       .example("source <(covey completion bash)")
       .json()
       .option("shell", words, "the shell: bash, zsh or fish")
@@ -240,8 +238,8 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
   // Last: every command begins with the footer that its parent has then.
   app.footer(
       "Examples:\n  covey init --serve\n  covey key create --name backup\n"
-      "  covey status --watch\n\nExit codes: 0 success, 1 refused, failed or not healthy, 2 "
-      "wrong arguments, settings or names, 3 no node answers.");
+      "  covey status --watch\n\nExit codes: 0 success; 1 rejected, failed or unhealthy; 2 "
+      "invalid arguments, settings or names; 3 no node responds.");
 }
 
 // Says what is wrong with the command line. The library would say "A subcommand is required"

@@ -49,7 +49,7 @@ class Command {
   // The command may revoke access. Afterwards it names the nodes that the change has not reached.
   Command revokes();
   Command hidden();  // from --help, the man page and completion
-  Command json(const char* help = "print JSON, for scripts");
+  Command json(const char* help = "print the output as JSON");
   // --json for a command that tells what it does: that goes to standard error then, and after a
   // success `result` prints the JSON.
   Command json_after(std::function<Exit(const Cli&)> result);

@@ -94,7 +94,7 @@ Exit run_doctor(const Cli& cli, const std::string& endpoint) {
 
 void add_doctor_command(Command root) {
   auto& endpoint = root.arguments<std::string>();
-  root.add("doctor", "check all boxes and what S3 clients need, and show how to fix each fault",
+  root.add("doctor", "check all nodes and S3 client access, and show how to fix each problem",
            run_doctor, endpoint)
       .example("covey doctor --endpoint https://s3.example.net")
       .json()

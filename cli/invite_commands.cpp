@@ -100,36 +100,34 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
 void add_invite_commands(Command root) {
   auto& expires = root.arguments<std::string>() = "1h";
   auto& to = root.arguments<std::string>();
-  root.add("invite", "print an invitation, which lets other boxes join the cluster", run_invite,
+  root.add("invite", "print an invitation that lets other nodes join the cluster", run_invite,
            expires, to)
       .example("covey invite --expires 10m")
       .json()
       .option("--expires", expires, "how long the invitation is valid (default: 1h)")
       .option("--to", to,
-              "the name or address of the new box, if it cannot dial this one: this node then "
-              "dials it");
+              "connect to the new node at this host name or address, if it cannot connect to this "
+              "node");
   auto& card = root.arguments<UserDataOptions>();
   Command user_data =
-      root.group("image", "files for the memory cards of new boxes")
+      root.group("image", "generate files for the SD cards of new machines")
           .add("user-data",
-               "print the cloud-init file for a flashed card; its box joins the cluster at the "
-               "first "
-               "start",
+               "print a cloud-init file for a flashed card, so that the machine joins the cluster "
+               "on first boot",
                run_image_user_data, card)
           .example(
               "covey image user-data --name pi2 --zone attic --ssh-key ~/.ssh/id_ed25519.pub "
               ">user-data")
           .json()
-          .option("--name", card.name, "the name of the new box, in the network and in the cluster")
+          .option("--name", card.name, "the host name and node name of the new machine")
           .required()
-          .option("--zone", card.zone, "the zone that the new box will be in")
-          .option("--ssh-key", card.ssh_key, "a file with the public keys that may log in")
-          .option(
-              "--sources", card.sources,
-              "the file of an apt source that has the package, as `deploy/package repo` writes it "
-              "(default: the apt source of this box)")
+          .option("--zone", card.zone, "the zone of the new node")
+          .option("--ssh-key", card.ssh_key, "a file of authorized SSH public keys")
+          .option("--sources", card.sources,
+                  "an apt sources file for the package, as written by `deploy/package repo` "
+                  "(default: this machine's apt source)")
           .option("--expires", card.expires,
-                  "how long the box may join, counted from now (default: 1d)");
+                  "how long from now the machine can join (default: 1d)");
   add_role_options(user_data, card.role);
 }
 

@@ -141,7 +141,7 @@ Exit run_key_delete(const Cli& cli, api::KeyRequest request) {
 }  // namespace
 
 void add_key_commands(Command root) {
-  Command key = root.group("key", "access keys of S3 users");
+  Command key = root.group("key", "manage S3 access keys");
   auto& options = root.arguments<KeyOptions>();
   Command create =
       key.add("create", "create a key; its secret is shown only once", run_key_create, options);
@@ -157,45 +157,46 @@ void add_key_commands(Command root) {
       .option("--access-key", options.key.access_key, "the key to import")
       .required()
       .option("--secret-key-stdin", root.arguments<bool>(),
-              "read the secret from standard input without asking");
+              "read the secret from standard input without prompting");
   for (Command command : {create, take})
     command
         .option("--name", options.key.name,
-                "the name of the key's user; S3 shows it as DisplayName (required without --user)")
-        .option("--user", options.key.user, "give the key to an existing user, by name or id")
+                "the user name, which S3 shows as DisplayName (required without --user)")
+        .option("--user", options.key.user, "assign the key to an existing user, by name or ID")
         .option("--new-user-id", options.key.new_user_id,
-                "give the new user this id, such as the id from another system")
+                "the ID for the new user, such as an ID from another system")
         .option("--user-id", options.user_id,
-                "deprecated: --user if that user exists, else --new-user-id")
-        .option("--no-create-buckets", options.no_buckets, "the user may not create buckets")
-        .option(
-            "--policy", options.key.policy,
-            "the key may do no more than this: readonly, readwrite, writeonly, or a file with a "
-            "policy; a new user is granted it")
+                "deprecated: acts as --user if the user exists, otherwise as --new-user-id")
+        .option("--no-create-buckets", options.no_buckets,
+                "do not allow the user to create buckets")
+        .option("--policy", options.key.policy,
+                "restrict the key to a policy: readonly, readwrite, writeonly or a policy file; a "
+                "new user is also granted this policy")
         .not_empty()
         .repeatable("--bucket", options.key.buckets,
                     "limit --policy (default: readwrite) to this bucket (repeatable)")
         .not_empty()
         .option("--expires", options.expires,
-                "when the key ends: 90d, or a date such as 2027-06-30")
+                "when the key expires: a duration such as 90d, or a date such as 2027-06-30")
         .not_empty()
-        .option("--description", options.key.description, "what the key is for");
+        .option("--description", options.key.description, "a description of the key");
   key.add("list", "list all keys, without secrets", showing(api::kListKeys, print_keys)).json();
   auto& named = root.arguments<api::KeyRequest>();
   Command show =
       key.add("show", "show a key, without its secret", showing(api::kGetKey, print_key), named);
   Command drop = key.add("delete", "delete a key", run_key_delete, named);
   static constexpr bool kOff = true, kOn = false;
-  Command disable = key.add("disable", "refuse a key and its sessions, until it is enabled again",
+  Command disable = key.add("disable", "disable a key and its sessions until it is enabled again",
                             run_key_change, named.access_key, kOff);
   Command enable =
       key.add("enable", "enable a disabled key", run_key_change, named.access_key, kOn);
   for (Command command : {show, drop, disable, enable})
     command.json()
-        .option("access-key", named.access_key, "the key, as `covey key list` shows it")
+        .option("access-key", named.access_key, "the access key, as shown by `covey key list`")
         .required();
   for (Command command : {drop, disable}) command.revokes();
-  drop.option("--yes", named.accepted, "do not ask, even if a bucket's owner has no other key");
+  drop.option("--yes", named.accepted,
+              "skip confirmation, even if this is a bucket owner's last key");
 }
 
 }  // namespace covey

@@ -99,21 +99,21 @@ Exit run_kms_delete(const Cli& cli, const std::string& name, bool yes) {
 }  // namespace
 
 void add_kms_commands(Command root) {
-  Command kms = root.group("kms", "the keys that encrypt objects (SSE-KMS)");
+  Command kms = root.group("kms", "manage object encryption keys (SSE-KMS)");
   auto &key = root.arguments<std::string>(), &external = root.arguments<std::string>();
   bool &rewrap = root.arguments<bool>(), &yes = root.arguments<bool>();
   auto add = [&](const char* name, const char* help, auto run, auto&... values) {
-    return kms.add(name, help, run, key, values...).option("key", key, "the key's name").required();
+    return kms.add(name, help, run, key, values...).option("key", key, "the key name").required();
   };
   add("create", "create a key", run_kms_create, external)
       .example(
           "covey kms create photos\n"
           "  aws s3 cp cat.jpg s3://pets/ --sse aws:kms --sse-kms-key-id photos")
       .flag_with_value("--external", external,
-                       "only the key service at kms_url can open the key, with its own key of the "
-                       "same name or of --external=NAME")
+                       "protect the key with a key of the same name in the service at kms_url; use "
+                       "--external=NAME for a different name")
       .json();
-  add("import", "import a key from standard input: 32 bytes in base64", run_kms_import)
+  add("import", "import a base64-encoded 32-byte key from standard input", run_kms_import)
       .example("openssl rand -base64 32 | tee safe/photos.key | covey kms import photos")
       .json();
   kms.add("list", "list all keys, including the cluster's own",
@@ -124,13 +124,15 @@ void add_kms_commands(Command root) {
       .option("--rewrap", rewrap,
               "also move existing objects to the new version, without rewriting their data")
       .json();
-  add("disable", "refuse reads and writes of objects under a key, until it is enabled again",
+  add("disable",
+      "reject reads and writes of objects encrypted with a key until it is enabled again",
       run_kms_disable)
       .json();
   add("enable", "enable a disabled key", run_kms_enable).json();
-  add("delete", "destroy a key, and with it every object under it; shows first how many there are",
+  add("delete",
+      "destroy a key and all objects encrypted with it, after showing how many are affected",
       run_kms_delete, yes)
-      .option("--yes", yes, "do not ask, even if objects are encrypted with the key")
+      .option("--yes", yes, "skip confirmation, even if objects are encrypted with the key")
       .json();
 }
 

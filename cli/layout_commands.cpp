@@ -158,9 +158,10 @@ Exit run_layout_show(const Cli& cli) { return cli.show(api::kGetLayout, {}, prin
 
 void add_change_options(Command command, LayoutOptions& options) {
   command.json_after(run_layout_show)
-      .option("--no-wait", options.no_wait, "do not wait until the change is complete")
-      .option("--yes", options.edit.accepted,
-              "do not ask, even if fewer copies remain or a disk nearly fills up");
+      .option("--no-wait", options.no_wait, "do not wait for the change to complete")
+      .option(
+          "--yes", options.edit.accepted,
+          "skip confirmation, even if fewer copies would remain or a disk would be nearly full");
 }
 
 }  // namespace
@@ -191,45 +192,46 @@ std::string change_progress(const api::LayoutChange& change) {
 }
 
 void add_node_commands(Command root) {
-  Command node = root.group("node", "the nodes of the cluster");
-  node.add("list", "list the nodes that gossip knows", run_node_list).json();
+  Command node = root.group("node", "manage the nodes of the cluster");
+  node.add("list", "list the nodes discovered through gossip", run_node_list).json();
   auto& options = root.arguments<LayoutOptions>();
   auto add_change = [&](const char* name, const char* help, std::vector<std::string>& nodes) {
     Command command = node.add(name, help, change_layout, options, report_members);
-    command.option("node", nodes, "the nodes, by name, address or id").required();
+    command.option("node", nodes, "the nodes, by name, address or ID").required();
     add_change_options(command, options);
     return command;
   };
-  add_change("remove", "remove nodes, running or dead; the other nodes get their data first",
+  add_change("remove",
+             "remove running or failed nodes after replicating their data to the other nodes",
              options.edit.remove)
       .example("covey node remove node4 node5");
-  add_change("drain", "remove running nodes, as `covey node remove` does", options.edit.remove)
+  add_change("drain", "remove running nodes, like `covey node remove`", options.edit.remove)
       .example("covey node drain node4");
-  add_change("add", "add nodes that were removed before", options.edit.add);
+  add_change("add", "add previously removed nodes", options.edit.add);
   auto& check = root.arguments<api::ByNode>();
-  node.add("check", "show whether a box can be unplugged safely; exits with 0 if it can",
+  node.add("check", "check whether a node can be shut down safely; exits with status 0 if it can",
            run_node_check, check)
       .json()
-      .option("node", check.node, "the node, by name, address or id")
+      .option("node", check.node, "the node, by name, address or ID")
       .required();
 }
 
 void add_layout_commands(Command root) {
-  Command layout = root.group("layout", "which node holds which data");
+  Command layout = root.group("layout", "manage the placement of data on nodes");
   layout.add("show", "show members, zones and partitions", run_layout_show).json();
   auto& options = root.arguments<LayoutOptions>();
-  Command plan = layout.add("plan", "show what a change would move, without beginning it",
+  Command plan = layout.add("plan", "preview the data movement that a change would cause",
                             run_layout_plan, options.edit);
   plan.example("covey layout plan --remove node4").json();
   Command apply = layout.add(
       "apply",
-      "begin the change that `plan` shows: new nodes, changed zones and capacities, rebalancing",
+      "start the change shown by `plan`: new nodes, zone and capacity changes, and rebalancing",
       [&options](const Cli& cli) { return change_layout(cli, options, nullptr); });
   for (Command command : {plan, apply})
     command.option("--remove", options.edit.remove, "remove this node (repeatable)")
-        .option("--add", options.edit.add, "add this node, which was removed before (repeatable)");
+        .option("--add", options.edit.add, "add this previously removed node (repeatable)");
   add_change_options(apply, options);
-  layout.add("revert", "revert the change that is under way", run_layout_revert)
+  layout.add("revert", "revert the change in progress", run_layout_revert)
       .json_after(run_layout_show);
 }
 

@@ -33,19 +33,19 @@ std::string local_reads_text(const api::LocalReads& reads) {
 
 void add_local_reads_commands(Command root) {
   Command group =
-      root.group("local-reads", "let each site answer GET, HEAD and LIST from its own disk");
+      root.group("local-reads", "let each site serve GET, HEAD and LIST from its own disks");
   group
-      .add("on", "switch read leases on for the cluster; reads still see the last write",
+      .add("on", "enable read leases for the cluster; reads still return the latest write",
            showing(api::kEnableLocalReads, print_switched_on))
       .json()
       .example("covey local-reads on");
   group
-      .add("off", "let every read ask a majority, as at first",
+      .add("off", "require a quorum for every read (the initial setting)",
            showing(api::kDisableLocalReads, print_local_reads))
       .json()
       .example("covey local-reads off");
   group
-      .add("show", "show whether they are on, and what they save this node",
+      .add("show", "show whether local reads are enabled and how much this node benefits",
            showing(api::kGetLocalReads, print_local_reads))
       .json()
       .example("covey local-reads show");

@@ -75,15 +75,15 @@ std::string man_page(const CommandText& root, std::string_view version) {
   out += ".SH COMMANDS\n";
   describe(out, root, root.name);
   out += ".SH NOTES\n" + verbatim(root.footer);
-  out += ".SH FILES\n.TP\n/etc/covey/covey.toml\nthe settings: see covey.toml(5)\n";
+  out += ".SH FILES\n.TP\n/etc/covey/covey.toml\nthe configuration file; see covey.toml(5)\n";
   out += ".SH SEE ALSO\n.BR covey.toml (5)\n";
   return out;
 }
 
 std::string settings_page(std::string_view settings, std::string_view version) {
   std::string out = title("COVEY.TOML", 5, version);
-  out += ".SH NAME\ncovey.toml \\- settings of a node of Covey\n";
-  out += ".SH DESCRIPTION\nWhat \\fBcovey init\\fR writes.\n";
+  out += ".SH NAME\ncovey.toml \\- configuration file of a Covey node\n";
+  out += ".SH DESCRIPTION\n\\fBcovey init\\fR writes the following file.\n";
   return out + verbatim(settings) + ".SH SEE ALSO\n.BR covey (1)\n";
 }
 

@@ -61,27 +61,31 @@ Exit run_meta_rebuild(const Cli& cli, const RebuildOptions& options) {
 }  // namespace
 
 void add_meta_commands(Command root) {
-  Command meta = root.group("meta", "take snapshots of this node's metadata, or rebuild it");
+  Command meta = root.group("meta", "snapshot or rebuild this node's metadata");
   bool& only_list = root.arguments<bool>();
   meta.add("snapshot",
-           "write a verified snapshot to the first data directory now; exits with 0 if that worked",
+           "write a verified snapshot to the first data directory now; exits with status 0 on "
+           "success",
            run_meta_snapshot, only_list)
       .json()
-      .option("--list", only_list,
-              "only list the snapshots; exits with 0 if the metadata can be rebuilt from them");
+      .option(
+          "--list", only_list,
+          "only list the snapshots; exits with status 0 if the metadata can be rebuilt from them");
   auto& rebuild = root.arguments<RebuildOptions>();
-  meta.add("rebuild", "rebuild the metadata from the data directories; the node must not run",
+  meta.add("rebuild", "rebuild the metadata from the data directories; the node must be stopped",
            run_meta_rebuild, rebuild)
       .example("covey meta rebuild --node && covey serve")
       .json()
       .option("--node", rebuild.node,
-              "the other nodes are healthy: this node takes its old place under a new id")
+              "use when the other nodes are healthy: this node rejoins in its former place with a "
+              "new ID")
       .option("--cluster", rebuild.cluster,
-              "most nodes lost their metadata: restore this node's as it was")
+              "use when most nodes have lost their metadata: restore this node's metadata to its "
+              "previous state")
       .excludes("--node")
       .option("--replace", rebuild.replace, "move existing metadata aside")
       .option("--accept-loss", rebuild.accept_loss,
-              "with --cluster: go on even if acknowledged writes may be missing");
+              "with --cluster, continue even if acknowledged writes may be missing");
 }
 
 }  // namespace covey

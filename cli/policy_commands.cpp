@@ -71,25 +71,26 @@ Exit run_access_explain(const Cli& cli, api::AccessQuestion request,
 }  // namespace
 
 void add_policy_commands(Command user) {
-  Command policy = user.group("policy", "a user's policies, in AWS's policy language");
+  Command policy = user.group("policy", "manage a user's IAM policies");
   auto& request = user.arguments<api::PolicyRequest>();
   auto& file = user.arguments<std::string>();
   Command list = policy.add("list", "list a user's policies",
                             showing(api::kListPolicies, print_policies), request);
-  Command get = policy.add("get", "print a policy as it was given",
+  Command get = policy.add("get", "print a policy as it was submitted",
                            showing(api::kGetPolicy, print_document), request);
-  Command put = policy.add(
-      "put",
-      "give a user a policy: readonly, readwrite, writeonly, admin, covey-admin (admin, and "
-      "administration in the console), or a document from standard input. Once a policy allows a "
-      "user something, everything else must be granted, too, even in buckets that the user owns",
-      run_policy_put, request, file);
+  Command put =
+      policy.add("put",
+                 "attach a policy to a user: readonly, readwrite, writeonly, admin, covey-admin "
+                 "(admin plus console administration), or a document from standard input. Once any "
+                 "policy grants the user a permission, all other permissions must also be granted "
+                 "explicitly, even on the user's own buckets",
+                 run_policy_put, request, file);
   Command drop = policy.add("delete", "remove a policy from a user",
                             showing(api::kDeletePolicy, print_bound), request);
   for (Command command : {list, get, put, drop})
-    command.json().option("user", request.user, "the user, by name or id").required();
+    command.json().option("user", request.user, "the user name or ID").required();
   for (Command command : {get, put, drop})
-    command.option("policy", request.name, "the policy's name").required();
+    command.option("policy", request.name, "the policy name").required();
   for (Command command : {put, drop}) command.revokes();
   put.option("--file", file, "read the document from this file")
       .example(
@@ -100,20 +101,21 @@ void add_policy_commands(Command user) {
 void add_access_commands(Command root) {
   auto& request = root.arguments<api::AccessQuestion>();
   auto& with = root.arguments<std::vector<std::string>>();
-  root.group("access", "who may do what, and why")
+  root.group("access", "explain access decisions")
       .add("explain",
-           "show whether a user may do something, and which statement, grant or ACL decides; exits "
-           "with 0 if allowed, 1 if denied",
+           "show whether a user may perform an action, and which statement, grant or ACL decides; "
+           "exits with status 0 if allowed, 1 if denied",
            run_access_explain, request, with)
       .example(
           "covey access explain --user alice s3:GetObject photos/cat --with aws:SourceIp=192.0.2.7")
       .json()
-      .option("--user", request.user, "the user, by name or id (default: an unsigned request)")
-      .option("--key", request.key, "instead: an access key, with its own policy and expiry")
+      .option("--user", request.user, "the user name or ID (default: an anonymous request)")
+      .option("--key", request.key,
+              "check an access key instead of a user, including its own policy and expiry")
       .excludes("--user")
       .option("--with", with,
               "the value of a condition key in the request, as KEY=VALUE (repeatable)")
-      .option("action", request.action, "the action as in policies, such as s3:GetObject")
+      .option("action", request.action, "the policy action, such as s3:GetObject")
       .required()
       .option("resource", request.resource, "BUCKET or BUCKET/KEY")
       .required();

@@ -157,18 +157,18 @@ Exit run_recover(const Cli& cli, const RecoverOptions& options) {
 void add_recover_command(Command root) {
   auto& options = root.arguments<RecoverOptions>();
   root.add("recover",
-           "the last resort when most nodes are lost for good: go on with the remaining ones. "
-           "Without --accept-loss it only shows what would be lost",
+           "as a last resort, continue with the remaining nodes after most nodes are permanently "
+           "lost. Without --accept-loss, only show what would be lost",
            run_recover, options)
       .example("covey recover --read-only\n  covey recover node2 node3")
       .json()
-      .option("node", options.nodes.lost, "the lost nodes, by name, address or id")
+      .option("node", options.nodes.lost, "the lost nodes, by name, address or ID")
       .option("--read-only", options.read_only,
-              "give up nothing: this node answers reads from the remaining copies until enough "
-              "other nodes are back")
+              "serve reads on this node from the remaining copies until enough nodes return; no "
+              "data is discarded")
       .excludes("node")
       .option("--accept-loss", options.accept_loss,
-              "go on without the lost nodes, and give up the data that only they had");
+              "continue without the lost nodes and abandon data that was stored only on them");
 }
 
 }  // namespace covey

@@ -24,7 +24,7 @@ Exit run_reload(const Cli& cli) {
 
 void add_reload_command(Command root) {
   root.add("reload",
-           "read covey.toml and the TLS certificate again, and show which changes need a restart",
+           "reload covey.toml and the TLS certificate, and show which changes require a restart",
            run_reload)
       .json();
 }

@@ -59,15 +59,15 @@ Exit run_repair(const Cli& cli, api::Call<api::Empty, api::Repair> call) {
 }  // namespace
 
 void add_repair_commands(Command root) {
-  Command repair =
-      root.group("repair", "this node's scrub, which verifies all blocks and replaces bad ones");
+  Command repair = root.group(
+      "repair", "control this node's scrub, which verifies all blocks and replaces corrupt ones");
   auto add = [&repair](const char* name, const char* help, const auto& call) {
     repair.add(name, help, run_repair, call).json();
   };
-  add("status", "show how far the scrub is and what it found", api::kGetRepair);
+  add("status", "show the progress and results of the scrub", api::kGetRepair);
   add("start", "verify all blocks now, at full speed", api::kStartScrub);
   add("pause", "pause the scrub until `resume` or `start`; repairs continue", api::kPauseScrub);
-  add("resume", "continue a paused scrub", api::kResumeScrub);
+  add("resume", "resume a paused scrub", api::kResumeScrub);
 }
 
 }  // namespace covey

@@ -31,18 +31,19 @@ std::vector<std::string> RoleOptions::arguments() const {
 
 void add_arbiter_option(Command command, RoleOptions& options) {
   command.option("--arbiter", options.arbiter,
-                 "a small box that votes beside two data nodes, and keeps objects only while one "
-                 "of them is down");
+                 "run as an arbiter: a small node that votes alongside two data nodes and stores "
+                 "objects only while one of them is down");
 }
 
 void add_role_options(Command command, RoleOptions& options) {
   add_arbiter_option(command, options);
   command
       .option("--gateway", options.gateway,
-              "a box that serves S3, keeps no share and may be switched off")
+              "run as a gateway: a node that serves S3, holds no replicas and can be shut down at "
+              "any time")
       .excludes("--arbiter")
       .pair("--cache", options.cache, "DIR SIZE",
-            "a gateway keeps the blocks that it has read in this folder, up to this size");
+            "the directory and maximum size of a gateway's read cache");
 }
 
 }  // namespace covey

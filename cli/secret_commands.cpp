@@ -87,21 +87,20 @@ void print_sessions_ended(const api::Empty&) { fmt::print("all sessions have end
 }  // namespace
 
 void add_secret_commands(Command root) {
-  Command secret = root.group("secret", "the cluster's secret, which all nodes share");
+  Command secret = root.group("secret", "manage the cluster secret, which all nodes share");
   auto& rotate = root.arguments<api::RotateRequest>();
   bool& no_wait = root.arguments<bool>();
   secret
-      .add("rotate", "replace the secret on all nodes, while they serve", run_secret_rotate, rotate,
+      .add("rotate", "replace the secret on all nodes without downtime", run_secret_rotate, rotate,
            no_wait)
       .json()
       .option("--force", rotate.force,
-              "do not wait for members that are down; each of them then needs a new invitation "
-              "(covey invite)")
-      .option("--no-wait", no_wait, "do not wait until the rotation is complete");
+              "do not wait for offline members; each will need a new invitation (covey invite)")
+      .option("--no-wait", no_wait, "do not wait for the rotation to complete");
   secret
       .add("status",
-           "show whether a rotation is under way, and for which nodes it waits; exits with 0 if "
-           "there is none",
+           "show whether a rotation is in progress and which nodes it is waiting for; exits with "
+           "status 0 if none is in progress",
            run_secret_status)
       .json();
   secret
@@ -111,7 +110,7 @@ void add_secret_commands(Command root) {
       .revokes()
       .json();
   secret
-      .add("show", "print the secret, for a backup; anybody who has it can join the cluster",
+      .add("show", "print the secret for backup; anyone who has it can join the cluster",
            run_secret_show)
       .example("covey secret show > /media/safe/covey.secret")
       .json();

@@ -324,7 +324,7 @@ void add_serve_commands(Command root, ServeNode serve_node) {
     auto& options = root.arguments<ServeOptions>();
     options.as_minio = as_minio;
     Command command =
-        as_minio ? root.add("server", "serve a folder with MinIO's defaults, such as port 9000",
+        as_minio ? root.add("server", "serve a directory with MinIO's defaults, such as port 9000",
                             run_serve, options, serve)
                  : root.add("serve", "run the node in the foreground; logs go to standard error",
                             run_serve, options, serve);
@@ -335,21 +335,24 @@ void add_serve_commands(Command root, ServeNode serve_node) {
                   "--console-address "
                   ":9001"
                 : "COVEY_ACCESS_KEY=demo COVEY_SECRET_KEY=... covey serve ./data --bucket photos")
-        .json("print the key and the addresses as lines of JSON")
-        .option("--apply", options.cluster_file, "apply this cluster file before S3 is served")
-        .repeatable("--bucket", options.buckets, "create this bucket if it is missing (repeatable)")
-        .option("--address", options.address, "where to serve S3, such as :9000 or 127.0.0.1:9000")
-        .option("--console-address", options.console_address, "where to serve the console, or off")
+        .json("print the key and the addresses as JSON lines")
+        .option("--apply", options.cluster_file, "apply this cluster file before serving S3")
+        .repeatable("--bucket", options.buckets,
+                    "create this bucket if it does not exist (repeatable)")
+        .option("--address", options.address,
+                "the S3 listen address, such as :9000 or 127.0.0.1:9000")
+        .option("--console-address", options.console_address,
+                "the console listen address, or `off`")
         .option("-S,--certs-dir", options.certs_dir,
-                "a folder with public.crt and private.key, for HTTPS");
+                "a directory containing public.crt and private.key for HTTPS");
     command.option("folder", options.folders,
-                   "a folder for settings and data; the first start sets it up");
+                   "a directory for configuration and data, initialized on first start");
     if (as_minio)
       command
           .option("-C,--config-dir", options.config_dir,
-                  "as --certs-dir; its subfolder certs counts, too")
+                  "like --certs-dir, but also searches the certs subdirectory")
           .option("-q,--quiet,--anonymous,--compat,--no-compat", root.arguments<bool>(),
-                  "these change nothing");
+                  "ignored; accepted for MinIO compatibility");
   }
 }
 

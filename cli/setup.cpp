@@ -174,42 +174,42 @@ Exit serve_from(const Places& places, ServeNode serve) {
 void add_setup_commands(Command root, ServeNode serve_node) {
   auto& options = root.arguments<SetupOptions>();
   auto& serve = root.arguments<ServeNode>() = serve_node;
-  Command init = root.add("init", "set up the first box: write covey.toml and the cluster's secret",
+  Command init = root.add("init", "set up the first node: create covey.toml and the cluster secret",
                           run_init, options, serve);
   add_serve_commands(root, serve_node);
   Command join = root.add(
-      "join", "add this box to an existing cluster; a former member of that cluster keeps its data",
+      "join",
+      "add this node to an existing cluster; a former member of that cluster keeps its data",
       run_join, options, serve);
   for (Command command : {init, join})
     command
         .json_after(
             [&options](const Cli& cli) { return print_setup(places_for(cli, options).config); })
-        .option("--dir", options.dir, "the folder for settings, secret and data")
-        .option("--name", options.name, "the name of this box (default: its host name)")
-        .option("--zone", options.zone,
-                "the zone that this box is in; copies are spread over zones")
+        .option("--dir", options.dir, "the directory for the configuration, secret and data")
+        .option("--name", options.name, "the name of this node (default: the host name)")
+        .option("--zone", options.zone, "the zone of this node; copies are spread across zones")
         .repeatable("--advertise", options.advertise,
-                    "a name or address at which other nodes reach this box (repeatable)");
+                    "a host name or address at which other nodes can reach this node (repeatable)");
   init.example("covey init --name node1 --zone attic --serve")
       .option("--seed", options.seeds,
-              "the gossip address of another node (repeatable); the cluster's secret must already "
-              "be on this box");
+              "the gossip address of another node (repeatable); the cluster secret must already be "
+              "on this machine");
   add_arbiter_option(init, options.role);
   add_role_options(join, options.role);
   join.example("covey join covey2-... --zone cellar --serve")
       .option("--listen", options.listen,
-              "wait for the node that `covey invite --to` has told to dial this box")
+              "wait for a connection from the node where `covey invite --to` was run")
       .option("--yes", options.yes,
-              "discard this box's own cluster without asking, if it is empty");
+              "discard this node's own cluster without confirmation if it is empty");
   for (Command command : {init, join})
     command
-        .option("--serve", options.serve, "run the node afterwards, or start the package's service")
+        .option("--serve", options.serve, "run the node afterwards, or start the packaged service")
         .option("--data-dir", options.data_dirs,
-                "a folder for data, such as /mnt/usb/covey on another disk (repeatable)");
-  join.option("token", options.token, "the invitation that `covey invite` printed").required();
+                "a data directory, such as /mnt/usb/covey on another disk (repeatable)");
+  join.option("token", options.token, "the invitation printed by `covey invite`").required();
   root.add("prepare",
-           "let the package's service use the folders in covey.toml; run it as root after you "
-           "changed them",
+           "give the packaged service access to the directories in covey.toml; run as root after "
+           "changing them",
            run_prepare)
       .json_after([](const Cli& cli) { return print_setup(find_config(cli.config_file)); });
 }

@@ -58,34 +58,34 @@ Exit run_sso_set(const Cli& cli, const SsoOptions& options) {
 }  // namespace
 
 void add_sso_commands(Command root) {
-  Command sso = root.group("sso", "single sign-on for the console, by OpenID Connect");
+  Command sso = root.group("sso", "configure OpenID Connect single sign-on for the console");
   auto& options = root.arguments<SsoOptions>();
-  sso.add("set", "set the provider for the whole cluster; what you do not give stays", run_sso_set,
-          options)
+  sso.add("set", "configure the cluster's identity provider; omitted settings are unchanged",
+          run_sso_set, options)
       .example(
           "covey sso set --issuer https://id.example.net --client-id covey --secret-file secret "
           "--group admins=covey-admin")
       .revokes()
       .json()
-      .option("--issuer", options.issuer, "the provider's URL, exactly as its tokens have it")
-      .option("--client-id", options.client_id, "the id that the provider has for this cluster")
-      .option("--secret-file", options.secret_file, "read the client's secret from this file")
-      .option("--secret-stdin", options.secret_stdin, "read it from standard input")
+      .option("--issuer", options.issuer, "the provider's URL, exactly as it appears in tokens")
+      .option("--client-id", options.client_id,
+              "the client ID registered with the provider for this cluster")
+      .option("--secret-file", options.secret_file, "read the client secret from this file")
+      .option("--secret-stdin", options.secret_stdin, "read the client secret from standard input")
       .excludes("--secret-file")
-      .option("--no-secret", options.no_secret, "the client is public, and has no secret")
+      .option("--no-secret", options.no_secret, "use a public client, which has no secret")
       .excludes("--secret-file")
       .excludes("--secret-stdin")
-      .repeatable(
-          "--group", options.groups,
-          "GROUP=POLICY[,POLICY]: members of this group may sign in, and get these policies "
-          "(repeatable; replaces all groups)")
-      .option("--claim", options.claim, "the claim that has the groups (default: groups)")
-      .repeatable(
-          "--scope", options.scopes,
-          "ask for this scope beside openid, profile and email, such as groups (repeatable)")
-      .option("--label", options.label, "the provider's name on the console's button");
+      .repeatable("--group", options.groups,
+                  "GROUP=POLICY[,POLICY]: let members of this group sign in with these policies "
+                  "(repeatable; replaces all groups)")
+      .option("--claim", options.claim, "the claim that lists the groups (default: groups)")
+      .repeatable("--scope", options.scopes,
+                  "a scope to request in addition to openid, profile and email, such as groups "
+                  "(repeatable)")
+      .option("--label", options.label, "the provider name shown on the console's sign-in button");
   sso.add("show", "show the provider and its groups", showing(api::kGetSso, print_sso)).json();
-  sso.add("off", "remove the provider, and end its sessions", showing(api::kRemoveSso, print_sso))
+  sso.add("off", "remove the provider and end its sessions", showing(api::kRemoveSso, print_sso))
       .revokes()
       .json();
 }

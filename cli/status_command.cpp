@@ -184,14 +184,14 @@ void add_status_command(Command root) {
   bool &watch = root.arguments<bool>(), &jobs = root.arguments<bool>(),
        &network = root.arguments<bool>();
   root.add("status",
-           "show the cluster's health, its nodes and what to do next; exits with 0 if healthy",
+           "show cluster health, nodes and recommended actions; exits with status 0 if healthy",
            run_status, watch, jobs, network)
       .example("covey status --watch")
       .json()
       .option("--watch", watch, "update every two seconds")
       .option("--jobs", jobs, "show the background jobs of this node instead")
       .option("--network", network,
-              "show the path, speed and traffic between each two nodes instead")
+              "show the path, speed and traffic between each pair of nodes instead")
       .excludes("--jobs");
 }
 

@@ -136,8 +136,8 @@ void add_trace_command(Command root) {
       .option("--errors", request.errors, "only failed requests")
       .option("--bucket", request.bucket, "only requests for this bucket")
       .option("--key", request.key, "only requests for keys with this prefix")
-      .option("--node", node, "only requests to this node, by name, address or id")
-      .json("print each request as a line of the access log");
+      .option("--node", node, "only requests to this node, by name, address or ID")
+      .json("print each request in the access log format");
 }
 
 }  // namespace covey

@@ -57,33 +57,33 @@ Exit run_user_end_sessions(const Cli& cli, const std::string& name) {
 }  // namespace
 
 void add_user_commands(Command root) {
-  Command user = root.group("user", "the owners of keys and buckets");
-  user.add("list", "list all users who have a key, and what their buckets hold",
+  Command user = root.group("user", "manage the users who own keys and buckets");
+  user.add("list", "list all users who have a key, with their storage usage",
            showing(api::kListUsers, print_users))
       .json();
   auto& named = root.arguments<api::ByUser>();
   auto add = [&](const char* name, const char* help, auto run, auto&... values) {
     Command command = user.add(name, help, run, values...).json();
-    return command.option("user", named.user, "the user, by name or id").required();
+    return command.option("user", named.user, "the user name or ID").required();
   };
   add("show", "show a user", showing(api::kGetUser, print_user), named);
   auto& limits = root.arguments<QuotaOptions>();
-  Command quota = add("quota", "limit what all buckets of a user together may hold", run_user_quota,
+  Command quota = add("quota", "set a combined quota for all of a user's buckets", run_user_quota,
                       named.user, limits);
   add_quota_options(quota, limits).example("covey user quota alice --bytes 100G");
   bool& create_buckets = root.arguments<bool>();
-  add("allow", "set whether a user may create buckets; without --create-buckets: no",
+  add("allow",
+      "set whether a user may create buckets; omit --create-buckets to revoke the permission",
       run_user_allow, named.user, create_buckets)
       .revokes()
       .example("covey user allow alice --create-buckets")
-      .option("--create-buckets", create_buckets, "the user may create buckets");
+      .option("--create-buckets", create_buckets, "allow the user to create buckets");
   static constexpr bool kOff = true, kOn = false;
-  add("disable", "deny everything to all keys and sessions of a user; buckets and policies stay",
+  add("disable", "disable all of a user's keys and sessions; buckets and policies are kept",
       run_user_disable, named.user, kOff)
       .revokes();
   add("enable", "enable a disabled user", run_user_disable, named.user, kOn);
-  add("end-sessions",
-      "end all sessions that STS has given to a user or a role; access keys stay valid",
+  add("end-sessions", "end all STS sessions of a user or role; access keys remain valid",
       run_user_end_sessions, named.user)
       .revokes()
       .example("covey user end-sessions role/backup");

@@ -151,8 +151,8 @@ void add_who_command(Command root) {
            object, last)
       .example("covey who photos/2026/cat.jpg\n  covey who photos/2026/")
       .json()
-      .option("--last", last, "how many records to show, the latest ones (default: 100)", 1000)
-      .option("object", object, "BUCKET/KEY, or BUCKET/PREFIX/ for all objects below the prefix")
+      .option("--last", last, "number of most recent records to show (default: 100)", 1000)
+      .option("object", object, "BUCKET/KEY, or BUCKET/PREFIX/ for all objects under the prefix")
       .required();
 }
 

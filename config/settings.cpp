@@ -168,33 +168,34 @@ Setting::Value for_example(std::string_view toml) { return {toml, false}; }
 
 std::vector<Setting> node_settings() {
   return {
-      {"name", for_example(R"("node1")"), kRestart, "The node's name. Unset: the host's name.",
+      {"name", for_example(R"("node1")"), kRestart, "The node name. Defaults to the host name.",
        "a name of up to 63 letters, digits, '-', '_', '.', unique in the cluster",
        text(&Config::name, valid_name)},
       {"zone", by_default(R"("default")"), kRestart,
-       "Where the node stands. Give every site, or every box, a zone of its own.",
+       "The node's location. Give each site, or each machine, its own zone.",
        "a name of up to 63 letters, digits, '-', '_', '.': copies are spread over zones",
        text(&Config::zone, valid_name)},
       {"role", by_default(R"("data")"), kRestart,
-       "An arbiter votes, and keeps objects only while a data node is down. A gateway only serves "
+       "An arbiter votes, and stores objects only while a data node is down. A gateway only serves "
        "S3. See docs/operate/roles.md.",
        "\"data\", \"arbiter\" or \"gateway\"", parsed(&Config::role, parse_role)},
       {"secret_file", by_default(R"("secret")"), kRestart,
-       "The secret that all nodes share. Whoever has it is a member.",
+       "The secret shared by all nodes. Anyone who has it can join the cluster.",
        "a file that holds the cluster secret", text(&Config::secret_file, any_path)},
       {"secret_file_key", for_example(R"("credential:covey")"), kRestart,
-       "Seals secret_file with a key that does not lie on this disk. See docs/operate/security.md.",
+       "Encrypts secret_file with a key that is not stored on this disk. See "
+       "docs/operate/security.md.",
        "where the key comes from that secret_file is sealed with: \"credential:NAME\" (of "
        "systemd) or \"fd:3\"",
        text(&Config::secret_file_key, valid_key_source)},
       {"memory_cap", by_default(R"("256MiB")"), kReload,
-       "Above this much memory, new requests are told to slow down. Unset, it is at most half of "
-       "the memory of the box or its cgroup.",
+       "New requests are throttled when memory use exceeds this limit. If unset, the limit is at "
+       "most half the memory of the machine or cgroup.",
        "a size of at least 64MiB, like \"256MiB\"",
        size(&Config::memory_cap_bytes, kMemoryCapBytesMin)},
       {"gateway_loops", for_example("0"), kRestart,
-       "Further threads that serve S3 connections. Unset: none below 8 cores, else one for every 4 "
-       "cores, up to 8.",
+       "The number of additional threads that serve S3 connections. Defaults to none with fewer "
+       "than 8 cores, otherwise one per 4 cores, up to 8.",
        "a number from 0 to 64, like 4", count(&Config::gateway_loops, 0, 64)},
   };
 }
@@ -202,51 +203,53 @@ std::vector<Setting> node_settings() {
 std::vector<Setting> disk_settings() {
   return {
       {"meta_dir", by_default(R"("meta")"), kRestart,
-       "The metadata. It wants the fastest, most durable disk.", "a folder",
+       "The metadata directory. Put it on the fastest, most durable disk.", "a folder",
        text(&Config::meta_dir, any_path)},
       {"data_dirs",
        by_default(R"(["data"])"),
        kRestart,
-       "The objects. A slow disk is written { path = \"/mnt/usb\", tier = \"slow\" }, and is never "
-       "the first.",
+       "The directories for object data. Specify a slow disk as { path = \"/mnt/usb\", tier = "
+       "\"slow\" }; it cannot be the first entry.",
        "a list of 1 to 16 folders, [\"/mnt/disk1\"]; any but the first may be "
        "{ path = \"/mnt/usb\", tier = \"slow\" }",
        {take_data_dirs, same_data_dirs}},
       {"journal", by_default(R"("data")"), kRestart,
-       "Where the journal of acknowledged writes is. With \"data\", data_dirs alone bring "
-       "everything back. Take \"meta\" when only meta_dir is fast.",
+       "The location of the journal of acknowledged writes. With \"data\", everything can be "
+       "recovered from data_dirs alone. Use \"meta\" if only meta_dir is on a fast disk.",
        "\"data\" (in the first of data_dirs) or \"meta\" (in meta_dir)",
        one_of(&Config::journal, {"data", "meta"})},
       {"capacity", for_example(R"("200GB")"), kRestart,
-       "How much of the disks to use. Unset: all of the file systems of data_dirs.",
+       "How much disk space to use. Defaults to the total size of the file systems that hold "
+       "data_dirs.",
        "a size of at least 100MB like \"200GB\" or \"1.5TiB\"",
        size(&Config::capacity_bytes, 100'000'000)},
       {"cache_dir", for_example(R"("/mnt/nvme/covey-cache")"), kRestart,
-       "Where a gateway keeps the blocks that it has read. Unset: nowhere.", "a folder",
+       "The directory for a gateway's read cache. If unset, there is no disk cache.", "a folder",
        text(&Config::cache_dir, any_path)},
-      {"cache_size", for_example(R"("200GB")"), kRestart, "The most that cache_dir holds.",
+      {"cache_size", for_example(R"("200GB")"), kRestart, "The maximum size of cache_dir.",
        "a size of at least 16MiB like \"200GB\" or \"1.5TiB\"",
        size(&Config::cache_bytes, kCacheBytesMin)},
       {"disk_warning", by_default("90"), kRestart,
-       "A disk is reported when so many percent of it are used. 100: only when it is full.",
+       "Warn when disk usage reaches this percentage. With 100, warn only when a disk is full.",
        "a number of percent from 10 to 100, like 90",
        count(&Config::disk_warning_percent, 10, 100)},
       {"reclaim_delay", by_default(R"("10m")"), kRestart,
-       "How long replaced data is kept for readers under way.",
+       "How long replaced data is kept for reads in progress.",
        "a time of at least one second, like \"10m\"", duration(&Config::reclaim_delay, 1s)},
       {"scrub_interval", for_example(R"("7d")"), kRestart,
-       "Every block is read and verified once in this time. Unset: 7 to 90 days, so that the scrub "
-       "reads about 100 TB a year from the fullest disk.",
+       "How often every block is read and verified. Defaults to between 7 and 90 days, so that the "
+       "scrub reads about 100 TB a year from the fullest disk.",
        "a time of at least an hour, like \"7d\"", duration(&Config::scrub_interval, 1h)},
       {"scrub_hours", by_default(R"("all")"), kReload,
-       "When the scrub may read, in the node's time zone. A longer pass goes on the next day.",
+       "The hours during which the scrub may run, in the node's time zone. An unfinished pass "
+       "continues the next day.",
        kHoursAllowed, parsed(&Config::scrub_hours, parse_hours)},
       {"metadata_check_interval", by_default(R"("1h")"), kRestart,
-       "All metadata is read and checked once in this time.",
+       "How often all metadata is read and verified.",
        "a time of at least ten seconds, like \"1h\"",
        duration(&Config::metadata_check_interval, 10s)},
       {"snapshot_interval", by_default(R"("24h")"), kRestart,
-       "How often the metadata is copied to the first of data_dirs, if it has changed.",
+       "How often the metadata is copied to the first data directory, if it has changed.",
        "a time of at least a minute, like \"24h\"", duration(&Config::snapshot_interval, 1min)},
   };
 }
@@ -254,53 +257,56 @@ std::vector<Setting> disk_settings() {
 std::vector<Setting> network_settings() {
   return {
       {"seeds", for_example(R"(["192.168.1.7:3901"])"), kReload,
-       "Gossip addresses of other nodes, any of them. Names are looked up again. The first node of "
-       "a cluster has none.",
+       "The gossip addresses of any other nodes. Host names are re-resolved. The first node of a "
+       "cluster has no seeds.",
        "a list of up to 64 gossip addresses, [\"192.168.1.7:3901\"]",
        texts(&Config::seeds, 0, kSeedsMax, [](const std::string& s) { return may_resolve(s); }),
        texts(&Config::seeds, 0, kSeedsMax, tolerated_seed)},
       {"broadcast", by_default("true"), kReload,
-       "A node that hears too few others looks for them by a datagram to its networks.",
+       "Search the local networks by UDP broadcast when too few other nodes are reachable.",
        "true or false", boolean(&Config::broadcast)},
       {"tls_for_blocks", by_default("false"), kRestart,
-       "Blocks that are encrypted at rest take TLS to and from this node, too. That gives them "
-       "forward secrecy, and costs CPU time.",
+       "Use TLS to and from this node even for blocks that are already encrypted at rest. This "
+       "adds forward secrecy at the cost of CPU time.",
        "true or false", boolean(&Config::tls_for_blocks)},
       {"advertise", for_example(R"("192.168.1.8")"), kRestart,
-       "The names or addresses at which other nodes reach this one. Unset: the node finds them "
-       "out.",
+       "The host names or addresses at which other nodes can reach this node. If unset, they are "
+       "detected automatically.",
        "an address or a name of up to 58 characters, without a port, or a list of up to 4: "
        "[\"covey.example.net\", \"192.168.1.7\"]",
        hosts(&Config::advertise)},
       {"auto_layout", by_default("true"), kRestart,
-       "The cluster grows by itself when a node joins. With false, growth waits for an operator.",
+       "Expand the cluster automatically when a node joins. If false, an operator must apply the "
+       "change.",
        "true or false", boolean(&Config::auto_layout)},
-      {"gossip_profile", by_default(R"("edge")"), kRestart, "How patient the failure detector is.",
-       "\"lan\", \"wan\" or \"edge\"", one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
+      {"gossip_profile", by_default(R"("edge")"), kRestart,
+       "How much network delay the failure detector tolerates.", "\"lan\", \"wan\" or \"edge\"",
+       one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
       {"repair_bandwidth", by_default(R"("unlimited")"), kReload,
-       "The most that repair and third copies take of this node's line, in each direction. See "
-       "docs/operate/multi-site.md.",
+       "The bandwidth limit for repairs and third copies on this node's network link, in each "
+       "direction. See docs/operate/multi-site.md.",
        "bits or bytes a second, at least 256kbit, like \"5Mbit\" or \"2MB\", or \"unlimited\"",
        parsed(&Config::repair_bandwidth, parse_repair_bandwidth)},
       {"repair_bandwidth_hours", by_default(R"("all")"), kReload,
-       "When repair_bandwidth holds, in the node's time zone. At other times there is no limit.",
+       "The hours during which repair_bandwidth applies, in the node's time zone. At other times "
+       "there is no limit.",
        kHoursAllowed, parsed(&Config::repair_bandwidth_hours, parse_hours)},
       {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart,
-       "Where the node serves S3. 0.0.0.0 takes IPv6, too.",
+       "The listen address for S3. 0.0.0.0 also accepts IPv6 connections.",
        "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",
        text(&Config::listen_s3, listen_address)},
       {"gossip_listen", by_default(R"("0.0.0.0:3901")"), kRestart,
-       "Where the node gossips (UDP), and takes connections of nodes behind NAT (TCP).",
+       "The listen address for gossip (UDP) and for connections from nodes behind NAT (TCP).",
        "address:port, like \"0.0.0.0:3901\"", text(&Config::listen_gossip, listen_address)},
       {"rpc_listen", by_default(R"("0.0.0.0:3902")"), kRestart,
-       "Where the node takes calls of other nodes (TCP).", "address:port, like \"0.0.0.0:3902\"",
+       "The listen address for RPCs from other nodes (TCP).", "address:port, like \"0.0.0.0:3902\"",
        text(&Config::listen_rpc, listen_address)},
       {"console_listen", for_example(R"("0.0.0.0:3903")"), kRestart,
-       "Where the node serves the console. Unset: port 3903 on the address of s3_listen.",
+       "The listen address for the console. Defaults to port 3903 on the address of s3_listen.",
        "address:port, like \"0.0.0.0:3903\", or \"off\"",
        text(&Config::listen_console, listen_address_or_off)},
       {"admin_listen", for_example(R"("127.0.0.1:3909")"), kRestart,
-       "Where the node serves /metrics and /health. Commands use a Unix socket in meta_dir "
+       "The listen address for /metrics and /health. Commands use a Unix socket in meta_dir "
        "instead.",
        "address:port, like \"127.0.0.1:3909\"; serves /metrics and /health",
        text(&Config::listen_admin, listen_address)},
@@ -313,7 +319,7 @@ std::vector<Setting> s3_settings() {
        "The region that clients sign requests for.", "a region's name, like \"us-east-1\"",
        text(&Config::region, valid_name)},
       {"any_region", by_default("false"), kRestart,
-       "Clients may name any region, as with MinIO. `covey serve FOLDER` sets this for a new "
+       "Accept requests for any region, as MinIO does. `covey serve FOLDER` sets this for a new "
        "store.",
        "true or false", boolean(&Config::any_region)},
       {"ignore_acls", by_default("false"), kRestart,
@@ -330,27 +336,29 @@ std::vector<Setting> s3_settings() {
        "a list of up to 256 origins, like [\"https://app.example.net\"]",
        texts(&Config::cors_origins, 0, 256, any_path)},
       {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
-       "The domain for virtual-host style. Unset: path style only.",
+       "The domain for virtual-hosted-style requests. If unset, only path-style requests are "
+       "supported.",
        "a domain, like \"s3.example.net\", for bucket.s3.example.net",
        text(&Config::s3_domain, valid_name)},
       {"tls_certificate", for_example(R"("cert.pem")"), kReload,
-       "The certificate for HTTPS. To turn HTTPS on or off needs a restart.", "a PEM file",
+       "The certificate for HTTPS. Enabling or disabling HTTPS requires a restart.", "a PEM file",
        text(&Config::tls_certificate, any_path)},
-      {"tls_key", for_example(R"("key.pem")"), kReload, "The private key of tls_certificate.",
+      {"tls_key", for_example(R"("key.pem")"), kReload, "The private key for tls_certificate.",
        "a PEM file", text(&Config::tls_key, any_path)},
       {"new_buckets", by_default(R"("open")"), kRestart,
-       "How buckets begin. \"closed\" is as on AWS: public access is blocked until the owner "
-       "allows it.",
+       "The initial access settings of new buckets. With \"closed\", as on AWS, public access is "
+       "blocked until the owner allows it.",
        "\"open\" (ACLs can be used) or \"closed\" (no ACL counts, all public access is blocked)",
        one_of(&Config::new_buckets, {"open", "closed"})},
       {"upload_expiry", by_default(R"("7d")"), kRestart,
-       "Multipart uploads that are never completed are dropped after this time.",
+       "Incomplete multipart uploads are aborted after this time.",
        "a time of at least an hour, like \"7d\"", duration(&Config::upload_expiry, 1h)},
       {"event_backlog", by_default(R"("1GiB")"), kReload,
-       "The most metadata for events that wait for their targets. Beyond it the oldest are lost.",
+       "The maximum metadata space for undelivered events. Above this limit, the oldest events are "
+       "lost.",
        "a size of at least 1MiB, like \"1GiB\"", size(&Config::event_backlog_bytes, 1ull << 20)},
       {"lifecycle_day", by_default(R"("24h")"), kRestart,
-       "For tests: how long a day is for lifecycle rules.",
+       "The length of a day in lifecycle rules. Intended for tests.",
        "a time of at least a second and at most a day, like \"10s\"",
        duration(&Config::lifecycle_day, 1s, 24h)},
   };
@@ -359,17 +367,18 @@ std::vector<Setting> s3_settings() {
 std::vector<Setting> encryption_settings() {
   return {
       {"encryption", by_default(R"("auto")"), kRestart,
-       "The cipher of objects at rest. \"auto\" takes AES unless a node of the cluster lacks the "
-       "instructions for it.",
+       "The cipher for objects at rest. \"auto\" uses AES unless a node in the cluster lacks "
+       "hardware support for it.",
        "\"auto\", \"aes-256-gcm\", \"xchacha20-poly1305\", or \"off\" (only where a client or a "
        "bucket asks for it)",
        one_of(&Config::encryption, {"auto", "aes-256-gcm", "xchacha20-poly1305", "off"})},
       {"encrypt_folders", by_default("false"), kRestart,
-       "The kernel encrypts meta_dir and data_dirs, names and all. Set it before the first start.",
+       "Have the kernel encrypt meta_dir and data_dirs, including names. Set this before the first "
+       "start.",
        "true or false", boolean(&Config::encrypt_folders)},
       {"kms_url", for_example(R"("https://vault.example.net:8200/v1/transit")"), kRestart,
-       "The key management service that opens the keys of `covey kms create --external`. See "
-       "docs/guide/encryption.md.",
+       "The key management service that decrypts keys created with `covey kms create --external`. "
+       "See docs/guide/encryption.md.",
        "\"https://host:8200/v1/transit\" for the transit engine of Vault or OpenBao, or "
        "\"https://host:7373\" for KES; http:// only where it runs on this box",
        text(&Config::kms_url,
@@ -379,13 +388,13 @@ std::vector<Setting> encryption_settings() {
        "a file that holds a token of Vault or OpenBao", text(&Config::kms_token_file, any_path)},
       {"kms_certificate", for_example(R"("kms.crt")"), kRestart, "The client certificate for KES.",
        "a PEM file", text(&Config::kms_certificate, any_path)},
-      {"kms_key", for_example(R"("kms.key")"), kRestart, "The private key of kms_certificate.",
+      {"kms_key", for_example(R"("kms.key")"), kRestart, "The private key for kms_certificate.",
        "a PEM file", text(&Config::kms_key, any_path)},
       {"kms_ca", for_example(R"("kms-ca.crt")"), kRestart,
-       "The CA of the service's certificate, if the system does not trust that CA.", "a PEM file",
-       text(&Config::kms_ca, any_path)},
+       "The CA that issued the service's certificate, if the system does not already trust it.",
+       "a PEM file", text(&Config::kms_ca, any_path)},
       {"kms_cache", by_default(R"("5m")"), kRestart,
-       "How long an opened key can be used while the service does not answer.",
+       "How long a decrypted key remains usable while the service is unreachable.",
        "a time of at least a second and at most a day, like \"5m\"",
        duration(&Config::kms_cache, 1s, 24h)},
   };
@@ -397,23 +406,24 @@ std::vector<Setting> log_settings() {
        "\"debug\", \"info\", \"warn\", \"error\" or \"off\"",
        one_of(&Config::log_level, {"debug", "info", "warn", "error", "off"})},
       {"access_log", by_default(R"("off")"), kReload,
-       "Which S3 requests get a line. \"writes\" includes errors. See docs/operate/logs.md.",
+       "Which S3 requests are logged. \"writes\" includes errors. See docs/operate/logs.md.",
        "\"off\", \"errors\", \"writes\" or \"all\"",
        one_of(&Config::access_log, {"off", "errors", "writes", "all"})},
       {"access_log_file", for_example(R"("stderr")"), kReload,
-       "Where the access log goes. Unset: logs/access.log in the first of data_dirs.",
+       "The destination of the access log. Defaults to logs/access.log in the first data "
+       "directory.",
        "a file, or \"stderr\" for the journal", text(&Config::access_log_file, any_path)},
       {"access_log_size", by_default(R"("64MiB")"), kReload,
-       "The access log begins a new file at this size.", "a size of at least 1MiB, like \"64MiB\"",
+       "The size at which the access log is rotated.", "a size of at least 1MiB, like \"64MiB\"",
        size(&Config::access_log_size_bytes, 1ull << 20)},
       {"access_log_old_files", by_default("4"), kReload,
-       "How many old files of the access log are kept.", "how many old files are kept, 0 to 1000",
+       "The number of rotated access log files to keep.", "how many old files are kept, 0 to 1000",
        count(&Config::access_log_old_files, 0, 1000)},
       {"audit_log", by_default("true"), kReload,
-       "What administrators did goes to logs/audit.log in the first of data_dirs.", "true or false",
-       boolean(&Config::audit_log)},
+       "Record administrative actions in logs/audit.log in the first data directory.",
+       "true or false", boolean(&Config::audit_log)},
       {"bucket_log_interval", by_default(R"("5m")"), kRestart,
-       "How often buckets with a log of their own (?logging) get their new lines.",
+       "How often new log records are delivered for buckets with server access logging (?logging).",
        "a time of at least a second, like \"5m\"", duration(&Config::bucket_log_interval, 1s)},
   };
 }

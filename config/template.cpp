@@ -46,7 +46,7 @@ std::string toml_text_or_list(const std::vector<std::string>& texts) {
 
 std::string config_template() {
   std::string out = comment(
-      "Covey's settings. A setting behind # shows its default, unless it is called an example. "
+      "Covey's settings. Commented-out settings show their defaults unless marked as examples. "
       "See docs/reference/settings.md.");
   for (const SettingGroup& group : setting_groups()) {
     out += fmt::format("\n# ---- {}\n", group.title);
@@ -62,7 +62,7 @@ std::string settings_reference() {
   std::string out;
   for (const SettingGroup& group : setting_groups()) {
     out += fmt::format("\n## {}\n\n", group.title);
-    out += "| setting | default | meaning | values | needs a |\n|---|---|---|---|---|\n";
+    out += "| setting | default | meaning | values | requires |\n|---|---|---|---|---|\n";
     for (const Setting& one : group.settings)
       out += fmt::format("| `{}` | {}`{}` | {} | {} | {} |\n", one.name,
                          one.shown.is_default ? "" : "unset; example: ", one.shown.toml, one.help,

@@ -18,7 +18,7 @@ int main(int argc, char** argv) {
   return covey::run_cli(argc, argv, covey::serve_node,
                         {{"Buckets and users", covey::add_restore_command},
                          {"Buckets and users", covey::add_find_command},
-                         {"A cluster from a file", covey::add_apply_commands},
+                         {"Declarative configuration", covey::add_apply_commands},
                          {kFlows, covey::add_event_commands},
                          {kFlows, covey::add_link_commands},
                          {kFlows, covey::add_import_commands}});

@@ -113,23 +113,24 @@ Exit run_export(const Cli& cli, api::ExportRequest request) {
 
 void add_apply_commands(Command root) {
   auto& options = root.arguments<ApplyOptions>();
-  root.add("apply", "bring buckets, users, keys and more to what a cluster file says", run_apply,
-           options)
+  root.add("apply", "update buckets, users, keys and other resources to match a cluster file",
+           run_apply, options)
       .example("covey apply cluster.toml --check\n  covey apply cluster.toml")
       .revokes()
       .json()
-      .option("file", options.file, "the cluster file; covey export writes one")
+      .option("file", options.file, "the cluster file, such as one written by `covey export`")
       .required()
       .option("--check", options.check, "only print the plan")
       .option("--prune", options.prune,
-              "remove what an earlier apply has made and the file no longer names, but no bucket "
-              "with objects");
+              "remove resources that an earlier apply created and the file no longer lists, except "
+              "non-empty buckets");
   auto& request = root.arguments<api::ExportRequest>();
-  root.add("export", "print the cluster file of this cluster", run_export, request)
+  root.add("export", "print this cluster's configuration as a cluster file", run_export, request)
       .example("covey export --secrets secrets > cluster.toml")
       .json()
-      .option("--secrets", request.secrets_in,
-              "write the secrets into this folder, for the file to refer to; else it lacks them");
+      .option(
+          "--secrets", request.secrets_in,
+          "write secrets to this directory and refer to them in the file (default: omit secrets)");
 }
 
 }  // namespace covey

@@ -124,33 +124,31 @@ Exit run_target_list(const Cli& cli, const api::TargetQuery& request) {
 }
 
 Command with_target(Command command, std::string& name) {
-  return command.json().option("target", name, "the target's name").required();
+  return command.json().option("target", name, "the target name").required();
 }
 
 void add_event_commands(Command root) {
-  const Command event = root.group("event", "tell other programs when objects change");
+  const Command event = root.group("event", "manage bucket notifications");
   add_target_commands(event);
   auto& query = event.arguments<api::TargetQuery>();
   query.details = true;
   event
-      .add("list",
-           "show what waits for each target, which buckets feed it, and the events that it refused",
+      .add("list", "show each target's pending events, source buckets and rejected events",
            run_target_list, query)
       .example("covey event list kitchen")
       .json()
       .option("target", query.name, "only this target");
   auto& target = event.arguments<api::ByName>();
   const Command retry =
-      event.add("retry", "send the events that were refused or given up again, at once",
-                run_event_retry, target);
+      event.add("retry", "resend rejected and abandoned events now", run_event_retry, target);
   with_target(retry, target.name).example("covey event retry kitchen");
   auto& yes = event.arguments<bool>();
   const Command forget = event.add(
-      "forget", "delete the events that were refused or given up, and the count of dropped ones",
+      "forget", "delete rejected and abandoned events, and reset the count of dropped events",
       run_event_forget, target, yes);
   with_target(forget, target.name)
       .example("covey event forget kitchen")
-      .option("--yes", yes, "do not ask");
+      .option("--yes", yes, "skip confirmation");
   add_watch_command(root);
 }
 

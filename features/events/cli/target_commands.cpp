@@ -124,10 +124,10 @@ Exit run_target_remove(const Cli& cli, const api::TargetRemoval& request) {
 void add_user_options(Command command, api::TargetUsers& users) {
   command
       .repeatable("--owner", users.owners,
-                  "the buckets of this user may send events to the target (repeatable)")
-      .option("--all-owners", users.all_owners, "the buckets of all users may")
+                  "allow this user's buckets to send events to the target (repeatable)")
+      .option("--all-owners", users.all_owners, "like --owner, but for all users")
       .repeatable("--reader", users.readers,
-                  "this user, or role/NAME, may read the queue (repeatable)");
+                  "allow this user, or role/NAME, to read the queue (repeatable)");
 }
 
 void add_new_target_command(Command group) {
@@ -148,25 +148,27 @@ void add_new_target_command(Command group) {
       add.option(kind.option, input.queue, kind.help);
   }
   add.option("--topic", request.topic,
-             "Kafka, MQTT: the topic. NATS: the subject. AMQP: the routing key. Redis: the stream")
-      .option("--exchange", request.exchange, "AMQP: the exchange")
-      .option("--format", request.format, "the form of the messages: aws (default) or minio")
-      .option("--user", request.user, "the name with which Covey signs in at the target")
+             "the Kafka or MQTT topic, NATS subject, AMQP routing key or Redis stream")
+      .option("--exchange", request.exchange, "the AMQP exchange")
+      .option("--format", request.format, "the message format: aws (default) or minio")
+      .option("--user", request.user, "the user name for authenticating to the target")
       .option("--password-stdin", input.password_on_stdin,
-              "read the password from standard input; without --user it is a token")
+              "read the password from standard input; without --user, it is used as a token")
       .option("--ca", input.ca_file,
-              "a PEM file with whom to trust for TLS (default: the system's)")
-      .option("--sasl", request.sasl, "Kafka: plain, scram-sha-256 or scram-sha-512")
-      .option("--mqtt5", request.mqtt5, "speak MQTT 5 instead of 3.1.1")
-      .option("--connections", request.connections, "the most connections of each node")
-      .option("--timeout", input.timeout, "how long to wait for the target's answer, such as 10s")
-      .option("--batch", request.batch, "a webhook: the most records in one request")
-      .option("--max-length", request.max_length, "Redis: trim the stream to about so many entries")
+              "a PEM file of trusted CA certificates (default: the system CAs)")
+      .option("--sasl", request.sasl,
+              "the Kafka SASL mechanism: plain, scram-sha-256 or scram-sha-512")
+      .option("--mqtt5", request.mqtt5, "use MQTT 5 instead of 3.1.1")
+      .option("--connections", request.connections, "the maximum number of connections per node")
+      .option("--timeout", input.timeout, "how long to wait for the target to respond, such as 10s")
+      .option("--batch", request.batch, "the maximum number of records per webhook request")
+      .option("--max-length", request.max_length,
+              "trim the Redis stream to approximately this many entries")
       .option("--signing-key-file", input.signing_key_file,
-              "a webhook: sign with the key in this file, whsec_... (default: a new key)")
+              "sign webhook requests with the key (whsec_...) in this file (default: a new key)")
       .option("--replace", request.replace,
-              "replace the target of this name; its events stay, and so do its signing key, owners "
-              "and readers unless you give new ones");
+              "replace an existing target and keep its events; its signing key, owners and readers "
+              "are kept unless you specify new ones");
   add_user_options(add, request.users);
 }
 
@@ -174,33 +176,33 @@ void add_new_target_command(Command group) {
 
 void add_target_commands(Command event) {
   const Command group =
-      event.group("target", "where events may go: webhooks, brokers, and Covey's own queues");
+      event.group("target", "manage event targets: webhooks, brokers and built-in queues");
   add_new_target_command(group);
   auto& all = group.arguments<api::TargetQuery>();
   group
-      .add("list", "list the targets, with how many events wait and the last error",
+      .add("list", "list the targets with their number of pending events and last error",
            run_target_list, all)
       .json();
   auto& grant = group.arguments<api::TargetGrant>();
   const Command allow =
-      group.add("allow", "say whose buckets may use a target, and who may read a queue",
+      group.add("allow", "set whose buckets may use a target and who may read a queue",
                 run_target_allow, grant);
   with_target(allow, grant.name)
       .example("covey event target allow kitchen --owner alice")
-      .option("--revoke", grant.revoke, "take these rights away");
+      .option("--revoke", grant.revoke, "revoke these permissions");
   add_user_options(allow, grant.users);
   auto& target = group.arguments<api::ByName>();
-  const Command test =
-      group.add("test", "send a test event from this node; exits with 0 if the target took it",
-                run_target_test, target);
+  const Command test = group.add(
+      "test", "send a test event from this node; exits with status 0 if the target accepts it",
+      run_target_test, target);
   with_target(test, target.name).example("covey event target test kitchen");
   auto& removal = group.arguments<api::TargetRemoval>();
-  const Command remove = group.add("remove", "remove a target for which no bucket has rules",
-                                   run_target_remove, removal);
+  const Command remove =
+      group.add("remove", "remove a target that no bucket rule uses", run_target_remove, removal);
   with_target(remove, removal.name)
       .example("covey event target remove kitchen")
       .option("--yes", removal.rules,
-              "also take its rules out of the buckets; the events that wait are lost");
+              "also remove the bucket rules that use it; pending events are lost");
 }
 
 }  // namespace covey

@@ -139,18 +139,18 @@ Exit run_watch(const Cli& cli, const WatchOptions& options) {
 
 void add_watch_command(Command root) {
   auto& options = root.arguments<WatchOptions>();
-  root.add("watch", "show the changes of a bucket's objects as they happen, until Ctrl-C",
-           run_watch, options)
+  root.add("watch", "show changes to a bucket's objects as they happen, until Ctrl-C", run_watch,
+           options)
       .example("covey watch photos/2026/ --suffix .jpg --events put,delete")
-      .option("bucket", options.place, "BUCKET, or BUCKET/PREFIX")
+      .option("bucket", options.place, "BUCKET or BUCKET/PREFIX")
       .required()
-      .option("--suffix", options.suffix, "only keys that end with this")
+      .option("--suffix", options.suffix, "only keys with this suffix")
       .option("--events", options.events,
-              "only these, with commas between: put, delete, expire, transition, tags, acl, "
-              "retention, legal-hold")
+              "a comma-separated list of events to show: put, delete, expire, transition, tags, "
+              "acl, retention, legal-hold")
       .option("--from", options.from,
-              "go on after this position, which is at most 15 minutes old (default: now)")
-      .json("print a line of JSON for each event, with its record and its position");
+              "resume after this position, which can be up to 15 minutes old (default: now)")
+      .json("print one JSON line per event, with its record and position");
 }
 
 }  // namespace covey

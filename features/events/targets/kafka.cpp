@@ -214,7 +214,7 @@ Status complete_kafka(rows::TargetRow& target) {
 }  // namespace
 
 TargetKind kafka_kind() {
-  return {.help = "Kafka's brokers: HOST:PORT[,...]; TLS: kafkas://",
+  return {.help = "Kafka brokers: HOST:PORT[,...]; use kafkas:// for TLS",
           .address = {.plain = {"kafka", 9092},
                       .secure = {"kafkas", 9093},
                       .example = "one:9092,two:9092",

@@ -10,7 +10,7 @@ namespace covey {
 COVEY_TARGET_KINDS(COVEY_DECLARE_KIND)
 
 TargetKind queue_kind() {
-  return {.help = "a queue in this cluster, which clients of SQS read", .options = {"--reader"}};
+  return {.help = "a built-in queue that SQS clients can read", .options = {"--reader"}};
 }
 
 const std::vector<TargetKind>& target_kinds() {

@@ -235,7 +235,7 @@ Status complete_nats(rows::TargetRow& target) {
 }  // namespace
 
 TargetKind nats_kind() {
-  return {.help = "NATS servers, with commas between: nats:// or tls://",
+  return {.help = "comma-separated NATS servers: nats:// or tls://",
           .address = {.plain = {"nats", 4222},
                       .secure = {"tls", 4222},
                       .example = "nats://host:4222",

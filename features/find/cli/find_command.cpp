@@ -154,10 +154,11 @@ void add_find_command(Command root) {
       .example(
           "covey find vectors/2026/ --meta model=v2.1 --newer 48h --json\n  covey find photos "
           "--name '*.jpg' --larger 10MB --sum")
-      .json("print one JSON object on each line, with metadata and tags")
+      .json("print one JSON object per line, with metadata and tags")
       .option("target", given.target, "BUCKET or BUCKET/PREFIX")
       .required()
-      .option("--name", request.name, "a pattern for the key after its last slash, such as '*.npy'")
+      .option("--name", request.name,
+              "a pattern for the part of the key after the last slash, such as '*.npy'")
       .not_empty()
       .option("--path", request.path, "a pattern for the whole key")
       .not_empty()
@@ -165,16 +166,15 @@ void add_find_command(Command root) {
       .not_empty()
       .option("--smaller", given.smaller, "only objects smaller than this size")
       .not_empty()
-      .option("--newer", given.newer,
-              "only objects written since this time or within this age: 48h")
+      .option("--newer", given.newer, "only objects newer than this time or age, such as 48h")
       .not_empty()
-      .option("--older", given.older, "only objects written before this time or age")
+      .option("--older", given.older, "only objects older than this time or age")
       .not_empty()
       .option("--class", request.storage_class, "only objects of this storage class")
       .not_empty()
       .repeatable("--meta", request.metadata,
-                  "NAME=PATTERN or NAME: user metadata, or a header such as content-type")
-      .repeatable("--tag", request.tags, "NAME=PATTERN or NAME: a tag")
+                  "NAME=PATTERN or NAME: match user metadata or a header such as content-type")
+      .repeatable("--tag", request.tags, "NAME=PATTERN or NAME: match a tag")
       .option("--versions", request.versions, "include noncurrent versions and delete markers")
       .option("--sum", given.sum, "print the size and number of matches for each prefix, like du")
       .option("--depth", given.depth, "how many levels --sum shows (default: 1; 0: only the total)")

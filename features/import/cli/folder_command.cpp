@@ -287,17 +287,18 @@ Exit run_import_folder(const Cli& cli, const FolderOptions& given) {
 void add_import_folder(Command group) {
   auto& given = group.arguments<FolderOptions>();
   Command folder = group.add(
-      "folder", "copy the files of a folder into a bucket; run it again to go on after a break",
+      "folder",
+      "copy the files in a directory to a bucket; run it again to resume after an interruption",
       run_import_folder, given);
   folder.json()
       .example(
           "covey import folder /mnt/usb/photos --bucket photos\n"
           "  covey import folder /srv/scans --bucket archive --prefix scans --owner alice")
-      .option("path", given.path, "a folder on this box")
+      .option("path", given.path, "a directory on this machine")
       .required()
-      .option("--bucket", given.bucket, "the bucket; it is made if it is missing")
+      .option("--bucket", given.bucket, "the destination bucket, created if it does not exist")
       .required()
-      .option("--prefix", given.prefix, "put the files below this folder of the bucket")
+      .option("--prefix", given.prefix, "store the files under this prefix")
       .option("--owner", given.owner, "the user who owns a new bucket (default: the only user)");
   with_import_pace(folder, given);
 }

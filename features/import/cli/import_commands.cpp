@@ -5,14 +5,14 @@ namespace covey {
 Command with_import_pace(Command command, WayOptions& way) {
   return command
       .option("--bandwidth", way.bandwidth,
-              "the most to copy in a second: 20Mbit, 2MB (default: unlimited)")
+              "the bandwidth limit per second, such as 20Mbit or 2MB (default: unlimited)")
       .option("--hours", way.hours,
-              "copy only then, by the node's time zone: 22:00-06:00 (default: all)");
+              "copy only during these hours in the node's time zone, such as 22:00-06:00 (default: "
+              "all)");
 }
 
 void add_import_commands(Command root) {
-  const Command group =
-      root.group("import", "move in from MinIO, from another S3 store or from a folder");
+  const Command group = root.group("import", "migrate from MinIO, another S3 store or a directory");
   add_import_start(group);
   add_import_folder(group);
   add_import_status(group);

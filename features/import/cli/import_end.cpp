@@ -83,23 +83,26 @@ Exit run_import_cancel(const Cli& cli, const ImportStepOptions& given) {
 void add_import_end(Command group) {
   auto& given = group.arguments<ImportStepOptions>();
   group
-      .add("finish", "end the import and its way back; the old store is no longer needed",
+      .add("finish",
+           "finish the import; rollback is no longer possible and the source store is no longer "
+           "needed",
            run_import_finish, given)
       .example("covey import finish")
       .json()
-      .option(
-          "--force", given.force,
-          "without a comparison, and also if bodies have not come: their versions are removed here")
-      .option("--yes", given.yes, "do not ask");
+      .option("--force", given.force,
+              "skip the comparison and finish even if data is missing; versions with missing data "
+              "are removed from this cluster")
+      .option("--yes", given.yes, "skip confirmation");
   group
       .add("cancel",
-           "before the switch or after `back`: remove what was imported; the old store keeps all",
+           "remove the imported data, before the switch or after `back`; nothing is removed from "
+           "the source store",
            run_import_cancel, given)
       .example("covey import cancel")
       .json()
       .option("--force", given.force,
-              "do not wait for a `back` that still sends writes to the old store")
-      .option("--yes", given.yes, "do not ask");
+              "do not wait for `back` to finish sending writes to the source store")
+      .option("--yes", given.yes, "skip confirmation");
 }
 
 }  // namespace covey

@@ -10,8 +10,10 @@
 namespace covey {
 namespace {
 
-constexpr const char* kImportCaHelp = "a PEM file with whom to trust for TLS (default: system)";
-constexpr const char* kImportFastHelp = "do not rest between steps for the sake of applications";
+constexpr const char* kImportCaHelp =
+    "a PEM file of trusted CA certificates (default: the system CAs)";
+constexpr const char* kImportFastHelp =
+    "do not pause between steps to leave capacity for applications";
 
 struct OldStoreOptions : WayOptions {
   std::string session_token_file;
@@ -107,9 +109,10 @@ Exit run_import_set(const Cli& cli, const OldStoreOptions& given, FlagPair fast)
 Command with_old_secrets(Command command, OldStoreOptions& given) {
   return command.option("--secret-file", given.secret_file, "read the secret from this file")
       .option("--session-token-file", given.session_token_file,
-              "read the token of a temporary key from this file (default: $AWS_SESSION_TOKEN)")
+              "read the session token for temporary credentials from this file (default: "
+              "$AWS_SESSION_TOKEN)")
       .option("--session-token-stdin", given.session_token_stdin,
-              "read that token from standard input, after the secret");
+              "read the session token from standard input, after the secret");
 }
 
 Command add_import_from(Command group, bool minio, const char* help) {
@@ -117,39 +120,41 @@ Command add_import_from(Command group, bool minio, const char* help) {
   api::NewImport& request = given.request;
   request.minio = minio;
   Command command = group.add(minio ? "minio" : "s3", help, run_import_start, given).json();
-  command.option("address", given.address, "the S3 address of the old store: http://HOST:PORT")
+  command.option("address", given.address, "the S3 endpoint of the source store: http://HOST:PORT")
       .required()
       .option("--key", given.key,
-              minio ? "the name of MinIO's root user; the command asks for the password"
-                    : "the access key there; the command asks for its secret")
+              minio ? "the MinIO root user; the command prompts for the password"
+                    : "the access key for the remote store; the command prompts for its secret")
       .required();
   with_old_secrets(command, given)
-      .repeatable("--bucket", request.buckets, "bring only this bucket (repeatable; default: all)");
+      .repeatable("--bucket", request.buckets,
+                  "import only this bucket (repeatable; default: all)");
   if (minio)
-    command.option("--no-users", given.no_users, "bring no users, groups and policies");
+    command.option("--no-users", given.no_users, "do not import users, groups or policies");
   else
-    command.option("--virtual-hosts", given.virtual_hosts, "put the bucket into the host's name");
-  command.option(
-      "--owner", request.owner,
-      "if no users come: who owns the buckets here (default: a new user with the same key)");
-  command.option("--no-way-back", given.no_way_back, "never write to the old store");
+    command.option("--virtual-hosts", given.virtual_hosts, "use virtual-hosted-style requests");
+  command.option("--owner", request.owner,
+                 "the owner of the imported buckets when users are not imported (default: a new "
+                 "user with the same key)");
+  command.option("--no-way-back", given.no_way_back,
+                 "disable rollback and never write to the source store");
   return with_import_pace(command, given)
       .option("--fast", request.fast, kImportFastHelp)
-      .option("--region", given.region, "the region there (default: us-east-1)")
+      .option("--region", given.region, "the region of the remote store (default: us-east-1)")
       .option("--ca", given.ca, kImportCaHelp)
-      .option("--dry-run", given.dry_run, "only show what would come, and what would not")
-      .option("--yes", given.yes, "do not ask");
+      .option("--dry-run", given.dry_run, "only show what would and would not be imported")
+      .option("--yes", given.yes, "skip confirmation");
 }
 
 }  // namespace
 
 void add_import_start(Command group) {
   add_import_from(group, true,
-                  "start an import of MinIO's buckets and users, while applications go on there")
+                  "start importing buckets and users from MinIO while applications keep using it")
       .example(
           "covey import minio http://old:9000 --key ROOT --dry-run\n"
           "  covey import minio http://old:9000 --key ROOT --bandwidth 200Mbit");
-  add_import_from(group, false, "start an import of the buckets of any S3 store, without its users")
+  add_import_from(group, false, "start importing buckets, but not users, from any S3 store")
       .example(
           "covey import s3 https://s3.example.net --key AK... --region eu-central-1 --bucket "
           "photos");
@@ -157,28 +162,31 @@ void add_import_start(Command group) {
 
 void add_import_changes(Command group) {
   group
-      .add("pause", "stop the work in the background; clients still get every object",
+      .add("pause", "pause background copying; clients can still read every object",
            run_import_pause)
       .example("covey import pause")
       .json();
-  group.add("resume", "go on after a pause", run_import_resume)
+  group.add("resume", "resume after a pause", run_import_resume)
       .example("covey import resume")
       .json();
   auto& given = group.arguments<OldStoreOptions>();
   auto& fast = group.arguments<FlagPair>();
-  Command set =
-      group.add("set", "change the pace, or the way to the old store; what you do not give stays",
-                run_import_set, given, fast);
+  Command set = group.add("set",
+                          "change the speed limits or the connection to the source store; omitted "
+                          "settings are unchanged",
+                          run_import_set, given, fast);
   set.json().example(
       "covey import set --bandwidth 20Mbit --hours 22:00-06:00\n"
       "  covey import set --bandwidth unlimited --hours all --fast");
   with_import_pace(set, given)
       .option("--fast", fast.on, kImportFastHelp)
-      .option("--gentle", fast.off, "the opposite of --fast")
-      .option("--key", given.key, "another key there; the command asks for its secret");
+      .option("--gentle", fast.off, "turn off --fast")
+      .option("--key", given.key,
+              "a new access key for the source store; the command prompts for its secret");
   with_old_secrets(set, given)
       .option("--address", given.address,
-              "another address of the same store, if this cluster takes over the first one")
+              "a new address for the same source store, if this cluster takes over the original "
+              "address")
       .option("--ca", given.ca, kImportCaHelp);
 }
 

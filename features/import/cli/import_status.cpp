@@ -91,23 +91,24 @@ Result<api::ImportState> ask_import(const Cli& cli) {
 void add_import_status(Command group) {
   group.cli().status_lines.push_back(print_import_line);
   bool& wait = group.arguments<bool>();
-  group.add("status", "show how far the import is, and what to do next", run_import_status, wait)
+  group.add("status", "show the progress of the import and the next step", run_import_status, wait)
       .example("covey import status --wait")
       .json()
       .option("--wait", wait,
-              "show progress until the names are here; after the switch, until all bodies are");
+              "show progress until all metadata is copied or, after the switch, until all data is "
+              "copied");
 }
 
 void add_import_check(Command group) {
   auto& request = group.arguments<api::ImportCheckRequest>();
   group
-      .add("check", "compare both stores; exits with 0 if it finds no difference", run_import_check,
-           request)
+      .add("check", "compare the two stores; exits with status 0 if no difference is found",
+           run_import_check, request)
       .example("covey import check\n  covey import check --all")
       .json()
       .option("--all", request.all,
-              "compare metadata, tags, retention, legal holds and up to 256 KiB of every version, "
-              "not of a sample");
+              "compare metadata, tags, retention, legal holds and up to 256 KiB of data for every "
+              "version instead of a sample");
 }
 
 }  // namespace covey

@@ -171,35 +171,43 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
 void add_import_switch(Command group) {
   auto& given = group.arguments<ImportStepOptions>();
   group
-      .add("prepare", "do the slow part of the switch while the applications still run",
+      .add("prepare", "run the slow part of the switch while applications are still running",
            run_import_switch<true>, given)
       .example(
           "covey import prepare && ./stop-applications && covey import switch --prepared --yes")
       .json();
   group
-      .add("switch", "move the applications here: take the last changes, and open the buckets",
+      .add("switch",
+           "switch applications to this cluster: copy the final changes and open the buckets",
            run_import_switch<false>, given)
       .example("covey import switch\n  covey import switch --run ./point-to-covey")
       .json()
-      .option("--run", given.run, "a shell command that points the applications here")
+      .option("--run", given.run, "a shell command that points applications to this cluster")
       .option("--prepared", given.prepared,
               "do not repeat `covey import prepare`. Tags and locks that have changed since then "
               "may be missed")
-      .option("--force", given.force, "also if keys have failed: they will be missing here")
-      .option("--yes", given.yes,
-              "do not wait for Enter: the applications are stopped, or point here already");
+      .option(
+          "--force", given.force,
+          "switch even if some objects failed to import; they will be missing from this cluster")
+      .option(
+          "--yes", given.yes,
+          "do not wait for Enter; applications must be stopped or already point to this cluster");
 }
 
 void add_import_back(Command group) {
   auto& given = group.arguments<ImportStepOptions>();
   group
-      .add("back", "return to the old store: close the buckets here, and send it the last writes",
+      .add("back",
+           "roll back: close the buckets in this cluster and send the final writes to the source "
+           "store",
            run_import_back, given)
       .example("covey import back --run ./point-to-minio")
       .json()
-      .option("--run", given.run, "then run this shell command, which points the applications back")
-      .option("--force", given.force, "also if the old store lacks writes that were made here")
-      .option("--yes", given.yes, "do not ask");
+      .option("--run", given.run,
+              "a shell command, run afterwards, that points applications back to the source store")
+      .option("--force", given.force,
+              "roll back even if some writes have not reached the source store")
+      .option("--yes", given.yes, "skip confirmation");
 }
 
 }  // namespace covey

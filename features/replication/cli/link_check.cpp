@@ -40,8 +40,9 @@ Exit run_link_check(const Cli& cli, const api::LinkRequest& request) {
 
 void add_link_check(Command link) {
   auto& request = link.arguments<api::LinkRequest>();
-  const Command check = link.add("check", "compare both sides; exits with 0 if nothing differs",
-                                 run_link_check, request);
+  const Command check =
+      link.add("check", "compare the source and destination; exits with status 0 if they match",
+               run_link_check, request);
   with_link_name(check, request.name)
       .example("covey link check core --bucket cameras")
       .option("--bucket", request.bucket, "only this bucket");

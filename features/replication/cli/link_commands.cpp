@@ -95,12 +95,11 @@ Result<api::LinkStatus> ask_link(const Cli& cli, const api::LinkRequest& request
 }
 
 Command with_link_name(Command command, std::string& name) {
-  return command.json().option("link", name, "the link's name").required();
+  return command.json().option("link", name, "the link name").required();
 }
 
 void add_link_commands(Command root) {
-  const Command link =
-      root.group("link", "keep a copy of buckets in another cluster, or in any S3 store");
+  const Command link = root.group("link", "replicate buckets to another cluster or any S3 store");
   add_link_setup(link);
   add_link_status(link);
   add_link_check(link);
@@ -108,20 +107,21 @@ void add_link_commands(Command root) {
   auto add = [&](const char* name, const char* help, auto run) {
     return with_link_name(link.add(name, help, run, given), given.name);
   };
-  add("pause", "stop sending; the changes wait", run_link_pause).example("covey link pause core");
-  add("resume", "go on after a pause", run_link_resume).example("covey link resume core");
-  add("retry", "try the line and the objects that failed again, at once", run_link_retry)
+  add("pause", "pause replication; changes are queued", run_link_pause)
+      .example("covey link pause core");
+  add("resume", "resume after a pause", run_link_resume).example("covey link resume core");
+  add("retry", "retry the connection and failed objects now", run_link_retry)
       .example("covey link retry core");
-  add("forget", "stop trying the objects that failed, until they change", run_link_forget)
+  add("forget", "stop retrying failed objects until they change", run_link_forget)
       .example("covey link forget core")
-      .option("--yes", given.yes, "do not ask");
-  add("resync", "look at all objects again, and send what the other side lacks", run_link_resync)
+      .option("--yes", given.yes, "skip confirmation");
+  add("resync", "rescan all objects and send those missing from the destination", run_link_resync)
       .example("covey link resync core --bucket cameras")
       .option("--bucket", given.bucket, "only this bucket");
-  add("remove", "remove a link and its rules; the other side keeps what it has", run_link_remove)
+  add("remove", "remove a link and its rules; the destination keeps its data", run_link_remove)
       .example("covey link remove core")
-      .option("--bucket", given.bucket, "keep the link, and take only this bucket's rules out")
-      .option("--yes", given.yes, "do not ask, even if changes still wait");
+      .option("--bucket", given.bucket, "remove only this bucket's rules and keep the link")
+      .option("--yes", given.yes, "skip confirmation, even if changes are pending");
 }
 
 }  // namespace covey

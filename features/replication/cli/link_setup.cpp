@@ -156,62 +156,68 @@ void add_link_accept(Command link) {
   auto& given = link.arguments<LinkAcceptOptions>();
   api::LinkAcceptRequest& request = given.request;
   link.add("accept",
-           "on the receiving cluster: make the buckets, and a key that may only fill them",
+           "on the destination cluster, create the buckets and a key that can only replicate to "
+           "them",
            run_link_accept, given)
       .example(
           "covey link accept edge --bucket cameras --owner alice\n"
           "  covey link accept office --bucket files --keep-removed 30d")
       .json()
-      .option("link", request.name, "a name for the sending cluster; its user is link-NAME")
+      .option("link", request.name, "a name for the source cluster; its user is link-NAME")
       .required()
       .repeatable("--bucket", request.buckets,
-                  "a bucket that it may fill; made if it is missing (repeatable)")
+                  "a destination bucket, created if it does not exist (repeatable)")
       .option("--owner", request.owner,
               "the user who owns the new buckets (default: the only user)")
-      .option("--lock", request.lock, "switch object lock on, which a sender with locks needs")
+      .option("--lock", request.lock, "enable object lock, which is required if the source uses it")
       .option("--keep-removed", given.keep_removed,
-              "the buckets are a backup: keep what the sender removes so long, such as 30d; 0 ends "
-              "that")
+              "use the buckets as a backup: keep data deleted at the source for this long, such as "
+              "30d; 0 turns this off")
       .option("--users", given.users.on,
-              "the sender may also bring users, policies and the settings of buckets")
-      .option("--no-users", given.users.off, "take that right away")
-      .option("--yes", request.versions, "switch versions on without a question");
+              "also allow the source to replicate users, policies and bucket settings")
+      .option("--no-users", given.users.off, "revoke the permission granted by --users")
+      .option("--yes", request.versions, "enable versioning without confirmation");
 }
 
 Command with_link_settings(Command command, LinkChangeOptions& given, bool adds) {
   api::LinkChange& request = given.request;
   with_link_name(command, request.name);
   Command address = command.option("address", given.address,
-                                   "the S3 address of the other side: https://HOST:PORT");
+                                   "the S3 endpoint of the destination: https://HOST:PORT");
   if (adds) address.required();
   Command key =
-      command.option("--key", given.key, "the access key there; the command asks for its secret");
+      command.option("--key", given.key,
+                     "the access key for the remote store; the command prompts for its secret");
   if (adds) key.required();
   return command.option("--secret-file", given.secret_file, "read the secret from this file")
       .repeatable("--bucket", request.buckets,
-                  "send this bucket; HERE=THERE if it has another name there (repeatable)")
+                  "replicate this bucket; use HERE=THERE if the destination bucket has a different "
+                  "name (repeatable)")
       .repeatable("--prefix", request.rules.prefixes,
-                  "send only keys that begin with this (repeatable)")
+                  "replicate only keys with this prefix (repeatable)")
       .option("--mirror", given.mirror.on,
-              "also send removals of versions, and what lifecycle rules delete")
-      .option("--only-new", given.existing.off, "leave out the objects that exist already")
-      .option("--plain", given.plain, "the other side is any S3 store; it gets the current objects")
-      .option("--region", given.region, "the region there (default: us-east-1)")
-      .option("--ca", given.ca, "a PEM file with whom to trust for TLS (default: system)")
-      .option("--virtual-hosts", given.virtual_hosts.on, "put the bucket into the host's name")
-      .option("--bandwidth", given.bandwidth,
-              "the most that the whole cluster sends in a second: 20Mbit, 2MB (default: unlimited)")
+              "also replicate version deletions and lifecycle deletions")
+      .option("--only-new", given.existing.off, "skip existing objects")
+      .option("--plain", given.plain,
+              "replicate to a generic S3 store, which receives only current versions")
+      .option("--region", given.region, "the region of the remote store (default: us-east-1)")
+      .option("--ca", given.ca, "a PEM file of trusted CA certificates (default: the system CAs)")
+      .option("--virtual-hosts", given.virtual_hosts.on, "use virtual-hosted-style requests")
+      .option(
+          "--bandwidth", given.bandwidth,
+          "the cluster-wide bandwidth limit per second, such as 20Mbit or 2MB (default: unlimited)")
       .option("--hours", given.hours,
-              "send only then, by each node's time zone: 22:00-06:00 (default: all)")
-      .repeatable(
-          "--first", given.first,
-          "send keys that begin with this before others (repeatable; default: the last changes)")
+              "replicate only during these hours in each node's time zone, such as 22:00-06:00 "
+              "(default: all)")
+      .repeatable("--first", given.first,
+                  "replicate keys with this prefix first (repeatable; default: the most recent "
+                  "changes first)")
       .option("--users", given.users.on,
-              "also send users, policies and the settings of linked buckets")
+              "also replicate users, policies and the settings of linked buckets")
       .repeatable("--owner", request.owners,
-                  "this user's buckets may have rules for the link (repeatable)")
-      .option("--all-owners", request.all_owners, "the buckets of all users may")
-      .option("--yes", request.versions, "switch versions on without a question");
+                  "allow this user's buckets to have rules that use the link (repeatable)")
+      .option("--all-owners", request.all_owners, "like --owner, but for all users")
+      .option("--yes", request.versions, "enable versioning without confirmation");
 }
 
 }  // namespace
@@ -220,25 +226,26 @@ void add_link_setup(Command link) {
   add_link_accept(link);
   auto& given = link.arguments<LinkChangeOptions>();
   const Command add =
-      link.add("add", "on the sending cluster: add a link, and send buckets over it",
+      link.add("add", "on the source cluster, add a replication link and start replicating buckets",
                run_link_change, api::kAddLink, given);
   with_link_settings(add, given, true)
       .example(
           "covey link add core https://core.example.net:3900 --key CV... --bucket cameras\n"
           "  covey link add cloud https://s3.example.net --plain --key AK... --bucket "
           "photos=our-photos");
-  const Command set = link.add("set", "change a link or its rules; what you do not give stays",
+  const Command set = link.add("set", "change a link or its rules; omitted settings are unchanged",
                                run_link_change, api::kSetLink, given);
   with_link_settings(set, given, false)
       .example(
           "covey link set core --bandwidth 20Mbit --hours 22:00-06:00\n"
           "  covey link set core --bandwidth unlimited --hours all --first ''\n"
           "  covey link set core --bucket logs --prefix 2026/")
-      .option("--no-mirror", given.mirror.off, "the opposite of --mirror")
-      .option("--existing", given.existing.on, "the opposite of --only-new")
-      .option("--no-virtual-hosts", given.virtual_hosts.off, "the opposite of --virtual-hosts")
-      .option("--no-users", given.users.off, "the opposite of --users")
-      .option("--revoke", given.request.revoke, "take the rights of --owner and --all-owners away");
+      .option("--no-mirror", given.mirror.off, "turn off --mirror")
+      .option("--existing", given.existing.on, "turn off --only-new")
+      .option("--no-virtual-hosts", given.virtual_hosts.off, "turn off --virtual-hosts")
+      .option("--no-users", given.users.off, "turn off --users")
+      .option("--revoke", given.request.revoke,
+              "revoke the permissions specified with --owner or --all-owners");
 }
 
 }  // namespace covey

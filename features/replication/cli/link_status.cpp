@@ -88,7 +88,7 @@ Exit run_link_status(const Cli& cli, const api::ByName& request) {
 
 void add_link_status(Command link) {
   auto& request = link.arguments<api::ByName>();
-  link.add("status", "show how far each link is behind, and what fails", run_link_status, request)
+  link.add("status", "show each link's replication lag and failures", run_link_status, request)
       .example("covey link status core")
       .json()
       .option("link", request.name, "only this link, with its settings and rules");

@@ -155,26 +155,28 @@ void add_restore_command(Command root) {
   auto& options = root.arguments<RestoreOptions>();
   root.find("bucket")
       .add("restore",
-           "bring a versioned bucket back to a moment in the past; it destroys no version, and "
-           "exits with 0 if every key could be restored",
+           "restore a versioned bucket to a point in time without destroying any version; exits "
+           "with status 0 if every key was restored",
            run_restore, options)
       .example(
           "covey bucket restore photos --to \"2026-12-24 14:00\"\n"
           "  covey bucket restore datasets --to 2d --prefix cats/ --into run-17")
       .json()
-      .option("bucket", options.request.bucket, "the bucket's name")
+      .option("bucket", options.request.bucket, "the bucket name")
       .required()
-      .option("--to", options.to,
-              "the moment, in this box's time zone unless it has its own; or how long ago: 90m, 2d")
-      .option("--prefix", options.request.prefix, "only keys that begin with this")
+      .option(
+          "--to", options.to,
+          "a time (in this machine's time zone unless one is given), or an age such as 90m or 2d")
+      .option("--prefix", options.request.prefix, "only keys with this prefix")
       .option("--into", options.request.into,
-              "leave the bucket as it is, and fill this new or empty one")
-      .option("--dry-run", options.dry_run, "only show what it would do")
-      .option("--yes", options.yes, "do not ask")
-      .option("--no-wait", options.no_wait, "do not wait until the restore has ended")
-      .option("--status", options.status, "follow the last restore that writes to the bucket")
+              "restore into this new or empty bucket and leave the original unchanged")
+      .option("--dry-run", options.dry_run, "only show what would change")
+      .option("--yes", options.yes, "skip confirmation")
+      .option("--no-wait", options.no_wait, "do not wait for the restore to finish")
+      .option("--status", options.status,
+              "follow the progress of the latest restore into the bucket")
       .excludes("--to")
-      .option("--cancel", options.cancel, "end that restore; what it has written stays")
+      .option("--cancel", options.cancel, "cancel the restore; changes already made are kept")
       .excludes("--to")
       .excludes("--dry-run");
 }
