@@ -30,7 +30,7 @@ function hasUnsaved() {
 function follow({ oldURL }) {
   if (shown?.discarded || !hasUnsaved()) return show();
   history.pushState(null, "", oldURL);
-  leaving.ask(t("A change on this page is not saved."), t("Leave without saving"), () => {
+  leaving.ask(t("This page has unsaved changes."), t("Leave without saving"), () => {
     shown.discarded = true;
     history.back();
   });
@@ -70,22 +70,22 @@ function header() {
   const link = (name, symbol, label) =>
     h("a", { href: "#" + name, "aria-current": (UNDER[shown.name] ?? shown.name) === name ? "page" : null }, icon(symbol), label);
   return h("header.top",
-    button(t("Skip to the page"), focusPage, { class: "skip" }),
+    button(t("Skip to content"), focusPage, { class: "skip" }),
     h("a.brand", { href: "#home" }, clusterMark(session), "Covey"),
     h("nav", { "aria-label": t("Pages") },
-      link("home", "home", t("Home")), link("buckets", "bucket", t("Buckets")), link("users", "users", t("Users")), link("boxes", "box", t("Boxes")),
+      link("home", "home", t("Home")), link("buckets", "bucket", t("Buckets")), link("users", "users", t("Users")), link("boxes", "box", t("Nodes")),
       may("GetLinks") && link("links", "link", t("Links")), may("GetImport") && link("import", "import", t("Import"))),
     h("div.me", h("span.who", t("{user} on {box}", { user: session.me.user, box: session.me.node })),
       quiet(icon("sign-out"), signOut, { title: t("Sign out"), "aria-label": t("Sign out") })));
 }
 
 function strip() {
-  const { error } = session.watch, line = (...content) => h("aside.strip.line", { "aria-label": t("State of the cluster") }, content);
-  if (isWrongKey(error)) return line(t("Your key was deleted or has ended."), button(t("Sign in again"), signOut));
+  const { error } = session.watch, line = (...content) => h("aside.strip.line", { "aria-label": t("Cluster status") }, content);
+  if (isWrongKey(error)) return line(t("Your key was deleted or has expired."), button(t("Sign in again"), signOut));
   if (error) {
     const others = otherConsoles();
-    return line(h("span", t("{box} has not answered for {time}, so this page may be out of date.", { box: session.me.node, time: span(Date.now() - session.askedAt) })),
-      others.length > 0 && h("span", t("Other boxes:")), others);
+    return line(h("span", t("{box} has not responded for {time}, so this page may be out of date.", { box: session.me.node, time: span(Date.now() - session.askedAt) })),
+      others.length > 0 && h("span", t("Other nodes:")), others);
   }
   return !health().healthy && shown.name !== "home" && line(h("a", { href: "#home" }, english(health().summary)));
 }

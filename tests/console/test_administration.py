@@ -18,12 +18,12 @@ def test_a_key_for_one_application_and_a_disabled_user(cluster, tab):
     bucket = Bucket(user)
     bucket.put("a")
     tab.open("users", user="gallery")
-    tab.click("Key for one application")
-    tab.page.get_by_label("What it is for").fill("<b>the frame</b>")
+    tab.click("New application key")
+    tab.page.get_by_label("Description").fill("<b>the frame</b>")
     tab.section("Keys").get_by_role("combobox", name="In", exact=True).select_option(bucket.name)
-    tab.page.get_by_label("It expires at").fill("2099-01-31T18:00")
+    tab.page.get_by_label("Expires at").fill("2099-01-31T18:00")
     tab.check_looks("users-new-key")
-    tab.click("Make the key")
+    tab.click("Create the key")
     tab.shows("expires on 31 Jan 2099")
     tab.shows("<b>the frame</b>")
     key = tab.main.locator(".command code").all_inner_texts()
@@ -34,7 +34,7 @@ def test_a_key_for_one_application_and_a_disabled_user(cluster, tab):
     tab.page.get_by_label("Bucket and file").fill(bucket.name)
     for chosen, verdict in [("", "Yes."), (key[0], "No.")]:
         tab.page.get_by_role("combobox", name="Access key").select_option(chosen)
-        tab.click("Ask")
+        tab.click("Check access")
         expect(tab.page.locator(".verdict")).to_have_text(verdict)
 
     row = tab.section("Keys").get_by_role("listitem").filter(has_text=key[0])
@@ -61,10 +61,10 @@ def test_a_new_target_gets_a_test_event(tab, bucket):
         tab.check_looks("buckets-new-target")
         with tab.page.expect_request("**/add-target") as sent:
             tab.click("Add the target")
-        tab.shows("It has taken a test event.")
+        tab.shows("The target accepted a test event.")
         tab.shows("whsec_")
         assert "a-secret" not in sent.value.post_data and "whsec_" not in sent.value.response().text()
-        tab.click(bucket.name, "Settings", "Rule for events")
+        tab.click(bucket.name, "Settings", "Add event rule")
         tab.shows("kitchen (webhook)")
 
 
@@ -91,7 +91,7 @@ def test_storage_classes_are_changed(cluster, tab, bucket):
     tab.click("Set the class")
     expect(tab.row("STANDARD_IA")).to_contain_text(bucket.name)
     tab.click("Pause moving files")
-    tab.shows("paused on all boxes")
+    tab.shows("paused on all nodes")
     tab.check_looks("classes")
     told = json.loads(cluster.covey(2, "class", "list", "--json").stdout)
     assert told["paused"] and [one["name"] for one in told["classes"] if one["coded"]] == ["STANDARD_IA"]
@@ -108,10 +108,10 @@ def test_a_folder_is_restored(tab, carol):
         bucket.put(key, b"now")
     bucket.call("delete_object", Key="set/deleted")
     tab.open("files", bucket=bucket.name, folder="set/", at=then)
-    tab.click("Restore to this moment")
-    tab.shows("old content back: 2. Newer files that are deleted: 1.")
+    tab.click("Restore to this time")
+    tab.shows("Files to restore: 2. Newer files to delete: 1.")
     tab.check_looks("files-restore")
     assert bucket.get("set/changed") == b"now"
     tab.click("Restore now")
-    tab.shows("The restore has ended.")
+    tab.shows("The restore has finished.")
     assert bucket.contents() == {"set/changed": b"then", "set/deleted": b"then", "outside": b"now"}

@@ -16,7 +16,7 @@ def healthy(cluster):
 
 
 def test_requests_of_other_boxes_are_traced(cluster, tab, carol, bucket):
-    tab.click("Boxes", "Watch")
+    tab.click("Nodes", "Watch")
 
     def traced():
         cluster.client_of(*carol.key, 3).put_object(Bucket=bucket.name, Key="<b>traced", Body=b"")
@@ -28,8 +28,8 @@ def test_requests_of_other_boxes_are_traced(cluster, tab, carol, bucket):
 
 
 def test_the_network_is_drawn(tab, carol):
-    tab.click("Boxes")
-    tab.shows("All boxes reach each other directly.")
+    tab.click("Nodes")
+    tab.shows("All nodes reach each other directly.")
     expect(tab.main.locator("svg.network path.direct")).to_have_count(3)
     network = carol.api("network").json()
     first, second, third = network["pairs"]
@@ -37,8 +37,8 @@ def test_the_network_is_drawn(tab, carol):
     second.update(path="none", a=second["a"] | {"failure": "<b>no answer"})
     third.update(path="relayed", relay="node1")
     tab.page.route("**/-/api/network", lambda route: route.fulfill(json=network))
-    tab.click("Home", "Boxes")
-    for text in ("Some boxes have no connection to each other", "direct, node2 dials", "relayed by node1", "<b>no answer"):
+    tab.click("Home", "Nodes")
+    for text in ("Some nodes cannot reach each other", "direct, initiated by node2", "relayed by node1", "<b>no answer"):
         tab.shows(text)
     expect(tab.main.locator("svg.network path.relayed")).to_have_count(1)
     tab.check_looks("boxes-network")
@@ -46,11 +46,11 @@ def test_the_network_is_drawn(tab, carol):
 
 @pytest.mark.long
 def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
-    tab.shows("Your data is safe: every file is kept on 3 boxes")
+    tab.shows("Your data is safe: every file is stored on 3 nodes")
     expect(tab.main.locator("h1")).to_have_text(cluster.status(1)["summary"])
     tab.shows("Last hour")
     tab.click("node2")
-    tab.shows("Yes. node2 may be unplugged")
+    tab.shows("Yes. node2 can be unplugged")
     tab.shows(f"{cluster.dir}/node2")
     tab.page.get_by_text("Jobs", exact=True).click()
     tab.shows("Verifying every disk")
@@ -60,20 +60,20 @@ def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
     expect(tab.page.locator(".strip")).to_contain_text("degraded")
     tab.check_looks("boxes-no")
     tab.click("Home")
-    tab.shows("The other boxes serve your files. Bring node3 back")
+    tab.shows("The other nodes are serving your files. Bring node3 back")
     expect(tab.main.locator(".command code").first).to_have_text("systemctl restart covey")
     tab.check_looks("home-away")
     cluster.kill(2)
-    tab.shows("Nothing is deleted. Start node2 and node3")
+    tab.shows("No data has been deleted. Start node2 and node3")
     tab.shows("Start the nodes that do not answer")
     expect(tab.main).not_to_contain_text("seeds")
     tab.check_looks("home-cut")
     tab.open("files", bucket=bucket.name)
-    tab.shows("This folder cannot be read now")
-    tab.shows("Too few boxes answer, or they are too busy")
+    tab.shows("This folder could not be loaded")
+    tab.shows("Too few nodes are responding, or they are overloaded")
     tab.click("Home")
     cluster.kill(1)
-    tab.shows("How the cluster is now is not known")
+    tab.shows("The current status is unknown")
     expect(tab.page.locator(".strip a").first).to_have_attribute("href", f"http://127.0.0.1:{cluster.port(2, 'console')}/")
     cluster.heal()
     tab.shows("Your data is safe")
@@ -82,7 +82,7 @@ def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
 @pytest.mark.long
 def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, tab, bucket, tmp_path):
     bucket.put("kept", bytes(1 << 20))
-    tab.click("Boxes", "Invite a box")
+    tab.click("Nodes", "Invite a node")
     picture = PIL.Image.open(io.BytesIO(tab.page.locator(".qr").screenshot(caret="initial")))
     # A row of a QR code may by chance be a valid bar code, too.
     [code] = zxingcpp.read_barcodes(picture, formats=zxingcpp.BarcodeFormat.QRCode)
@@ -92,21 +92,21 @@ def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, 
         old.start()
         tab.shows("attic has joined")
         tab.check_looks("boxes-joined")
-        tab.click("May I unplug it?", within=tab.row("attic"))
-        tab.click("Move everything off attic")
-        tab.shows("move between the boxes")
+        tab.click("Can I unplug it?", within=tab.row("attic"))
+        tab.click("Drain attic")
+        tab.shows("be moved between nodes")
         tab.check_looks("boxes-drain")
-        tab.click("Take it out of the cluster")
-        tab.shows("It holds no data that counts")
+        tab.click("Remove from cluster")
+        tab.shows("It holds no data that the cluster needs")
         tab.click("Home")
-        expect(tab.section("Good to know")).to_contain_text("attic is no member")
-        tab.click("May I unplug it?")
-        tab.shows("Yes. attic may be unplugged")
+        expect(tab.section("Notices")).to_contain_text("attic is no member")
+        tab.click("Can I unplug it?")
+        tab.shows("Yes. attic can be unplugged")
     assert [node["name"] for node in cluster.status(1)["nodes"] if node["member"]] == ["node1", "node2", "node3"]
     cluster.kill(3)
     tab.click("What to do", within=tab.row("node3"))
-    tab.shows("node3 does not answer.")
-    tab.click("Replace it with a new box")
+    tab.shows("node3 is not responding.")
+    tab.click("Replace with a new node")
     expect(command).to_contain_text("--name node3 --zone zone3")
     wait_until("gossip gives the box up", lambda: all(cluster.status(k)["nodes"][-1]["state"] == "dead" for k in (1, 2)))
     with OwnNode(tmp_path / "new", made=shlex.split(command.inner_text())[1:3], name="node3", zone='"zone3"', capacity='"10GiB"') as new:

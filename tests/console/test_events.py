@@ -17,7 +17,7 @@ def test_the_form_stores_a_rule_and_keeps_what_it_cannot_show(cluster, new_tab):
     label = tab.page.get_by_label
     add_target(cluster, "of-others", "--queue", "--owner", User(cluster).name)
     tab.open("settings", bucket=bucket.name)
-    tab.shows("No target is open to your buckets")
+    tab.shows("No event target is available to your buckets")
     assert user.api("events").status_code == 403
 
     for name in ("jobs", "thumbs"):
@@ -30,7 +30,7 @@ def test_the_form_stores_a_rule_and_keeps_what_it_cannot_show(cluster, new_tab):
     expect(tab.page.locator(".hero")).to_be_visible()
     tab.open("settings", bucket=bucket.name)
     expect(label("s3:ObjectAcl:Put", exact=True)).to_be_checked()
-    tab.click("Rule for events")
+    tab.click("Add event rule")
     expect(label("Send to")).to_have_count(2)
     expect(label("Send to").first.locator("option")).to_have_text(["jobs (queue)", "thumbs (queue)"])
     label("Send to").first.select_option(label="thumbs (queue)")

@@ -45,11 +45,11 @@ def test_names_and_metadata_are_only_text(tab, bucket):
     assert tab.main.locator("script, img, b, i").count() == 0
     bucket.put("stays")
     tab.click(bucket.name)
-    tab.page.get_by_label("Choose <b>").check()
+    tab.page.get_by_label("Select <b>").check()
     tab.click("Delete")
     tab.shows("This cannot be undone")
     tab.click("Delete it")
-    tab.shows(f"{len(NAMES)} files are deleted")
+    tab.shows(f"{len(NAMES)} files deleted")
     assert list(bucket.contents()) == ["stays"]
 
 
@@ -61,14 +61,14 @@ def test_a_name_cannot_turn_its_ending_round(tab, bucket):
     tab.open("files", bucket=bucket.name, folder=folder)
     expect(names_in(tab)).to_have_text([shown, honest])
     expect(tab.page).to_have_title(f"{bucket.name}/in<U+2067>side/ · Covey")
-    expect(tab.page.get_by_label(f"Choose {shown}")).to_be_visible()
+    expect(tab.page.get_by_label(f"Select {shown}")).to_be_visible()
     tab.click(shown)
     expect(tab.main.locator("pre")).to_have_js_property("textContent", "a\u200fb")
     tab.click("Delete")
     tab.shows(f"Delete {shown}?")
     assert "\u202e" not in tab.page.content()
     tab.click("Delete it")
-    tab.shows("1 file is deleted")
+    tab.shows("1 file deleted")
     assert list(bucket.contents()) == [folder + honest]
 
 
@@ -116,7 +116,7 @@ def test_pictures_films_sound_and_pdf_are_shown(tab, bucket):
         bucket.put(name, body)
     tab.open("files", bucket=bucket.name)
     for clicks, element, what, value in [(["morning.JPG"], "img", "naturalWidth", 640), (["film.webm"], "video", "videoWidth", 64),
-                                         (["quiet.wav"], "audio", "duration", 2), (["huge.png", "Show it (21 MiB)"], "img", "naturalWidth", 640)]:
+                                         (["quiet.wav"], "audio", "duration", 2), (["huge.png", "Show preview (21 MiB)"], "img", "naturalWidth", 640)]:
         tab.click(*clicks)
         expect(tab.page.frame_locator("iframe[sandbox='']").locator(element)).to_have_js_property(what, value)
     tab.click("paper.pdf")
@@ -136,7 +136,7 @@ def test_text_and_the_schema_of_parquet_are_shown(tab, bucket):
         bucket.put(name, body)
     tab.open("files", bucket=bucket.name)
     for name, text in [("utf-8-sig", "Grüße utf-8"), ("utf-16", "Grüße utf-16"), ("cp1252", "Grüße cp1252"), ("long.log", "the first 64 KiB"),
-                       ("cut.parquet", "There is no preview"), ("part-0", "1,200 rows, 25 columns")]:
+                       ("cut.parquet", "No preview is available"), ("part-0", "1,200 rows, 25 columns")]:
         tab.click(name)
         tab.shows(text)
     assert tab.main.locator(".dense td").all_inner_texts()[:10] == [
@@ -149,11 +149,11 @@ def test_one_file_downloads_as_it_is_and_several_as_a_zip(tab, bucket):
     for name, body in files.items():
         bucket.put("trip/" + name, body, ContentType="text/html")
     tab.open("files", bucket=bucket.name, folder="trip/")
-    tab.page.get_by_label("Choose Grüße.html").check()
+    tab.page.get_by_label("Select Grüße.html").check()
     single = tab.download()
     assert (single.suggested_filename, single.path().read_bytes()) == ("Grüße.html", b"<p>")
-    tab.page.get_by_label("Choose all").check()
-    tab.shows("3 chosen")
+    tab.page.get_by_label("Select all").check()
+    tab.shows("3 selected")
     several = tab.download()
     archive = zipfile.ZipFile(several.path())
     assert (several.suggested_filename, {name: archive.read(name) for name in archive.namelist()}) == ("trip.zip", files)
@@ -165,7 +165,7 @@ def test_a_shared_link_needs_no_key_and_its_end_cannot_be_changed(tab, new_tab, 
     bucket.put("a b+ü.txt", b"for you", ContentType="text/plain")
     tab.open("files", bucket=bucket.name, file="a b+ü.txt")
     tab.click("Share")
-    tab.page.get_by_label("The link ends after").select_option("an hour")
+    tab.page.get_by_label("Link expires after").select_option("an hour")
     tab.shows("X-Amz-Expires=3600&")
     tab.click("Copy")
     tab.page.get_by_label("Name begins with").press("Control+v")
@@ -182,7 +182,7 @@ def test_an_old_version_and_a_deleted_file_come_back_in_four_clicks(new_tab, car
     bucket.put("lakes/route ü.gpx", b"route")
     bucket.call("delete_object", Key="lakes/route ü.gpx")
     tab = new_tab().sign_in(carol.key)
-    tab.click("albums", "lakes", "morning.jpg", "Bring this one back")
+    tab.click("albums", "lakes", "morning.jpg", "Restore this version")
     tab.shows("album=lakes")
     expect(tab.page.locator(".versions li")).to_have_count(3)
     expect(tab.page.frame_locator("iframe").locator("img")).to_have_js_property("naturalWidth", 640)
@@ -190,8 +190,8 @@ def test_an_old_version_and_a_deleted_file_come_back_in_four_clicks(new_tab, car
     tab = new_tab().sign_in(carol.key)
     tab.click("albums", "lakes")
     tab.shows("morning.jpg")
-    tab.click("Show deleted", "Bring back")
-    tab.shows("1 file is back")
+    tab.click("Show deleted", "Restore")
+    tab.shows("1 file restored")
     assert bucket.contents() == {"lakes/morning.jpg": picture("JPEG"), "lakes/route ü.gpx": b"route"}
 
 
@@ -211,7 +211,7 @@ def test_a_folder_comes_back_as_it_was(tab, carol):
     for name in ["deleted", "sub/deleted"]:
         bucket.call("delete_object", Key=name)
     tab.open("files", bucket=bucket.name)
-    tab.click("As it was at …")
+    tab.click("View as of …")
     tab.page.get_by_label("Show this folder").fill(then.removesuffix(":00"))
     tab.click("Show")
     expect(names_in(tab)).to_have_text(["sub", "changed", "deleted", "same"])
@@ -220,11 +220,11 @@ def test_a_folder_comes_back_as_it_was(tab, carol):
     tab.click("Close")
     tab.check_looks("files-then")
     bucket.versioning("Suspended")
-    tab.click("Bring all of it back", "Bring them back")
-    tab.shows("this could destroy one")
+    tab.click("Restore all files", "Restore them")
+    tab.shows("this could destroy a version")
     bucket.versioning("Enabled")
-    tab.click("Bring all of it back", "Bring them back")
-    tab.shows("3 files are back")
+    tab.click("Restore all files", "Restore them")
+    tab.shows("3 files restored")
     assert bucket.contents() == {**before, "newer": b"now", "later/file": b"now"}
 
 
@@ -235,17 +235,17 @@ def test_tags_and_locks_of_a_file(tab, carol):
     bucket.put("deed")
     tab.open("files", bucket=bucket.name, file="deed")
     tab.click("Tags", "Add a tag")
-    tab.page.get_by_label("Name of the tag").fill("year")
-    tab.page.get_by_label("Value of the tag").fill("007")
+    tab.page.get_by_label("Tag name").fill("year")
+    tab.page.get_by_label("Tag value").fill("007")
     tab.click("Save")
     tab.shows("year=007")
-    tab.click("Lock", "Hold without a date")
-    tab.shows("Release the hold")
-    tab.page.get_by_label("Keep until").fill("2090-01-01T13:00")
+    tab.click("Lock", "Place legal hold")
+    tab.shows("Release legal hold")
+    tab.page.get_by_label("Retain until").fill("2090-01-01T13:00")
     tab.page.get_by_label("Not even administrators").check()
     tab.click("Lock it")
     tab.check_looks("files-lock")
-    tab.click("Lock it for good")
+    tab.click("Lock irreversibly")
     tab.shows("Locked until")
     assert bucket.call("get_object_retention", Key="deed")["Retention"] == {
         "Mode": "COMPLIANCE", "RetainUntilDate": datetime.datetime(2090, 1, 1, 12, tzinfo=datetime.UTC)}

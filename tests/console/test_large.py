@@ -43,9 +43,9 @@ def test_a_huge_folder_costs_one_request_a_page(cluster, tab, bucket):
     expect(names).to_have_text([f"IMG_{KEYS - 1:07}.jpg"])
     assert len(listings) == 3
     tab.click(bucket.name)
-    tab.page.get_by_label("Choose all", exact=True).check()
+    tab.page.get_by_label("Select all", exact=True).check()
     tab.click("Download")
-    tab.shows("A zip file takes at most 10,000")
+    tab.shows("A zip file can hold at most 10,000")
 
 
 @pytest.mark.slow
@@ -59,12 +59,12 @@ def test_a_file_above_5_gib_comes_back_and_fits_a_zip(tab, carol):
     bucket.call("complete_multipart_upload", MultipartUpload={"Parts": parts}, **upload)
     bucket.call("delete_object", Key="model")
     tab.open("files", bucket=bucket.name, deleted="true")
-    tab.click("Bring back")
-    expect(tab.page.locator("body")).to_contain_text("1 file is back", timeout=1_200_000)
+    tab.click("Restore")
+    expect(tab.page.locator("body")).to_contain_text("1 file restored", timeout=1_200_000)
     back = bucket.call("head_object", Key="model")
     assert (back["ContentLength"], back["ContentType"], back["Metadata"]) == (81 * len(part), "x/model", {"epoch": "7"})
     assert bucket.call("get_object_tagging", Key="model")["TagSet"] == [{"Key": "kind", "Value": "best"}]
-    tab.page.get_by_label("Choose all").check()
+    tab.page.get_by_label("Select all").check()
     path = tab.download().path()
     subprocess.run(["unzip", "-tq", path], check=True)
     archive = zipfile.ZipFile(path)

@@ -7,8 +7,8 @@ from process import OwnNode
 
 
 def invited(tab, button):
-    tab.click("Home", "Boxes")
-    tab.main.get_by_text("A box without a share").click()
+    tab.click("Home", "Nodes")
+    tab.main.get_by_text("Arbiters and gateways").click()
     tab.click(button)
     return shlex.split(tab.main.locator(".command code").inner_text())[1:-1]
 
@@ -18,21 +18,21 @@ def test_they_are_invited_and_shown(tab, tmp_path):
     with OwnNode(tmp_path / "gpu", made=[*invited(tab, "Invite a gateway"), "--cache", tmp_path / "cache", "1GB"], name="gpu") as gpu:
         gpu.start()
         expect(tab.row("gpu").first).to_contain_text("gateway", timeout=60_000)
-        tab.click("May I unplug it?", within=tab.row("gpu"))
-        tab.shows("Yes. gpu may be unplugged")
+        tab.click("Can I unplug it?", within=tab.row("gpu"))
+        tab.shows("Yes. gpu can be unplugged")
         tab.shows("Cache")
-    tab.shows("gpu is off.")
+    tab.shows("gpu is offline.")
     tab.check_looks("boxes-gateway")
     with OwnNode(tmp_path / "tiny", made=invited(tab, "Invite an arbiter"), name="tiny", capacity='"1GB"') as tiny:
         tiny.start()
-        tab.click("May I unplug it?", within=tab.row("tiny"))
-        tab.click("Let it join")
+        tab.click("Can I unplug it?", within=tab.row("tiny"))
+        tab.click("Add to cluster")
         tab.shows("objects are kept in 2 copies, not in 3")
-        tab.click("Move data onto it")
+        tab.click("Move data to this node")
         expect(tab.row("tiny").first).to_contain_text("arbiter", timeout=120_000)
-        tab.shows("It is an arbiter. While a box with data is down, it has room for")
+        tab.shows("It is an arbiter. While a data node is down, it can store")
         tab.check_looks("boxes-arbiter")
-        tab.click("May I unplug it?", within=tab.row("node2"))
+        tab.click("Can I unplug it?", within=tab.row("node2"))
         tab.shows("Older files have only one copy until then.")
         tab.click("Home")
-        tab.shows("Your data is safe: every file is kept on 2 boxes")
+        tab.shows("Your data is safe: every file is stored on 2 nodes")

@@ -14,7 +14,7 @@ def test_the_secret_stays_in_the_tab_without_webcrypto(new_tab, carol):
     tab.page.goto(tab.url)
     assert tab.page.evaluate("crypto.subtle === undefined")
     tab.enter((carol.key[0], "wrong"))
-    tab.shows("This key and secret do not fit together")
+    tab.shows("The access key or secret key is incorrect")
     tab.check_looks("sign-in")
     tab.enter((f" {carol.key[0]} ", carol.key[1] + " "))
     tab.shows("Your data is safe")
@@ -44,19 +44,19 @@ def test_a_user_without_rights_is_told_what_is_lacking(new_tab, cluster, carol, 
     tab = new_tab().sign_in(user.key)
     tab.shows("any one of 3 nodes may fail")
     expect(tab.main).not_to_contain_text("node2")
-    for page, text in [("Users", "covey:ListUsers"), ("Boxes", "covey:GetStatus"), ("Buckets", "You may not see the list of buckets")]:
+    for page, text in [("Users", "covey:ListUsers"), ("Nodes", "covey:GetStatus"), ("Buckets", "You do not have permission to list buckets")]:
         tab.click(page)
         tab.shows(text)
     tab.check_looks("denied")
     tab.page.get_by_label("Bucket and folder").fill(bucket.name)
     tab.click("Open by name", "plan.txt")
-    tab.shows("You may see its name, not what is in it")
+    tab.shows("You have permission to list this file, but not to read it")
     tab.page.locator("#pick-files").set_input_files({"name": "new", "mimeType": "text/plain", "buffer": b"x"})
-    tab.shows("Your key may not do this")
+    tab.shows("Your key does not have permission to do this")
     tab.click("Settings")
-    tab.shows("Your key lacks the action s3:GetBucketPolicy")
+    tab.shows("Your key does not have the s3:GetBucketPolicy permission")
     tab.open("files", bucket=Bucket(carol).name)
-    tab.shows("You may not look into this folder")
+    tab.shows("You do not have permission to list this folder")
     cluster.covey(1, "key", "delete", user.key[0], "--yes")
     tab.shows("Your key was deleted")
 
@@ -71,14 +71,14 @@ def test_the_keyboard_alone_brings_a_version_back(new_tab, carol):
     for text, then in zip(carol.key, ["Tab", "Enter"]):
         keys.type(text)
         keys.press(then)
-    for name in [bucket.name, "notes", "Bring this one back"]:
+    for name in [bucket.name, "notes", "Restore this version"]:
         for _ in range(30):
             if tab.control(name).evaluate("(it) => it.matches(':focus-visible')"):
                 break
             keys.press("Tab")
         expect(tab.control(name)).to_be_focused()
         keys.press("Enter")
-    tab.shows("It is the newest version now")
+    tab.shows("This is now the latest version")
     assert bucket.get("notes") == b"old"
 
 
@@ -94,7 +94,7 @@ def test_german_follows_the_browser_and_fits_a_phone(new_tab, carol):
         tab.shows(text)
         tab.check_looks("german-" + page)
     tab.click("English")
-    tab.shows("may be unplugged")
+    tab.shows("can be unplugged")
     expect(tab.page.locator("html")).to_have_attribute("lang", "en")
 
 
@@ -109,10 +109,10 @@ def test_a_first_box_with_tls_in_another_region(new_tab, tmp_path):
         tab.shows("There is only one copy of your files")
         tab.shows("Last hour")
         tab.check_looks("home-new")
-        tab.click("Make a bucket", "New bucket")
+        tab.click("Create a bucket", "New bucket")
         tab.page.get_by_role("textbox", name="Name").fill("first")
         tab.check_looks("bucket-new")
-        tab.click("Make it")
+        tab.click("Create")
         tab.shows("first is empty")
         tab.check_looks("files-empty")
         assert "keeps versions" in node.covey("bucket", "show", "first").stdout

@@ -71,7 +71,7 @@ def test_members_get_the_policies_of_their_group(cluster, carol, visit):
 
     reader = sign_in(visit(), "readers.rob")
     reader.click("Users")
-    reader.shows("The policies of your groups do not name the action covey:ListUsers")
+    reader.shows("Your groups' policies do not include the action covey:ListUsers")
     reader.open("files", bucket="reports", file="may.txt")
     expect(reader.main.locator("pre")).to_have_text("figures")
     assert SECRET not in sso(cluster, "show", "--json") + cluster.log(1) + cluster.log(2)
@@ -125,7 +125,7 @@ def test_a_code_works_once_and_only_in_the_tab_that_asked(visit):
     tab.shows("sso/admins.ada on node1")
     other = visit()
     other.page.goto(back.value.url)
-    other.shows("was not begun in this tab")
+    other.shows("was not started in this tab")
     again = other.page.request.post(finish.value.url, data=finish.value.post_data)
     assert again.status == 400 and "invalid_grant" in json.loads(again.text())["message"]
 
@@ -133,7 +133,7 @@ def test_a_code_works_once_and_only_in_the_tab_that_asked(visit):
 def test_it_is_not_offered_without_encryption_or_when_it_is_off(cluster, visit, new_tab):
     plain = new_tab()
     plain.page.goto(plain.url)
-    plain.shows("Single sign-on needs a console with https")
+    plain.shows("Single sign-on requires the console to use HTTPS")
     tab = sign_in(visit(), "admins.ada")
     tab.shows("sso/admins.ada on node1")
     sso(cluster, "off")

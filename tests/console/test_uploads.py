@@ -55,7 +55,7 @@ def test_a_name_that_xml_cannot_hold_goes_in_parts(tab, bucket):
     body = os.urandom(9 * MIB)
     tab.open("files", bucket=bucket.name)
     choose(tab, {"name": "bell\a.bin", "mimeType": "application/octet-stream", "buffer": body})
-    tab.shows("1 file is stored")
+    tab.shows("1 file uploaded")
     assert bucket.get("bell\a.bin") == body
     assert "Uploads" not in bucket.call("list_multipart_uploads")
 
@@ -68,14 +68,14 @@ def test_files_and_folders_can_be_dragged_in(tab, bucket, tmp_path):
         (tmp_path / name).write_bytes(body)
     tab.open("files", bucket=bucket.name)
     tab.click("New folder")
-    tab.page.get_by_label("Name of the folder").fill("2026")
-    tab.click("Open it")
+    tab.page.get_by_label("Folder name").fill("2026")
+    tab.click("Open folder")
     tab.shows("2026 is empty")
     mouse = tab.context.new_cdp_session(tab.page)
     for step in ["dragEnter", "dragOver", "drop"]:
         mouse.send("Input.dispatchDragEvent", {"type": step, "x": 600, "y": 400, "data": {
             "items": [], "files": [str(path) for path in tmp_path.iterdir()], "dragOperationsMask": 1}})
-    tab.shows("112 files are stored")
+    tab.shows("112 files uploaded")
     expect(tab.page.locator(".files .name a")).to_have_text(["trip", "loose ü.txt"])
     assert bucket.contents() == {"2026/" + name: body for name, body in files.items()}
     assert bucket.call("head_object", Key="2026/loose ü.txt")["ContentType"] == "text/plain"
@@ -101,11 +101,11 @@ def test_an_upload_goes_on_after_the_line_broke(new_tab, carol, bucket, line, fi
     tab.open("files", bucket=bucket.name)
     line.breaks_at = mebibytes * MIB * 0.6
     choose(tab, path)
-    expect(tab.main).to_contain_text("The connection broke", timeout=1_200_000)
+    expect(tab.main).to_contain_text("The connection was lost", timeout=1_200_000)
     assert 0 < tab.page.locator("progress").evaluate("(bar) => bar.value") <= bytes_in_parts(bucket)
     tab.check_looks("files-upload")
     line.mend()
-    expect(tab.main).to_contain_text("1 file is stored", timeout=1_200_000)
+    expect(tab.main).to_contain_text("1 file uploaded", timeout=1_200_000)
     check_stored(bucket, path)
     print(f"sent {line.sent / MIB:.1f} MiB for {mebibytes} MiB")
     assert line.sent < mebibytes * MIB * 1.5  # to begin anew would take 1.6
@@ -117,13 +117,13 @@ def test_pause_and_a_new_page_keep_only_parts_that_still_fit(new_tab, carol, buc
     tab.open("files", bucket=bucket.name)
     line.breaks_at = 30 * MIB
     choose(tab, path)
-    tab.shows("The connection broke")
+    tab.shows("The connection was lost")
     tab.click("Pause")
     line.breaks_at = 75 * MIB
     tab.page.wait_for_timeout(2000)
     assert line.sent < 32 * MIB
-    tab.click("Go on")
-    tab.shows("The connection broke")
+    tab.click("Resume")
+    tab.shows("The connection was lost")
     tab.click("Pause")
     line.mend()
     tab.page.reload()
@@ -132,7 +132,7 @@ def test_pause_and_a_new_page_keep_only_parts_that_still_fit(new_tab, carol, buc
         f.write(b"changed, with the same size and date")
     os.utime(path, ns=(dated.st_atime_ns, dated.st_mtime_ns))
     choose(tab, path)
-    tab.shows("1 file is stored")
+    tab.shows("1 file uploaded")
     check_stored(bucket, path)
     assert line.sent - before < 70 * MIB
 
@@ -143,10 +143,10 @@ def test_an_upload_that_was_overtaken_asks_and_leaves_no_parts(new_tab, carol, b
     tab.open("files", bucket=bucket.name)
     line.breaks_at = 20 * MIB
     choose(tab, film(40))
-    tab.shows("The connection broke")
+    tab.shows("The connection was lost")
     tab.click("Pause")
     line.mend()
     bucket.put("crossing.mov", b"stored meanwhile")
-    tab.click("Go on", "Skip")
+    tab.click("Resume", "Skip")
     wait_until("the upload is aborted", lambda: "Uploads" not in bucket.call("list_multipart_uploads"))
     assert bucket.contents() == {"crossing.mov": b"stored meanwhile"}

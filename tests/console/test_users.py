@@ -9,7 +9,7 @@ from browsing import Bucket, User, allow, expect, policy, signed
 def make(tab, kind, name):
     tab.click(f"New {kind}")
     tab.page.get_by_role("textbox", name="Name").fill(name)
-    tab.click("Make it")
+    tab.click("Create")
     expect(tab.page.locator("h2.big")).to_have_text(name)
 
 
@@ -21,9 +21,9 @@ def test_why_may_alice_not_write_there(cluster, carol, new_tab):
             cluster.client_of(*alice.key, k).put_object(Bucket="photos", Key="2026/<b>.jpg", Body=b"")
     tab = new_tab().sign_in(carol.key)
     tab.shows("3 × AccessDenied: alice, s3:PutObject photos, for example 2026/<b>.jpg")
-    tab.shows("0 failed, 3 refused")
+    tab.shows("0 failed, 3 denied")
     tab.check_looks("home")
-    tab.click("Why was that?")
+    tab.click("Explain")
     tab.shows("A policy of the user denies it: rules, statement 2 (NoChanges)")
     tab.shows('"Resource": "arn:aws:s3:::photos/2026/*"')
     tab.check_looks("users")
@@ -31,7 +31,7 @@ def test_why_may_alice_not_write_there(cluster, carol, new_tab):
     tab.click("Users", "alice")
     for place, verdict in [("s3://photos/2026/", "No."), ("photos", "Yes.")]:
         tab.page.get_by_label("Bucket and file").fill(place)
-        tab.click("Ask")
+        tab.click("Check access")
         expect(tab.page.locator(".verdict")).to_have_text(verdict)
 
 
@@ -46,11 +46,11 @@ def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
     assert key[1] not in answer.value.text()
     tab.page.get_by_label("Choose a bucket").select_option(bucket.name)
     tab.page.get_by_label("Bucket and file").fill(bucket.name)
-    tab.click("Ask")
-    tab.shows("Nobody has let erik into this bucket")
-    for right, reason in [("read", "but not for this"), ("write", "erik was let into this bucket.")]:
-        tab.page.get_by_label("Right").select_option(right)
-        tab.click("Let in")
+    tab.click("Check access")
+    tab.shows("erik has not been granted access to this bucket")
+    for right, reason in [("read", "but not for this"), ("write", "erik has been granted access to this bucket.")]:
+        tab.page.get_by_label("Permission").select_option(right)
+        tab.click("Grant access")
         tab.shows(reason)
     erik = cluster.client_of(*key, 1)
     erik.put_object(Bucket=bucket.name, Key="mine", Body=b"x")
@@ -58,8 +58,8 @@ def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
     tab.click("Change the quota")
     tab.shows("Saved.")
     assert json.loads(cluster.covey(1, "user", "show", "erik", "--json").stdout)["quota"]["objects"] == 7
-    tab.click("Write one")
-    tab.page.get_by_label("Name of the policy").fill("no-reads")
+    tab.click("Write a policy")
+    tab.page.get_by_label("Policy name").fill("no-reads")
     tab.page.get_by_label("Policy as JSON").fill(policy(allow("s3:GetObjekt", effect="Deny")))
     tab.click("Save")
     tab.shows("invalid action")
@@ -70,11 +70,11 @@ def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
     with pytest.raises(botocore.exceptions.ClientError, match="AccessDenied"):
         erik.get_object(Bucket=bucket.name, Key="mine")
     erik.create_bucket(Bucket="eriks")
-    tab.click("Remove", "Delete for good")
+    tab.click("Remove", "Delete permanently")
     tab.shows("still owns buckets")
     erik.delete_bucket(Bucket="eriks")
-    tab.click("Remove", "Delete for good")
-    tab.shows("Then you see what that user may do")
+    tab.click("Remove", "Delete permanently")
+    tab.shows("You will see the user's permissions")
     assert "erik" not in cluster.covey(1, "user", "list").stdout
 
 
@@ -87,27 +87,27 @@ def test_a_group_passes_a_shared_policy_on(cluster, tab, bucket):
         tab.page.get_by_label("writers as JSON").fill(policy({"Sid": f"V{version}", **allow("s3:PutObject")}))
         if version == 0:
             tab.click("Home")
-            tab.shows("A change on this page is not saved")
+            tab.shows("This page has unsaved changes")
         with tab.page.expect_response(lambda answer: "ListEntities" in (answer.request.post_data or "")):
             tab.click("Save")
     make(tab, "group", "family")
     tab.page.get_by_label("Choose a user").select_option(user.name)
     tab.click("Add")
     tab.page.get_by_label("Choose a policy").select_option(label="writers")
-    tab.click("Give it")
-    tab.shows("Take away")
+    tab.click("Attach")
+    tab.shows("Revoke")
     tab.check_looks("users-group")
     tab.click(user.name, within=tab.section("Members"))
     tab.page.get_by_label("Bucket and file").fill(bucket.name)
-    tab.click("Ask")
+    tab.click("Check access")
     tab.shows('"Sid": "V5"')
     user.s3.put_object(Bucket=bucket.name, Key="x", Body=b"")
-    tab.click("Take out")
+    tab.click("Remove from group")
     expect(tab.page.locator(".verdict")).to_have_text("No.")
     for name in ["family", "writers"]:
         tab.click(name)
         expect(tab.page.locator("h2.big")).to_have_text(name)
-        tab.click("Remove", "Delete for good")
+        tab.click("Remove", "Delete permanently")
         expect(tab.control(name)).to_be_hidden()
 
 
@@ -129,7 +129,7 @@ def test_a_key_with_the_name_of_another_user_misleads_nothing(cluster, carol, ta
     key = json.loads(cluster.covey(1, "key", "create", "--name", "backup", "--user", dora, "--json").stdout)
     tab.open("users", user=dora)
     tab.page.get_by_label("Choose a policy").select_option("arn:aws:iam::aws:policy/covey-admin")
-    tab.click("Give it")
+    tab.click("Attach")
     expect(tab.control("covey-admin")).to_be_visible()
     assert signed(cluster.env["COVEY_CONSOLE"] + "/-/api/keys", (key["access_key"], key["secret_key"])).status_code == 200
     assert other.api("keys").status_code == 403

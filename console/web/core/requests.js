@@ -88,6 +88,6 @@ export async function api(name, fields = {}, { secrets, ...options } = {}) {
   const body = typeof fields === "string" ? fields : JSON.stringify({ ...fields, secrets: secrets && signer.seal(JSON.stringify(secrets)) });
   const answer = await signed("POST", "/-/api/" + name, { body, type: "json", silenceMs: 15_000, ...options });
   const opened = answer.response?.sealed ? answer.unseal(answer.response) : answer.response;
-  if (!opened) throw new Error(t("The answer was damaged on its way. Try again."));
+  if (!opened) throw new Error(t("The response was corrupted in transit. Try again."));
   return opened;
 }

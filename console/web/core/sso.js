@@ -13,7 +13,7 @@ export const isBackFromProvider = () => location.pathname === RETURN_PATH;
 export async function goToProvider() {
   const { url, client_id, scopes } = await unsignedApi("sso-begin"), attempt = { state: randomText(), verifier: randomText(), page: location.hash };
   tab.set("sso", attempt);
-  if (!tab.get("sso")) throw new Error(t("This browser lets the page remember nothing, and single sign-on needs that."));
+  if (!tab.get("sso")) throw new Error(t("Single sign-on requires browser storage, which this browser blocks."));
   const challenge = sha256(attempt.verifier, "Base64").replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
   location.assign(url + (url.includes("?") ? "&" : "?") + queryText({
     response_type: "code", client_id, redirect_uri: redirectUri(), scope: scopes, state: attempt.state,
@@ -26,8 +26,8 @@ export async function credentialsFromProvider() {
   const answer = new URLSearchParams(location.search), attempt = tab.get("sso");
   tab.set("sso", null);
   history.replaceState(null, "", "/" + (attempt?.page ?? ""));
-  if (!attempt || answer.get("state") !== attempt.state) throw new Error(t("This sign-in was not begun in this tab. Try again."));
-  if (!answer.has("code")) throw new Error(t("The provider has refused: {why}", { why: answer.get("error_description") ?? answer.get("error") ?? "?" }));
+  if (!attempt || answer.get("state") !== attempt.state) throw new Error(t("This sign-in was not started in this tab. Try again."));
+  if (!answer.has("code")) throw new Error(t("The provider rejected the sign-in: {why}", { why: answer.get("error_description") ?? answer.get("error") ?? "?" }));
   const made = await unsignedApi("sso-finish", { code: answer.get("code"), verifier: attempt.verifier, redirect_uri: redirectUri() });
   return { key: made.access_key, secret: made.secret_key, token: made.session_token, sso: true };
 }

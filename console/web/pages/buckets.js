@@ -22,7 +22,7 @@ async function create({ name: bucket, available, versions }, known) {
   await s3("PUT", { bucket }, { body, headers: available ? { "x-covey-consistency": "available" } : {} });
   if (versions && !available)
     await sendDocument("PUT", { bucket }, "versioning", toXml("VersioningConfiguration", { Status: "Enabled" })).catch((error) => {
-      throw new Error(t("The bucket was made, but it keeps no versions: {why}", { why: error.message }));
+      throw new Error(t("The bucket was created, but versioning could not be enabled: {why}", { why: error.message }));
     });
   go("files", { bucket });
 }
@@ -31,10 +31,10 @@ function row(bucket) {
   const tag = (name, text, look) => h("span.tag", { class: look }, icon(name), text);
   const about = (text) => (bucket.exact ? text : t("about {figure}", { figure: text }));
   const name = h("td.wraps", h("a", { href: to("files", { bucket: bucket.name }) }, bucket.name), " ", bucket.public && tag("everybody", t("public"), "warning"),
-    bucket.consistency === "available" && h("div.small.soft", t("Every box goes on writing")));
+    bucket.consistency === "available" && h("div.small.soft", t("Keep accepting writes on every node")));
   if (!bucket.grants) return h("tr", name);
   return h("tr", name, h("td.not-phone.soft", names([bucket.owner_name, ...bucket.grants.map((grant) => grant.name)].filter(Boolean))),
-    h("td.not-phone", bucket.locks_new_objects ? tag("lock", t("lock")) : bucket.keeps_versions ? tag("past", t("versions")) : "–"),
+    h("td.not-phone", bucket.locks_new_objects ? tag("lock", t("object lock")) : bucket.keeps_versions ? tag("past", t("versioning")) : "–"),
     h("td.right.not-phone", about(number(bucket.objects))), h("td.right", about(size(bucket.bytes))));
 }
 
@@ -45,15 +45,15 @@ export default function bucketsPage(params, signal) {
 
   const newBucket = (form) => h("form.sheet.stack", { onsubmit: () => act.run(() => create(form, buckets.value ?? [])) },
     field(t("Name"), input(form, "name", { required: true, autofocus: true, pattern: "[a-z0-9][a-z0-9.\\-]{1,61}[a-z0-9]", placeholder: "holidays-2027" }),
-      t("3 to 63 small letters, digits and hyphens. It cannot be changed later.")),
-    choice(t("Keep what is replaced or deleted"), t("So you can bring it back. It takes room until a rule deletes it."),
+      t("Use 3 to 63 lowercase letters, digits and hyphens. The name cannot be changed later.")),
+    choice(t("Keep previous versions"), t("Lets you restore overwritten or deleted files. Old versions use space until a rule deletes them."),
       form.versions && !form.available, (on) => (form.versions = on), { disabled: form.available }),
-    h("fieldset", h("legend.soft.small", t("When boxes lose sight of each other")),
-      choice(t("Everybody always sees the newest"), t("A box that is cut off refuses until it is back. Right for most."),
+    h("fieldset", h("legend.soft.small", t("When nodes cannot reach each other")),
+      choice(t("Always return the latest data"), t("A disconnected node rejects requests until it reconnects. Recommended for most uses."),
         !form.available, () => (form.available = false), { type: "radio", name: "kind" }),
-      choice(t("Every box goes on writing"), t("Only writes that collide are kept as versions. For logs and sensors at several sites."),
+      choice(t("Keep accepting writes on every node"), t("Only conflicting writes are kept as versions. Suitable for logs and sensor data from multiple sites."),
         form.available, () => (form.available = true), { type: "radio", name: "kind" })),
-    failure(act.error), h("p.line", submit(t("Make it"), act, "first"), quiet(t("Cancel"), () => (state.form = null))));
+    failure(act.error), h("p.line", submit(t("Create"), act, "first"), quiet(t("Cancel"), () => (state.form = null))));
 
   // S3 does not list a bucket in which the user may read only some folders.
   const openByName = () => h("form.line", {
@@ -64,14 +64,14 @@ export default function bucketsPage(params, signal) {
   }, input(state, "path", { required: true, placeholder: "photos/2026", "aria-label": t("Bucket and folder") }), h("button", t("Open by name")));
 
   function list() {
-    if (buckets.error?.denied) return empty("lock", t("You may not see the list of buckets"), h("p", t("If you know a bucket that you may use, open it by its name.")));
-    if (buckets.error) return unreadable(t("The buckets cannot be read now"), buckets);
+    if (buckets.error?.denied) return empty("lock", t("You do not have permission to list buckets"), h("p", t("If you have access to a bucket, you can open it by name.")));
+    if (buckets.error) return unreadable(t("Buckets could not be loaded"), buckets);
     if (!buckets.value) return null;
     if (buckets.value.length === 0)
-      return !state.form && empty("bucket", t("You have no bucket yet"), h("p", t("A bucket holds files and has rules of its own: who may read it, how long deleted files are kept.")));
+      return !state.form && empty("bucket", t("You have no buckets yet"), h("p", t("A bucket holds files and has its own settings, such as who can read it and how long deleted files are kept.")));
     const found = buckets.value.filter((bucket) => bucket.name.includes(state.find.trim().toLowerCase()));
-    const more = buckets.value[0].grants ? [[t("Owner and guests"), "not-phone"], [t("Protected by"), "not-phone"], [t("Files"), "right not-phone"], [t("Size"), "right"]] : [];
-    if (found.length === 0) return h("p.soft", t("No name fits."));
+    const more = buckets.value[0].grants ? [[t("Owner and grantees"), "not-phone"], [t("Protected by"), "not-phone"], [t("Files"), "right not-phone"], [t("Size"), "right"]] : [];
+    if (found.length === 0) return h("p.soft", t("No matching names."));
     return h("div.stack", h("table", heads([t("Name")], ...more), h("tbody", found.slice(0, ROWS_SHOWN).map(row))),
       found.length > ROWS_SHOWN && h("p.soft", t("{n} more. Search by name.", { n: found.length - ROWS_SHOWN })));
   }

@@ -6,7 +6,7 @@ import { presign, signed } from "../core/requests.js";
 // A browser resolves "." and ".." in a path, and would ask for another object. With its slashes
 // encoded the key is a single segment.
 export function pathOf({ bucket, key }) {
-  if (/^\.\.?$/.test(key) || /^[.-]*$/.test(bucket)) throw new Error(t("A browser cannot ask for the name “{name}”. Use a program such as aws or rclone.", { name: key ?? bucket }));
+  if (/^\.\.?$/.test(key) || /^[.-]*$/.test(bucket)) throw new Error(t("A browser cannot request the name “{name}”. Use a client such as aws or rclone.", { name: key ?? bucket }));
   if (!key) return "/" + encode(bucket);
   return `/${encode(bucket)}/${/(^|\/)\.\.?(\/|$)/.test(key) ? encode(key) : encode(key).replaceAll("%2F", "/")}`;
 }

@@ -37,9 +37,9 @@ export async function downloadZip(files, folder, name) {
     if (file.key.endsWith("/") && file.size === 0) continue;
     lines += `${encode(file.key.slice(folder.length))} ${link(file, DAY_S)}\n`;
     if (++count > ZIP_FILES_MAX || lines.length > ZIP_LIST_BYTES_MAX)
-      throw new Error(t("A zip file takes at most {n} of these files. Choose fewer, or use a program such as rclone.", { n: count - 1 }));
+      throw new Error(t("A zip file can hold at most {n} of these files. Select fewer, or use a client such as rclone.", { n: count - 1 }));
   }
-  if (count === 0) throw new Error(t("There is no file in what you chose."));
+  if (count === 0) throw new Error(t("Your selection contains no files."));
   save("/-/zip/" + (await api("zip", lines)).ticket, name + ".zip");
 }
 

@@ -80,7 +80,7 @@ function startNext() {
 // `files`: [path below `folder`, File].
 export function enqueue(bucket, folder, files) {
   if (queue.uploads.size + files.length > FILES_MAX)
-    throw new Error(t("The console takes {n} files at a time. Use a program such as rclone for more.", { n: FILES_MAX }));
+    throw new Error(t("The console can upload {n} files at a time. For more, use a client such as rclone.", { n: FILES_MAX }));
   if (queue.uploads.size === 0) Object.assign(queue, { storedFiles: 0, storedBytes: 0 });
   const batch = {}, queued = new Map([...queue.uploads].map((upload) => [upload.identity, upload]));
   for (const [path, file] of files) {

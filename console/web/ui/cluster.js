@@ -24,10 +24,10 @@ export function clusterMark({ status, me, watch }) {
 
 // Nothing for a data node that is well.
 export function stateOf(box) {
-  if (box.role === "gateway") return h("span.soft", box.answers ? t("gateway") : t("gateway, off"));
-  if (!box.answers) return h("span.broken", t("does not answer"));
-  const out = box.partitions_to_hand_over > 0 ? t("hands over its data") : t("has left");
-  const text = { joins: t("joins"), leaves: t("leaves"), waits: t("waits to join"), out }[box.role] ?? (box.partitions_behind > 0 && t("catches up"));
+  if (box.role === "gateway") return h("span.soft", box.answers ? t("gateway") : t("gateway, offline"));
+  if (!box.answers) return h("span.broken", t("not responding"));
+  const out = box.partitions_to_hand_over > 0 ? t("transferring its data") : t("has left");
+  const text = { joins: t("joining"), leaves: t("leaving"), waits: t("waiting to join"), out }[box.role] ?? (box.partitions_behind > 0 && t("catching up"));
   return text ? h("span.moving", text) : box.arbiter && h("span.soft", t("arbiter"));
 }
 
@@ -41,7 +41,7 @@ export const usage = (used, all) => h("div.disk", gauge(used / all), h("span", t
 export const jobTitle = (name) => ({
   scrub: t("Verifying every disk"), reclaim: t("Reclaiming deleted space"), repairs: t("Repairing copies"), resync: t("Fetching missing copies"),
   hints: t("Delivering copies"), snapshots: t("Saving the metadata"), "metadata-check": t("Verifying the metadata"), lifecycle: t("Automatic deletion"),
-  "metadata-compaction": t("Shrinking the metadata file"), "control-tables": t("Comparing users and keys"), "size-book": t("Counting what buckets hold"),
+  "metadata-compaction": t("Shrinking the metadata file"), "control-tables": t("Comparing users and keys"), "size-book": t("Calculating bucket usage"),
 })[name];
 
 const progressRow = (title, done, all, text, still) =>
@@ -54,17 +54,17 @@ export function progressText(done, all, leftMs) {
 
 export function jobRow(job, box) {
   const { done_bytes: done, total_bytes: all } = job, measured = job.running && all > 0;
-  let text = job.running ? t("runs") : job.ended_ms > 0 ? t("last ran on {date}", { date: date(job.ended_ms) }) : t("rests");
+  let text = job.running ? t("running") : job.ended_ms > 0 ? t("last ran on {date}", { date: date(job.ended_ms) }) : t("idle");
   if (measured) text = progressText(done, all, ((all - done) / job.bytes_per_second) * 1000);
   if (job.paused) text = t("paused");
-  if (job.error) text = details(h("span.warning", t("failed, and tries again")), english(job.error));
+  if (job.error) text = details(h("span.warning", t("failed, will retry")), english(job.error));
   return progressRow((jobTitle(job.name) ?? job.name) + (box ? ` (${box.name})` : ""), done, measured ? all : 0, text, job.paused);
 }
 
 export function changeRow(change) {
   const done = change.partition_copies_moved + change.partitions_settled, all = change.partition_copies_to_move + change.partitions_to_settle;
   const text = change.waits ? english(change.waits) : all > 0 && progressText(change.bytes_moved, change.bytes_to_move, change.left_ms);
-  return progressRow(t("Moving data between boxes"), done, all, text, change.waits);
+  return progressRow(t("Moving data between nodes"), done, all, text, change.waits);
 }
 
 export const otherConsoles = () => otherBoxes().map(([name, host]) => h("a", { href: `${location.protocol}//${host}/` }, name));

@@ -22,5 +22,5 @@ export function parseObject(text) {
   } catch (error) {
     why = error.message;
   }
-  throw new Error(t("This is no JSON object: {why}", { why }));
+  throw new Error(t("This is not a JSON object: {why}", { why }));
 }

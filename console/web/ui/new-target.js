@@ -19,12 +19,12 @@ function add({ name, kind, address, topic, exchange, user, password, everybody }
 
 const fields = (form) => [
   field(t("Name"), input(form, "name", { required: true, autofocus: true, pattern: "[\\w\\-]{1,64}" }), t("Letters, digits and hyphens.")),
-  field(t("Kind"), select(form, "kind", Object.keys(KINDS).map((kind) => [kind]))),
+  field(t("Type"), select(form, "kind", Object.keys(KINDS).map((kind) => [kind]))),
   form.kind !== "queue" && [
     field(t("Address"), input(form, "address", { required: true, class: "mono", placeholder: KINDS[form.kind] })),
     isBroker(form.kind) && field(t("Topic"), input(form, "topic")), form.kind === "amqp" && field(t("Exchange"), input(form, "exchange")),
-    field(t("User, if it needs one"), input(form, "user")), field(t("Password or token, if it needs one"), input(form, "password", { type: "password" }))],
-  choice(t("Everybody's buckets may send to it"), t("Otherwise only yours."), form.everybody, (on) => (form.everybody = on)),
+    field(t("User (optional)"), input(form, "user")), field(t("Password or token (optional)"), input(form, "password", { type: "password" }))],
+  choice(t("Allow all users' buckets to use this target"), t("Otherwise, only your buckets can use it."), form.everybody, (on) => (form.everybody = on)),
 ];
 
 export function newTarget(changed) {
@@ -36,10 +36,10 @@ export function newTarget(changed) {
     if (added.kind !== "queue") tested = await api("test-target", { name: added.name }, { silenceMs: 30_000 });
   });
 
-  const result = () => h("div.sheet.stack", { role: "status" }, h("h3", t("The target {name} is added. The settings of a bucket send events to it.", { name: added.name })),
-    added.signing_key && [h("p", t("Copy the secret now. It is not shown again.")), command(added.signing_key, t("Signing key")), plainHttpNote()],
+  const result = () => h("div.sheet.stack", { role: "status" }, h("h3", t("The target {name} was added. To send events to it, add a rule in a bucket's settings.", { name: added.name })),
+    added.signing_key && [h("p", t("Copy the secret now. It will not be shown again.")), command(added.signing_key, t("Signing key")), plainHttpNote()],
     added.warnings.map((text) => warning(english(text))),
-    tested && (tested.outcome === "taken" ? h("p.well", t("It has taken a test event.")) : warning(t("It has not taken a test event:"), " ", english(tested.said))));
+    tested && (tested.outcome === "taken" ? h("p.well", t("The target accepted a test event.")) : warning(t("The target did not accept a test event:"), " ", english(tested.said))));
 
   return () => may("ManageEvents") && [added && result(), !form && failure(act.error),
     form ? h("form.sheet.stack", { onsubmit: save }, fields(form), failure(act.error), h("p.line", submit(t("Add the target"), act, "first"), quiet(t("Cancel"), () => (form = null))))

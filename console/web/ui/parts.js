@@ -32,8 +32,8 @@ export const sentence = (text) => english(text.replace(/^./, (c) => c.toUpperCas
 // The reason of an error in the logs, which speak of grants in the words of the command line.
 export function loggedReason(reason) {
   if (!reason) return null;
-  if (reason.startsWith("covey bucket allow grants")) return t("The user was let into this bucket, but not for this.");
-  return /^no (policy, )?covey bucket allow/.test(reason) ? t("Nobody has let the user into this bucket.") : sentence(reason);
+  if (reason.startsWith("covey bucket allow grants")) return t("The user has access to this bucket, but not for this action.");
+  return /^no (policy, )?covey bucket allow/.test(reason) ? t("The user has not been granted access to this bucket.") : sentence(reason);
 }
 
 // ---- forms: each control shows and changes `state[name]`
@@ -80,10 +80,10 @@ const NO_REASON = /^(Service is unable to handle request|Please reduce your requ
 
 export function errorText(error) {
   if (error.status === undefined) return error.message;
-  if (error.status === 0) return t("This box does not answer. Check your network, or open the console of another box.");
-  if (error.denied && /^(Access Denied\.?|Forbidden)$/.test(error.message)) return t("Your key may not do this. Ask who runs this cluster.");
-  if (error.message.startsWith("The XML you provided")) return t("A name or a value in this JSON is wrong or missing. Upper and lower case count.");
-  if (error.status === 503 && error.id && (!error.code || NO_REASON.test(error.message))) return t("Too few boxes answer, or they are too busy. Your files are where they were. Try again soon.");
+  if (error.status === 0) return t("This node is not responding. Check your network, or open the console on another node.");
+  if (error.denied && /^(Access Denied\.?|Forbidden)$/.test(error.message)) return t("Your key does not have permission to do this. Contact your administrator.");
+  if (error.message.startsWith("The XML you provided")) return t("A name or value in this JSON is invalid or missing. Both are case-sensitive.");
+  if (error.status === 503 && error.id && (!error.code || NO_REASON.test(error.message))) return t("Too few nodes are responding, or they are overloaded. Your stored files are not affected. Try again shortly.");
   return sentence(error.message || `HTTP ${error.status}`);
 }
 
@@ -101,16 +101,16 @@ export function outcome(act) {
 // A page whose load() failed.
 export const unreadable = (title, data) =>
   empty("broken", title, h("p", { role: "alert" }, errorText(data.error)),
-    h("p.line", button(t("Try again"), data.reload), h("a.button", { href: "#home" }, t("See how the cluster is"))),
-    data.error.id && details(t("For a bug report"), command(`${data.error.status} ${data.error.code}, request ${data.error.id}`)));
+    h("p.line", button(t("Try again"), data.reload), h("a.button", { href: "#home" }, t("View cluster status"))),
+    data.error.id && details(t("Technical details"), command(`${data.error.status} ${data.error.code}, request ${data.error.id}`)));
 
-export const lacking = (action, me) => me.sso ? h("p", t("The policies of your groups do not name the action {action}. Ask who runs this cluster.", { action })) : [
-  h("p", t("Your policies do not name the action {action}. Who runs this cluster can allow it on any box:", { action })),
+export const lacking = (action, me) => me.sso ? h("p", t("Your groups' policies do not include the action {action}. Contact your administrator.", { action })) : [
+  h("p", t("Your policies do not include the action {action}. An administrator can allow it from any node:", { action })),
   command(`covey user policy put ${shellWord(me.user)} covey-admin`),
-  h("p.soft.small", t("This command allows everything. A policy that names only {action} is enough.", { action })),
+  h("p.soft.small", t("This command grants all permissions. A policy that allows only {action} is sufficient.", { action })),
 ];
 
 export const plainHttpNote = () => location.protocol === "http:" &&
   details(t("This connection is not encrypted"),
-    h("p.small", t("Your secret is never sent, and new secrets arrive sealed. But others on this network can read your files on their way, and somebody who can change this page on its way gets your key.")),
-    h("p.small", t("To switch TLS on, set tls_certificate and tls_key in covey.toml and restart the box.")));
+    h("p.small", t("Your secret key is never sent, and new secrets are encrypted in transit. However, others on this network can read the files you transfer, and anyone who can modify this page in transit can steal your key.")),
+    h("p.small", t("To enable TLS, set tls_certificate and tls_key in covey.toml and restart the node.")));

@@ -11,7 +11,7 @@ export function quotaFields(quota, held) {
     oninput: ({ target }) => (quota[name] = target.value === "" ? null : Math.round(target.value * unit)),
   }), label);
   return [
-    held.bytes !== undefined && h("p.soft", t("Now: {size} in {n} file.|Now: {size} in {n} files.", { size: size(held.bytes), n: held.objects }),
+    held.bytes !== undefined && h("p.soft", t("Current usage: {size} in {n} file.|Current usage: {size} in {n} files.", { size: size(held.bytes), n: held.objects }),
       held.quota_used_percent !== undefined && ` ${number(held.quota_used_percent)} %`),
     held.quota_used_percent !== undefined && gauge(held.quota_used_percent / 100),
     h("div.line", limit("bytes", GIB, t("GiB at most"), "any"), limit("objects", 1, t("files at most"), 1)),

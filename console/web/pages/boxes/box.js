@@ -8,34 +8,34 @@ import { jobRow, jobTitle, usage } from "../../ui/cluster.js";
 import { button, details, english, failure, outcome, sentence } from "../../ui/parts.js";
 
 function loss(check) {
-  if (check.without_quorum > 0) return t("Without it, files could be neither read nor written.");
-  if (check.without_blocks > 0) return t("Without it, some files might be unreadable. This page says when it is safe.");
-  return check.without_uploads > 0 ? t("Without it, uploads would be refused.") : t("The boxes still copy or compare data. This page says when it is safe.");
+  if (check.without_quorum > 0) return t("Without it, files could not be read or written.");
+  if (check.without_blocks > 0) return t("Without it, some files might be unreadable. This page will show when it is safe to unplug.");
+  return check.without_uploads > 0 ? t("Without it, uploads would be rejected.") : t("The nodes are still copying or comparing data. This page will show when it is safe to unplug.");
 }
 
 function verdict(box, asked) {
   const { value: check, error } = asked;
   const say = (look, text) => h("p.verdict", { class: look }, text), no = say("broken", t("No. Do not unplug {name} now.", box));
-  if (!box.answers && box.role === "gateway") return [say("soft", t("{name} is off.", box)), h("p", t("It is a gateway: only its own clients need it."))];
-  if (!box.answers) return [say("broken", t("{name} does not answer.", box)), h("p", t("Check its power and network. It catches up by itself when it is back."))];
+  if (!box.answers && box.role === "gateway") return [say("soft", t("{name} is offline.", box)), h("p", t("It is a gateway, so only its own clients are affected."))];
+  if (!box.answers) return [say("broken", t("{name} is not responding.", box)), h("p", t("Check its power and network connection. It will catch up automatically when it is back online."))];
   if (error) return failure(error);  // an old "yes" must not stay
   // A box that has just left still hands over, which only the next status tells.
-  if (!check || isOld(asked) || (check.partitions === undefined && box.member)) return say("soft", t("Asking the boxes …"));
+  if (!check || isOld(asked) || (check.partitions === undefined && box.member)) return say("soft", t("Loading …"));
   if (box.role === "out" && box.partitions_to_hand_over > 0)
-    return [no, h("p", t("It still hands over its data. This page says when it is safe.")), h("p.soft.small", t("{n} part is left.|{n} parts are left.", { n: box.partitions_to_hand_over }))];
+    return [no, h("p", t("It is still transferring its data. This page will show when it is safe to unplug.")), h("p.soft.small", t("{n} partition remains.|{n} partitions remain.", { n: box.partitions_to_hand_over }))];
   if (!check.safe) return [no, h("p", loss(check)), check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
-  return [say("well", t("Yes. {name} may be unplugged.", box)),
-    h("p", !check.partitions ? t("It holds no data that counts.") : t("The other boxes serve everything meanwhile, and it catches up by itself."), " ",
+  return [say("well", t("Yes. {name} can be unplugged.", box)),
+    h("p", !check.partitions ? t("It holds no data that the cluster needs.") : t("The other nodes will serve all requests, and it will catch up automatically."), " ",
       check.with_one_copy > 0 && [t("Older files have only one copy until then."), " "],
-      check.no_further_failure > 0 && t("Until it is back, no other box may fail.")),
-    box.self && h("p.soft", t("This page comes from that box. Open the console of another one meanwhile."))];
+      check.no_further_failure > 0 && t("Until it is back, the cluster cannot tolerate another failure.")),
+    box.self && h("p.soft", t("That node serves this page. Use the console on another node while it is offline."))];
 }
 
 function roleOf(box) {
   const arbiter = session.status.arbiters?.find(({ name }) => name === box.name), { cache } = box;
   return [
-    arbiter && h("p", t("It is an arbiter. While a box with data is down, it has room for {size} of new files.", { size: size(arbiter.room_bytes) }), " ",
-      arbiter.lasts_s !== undefined && t("At the pace of the last day that lasts about {n} hour.|At the pace of the last day that lasts about {n} hours.", { n: Math.round(arbiter.lasts_s / 360) / 10 })),
+    arbiter && h("p", t("It is an arbiter. While a data node is down, it can store {size} of new files.", { size: size(arbiter.room_bytes) }), " ",
+      arbiter.lasts_s !== undefined && t("At the past day's write rate, that is enough for about {n} hour.|At the past day's write rate, that is enough for about {n} hours.", { n: Math.round(arbiter.lasts_s / 360) / 10 })),
     cache && h("div.stack", h("h3", t("Cache")), usage(cache.used_bytes, cache.size_bytes))];
 }
 
@@ -51,22 +51,22 @@ export function boxPanel(id, replace, signal) {
     if (plan.problems.length > 0) throw new Error(plan.problems.join("; "));
     if (terms === agreed) return api("apply-layout", { ...edit, accepted: plan.dangers.length > 0 });
     const text = [plan.what.map((line) => [english(line), ". "]),
-      plan.bytes_to_move > 0 ? t("About {size} move between the boxes.", { size: size(plan.bytes_to_move) }) : t("Hardly any data has to move between the boxes."),
+      plan.bytes_to_move > 0 ? t("About {size} will be moved between nodes.", { size: size(plan.bytes_to_move) }) : t("Almost no data needs to be moved between nodes."),
       plan.dangers.map((danger) => h("strong", " ", sentence(danger)))];
     act.ask(text, label, () => planOrApply(edit, label, terms));
   }
 
   const ways = (box) => h("p.line",
-    may("ChangeLayout") && box.role === "member" && button(box.answers ? t("Move everything off {name}", box) : t("Go on without {name}", box), change({ remove: [id] }, t("Take it out of the cluster"))),
-    may("ChangeLayout") && box.role === "gateway" && button(t("Take it out of the cluster"), change({ remove: [id] }, t("Take it out of the cluster"))),
-    may("ChangeLayout") && ["waits", "out"].includes(box.role) && box.answers && button(t("Let it join"), change({ add: [id] }, t("Move data onto it"))),
-    may("InviteNode") && box.member && button(t("Replace it with a new box"), () => replace(box)));
+    may("ChangeLayout") && box.role === "member" && button(box.answers ? t("Drain {name}", box) : t("Continue without {name}", box), change({ remove: [id] }, t("Remove from cluster"))),
+    may("ChangeLayout") && box.role === "gateway" && button(t("Remove from cluster"), change({ remove: [id] }, t("Remove from cluster"))),
+    may("ChangeLayout") && ["waits", "out"].includes(box.role) && box.answers && button(t("Add to cluster"), change({ add: [id] }, t("Move data to this node"))),
+    may("InviteNode") && box.member && button(t("Replace with a new node"), () => replace(box)));
 
   return (box) => {
     const known = activity.value?.[id];
     return h("div.sheet.stack.wide", { key: id, tabindex: -1, autofocus: true },
       h("div.stack", { "aria-live": "polite" }, verdict(box, check)), roleOf(box), ways(box), outcome(act),
-      known && h("div.stack", h("h3", t("Disks")), h("p.soft.small", t("These figures count all files on the disk, also those of other programs.")),
+      known && h("div.stack", h("h3", t("Disks")), h("p.soft.small", t("These figures include all files on the disk, even those of other programs.")),
         known.disks.map((disk) => h("div", h("code", disk.folder), usage(disk.size_bytes - disk.free_bytes, disk.size_bytes)))),
       known && details(t("Jobs"), h("ul.dense", known.jobs.filter((job) => jobTitle(job.name) || job.error || job.total_bytes > 0).map((job) => jobRow(job)))));
   };

@@ -34,26 +34,26 @@ export function invitation() {
   function steps({ text, old, qr, ends, before }) {
     const arrived = session.status.nodes.filter((box) => !before.includes(box.id)), done = arrived.length > 0 && "done";
     return h("ol.steps", { key: text, tabindex: -1, autofocus: true },
-      h("li", { class: done }, h("h3", t("Install Covey there")), h("p.soft", t("A Raspberry Pi, an old laptop: anything with Debian and a disk of its own."))),
-      h("li", { class: done || "now" }, h("h3", t("Type this on it")), command(text),
-        h("p.soft", t("It works until {time}. Whoever has it may join and read everything: keep it to yourself.", { time: time(ends) })),
-        old && !old.answers && h("p", t("At the address of {name} the new box takes its place at once. At another address, {name} has to be silent for 15 minutes first.", old)),
+      h("li", { class: done }, h("h3", t("Install Covey on the new machine")), h("p.soft", t("Use any machine with Debian and its own disk, such as a Raspberry Pi or an old laptop."))),
+      h("li", { class: done || "now" }, h("h3", t("Run this command on it")), command(text),
+        h("p.soft", t("The invitation is valid until {time}. Keep it secret: anyone who has it can join and read all data.", { time: time(ends) })),
+        old && !old.answers && h("p", t("If the new node has the same address as {name}, it takes over immediately. Otherwise, {name} must be offline for 15 minutes first.", old)),
         h("svg.qr", { viewBox: `0 0 ${qr.side} ${qr.side}`, role: "img", "aria-label": t("The command as a QR code"), "shape-rendering": "crispEdges" }, h("path", { d: qr.d })),
         plainHttpNote()),
-      h("li", { class: done && "now" }, h("h3", t("It appears here")),
-        h("div", { role: "status" }, done ? arrived.map((box) => h("p", box.name, " ", stateOf(box) || h("span.well", t("has joined")))) : h("p.soft", t("No box has asked yet.")))),
-      old?.answers && h("li", h("h3", t("Move everything off {name}", old)), h("p.soft", t("Use the button above when the new box has joined."))));
+      h("li", { class: done && "now" }, h("h3", t("Wait for it to appear here")),
+        h("div", { role: "status" }, done ? arrived.map((box) => h("p", box.name, " ", stateOf(box) || h("span.well", t("has joined")))) : h("p.soft", t("No node has asked to join yet.")))),
+      old?.answers && h("li", h("h3", t("Drain {name}", old)), h("p.soft", t("Use the button above when the new node has joined."))));
   }
 
   function view() {
     if (made?.ends < now()) made = null;
-    return section(made?.old ? t("Replace {name}", made.old) : t("Add a box"), outcome(act),
-      made ? steps(made) : h("p.soft", t("A new box gets its share of the data while everything is served.")),
-      made ? quiet(t("Close"), () => (made = null)) : button([icon("add"), t("Invite a box")], () => invite(null), { class: "first" }),
-      !made && details(t("A box without a share"),
-        h("p", t("An arbiter is a small third box beside two that have disks. Every file is then kept twice, and any one box may die.")),
+    return section(made?.old ? t("Replace {name}", made.old) : t("Add a node"), outcome(act),
+      made ? steps(made) : h("p.soft", t("A new node receives its share of the data without downtime.")),
+      made ? quiet(t("Close"), () => (made = null)) : button([icon("add"), t("Invite a node")], () => invite(null), { class: "first" }),
+      !made && details(t("Arbiters and gateways"),
+        h("p", t("An arbiter is a small third node alongside two data nodes. Every file is then stored twice, and any one node can fail.")),
         h("p", button(t("Invite an arbiter"), () => invite(null, "--arbiter"))),
-        h("p", t("A gateway serves S3 where it is needed, such as beside a GPU. It may be switched off.")),
+        h("p", t("A gateway serves S3 close to its clients, for example on a GPU machine. It can be shut down at any time.")),
         h("p", button(t("Invite a gateway"), () => invite(null, "--gateway")))));
   }
 

@@ -16,14 +16,14 @@ const dialler = ({ a, b, path }) => path === "direct" && ((a.way === "reverse" &
 function pathText(pair) {
   if (pair.path === "none") return h("span.broken", t("no connection"));
   if (pair.path === "relayed") return h("span.moving", t("relayed by {name}", { name: pair.relay }));
-  if (dialler(pair)) return t("direct, {name} dials", { name: dialler(pair).node });
-  return pair.path === "direct" ? t("direct") : t("not known");
+  if (dialler(pair)) return t("direct, initiated by {name}", { name: dialler(pair).node });
+  return pair.path === "direct" ? t("direct") : t("unknown");
 }
 
 function meaning({ pairs }) {
   const count = (path) => pairs.filter((pair) => pair.path === path).length;
-  if (count("none") + count("unknown") > 0) return t("Some boxes have no connection to each other, or do not tell.");
-  return count("relayed") > 0 ? t("Some boxes reach each other through a third one.") : t("All boxes reach each other directly.");
+  if (count("none") + count("unknown") > 0) return t("Some nodes cannot reach each other or are not reporting their connections.");
+  return count("relayed") > 0 ? t("Some nodes reach each other through a relay node.") : t("All nodes reach each other directly.");
 }
 
 // The boxes stand in a circle, those of one zone side by side. A relayed path bends towards its relay.
@@ -63,7 +63,7 @@ export function network(signal) {
     const { value, error } = asked, figure = (title) => [title, "right not-phone"];
     if (error) return section(t("Network"), failure(error));  // an old picture must not stay
     return value?.pairs.length > 0 && section(t("Network"), h("p", meaning(value)), value.nodes.length <= DRAWN_MAX && drawing(value),
-      h("table.boxes", heads([t("Between")], [t("Path")], [t("Round trip"), "right"], figure(t("Speed there / back")), figure(t("Loss")), figure(t("This month"))),
+      h("table.boxes", heads([t("Between")], [t("Path")], [t("Round trip"), "right"], figure(t("Speed out / in")), figure(t("Loss")), figure(t("This month"))),
         h("tbody", value.pairs.map(row))));
   };
 }

@@ -12,8 +12,8 @@ import { network } from "./network.js";
 import { trace } from "./trace.js";
 
 export default function boxesPage(params, signal) {
-  const title = () => t("Boxes");
-  if (!may("GetStatus")) return { title, view: () => [h("h1", title()), empty("lock", t("You may not see the boxes"), lacking("covey:GetStatus", session.me))] };
+  const title = () => t("Nodes");
+  if (!may("GetStatus")) return { title, view: () => [h("h1", title()), empty("lock", t("You do not have permission to view nodes"), lacking("covey:GetStatus", session.me))] };
 
   const invite = invitation(), paths = network(signal), requests = trace(signal), act = action(session.watch.reload);
   let opened = null;  // {id, view, close}
@@ -30,17 +30,17 @@ export default function boxesPage(params, signal) {
 
   const row = (box) => h("tr", { key: box.id },
     h("td", mark([petalOf(box)]), box.name, h("div.small", stateOf(box))), h("td", box.zone), h("td.not-phone.mono", box.address.replace(/:\d+$/, "")), h("td.not-phone", box.version),
-    h("td.right", h("a.button", { href: to("boxes", { box: box.id }), "aria-current": box.id === opened?.id }, box.answers || box.role === "gateway" ? t("May I unplug it?") : t("What to do"))));
+    h("td.right", h("a.button", { href: to("boxes", { box: box.id }), "aria-current": box.id === opened?.id }, box.answers || box.role === "gateway" ? t("Can I unplug it?") : t("What to do"))));
 
-  const askRevert = () => act.ask(t("The data stays on the boxes that had it before."), t("Take the change back"), () => api("revert-layout"));
+  const askRevert = () => act.ask(t("The data will stay on the nodes that held it before the change."), t("Revert the change"), () => api("revert-layout"));
 
   function view() {
     const { status } = session, panel = panelOf(status?.nodes.find((box) => [box.id, box.name].includes(params.box)));
-    return [h("div.head", h("h1", title())), !status ? h("p.soft", t("Asking the boxes …")) : h("div.ledger",
+    return [h("div.head", h("h1", title())), !status ? h("p.soft", t("Loading …")) : h("div.ledger",
       section(t("In this cluster"),
         h("table.boxes", heads([t("Name")], [t("Zone")], [t("Address"), "not-phone"], [t("Release"), "not-phone"], [hidden(t("What to do"))]), h("tbody", status.nodes.map(row))), panel),
-      status.change && section(t("Under way"), h("ul", changeRow(status.change)),
-        status.healthy && !status.change.waits && h("p.soft", t("Everything is served meanwhile. You can close this page.")), outcome(act),
+      status.change && section(t("In progress"), h("ul", changeRow(status.change)),
+        status.healthy && !status.change.waits && h("p.soft", t("The cluster remains available. You can close this page.")), outcome(act),
         may("ChangeLayout") && button(t("Stop"), askRevert)),
       may("InviteNode") && invite.view(), paths(), may("TraceRequests") && requests())];
   }

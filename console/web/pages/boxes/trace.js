@@ -33,10 +33,10 @@ export function trace(signal) {
     if (stop) [records, polls] = [[], watch(poll, stop.signal, 500)];
   }
 
-  return () => section(t("Requests, live"),
+  return () => section(t("Live requests"),
     h("div.line", button(stop ? t("Stop watching") : t("Watch"), toggle), input(filter, "where", { placeholder: t("All buckets"), "aria-label": t("Bucket and folder") }),
       choice(t("Only errors"), null, filter.errors, (on) => (filter.errors = on))),
-    stop && failure(polls.error), stop && silent.length > 0 && h("p.warning", t("Requests of {boxes} are missing here.", { boxes: names(silent) })),
-    records.length > 0 ? h("table.dense.trace", heads([t("Time"), "not-phone"], [t("Box"), "not-phone"], [t("User")], [t("Request")], [t("Answer")], [t("Took"), "right not-phone"]), h("tbody", records.map(row)))
+    stop && failure(polls.error), stop && silent.length > 0 && h("p.warning", t("Requests to {boxes} are not shown.", { boxes: names(silent) })),
+    records.length > 0 ? h("table.dense.trace", heads([t("Time"), "not-phone"], [t("Node"), "not-phone"], [t("User")], [t("Request")], [t("Response")], [t("Duration"), "right not-phone"]), h("tbody", records.map(row)))
       : stop && h("p.soft", t("No requests yet.")));
 }

@@ -15,9 +15,9 @@ function shareForm(file) {
   const make = (seconds) => Object.assign(state, { seconds, url: location.origin + link(file, seconds), ends: now() + seconds * 1000 });
   make(DAY_S);
   return () => h("div.stack.share",
-    h("label.line", t("The link ends after"),
+    h("label.line", t("Link expires after"),
       select(state, "seconds", [[HOUR_S, t("an hour")], [DAY_S, t("a day")], [7 * DAY_S, t("a week")]], { oninput: ({ target }) => make(target.value) })),
-    command(state.url), h("p.soft.small", t("Whoever has the link and reaches this box can read the file until {date}. It ends sooner if your key is deleted or ends.", { date: date(state.ends) })));
+    command(state.url), h("p.soft.small", t("Anyone who has the link and can reach this node can read the file until {date}. The link stops working sooner if your key is deleted or expires.", { date: date(state.ends) })));
 }
 
 // S3 sends metadata that is not ASCII as the encoded words of RFC 2047.
@@ -32,8 +32,8 @@ function decodeWords(text) {
 
 function factsOf({ headers, tags }) {
   const until = headers["x-amz-object-lock-retain-until-date"], META = "x-amz-meta-";
-  return facts([t("Size"), size(Number(headers["content-length"]))], [t("Changed"), date(Date.parse(headers["last-modified"]))], [t("Type"), headers["content-type"]],
-    [t("Locked until"), until && date(Date.parse(until))], [t("Hold"), headers["x-amz-object-lock-legal-hold"] === "ON" && t("until it is released")],
+  return facts([t("Size"), size(Number(headers["content-length"]))], [t("Modified"), date(Date.parse(headers["last-modified"]))], [t("Type"), headers["content-type"]],
+    [t("Locked until"), until && date(Date.parse(until))], [t("Legal hold"), headers["x-amz-object-lock-legal-hold"] === "ON" && t("until released")],
     [t("Tags"), tags.map((tag) => `${tag.Key}=${tag.Value}`).join(", ")],
     ...Object.keys(headers).filter((name) => name.startsWith(META)).map((name) => [name.slice(META.length), decodeWords(headers[name])]));
 }
@@ -52,18 +52,18 @@ export function filePanel(file, place, versioning, changed) {
     opened = opened?.make === make ? null : { make, view: make(file, stored.reload, () => stored.value.headers) };
   }, { "aria-expanded": opened?.make === make });
 
-  const askDelete = () => act.ask(`${t("Delete {name}?|Delete these {n}?", { n: 1, name })} ${deletionMeans(versioning)}`, t("Delete it|Delete them", { n: 1 }), async () => {
+  const askDelete = () => act.ask(`${t("Delete {name}?|Delete these {n} items?", { n: 1, name })} ${deletionMeans(versioning)}`, t("Delete it|Delete them", { n: 1 }), async () => {
     await s3("DELETE", file);
-    say(t("{n} file is deleted.|{n} files are deleted.", { n: 1 }));
+    say(t("{n} file deleted.|{n} files deleted.", { n: 1 }));
     go("files", place);
     await changed();
   });
 
   function content() {
     const { value, error } = stored;
-    if (error?.denied) return h("p.soft", t("You may see its name, not what is in it."));
-    if (error?.status === 404) return h("p.soft", t("There is no such file now."));
-    if (error?.status === 400) return h("p.soft", t("This file may be encrypted with a key that only its program has."));
+    if (error?.denied) return h("p.soft", t("You have permission to list this file, but not to read it."));
+    if (error?.status === 404) return h("p.soft", t("This file does not currently exist."));
+    if (error?.status === 400) return h("p.soft", t("This file may be encrypted with a customer-provided key (SSE-C)."));
     if (error || !value) return failure(error);
     return h("div.stack", h("div.stack", value.preview()), factsOf(value),
       h("p.line", button([icon("download"), t("Download")], () => act.run(() => download(file))), opener([icon("link"), t("Share")], shareForm),
@@ -71,7 +71,7 @@ export function filePanel(file, place, versioning, changed) {
       outcome(act), opened && h("div", { key: opened }, opened.view()));
   }
 
-  const view = () => h("section.chosen.preview.stack.wide", { key: file, "aria-label": t("The chosen file") },
+  const view = () => h("section.chosen.preview.stack.wide", { key: file, "aria-label": t("Selected file") },
     h("div.title", h("h2.lead", { tabindex: -1, autofocus: true }, name), h("a.button.quiet", { href: to("files", place) }, t("Close"))), content(), versions.view());
 
   return { key: file.key, view, reload: () => Promise.all([stored.reload(), versions.reload()]) };

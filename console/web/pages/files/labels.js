@@ -17,8 +17,8 @@ export function tagForm(file, changed) {
     say(t("Saved."));
   });
   const row = (tag, i) => h("li.pairs", { key: tag },
-    input(tag, "Key", { required: true, maxlength: 128, autofocus: !tag.Key, placeholder: t("Name"), "aria-label": t("Name of the tag") }),
-    input(tag, "Value", { maxlength: 256, placeholder: t("Value"), "aria-label": t("Value of the tag") }),
+    input(tag, "Key", { required: true, maxlength: 128, autofocus: !tag.Key, placeholder: t("Name"), "aria-label": t("Tag name") }),
+    input(tag, "Value", { maxlength: 256, placeholder: t("Value"), "aria-label": t("Tag value") }),
     quiet(icon("delete"), () => tags.value.splice(i, 1), { "aria-label": t("Remove") }));
   return () => !tags.value ? failure(tags.error) : h("form.stack", { onsubmit: save }, h("ul.stack", tags.value.map(row)), outcome(act),
     h("p.line", tags.value.length < TAGS_MAX && button([icon("add"), t("Add a tag")], () => tags.value.push({ Key: "", Value: "" })), submit(t("Save"), act)));
@@ -38,17 +38,17 @@ export function lockForm(file, changed, headers) {
   function lock() {
     const until = new Date(form.until), body = toXml("Retention", { Mode: form.strict ? "COMPLIANCE" : "GOVERNANCE", RetainUntilDate: until.toISOString() });
     const version = shown(), work = () => sendDocument("PUT", version, "retention", body);
-    if (form.strict) act.ask(t("Nobody can delete this version before {date}, and nobody can take that back.", { date: date(until) }), t("Lock it for good"), work);
+    if (form.strict) act.ask(t("No one will be able to delete this version before {date}. The lock cannot be removed.", { date: date(until) }), t("Lock irreversibly"), work);
     else act.run(work);
   }
 
   return () => {
     if (bucketLock.error?.status === 404)
-      return h("p.soft.small", t("This bucket allows no locks."), " ", h("a", { href: to("settings", { bucket: file.bucket }) }, t("Change that")));
+      return h("p.soft.small", t("Object lock is not enabled for this bucket."), " ", h("a", { href: to("settings", { bucket: file.bucket }) }, t("Change settings")));
     const held = headers()["x-amz-object-lock-legal-hold"] === "ON";
     const hold = () => act.run(() => sendDocument("PUT", shown(), "legal-hold", toXml("LegalHold", { Status: held ? "OFF" : "ON" })));
-    return h("form.stack", { onsubmit: lock }, field(t("Keep until"), input(form, "until", { type: "datetime-local", required: true })),
+    return h("form.stack", { onsubmit: lock }, field(t("Retain until"), input(form, "until", { type: "datetime-local", required: true })),
       choice(t("Not even administrators can delete it"), null, form.strict, (on) => (form.strict = on)), outcome(act),
-      h("p.line", submit(t("Lock it"), act), button(held ? t("Release the hold") : t("Hold without a date"), hold)));
+      h("p.line", submit(t("Lock it"), act), button(held ? t("Release legal hold") : t("Place legal hold"), hold)));
   };
 }

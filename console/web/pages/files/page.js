@@ -66,21 +66,21 @@ export default function filesPage(params, signal) {
     return h("div.head", crumbs(place),
       h("a.button.quiet", { href: to("settings", { bucket }) }, icon("settings"), t("Settings")),
       past && !at && button([icon("delete"), t("Show deleted")], () => go("files", { bucket, folder, deleted: !deleted }), { "aria-pressed": Boolean(deleted) }),
-      past && button([icon("past"), t("As it was at …")], toggle("past"), { "aria-expanded": state.form === "past" }),
+      past && button([icon("past"), t("View as of …")], toggle("past"), { "aria-expanded": state.form === "past" }),
       !at && button([icon("upload"), t("Upload")], upload.chooseFiles, { class: "first" }));
   }
 
   const pastForm = () => h("form.band", { onsubmit: () => go("files", { bucket, folder, at: new Date(state.when).getTime() }) },
-    h("label.line", t("Show this folder as it was at"), input(state, "when", { type: "datetime-local", step: 1, required: true, autofocus: true })), h("button", t("Show")));
+    h("label.line", t("Show this folder as of"), input(state, "when", { type: "datetime-local", step: 1, required: true, autofocus: true })), h("button", t("Show")));
 
   const pastBand = () => h("div.band", icon("past", "moving"),
-    h("span", h("strong", t("This is {folder} as it was on {date}.", { folder: nameOf(folder || bucket), date: date(at) })), " ", t("Versions that were deleted for good are missing.")),
-    h("span.line.end", button(t("Bring all of it back"), chosen.bringFolderBack), restore.button(), h("a.button.quiet", { href: to("files", { bucket, folder }) }, t("Return to now"))));
+    h("span", h("strong", t("This is {folder} as it was on {date}.", { folder: nameOf(folder || bucket), date: date(at) })), " ", t("Permanently deleted versions are not shown.")),
+    h("span.line.end", button(t("Restore all files"), chosen.bringFolderBack), restore.button(), h("a.button.quiet", { href: to("files", { bucket, folder }) }, t("View current files"))));
 
   // A folder exists as soon as a file is in it, so the page only goes there.
   const folderForm = () => h("form.band", { onsubmit: () => go("files", { bucket, folder: folder + state.name.trim().replace(/\/*$/, "/") }) },
-    h("label.line", t("Name of the folder"), input(state, "name", { required: true, pattern: "(?!\\.\\.?(/|$)|/).*\\S.*", autofocus: true })), h("button", t("Open it")),
-    h("span.small", t("The folder stays once a file is in it.")));
+    h("label.line", t("Folder name"), input(state, "name", { required: true, pattern: "(?!\\.\\.?(/|$)|/).*\\S.*", autofocus: true })), h("button", t("Open folder")),
+    h("span.small", t("The folder is saved once it contains a file.")));
 
   const tools = () => h("div.line",
     h("form.line", { onsubmit: () => go("files", { ...place, begins: state.begins, after: null }) },
@@ -92,27 +92,27 @@ export default function filesPage(params, signal) {
     const href = to("files", entry.folder ? { bucket, folder: entry.key, at, deleted } : { ...place, file: entry.key, version: (at || entry.since) && entry.version });
     const since = entry.since && (entry.since === "changed" ? t("changed since") : at ? t("deleted since") : t("deleted"));
     return h("tr", { key: entry.key, class: (chosen.has(entry) || panel?.key === entry.key) && "picked" },
-      h("td", chosen.checkbox([entry], t("Choose {name}", { name }))),
+      h("td", chosen.checkbox([entry], t("Select {name}", { name }))),
       h("td", h("span.name", icon(entry.folder ? "folder" : iconOf(entry.key)),
         h("span", h("a", { href }, name), h("span.small.soft.only-phone", figures.join(", ")), since && h("span.small.moving", since)),
-        since && button(t("Bring back"), () => chosen.bringBack([entry]), { class: "end" }))),
+        since && button(t("Restore"), () => chosen.bringBack([entry]), { class: "end" }))),
       h("td.right.not-phone", figures[0]), h("td.right.not-phone.soft", figures[1]));
   }
 
   function list() {
-    if (page.error?.denied) return empty("lock", t("You may not look into this folder"), h("p", t("Your key lacks the action {action} here.", { action: at || deleted ? "s3:ListBucketVersions" : "s3:ListBucket" })));
-    if (page.error?.code === "NoSuchBucket") return empty("bucket", t("There is no such bucket"), h("p", h("a", { href: "#buckets" }, t("All buckets"))));
-    if (page.error) return unreadable(t("This folder cannot be read now"), page);
-    if (!page.value) return h("p.soft", state.searched > 0 ? t("{n} versions searched …", { n: state.searched }) : t("Asking the boxes …"));
+    if (page.error?.denied) return empty("lock", t("You do not have permission to list this folder"), h("p", t("Your key does not have the {action} permission here.", { action: at || deleted ? "s3:ListBucketVersions" : "s3:ListBucket" })));
+    if (page.error?.code === "NoSuchBucket") return empty("bucket", t("This bucket does not exist"), h("p", h("a", { href: "#buckets" }, t("All buckets"))));
+    if (page.error) return unreadable(t("This folder could not be loaded"), page);
+    if (!page.value) return h("p.soft", state.searched > 0 ? t("{n} versions searched …", { n: state.searched }) : t("Loading …"));
     const { rows, next } = page.value;
-    if (rows.length === 0 && (place.begins || place.after || at)) return h("p.soft", place.begins ? t("No name fits.") : t("There is no file to show here."));
+    if (rows.length === 0 && (place.begins || place.after || at)) return h("p.soft", place.begins ? t("No matching names.") : t("No files to show."));
     if (rows.length === 0)
       return h("div.drop", empty("upload", t("{name} is empty", { name: nameOf(folder || bucket) }), h("p", t("Drag files or folders here, or choose them.")), h("p", button(t("Choose files"), upload.chooseFiles))));
     return h("div.stack",
-      h("table.files", heads([chosen.checkbox(rows, t("Choose all that are shown"))], [t("Name")], [t("Size"), "right not-phone"], [t("Changed"), "right not-phone"]), h("tbody", rows.map(row))),
-      h("p.line.soft.small", next ? t("{n} shown, and there are more.", { n: rows.length }) : t("Nothing more here."),
+      h("table.files", heads([chosen.checkbox(rows, t("Select all shown"))], [t("Name")], [t("Size"), "right not-phone"], [t("Modified"), "right not-phone"]), h("tbody", rows.map(row))),
+      h("p.line.soft.small", next ? t("{n} shown, more available.", { n: rows.length }) : t("End of list."),
         next && h("a.button", { href: to("files", { ...place, after: next }) }, t("Show the next {n}", { n: ROWS_SHOWN })),
-        place.after && h("a", { href: to("files", { ...place, after: null }) }, t("Back to the first"))));
+        place.after && h("a", { href: to("files", { ...place, after: null }) }, t("First page"))));
   }
 
   const view = () => [head(), state.form === "past" && pastForm(), at && [pastBand(), restore.view()],

@@ -30,7 +30,7 @@ function framed(file, type) {
   if (!kind && (navigator.pdfViewerEnabled === false || navigator.vendor.startsWith("Apple")))
     return () => h("p.soft.small", t("This browser cannot show a PDF here. Download it to read it."));
   return () => wanted ? h("iframe", { key: file, class: kind ?? "pdf", title: t("Preview of {name}", { name }), ...frame })
-    : button(t("Show it ({size})", { size: size(file.size) }), () => (wanted = true));
+    : button(t("Show preview ({size})", { size: size(file.size) }), () => (wanted = true));
 }
 
 // null: these bytes are no text.
@@ -53,7 +53,7 @@ async function readContent(file) {
 
 // `file`: with its size. Returns the view.
 export function preview(file, headers) {
-  const type = typeOf(file.key, headers["content-type"]), none = () => h("p.soft.small", t("There is no preview of this file."));
+  const type = typeOf(file.key, headers["content-type"]), none = () => h("p.soft.small", t("No preview is available for this file."));
   if (file.size === 0) return none;
   if (type) return framed(file, type);
   if (headers["content-encoding"]) return none;  // a part of it cannot be unpacked
@@ -61,7 +61,7 @@ export function preview(file, headers) {
   return () => {
     if (!content.value) return failure(content.error);
     const { text, schema } = content.value, box = { tabindex: 0, role: "group", "aria-label": t("Preview of {name}", { name: nameOf(file.key) }) };
-    if (text) return [h("pre.json.scrolls", box, text), file.size > TEXT_BYTES_MAX && h("p.soft.small", t("These are the first {size}.", { size: size(TEXT_BYTES_MAX) }))];
+    if (text) return [h("pre.json.scrolls", box, text), file.size > TEXT_BYTES_MAX && h("p.soft.small", t("Showing the first {size}.", { size: size(TEXT_BYTES_MAX) }))];
     if (!schema) return none();
     return [h("p", t("{n} row|{n} rows", { n: schema.rows }), ", ", t("{n} column|{n} columns", { n: schema.columns.length })),
       h("div.scrolls", box, h("table.dense", heads([t("Column")], [t("Type")]),

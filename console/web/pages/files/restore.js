@@ -42,13 +42,13 @@ export function restorer({ bucket, folder, at }, changed, signal) {
   }
 
   const leftOut = ({ left, lost, failed, changed: written = 0 }) => left.length > 0 && [
-    h("p.warning", t("{n} file stays as it is now:|{n} files stay as they are now:", { n: lost + failed + written })),
+    h("p.warning", t("{n} file is left unchanged:|{n} files are left unchanged:", { n: lost + failed + written })),
     h("ul.small", left.map(({ key, why }) => h("li.wraps", h("code", key), " ", english(why))))];
 
   function planView() {
     if (act.busy) return h("p", t("Working: {n} file so far …|Working: {n} files so far …", { n: plan.keys }));
     const hasWork = plan.restored + plan.deleted > 0;
-    return [h("p", hasWork ? t("Files that get their old content back: {restored}. Newer files that are deleted: {deleted}. No version is destroyed, so you can undo it.", plan) : t("There is nothing to restore.")),
+    return [h("p", hasWork ? t("Files to restore: {restored}. Newer files to delete: {deleted}. No version is destroyed, so you can undo this.", plan) : t("There is nothing to restore.")),
       leftOut(plan), plan.warnings.map((text) => h("p.small", sentence(text))),
       h("p.line", hasWork && button(t("Restore now"), () => act.run(start), { class: "broken" }), quiet(t("Cancel"), () => (plan = null)))];
   }
@@ -56,13 +56,13 @@ export function restorer({ bucket, folder, at }, changed, signal) {
   function jobView() {
     const moment = { date: date(job.to_ms), n: job.keys, all: Math.max(job.planned, job.keys) }, error = job.error && h("p.warning", sentence(job.error));
     if (job.state === "running")
-      return [h("p", t("Restoring to {date}: {n} of {all} files. It goes on if you close this page.", moment)), error, h("p", quiet(t("Stop"), () => act.run(() => api("cancel-restore", { bucket }))))];
-    return [h("p", job.state === "done" ? t("The restore has ended.") : t("The restore has stopped before its end."), " ", t("Restored: {restored}. Deleted: {deleted}.", job)), error, leftOut(job),
-      h("p.line", h("a.button", { href: to("files", { bucket, folder }) }, t("See it now")), h("a", { href: to("files", { bucket, folder: job.prefix, at: job.began_ms }) }, t("To undo it, restore this moment")))];
+      return [h("p", t("Restoring to {date}: {n} of {all} files. The restore continues if you close this page.", moment)), error, h("p", quiet(t("Stop"), () => act.run(() => api("cancel-restore", { bucket }))))];
+    return [h("p", job.state === "done" ? t("The restore has finished.") : t("The restore stopped before it finished."), " ", t("Restored: {restored}. Deleted: {deleted}.", job)), error, leftOut(job),
+      h("p.line", h("a.button", { href: to("files", { bucket, folder }) }, t("View the result")), h("a", { href: to("files", { bucket, folder: job.prefix, at: job.began_ms }) }, t("To undo it, restore to this time")))];
   }
 
   return {
-    button: () => job?.state !== "running" && button(t("Restore to this moment"), () => act.run(makePlan), { "aria-disabled": act.busy }),
+    button: () => job?.state !== "running" && button(t("Restore to this time"), () => act.run(makePlan), { "aria-disabled": act.busy }),
     view: () => [outcome(act), outcome(following), (job || (plan && !act.error)) && h("div.sheet.stack", { role: "status" }, job ? jobView() : planView())],
   };
 }

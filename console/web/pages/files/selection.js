@@ -34,7 +34,7 @@ export function selection(place, versioning, changed, signal) {
     let n = 0;
     for await (const file of filesOf(entries, { at, deleted })) if (file.since) await bringBack(file).then(() => ++n);
     chosen.clear();
-    say(t("{n} file is back.|{n} files are back.", { n }));
+    say(t("{n} file restored.|{n} files restored.", { n }));
   });
 
   function save(entries) {
@@ -44,19 +44,19 @@ export function selection(place, versioning, changed, signal) {
 
   function askDelete(entries) {
     const values = { n: entries.length, name: nameOf(entries[0].key) };
-    const text = [t("Delete {name}?|Delete these {n}?", values), entries.some((entry) => entry.folder) && t("A folder goes with everything in it."), deletionMeans(versioning)];
+    const text = [t("Delete {name}?|Delete these {n} items?", values), entries.some((entry) => entry.folder) && t("Folders are deleted with all their contents."), deletionMeans(versioning)];
     act.ask(text.filter(Boolean).join(" "), t("Delete it|Delete them", values), async () => {
       await remove(bucket, filesOf(entries.filter((entry) => entry.since !== "deleted")));
       chosen.clear();
-      say(t("{n} file is deleted.|{n} files are deleted.", { n: count }));
+      say(t("{n} file deleted.|{n} files deleted.", { n: count }));
     });
   }
 
   function band(entries) {
     if (act.busy) return h("div.band", h("span", t("Working: {n} file so far …|Working: {n} files so far …", { n: count })), quiet(t("Stop"), () => stop?.abort()));
-    return entries.length > 0 && !act.question && h("div.band", h("strong", t("{n} chosen", { n: entries.length })), h("span.line.end",
+    return entries.length > 0 && !act.question && h("div.band", h("strong", t("{n} selected", { n: entries.length })), h("span.line.end",
       button([icon("download"), t("Download")], () => act.run(() => save(entries))),
-      (at || deleted) && button([icon("past"), t("Bring back")], () => act.run(() => restore(entries))),
+      (at || deleted) && button([icon("past"), t("Restore")], () => act.run(() => restore(entries))),
       !at && button([icon("delete"), t("Delete")], () => askDelete(entries), { class: "broken" })));
   }
 
@@ -70,8 +70,8 @@ export function selection(place, versioning, changed, signal) {
       },
     })),
     bringBack: (entries) => act.run(() => restore(entries)),
-    bringFolderBack: () => act.ask(t("Files that were changed or deleted since then come back, also in subfolders. Newer files and all versions stay."),
-      t("Bring them back"), () => restore([{ key: folder, folder: true }])),
+    bringFolderBack: () => act.ask(t("Files changed or deleted since then will be restored, including those in subfolders. Newer files and all versions are kept."),
+      t("Restore them"), () => restore([{ key: folder, folder: true }])),
     view: (rows = []) => h("div.stack.in-sight", band(rows.filter((entry) => chosen.has(entry.key))), outcome(act)),
   };
 }

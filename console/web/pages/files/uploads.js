@@ -60,44 +60,44 @@ export function uploader({ bucket, folder, at }, signal) {
     view: () => [
       h("input", { id: "pick-files", type: "file", multiple: true, hidden: true, onchange: picked }),
       h("input", { id: "pick-folder", type: "file", webkitdirectory: true, hidden: true, onchange: picked }),
-      dragging && h("p.dropping", icon("upload"), t("Drop to store in {folder}", { folder: `${bucket}/${folder}` })),
+      dragging && h("p.dropping", icon("upload"), t("Drop to upload to {folder}", { folder: `${bucket}/${folder}` })),
       reading > 0 && h("p.soft", t("Reading the folder …")), failure(error)],
   };
 }
 
 function row(upload) {
   const { state, stored, file } = upload, stopped = state === "paused" || state === "failed";
-  const figures = t("{part} of {all} stored", { part: size(stored), all: size(file.size) });
+  const figures = t("{part} of {all} uploaded", { part: size(stored), all: size(file.size) });
   let text = h("span.small.soft", figures, state === "paused" && ", " + t("paused"));
   if (state === "retrying") {
-    text = h("span.small.warning", upload.error.id ? [errorText(upload.error), " ", t("{figures}; it goes on by itself.", { figures })]
-      : t("The connection broke. {figures}; it goes on by itself.", { figures }));
+    text = h("span.small.warning", upload.error.id ? [errorText(upload.error), " ", t("{figures}; the upload will resume automatically.", { figures })]
+      : t("The connection was lost. {figures}; the upload will resume automatically.", { figures }));
   }
   if (state === "failed") text = h("span.small.broken", errorText(upload.error));
   return h("li.upload", { key: upload }, h("span", nameOf(upload.key)),
     h("progress", { class: state !== "sending" && "still", max: file.size || 1, value: stored, "aria-label": nameOf(upload.key) }), text,
-    h("span.line", quiet(state === "failed" ? t("Try again") : stopped ? t("Go on") : t("Pause"), () => setState([upload], stopped ? "waiting" : "paused")),
+    h("span.line", quiet(state === "failed" ? t("Try again") : stopped ? t("Resume") : t("Pause"), () => setState([upload], stopped ? "waiting" : "paused")),
       // Rows move as files end, so a click may hit the wrong one: only a stopped upload can be dropped.
-      stopped && quiet(t("Drop"), () => setState([upload], "dropped"))));
+      stopped && quiet(t("Cancel"), () => setState([upload], "dropped"))));
 }
 
 export function uploadsView() {
   const all = [...queue.uploads], { storedFiles, storedBytes } = queue;
   if (all.length === 0)
-    return storedFiles > 0 && h("p.line", { role: "status" }, icon("done", "well"), t("{n} file is stored.|{n} files are stored.", { n: storedFiles }), quiet(t("Close"), () => (queue.storedFiles = 0)));
+    return storedFiles > 0 && h("p.line", { role: "status" }, icon("done", "well"), t("{n} file uploaded.|{n} files uploaded.", { n: storedFiles }), quiet(t("Close"), () => (queue.storedFiles = 0)));
   const inState = (...states) => all.filter((upload) => states.includes(upload.state));
   const existing = inState("exists"), moving = inState("sending", "retrying", "waiting"), stopped = inState("paused", "failed");
   const rows = [...inState("sending", "retrying", "paused"), ...inState("failed"), ...inState("waiting")], speed = bytesPerSecond();
   const done = all.reduce((sum, upload) => sum + upload.stored, storedBytes), total = all.reduce((sum, upload) => sum + upload.file.size, storedBytes);
   return h("section.sheet.stack", { "aria-label": t("Uploads") },
-    h("div.line", h("h2", t("{done} of {n} file stored|{done} of {n} files stored", { done: storedFiles, n: storedFiles + all.length })),
+    h("div.line", h("h2", t("{done} of {n} file uploaded|{done} of {n} files uploaded", { done: storedFiles, n: storedFiles + all.length })),
       h("span.soft.small", progressText(done, total, ((total - done) / speed) * 1000), speed > 0 && `, ${size(speed)}/s`),
-      rows.length > 1 && h("span.line.end", moving.length > 0 ? quiet(t("Pause all"), () => setState(moving, "paused")) : quiet(t("Go on with all"), () => setState(stopped, "waiting")),
-        moving.length === 0 && quiet(t("Drop all"), () => setState(all, "dropped")))),
+      rows.length > 1 && h("span.line.end", moving.length > 0 ? quiet(t("Pause all"), () => setState(moving, "paused")) : quiet(t("Resume all"), () => setState(stopped, "waiting")),
+        moving.length === 0 && quiet(t("Cancel all"), () => setState(all, "dropped")))),
     existing.length > 0 && h("div.band.warning", { role: "alert" },
-      h("span", t("{name} is there already. Without versions the old file would be gone.|{n} files are there already, such as {name}. Without versions the old files would be gone.", { n: existing.length, name: `${existing[0].bucket}/${existing[0].key}` })),
+      h("span", t("{name} already exists. Without versioning, the existing file would be lost.|{n} files already exist, including {name}. Without versioning, the existing files would be lost.", { n: existing.length, name: `${existing[0].bucket}/${existing[0].key}` })),
       h("span.line.end", button(t("Replace"), () => setState(existing, "waiting"), { class: "broken" }), button(t("Skip"), () => setState(existing, "dropped")))),
     h("ul.stack", rows.slice(0, ROWS_SHOWN).map(row)),
     h("p.small.soft", rows.length > ROWS_SHOWN && t("{n} more", { n: rows.length - ROWS_SHOWN }) + ". ",
-      t("You can go to other pages meanwhile. If this tab is closed, choose the file again: it goes on where it stopped.")));
+      t("You can visit other pages during the upload. If you close this tab, choose the file again to resume.")));
 }

@@ -18,8 +18,8 @@ export async function restoreSafely(act, bucket, work) {
   const versioning = await versioningOf(bucket);
   if (versioning === "Enabled") return work();
   if (versioning === "Suspended")
-    throw new Error(t("The bucket makes no new versions now, so this could destroy one. Switch versions on in its settings first."));
-  act.ask(t("This bucket may not keep the version that is replaced."), t("Replace"), work);
+    throw new Error(t("Versioning is not enabled, so this could destroy a version. Enable versioning in the bucket settings first."));
+  act.ask(t("This bucket might not keep the replaced version."), t("Replace"), work);
 }
 
 export function versionList({ bucket, key, version: opened }, place, versioning, changed) {
@@ -27,15 +27,15 @@ export function versionList({ bucket, key, version: opened }, place, versioning,
   const versions = load(() => take(list({ bucket, prefix: key, versions: true, pageSize: Math.min(shown + 1, 1000) }), shown + 1, (entry) => entry.key !== key));
   const act = action(changed);
 
-  const restore = (version) => restoreSafely(act, bucket, () => bringBack(version).then(() => say(t("It is the newest version now."))));
+  const restore = (version) => restoreSafely(act, bucket, () => bringBack(version).then(() => say(t("This is now the latest version."))));
 
   function row(version, i) {
     const when = date(version.modified, "medium"), href = to("files", { ...place, file: key, version: i > 0 && version.version });
-    const erase = () => act.ask(t("Delete the version of {date} for good?", { date: when }), t("Delete for good"), () => s3("DELETE", version));
+    const erase = () => act.ask(t("Permanently delete the version from {date}?", { date: when }), t("Delete permanently"), () => s3("DELETE", version));
     return h("li", { key: version.version, class: i === 0 && "now" },
       h("p", version.deleted ? when : h("a", { href, "aria-current": opened ? version.version === opened : i === 0 }, when)),
-      h("p.small.soft", [version.deleted ? t("deleted") : i === 0 && t("newest"), !version.deleted && size(version.size), version.owner].filter(Boolean).join(", ")),
-      i > 0 && !version.deleted && h("p.line", button(t("Bring this one back"), () => act.run(() => restore(version)), { "aria-disabled": act.busy }),
+      h("p.small.soft", [version.deleted ? t("deleted") : i === 0 && t("latest"), !version.deleted && size(version.size), version.owner].filter(Boolean).join(", ")),
+      i > 0 && !version.deleted && h("p.line", button(t("Restore this version"), () => act.run(() => restore(version)), { "aria-disabled": act.busy }),
         quiet(icon("delete"), erase, { title: t("Delete this version"), "aria-label": t("Delete this version") })));
   }
 
@@ -45,11 +45,11 @@ export function versionList({ bucket, key, version: opened }, place, versioning,
   }
 
   function content() {
-    if (versions.error?.denied) return h("p.soft.small", t("Your key lacks the action {action} here.", { action: "s3:ListBucketVersions" }));
+    if (versions.error?.denied) return h("p.soft.small", t("Your key does not have the {action} permission here.", { action: "s3:ListBucketVersions" }));
     if (!versions.value) return failure(versions.error);
     if (versioning.value === "Never" && versions.value.length < 2)
-      return h("p.soft.small", t("This bucket keeps no old versions."), " ", h("a", { href: to("settings", { bucket }) }, t("Change that")));
-    return [h("ol.versions", versions.value.slice(0, shown).map(row)), versions.value.length > shown && button(t("Show older ones"), showMore)];
+      return h("p.soft.small", t("This bucket does not keep old versions."), " ", h("a", { href: to("settings", { bucket }) }, t("Change settings")));
+    return [h("ol.versions", versions.value.slice(0, shown).map(row)), versions.value.length > shown && button(t("Show older versions"), showMore)];
   }
 
   return { reload: versions.reload, view: () => h("section.stack", h("h3", t("Versions")), outcome(act), content()) };

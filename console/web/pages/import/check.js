@@ -28,9 +28,9 @@ export function importCheck(signal) {
 
   function text() {
     const { found } = check;
-    if (!found?.done) return t("{compared} compared so far, and {differing} differ.", found);
+    if (!found?.done) return t("{compared} compared so far, {differing} with differences.", found);
     if (found.differing > 0) return t("Differences: {differing} of {compared}.", found);
-    return found.unsampled === 0 ? t("{compared} compared, and no difference was found.", found) : t("{compared} compared, partly by a sample, and no difference was found.", found);
+    return found.unsampled === 0 ? t("{compared} compared, no differences found.", found) : t("{compared} compared, partly by sampling; no differences found.", found);
   }
 
   function view(first) {
@@ -39,7 +39,7 @@ export function importCheck(signal) {
       h("p", { role: "status", class: !found ? "soft" : found.differing > 0 && "warning" }, found ? text() : t("Compares the names, sizes and ETags of all versions. Metadata, tags, locks and contents are compared for a sample.")),
       found?.done && h("p.soft", t("Names, sizes and ETags were compared for every version. Metadata, tags, retention and legal holds: {details} of {compared}. Up to 256 KiB of the content: {bodies} of {compared}.", found)),
       h("ul.stack", found?.some.map((one) => h("li", h("code", `${one.bucket}/${one.key}`), " ", h("span.soft", english(one.what))))),
-      found?.differing > DIFFERENCES_SHOWN && [h("p.soft", t("This command lists more:")), command("covey import check --json")],
+      found?.differing > DIFFERENCES_SHOWN && [h("p.soft", t("To list more, run:")), command("covey import check --json")],
       outcome(act),
       h("p.line", button([t("Compare both stores"), act.busy && " …"], () => run(false), { class: first && "first", "aria-disabled": act.busy }),
         act.busy ? quiet(t("Stop"), () => (stopped = true)) : quiet(t("Compare every version, not a sample"), () => run(true))));

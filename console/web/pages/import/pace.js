@@ -17,14 +17,14 @@ export const paceWish = (form) =>
 
 export const paceFields = (form) => [
   h("div.line",
-    field(t("Mbit/s at most"), input(form, "mbit", { type: "number", class: "amount", min: 0.1, max: 1e6, step: "any", placeholder: t("no limit") })),
+    field(t("Limit in Mbit/s"), input(form, "mbit", { type: "number", class: "amount", min: 0.1, max: 1e6, step: "any", placeholder: t("no limit") })),
     field(t("Only from"), input(form, "from", { type: "time", required: Boolean(form.until) })),
     field(t("until"), input(form, "until", { type: "time", required: Boolean(form.from) }))),
-  choice(t("As fast as possible"), t("Otherwise the import rests between its steps, so that applications stay quick."), form.fast, (on) => (form.fast = on)),
+  choice(t("As fast as possible"), t("Otherwise, the import pauses between steps to keep applications responsive."), form.fast, (on) => (form.fast = on)),
 ];
 
 export const paceText = (state) => [
-  state.fast ? t("It does not rest.") : t("It rests between its steps."),
+  state.fast ? t("The import runs without pauses.") : t("The import pauses between steps."),
   state.bytes_per_second > 0 && t("At most {mbit} Mbit/s.", { mbit: number(state.bytes_per_second / BYTES_OF_MBIT) }),
-  hasHours(state) && t("Only from {from} to {until}, by the clocks of the boxes.", { from: clock(state.from_minute), until: clock(state.until_minute) }),
+  hasHours(state) && t("Only from {from} to {until}, in the nodes' local time.", { from: clock(state.from_minute), until: clock(state.until_minute) }),
 ].filter(Boolean).join(" ");

@@ -19,12 +19,12 @@ const comeBytes = (state) => (state.counted ? allBytes(state) - state.far_bytes 
 function headline(state) {
   const percent = Math.min(99, Math.floor((100 * comeBytes(state)) / allBytes(state)));
   return {
-    names: t("The names are coming: {n} so far.", { n: state.versions }),
+    names: t("Copying metadata: {n} so far.", { n: state.versions }),
     following: t("Applications can switch to Covey now."),
     opening: t("The buckets are about to open."),
-    open: hasAllFiles(state) ? t("Applications use Covey, and all files have come.") : t("Applications use Covey. {percent} % of the files have come.", { percent }),
-    closing: t("The buckets are closed. The last changes go to the old store."),
-    closed: t("The buckets are closed. Point the applications to the old store."),
+    open: hasAllFiles(state) ? t("Applications are using Covey, and all files have been copied.") : t("Applications are using Covey. {percent} % of the files have been copied.", { percent }),
+    closing: t("The buckets are closed. The final changes are being sent to the source store."),
+    closed: t("The buckets are closed. Point the applications to the source store."),
     ending: t("The import is ending."),
   }[state.phase];
 }
@@ -39,30 +39,30 @@ function way(state, check) {
   const checked = check.found?.done && check.found.differing === 0;
   const step = (title, text, done, now) => h("li", { class: done ? "done" : now && "now" }, h("h2", title), h("p.small", text));
   return h("ol.way",
-    step(state.users ? t("Names and users") : t("Names"), t("Files: {files}. Buckets: {buckets}.", { files: state.versions, buckets: state.buckets }), named, true),
-    step(t("Switch"), open ? date(state.opened_ms) : t("applications move here"), open, named),
+    step(state.users ? t("Metadata and users") : t("Metadata"), t("Files: {files}. Buckets: {buckets}.", { files: state.versions, buckets: state.buckets }), named, true),
+    step(t("Switch"), open ? date(state.opened_ms) : t("applications move to Covey"), open, named),
     step(t("Files"), filesText(state), complete, named),
-    step(t("Check and finish"), check.found ? check.text() : t("then the old store can go"), open && complete && checked, open && complete));
+    step(t("Check and finish"), check.found ? check.text() : t("then retire the source store"), open && complete && checked, open && complete));
 }
 
 function failuresSection(state) {
   const some = [...state.some_failed, ...state.some_failed_bodies], more = state.failed + state.failed_bodies - some.length;
   const row = (one) => h("tr", h("td.wraps", `${one.bucket}/${one.key}`), h("td.wraps", english(one.error)));
-  return (some.length > 0 || state.unproven > 0) && section(t("What failed"),
-    some.length > 0 && [h("table", heads([t("File that failed")], [t("Why")]), h("tbody", some.map(row))),
-      h("p.soft", more > 0 && t("{n} more failed.", { n: more }) + " ", t("They are tried again by themselves."))],
-    state.unproven > 0 && details(t("Files that came the same twice, but do not fit their ETag: {n}", { n: number(state.unproven) }),
+  return (some.length > 0 || state.unproven > 0) && section(t("Failures"),
+    some.length > 0 && [h("table", heads([t("Failed file")], [t("Reason")]), h("tbody", some.map(row))),
+      h("p.soft", more > 0 && t("{n} more failed.", { n: more }) + " ", t("They are retried automatically."))],
+    state.unproven > 0 && details(t("Files that were identical in two downloads but do not match their ETag: {n}", { n: number(state.unproven) }),
       h("ul", state.some_unproven.map((one) => h("li", h("code", `${one.bucket}/${one.key}`))))));
 }
 
 export default function importPage(params, signal) {
   const title = () => t("Import");
-  if (!may("GetImport")) return { title, view: () => [h("h1", title()), empty("lock", t("You may not see the import"), lacking("covey:GetImport", session.me))] };
+  if (!may("GetImport")) return { title, view: () => [h("h1", title()), empty("lock", t("You do not have permission to view the import"), lacking("covey:GetImport", session.me))] };
 
   let last = null, pace = null, check = importCheck(signal);
   const data = watch(async () => {
     const state = await api("import");
-    if (last?.id && !state.id) say(last.opened_ms && last.phase !== "closed" && last.wish !== "cancel" ? t("The import is finished.") : t("The import is cancelled."));
+    if (last?.id && !state.id) say(last.opened_ms && last.phase !== "closed" && last.wish !== "cancel" ? t("The import is finished.") : t("The import was cancelled."));
     if (last && last.id !== state.id) [pace, check] = [null, importCheck(signal)];
     return (last = state);
   }, signal, ASKED_EVERY_MS);
@@ -70,9 +70,9 @@ export default function importPage(params, signal) {
 
   function paceSection(state) {
     const save = () => pacing.run(() => api("set-import", paceWish(pace)).then(() => (pace = null)));
-    return section(t("Pace"), h("p", paceText(state)), may("ManageImport") && (pace
+    return section(t("Speed"), h("p", paceText(state)), may("ManageImport") && (pace
       ? h("form.stack", { onsubmit: save }, paceFields(pace), outcome(pacing), submit(t("Save"), pacing))
-      : button(t("Change the pace"), () => (pace = paceForm(state)))));
+      : button(t("Change the speed"), () => (pace = paceForm(state)))));
   }
 
   function running(state) {
@@ -83,16 +83,16 @@ export default function importPage(params, signal) {
       h("div.head", h("h1", headline(state)),
         manages && (copies || paused) && button(paused ? t("Resume") : t("Pause"), () => act.run(() => api(paused ? "resume-import" : "pause-import"))),
         h("p.wraps", t("From {address}, since {date}.", { address: state.address, date: date(state.created_ms) }), " ",
-          paused ? t("Paused.") : copies && state.outside_hours && t("It waits for its hours."), " ",
-          phase === "open" ? copies && t("What has not come yet is read there when somebody asks for it.") : copies && t("Applications still use the old store."))),
+          paused ? t("Paused.") : copies && state.outside_hours && t("Waiting for the scheduled hours."), " ",
+          phase === "open" ? copies && t("Files not yet copied are read from the source store on demand.") : copies && t("Applications are still using the source store."))),
       failure(data.error), outcome(act),
-      state.error && warning(h("strong", t("The import has not moved for {time}.", { time: span(state.failing_ms) })), " ", sentence(state.error), " ", t("It goes on by itself when the cause is gone.")),
-      !state.fits && warning(t("The files do not fit: there is room for {size}. Add a box.", { size: size(state.room_bytes) })),
+      state.error && warning(h("strong", t("The import has made no progress for {time}.", { time: span(state.failing_ms) })), " ", sentence(state.error), " ", t("It will resume automatically once the problem is fixed.")),
+      !state.fits && warning(t("There is not enough space for the files: {size} is available. Add a node.", { size: size(state.room_bytes) })),
       (copies || phase === "open" || phase === "opening") && way(state, check),
       h("div.ledger",
         manages && (phase === "following" || phase === "opening") && steps.switchSection(state),
         failuresSection(state),
-        copies && state.counted && !hasAllFiles(state) && section(t("Files"), h("ul", h("li.job", h("span", t("{n} file is still to come.|{n} files are still to come.", { n: state.far_versions })),
+        copies && state.counted && !hasAllFiles(state) && section(t("Files"), h("ul", h("li.job", h("span", t("{n} file remains to be copied.|{n} files remain to be copied.", { n: state.far_versions })),
           h("progress", { class: (paused || state.outside_hours || state.error) && "still", max: allBytes(state), value: comeBytes(state), "aria-label": t("Files") }),
           h("div.figures", filesText(state))))),
         copies && paceSection(state),
@@ -103,9 +103,9 @@ export default function importPage(params, signal) {
 
   function view() {
     const state = data.value;
-    if (!state) return [h("h1", title()), data.error ? unreadable(t("The import cannot be read"), data) : h("p.soft", t("Asking the boxes …"))];
+    if (!state) return [h("h1", title()), data.error ? unreadable(t("The import status could not be loaded"), data) : h("p.soft", t("Loading …"))];
     if (state.phase !== "none") return h("div", { key: state.id }, running(state));
-    return may("ManageImport") ? start() : [h("h1", title()), empty("import", t("There is no import"), lacking("covey:ManageImport", session.me))];
+    return may("ManageImport") ? start() : [h("h1", title()), empty("import", t("No import is in progress"), lacking("covey:ManageImport", session.me))];
   }
 
   return { title, view };

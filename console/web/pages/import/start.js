@@ -17,7 +17,7 @@ const bucketRow = (one) => {
 
 function usersText({ users, owner, new_owner: isNew }) {
   if (users) return t("Users: {users}. Service accounts: {service_accounts}. Groups: {groups}. Policies: {policies}. All keep their secrets, and {owner} owns the buckets.", { ...users, owner });
-  return isNew ? t("No users come. The buckets will belong to {owner}, a new user with the same key and secret.", { owner }) : t("No users come. The buckets will belong to {owner}.", { owner });
+  return isNew ? t("Users will not be imported. The buckets will belong to {owner}, a new user with the same key and secret.", { owner }) : t("Users will not be imported. The buckets will belong to {owner}.", { owner });
 }
 
 export function importStart(started) {
@@ -40,24 +40,24 @@ export function importStart(started) {
   });
 
   const formView = () => [
-    h("div.head", h("h1", t("Move in from another store")), h("p", t("Applications go on with the old store while its files come here. First you see what would come."))),
+    h("div.head", h("h1", t("Migrate from another store")), h("p", t("Applications keep using the source store while its files are copied. You will see a preview before the import starts."))),
     h("div.ledger",
-      section(t("The old store"), h("form.stack.narrow", { onsubmit: () => act.run(async () => (survey = await ask("survey-import"))) },
-        field(t("Kind"), select(form, "kind", [["minio", "MinIO"], ["s3", t("Another S3 store")]])),
+      section(t("Source store"), h("form.stack.narrow", { onsubmit: () => act.run(async () => (survey = await ask("survey-import"))) },
+        field(t("Type"), select(form, "kind", [["minio", "MinIO"], ["s3", t("Another S3 store")]])),
         field(t("Address"), input(form, "address", { class: "mono", placeholder: "http://old:9000", required: true })),
         field(form.kind === "minio" ? t("Root user") : t("Access key"), input(form, "key", { class: "mono", required: true })),
-        field(t("Secret"), input(form, "secret", { type: "password", autocomplete: "new-password", required: true })),
-        details(t("More choices"),
-          field(t("Only these buckets"), input(form, "buckets"), t("With spaces between them. Empty: all.")),
+        field(t("Secret key"), input(form, "secret", { type: "password", autocomplete: "new-password", required: true })),
+        details(t("More options"),
+          field(t("Only these buckets"), input(form, "buckets"), t("Separate names with spaces. Leave empty for all buckets.")),
           field(t("Region"), input(form, "region", { placeholder: "us-east-1" })),
-          field(t("Session token"), input(form, "token", { type: "password", autocomplete: "off" }), t("Only for a temporary key. No users come then.")),
-          form.kind === "minio" && !isTemporary() && choice(t("Bring the users with their keys"), null, form.users, (on) => (form.users = on)),
-          !bringsUsers() && field(t("Owner of the buckets here"), input(form, "owner", { required: isTemporary() }),
-            isTemporary() ? t("A user of Covey. A temporary key cannot become one.") : t("Empty: a new user with the same key and secret.")),
-          choice(t("Keep a way back"), t("After the switch, what is written here also goes to the old store."), form.wayBack, (on) => (form.wayBack = on)),
+          field(t("Session token"), input(form, "token", { type: "password", autocomplete: "off" }), t("Only needed for a temporary key, which cannot import users.")),
+          form.kind === "minio" && !isTemporary() && choice(t("Import users and their keys"), null, form.users, (on) => (form.users = on)),
+          !bringsUsers() && field(t("Owner of the imported buckets"), input(form, "owner", { required: isTemporary() }),
+            isTemporary() ? t("Enter an existing Covey user. A user cannot be created from a temporary key.") : t("Leave empty to create a user with the same key and secret.")),
+          choice(t("Allow rollback"), t("After the switch, writes to Covey are also sent to the source store."), form.wayBack, (on) => (form.wayBack = on)),
           paceFields(form)),
-        outcome(act), submit(t("See what would come"), act, "first"), plainHttpNote())),
-      section(t("A folder"), h("p", t("For a disk full of files, type this on the box that has the disk:")), command("covey import folder /mnt/disk --bucket files"))),
+        outcome(act), submit(t("Preview the import"), act, "first"), plainHttpNote())),
+      section(t("Local directory"), h("p", t("To import files from a disk, run this command on the node that has the disk:")), command("covey import folder /mnt/disk --bucket files"))),
   ];
 
   function surveyView() {
@@ -66,18 +66,18 @@ export function importStart(started) {
     const times = { names: span(1000 * Math.max(1, survey.names_seconds)), files: span(1000 * Math.max(1, survey.bodies_seconds)) };
     return [
       h("div.head", { key: "survey" }, h("h1", { tabindex: -1, autofocus: true },
-        exact ? t("{n} file with {size} would come.|{n} files with {size} would come.", all) : t("More than {n} files with {size} would come.", all)),
-      h("p", t("From {address}. Nothing was changed yet.", survey))),
-      !survey.fits && warning(t("This does not fit: there is room for {size}. Add a box first, or choose fewer buckets.", { size: size(survey.room_bytes) })),
+        exact ? t("{n} file ({size}) would be imported.|{n} files ({size}) would be imported.", all) : t("More than {n} files ({size}) would be imported.", all)),
+      h("p", t("From {address}. Nothing has been changed yet.", survey))),
+      !survey.fits && warning(t("There is not enough space: {size} is available. Add a node first, or choose fewer buckets.", { size: size(survey.room_bytes) })),
       h("div.ledger",
         section(t("Buckets"), h("table", heads([t("Bucket")], [t("Files"), "right"], [t("Size"), "right"]), h("tbody", buckets.slice(0, BUCKETS_SHOWN).map(bucketRow))),
           buckets.length > BUCKETS_SHOWN && h("p.soft", t("And {n} more.", { n: buckets.length - BUCKETS_SHOWN }))),
         section(t("Users"), h("p.wraps", usersText(survey))),
-        notes.length > 0 && section(t("Different here"), h("ul.stack", notes.map((note) => h("li.wraps", sentence(note))))),
+        notes.length > 0 && section(t("What will differ"), h("ul.stack", notes.map((note) => h("li.wraps", sentence(note))))),
         section(t("Start"),
-          h("p", exact ? t("The names take about {names}; then you can switch. The files take about {files}.", times) : t("The names take more than {names}; then you can switch. The files take more than {files}.", times)),
+          h("p", exact ? t("Copying the metadata takes about {names}, after which you can switch. Copying the files takes about {files}.", times) : t("Copying the metadata takes more than {names}, after which you can switch. Copying the files takes more than {files}.", times)),
           outcome(act), h("p.line", button([t("Start the import"), act.busy && " …"], start, { class: "first", "aria-disabled": act.busy }),
-            quiet(t("Change the choices"), () => ([survey, act.error] = [null, null]))))),
+            quiet(t("Change the options"), () => ([survey, act.error] = [null, null]))))),
     ];
   }
 

@@ -23,21 +23,21 @@ export function importSteps(reload) {
   });
 
   function switchSection(state) {
-    const callOff = quiet(t("Call the switch off"), wish(switching, "copy")), waits = isPending(state);
+    const callOff = quiet(t("Cancel the switch"), wish(switching, "copy")), waits = isPending(state);
     let content = [
-      h("p", state.following ? t("Applications pause for some seconds, and then use Covey. The remaining files can come afterwards.")
-        : t("Applications pause for about {time}, and then use Covey. The remaining files can come afterwards.", { time: span(state.pass_ms + 3000) })),
-      state.wish === "switch" && warning(t("Applications that point here get no answers. Point them back, or switch again.")),
+      h("p", state.following ? t("Applications pause for a few seconds and then use Covey. The remaining files can be copied afterwards.")
+        : t("Applications pause for about {time} and then use Covey. The remaining files can be copied afterwards.", { time: span(state.pass_ms + 3000) })),
+      state.wish === "switch" && warning(t("Applications that point to Covey are not being served. Point them back to the source store, or retry the switch.")),
       button([t("Prepare the switch"), switching.busy && " …"], prepare, { class: "first", "aria-disabled": switching.busy })];
     if (state.phase === "opening" || (state.wish === "switch" && waits)) {
-      content = h("p.moving", { role: "status" }, t("Taking the last changes. Then the buckets open."));
+      content = h("p.moving", { role: "status" }, t("Copying the final changes before opening the buckets."));
     } else if (state.wish === "prepare" && waits) {
-      content = [h("p.moving", { role: "status" }, t("Catching up with the old store …")), callOff];
+      content = [h("p.moving", { role: "status" }, t("Catching up with the source store …")), callOff];
     } else if (state.wish === "prepare" && !state.refusal) {
       content = [
-        uploads > 0 && warning(t("Uploads that are still open in the old store do not come. Now: {n}.", { n: uploads })),
-        state.failed > 0 && warning(t("Files that failed will be missing here: {n}.", { n: state.failed })),
-        h("p", { role: "status" }, t("Now point the applications to Covey, or stop them. Their requests wait here for up to 20 seconds, so open the buckets at once.")),
+        uploads > 0 && warning(t("Incomplete multipart uploads in the source store are not migrated. Currently open: {n}.", { n: uploads })),
+        state.failed > 0 && warning(t("Failed files will be missing from Covey: {n}.", { n: state.failed })),
+        h("p", { role: "status" }, t("Now point the applications to Covey, or stop them. Covey holds their requests for up to 20 seconds, so open the buckets immediately.")),
         h("p.line", button(state.failed > 0 ? t("Open the buckets without these files") : t("Open the buckets"),
           wish(switching, "switch", { force: state.failed > 0 }), { class: state.failed > 0 ? "broken" : "first" }), callOff)];
     }
@@ -46,29 +46,29 @@ export function importSteps(reload) {
 
   function wayBackSection(state) {
     const { waiting, failed } = state.way_back, open = state.phase === "open";
-    if (state.no_way_back) return section(t("The way back"), h("p", t("There is none: nothing is written to the old store.")));
-    const back = () => returning.ask(t("The buckets close here for good. Applications get no answers until they point to the old store."), t("Close the buckets"), () => api("back-import"));
-    return section(t("The way back"),
-      h("p", open ? t("What is written here also goes to the old store. Until you finish, applications can return to it.")
-        : !state.opened_ms && t("After the switch, what is written here also goes to the old store."), " ",
-      state.opened_ms > 0 && (waiting > 0 ? t("It is {n} change behind.|It is {n} changes behind.", { n: waiting }) : failed === 0 && t("It is up to date.")), " ",
+    if (state.no_way_back) return section(t("Rollback"), h("p", t("Rollback is disabled: nothing is written to the source store.")));
+    const back = () => returning.ask(t("The buckets in Covey will be closed permanently. Applications will not be served until they point to the source store."), t("Close the buckets"), () => api("back-import"));
+    return section(t("Rollback"),
+      h("p", open ? t("Writes to Covey are also sent to the source store. You can roll back until you finish the import.")
+        : !state.opened_ms && t("After the switch, writes to Covey are also sent to the source store."), " ",
+      state.opened_ms > 0 && (waiting > 0 ? t("The source store is {n} change behind.|The source store is {n} changes behind.", { n: waiting }) : failed === 0 && t("The source store is up to date.")), " ",
       failed > 0 && h("a.warning", { href: "#links" }, t("{n} file failed.|{n} files failed.", { n: failed }))),
       state.way_back.error && failure(new Error(state.way_back.error)), outcome(returning), refusal(state, "back"),
-      open && may("ManageImport") && button(t("Go back to the old store"), back));
+      open && may("ManageImport") && button(t("Roll back to the source store"), back));
   }
 
   function endSection(state, checked) {
     const told = [outcome(ending), refusal(state, "finish", "cancel")];
     if (state.phase === "open") {
-      const finish = () => ending.ask(t("After this the old store is neither read nor written, and there is no way back.") + " " + t("Before that, only names, sizes and ETags are compared once more."),
-        t("End the way back and finish"), () => api("finish-import"));
+      const finish = () => ending.ask(t("Covey will stop reading from and writing to the source store, and rollback will no longer be possible.") + " " + t("A final comparison runs first, covering only names, sizes and ETags."),
+        t("Finish and disable rollback"), () => api("finish-import"));
       return section(t("Finish"), told,
         h("p.line", button(t("Finish the import"), finish, { class: checked && hasAllFiles(state) && "first", disabled: !hasAllFiles(state) }),
-          !hasAllFiles(state) && h("span.soft", t("Possible when all files have come."))),
-        state.failed_bodies > 0 && [h("p.soft", t("This command finishes without the files that do not come:")), command("covey import finish --force")]);
+          !hasAllFiles(state) && h("span.soft", t("Available once all files have been copied."))),
+        state.failed_bodies > 0 && [h("p.soft", t("To finish without the files that cannot be copied, run:")), command("covey import finish --force")]);
     }
-    const cancel = () => ending.ask(t("What was imported is removed here. Nothing is removed in the old store."), t("Remove what was imported"), () => api("cancel-import"));
-    return ["names", "following", "closed"].includes(state.phase) && section(t("Give up"), told, button(t("Cancel the import"), cancel));
+    const cancel = () => ending.ask(t("The imported data will be removed from Covey. Nothing is removed from the source store."), t("Remove imported data"), () => api("cancel-import"));
+    return ["names", "following", "closed"].includes(state.phase) && section(t("Cancel"), told, button(t("Cancel the import"), cancel));
   }
 
   return { switchSection, wayBackSection, endSection };

@@ -22,7 +22,7 @@ export function deleteSection(bucket, signal) {
     }
   }
 
-  const ask = () => act.ask(t("Delete the bucket {bucket} and its settings?", { bucket }), t("Delete for good"), erase);
+  const ask = () => act.ask(t("Delete the bucket {bucket} and its settings?", { bucket }), t("Delete permanently"), erase);
 
   function seen(more) {
     count += more;
@@ -30,14 +30,14 @@ export function deleteSection(bucket, signal) {
   }
 
   const eraseAll = () => act.run(async () => {
-    if (form.name !== bucket) throw new Error(t("That is not the name of this bucket."));
+    if (form.name !== bucket) throw new Error(t("The bucket name does not match."));
     await remove(bucket, list({ bucket, deep: true, versions: true, signal, seen }), true);
     await erase();
   });
 
   return () => section(t("Delete the bucket"), outcome(act), !filled ? button(t("Delete {name}", { name: bucket }), ask, { class: "broken" })
     : h("form.stack", { onsubmit: eraseAll }, warning(t("The bucket still holds files or old versions.")),
-      locks && warning(t("Files of this bucket may be locked. A locked file stays, and so does the bucket, but other files are deleted all the same.")),
-      field(t("Type its name to delete all of them"), input(form, "name", { required: true, autofocus: true }), t("This cannot be undone.")),
-      submit(t("Delete everything for good"), act, "broken"), act.busy && h("p.soft", t("Working: {n} file so far …|Working: {n} files so far …", { n: count }))));
+      locks && warning(t("Some files in this bucket may be locked. If so, those files and the bucket will remain, but other files will still be deleted.")),
+      field(t("Type the bucket name to delete all of them"), input(form, "name", { required: true, autofocus: true }), t("This cannot be undone.")),
+      submit(t("Delete everything permanently"), act, "broken"), act.busy && h("p.soft", t("Working: {n} file so far …|Working: {n} files so far …", { n: count }))));
 }

@@ -48,10 +48,10 @@ function form(draft, { targets }) {
   };
   const rows = Object.entries(ARN_OF).flatMap(([list, arn]) => (draft[list] ?? []).map(row(arn)));
   const add = () => (draft.QueueConfigurations ??= []).push({ QueueArn: targets[0].arn, Events: ["s3:ObjectCreated:*"] });
-  return [rows.length > 0 ? h("ul.stack", rows) : h("p.soft", t("No program is told when files change.")),
-    targets.length > 0 ? button([icon("add"), t("Rule for events")], add)
-      : may("ManageEvents") ? h("p", h("a", { href: "#buckets" }, t("No target is open to your buckets. Add one below the list of buckets.")))
-      : [h("p.soft", t("No target is open to your buckets. Who runs this cluster can add one on any box:")),
+  return [rows.length > 0 ? h("ul.stack", rows) : h("p.soft", t("No event notifications are configured.")),
+    targets.length > 0 ? button([icon("add"), t("Add event rule")], add)
+      : may("ManageEvents") ? h("p", h("a", { href: "#buckets" }, t("No event target is available to your buckets. Add one below the bucket list.")))
+      : [h("p.soft", t("No event target is available to your buckets. An administrator can add one from any node:")),
         command("covey event target add NAME --webhook URL --owner USER")]];
 }
 

@@ -44,7 +44,7 @@ const ofStrongBuckets = ({ read, write }) => ({
 const versions = {
   ...ofStrongBuckets(xmlSetting("versioning", "VersioningConfiguration", {}, false)),
   title: () => t("Versions"), action: "s3:GetBucketVersioning",
-  form: (draft, { document }) => choice(t("Keep what is replaced or deleted"), t("So you can bring it back. It takes room until a rule deletes it."),
+  form: (draft, { document }) => choice(t("Keep previous versions"), t("Lets you restore overwritten or deleted files. Old versions use space until a rule deletes them."),
     draft.Status === "Enabled", (on) => (draft.Status = on ? "Enabled" : document.Status && "Suspended")),
 };
 
@@ -58,13 +58,13 @@ const lock = {
   form(draft, { document }) {
     const rule = draft.Rule?.DefaultRetention;
     return [
-      choice(t("Files can be locked"), t("This switches versions on. Neither can be switched off again."), draft.ObjectLockEnabled,
+      choice(t("Enable object lock"), t("This also enables versioning. Neither can be disabled later."), draft.ObjectLockEnabled,
         (on) => Object.assign(draft, { ObjectLockEnabled: on ? "Enabled" : undefined, Rule: undefined }), { disabled: Boolean(document.ObjectLockEnabled) }),
       draft.ObjectLockEnabled && choice(t("Lock every new file"), t("Protects against mistakes and ransomware."), rule,
         (on) => (draft.Rule = on ? { DefaultRetention: { Mode: "GOVERNANCE", Days: 30 } } : undefined)),
-      rule && ("Years" in rule ? count(rule, "Years", t("years long")) : count(rule, "Days", t("days long"))),
+      rule && ("Years" in rule ? count(rule, "Years", t("years of retention")) : count(rule, "Days", t("days of retention"))),
       rule && choice(t("Not even administrators can delete it"), null, rule.Mode === "COMPLIANCE", (on) => (rule.Mode = on ? "COMPLIANCE" : "GOVERNANCE")),
-      rule?.Mode === "COMPLIANCE" && warning(t("Nobody can free the room of these files before their time is over.")),
+      rule?.Mode === "COMPLIANCE" && warning(t("The space used by these files cannot be freed until their retention period ends.")),
     ];
   },
 };
@@ -76,10 +76,10 @@ function lifecycleRule(rule, i, rules) {
   return h("li.stack.rule", { key: rule },
     h("div.title", choice(rule.ID ?? t("Rule"), null, rule.Status === "Enabled", (on) => (rule.Status = on ? "Enabled" : "Disabled")), remover(rules, i)),
     after(rule.Expiration, "Days", t("Delete files after")), after(rule.NoncurrentVersionExpiration, "NoncurrentDays", t("Delete old versions after")),
-    after(rule.AbortIncompleteMultipartUpload, "DaysAfterInitiation", t("Drop unfinished uploads after")),
+    after(rule.AbortIncompleteMultipartUpload, "DaysAfterInitiation", t("Abort incomplete uploads after")),
     (onlyPrefix || rule.Filter.And) && h("label.line", t("Name begins with"), input(filter, "Prefix", { size: 12, placeholder: t("any name") })),
-    more && h("p.soft.small", t("The JSON has more parts of this rule.")),
-    rule.Status === "Enabled" && rule.Expiration?.Days > 0 && onlyPrefix && !filter.Prefix && warning(t("This rule deletes every file of the bucket when it is that old.")));
+    more && h("p.soft.small", t("This rule has additional settings in the JSON.")),
+    rule.Status === "Enabled" && rule.Expiration?.Days > 0 && onlyPrefix && !filter.Prefix && warning(t("This rule deletes every file in the bucket when it reaches that age.")));
 }
 
 const lifecycle = {
@@ -94,9 +94,9 @@ const lifecycle = {
       for (let n = 2; rules.some((other) => other.ID === ID); ++n) ID = `${name}-${n}`;
       rules.push({ ID, Status: "Enabled", ...rule });
     });
-    return [draft.Rules?.length > 0 ? h("ul.stack", draft.Rules.map(lifecycleRule)) : h("p.soft", t("Nothing is deleted by itself.")),
-      h("p.line", adder(t("Rule for old versions"), "old-versions", { Filter: {}, NoncurrentVersionExpiration: { NoncurrentDays: 30 }, Expiration: { ExpiredObjectDeleteMarker: true } }),
-        adder(t("Rule for files"), "files", { Filter: { Prefix: "tmp/" }, Expiration: { Days: 7 } }))];
+    return [draft.Rules?.length > 0 ? h("ul.stack", draft.Rules.map(lifecycleRule)) : h("p.soft", t("Nothing is deleted automatically.")),
+      h("p.line", adder(t("Add rule for old versions"), "old-versions", { Filter: {}, NoncurrentVersionExpiration: { NoncurrentDays: 30 }, Expiration: { ExpiredObjectDeleteMarker: true } }),
+        adder(t("Add rule for files"), "files", { Filter: { Prefix: "tmp/" }, Expiration: { Days: 7 } }))];
   },
 };
 
@@ -105,17 +105,17 @@ const block = {
   title: () => t("Public access"), action: "s3:GetBucketPublicAccessBlock",
   form(draft) {
     const parts = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"], set = parts.filter((name) => draft[name]);
-    return choice(t("Block all public access"), set.length % parts.length ? t("Some of it is blocked now: see the JSON.") : t("No policy and no ACL can make files public."),
+    return choice(t("Block all public access"), set.length % parts.length ? t("Public access is partly blocked. See the JSON for details.") : t("Policies and ACLs cannot make files public."),
       set.length === parts.length, (on) => parts.forEach((name) => (on ? (draft[name] = true) : delete draft[name])));
   },
 };
 
 const statementsOf = (document) => [document.Statement ?? []].flat();
 const allowsEverybody = (one) => one.Effect === "Allow" && (Boolean(one.NotPrincipal) || [one.Principal?.AWS ?? one.Principal].flat().includes("*"));
-const listed = (values, excepted) => (values ? [values].flat().join(", ") : t("all but {these}", { these: [excepted].flat().join(", ") }));
+const listed = (values, excepted) => (values ? [values].flat().join(", ") : t("all except {these}", { these: [excepted].flat().join(", ") }));
 
 const publicRow = (one) => h("li.small.wraps", h("code", listed(one.Resource, one.NotResource).replaceAll("arn:aws:s3:::", "")), ": ",
-  listed(one.Action, one.NotAction), one.Condition && ` (${t("under a condition")})`);
+  listed(one.Action, one.NotAction), one.Condition && ` (${t("with a condition")})`);
 
 // Makes the files of one folder public. The other kinds of public statements are only listed.
 function publicFolders(draft, open, use) {
@@ -132,7 +132,7 @@ function publicFolders(draft, open, use) {
 }
 
 const policy = {
-  title: () => t("Who may read"), action: "s3:GetBucketPolicy",
+  title: () => t("Read access"), action: "s3:GetBucketPolicy",
   async read(bucket) {
     const [answer, status, blocks] = await Promise.all([get(bucket, "policy"), readDocument({ bucket }, "policyStatus").catch(() => ({})), block.read(bucket).catch(() => ({}))]);
     return { document: answer ? JSON.parse(answer.responseText) : {}, isPublic: status.IsPublic, ...blocks.document };
@@ -150,15 +150,15 @@ const policy = {
     const isPartly = !isOpen && (byAcl || parts.length > 0), radio = { type: "radio", name: "read" };
     const folders = publicFolders(draft, open, use), blocked = stored.RestrictPublicBuckets && t("Public access is blocked below.");
     return [
-      choice(t("Only users who were let in"), t("The page of each user lets that user in."), !isOpen && !isPartly,
+      choice(t("Only authorized users"), t("Grant access on each user's page."), !isOpen && !isPartly,
         use(others.filter((one) => !allowsEverybody(one))), { ...radio, disabled: byAcl && isPartly }),
       (byAcl || parts.length > 0) && choice(t("Partly public"), blocked, isPartly, use(others), radio),
-      choice(t("Everybody, without a key"), stored.BlockPublicPolicy || blocked ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
+      choice(t("Anyone, without a key"), stored.BlockPublicPolicy || blocked ? t("Public access is blocked below.") : t("For websites and downloads."), isOpen, use([...others, open]),
         { ...radio, disabled: stored.BlockPublicPolicy }),
-      isOpen && !blocked && warning(t("With this all files of the bucket are public, and all that come later. Whoever reaches a box can read them.")),
+      isOpen && !blocked && warning(t("With this setting, all current and future files in this bucket are public. Anyone who can reach a node can read them.")),
       !isOpen && [folders.rows, !stored.BlockPublicPolicy && h("p", button([icon("add"), t("Make a folder public")], folders.add))],
-      parts.length > 0 && [warning(t("The policy allows this to everybody, without a key:")), h("ul", parts.map(publicRow))],
-      byAcl && warning(t("The bucket's ACL allows something to everybody. To end that, block all public access below.")),
+      parts.length > 0 && [warning(t("The policy allows anonymous users to do the following:")), h("ul", parts.map(publicRow))],
+      byAcl && warning(t("The bucket ACL grants public access. To prevent this, block all public access below.")),
     ];
   },
 };
@@ -175,7 +175,7 @@ const cors = {
       h("div.line", ["GET", "HEAD", "PUT", "POST", "DELETE"].map((method) => choice(method, null, rule.AllowedMethods.includes(method),
         (on) => (rule.AllowedMethods = on ? [...rule.AllowedMethods, method] : rule.AllowedMethods.filter((other) => other !== method))))));
     const add = () => (draft.CORSRules ??= []).push({ AllowedOrigins: [""], AllowedMethods: ["GET", "HEAD"], AllowedHeaders: ["*"], ExposeHeaders: ["ETag"] });
-    return [draft.CORSRules?.length > 0 ? h("ul.stack", draft.CORSRules.map(row)) : h("p.soft", t("No script of another website may use this bucket.")),
+    return [draft.CORSRules?.length > 0 ? h("ul.stack", draft.CORSRules.map(row)) : h("p.soft", t("Scripts on other websites cannot use this bucket.")),
       button([icon("add"), t("Allow a website")], add)];
   },
 };
@@ -203,9 +203,9 @@ const encryption = {
     const rule = draft.Rules?.[0]?.ApplyServerSideEncryptionByDefault;
     const option = (SSEAlgorithm, label, hint) => choice(label, hint, rule?.SSEAlgorithm === SSEAlgorithm,
       () => (draft.Rules = [{ ...draft.Rules?.[0], ApplyServerSideEncryptionByDefault: { SSEAlgorithm } }]), { type: "radio", name: "encryption" });
-    return [h("p.soft", rule ? t("A change holds for new files.") : t("New files are not encrypted.")), option("AES256", t("With the keys of the cluster")),
-      option("aws:kms", t("With a named key"), t("covey kms create NAME makes one.")),
-      rule?.SSEAlgorithm === "aws:kms" && field(t("Name of the key"), input(rule, "KMSMasterKeyID", { required: true }))];
+    return [h("p.soft", rule ? t("Changes apply only to new files.") : t("New files are not encrypted.")), option("AES256", t("With cluster-managed keys")),
+      option("aws:kms", t("With a named key"), t("Create one with covey kms create NAME.")),
+      rule?.SSEAlgorithm === "aws:kms" && field(t("Key name"), input(rule, "KMSMasterKeyID", { required: true }))];
   },
 };
 
@@ -213,11 +213,11 @@ const replication = {
   ...xmlSetting("replication", "ReplicationConfiguration", { "ReplicationConfiguration/Rule": "Rules", "And/Tag": "Tags" }),
   title: () => t("Replication"), action: "s3:GetReplicationConfiguration",
   form(draft) {
-    const row = (rule) => h("li", { key: rule }, choice(t("Send to {bucket}", { bucket: rule.Destination.Bucket }), rule.ID, rule.Status === "Enabled",
+    const row = (rule) => h("li", { key: rule }, choice(t("Replicate to {bucket}", { bucket: rule.Destination.Bucket }), rule.ID, rule.Status === "Enabled",
       (on) => (rule.Status = on ? "Enabled" : "Disabled")));
     if (!(draft.Rules?.length > 0))
-      return [h("p.soft", t("This bucket is not sent elsewhere. This command says how to add a link:")), command("covey link add --help")];
-    return [h("ul.stack", draft.Rules.map(row)), may("GetLinks") && h("p", h("a", { href: "#links" }, t("How far the links are")))];
+      return [h("p.soft", t("This bucket is not replicated. To learn how to add a replication link, run:")), command("covey link add --help")];
+    return [h("ul.stack", draft.Rules.map(row)), may("GetLinks") && h("p", h("a", { href: "#links" }, t("View replication status")))];
   },
 };
 

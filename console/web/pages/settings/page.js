@@ -22,7 +22,7 @@ function editor(setting, bucket, saved) {
   async function save() {
     const sent = text(), wanted = parseObject(sent), current = await setting.read(bucket);
     stored.value = current;
-    if (pretty(current.document) !== base) throw new Error(t("Somebody has changed this setting meanwhile. Discard your change to see theirs."));
+    if (pretty(current.document) !== base) throw new Error(t("Someone else has changed this setting. Discard your change to see theirs."));
     await setting.write(bucket, wanted, current);
     base = text() === sent ? sent : pretty((await setting.read(bucket)).document);  // the user may have typed on
     await saved();
@@ -48,8 +48,8 @@ function editor(setting, bucket, saved) {
 
   function view() {
     const title = setting.title(), { error } = stored, useForm = ({ target }) => target.closest("input, select, button") && (typed = null);
-    if (error?.denied || error?.status === 405) return section(title, h("p.soft", t("Your key lacks the action {action} here.", { action: setting.action })));
-    if (error?.status === 501) return section(title, h("p.soft", t("A bucket in which every box goes on writing cannot have this.")));
+    if (error?.denied || error?.status === 405) return section(title, h("p.soft", t("Your key does not have the {action} permission here.", { action: setting.action })));
+    if (error?.status === 501) return section(title, h("p.soft", t("This setting is not supported for buckets that accept writes on disconnected nodes.")));
     if (!stored.value) return section(title, failure(error));
     return h("form", { "aria-label": title, "data-unsaved": dirty(), onsubmit: () => dirty() && act.run(save) }, h("h2", title),
       h("div.stack", h("div.stack", { oninput: useForm, onclick: useForm }, form()), outcome(act),
@@ -68,7 +68,7 @@ export default function settingsPage({ bucket = "" }, signal) {
 
   const view = () => [
     h("div.head", h("div.crumbs", h("a", { href: "#buckets" }, t("Buckets")), slash(), h("a", { href: to("files", { bucket }) }, bucket), slash(), h("h1", t("Settings"))),
-      h("p", t("Each form shows the JSON that programs use. You can change either.")),
+      h("p", t("Each form shows the JSON that S3 clients use. You can edit either.")),
       h("div.only-phone", choice(t("Show the JSON"), null, withJson, (on) => (withJson = on)))),
     h("div.ledger.settings", { class: withJson && "with-json" }, editors.map((one) => one.view()),
       deletion())];

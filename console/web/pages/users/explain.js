@@ -30,17 +30,17 @@ async function ask(user, { action, resource, key }) {
 
 // The boxes give these reasons in the words of the command line.
 function reasonOf({ reason }, name) {
-  if (reason.startsWith("covey bucket allow grants")) return t("{name} was let into this bucket, but not for this. Change that under Buckets, below.", { name });
-  if (reason.startsWith("covey bucket allow")) return t("{name} was let into this bucket.", { name });
-  if (/^no (policy, )?covey bucket allow/.test(reason)) return t("Nobody has let {name} into this bucket. You can do that under Buckets, below.", { name });
+  if (reason.startsWith("covey bucket allow grants")) return t("{name} has access to this bucket, but not for this action. You can change this under Buckets below.", { name });
+  if (reason.startsWith("covey bucket allow")) return t("{name} has been granted access to this bucket.", { name });
+  if (/^no (policy, )?covey bucket allow/.test(reason)) return t("{name} has not been granted access to this bucket. You can grant it under Buckets below.", { name });
   return sentence(reason);
 }
 
 // The four questions of docs/guide/policies.md, until one decides.
 function steps({ allowed, policy, reason }, name) {
-  const questions = [t("Does a policy deny it?"), t("Does a policy of {name} allow it?", { name }), t("May {name} do it as the bucket's owner?", { name }), t("Does the bucket let {name} do it?", { name })];
+  const questions = [t("Does a policy deny it?"), t("Does a policy attached to {name} allow it?", { name }), t("Is {name} allowed as the bucket owner?", { name }), t("Does the bucket grant {name} permission?", { name })];
   const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the sender owns"), true].findIndex(Boolean);
-  const answer = (i) => (i === last ? h("span", { class: allowed ? "well" : "broken" }, allowed || i === 0 ? t("yes") : t("no")) : h("span.soft", i < last ? t("no") : t("not asked")));
+  const answer = (i) => (i === last ? h("span", { class: allowed ? "well" : "broken" }, allowed || i === 0 ? t("yes") : t("no")) : h("span.soft", i < last ? t("no") : t("not evaluated")));
   return h("ol.why", questions.map((question, i) => h("li", { class: i > last && "unasked" }, h("span.soft", i + 1), h("span", question), answer(i))));
 }
 
@@ -55,17 +55,17 @@ export function explainer(user, params, buckets, keys) {
 
   const verdict = (value) => [
     h("p.verdict", { class: value.allowed ? "well" : "broken" }, value.allowed ? t("Yes.") : t("No.")), h("p", reasonOf(value, name)),
-    value.question.resource && !value.question.key && steps(value, name), value.by && details(t("The statement that decides"), h("pre.json", pretty(value.by))),
-    h("p.soft.small", h("code", value.question.action, " ", value.question.resource), h("br"), t("Locks, quotas and conditions on the sender's address are not part of this answer."))];
+    value.question.resource && !value.question.key && steps(value, name), value.by && details(t("Deciding statement"), h("pre.json", pretty(value.by))),
+    h("p.soft.small", h("code", value.question.action, " ", value.question.resource), h("br"), t("This check does not cover locks, quotas or conditions on the source IP address."))];
 
   function view() {
-    const actions = { [form.action]: form.action, "s3:PutObject": t("write to"), "s3:GetObject": t("read"), "s3:DeleteObject": t("delete"), "s3:ListBucket": t("look into") };
+    const actions = { [form.action]: form.action, "s3:PutObject": t("write to"), "s3:GetObject": t("read"), "s3:DeleteObject": t("delete"), "s3:ListBucket": t("list") };
     const limited = (keys.value ?? []).filter((key) => key.policy || key.state !== "active" || key.access_key === form.key);
     return h("section.sheet.stack",
-      h("form.ask", { onsubmit: begin }, h("label.line", t("May {name}", { name }), select(form, "action", Object.entries(actions).sort())),
+      h("form.ask", { onsubmit: begin }, h("label.line", t("Can {name}", { name }), select(form, "action", Object.entries(actions).sort())),
         input(form, "resource", { class: "mono", required: true, list: "bucket-names", placeholder: t("bucket/folder/file"), "aria-label": t("Bucket and file") }),
-        limited.length > 0 && select(form, "key", [["", t("with a key without limits")], ...limited.map((key) => [key.access_key, t("with {key}", { key: key.access_key })])], { "aria-label": t("Access key") }),
-        h("datalist", { id: "bucket-names" }, (buckets.value ?? []).slice(0, 200).map((bucket) => h("option", bucket.name + "/"))), h("button.first", t("Ask"))),
+        limited.length > 0 && select(form, "key", [["", t("with an unrestricted key")], ...limited.map((key) => [key.access_key, t("with {key}", { key: key.access_key })])], { "aria-label": t("Access key") }),
+        h("datalist", { id: "bucket-names" }, (buckets.value ?? []).slice(0, 200).map((bucket) => h("option", bucket.name + "/"))), h("button.first", t("Check access"))),
       h("div.stack", { "aria-live": "polite" }, answer?.error ? failure(answer.error) : answer?.value && verdict(answer.value)));
   }
 

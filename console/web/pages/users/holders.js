@@ -15,7 +15,7 @@ export function memberships(holder, candidates, changed) {
   const linked = load(async () => (await iamList(ofUser ? "ListGroupsForUser" : "GetGroup", named(holder))).map((one) => one[other]));
   const act = action(() => Promise.all([linked.reload(), changed?.()]));
   const change = (verb, name) => act.run(() => iam(verb, { ...named(holder), [other]: name }).then(() => (form.name = "")));
-  const row = (name) => h("li.title", { key: name }, h("a", { href: to("users", ofUser ? { group: name } : { user: name }) }, name), quiet(t("Take out"), () => change("RemoveUserFromGroup", name)));
+  const row = (name) => h("li.title", { key: name }, h("a", { href: to("users", ofUser ? { group: name } : { user: name }) }, name), quiet(t("Remove from group"), () => change("RemoveUserFromGroup", name)));
   return () => {
     const free = (candidates.value ?? []).filter((one) => !linked.value?.includes(one.name)), label = ofUser ? t("Choose a group") : t("Choose a user");
     return section(ofUser ? t("Groups") : t("Members"), failure(linked.error), linked.value?.length === 0 ? h("p.soft", t("None.")) : h("ul", linked.value?.map(row)), outcome(act),
@@ -26,9 +26,9 @@ export function memberships(holder, candidates, changed) {
 
 export function sessionSection(user, changed) {
   const act = action(changed);
-  const ask = () => act.ask(t("Programs with a temporary key have to ask for a new one."), t("End them"),
+  const ask = () => act.ask(t("Applications that use a temporary key will have to request a new one."), t("End them"),
     () => api("end-sessions", { user, end_sessions: true }).then(() => say(t("All sessions have ended."))));
-  return () => section(t("Sessions"), h("p.soft", t("Temporary keys are stored nowhere, so there is no list. You can end all that were given until now.")),
+  return () => section(t("Sessions"), h("p.soft", t("Temporary keys are not stored, so they cannot be listed. You can end all sessions issued so far.")),
     outcome(act), may("ManageUsers") && button(t("End all sessions"), ask));
 }
 
@@ -45,7 +45,7 @@ export function groupPanel({ name }, _, lists) {
 
 export function rolePanel({ name, AssumeRolePolicyDocument: trust }) {
   const policies = policySection({ kind: "Role", name });
-  const trusted = () => section(t("Who may take it"), h("pre.json", pretty(JSON.parse(decodeURIComponent(trust)))));
+  const trusted = () => section(t("Who can assume this role"), h("pre.json", pretty(JSON.parse(decodeURIComponent(trust)))));
   return { name, sections: [trusted, policies.view, sessionSection("role/" + name, policies.reload)] };
 }
 
@@ -54,10 +54,10 @@ export function policyPanel({ name, Arn: arn }) {
   const holders = load(readHolders), editor = policyEditor(null, { name, arn }, holders.reload);
   async function remove() {
     const left = await readHolders();
-    if (left.length > 0) throw new Error(t("Take it from {names} first.", { names: names(left) }));
+    if (left.length > 0) throw new Error(t("Detach it from {names} first.", { names: names(left) }));
     await dropOldVersions(arn, 0);
     await iam("DeletePolicy", { PolicyArn: arn });
     go("users");
   }
-  return { name, remove, sections: [() => section(t("Policy"), editor()), () => holders.value && section(t("Who has it"), h("p", names(holders.value) || t("Nobody.")))] };
+  return { name, remove, sections: [() => section(t("Policy"), editor()), () => holders.value && section(t("Attached to"), h("p", names(holders.value) || t("Nobody.")))] };
 }

@@ -15,12 +15,12 @@ function limitsOf({ policy, bucket, document, expires, description }) {
 }
 
 const limitFields = (form, buckets) => [
-  field(t("What it is for"), input(form, "description", { maxlength: 200, autofocus: true })),
-  field(t("It may at most"), select(form, "policy", [["readonly", t("read")], ["readwrite", t("read and write")], ["writeonly", t("write")], ["document", t("do what a policy says")]]),
-    t("A key never may do more than its user.")),
+  field(t("Description"), input(form, "description", { maxlength: 200, autofocus: true })),
+  field(t("Allow this key to"), select(form, "policy", [["readonly", t("read")], ["readwrite", t("read and write")], ["writeonly", t("write")], ["document", t("do what a policy allows")]]),
+    t("A key never has more permissions than its user.")),
   form.policy === "document" ? jsonInput(form, "document", t("Policy"))
     : field(t("In"), select(form, "bucket", [["", t("all buckets")], ...(buckets.value ?? []).map((one) => [one.name])])),
-  field(t("It expires at"), input(form, "expires", { type: "datetime-local", min: localInput(now()) }), t("Empty: never.")),
+  field(t("Expires at"), input(form, "expires", { type: "datetime-local", min: localInput(now()) }), t("Leave empty for no expiry.")),
 ];
 
 export function keySection(user, buckets, changed) {
@@ -30,14 +30,14 @@ export function keySection(user, buckets, changed) {
     made = await api("create-key", { name: user.name, user: user.user_id, ...(form && limitsOf(form)) });
     form = null;
   });
-  const askDelete = (key) => act.ask(key === accessKey() ? t("You are signed in with this key. Deleting it signs you out.") : t("Programs, sessions and shared links that use {key} stop working.", { key }),
+  const askDelete = (key) => act.ask(key === accessKey() ? t("You are signed in with this key. Deleting it signs you out.") : t("Applications, sessions and shared links that use {key} will stop working.", { key }),
     t("Delete the key"), () => iam("DeleteAccessKey", { UserName: user.name, AccessKeyId: key }).then(() => made?.access_key === key && (made = null)));
   const setDisabled = (key, disabled) => act.run(() => api("disable-key", { access_key: key, disabled }));
 
   function row({ access_key: key, created_ms: created, state, expires_ms: expires, policy, label, description }) {
     const disabled = state === "disabled";
     return h("li.stack", { key },
-      h("div.title", h("span.line", h("code", key), disabled && h("span.warning", t("disabled")), h("span.soft.small", t("made on {date}", { date: date(created) })),
+      h("div.title", h("span.line", h("code", key), disabled && h("span.warning", t("disabled")), h("span.soft.small", t("created on {date}", { date: date(created) })),
         expires > 0 && h("span.small", { class: expires < now() ? "warning" : "soft" }, expires < now() ? t("expired on {date}", { date: date(expires) }) : t("expires on {date}", { date: date(expires) }))),
         h("span.line", may("ManageUsers") && key !== accessKey() && quiet(disabled ? t("Enable") : t("Disable"), () => setDisabled(key, !disabled)), quiet(t("Delete"), () => askDelete(key)))),
       (label || description) && h("p.small.wraps", [label, description].filter(Boolean).join(": ")),
@@ -45,14 +45,14 @@ export function keySection(user, buckets, changed) {
   }
 
   const buttons = () => h("p.line", button([icon("key"), t("New key")], make, { "aria-disabled": act.busy }),
-    button(t("Key for one application"), () => (form = { policy: "readonly", bucket: "", document: EXAMPLE, description: "" })));
+    button(t("New application key"), () => (form = { policy: "readonly", bucket: "", document: EXAMPLE, description: "" })));
 
   const view = () => section(t("Keys"),
-    made && h("div.sheet.stack", { role: "status" }, h("h3", t("Copy the secret now. It is not shown again.")),
-      command(made.access_key, t("Access key")), command(made.secret_key, t("Secret")), plainHttpNote()),
+    made && h("div.sheet.stack", { role: "status" }, h("h3", t("Copy the secret now. It will not be shown again.")),
+      command(made.access_key, t("Access key")), command(made.secret_key, t("Secret key")), plainHttpNote()),
     failure(keys.error), h("ul", keys.value?.map(row)), keys.value?.length === 0 && h("p.soft", t("The user needs a key to sign in.")), outcome(act),
     may("ManageUsers") && (form ? h("form.sheet.stack", { onsubmit: make }, limitFields(form, buckets),
-      h("p.line", submit(t("Make the key"), act, "first"), quiet(t("Cancel"), () => (form = null)))) : buttons()));
+      h("p.line", submit(t("Create the key"), act, "first"), quiet(t("Cancel"), () => (form = null)))) : buttons()));
 
   return { view, keys };
 }

@@ -34,7 +34,7 @@ const KINDS = {
 
 export default function usersPage(params) {
   const title = () => t("Users");
-  if (!may("ListUsers")) return { title, view: () => [h("h1", title()), empty("lock", t("You may not manage users"), lacking("covey:ListUsers", session.me))] };
+  if (!may("ListUsers")) return { title, view: () => [h("h1", title()), empty("lock", t("You do not have permission to manage users"), lacking("covey:ListUsers", session.me))] };
 
   const kinds = Object.keys(KINDS), lists = Object.fromEntries(kinds.map((kind) => [kind, load(KINDS[kind].read)]));
   const asked = kinds.find((kind) => params[kind]), state = { find: "", making: null, name: "" }, making = action(), removing = action();
@@ -44,7 +44,7 @@ export default function usersPage(params) {
 
   const newForm = (kind) => h("form.stack", { onsubmit: () => making.run(() => KINDS[kind].create(state.name).then(() => go("users", { [kind]: state.name }))) },
     field(t("Name"), input(state, "name", { required: true, autofocus: true, pattern: NAME_PATTERN }), t("Letters, digits and hyphens.")), failure(making.error),
-    h("p.line", submit(t("Make it"), making), quiet(t("Cancel"), () => (state.making = null))));
+    h("p.line", submit(t("Create"), making), quiet(t("Cancel"), () => (state.making = null))));
 
   function list(kind) {
     const { title: heading, label } = KINDS[kind], all = lists[kind].value;
@@ -59,17 +59,17 @@ export default function usersPage(params) {
   }
 
   function chosen() {
-    if (!asked) return empty("users", t("Choose a user"), h("p", t("Then you see what that user may do and why, with keys, groups and policies.")));
+    if (!asked) return empty("users", t("Choose a user"), h("p", t("You will see the user's permissions, keys, groups and policies.")));
     if (!lists[asked].value) return failure(lists[asked].error);
     const entries = lists[asked].value.filter(isAsked);
-    if (entries.length !== 1) return h("p.soft", entries.length > 1 ? t("Several users have this name. Choose one in the list.") : t("No name fits."));
+    if (entries.length !== 1) return h("p.soft", entries.length > 1 ? t("Several users have this name. Choose one from the list.") : t("No matching names."));
     panel ??= KINDS[asked].panel(entries[0], params, lists);
-    const askRemove = () => removing.ask(`${t("Remove {name}?", panel)} ${t("This cannot be undone.")}`, t("Delete for good"), panel.remove);
+    const askRemove = () => removing.ask(`${t("Remove {name}?", panel)} ${t("This cannot be undone.")}`, t("Delete permanently"), panel.remove);
     return [h("div.head", h("h2.big", panel.name), panel.remove && button(t("Remove"), askRemove, { class: "quiet broken" })), outcome(removing), panel.top?.(),
       h("div.ledger", panel.sections.map((view) => view()))];
   }
 
-  const view = () => lists.user.error ? unreadable(t("The users cannot be read now"), lists.user) : h("div.pair.people", { class: asked && "one" },
+  const view = () => lists.user.error ? unreadable(t("Users could not be loaded"), lists.user) : h("div.pair.people", { class: asked && "one" },
     h("div.list", kinds.map(list)), h("div.chosen", h("h1.back", h("a.button.quiet", { href: "#users" }, icon("back"), title())), chosen()));
 
   return { title, view };

@@ -14,7 +14,7 @@ export const EXAMPLE = pretty({
 const isReadyMade = (arn) => arn?.startsWith("arn:aws:iam::aws:");
 const meaningOf = (name) => ({
   readonly: t("reads every bucket"), readwrite: t("reads and writes every bucket"), writeonly: t("uploads to every bucket"),
-  admin: t("all of S3 and IAM"), "covey-admin": t("everything, also the boxes"),
+  admin: t("all of S3 and IAM"), "covey-admin": t("full access, including nodes"),
 })[name];
 
 // `policy` without a name: a new one, which may not have a name in `taken`.
@@ -33,9 +33,9 @@ export function policyEditor(holder, policy, saved, taken = []) {
     say(t("Saved."));
   });
   return () => !form.value ? failure(form.error) : h("form.stack", { key: form, "data-unsaved": form.value.text !== form.value.stored, onsubmit: save },
-    !policy.name && field(t("Name of the policy"), input(form.value, "name", { required: true, autofocus: true, pattern: NAME_PATTERN })),
+    !policy.name && field(t("Policy name"), input(form.value, "name", { required: true, autofocus: true, pattern: NAME_PATTERN })),
     jsonInput(form.value, "text", t("{name} as JSON", { name: policy.name ?? t("Policy") }), { readonly: isReadyMade(policy.arn) }), outcome(act),
-    !isReadyMade(policy.arn) && h("p.line", submit(t("Save"), act), policy.arn && h("span.soft.small", t("This changes it for everybody who has it."))));
+    !isReadyMade(policy.arn) && h("p.line", submit(t("Save"), act), policy.arn && h("span.soft.small", t("Changes affect everyone this policy is attached to."))));
 }
 
 export function policySection(holder, changed) {
@@ -51,7 +51,7 @@ export function policySection(holder, changed) {
 
   const row = (policy) => h("li.stack", { key: idOf(policy) },
     h("div.title", h("span.line", opener(policy.name, policy, "plain"), h("span.soft", isReadyMade(policy.arn) ? meaningOf(policy.name) : policy.arn && t("shared"))),
-      quiet(t("Take away"), () => act.ask(t("Take the policy {policy} from {name}?", { policy: policy.name, name: holder.name }), t("Take it away"), () => takePolicy(holder, policy)))),
+      quiet(t("Revoke"), () => act.ask(t("Remove the policy {policy} from {name}?", { policy: policy.name, name: holder.name }), t("Remove the policy"), () => takePolicy(holder, policy)))),
     opened?.id === idOf(policy) && opened.view());
 
   const give = () => act.run(() => givePolicy(holder, form.arn).then(() => (form.arn = "")));
@@ -61,9 +61,9 @@ export function policySection(holder, changed) {
   const view = () => section(t("Policies"), !policies.value ? failure(policies.error) : [
     h("ul.stack", policies.value.map(row)), outcome(act),
     h("form.line", { onsubmit: give }, select(form, "arn", [["", t("Choose a policy")], ...options()], { required: true, "aria-label": t("Choose a policy") }),
-      submit(t("Give it"), act), opener(t("Write one"), {}, "quiet")),
+      submit(t("Attach"), act), opener(t("Write a policy"), {}, "quiet")),
     opened?.id === "" && opened.view(),
-    holder.kind !== "Role" && h("p.soft.small", t("Once a policy allows a user something, that user may do only what is granted, even in own buckets."))]);
+    holder.kind !== "Role" && h("p.soft.small", t("Once any policy grants a user a permission, the user can do only what is explicitly granted, even in their own buckets."))]);
 
   return { view, reload };
 }

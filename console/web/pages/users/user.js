@@ -21,12 +21,12 @@ function bucketSection(user, buckets, changed) {
     if (!given && !owns) return [];
     const right = owns || given.owner ? t("owner") : given.read && given.write ? t("read and write") : given.read ? t("read") : t("write");
     return h("li.title", { key: bucket }, h("span.line", h("a", { href: to("files", { bucket }) }, bucket), h("span.soft", right)),
-      given && may("ManageUsers") && quiet(t("Take away"), () => grant(bucket, false, false)));
+      given && may("ManageUsers") && quiet(t("Revoke"), () => grant(bucket, false, false)));
   }
   return () => buckets.value?.length > 0 && section(t("Buckets"), h("ul", buckets.value.map(row)), outcome(act),
     may("ManageUsers") && h("form.line", { onsubmit: () => grant(form.bucket, true, form.right === "write") },
       select(form, "bucket", [["", t("Choose a bucket")], ...buckets.value.map((one) => [one.name])], { required: true, "aria-label": t("Choose a bucket") }),
-      select(form, "right", [["read", t("read")], ["write", t("read and write")]], { "aria-label": t("Right") }), submit(t("Let in"), act)));
+      select(form, "right", [["read", t("read")], ["write", t("read and write")]], { "aria-label": t("Permission") }), submit(t("Grant access"), act)));
 }
 
 function quotaSection(user) {
@@ -41,7 +41,7 @@ function quotaSection(user) {
 function stateSection(user, changed) {
   const act = action(changed);
   const set = async (disabled) => (user.disabled = (await api("disable-user", { user: user.user_id, disabled })).disabled);
-  const ask = () => act.ask(t("No key and no session of this user works until you enable the user again."), t("Disable"), () => set(true));
+  const ask = () => act.ask(t("This user's keys and sessions will not work until you enable the user again."), t("Disable"), () => set(true));
   return () => may("ManageUsers") && user.user_id !== session.me.user_id && section(t("Access"), outcome(act),
     user.disabled ? button(t("Enable the user"), () => act.run(() => set(false))) : button(t("Disable the user"), ask));
 }
@@ -49,9 +49,9 @@ function stateSection(user, changed) {
 // The keys go first: if a later step fails, no key is left that has lost a denying policy.
 async function removeUser(holder, id) {
   const UserName = holder.name;
-  if ((await iam("GetUser", { UserName })).querySelector("UserId").textContent !== id) throw new Error(t("No name fits."));
+  if ((await iam("GetUser", { UserName })).querySelector("UserId").textContent !== id) throw new Error(t("No matching names."));
   if ((await api("users")).find((user) => user.user_id === id)?.buckets !== 0)
-    throw new Error(t("The user still owns buckets. Delete them, or give them to another user with covey bucket give."));
+    throw new Error(t("The user still owns buckets. Delete them, or transfer them to another user with covey bucket give."));
   for (const { AccessKeyId } of await iamList("ListAccessKeys", { UserName })) await iam("DeleteAccessKey", { UserName, AccessKeyId });
   for (const { GroupName } of await iamList("ListGroupsForUser", { UserName })) await iam("RemoveUserFromGroup", { UserName, GroupName });
   for (const policy of await policiesOf(holder)) await takePolicy(holder, policy);
