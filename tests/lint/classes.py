@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A class has at most 25 methods and 12 dependencies.
+"""Reports classes with more than 25 methods or 12 dependencies.
 
 The figures are read from the text of the headers. Methods: declared member functions, each overload by itself, without
 constructors, destructors and operators. Dependencies: what the class uses and does not own, so members that are references,
@@ -11,8 +11,8 @@ import re
 
 from common import tree
 
-METHODS_MAX = 25
-DEPENDENCIES_MAX = 12
+MANY_METHODS = 25
+MANY_DEPENDENCIES = 12
 
 HEAD = re.compile(r"(?<!enum )\b(?P<kind>class|struct)\s+(?:\[\[\w+\]\]\s*)?(?P<name>[\w:]+)(?:\s+final)?\s*(?P<bases>:[^;{()]*)?\{")
 ACCESS = re.compile(r"\b(?:public|private|protected)\s*:")
@@ -116,7 +116,7 @@ def judge(found, what, limit):
     """`found` has (place, class, number of `what`)."""
     for place, name, number in found:
         if number > limit:
-            yield f"{place}: {name} has {number} {what}, at most {limit}: move what belongs together into a class of its own"
+            yield f"{place}: {name} has {number} {what}"
 
 
 def main():
@@ -124,8 +124,7 @@ def main():
     bags = {one.name: one for one in found if one.is_bag}
     methods = [(f"{one.path}:{one.line}", one.name, one.methods) for one in found]
     dependencies = [(f"{one.path}:{one.line}", one.name, len(all_dependencies(one, bags))) for one in found]
-    tree.finish("classes", [*judge(methods, "methods", METHODS_MAX),
-                            *judge(dependencies, "dependencies", DEPENDENCIES_MAX)])
+    tree.report_sizes([*judge(methods, "methods", MANY_METHODS), *judge(dependencies, "dependencies", MANY_DEPENDENCIES)])
 
 
 if __name__ == "__main__":

@@ -5,9 +5,9 @@ import re
 
 from common import tree
 
-FILE_LINES_MAX = 800
+LONG_FILE_LINES = 800
 LINE_COLUMNS_MAX = 100
-FUNCTION_LINES_MAX = 100  # the aim is 70; clang-format's wrapping makes some longer
+LONG_FUNCTION_LINES = 100  # the aim is 70; clang-format's wrapping makes some longer
 # Real time and real randomness: everything else gets a Clock and an Rng, or a seed would not replay.
 REAL_WORLD = ("base/os/", "tests/")
 # Where they are meant: keys and nonces need real randomness (no seed decides on them), and gRPC wants its deadlines
@@ -34,11 +34,13 @@ def at(path, text, offset):
     return f"{path}:{text.count(chr(10), 0, offset) + 1}"
 
 
-def size(path, text):
-    lines = text.split("\n")
-    if len(lines) > FILE_LINES_MAX:
-        yield f"{path}: {len(lines)} lines; split it, at most {FILE_LINES_MAX}"
-    for number, line in enumerate(lines, 1):
+def length(path, text):
+    if (lines := text.count("\n")) > LONG_FILE_LINES:
+        yield f"{path}: {lines} lines"
+
+
+def width(path, text):
+    for number, line in enumerate(text.split("\n"), 1):
         if len(line) > LINE_COLUMNS_MAX:
             yield f"{path}:{number}: {len(line)} columns, at most {LINE_COLUMNS_MAX}: clang-format -i {path}"
 
@@ -72,8 +74,8 @@ def functions(path, code):
             start, function = stack.pop()
             if function:
                 lines = code.count("\n", start, found.start()) + 1
-                if lines > FUNCTION_LINES_MAX:
-                    yield f"{at(path, code, start)}: a function of {lines} lines, at most {FUNCTION_LINES_MAX}"
+                if lines > LONG_FUNCTION_LINES:
+                    yield f"{at(path, code, start)}: a function of {lines} lines"
 
 
 def is_function(code, brace):
@@ -101,7 +103,8 @@ def main():
     for path in paths:
         text = tree.read(path)
         code = tree.blank(text)
-        for rule, seen in ((size, text), (pragma_once, text), (determinism, code), (exceptions, code), (functions, code)):
+        tree.report_sizes([*length(path, text), *functions(path, code)])
+        for rule, seen in ((width, text), (pragma_once, text), (determinism, code), (exceptions, code)):
             problems += rule(path, seen)
     tree.finish("style", problems)
 

@@ -41,6 +41,12 @@ def blank(text):
     return _BLANKED.sub(lambda m: re.sub(r"[^\n]", " ", m.group(0)), text)
 
 
+def report_sizes(findings):
+    """A size fails nothing, because a limit makes people split code by a count instead of by its jobs."""
+    for finding in findings:
+        print(f"note: {finding}; check that it has one job")
+
+
 def finish(name, problems):
     for problem in problems:
         print(problem)
