@@ -272,8 +272,10 @@ Task<void> Lines::move_piece(Running& running, LinePiece piece) {
       directions_[size_t(way)].bytes += size;
       break;
     }
-    piece.express =
-        false;  // the stream cannot withdraw a piece, so repeated ones would pile up there
+    const bool being_stored = moved.is(ErrorCode::kUnknownOutcome);
+    if ((moved || being_stored) && !piece.express) running.line.stuck_since.reset();
+    // The stream cannot withdraw a piece, so repeated ones would pile up there.
+    piece.express = false;
     if (moved) {
       count_answer(running, sent, size, *moved);
       break;
@@ -281,10 +283,11 @@ Task<void> Lines::move_piece(Running& running, LinePiece piece) {
     if (moved.is(ErrorCode::kTimeout)) {
       lane.window.timed_out();
       Line& line = running.line;
-      if (!line.silent_since || sent - line.timed_out >= kLineIdleAfter) line.silent_since = sent;
+      const bool is_new = sent - line.timed_out >= kLineIdleAfter;
+      if (!line.silent_since || is_new) line.silent_since = sent;
+      if (!line.stuck_since || is_new) line.stuck_since = sent;
       line.timed_out = clock_.now();
     }
-    const bool being_stored = moved.is(ErrorCode::kUnknownOutcome);
     if (being_stored) running.line.silent_since.reset();
     // On a link that has become slower, a piece waits behind others that do get through.
     const TimePoint progress = being_stored ? first : std::max(first, lane.answered);
@@ -396,8 +399,8 @@ LineLoad Lines::load(LineWay way) const {
   LineLoad load;
   load.bytes = direction.bytes, load.background_bytes = direction.background_bytes;
   for (const auto& [node, line] : lines_) {
-    if (topology_.alive(node) && line.silent_since &&
-        line.timed_out - *line.silent_since >= kPieceTimeoutMax &&
+    if (topology_.alive(node) && line.stuck_since &&
+        line.timed_out - *line.stuck_since >= kPieceTimeoutMax &&
         now - line.timed_out < kLineIdleAfter)
       load.stuck.push_back(node);
     const Lane& lane = line.lane(way, false);

@@ -113,6 +113,7 @@ class Lines {
     LineMeter meter;
     std::array<Lane, 4> lanes;
     std::optional<TimePoint> silent_since;  // no piece was answered since one timed out
+    std::optional<TimePoint> stuck_since;   // the same, not counting express answers
     TimePoint timed_out;
     Duration ping{0};  // smoothed
     TimePoint next_ping;

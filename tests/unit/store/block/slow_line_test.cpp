@@ -212,6 +212,36 @@ TEST_CASE("slow line: when the chosen site falls silent, the other one gets the 
   }
 }
 
+static Task<Result<PieceTimes>> answer_only_express(Clock& clock, LinePiece piece,
+                                                    TimePoint deadline) {
+  const Duration wait = piece.express ? Duration(60ms) : deadline - clock.now();
+  co_await clock.sleep(wait);
+  if (!piece.express) co_return fail(ErrorCode::kTimeout);
+  co_return PieceTimes();
+}
+
+static Task<void> run_transfer(Lines& lines, LineTransfer transfer) {
+  const Status moved = co_await lines.run(transfer);
+  EXPECT(moved.has_value() != transfer.urgency.background);
+}
+
+TEST_CASE("slow line: small requests that succeed do not hide stalled background transfers") {
+  HomeSites sites(2 * kMbit);
+  LineTransfer small{.node = sites.nodes[1].id, .bytes = 1000, .patience = 50s};
+  small.piece = std::bind_front(answer_only_express, std::ref(sites.loop));
+  LineTransfer copy = small;
+  copy.urgency = kInBackground, copy.bytes = kBlockBytes;
+  Scope scope;
+  scope.spawn(run_transfer(sites.lines(0), copy));
+  for (int second = 0; second < 80; ++second) {
+    scope.spawn(run_transfer(sites.lines(0), small));
+    sites.loop.run_for(1s);
+    if (second >= 20 && second < 45) EXPECT(sites.lines(0).load(LineWay::kOut).stuck.size() == 1);
+  }
+  sites.loop.run(scope.join());
+  EXPECT(sites.lines(0).load(LineWay::kOut).stuck.empty());
+}
+
 TEST_CASE("slow line: a writer that is cut off says so within 5 s, and its line is stuck") {
   HomeSites sites(2 * kMbit);
   Scope scope;
