@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/round.h"
 #include "base/core/text.h"
 
 namespace covey {
@@ -15,16 +16,29 @@ constexpr size_t kGenerationDigits = 16;
 // Written and synced at a time, so that the journal's own syncs come in between.
 constexpr size_t kCopyStepBytes = 1 << 20;
 
-// Where the valid records of a file's bytes end.
-size_t records_end(std::string_view bytes, const JournalHeader& header) {
-  size_t at = kJournalHeaderBytes;
+// Copies the header and the valid records among the first `size` bytes. Returns where they end.
+Task<Result<size_t>> copy_records(File& from, File& to, JournalHeader header, size_t size) {
+  size_t copied = 0, end = kJournalHeaderBytes;
   uint64_t expected = header.first_sequence;
-  while (auto record = decode_record(bytes, at, header)) {
-    if (record->first_sequence != expected) break;
-    expected += record->batches;
-    at += record->padded_bytes;
+  for (size_t window = kCopyStepBytes;;) {
+    const size_t first = copied;
+    CO_TRY(const Blob bytes, co_await from.read(first, std::min(window, size - first)));
+    while (auto record = decode_record(bytes.view(), end - first, header)) {
+      if (record->first_sequence != expected) break;
+      expected += record->batches;
+      end += record->padded_bytes;
+    }
+    const bool last = first + window >= size;
+    const size_t valid = std::min(end, first + bytes.size());
+    for (const size_t until = last ? valid : round_down(valid, kDirectAlign); copied < until;) {
+      std::vector<Blob> piece;
+      piece.push_back(bytes.slice(copied - first, std::min(kCopyStepBytes, until - copied)));
+      const size_t at = std::exchange(copied, copied + piece.front().size());
+      CO_TRY_STATUS(co_await to.write_sync(at, std::move(piece)));
+    }
+    if (last) co_return valid;
+    if (copied == first) window *= 2;  // the next record is longer, or invalid
   }
-  return at;
 }
 
 }  // namespace
@@ -57,25 +71,19 @@ Task<Status> JournalArchive::open() {
 Task<Status> JournalArchive::add(File& file, std::string name, JournalHeader header,
                                  uint64_t used) {
   const std::string to = dir_ + "/" + archive_name(header.generation);
-  CO_TRY(Blob bytes, co_await file.read(0, used != 0 ? used : file.size()));
-  const size_t end = records_end(bytes.view(), header);
-  if (used != 0 && end != used)
-    co_return fail(ErrorCode::kCorrupt,
-                   fmt::format("{} is damaged at byte {}: it is not kept", name, end));
   std::string fresh = to + ".new";
   Status gone = co_await disk_.remove(fresh);
   if (!gone && !gone.is(ErrorCode::kNotFound)) co_return gone;
   CO_TRY(std::unique_ptr<File> copy, co_await disk_.open(fresh, Disk::Open::kCreate));
-  Status written;
-  for (size_t at = 0; at < end && written; at += kCopyStepBytes) {
-    std::vector<Blob> piece;
-    piece.push_back(bytes.slice(at, std::min(kCopyStepBytes, end - at)));
-    written = co_await copy->write_sync(at, std::move(piece));
-  }
+  const size_t size = used != 0 ? used : file.size();
+  Result<size_t> end = co_await copy_records(file, *copy, header, size);
   copy.reset();
-  if (!written) {
+  if (end && used != 0 && *end != used)
+    end = fail(ErrorCode::kCorrupt,
+               fmt::format("{} is damaged at byte {}: it is not kept", name, *end));
+  if (!end) {
     (void)co_await disk_.remove(fresh);
-    co_return written;
+    co_return tl::unexpected<Error>(std::move(end).error());
   }
   CO_TRY_STATUS(co_await disk_.rename(std::move(fresh), to));
   CO_TRY_STATUS(co_await disk_.sync_dir(dir_));
