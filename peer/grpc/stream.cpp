@@ -1,5 +1,7 @@
 #include "peer/grpc/stream.h"
 
+#include <algorithm>
+
 #include "base/core/codec.h"
 
 namespace covey {
@@ -18,7 +20,8 @@ Status FrameQueue::append(const wire::Entry& entry) {
   if (closed_) return fail(ErrorCode::kUnavailable, "the connection to the peer ended");
   if (queued_bytes_ + size > kStreamQueueBytesMax)
     return fail(ErrorCode::kOverloaded, "too much waits for this peer");
-  if (chunks_.empty() || chunks_.back().bytes.size() + size > kFrameBytes) chunks_.emplace_back();
+  if (chunks_.empty() || chunks_.back().bytes.size() + size > kFrameBytes)
+    chunks_.emplace_back().bytes.reserve(last_frame_bytes_);  // growing would copy it several times
   Chunk& chunk = chunks_.back();
   const size_t before = chunk.bytes.size();
   Writer writer(chunk.bytes);
@@ -36,6 +39,7 @@ GrpcBuffer FrameQueue::begin_write() {
   Chunk chunk = std::move(chunks_.front());
   chunks_.pop_front();
   queued_bytes_ -= chunk.bytes.size();
+  last_frame_bytes_ = std::min<size_t>(chunk.bytes.size(), kFrameBytes);
   if (chunk.last_id > sent_through_) sent_through_ = chunk.last_id;
   writing_ = true;
   lock.unlock();

@@ -34,7 +34,7 @@ class FrameQueue {
   };
   std::mutex mutex_;
   std::deque<Chunk> chunks_;
-  size_t queued_bytes_ = 0;
+  size_t queued_bytes_ = 0, last_frame_bytes_ = 0;
   uint64_t sent_through_ = 0;
   bool writing_ = false;
   bool closed_ = false;

@@ -1,6 +1,7 @@
 // GroupQueue: batches that wait for the journal, in groups that go there as one record each.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <string>
@@ -28,6 +29,7 @@ class GroupQueue {
   void add(const WriteBatch& batch, uint64_t sequence) {
     if (groups_.empty() || groups_.back().record.size() >= kGroupBytesMax) {
       Group group;
+      group.record.reserve(last_record_bytes_ * 5 / 4);  // growing would copy it several times
       group.record.assign(kRecordHeaderBytes, '\0');
       group.first_sequence = sequence;
       groups_.push_back(std::move(group));
@@ -45,6 +47,7 @@ class GroupQueue {
   Group take() {
     Group group = std::move(groups_.front());
     groups_.pop_front();
+    last_record_bytes_ = std::min(group.record.size(), kGroupBytesMax);
     padded_ -= journal_padded(group.record.size());
     return group;
   }
@@ -55,7 +58,7 @@ class GroupQueue {
 
  private:
   std::deque<Group> groups_;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, last_record_bytes_ = 0;
   uint64_t padded_ = 0;
 };
 

@@ -3,13 +3,14 @@
 // folded is immutable and may be read by the writer thread at the same time.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "store/meta/kv.h"
 
@@ -23,7 +24,7 @@ struct MemRow {
 class MemTable {
  public:
   using Rows = std::map<std::string, MemRow, std::less<>>;
-  // Roughly what a row costs beside its bytes (two nodes, two strings, the allocator's headers).
+  // Roughly what a row costs beside its bytes (a node, its slots, the allocator's rounding).
   static constexpr size_t kRowOverheadBytes = 200;
 
   MemTable() = default;
@@ -31,31 +32,52 @@ class MemTable {
 
   void set(std::string key, std::optional<std::string> value, KvVersion version) {
     size_t value_bytes = value ? value->size() : 0;
-    MemRow* row = index_at(key);
-    if (row) {
-      bytes_ -= row->value ? row->value->size() : 0;
-    } else {
+    if (2 * rows_.size() >= index_.size()) grow_index();
+    const size_t hash = Hash()(key);
+    Slot& slot = index_[slot_of(key, hash)];
+    if (!slot.row) {
       bytes_ += key.size() + kRowOverheadBytes;
-      auto& [kept, made] = *rows_.emplace(std::move(key), MemRow{}).first;
-      index_.emplace(kept, row = &made);
+      slot = {hash, &*rows_.emplace(std::move(key), MemRow{}).first};
     }
+    MemRow& row = slot.row->second;
+    bytes_ -= row.value ? row.value->size() : 0;
     bytes_ += value_bytes;
-    *row = {std::move(value), version};
+    row = {std::move(value), version};
   }
-  const MemRow* find(std::string_view key) const { return index_at(key); }
+  const MemRow* find(std::string_view key) const {
+    const auto* row = empty() ? nullptr : index_[slot_of(key, Hash()(key))].row;
+    return row ? &row->second : nullptr;
+  }
   const Rows& rows() const { return rows_; }
   bool empty() const { return rows_.empty(); }
   size_t bytes() const { return bytes_; }
 
  private:
-  MemRow* index_at(std::string_view key) const {
-    const auto found = index_.find(key);
-    return found == index_.end() ? nullptr : found->second;
+  using Hash = std::hash<std::string_view>;
+  struct Slot {
+    size_t hash = 0;
+    Rows::value_type* row = nullptr;
+  };
+
+  // The key's slot, or the free one where it belongs.
+  size_t slot_of(const auto& key, size_t hash) const {
+    const size_t mask = index_.size() - 1;
+    size_t at = hash & mask;
+    while (index_[at].row && (index_[at].hash != hash || index_[at].row->first != key))
+      at = (at + 1) & mask;
+    return at;
+  }
+  void grow_index() {
+    std::vector<Slot> old(std::max<size_t>(16, 2 * index_.size()));
+    old.swap(index_);
+    for (const Slot& slot : old)
+      if (slot.row) index_[slot_of(slot.row->first, slot.hash)] = slot;
   }
 
   Rows rows_;
   // A write looks up a dozen rows, and the tree would miss the processor's cache at each level.
-  std::unordered_map<std::string_view, MemRow*> index_;
+  // Open addressing; the size is a power of two, and at most half of the slots are used.
+  std::vector<Slot> index_;
   size_t bytes_ = 0;
 };
 

@@ -43,9 +43,8 @@ Task<Reply> ReplicaCalls::ask(NodeId node, const Request& request, TimePoint dea
 
 void ReplicaCalls::ask_others(Replies& replies, const Replicas& at, const Request& request,
                               TimePoint deadline, SentUnder under) {
-  if (at.others.empty()) return;
-  const std::string head = encode_request(request);
-  for (const NodeId& node : at.others) ask(replies, node, head, deadline, under);
+  // A copy of one encoding would have no spare capacity for the trailer, and be copied again.
+  for (const NodeId& node : at.others) ask(replies, node, encode_request(request), deadline, under);
 }
 
 Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request& request, TimePoint deadline,
