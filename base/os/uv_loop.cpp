@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/cohort.h"
 #include "base/core/check.h"
 
 namespace covey {
@@ -119,7 +120,10 @@ void UvLoop::drain() {
     running_.swap(posted_);
   }
   size_t end = std::min(running_.size(), next_ + kPostedPerTurn);
-  while (next_ < end) std::exchange(running_[next_++], nullptr)();
+  {
+    const Cohort cohort;
+    while (next_ < end) std::exchange(running_[next_++], nullptr)();
+  }
   bool more = next_ < running_.size();
   if (!more) {
     std::lock_guard lock(mutex_);

@@ -123,6 +123,15 @@ void HashQueue::Upload::submit(LaneDigest& digest, Blob piece, std::function<voi
   pieces_->add(digest, std::move(piece), std::move(done));
 }
 
+void HashQueue::hash_deferred() {
+  constexpr size_t kDeferredLanes = 8;  // more would use 512-bit instructions (lane_words.h)
+  while (!deferred_.empty()) {
+    LaneDigest::update_together(
+        std::span(deferred_).last(std::min(deferred_.size(), kDeferredLanes)), SIZE_MAX);
+    std::erase_if(deferred_, [](const LaneDigest::Input& input) { return input.bytes.empty(); });
+  }
+}
+
 Pool& HashQueue::pool() const { return pieces_->pool(); }
 
 }  // namespace covey

@@ -40,9 +40,15 @@ class HashQueue {
     std::list<TimePoint>::iterator seen_;
   };
 
+  // For pieces that are too small for the pool: hash_deferred() hashes them on the loop.
+  // REQUIRES: `digest` and `piece` live until then, and nobody else uses `digest`.
+  void defer(LaneDigest& digest, std::string_view piece) { deferred_.push_back({&digest, piece}); }
+  void hash_deferred();
+
   Pool& pool() const;
 
  private:
+  std::vector<LaneDigest::Input> deferred_;
   std::shared_ptr<Pieces> pieces_;
 };
 

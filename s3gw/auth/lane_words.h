@@ -11,6 +11,14 @@ namespace covey {
 
 static_assert(std::endian::native == std::endian::little);
 
+// For kernels of eight lanes. GCC would copy their state with 512-bit moves, and one such
+// instruction slows some Xeons down for far longer than a small body takes to hash.
+#if defined(__clang__)
+#define COVEY_AVX512_TARGET "avx512f,avx512vl"
+#else
+#define COVEY_AVX512_TARGET "avx512f,avx512vl,prefer-vector-width=256"
+#endif
+
 // The same word of 4, 8 or 16 bodies. A function that takes one is inlined, so that it is compiled
 // for the instructions of its kernel.
 using Words4 = uint32_t __attribute__((vector_size(16)));

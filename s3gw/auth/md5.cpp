@@ -94,7 +94,7 @@ template <class Words, size_t kGroups>
 }
 
 template <class Words>
-[[gnu::target("avx512f,avx512vl")]] void md5_avx512(const HashLane* lanes, size_t blocks) {
+[[gnu::target(COVEY_AVX512_TARGET)]] void md5_avx512(const HashLane* lanes, size_t blocks) {
   md5_blocks<Words, 1>(lanes, blocks);
 }
 #endif

@@ -94,7 +94,7 @@ template <bool kExtends>
   sha256_blocks(lanes, blocks);
 }
 
-[[gnu::target("avx512f,avx512vl")]] void sha256_avx512(const HashLane* lanes, size_t blocks) {
+[[gnu::target(COVEY_AVX512_TARGET)]] void sha256_avx512(const HashLane* lanes, size_t blocks) {
   sha256_blocks(lanes, blocks);
 }
 #endif

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/async/cohort.h"
 #include "base/async/event.h"
 #include "base/core/ids.h"
 #include "base/core/limits.h"
@@ -84,12 +85,16 @@ class SignedBody : public BodySource {
  public:
   // `hashing`: null for a body that is hashed by itself.
   SignedBody(HttpBody& body, Expected expected, Pool& cpu, HashQueues* hashing)
-      : body_(body), hashes_(std::make_shared<BodyHashes>(std::move(expected))), cpu_(cpu) {
+      : body_(body),
+        hashes_(std::make_shared<BodyHashes>(std::move(expected))),
+        cpu_(cpu),
+        hashing_(hashing) {
     const int64_t bytes = hashes_->expect.bytes;
     if (hashing && (bytes < 0 || bytes >= kLanesFromBytes)) upload_.emplace(hashing->md5);
     const Authenticated& who = hashes_->expect.who;
-    if (upload_ && hashing->uses_sha256 && who.payload == Payload::kSigned) {
-      sha256_upload_.emplace(hashing->sha256);
+    const bool uses_lanes = upload_ || (hashing && std::cmp_less_equal(bytes, kInlineHashBytesMax));
+    if (uses_lanes && hashing->uses_sha256 && who.payload == Payload::kSigned) {
+      if (upload_) sha256_upload_.emplace(hashing->sha256);
       hashes_->sha256.reset();
       hashes_->sha256_in_lanes.emplace(sha256_lanes());
     }
@@ -223,9 +228,9 @@ class SignedBody : public BodySource {
     co_await hashes_idle();  // of the piece before
     BodyHashes& h = *hashes_;
     if (piece.size() <= kInlineHashBytesMax && ends.size() <= kInlineChunksMax) {
-      h.md5.update(piece.view());
-      if (h.sha256_in_lanes) h.sha256_in_lanes->update(piece.view());
       h.update_others(piece, ends);
+      if (hashing_) co_await hash_in_cohort(piece.view());
+      if (!hashing_) h.md5.update(piece.view());
       co_return;
     }
     auto done = [shared = hashes_] {
@@ -244,6 +249,15 @@ class SignedBody : public BodySource {
     cpu_.submit(
         [shared = hashes_, piece, ends = std::move(ends)] { shared->update_others(piece, ends); },
         done);
+  }
+
+  // The first request to continue hashes the pieces of all, side by side.
+  Task<void> hash_in_cohort(std::string_view piece) {
+    hashing_->md5.defer(hashes_->md5, piece);
+    if (auto& sha256 = hashes_->sha256_in_lanes) hashing_->sha256.defer(*sha256, piece);
+    co_await next_stage();
+    hashing_->md5.hash_deferred();
+    hashing_->sha256.hash_deferred();
   }
 
   // The checksum that came in the trailer, if one was announced.
@@ -287,6 +301,7 @@ class SignedBody : public BodySource {
   HttpBody& body_;
   std::shared_ptr<BodyHashes> hashes_;
   Pool& cpu_;
+  HashQueues* hashing_;
   std::optional<HashQueue::Upload> upload_, sha256_upload_;
   std::unique_ptr<AwsChunkedDecoder> decoder_;
   uint64_t received_ = 0;

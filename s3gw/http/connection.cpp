@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/async/cohort.h"
 #include "base/core/limits.h"
 #include "base/core/log.h"
 #include "s3gw/errors/errors.h"
@@ -277,11 +278,13 @@ Task<void> HttpConnection::answer(std::shared_ptr<HttpConnection> self) {
   report_.transfer = {};
   report_.transfer.began = host_.loop().now();
   HttpResponse response = co_await host_.handle(*this, parser_.request());
+  if (!has_large_body(response)) co_await next_stage();
   enter(Phase::kAnswering, host_.limits().write_stall);
   if (!may_keep_alive(parser_, continue_sent_, body_pace_.received())) close_after_ = true;
   if (response.close) close_after_ = true;
   report_.tell(std::move(response.report), response.counter);
   bool sent = co_await send_response(std::move(response));
+  co_await next_stage();
   report_.done(sent && !broken_, body_pace_.received());
   if (!sent || broken_) {
     close();

@@ -27,4 +27,10 @@ std::string format_head(const HttpResponse& response, const Framing& framing,
 
 inline bool is_bodyless(int status) { return status == 204 || status == 304 || status < 200; }
 
+// Such a response does not wait for its cohort, whose bodies would evict it from the CPU's cache.
+inline bool has_large_body(const HttpResponse& response) {
+  constexpr size_t kLargeBodyBytes = 16'384;
+  return response.stream || response.body.size() > kLargeBodyBytes;
+}
+
 }  // namespace covey

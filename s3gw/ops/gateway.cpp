@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "base/async/cohort.h"
 #include "base/async/scope.h"
 #include "base/core/log.h"
+#include "s3gw/http/response.h"
 #include "s3gw/ops/browser.h"
 #include "s3gw/ops/bucket_log.h"
 #include "s3gw/ops/call.h"
@@ -203,6 +205,7 @@ static ReplyTask run_operation(Call& call) {
                                                     " is not implemented by this version of "
                                                     "Covey.");
   call.store().note_client();
+  co_await next_stage();
   auto done = co_await route.handler(call);
   if (!done && hides_missing(call, done.error()))
     co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
@@ -261,7 +264,9 @@ static ReplyTask dispatch(Call& call) {
   if (for_minio) co_return std::move(*for_minio);
   // Terraform asks S3 Control for a bucket's tags first, and takes a 405 for "not here".
   if (call.header("x-amz-account-id")) co_return s3_error(S3Code::kMethodNotAllowed);
+  co_await next_stage();
   CO_TRY_STATUS(co_await identify_surely(call));
+  co_await next_stage();
   if (!call.key.empty()) {
     CO_TRY_STATUS(check_key(call, call.key));
   }
@@ -436,6 +441,7 @@ Task<HttpResponse> Gateway::handle(HttpRequest& request) {
     }
   }
   auto result = co_await dispatch(call);
+  if (result && !has_large_body(*result)) co_await next_stage();
   HttpResponse reply = result         ? std::move(*result)
                        : call.service ? call.service->refuse(call, result.error())
                                       : error_reply(call, result.error());

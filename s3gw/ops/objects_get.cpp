@@ -1,6 +1,7 @@
 // GetObject and HeadObject: conditions, ranges, parts, response-* overrides.
 #include <array>
 
+#include "base/async/cohort.h"
 #include "s3gw/http/response.h"
 #include "s3gw/ops/acl.h"
 #include "s3gw/ops/encryption.h"
@@ -140,6 +141,7 @@ ReplyTask get_object(Call& call) {
   CO_TRY(auto&& request, read_get_request(call));
   const bool of_part = request.part_number > 0;
   CO_TRY(auto&& got, co_await read_object(call, std::move(request)));
+  co_await next_stage();
   CO_TRY_STATUS(check_object(call, got.info));
   if (got.refused) co_return refuse_read(call, std::move(got));
   CO_TRY_STATUS(apply_overrides(call, got.info));

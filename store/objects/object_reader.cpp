@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/async/cohort.h"
 #include "base/core/limits.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/bodies/object_data.h"
@@ -86,6 +87,7 @@ Task<Result<GetResult>> ObjectReader::open(GetRequest request, bool with_body, T
     result.length = 0;
   }
   if (!with_body || result.refused) co_return result;
+  co_await next_stage();
   const uint64_t first = result.first, length = result.length;
   head.client_key = std::move(request.client_key);
   CO_TRY(result.body, co_await data_.take_body(head, first, length));

@@ -3,6 +3,7 @@
 // the body is an orphan that store/sync/orphans.h finds.
 #include "store/objects/object_writer.h"
 
+#include "base/async/cohort.h"
 #include "store/objects/bodies/body_writer.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/buckets/bucket_rows.h"
@@ -31,6 +32,7 @@ void set_attributes(rows::HeadRow& row, const ObjectAttributes& attributes) {
 
 Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
                                            TimePoint deadline) {
+  co_await next_stage();
   CO_TRY(OpenBucket at, co_await rows_.writable(request.bucket, deadline));
   CO_TRY_STATUS(check_conditions_allowed(*at, request.conditions));
   if (!request.attributes.lock.empty()) {
@@ -55,6 +57,7 @@ Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
   if (declared < 0 && admission_.limited(at)) {
     CO_TRY(share, co_await admission_.admit(at, request.key, stored.size, deadline));
   }
+  co_await next_stage();
   rows::HeadRow row;
   row.set_version(std::string(version.view()));
   row.set_size(stored.size);

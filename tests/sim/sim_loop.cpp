@@ -1,6 +1,7 @@
 #include "tests/sim/sim_loop.h"
 
 #include <algorithm>
+#include "base/async/cohort.h"
 
 namespace covey {
 
@@ -21,13 +22,18 @@ void SimLoop::cancel(TimerId timer) {
 
 bool SimLoop::step() {
   if (events_.empty()) return false;
-  auto first = events_.begin();
-  now_.ns = first->first.at_ns;
-  due_ns_.erase(first->first.id);
-  std::function<void()> fn = std::move(first->second);
-  events_.erase(first);
+  now_.ns = events_.begin()->first.at_ns;
   in_turn_ = true;
-  fn();
+  {
+    // As on a real loop, other ready work runs between the stages of a request.
+    const Cohort cohort;
+    for (size_t i = 0; i < kCohortGroupMax; ++i) {
+      const auto first = events_.begin();
+      due_ns_.erase(first->first.id);
+      events_.extract(first).mapped()();
+      if (cohort.empty() || events_.empty() || events_.begin()->first.at_ns > now_.ns) break;
+    }
+  }
   in_turn_ = false;
   return true;
 }

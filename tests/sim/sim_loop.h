@@ -34,7 +34,7 @@ class SimLoop : public Loop, public Clock {
 
   bool idle() const { return events_.empty(); }
   bool is_in_turn() const { return in_turn_; }
-  // Runs the next event, moving time to it. False if there is none.
+  // Runs the next event and its cohort, moving time to it. False if there is none.
   bool step();
   // Until no event is left. Aborts after `steps_max` (something reschedules itself for ever: use
   // run_for).

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/async/cohort.h"
 #include "base/core/limits.h"
 #include "proto/protocol.h"
 #include "store/block/blocks.h"
@@ -238,6 +239,7 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     CHECK(end.empty());
     CO_TRY(stored.digests, co_await body.finish());
     stored.size = first.bytes.size();
+    co_await next_stage();
     Blob kept = co_await sealed(runtime_.cpu, cipher, std::move(first.bytes), 0);
     stored.inline_body = std::string(kept.view());
     stored.may_have_tail = topology_.layout()->level >= kInlineTailLevel;

@@ -1,5 +1,6 @@
 #include "store/objects/buckets/bucket_rows.h"
 
+#include "base/async/cohort.h"
 #include "base/async/together.h"
 #include "proto/rows.pb.h"
 #include "store/objects/buckets/step.h"
@@ -47,6 +48,7 @@ Task<Result<std::string>> BucketRows::mutate(OpenBucket& at, RegisterKey key, Bo
     Mutation mutation = new_mutation(runtime_.rng, body(*at));
     mutation.attachments = attachments;
     mutation.fence = fence_of(*at);
+    co_await next_stage();
     if (block && !block->outcome) co_return tl::unexpected<Error>(block->outcome.error());
     if (block && !block->ended.is_set()) mutation.block = block->under_way;
     auto reply = co_await of(at).mutate(key, std::move(mutation), until);

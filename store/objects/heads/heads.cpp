@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/async/cohort.h"
 #include "proto/protocol.h"
 #include "store/merged/service.h"
 #include "store/objects/buckets/bucket_rows.h"
@@ -46,6 +47,7 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
   } else {
     CO_TRY(auto&& read,
            co_await rows_.read(head.at, head_key(head.at->space, head.key), with_inline, deadline));
+    co_await next_stage();
     if (!read.row) co_return fail(ErrorCode::kNoSuchKey, "no such key");
     if (!head.row.ParseFromString(*read.row))
       co_return fail(ErrorCode::kCorrupt, "a head row does not decode");

@@ -153,3 +153,26 @@ TEST_CASE("a piece waits for company only while another upload is busy, and not 
   clock.pass(100ms);  // the other one brings nothing
   EXPECT(begins_at_once());
 }
+
+TEST_CASE("deferred pieces of any number and size get their own digests") {
+  std::mt19937 rng(1);
+  HeldPool pool;
+  HeldClock clock;
+  for (const KnownHash& hash : known_hashes()) {
+    HashQueue queue(pool, clock, hash.lanes);
+    for (size_t count = 0; count <= 2 * kHashLanesMax + 1; ++count) {
+      std::vector<LaneDigest> digests(count, LaneDigest(hash.lanes));
+      std::vector<std::string> bodies(count);
+      for (size_t i = 0; i < count; ++i) {
+        bodies[i] = hash_noise(rng, rng() % (i % 3 == 0 ? 70 : 9000));
+        const std::string_view body = bodies[i];
+        const size_t cut = rng() % (body.size() + 1);
+        digests[i].update(body.substr(0, cut));
+        queue.defer(digests[i], body.substr(cut));
+      }
+      queue.hash_deferred();
+      for (size_t i = 0; i < count; ++i)
+        EXPECT(digests[i].finish() == digest(hash.kind, bodies[i]));
+    }
+  }
+}
