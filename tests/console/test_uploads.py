@@ -55,7 +55,7 @@ def test_a_name_that_xml_cannot_hold_goes_in_parts(tab, bucket):
     body = os.urandom(9 * MIB)
     tab.open("files", bucket=bucket.name)
     choose(tab, {"name": "bell\a.bin", "mimeType": "application/octet-stream", "buffer": body})
-    tab.shows("1 file uploaded")
+    tab.shows("1 file uploaded.")
     assert bucket.get("bell\a.bin") == body
     assert "Uploads" not in bucket.call("list_multipart_uploads")
 
@@ -75,7 +75,7 @@ def test_files_and_folders_can_be_dragged_in(tab, bucket, tmp_path):
     for step in ["dragEnter", "dragOver", "drop"]:
         mouse.send("Input.dispatchDragEvent", {"type": step, "x": 600, "y": 400, "data": {
             "items": [], "files": [str(path) for path in tmp_path.iterdir()], "dragOperationsMask": 1}})
-    tab.shows("112 files uploaded")
+    tab.shows("112 files uploaded.")
     expect(tab.page.locator(".files .name a")).to_have_text(["trip", "loose ü.txt"])
     assert bucket.contents() == {"2026/" + name: body for name, body in files.items()}
     assert bucket.call("head_object", Key="2026/loose ü.txt")["ContentType"] == "text/plain"
@@ -105,7 +105,7 @@ def test_an_upload_goes_on_after_the_line_broke(new_tab, carol, bucket, line, fi
     assert 0 < tab.page.locator("progress").evaluate("(bar) => bar.value") <= bytes_in_parts(bucket)
     tab.check_looks("files-upload")
     line.mend()
-    expect(tab.main).to_contain_text("1 file uploaded", timeout=1_200_000)
+    expect(tab.main).to_contain_text("1 file uploaded.", timeout=1_200_000)
     check_stored(bucket, path)
     print(f"sent {line.sent / MIB:.1f} MiB for {mebibytes} MiB")
     assert line.sent < mebibytes * MIB * 1.5  # to begin anew would take 1.6
@@ -132,7 +132,7 @@ def test_pause_and_a_new_page_keep_only_parts_that_still_fit(new_tab, carol, buc
         f.write(b"changed, with the same size and date")
     os.utime(path, ns=(dated.st_atime_ns, dated.st_mtime_ns))
     choose(tab, path)
-    tab.shows("1 file uploaded")
+    tab.shows("1 file uploaded.")
     check_stored(bucket, path)
     assert line.sent - before < 70 * MIB
 
