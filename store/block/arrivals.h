@@ -33,7 +33,7 @@ class Arrivals {
   // its way from elsewhere).
   Status expect(const BlockKey& key, const NodeId& from);
 
-  // A piece of the block has come from that node, so the rest is still on its way.
+  // That node has sent a piece of the block, or has it queued, so it is still on its way.
   void progress(const BlockKey& key, const NodeId& from);
 
   // The same for a block that this node fetches in its turn.

@@ -52,6 +52,7 @@ std::string encode_block_message(const BlockMessage& m) {
       w.u32(m.offset), w.u32(m.size), w.u8(m.background ? 1 : 0), w.u8(m.whole ? 1 : 0);
       break;
     case BlockMessageKind::kClientActive:
+    case BlockMessageKind::kQueued:
     case BlockMessageKind::kAbandon: break;
     case BlockMessageKind::kForward: w.u32(m.size); break;
     case BlockMessageKind::kGet:
@@ -98,6 +99,7 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
       m.offset = r.u32(), m.size = r.u32(), m.background = r.u8() != 0, m.whole = r.u8() != 0;
       break;
     case BlockMessageKind::kClientActive:
+    case BlockMessageKind::kQueued:
     case BlockMessageKind::kAbandon: break;
     case BlockMessageKind::kForward: m.size = r.u32(); break;
     case BlockMessageKind::kGet:

@@ -44,6 +44,7 @@ enum class BlockMessageKind : uint8_t {
   // At any level: a release that does not know them answers kInvalid.
   kFetchGroup = 15,    // ids. Reply: some of the blocks (block_group.h)
   kClientActive = 16,  // the sender is serving a client. No reply
+  kQueued = 17,        // id: the block that kHas announced still waits for the link. No reply
 };
 
 // What a node has of a block. The last two are of coded versions only (coverage.h).

@@ -177,6 +177,9 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
     case BlockMessageKind::kClientActive:
       runtime_.disk.budget().note_client(runtime_.clock.now());
       co_return reply;
+    case BlockMessageKind::kQueued:
+      if (transfer_.arrivals().expect(key, from)) transfer_.arrivals().progress(key, from);
+      co_return reply;
     case BlockMessageKind::kAbandon: {
       CO_TRY_STATUS(co_await drop_local(message.home, message.id.version));
       co_return reply;

@@ -9,6 +9,8 @@ namespace covey {
 namespace {
 
 constexpr size_t kBytesBeforeSize = 16 * kKiB;  // are asked for before a block's size is known
+// After that, the receiver may fetch a queued block from a node with a shorter queue.
+constexpr Duration kQueuedReservationMax = std::chrono::seconds(20);
 
 LineTransfer line_transfer(const NodeId& node, LineWay way, size_t bytes, PieceOptions options) {
   return {.node = node,
@@ -28,6 +30,7 @@ struct PieceTransfer::Sending {
   BlockMessage message;
   Blob payload;
   std::optional<std::string> answer = {};
+  bool started = false;
 };
 
 struct PieceTransfer::Fetching {
@@ -50,6 +53,7 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   sending.line.piece = [this, &sending](LinePiece piece, TimePoint deadline) {
     return send_piece(sending, piece, deadline);
   };
+  if (sending.message.background) keep_reservation(sending);
   const Status sent = co_await lines_.run(sending.line);
   if (sending.answer) co_return std::move(*sending.answer);
   sending.message.kind = BlockMessageKind::kDropPieces;
@@ -58,8 +62,26 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   co_return fail(ErrorCode::kUnavailable, "the other node has lost pieces of the block");
 }
 
+// The receiver would otherwise start to fetch a block that waits here, and reject its pieces.
+void PieceTransfer::keep_reservation(Sending& sending) {
+  const TimePoint queued = runtime_.clock.now();
+  sending.line.is_wanted = [this, &sending, queued, renewed = queued,
+                            wanted = sending.line.is_wanted]() mutable {
+    const TimePoint now = runtime_.clock.now();
+    if (!sending.started && now - renewed >= kExpectedWithin / 2 &&
+        now - queued < kQueuedReservationMax) {
+      renewed = now;
+      const BlockMessage notice{BlockMessageKind::kQueued, sending.message.home,
+                                sending.message.id};
+      peers_.tell(sending.line.node, PeerService::kBlock, encode_block_message(notice));
+    }
+    return !wanted || wanted();
+  };
+}
+
 Task<Result<PieceTimes>> PieceTransfer::send_piece(Sending& sending, LinePiece piece,
                                                    TimePoint deadline) {
+  sending.started = true;
   sending.message.offset = static_cast<uint32_t>(piece.offset);
   PeerMessage request;
   request.head = encode_block_message(sending.message);

@@ -42,6 +42,7 @@ class PieceTransfer {
  private:
   struct Sending;
   struct Fetching;
+  void keep_reservation(Sending& sending);
   Task<Result<PieceTimes>> send_piece(Sending& sending, LinePiece piece, TimePoint deadline);
   Task<Result<PieceTimes>> fetch_piece(Fetching& fetching, LinePiece piece, TimePoint deadline);
 
