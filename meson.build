@@ -2,7 +2,7 @@ project('covey', 'cpp', 'c',
   version: '1.0.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
-  default_options: ['cpp_std=c++20', 'c_std=c11', 'warning_level=2', 'werror=true', 'buildtype=release', 'optimization=2',
+  default_options: ['cpp_std=c++20', 'c_std=c11', 'warning_level=2', 'buildtype=release', 'optimization=2',
                     'b_ndebug=false', 'strip=true', 'b_staticpic=false', 'b_pie=true'])
 
 add_project_arguments('-Wshadow=local', '-Wnon-virtual-dtor', '-Wno-missing-field-initializers',
@@ -16,6 +16,14 @@ if get_option('b_sanitize') != 'none'
 endif
 
 root_inc = include_directories('.')
+
+# Three sources of peer/grpc use gRPC's internals (docs/internals/build.md). The core library of gRPC 1.51 has version 29.
+grpc_version = dependency('grpc', static: false).version()
+grpc_is_tested = grpc_version.startswith('29.')
+if not grpc_is_tested and not get_option('untested_grpc')
+  error(f'Covey uses internals of gRPC 1.51 (core library 29), but found core library @grpc_version@. ' +
+        'Build with the Dockerfile, or pass -Duntested_grpc=true and run the tests before you store data.')
+endif
 
 if get_option('b_sanitize') == 'none'
   # Into the binary: as shared libraries these are most of what an idle node keeps resident. OpenSSL stays shared, for
@@ -32,8 +40,7 @@ if get_option('b_sanitize') == 'none'
     inside = name.startswith('absl_') or name in grpc_inside
     grpc_link += inside ? '-l:lib' + name + '.a' : flag
   endforeach
-  # For peer/grpc/window_updates.cpp. The core library of gRPC 1.51 has this number.
-  if run_command(pkg_config, '--modversion', 'grpc', check: true).stdout().strip() == '29.0.0'
+  if grpc_is_tested  # peer/grpc/window_updates.cpp
     grpc_link += '-Wl,--wrap=_ZN9grpc_core6chttp217StreamFlowControl12UpdateActionENS0_17FlowControlActionE'
   endif
   grpc_dep = declare_dependency(link_args: ['-Wl,--start-group'] + grpc_link + ['-Wl,--end-group', '-Wl,--gc-sections'])
@@ -55,7 +62,7 @@ foreach header : ['doctest/doctest.h', 'tl/expected.hpp', 'CLI/CLI.hpp', 'nlohma
                   'curl/curl.h', 'librdkafka/rdkafka.h', 'mosquitto.h', 'nats/nats.h', 'amqp.h']
   cpp.has_header(header, required: true)
 endforeach
-llhttp_dep = subproject('llhttp', default_options: ['werror=false', 'warning_level=0']).get_variable('llhttp_dep')
+llhttp_dep = dependency('libllhttp', static: true, fallback: ['llhttp', 'llhttp_dep'], default_options: ['werror=false', 'warning_level=0'])
 crypto_dep = dependency('libcrypto', static: false)
 thread_dep = dependency('threads')
 protoc = find_program('protoc')

@@ -70,7 +70,8 @@ stage() { # folder binary root command that runs it...
   "$@" completion bash >"$at/bash/covey"
   "$@" completion zsh >"$at/zsh/_covey"
   "$@" completion fish >"$at/fish/covey.fish"
-  for file in "$root"/usr/share/doc/{lib*-dev,nlohmann-json3-dev,node-llhttp,libjs-cryptojs,node-qrcode-generator}/copyright; do
+  for file in "$root"/usr/share/doc/{*lib*-dev,nlohmann-json3-dev,libjs-inherits,node-{llhttp,qrcode-generator,browserify-aes,hash.js,buffer,safe-buffer,base64-js,ieee754}}/copyright; do
+    if [[ $file == */node-llhttp/* && ! -e $file ]]; then continue; fi # Debian 13 has libllhttp-dev
     # These are loaded from the box's own packages, and are not in the binary.
     if [[ $file =~ /lib(mosquitto|nats|rabbitmq|rdkafka)-dev/ ]]; then continue; fi
     printf '\n======== %s\n\n' "$(basename "$(dirname "$file")" -dev)"

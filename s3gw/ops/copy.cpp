@@ -141,7 +141,7 @@ ReplyTask copy_object(Call& call) {
   taken.version_id = copied.copied_version_id, taken.bytes = copied.size;
   tell_deed(call, std::move(taken));
   XmlWriter xml("CopyObjectResult");
-  xml.element("ETag", quoted(copied.etag));
+  xml.element("ETag", quoted_etag(copied.etag));
   xml.raw_element("LastModified", iso8601(copied.modified));
   write_checksum(xml, copied.checksum, true);
   HttpResponse reply = xml_reply(xml.take());

@@ -106,7 +106,7 @@ static ReplyTask upload_part_copy(Call& call, UploadPartRequest to) {
   taken.bytes = copied->size;
   tell_deed(call, std::move(taken));
   XmlWriter xml("CopyPartResult");
-  xml.element("ETag", quoted(copied->etag));
+  xml.element("ETag", quoted_etag(copied->etag));
   xml.raw_element("LastModified", iso8601(copied->modified));
   write_checksum(xml, copied->checksum, false);
   HttpResponse reply = xml_reply(xml.take());
@@ -151,7 +151,7 @@ ReplyTask upload_part(Call& call) {
   CO_TRY(PartInfo part,
          co_await call.store().uploads().put_part(std::move(request), *body, call.long_after()));
   HttpResponse reply = empty_reply(200);
-  reply.set("ETag", quoted(part.etag));
+  reply.set("ETag", quoted_etag(part.etag));
   set_checksum_header(reply, part.checksum);
   set_encryption_headers(call, part.encryption, reply);
   co_return reply;
@@ -247,7 +247,7 @@ ReplyTask complete_multipart_upload(Call& call) {
   xml.element("Location", location_of(call));
   xml.element("Bucket", call.bucket_name);
   xml.element("Key", call.key);
-  xml.element("ETag", quoted(made->etag));
+  xml.element("ETag", quoted_etag(made->etag));
   write_checksum(xml, made->checksum, true);
   HttpResponse reply = xml_reply(xml.take());
   set_made_version(reply, *made);

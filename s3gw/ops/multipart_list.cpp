@@ -11,7 +11,7 @@ static void write_part(XmlWriter& xml, const PartInfo& part) {
   xml.open("Part");
   xml.element("PartNumber", uint64_t{part.number});
   xml.raw_element("LastModified", iso8601(part.modified));
-  xml.element("ETag", quoted(part.etag));
+  xml.element("ETag", quoted_etag(part.etag));
   xml.element("Size", part.size);
   write_checksum(xml, part.checksum, false);
   xml.close("Part");

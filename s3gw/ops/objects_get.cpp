@@ -64,7 +64,7 @@ static tl::unexpected<Error> refuse_read(Call& call, GetResult got) {
       call.error_elements.emplace_back("ActualObjectSize", std::to_string(info.size));
       break;
     default:
-      known.set("ETag", quoted(info.etag));
+      known.set("ETag", quoted_etag(info.etag));
       known.set("Last-Modified", http_date(info.modified));
       set_version_header(call, known, info);
       for (const char* kept : {"cache-control", "expires"})

@@ -29,7 +29,7 @@ ReplyTask put_object(Call& call) {
   CO_TRY(const ObjectInfo& made,
          co_await call.store().put(std::move(request), *body, call.long_after()));
   HttpResponse reply = empty_reply(200);
-  reply.set("ETag", quoted(made.etag));
+  reply.set("ETag", quoted_etag(made.etag));
   set_checksum_headers(reply, made.checksum);
   set_made_version(reply, made);
   set_encryption_headers(call, made.encryption, reply);

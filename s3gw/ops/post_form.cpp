@@ -134,7 +134,7 @@ HttpResponse answer_form(Call& call, const PostForm& form, const std::string& ke
     reply.status = 303;
     redirect += redirect.find('?') == std::string::npos ? "?bucket=" : "&bucket=";
     redirect += aws_uri_encode(call.bucket_name, false) + "&key=" + aws_uri_encode(key, false) +
-                "&etag=" + aws_uri_encode(quoted(made.etag), false);
+                "&etag=" + aws_uri_encode(quoted_etag(made.etag), false);
     reply.set("Location", redirect);
   } else if (std::string status = field(form, "success_action_status"); status == "201") {
     XmlWriter xml;
@@ -142,7 +142,7 @@ HttpResponse answer_form(Call& call, const PostForm& form, const std::string& ke
     xml.element("Location", object_url(call, key));
     xml.element("Bucket", call.bucket_name);
     xml.element("Key", key);
-    xml.element("ETag", quoted(made.etag));
+    xml.element("ETag", quoted_etag(made.etag));
     xml.close("PostResponse");
     reply = xml_reply(xml.take());
     reply.status = 201;
@@ -154,7 +154,7 @@ HttpResponse answer_form(Call& call, const PostForm& form, const std::string& ke
   set_encryption_headers(call, made.encryption, reply);
   set_made_version(reply, made);
   set_expiration_header(call, made, reply);
-  reply.set("ETag", quoted(made.etag));
+  reply.set("ETag", quoted_etag(made.etag));
   return reply;
 }
 

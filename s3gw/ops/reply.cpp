@@ -92,7 +92,7 @@ HttpResponse error_reply(Call& call, const Error& error) {
   return reply;
 }
 
-std::string quoted(std::string_view etag) {
+std::string quoted_etag(std::string_view etag) {
   std::string out;
   out.reserve(etag.size() + 2);
   out.push_back('"');
@@ -138,7 +138,7 @@ void set_made_version(HttpResponse& reply, const ObjectInfo& made) {
 }
 
 void set_object_headers(HttpResponse& reply, const ObjectInfo& info) {
-  reply.set("ETag", quoted(info.etag));
+  reply.set("ETag", quoted_etag(info.etag));
   reply.set("Last-Modified", http_date(info.modified));
   reply.set("Accept-Ranges", "bytes");
   if (!info.headers.contains("content-type")) reply.set("Content-Type", "binary/octet-stream");

@@ -14,7 +14,7 @@ HttpResponse empty_reply(int status);
 HttpResponse xml_reply(std::string document);
 HttpResponse error_reply(Call& call, const Error& error);
 
-std::string quoted(std::string_view etag);
+std::string quoted_etag(std::string_view etag);
 // The id of the version that was read or deleted, if the bucket has versions.
 void set_version(HttpResponse& reply, const std::string& version_id);
 // The id of a new version. The id "null" is left out, as on AWS.

@@ -93,7 +93,11 @@ Result<XmlNode> parse_xml(std::string_view body) {
       XML_Parse(parser.get(), body.data(), static_cast<int>(body.size()), 1) == XML_STATUS_OK;
   if (good && !builder.refused) return std::move(builder.root);
   constexpr size_t kNameShownMax = 64;
+#if XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION < 9
   std::string place = "line " + std::to_string(XML_GetCurrentLineNumber(parser.get()));
+#else
+  std::string place = "line " + std::to_string(XML_GetCurrentLineNumber64(parser.get()));
+#endif
   if (!builder.path.empty() && builder.path.back()->name.size() <= kNameShownMax)
     place += ", in " + builder.path.back()->name;
   const char* why =

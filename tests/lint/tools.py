@@ -57,7 +57,7 @@ class Linter:
         return found
 
 
-CLANG_FORMAT = Linter("clang-format", ["clang-format-14", "--dry-run", "--Werror", "--ferror-limit=1"], "deploy/format {}")
+CLANG_FORMAT = Linter("clang-format", [f"{VENV}/bin/clang-format", "--dry-run", "--Werror", "--ferror-limit=1"], "deploy/format {}")
 RUFF = Linter("ruff", [f"{VENV}/bin/ruff", "check", "--quiet", "--output-format=concise", f"--cache-dir={CACHE}/ruff"],
               "deploy/format {}; what is left has to be changed by hand")
 SHELLCHECK = Linter("shellcheck", ["shellcheck", "--format=gcc"], "https://www.shellcheck.net/wiki/SCnnnn explains each")
@@ -76,7 +76,7 @@ def must_run(command):
 
 
 def install():
-    """Biome; ruff and mypy, in the versions of requirements.txt."""
+    """Biome; clang-format, ruff and mypy, in the versions of requirements.txt."""
     if not os.path.exists(BIOME.command[0]):
         if not shutil.which("npm"):
             sys.exit("lint: npm is missing: deploy/install-deps --test")

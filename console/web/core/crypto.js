@@ -1,9 +1,13 @@
 // AWS Signature Version 4, and sealed secrets. Browsers give no WebCrypto to pages on plain HTTP.
-import CryptoJS from "../lib/cryptojs.js";
+import { AES, Buffer, Hmac, Sha256 } from "../lib/crypto.js";
 
 const ALGORITHM = "AWS4-HMAC-SHA256";
-const hmac = (key, text) => CryptoJS.HmacSHA256(text, key);
-export const sha256 = (text, encoding = "Hex") => CryptoJS.SHA256(text).toString(CryptoJS.enc[encoding]);
+const BLOCK = 16;
+const digest = (hash, text) => Buffer.from(hash.update(Buffer.from(text)).digest());
+const hmac = (key, text) => digest(new Hmac(Sha256, Buffer.from(key)), text);
+export const sha256 = (text, encoding = "hex") => digest(new Sha256(), text).toString(encoding);
+const xor = (a, b) => Buffer.from(a.map((byte, i) => byte ^ b[i]));
+const blocksOf = (bytes) => Array.from({ length: bytes.length / BLOCK }, (_, i) => bytes.slice(i * BLOCK, (i + 1) * BLOCK));
 
 export const encode = (text) =>
   encodeURIComponent(text).replace(/[!'()*]/g, (c) => "%" + c.charCodeAt(0).toString(16).toUpperCase());
@@ -30,7 +34,7 @@ export class Signer {
     const names = Object.keys(headers).sort();
     const lines = names.map((name) => `${name}:${headers[name].trim().replace(/[ \t]+/g, " ")}\n`).join("");
     const request = [method, path.replaceAll("%2F", "/"), queryText(query), lines, names.join(";"), payload].join("\n");
-    return hmac(key, [ALGORITHM, stamp, scope, sha256(request)].join("\n")).toString();
+    return hmac(key, [ALGORITHM, stamp, scope, sha256(request)].join("\n")).toString("hex");
   }
 
   // Returns the headers to send, and the function that opens a sealed answer to this request.
@@ -48,9 +52,12 @@ export class Signer {
 
   // For the field "secrets" of a request. console/seal.h has the format.
   seal(text) {
-    const iv = CryptoJS.lib.WordArray.create([...crypto.getRandomValues(new Int32Array(4))]);
-    const key = hmac(this.#begin("s3").key, `covey seal request ${iv}`);
-    return `${iv}${CryptoJS.AES.encrypt(text, key, { iv }).ciphertext}`;
+    const iv = crypto.getRandomValues(Buffer.alloc(BLOCK)), sealed = [iv];
+    const aes = new AES(hmac(this.#begin("s3").key, `covey seal request ${iv.toString("hex")}`));
+    const padding = BLOCK - (Buffer.byteLength(text) % BLOCK);
+    for (const block of blocksOf(Buffer.concat([Buffer.from(text), Buffer.alloc(padding, padding)])))
+      sealed.push(aes.encryptBlock(xor(block, sealed.at(-1))));
+    return Buffer.concat(sealed).toString("hex");
   }
 
   presign(path, query, seconds) {
@@ -66,8 +73,9 @@ export class Signer {
 
 // console/seal.h has the format. Returns null if the answer was changed on its way.
 function unseal({ sealed, mac }, signingKey, signature) {
-  const keyFor = (use) => hmac(signingKey, `covey seal ${use} ${signature}`), { Hex, Utf8 } = CryptoJS.enc;
-  if (hmac(keyFor("mac"), sealed).toString() !== mac) return null;
-  const [iv, ciphertext] = [sealed.slice(0, 32), sealed.slice(32)].map((part) => Hex.parse(part));
-  return JSON.parse(CryptoJS.AES.decrypt({ ciphertext }, keyFor("cipher"), { iv }).toString(Utf8));
+  const keyFor = (use) => hmac(signingKey, `covey seal ${use} ${signature}`);
+  if (hmac(keyFor("mac"), sealed).toString("hex") !== mac) return null;
+  const aes = new AES(keyFor("cipher")), blocks = blocksOf(Buffer.from(sealed, "hex"));
+  const padded = Buffer.concat(blocks.slice(1).map((block, i) => xor(aes.decryptBlock(block), blocks[i])));
+  return JSON.parse(padded.slice(0, -padded.at(-1)).toString());
 }

@@ -14,7 +14,7 @@ export async function goToProvider() {
   const { url, client_id, scopes } = await unsignedApi("sso-begin"), attempt = { state: randomText(), verifier: randomText(), page: location.hash };
   tab.set("sso", attempt);
   if (!tab.get("sso")) throw new Error(t("Single sign-on requires browser storage, which this browser blocks."));
-  const challenge = sha256(attempt.verifier, "Base64").replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  const challenge = sha256(attempt.verifier, "base64").replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
   location.assign(url + (url.includes("?") ? "&" : "?") + queryText({
     response_type: "code", client_id, redirect_uri: redirectUri(), scope: scopes, state: attempt.state,
     nonce: sha256("nonce " + attempt.verifier), code_challenge: challenge, code_challenge_method: "S256",

@@ -51,7 +51,7 @@ export function toXml(name, value, lists = {}) {
 }
 
 export const sendDocument = (method, target, resource, body, headers) =>
-  s3(method, target, { query: { [resource]: "" }, body, headers: { "x-amz-checksum-sha256": sha256(body, "Base64"), ...headers } });
+  s3(method, target, { query: { [resource]: "" }, body, headers: { "x-amz-checksum-sha256": sha256(body, "base64"), ...headers } });
 
 export const readDocument = async (target, resource, lists) =>
   fromXml((await s3("GET", target, { query: { [resource]: "" } })).responseXML.documentElement, lists);

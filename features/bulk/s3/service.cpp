@@ -25,7 +25,7 @@ ReplyTask ArchiveService::extract(Call& call, Pool& pool) {
   CO_TRY_STATUS(co_await extraction.run(Extraction::Pass::kCheck));
   CO_TRY_STATUS(co_await extraction.run(Extraction::Pass::kStore));
   HttpResponse reply = empty_reply(200);
-  reply.set("ETag", quoted(digests.etag));
+  reply.set("ETag", quoted_etag(digests.etag));
   set_checksum_headers(reply, digests.checksum);
   reply.set("x-covey-extracted", std::to_string(extraction.stored()));
   reply.set("x-covey-skipped", std::to_string(extraction.skipped()));

@@ -1,8 +1,14 @@
 // AMQP 0-9-1, through librabbitmq: persistent messages with publisher confirms. They are mandatory,
 // so the broker returns one that reaches no queue before it confirms it.
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/ssl_socket.h>
+#include <rabbitmq-c/tcp_socket.h>
+#else
 #include <amqp.h>
 #include <amqp_ssl_socket.h>
 #include <amqp_tcp_socket.h>
+#endif
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>

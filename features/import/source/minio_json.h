@@ -32,7 +32,7 @@ inline nlohmann::json parse_foreign(std::string_view text) {
 }
 
 // Null: `object` has no such field, or is no object.
-inline const nlohmann::json& foreign_field(const nlohmann::json& object, const std::string& name) {
+inline const nlohmann::json& foreign_field(const nlohmann::json& object, std::string_view name) {
   static const nlohmann::json kAbsent;
   const auto found = object.find(name);
   return found == object.end() ? kAbsent : *found;
