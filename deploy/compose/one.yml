@@ -1,5 +1,5 @@
 # One node: docker compose -f deploy/compose/one.yml up
-# The image: deploy/package image, then docker load or podman load.
+# The image: docker build -t covey .
 services:
   covey:
     image: covey

@@ -24,10 +24,11 @@ def of_minio(name):
 
 
 def covey_image():
-    """What deploy/packaging/image makes."""
+    """What deploy/packaging/image-setup creates."""
     tool("curl")
     program = os.environ.get("COVEY", f"{TREE}/build/release/node/covey")
-    return Image({"covey": os.path.abspath(program), "mc": f"{TREE}/deploy/packaging/image-mc"},
+    return Image({"covey": os.path.abspath(program), "mc": f"{TREE}/deploy/packaging/image-mc",
+                  "covey-entrypoint": f"{TREE}/deploy/packaging/image-entrypoint"}, entrypoint=("covey-entrypoint",),
                  links=dict.fromkeys(["covey-start", "docker-entrypoint.sh", "minio", "server"], "covey"), command=("covey-start",),
                  user=999, folders=("/data", "/cluster"), workdir="/data")
 

@@ -10,7 +10,7 @@ from local import wait_until
 
 
 class Hook:
-    def __init__(self, host="127.0.0.1"):
+    def __init__(self, host="127.0.0.1", tls=None):
         self.away = False  # every request gets 503
         self.refuses = set()  # keys whose events get 400
         self.requests = []  # (path, headers, body) of those that were taken
@@ -32,7 +32,9 @@ class Hook:
                 pass
 
         self.server = http.server.ThreadingHTTPServer((host, 0), Handler)
-        self.url = f"http://{host}:{self.server.server_port}/in"
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://{host}:{self.server.server_port}/in"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def close(self):

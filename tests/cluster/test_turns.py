@@ -24,7 +24,7 @@ def order(**environment):
 def test_each_turn_runs_the_same_suites_and_begins_with_its_own():
     usual = order(COVEY_CI_TURN="operator")
     fixed = usual.index("operator long")
-    assert {"s3", "sim short", "lint long"} <= set(usual[:fixed])
+    assert {"s3", "sim short", "sim extended", "cluster extended", "console short", "lint long"} <= set(usual[:fixed])
     for suite in usual[fixed:]:
         turned = order(COVEY_CI_TURN=suite.split()[0])
         assert turned[: fixed + 1] == [*usual[:fixed], suite]

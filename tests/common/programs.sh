@@ -23,20 +23,20 @@ need_node() { # [kind]
   build "$kind" "the $kind build of the node" node/covey
 }
 
-# The programs of a suite, as ninja targets with the names of their tests. Tests of the meson suite `long` are the long form.
+# The programs of a suite, as ninja targets with the names of their tests. The Meson suites `extended` and `long` select a form.
 suite_targets() { # kind suite form only
   meson introspect --tests "build/$1" | python3 -c '
 import json, os, re, sys
 folder, suite, form, only = sys.argv[1:]
 for test in json.load(sys.stdin):
     suites = {s.split(":")[-1] for s in test["suite"]}
-    if suite in suites and re.fullmatch(only, test["name"]) and form in ("whole", "long" if "long" in suites else "short"):
+    if suite in suites and re.fullmatch(only, test["name"]) and form in {"whole", *(suites & {"extended", "long"} or {"short"})}:
         print(os.path.relpath(test["cmd"][0], folder), test["name"])
 ' "$PWD/build/$1" "$2" "$3" "$4"
 }
 
 # Builds and runs the tests of one suite in one kind of build; counts what meson counts.
-meson_suite() { # kind suite [short|long|whole [pattern of test names]]
+meson_suite() { # kind suite [short|extended|long|whole [pattern of test names]]
   local kind=$1 suite=$2 form=${3:-whole} only=${4:-.*} targets names
   section "$suite ($kind)"
   build "$kind" "the $kind build folder" --configure || return

@@ -20,9 +20,10 @@ python_tools() { # [suite with a requirements.txt]
 }
 
 # Prints the pytest expression that selects a form; tests/pytest.ini says what is long.
-marker() { # [short|long]
+marker() { # [short|extended|long]
   case ${1:-} in
-    short) echo 'not long and not slow' ;;
+    short) echo 'not extended and not long and not slow' ;;
+    extended) echo 'extended and not long and not slow' ;;
     long) echo 'long and not slow' ;;
   esac
 }

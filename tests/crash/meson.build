@@ -14,7 +14,7 @@ crash_damage = executable('crash_damage', 'damage_main.cpp', link_whole: crash_l
 # Short forms: every third point and few draws, every ninth call, few flips. Not with sanitizers, which have definitions
 # of libc's names of their own.
 if get_option('b_sanitize') == 'none'
-  test('crash_states', crash_states, args: ['--states', '4000', '--step', '3', '--draws', '3'], suite: 'unit', timeout: 600)
-  test('crash_faults', crash_faults, args: ['--step', '9'], suite: 'unit', timeout: 600)
-  test('crash_damage', crash_damage, args: ['--trials', '600'], suite: 'unit', timeout: 600)
+  test('crash_states', crash_states, args: ['--states', '4000', '--step', '3', '--draws', '3'], suite: ['unit', 'extended'], timeout: 600)
+  test('crash_faults', crash_faults, args: ['--step', '9'], suite: ['unit', 'extended'], timeout: 600)
+  test('crash_damage', crash_damage, args: ['--trials', '600'], suite: ['unit', 'extended'], timeout: 600)
 endif

@@ -24,9 +24,10 @@ foreach line : run_command(together, '--list', check: true).stdout().strip().spl
 endforeach
 foreach folder, program : folders
   only = [f'--source-file=*@folder@/*', f'--source-file-exclude=*@folder@/*/*']
-  test(folder.replace('tests/unit/', ''), program, args: only, suite: 'unit', timeout: 300)
+  name = folder.replace('tests/unit/', '')
+  test(name, program, args: only, suite: name == 'cluster/layout' ? ['unit', 'extended'] : 'unit', timeout: 300)
 endforeach
-test('http_loops', programs['unit_s3gw'], args: '--source-file=*/http/*', env: ['HTTP_LOOPS=1'], suite: 'unit')
+test('http_loops', programs['unit_s3gw'], args: '--source-file=*/http/*', env: ['HTTP_LOOPS=1'], suite: ['unit', 'extended'])
 
 if get_option('b_sanitize') == 'none'
   # These scenarios again, with the bugs that they show.

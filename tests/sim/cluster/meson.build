@@ -5,25 +5,25 @@ in_world = {'link_with': cluster_world_lib, 'dependencies': up_to['storage']}
 cluster_sim = executable('cluster_sim', 'main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 # A box is replaced by an empty one: each block comes once.
 replaced_box = executable('replaced_box', 'replaced_box_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
-test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 300)
+test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 300)
 large_partitions = executable('large_partitions', 'large_partitions_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
-test('large_partitions', large_partitions, suite: 'sim', timeout: 600)
+test('large_partitions', large_partitions, suite: ['sim', 'extended'], timeout: 600)
 executable('large_partitions_seeded', 'large_partitions_main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
   link_whole: [seeded['disks'], seeded['rows'], seeded['objects'], seeded['repair']], kwargs: in_world)
 round_trips = executable('round_trips', 'round_trips_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
-test('round_trips', round_trips, suite: 'sim', timeout: 600)
+test('round_trips', round_trips, suite: ['sim', 'extended'], timeout: 600)
 # cluster_sim with seeded bugs, one at a time (base/core/seeded_bug.h).
 executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
   link_whole: [seeded['disks'], seeded['rows'], seeded['model'], seeded['objects'], seeded['repair'], seeded['cluster'], seeded['events'],
                seeded['replication'], seeded['import']], kwargs: in_world)
 if get_option('b_sanitize') == 'none'
-  test('cluster_sim_twice_short', cluster_sim, args: ['--twice', '--seeds', '10', '--seed', '5001'], suite: 'sim', timeout: 300)
+  test('cluster_sim_twice_short', cluster_sim, args: ['--twice', '--seeds', '10', '--seed', '5001'], suite: ['sim', 'extended'], timeout: 300)
   test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '50', '--seed', '5011'], suite: ['sim', 'long'], timeout: 1200)
 endif
-test('cluster_sim_stalls', cluster_sim, args: ['--fault', 'stall', '--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 600)
-test('cluster_sim_dead_disk', cluster_sim, args: ['--fault', 'dead-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 600)
-test('cluster_sim_restore', cluster_sim, args: ['--with-restore', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: 'sim', timeout: 600)
-test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '20' : '2'], suite: 'sim', timeout: 600)
+test('cluster_sim_stalls', cluster_sim, args: ['--fault', 'stall', '--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_dead_disk', cluster_sim, args: ['--fault', 'dead-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_restore', cluster_sim, args: ['--with-restore', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '20' : '2'], suite: ['sim', 'extended'], timeout: 600)
 # Histories that once found a fault: answers of nodes that were cut off, by a definition that was wrong (41140) and too late (50277);
 # repairs that nobody needs (50987, 61473), a replacement that never ended (71121), a block kept for good where it does not belong (84304),
 # a write through a holder that had been overtaken (98889), a node cut off behind a lost answer (110937), a block for a node that stops (112108),
@@ -41,9 +41,9 @@ test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_optio
 # a waiting row of an event that the backlog had dropped (534).
 foreach seed : ['117', '238', '263', '308', '457', '501', '534', '726', '822', '2787', '2873', '3724', '4308', '4439', '5058', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
   '176083', '193376', '312110', '312325', '500482']
-  test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: 'sim', timeout: 300)
+  test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: ['sim', 'extended'], timeout: 300)
 endforeach
-# Sanitizers take ten times as long. The suite `long` is what `tests/run` leaves out, and `tests/run all` runs.
+# Sanitizers take ten times as long.
 test('cluster_sim_short', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '30' : '10'], suite: 'sim', timeout: 600)
 test('cluster_sim', cluster_sim, args: ['--seeds', get_option('b_sanitize') == 'none' ? '1000' : '100'],
   suite: ['sim', 'long'], timeout: 2400)
