@@ -35,7 +35,7 @@ if get_option('b_sanitize') == 'none'
     grpc_inside += ['cares', 'z']
   endif
   grpc_link = []
-  foreach flag : run_command(pkg_config, '--static', '--libs-only-l', 'grpc', check: true).stdout().split()
+  foreach flag : run_command(pkg_config, '--static', '--libs-only-l', 'grpc', 're2', check: true).stdout().split()
     name = flag.substring(2)
     inside = name.startswith('absl_') or name in grpc_inside
     grpc_link += inside ? '-l:lib' + name + '.a' : flag

@@ -1,4 +1,4 @@
-"""Machines that boot here: a Debian 12 with systemd each, by systemd-nspawn. Needs root on Debian.
+"""Machines that boot here: the host's distribution with systemd each, by systemd-nspawn. Needs root on Debian or Ubuntu.
 
 The file system of Debian is made once and lies below them all, read-only. What a machine writes stands on a disk of its own (an image with
 ext4), so that a power cut takes from it what nobody synced. /var is on that disk as such, not on overlayfs: a store there is where it
@@ -8,6 +8,7 @@ import contextlib
 import fcntl
 import hashlib
 import os
+import platform
 import re
 import shutil
 import signal
@@ -58,9 +59,11 @@ def alone(path: str) -> Iterator[None]:
 
 
 def needed_by(package: str, field: str = "Depends") -> list[str]:
-    """The packages that a .deb depends on, or names in another such field. Of alternatives the first counts."""
+    """The packages that a .deb depends on, or names in another such field. Of alternatives, the first that apt knows counts."""
     depends = run("dpkg-deb", "--field", package, field)
-    return sorted({re.split(r"[ (|]", one.strip())[0] for one in depends.split(",")})
+    known = set(run("apt-cache", "pkgnames").split())
+    choices = [re.findall(r"(?:^|\|) *([^\s(|]*)", one) for one in depends.split(",")]
+    return sorted({min(names, key=lambda name: name not in known) for names in choices})
 
 
 def make_root(cache: str, packages: list[str], services: list[str] | None = None) -> str:
@@ -68,7 +71,9 @@ def make_root(cache: str, packages: list[str], services: list[str] | None = None
     Another list makes another one."""
     os.makedirs(cache, exist_ok=True)
     enable = [f"--customize-hook=systemctl --quiet --root=\"$1\" enable {service}" for service in services or []]
-    tag = hashlib.sha256(" ".join(packages + enable).encode()).hexdigest()[:8]
+    release = platform.freedesktop_os_release()
+    system = ["--components=main" + (",universe" if release["ID"] == "ubuntu" else ""), release["VERSION_CODENAME"]]
+    tag = hashlib.sha256(" ".join(packages + enable + system).encode()).hexdigest()[:8]
     root = os.path.join(cache, f"root-{tag}")
     with alone(os.path.join(cache, "lock")):
         if not os.path.exists(root):
@@ -76,8 +81,8 @@ def make_root(cache: str, packages: list[str], services: list[str] | None = None
             shutil.rmtree(root + ".new", ignore_errors=True)
             # In memory: dpkg syncs each step, which takes longer than the step.
             run(*MOUNTS_OF_ITS_OWN, "sh", "-c",
-                'mount -t tmpfs tmpfs /mnt && new=$1 && shift && mmdebstrap "$@" bookworm /mnt/root && cp -a /mnt/root "$new"', "make", root + ".new",
-                "--quiet", "--variant=minbase", "--include=" + ",".join(packages), *enable)
+                'mount -t tmpfs tmpfs /mnt && new=$1 && shift && mmdebstrap "$@" /mnt/root && cp -a /mnt/root "$new"', "make", root + ".new",
+                "--quiet", "--variant=minbase", "--include=" + ",".join(packages), *enable, *system)
             os.rename(root + ".new", root)
     return root
 

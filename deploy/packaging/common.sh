@@ -2,7 +2,10 @@
 # shellcheck shell=bash disable=SC2034
 native=$(dpkg --print-architecture)
 out=build/package
-mkdir -p "$out"
+# After a run under sudo, the owner of the clone must still be able to build.
+for directory in build "$out"; do
+  if [[ ! -d $directory ]]; then mkdir -p "$directory" && if ((EUID == 0)); then chown --reference=. "$directory"; fi; fi
+done
 
 fail() {
   echo "deploy/package: $*" >&2
@@ -48,7 +51,7 @@ package_for() { # arch
 version_now() {
   local version
   version=$(sed -n "s/^ *version: '\(.*\)',/\1/p" meson.build | head -1)
-  if [[ $(git tag --points-at HEAD 2>/dev/null) != *"v$version"* ]]; then
+  if [[ -z $(git tag --points-at HEAD --list "v$version" 2>/dev/null) ]]; then
     version+=+git$(git rev-list --count HEAD 2>/dev/null || echo 0)
   fi
   echo "$version"

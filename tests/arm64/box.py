@@ -1,4 +1,4 @@
-"""An emulated arm64 box: one of Debian 13's kernels, the package's binary, and a disk that outlives power cuts."""
+"""An emulated arm64 box: one of Debian 13's kernels, the release archive, and a disk that outlives power cuts."""
 import glob
 import os
 import shutil
@@ -11,7 +11,6 @@ ROOT = os.path.join(OUT, "root")  # Debian's packages, unpacked
 KERNELS = {4: "linux-image-arm64", 16: "linux-image-arm64-16k"}  # by KiB in a page
 # In the order in which they load; one that is no file is built in.
 DRIVERS = ["virtio_blk", "failover", "net_failover", "virtio_net", "virtio-rng", "crc32c_generic", "crc16", "mbcache", "jbd2", "ext4"]
-LIBRARIES = ["libc.so.6", "libm.so.6", "libssl.so.3", "libcrypto.so.3", "libz.so.1", "libzstd.so.1"]
 TOOLS = {"qemu-system-aarch64": "qemu-system-arm", "mmdebstrap": "mmdebstrap", "cpio": "cpio", "mkfs.ext4": "e2fsprogs"}
 
 
@@ -19,22 +18,21 @@ def run(*command, **kw):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, **kw).stdout
 
 
-def prepare(package):
-    """Unpacks the kernels (once, two minutes) and packs what each box starts from, with the binary of PACKAGE."""
+def prepare(archive):
+    """Unpacks the kernels (once, two minutes) and packs what each box starts from, with the files of ARCHIVE."""
     if missing := [of for tool, of in TOOLS.items() if not shutil.which(tool)]:
         raise SystemExit(f"tests/arm64: tools are missing: apt-get install {' '.join(missing)}")
     if not os.path.exists(os.path.join(ROOT, "ready")):
         shutil.rmtree(ROOT, ignore_errors=True)
-        wanted = ",".join([*KERNELS.values(), "busybox-static", "libssl3t64"])
+        wanted = ",".join([*KERNELS.values(), "busybox-static"])
         run("mmdebstrap", "--quiet", "--variant=extract", "--architectures=arm64", f"--include={wanted}", "trixie", ROOT)
         open(os.path.join(ROOT, "ready"), "w").close()
-    parts = [package, os.path.join(HERE, "init"), __file__]
+    parts = [archive, os.path.join(HERE, "init"), __file__]
     packed = [os.path.join(OUT, f"initramfs-{kib}") for kib in KERNELS]
     if all(os.path.exists(p) and os.path.getmtime(p) > max(map(os.path.getmtime, parts)) for p in packed):
         return
-    run("dpkg-deb", "-x", package, os.path.join(OUT, "package"))
     for kib in KERNELS:
-        pack(kib)
+        pack(kib, archive)
 
 
 def version(kib):
@@ -43,23 +41,21 @@ def version(kib):
     return next(name for name in os.listdir(os.path.join(ROOT, "usr/lib/modules")) if name.endswith(ending))
 
 
-def pack(kib):
+def pack(kib, archive):
     """Writes OUT/initramfs-KIB."""
     files = os.path.join(OUT, f"files-{kib}")
     shutil.rmtree(files, ignore_errors=True)
-    for folder in ("bin", "lib", "modules", "proc", "sys", "dev", "disk", "tmp"):
+    for folder in ("bin", "modules", "proc", "sys", "dev", "disk", "tmp"):
         os.makedirs(os.path.join(files, folder))
     shutil.copy(os.path.join(HERE, "init"), files)
     shutil.copy(os.path.join(ROOT, "usr/bin/busybox"), os.path.join(files, "bin"))
-    shutil.copy(os.path.join(OUT, "package/usr/bin/covey"), os.path.join(files, "bin"))
-    for library in ["ld-linux-aarch64.so.1", *LIBRARIES]:
-        shutil.copy(os.path.join(ROOT, "usr/lib/aarch64-linux-gnu", library), os.path.join(files, "lib"))
+    run("tar", "-xf", archive, "--strip-components=1", "-C", os.path.join(files, "bin"))
     for number, driver in enumerate(DRIVERS):
         for file in glob.glob(f"{ROOT}/usr/lib/modules/{version(kib)}/kernel/**/{driver}.ko.xz", recursive=True):
             with open(os.path.join(files, "modules", f"{number:02}.ko"), "wb") as module:
                 subprocess.run(["xz", "-dc", file], check=True, stdout=module)
-    with open(os.path.join(OUT, f"initramfs-{kib}"), "wb") as archive:
-        subprocess.run("find . | cpio --quiet -o -H newc", shell=True, check=True, cwd=files, stdout=archive)
+    with open(os.path.join(OUT, f"initramfs-{kib}"), "wb") as initramfs:
+        subprocess.run("find . | cpio --quiet -o -H newc", shell=True, check=True, cwd=files, stdout=initramfs)
 
 
 class Box:

@@ -65,7 +65,9 @@ class Store:
     def client(self, service: str = "s3", **options: Any) -> Any:
         """A boto3 client with the root key. Install boto3 separately."""
         import boto3
+        from botocore.config import Config
 
+        options.setdefault("config", Config(proxies={}))
         session = boto3.Session(self.access_key, self.secret_key, region_name=self.region)
         return session.client(service, endpoint_url=self.endpoint_url, **options)
 
