@@ -30,7 +30,9 @@ class Client {
     at.sin_port = htons(port);
     at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     REQUIRE(connect(fd_, reinterpret_cast<sockaddr*>(&at), sizeof at) == 0);
-    timeval patience{60, 0};  // a server that hangs fails the test instead of hanging it
+    // A server that hangs fails the test. Calls with a timeout are not restarted, and the kernel
+    // interrupts this thread when it frees the io_uring of an earlier loop (libuv 1.45 and later).
+    timeval patience{60, 0};
     setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   }
@@ -45,7 +47,7 @@ class Client {
   // false: the server has closed.
   bool send(std::string_view bytes) {
     while (!bytes.empty()) {
-      ssize_t n = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      ssize_t n = TEMP_FAILURE_RETRY(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL));
       if (n <= 0) return false;
       bytes.remove_prefix(static_cast<size_t>(n));
     }
@@ -98,7 +100,7 @@ class Client {
  private:
   bool more() {
     char buffer[65536];
-    ssize_t n = recv(fd_, buffer, sizeof buffer, 0);
+    ssize_t n = TEMP_FAILURE_RETRY(recv(fd_, buffer, sizeof buffer, 0));
     if (n <= 0) {
       ended_ = n == 0 || errno == ECONNRESET;
       return false;

@@ -80,7 +80,7 @@ TEST_CASE("a steady reader keeps its connection although one write outlasts the 
   std::vector<char> piece(20'000);
   for (auto due = began; due < began + 6s; due += 100ms) {
     std::this_thread::sleep_until(due);
-    REQUIRE(recv(client.fd(), piece.data(), piece.size(), MSG_WAITALL) > 0);
+    REQUIRE(TEMP_FAILURE_RETRY(recv(client.fd(), piece.data(), piece.size(), MSG_WAITALL)) > 0);
     const bool connected = server.connections() == 1;
     if (std::chrono::steady_clock::now() > due + 500ms) break;  // this reader was not steady
     REQUIRE(connected);

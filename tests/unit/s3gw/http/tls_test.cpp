@@ -73,17 +73,17 @@ class TlsClient : ClientTls {
  public:
   explicit TlsClient(uint16_t port) : socket_(port) {
     SSL_set_fd(ssl, socket_.fd());
-    REQUIRE(SSL_connect(ssl) == 1);
+    REQUIRE(TEMP_FAILURE_RETRY(SSL_connect(ssl)) == 1);
   }
   bool send(std::string_view bytes) {
-    return SSL_write(ssl, bytes.data(), static_cast<int>(bytes.size())) > 0;
+    return TEMP_FAILURE_RETRY(SSL_write(ssl, bytes.data(), static_cast<int>(bytes.size()))) > 0;
   }
   // Everything up to the end; `clean`: the server said that it was the end.
   std::string read_all(bool& clean) {
     std::string all;
     char piece[16384];
     int got;
-    while ((got = SSL_read(ssl, piece, sizeof piece)) > 0)
+    while ((got = TEMP_FAILURE_RETRY(SSL_read(ssl, piece, sizeof piece))) > 0)
       all.append(piece, static_cast<size_t>(got));
     clean = SSL_get_error(ssl, got) == SSL_ERROR_ZERO_RETURN;
     return all;
@@ -118,7 +118,7 @@ TEST_CASE("a session byte by byte: handshake, data both ways, close_notify both 
   for (int i = 0; i < 10 && SSL_do_handshake(client.ssl) != 1; ++i) carry();
   carry();
   REQUIRE(SSL_is_init_finished(client.ssl));
-  REQUIRE(SSL_write(client.ssl, "ping", 4) == 4);
+  REQUIRE(TEMP_FAILURE_RETRY(SSL_write(client.ssl, "ping", 4)) == 4);
   carry();
   EXPECT(plain == "ping");
   std::string large(1'000'000, 'z'), got;
@@ -126,7 +126,8 @@ TEST_CASE("a session byte by byte: handshake, data both ways, close_notify both 
   carry();
   char piece[4096];
   int n;
-  while ((n = SSL_read(client.ssl, piece, sizeof piece)) > 0) got.append(piece, n);
+  while ((n = TEMP_FAILURE_RETRY(SSL_read(client.ssl, piece, sizeof piece))) > 0)
+    got.append(piece, n);
   EXPECT(got == large);
   EXPECT(!session.peer_finished());
   SSL_shutdown(client.ssl);
@@ -134,7 +135,7 @@ TEST_CASE("a session byte by byte: handshake, data both ways, close_notify both 
   EXPECT(session.peer_finished());
   session.finish();
   carry();
-  EXPECT(SSL_read(client.ssl, piece, sizeof piece) == 0);
+  EXPECT(TEMP_FAILURE_RETRY(SSL_read(client.ssl, piece, sizeof piece)) == 0);
   EXPECT(SSL_get_shutdown(client.ssl) == (SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN));
 }
 
