@@ -7,6 +7,8 @@ from botocore.exceptions import ClientError
 from local import LocalCluster, running, served, status_of, wait_until
 from test_layout import wait_settled
 
+pytestmark = pytest.mark.extended
+
 BIG = bytes(range(251)) * 12_000  # three blocks
 
 

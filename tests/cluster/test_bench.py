@@ -7,6 +7,8 @@ import subprocess
 import pytest
 from local import TREE, wait_until
 
+pytestmark = pytest.mark.extended
+
 
 def names(cluster):
     listed = {kind: json.loads(cluster.covey(1, kind, "list", "--json").stdout) for kind in ("bucket", "key", "user")}

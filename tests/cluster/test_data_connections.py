@@ -11,6 +11,8 @@ from local import served, wait_until
 from process import OwnNode
 from tap import tapped
 
+pytestmark = pytest.mark.extended
+
 TRIES = 10  # a data connection that may open has done so after a few blocks
 
 

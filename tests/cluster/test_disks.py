@@ -10,6 +10,8 @@ from local import LocalCluster, running, served, wait_until
 from process import ENDS_WITHIN_S, set_lines
 from release import built, named
 
+pytestmark = pytest.mark.extended
+
 MIB = 1 << 20
 FORGETFUL_RELEASE = "0a131fa"  # it forgets the blocks of a disk that is away, and notes no mount points
 

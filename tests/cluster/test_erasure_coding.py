@@ -12,6 +12,8 @@ from load import Load
 from local import LocalCluster, served, wait_until
 from process import OwnNode, set_lines
 
+pytestmark = pytest.mark.extended
+
 MIB = 1 << 20
 CODED_MIB = int(os.environ.get("COVEY_CODED_MIB", "400"))
 PATIENCE_S = 300 + CODED_MIB // 10

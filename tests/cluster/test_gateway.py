@@ -11,6 +11,8 @@ from botocore.exceptions import ClientError
 from local import served, status_of, wait_until
 from process import OwnNode, covey
 
+pytestmark = pytest.mark.extended
+
 MIB = 1 << 20
 
 

@@ -4,6 +4,8 @@ import interface
 import pytest
 from process import covey
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture(scope="module")
 def lines():

@@ -12,6 +12,8 @@ import pytest
 from local import LocalCluster, running, served, wait_until
 from process import set_lines
 
+pytestmark = pytest.mark.extended
+
 MIB = 1 << 20
 WAKEUPS_PER_S_MAX = 8  # of each thread: one that polls every 100 ms is above this
 GRPC_TIMERS = ("grpc_global_tim", "timer_manager")  # these threads wake more often the more cores there are

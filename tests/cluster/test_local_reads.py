@@ -10,6 +10,8 @@ from local import LocalCluster, local_netns, running, served, wait_until
 from process import BINARY
 from release import built, named
 
+pytestmark = pytest.mark.extended
+
 STALE = "x-covey-stale"
 BLOCK = bytes(range(256)) * 400
 

@@ -1,8 +1,11 @@
 """All nodes are killed at once under load, as by a power cut: what was acknowledged is there after the restart."""
 import time
 
+import pytest
 from load import Load
 from local import LONG
+
+pytestmark = pytest.mark.extended
 
 ROUNDS = 3 * LONG
 

@@ -6,7 +6,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, LocalCluster, UNKNOWN_ERRORS, served, status_of, wait_until
+from local import LocalCluster, served, status_of, wait_until
 
 REFUSALS = ("ServiceUnavailable", "SlowDown")
 
@@ -91,6 +91,7 @@ def test_a_node_with_another_secret_is_refused(cluster, bucket):
 
 
 @pytest.mark.parametrize("part, mebibytes, size", [("data", 288, 1_000_000)])  # a good third of it is the journal; metadata: test_full_metadata.py
+@pytest.mark.extended
 def test_a_full_disk_refuses_writes_only(part, mebibytes, size, request):
     made = LocalCluster(f"full-{part}", settings=['reclaim_delay = "2s"'], capacity="200MiB")
     request.module.running_cluster = made

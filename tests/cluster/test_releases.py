@@ -11,6 +11,8 @@ import pytest
 from local import wait_until
 from process import OwnNode, set_lines
 
+pytestmark = pytest.mark.extended
+
 RELEASES = pathlib.Path(__file__).parent / "releases"
 LISTED = sorted(one.stem for one in RELEASES.glob("*.txt"))
 # What an earlier release had and a later one, with which this tree keeps faith, had otherwise.

@@ -3,9 +3,12 @@ import json
 import shutil
 import signal
 
+import pytest
 from local import wait_until
 from process import OwnNode, certificate, set_lines
 from test_serve import shown_certificate
+
+pytestmark = pytest.mark.extended
 
 
 def reloaded(node):

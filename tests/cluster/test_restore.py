@@ -11,6 +11,8 @@ from local import served, wait_until
 from plain import PlainClient
 from process import covey
 
+pytestmark = pytest.mark.extended
+
 KEYS = int(os.environ.get("COVEY_KEYS", "100000"))
 CLIENT_KEY = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
 

@@ -12,6 +12,8 @@ import pytest
 from local import LONG, LocalCluster, running, served, wait_until
 from process import BINARY
 
+pytestmark = pytest.mark.extended
+
 MIB = 1 << 20
 ROUNDS, KEYS, BODY_BYTES = 6 * LONG, 40, 20_000
 WATCHED, RESTARTED = (1, 2), 3
