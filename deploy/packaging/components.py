@@ -27,7 +27,9 @@ def compiled_files(build: Path, libraries: Path) -> set[Path]:
     commands = output("ninja", "-C", build, "-t", "commands", "node/covey")
     targets = [*re.findall(r" -o (\S+\.o) ", commands), "console/embedded.cpp"]
     read = re.findall(r"^ +(/usr/.+)", output("ninja", "-C", build, "-t", "deps", *targets), re.MULTILINE)
-    linked = re.findall(r" (?:-l:|(?=/))(\S+\.a)\b", commands.splitlines()[-1])
+    # Only this tool expands the response file of a long command.
+    link = next(step["command"] for step in json.loads(output("ninja", "-C", build, "-t", "compdb", "-x")) if step["output"] == "node/covey")
+    linked = re.findall(r" (?:-l:|(?=/))(\S+\.a)\b", link)
     return {libraries / name for name in {*read, *linked}}
 
 

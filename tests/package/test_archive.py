@@ -85,7 +85,8 @@ def test_the_client_of_each_broker_is_bundled(root):
     reserved.bind(("127.0.0.1", 0))
     closed = f"first.test:{reserved.getsockname()[1]}"
     for kind, scheme in [("kafka", ""), ("mqtt", "mqtt://"), ("nats", "nats://"), ("amqp", "amqp://"), ("redis", "redis://")]:
-        assert "refused" in root.try_target(node, f"--{kind}", scheme + closed, "--topic", "events").lower()
+        failure = "no server available" if kind == "nats" else "refused"
+        assert failure in root.try_target(node, f"--{kind}", scheme + closed, "--topic", "events").lower()
 
 
 def test_find_matches_characters_without_a_system_locale(root):
