@@ -6,7 +6,7 @@ ARG BASE=docker.io/library/debian:13-slim
 
 FROM ${BASE} AS build
 WORKDIR /covey
-COPY deploy/install-deps deploy/
+COPY deploy/apt deploy/install-deps deploy/
 RUN deploy/install-deps && deploy/install-deps --deb
 COPY . .
 RUN --mount=type=cache,target=/root/.cache/ccache deploy/build release node/covey
