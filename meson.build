@@ -19,9 +19,9 @@ root_inc = include_directories('.')
 
 # Three sources of peer/grpc use gRPC's internals (docs/internals/build.md). The core library of gRPC 1.51 has version 29.
 grpc_version = dependency('grpc', static: false).version()
-grpc_is_tested = grpc_version.startswith('29.')
+grpc_is_tested = grpc_version == '29.0.0'
 if not grpc_is_tested and not get_option('untested_grpc')
-  error(f'Covey uses internals of gRPC 1.51 (core library 29), but found core library @grpc_version@. ' +
+  error(f'Covey uses internals of gRPC 1.51 (core library 29.0.0), but found core library @grpc_version@. ' +
         'Build with the Dockerfile, or pass -Duntested_grpc=true and run the tests before you store data.')
 endif
 

@@ -118,7 +118,7 @@ TEST_CASE("a session byte by byte: handshake, data both ways, close_notify both 
   for (int i = 0; i < 10 && SSL_do_handshake(client.ssl) != 1; ++i) carry();
   carry();
   REQUIRE(SSL_is_init_finished(client.ssl));
-  REQUIRE(TEMP_FAILURE_RETRY(SSL_write(client.ssl, "ping", 4)) == 4);
+  REQUIRE(SSL_write(client.ssl, "ping", 4) == 4);
   carry();
   EXPECT(plain == "ping");
   std::string large(1'000'000, 'z'), got;
@@ -126,8 +126,7 @@ TEST_CASE("a session byte by byte: handshake, data both ways, close_notify both 
   carry();
   char piece[4096];
   int n;
-  while ((n = TEMP_FAILURE_RETRY(SSL_read(client.ssl, piece, sizeof piece))) > 0)
-    got.append(piece, n);
+  while ((n = SSL_read(client.ssl, piece, sizeof piece)) > 0) got.append(piece, n);
   EXPECT(got == large);
   EXPECT(!session.peer_finished());
   SSL_shutdown(client.ssl);
@@ -135,7 +134,7 @@ TEST_CASE("a session byte by byte: handshake, data both ways, close_notify both 
   EXPECT(session.peer_finished());
   session.finish();
   carry();
-  EXPECT(TEMP_FAILURE_RETRY(SSL_read(client.ssl, piece, sizeof piece)) == 0);
+  EXPECT(SSL_read(client.ssl, piece, sizeof piece) == 0);
   EXPECT(SSL_get_shutdown(client.ssl) == (SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN));
 }
 
