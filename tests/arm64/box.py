@@ -24,6 +24,7 @@ def prepare(archive):
         raise SystemExit(f"tests/arm64: tools are missing: apt-get install {' '.join(missing)}")
     if not os.path.exists(os.path.join(ROOT, "ready")):
         shutil.rmtree(ROOT, ignore_errors=True)
+        os.makedirs(ROOT)
         wanted = ",".join([*KERNELS.values(), "busybox-static"])
         run("mmdebstrap", "--quiet", "--variant=extract", "--architectures=arm64", f"--include={wanted}", "trixie", ROOT)
         open(os.path.join(ROOT, "ready"), "w").close()
