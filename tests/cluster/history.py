@@ -1,5 +1,5 @@
 """Clients that write and read few keys through all nodes, and record every operation with its times and its answer, so that
-linearizable.py can judge them."""
+linearizable.py and Porcupine can judge them."""
 import collections
 import hashlib
 import itertools
@@ -12,6 +12,7 @@ import tempfile
 import threading
 import time
 
+import porcupine
 from linearizable import ABSENT, CREATE, DELETE, GET, NOT_FOUND, OK, PUT, REFUSED, SWAP, UNKNOWN, Op, check
 from local import wait_until
 from plain import NOT_SENT, PlainClient, Reply
@@ -226,18 +227,20 @@ class Clients:
     # ---- judgement
 
     def judge(self, story=()):
-        """Fails unless every key's history is linearizable. REQUIRES: stopped."""
+        """Fails unless both checkers find every key's history linearizable. REQUIRES: stopped."""
         known = [op for op in self.ops if op.outcome is not None]
-        verdicts = check(known)
-        wrong = {key: verdict for key, verdict in verdicts.items() if not verdict.fine}
-        undecided = [key for key, verdict in wrong.items() if not verdict.decided]
+        verdicts, second = check(known), porcupine.check(known)
+        wrong = [key for key in verdicts if not (verdicts[key].fine and second[key].fine)]
+        undecided = [key for key in wrong if all(v.fine or not v.decided for v in (verdicts[key], second[key]))]
         print(f"{len(self.ops)} operations, {sum(op.outcome == UNKNOWN for op in known)} of unknown outcome, "
-              f"{max(v.configurations for v in verdicts.values())} configurations at most, {len(wrong)} keys wrong")
+              f"{max(v.configurations for v in verdicts.values())} configurations and "
+              f"{max(v.configurations for v in second.values())} Porcupine steps at most, {len(wrong)} keys wrong")
         print(self.summary())
         if not wrong and not self.impossible:
             return
         where = self.save(story)
-        texts = [f"{key}: {verdict.why}" for key, verdict in wrong.items()] + self.impossible[:10]
+        texts = [f"{key}: {second[key].why}; linearizable.py: {verdicts[key].why or 'linearizable'}" for key in wrong]
+        texts += self.impossible[:10]
         raise AssertionError(f"seed {self.seed}: {len(wrong)} keys of {len(verdicts)} are not linearizable "
                              f"({len(undecided)} undecided), {len(self.impossible)} impossible answers; history in {where}, "
                              f"nodes in {self.cluster.dir}\n" + "\n".join(texts))

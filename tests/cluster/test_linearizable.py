@@ -1,4 +1,4 @@
-"""The checker of histories by itself: hand-made histories, good and bad, and random ones of a register with and without faults."""
+"""Both history checkers, on fixed examples, random histories of a register, and a history of real nodes."""
 import collections
 import dataclasses
 import itertools
@@ -7,7 +7,13 @@ import random
 
 import pytest
 
-from linearizable import (ABSENT, CREATE, DELETE, GET, NOT_FOUND, OK, PUT, REFUSED, SWAP, UNKNOWN, Op, after, check, check_key)
+import porcupine
+from history import Clients
+from linearizable import (ABSENT, CREATE, DELETE, GET, NOT_FOUND, OK, PUT, REFUSED, SWAP, UNKNOWN, Op, after, check)
+from nemesis import Killer
+
+both = pytest.mark.parametrize("checker", [pytest.param(check, id="python"),
+                                           pytest.param(porcupine.check, id="porcupine", marks=pytest.mark.extended)])
 
 
 def op(kind, sent, answered, value=ABSENT, outcome=OK, expected=""):
@@ -68,17 +74,19 @@ BAD = {
 }
 
 
+@both
 @pytest.mark.parametrize("name", GOOD)
-def test_good(name):
-    verdict = check_key(GOOD[name])
-    assert verdict.fine, verdict.why
+def test_good(checker, name):
+    for verdict in checker(GOOD[name]).values():
+        assert verdict.fine, verdict.why
 
 
+@both
 @pytest.mark.parametrize("name", BAD)
-def test_bad(name):
-    verdict = check_key(BAD[name])
+def test_bad(checker, name):
+    verdict = checker(BAD[name])["k"]
     assert not verdict.fine and verdict.decided
-    if len(BAD[name]) > 1:
+    if checker is check:
         assert "->" in verdict.why
 
 
@@ -117,11 +125,12 @@ def history(rng, ops, clients=8, unknown=0.0):
     return made
 
 
+@both
 @pytest.mark.parametrize("unknown", [0.0, 0.05, 0.3])
-def test_true_histories_pass(unknown):
+def test_true_histories_pass(checker, unknown):
     most = 0
     for seed in range(30):
-        verdict = check_key(history(random.Random(f"{seed}/{unknown}"), 300, unknown=unknown))
+        verdict = checker(history(random.Random(f"{seed}/{unknown}"), 300, unknown=unknown))["k"]
         assert verdict.fine, f"seed {seed}: {verdict.why}"
         most = max(most, verdict.configurations)
     print(f"at most {most} configurations")
@@ -145,8 +154,9 @@ def brute_force(ops):
                for order in itertools.permutations(known + list(some)))
 
 
-def test_small_histories_are_judged_as_by_the_definition():
-    verdicts = collections.Counter()
+@both
+def test_small_histories_are_judged_as_by_the_definition(checker):
+    verdicts, histories = collections.Counter(), {}
     for seed in range(1500):
         rng = random.Random(seed)
         ops = []
@@ -159,14 +169,18 @@ def test_small_histories_are_judged_as_by_the_definition():
             value = rng.choice([ABSENT, "v0", "v1", "v2"]) if kind == GET else f"v{n}"
             ops.append(op(kind, sent, sent + rng.randrange(1, 6), ABSENT if kind == DELETE else value, outcome,
                           rng.choice(["v0", "v1"]) if kind == SWAP else ""))
-        verdict, truth = check_key(ops), brute_force(ops)
+        histories[str(seed)] = ops
+    checked = checker([dataclasses.replace(one, key=key) for key, ops in histories.items() for one in ops])
+    for key, ops in histories.items():
+        verdict, truth = checked[key], brute_force(ops)
         assert verdict.decided and verdict.fine == truth, "\n".join(str(one) for one in ops)
         verdicts[truth] += 1
     print(dict(verdicts))
     assert min(verdicts[True], verdicts[False]) > 200
 
 
-def test_false_reads_in_long_histories_are_found():
+@both
+def test_false_reads_in_long_histories_are_found(checker):
     """One read of an old value, put where no write is under way that could explain it."""
     found = 0
     for seed in range(30):
@@ -176,13 +190,45 @@ def test_false_reads_in_long_histories_are_found():
         last = Op(PUT, "k", end + 1, end + 2, OK, "last")
         again = Op(GET, "k", end + 3, end + 4, OK, "last")
         old = next(one.value for one in ops if one.kind == PUT and one.outcome == OK)
-        verdict = check_key(ops + [last, again, Op(GET, "k", end + 5, end + 6, OK, old)])
+        verdict = checker(ops + [last, again, Op(GET, "k", end + 5, end + 6, OK, old)])["k"]
         assert verdict.decided and not verdict.fine
         found += 1
     assert found == 30
 
 
-def test_keys_are_judged_apart():
+@both
+def test_keys_are_judged_apart(checker):
     other = [dataclasses.replace(one, key="other") for one in BAD["stale read"]]
-    verdicts = check(GOOD["create, swap, delete"] + other)
+    verdicts = checker(GOOD["create, swap, delete"] + other)
     assert verdicts["k"].fine and not verdicts["other"].fine
+
+
+@pytest.mark.extended
+def test_an_unfinished_search_does_not_pass():
+    verdict = porcupine.check(GOOD["create, swap, delete"], "-steps=3")["k"]
+    assert not verdict.fine
+    assert not verdict.decided
+
+
+@pytest.mark.extended
+def test_a_real_history_passes_until_one_read_is_altered(cluster, bucket):
+    clients = Clients(cluster, bucket, seed=1)
+    try:
+        clients.wait_for(100)
+        Killer(cluster, 1, clients.now).round()
+        clients.wait_for(40)
+    finally:
+        clients.stop()
+    cluster.wait_healthy()
+    clients.final_reads(cluster.nodes)
+    clients.judge()
+
+    ops = [one for one in clients.ops if one.outcome is not None]
+
+    def following(earlier, kinds):
+        return (one for one in ops if one.key == earlier.key and one.kind in kinds and one.outcome == OK and one.sent > earlier.answered)
+    read, overwritten = next((read, old) for old in ops if old.kind == PUT and old.outcome == OK
+                             for new in following(old, (PUT, SWAP, DELETE)) for read in following(new, (GET,)))
+    read.value = overwritten.value
+    for checker in (check, porcupine.check):
+        assert {key: verdict.decided for key, verdict in checker(ops).items() if not verdict.fine} == {read.key: True}
