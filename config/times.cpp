@@ -9,6 +9,7 @@ namespace covey {
 namespace {
 
 constexpr int kZoneHoursMax = 14;
+constexpr time_t kFourDigitYearsEnd = 253'402'300'800;  // later times cannot be printed
 // Abbreviations with one meaning in the tz database, in hours east of UTC. CST, CDT, PST and IST
 // have several, and are accepted only as names of this machine's zone.
 constexpr std::pair<std::string_view, int> kZoneNames[] = {
@@ -102,6 +103,7 @@ std::optional<WallTime> to_wall_time(const WrittenTime& time, bool utc) {
   tm valid = given;
   const time_t seconds =
       time.zone.empty() && !utc ? std::mktime(&valid) : ::timegm(&valid) - *offset;
+  if (seconds >= kFourDigitYearsEnd) return std::nullopt;
   // Both functions normalize February 30, and an hour that summer time skips, instead of failing.
   if (seconds <= 0 || valid.tm_mon != given.tm_mon || valid.tm_mday != given.tm_mday ||
       valid.tm_hour != given.tm_hour || valid.tm_min != given.tm_min)
