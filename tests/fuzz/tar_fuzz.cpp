@@ -1,7 +1,9 @@
 // The archives of bulk uploads; and what we write must be read back.
 // sources: features/bulk/tar/tar_*.cpp features/bulk/tar/s2.cpp
-// packages: libarchive
-#include "features/bulk/tar/s2.h"
+// sources: features/bulk/tar/decompress.cpp
+// packages: libarchive zlib libzstd liblz4
+// libraries: bz2
+#include "features/bulk/tar/decompress.h"
 #include "features/bulk/tar/tar_reader.h"
 #include "features/bulk/tar/tar_writer.h"
 #include "tests/fuzz/input.h"
@@ -29,7 +31,7 @@ void read_all(ByteStream stream) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace covey;
   const std::string_view input = text_of(data, size);
-  read_all(decoded_s2(in_pieces(input)));
+  if (auto stream = decompressed(in_pieces(input))) read_all(std::move(*stream));
 
   std::string name = "k" + std::string(input.substr(0, 1000)) + "k";
   std::erase(name, '\0');  // no key or file name has it
