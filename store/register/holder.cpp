@@ -71,6 +71,10 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
   for (int tries = 0; tries < kMutationAttemptsMax; ++tries) {
     if (tries > 0) co_await calls_.back_off();
     if (!calls_.in_time(deadline)) break;
+    // Replicas with another layout refuse at once, which would use up all attempts in a moment.
+    // A takeover waits for a quorum until the deadline, and only one runs per partition.
+    if (tries == kMutationAttemptsMax / 2)
+      if (const auto held = holdings_.held(key.partition)) holdings_.drop(key.partition, *held);
     if (mutation.under != Ballot{} && holdings_.held(key.partition) != mutation.under)
       co_return fail(ErrorCode::kStale, "the ballot was lost");
     CO_TRY(Ballot ballot, co_await takeovers_.hold(key.partition, deadline));

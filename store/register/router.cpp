@@ -102,6 +102,8 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
       if (replica_.behind()) co_await replica_.relief(deadline);
       auto done = co_await holder_.execute(key, mutation, deadline);
       if (!done && done.error().detail == kSlowMetadata) continue;
+      // Nothing was written, and the new layout may name another holder.
+      if (done.is(ErrorCode::kUnavailable) && calls_.epoch() != at->epoch) continue;
       if (done || done.error().detail != kDamagedPromise) co_return done;
       auto other = std::find_if(at->others.begin(), at->others.end(),
                                 [this](const NodeId& node) { return calls_.healthy(node); });
