@@ -2,30 +2,11 @@
 
 #include <algorithm>
 
-#include "base/core/seeded_bug.h"
-
 namespace covey {
 
 const HeldEventStreams::Stream* HeldEventStreams::find(const StreamName& stream) const {
   auto it = streams_.find(stream);
   return it == streams_.end() ? nullptr : &it->second;
-}
-
-// Rows in doubt may be from before the link, or may have lost their change row to a cursor. Their
-// client never got an answer, but both clusters have to agree on them.
-void HeldEventStreams::record_recommit(const RegisterTable* table, const RegisterKey& key,
-                                       const Rank& rank, WallTime now, KeyState& state) const {
-  if ((state.chosen && state.companions.empty()) || SEEDED_BUG("link-bare")) return;
-  const Stream* stream = find(stream_of(key.partition, key.key));
-  if (!stream || !stream->linked || !table || state.companions.size() >= kCompanionsMax) return;
-  for (const Companion& one : state.companions)
-    if (one.name.table == TableId::kChanges) return;
-  auto change = table->change_of_settled(key.key, rank, now);
-  if (!change) return;
-  Companion added;
-  added.name = {change->table, std::move(change->key)};
-  added.entry.row = std::move(change->row);
-  state.companions.push_back(std::move(added));
 }
 
 void HeldEventStreams::forget(PartitionId partition) {

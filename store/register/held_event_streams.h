@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "store/register/event_stream_rows.h"
-#include "store/register/learnt.h"
 
 namespace covey {
 
@@ -29,9 +28,6 @@ class HeldEventStreams {
     const Stream* stream = find(stream_of(key.partition, key.key));
     return stream && stream->records;
   }
-  // Adds a change row to a state that is written again, if its stream needs one.
-  void record_recommit(const RegisterTable* table, const RegisterKey& key, const Rank& rank,
-                       WallTime now, KeyState& state) const;
 
   // The partition is taken over anew.
   void forget(PartitionId partition);

@@ -21,14 +21,14 @@ inline constexpr std::string_view kBallotAbove = "ballot-above";
 class Holder {
  public:
   Holder(ReplicaCalls& calls, Replica& replica, Holdings& holdings, CommitNotices& notices,
-         const TableSet& tables)
+         const TableSet& tables, WriteObserver& observer)
       : calls_(calls),
         replica_(replica),
         holdings_(holdings),
         notices_(notices),
         tables_(tables),
         learner_(calls, replica, holdings),
-        writer_(calls, replica, holdings, notices, tables),
+        writer_(calls, replica, holdings, notices, observer),
         takeovers_(calls, replica, holdings, learner_, writer_) {}
 
   // As Registers::mutate.

@@ -16,6 +16,7 @@
 
 #include "base/core/level.h"
 #include "store/register/event_stream_holder.h"
+#include "store/register/event_stream_recorder.h"
 #include "store/register/fences.h"
 #include "store/register/local_reads.h"
 #include "store/register/proposals.h"
@@ -96,6 +97,7 @@ class RegisterService final : public Registers, public PeerHandler {
   NearReplica near_;
   CommitNotices notices_;
   Fences fences_;
+  EventStreamRecorder recorder_;
   Holder holder_;
   EventStreamHolder streams_;
   Router router_;

@@ -83,38 +83,20 @@ bool repeat_for_slow_disks(ReplicaCalls& calls, const Replicas& at, const Accept
   return true;
 }
 
+Task<SendResult> report_outcome(Task<SendResult> write, WriteObserver::OnOutcome on_outcome) {
+  SendResult sent = co_await std::move(write);
+  on_outcome(sent.sending);
+  co_return sent;
+}
+
 }  // namespace
 
 Task<SendResult> RowWriter::replicate(AcceptRequest&& accept, TimePoint deadline,
                                       OnStored on_stored) {
-  size_t changes = 0;
-  for (const Companion& one : accept.companions) changes += one.name.table == TableId::kChanges;
-  CHECK(changes <= 1);  // a rank is the position of one change row
-  if (changes == 0 && accept.key.table != TableId::kEventStreams)
-    return send(std::move(accept), deadline, std::move(on_stored));
-  return send_to_stream(std::move(accept), deadline, std::move(on_stored));
-}
-
-// Who reads the event stream waits for this write. It then takes the rank for chosen or for
-// nowhere, if the ballot is still held: so the ballot is given up here, before the write ends.
-Task<SendResult> RowWriter::send_to_stream(AcceptRequest accept, TimePoint deadline,
-                                           OnStored on_stored) {
-  HeldEventStreams& streams = holdings_.streams;
-  const StreamName stream = stream_of(accept.key.partition, accept.key.key);
-  const Rank rank = accept.entry.rank;
-  std::optional<std::string> stream_row;
-  if (accept.key.table == TableId::kEventStreams) stream_row = accept.entry.row;
-  if (stream_row) streams.expect(stream, *stream_row);
-  streams.begin_write(stream.partition, rank, !accept.guard.empty());
-  SendResult sent = co_await send(std::move(accept), deadline, std::move(on_stored));
-  const bool chosen = sent.sending == Sending::kChosen;
-  const bool nowhere = sent.sending == Sending::kNotSent || sent.sending == Sending::kStale;
-  if (!chosen && !nowhere) holdings_.drop(stream.partition, rank.ballot);
-  streams.end_write(stream.partition, rank);
-  if (!holdings_.holds(stream.partition, rank.ballot)) co_return sent;
-  if (stream_row) streams.set(stream, chosen ? std::move(*stream_row) : streams.find(stream)->row);
-  if (chosen && streams.on_change) streams.on_change(stream);
-  co_return sent;
+  WriteObserver::OnOutcome on_outcome = observer_.on_send(accept);
+  Task<SendResult> write = send(std::move(accept), deadline, std::move(on_stored));
+  if (!on_outcome) return write;
+  return report_outcome(std::move(write), std::move(on_outcome));
 }
 
 Task<SendResult> RowWriter::send(AcceptRequest accept, TimePoint deadline, OnStored on_stored) {
@@ -150,7 +132,7 @@ Task<SendResult> RowWriter::send(AcceptRequest accept, TimePoint deadline, OnSto
     pause_guards(partition);
     result.sending = Sending::kNotSent;
     result.error = Error{mine->code, mine->message, mine->detail};
-    // The next attempt gets a new rank: an event stream may pass this one while the attachments are
+    // The next attempt gets a new rank: the observer may pass this one while the attachments are
     // stored.
     Status stored;
     if (mine->code == ErrorCode::kTooLarge && accept.repair)
@@ -214,7 +196,7 @@ Task<bool> RowWriter::pass_guard(ReplicasRef at, AcceptRequest accept, Replies r
   Acceptor::Outcome own = replica_.decide(accept);
   const bool taken = said_yes(own.reply);
   calls_.ask_self(replies, std::move(own));
-  // The holder's replica has every row of its ballot: event streams and learn_here() rely on that.
+  // The holder's replica has every row of its ballot: the observer and learn_here() rely on that.
   if (const Reply* mine = replies.from(calls_.self()); !taken || (mine && !said_yes(*mine))) {
     holdings_.drop(under.partition, under.ballot);
     pause_guards(under.partition);
@@ -317,8 +299,7 @@ Task<SendResult> RowWriter::recommit(RegisterKey key, KeyState state, Ballot bal
     result.sending = Sending::kRefused;
     co_return result;
   }
-  holdings_.streams.record_recommit(tables_.find(key.table), key, *rank, calls_.clock().wall_now(),
-                                    state);
+  observer_.on_recommit(key, *rank, state);
   AcceptRequest accept;
   accept.entry = std::move(state.entry);
   if (!state.present) accept.entry.tombstone = true;

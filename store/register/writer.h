@@ -5,6 +5,7 @@
 // pinned: whoever comes next prepares above and learns.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -32,11 +33,27 @@ struct SendResult {
   Error error{ErrorCode::kUnavailable, {}, {}};
 };
 
+// Follows the writes of a holder, for code that depends on their order.
+class WriteObserver {
+ public:
+  virtual ~WriteObserver() = default;
+  // Called before a row is sent. The result, unless it is empty, is called with the outcome before
+  // the write returns.
+  using OnOutcome = std::function<void(Sending)>;
+  virtual OnOutcome on_send(const AcceptRequest& accept) = 0;
+  // Called before a learnt state is written again under `rank`. It may add companions.
+  virtual void on_recommit(const RegisterKey& key, const Rank& rank, KeyState& state) = 0;
+};
+
 class RowWriter {
  public:
   RowWriter(ReplicaCalls& calls, Replica& replica, Holdings& holdings, CommitNotices& notices,
-            const TableSet& tables)
-      : calls_(calls), replica_(replica), holdings_(holdings), notices_(notices), tables_(tables) {}
+            WriteObserver& observer)
+      : calls_(calls),
+        replica_(replica),
+        holdings_(holdings),
+        notices_(notices),
+        observer_(observer) {}
 
   // A row with what it was written with: `accept` is a kAccept whose key, entry, companions,
   // attachments, fence, repair and guard are set. REQUIRES: the key's turn is held; entry.rank is
@@ -66,8 +83,6 @@ class RowWriter {
   // Waits until another replica has taken a guarded row, then stores it here. False: none did.
   Task<bool> pass_guard(ReplicasRef at, AcceptRequest accept, Replies replies, TimePoint until);
   void pause_guards(PartitionId partition);
-  // The same for a stream row, or a head with a change row.
-  Task<SendResult> send_to_stream(AcceptRequest accept, TimePoint deadline, OnStored on_stored);
 
   // The attachments that the state names. Errors: kUnavailable: one may be on a replica that does
   // not answer.
@@ -80,7 +95,7 @@ class RowWriter {
   Replica& replica_;
   Holdings& holdings_;
   CommitNotices& notices_;
-  const TableSet& tables_;
+  WriteObserver& observer_;
   std::map<std::pair<PartitionId, BucketId>, Ballot> fences_learnt_;  // up to kFencesLearntMax
   std::map<PartitionId, TimePoint> no_guards_until_;
 };
