@@ -142,12 +142,14 @@ Task<Result<api::Bucket>> BucketsApi::grant(api::GrantChange request) {
 
 Task<Result<api::Bucket>> BucketsApi::set_quota(api::BucketQuota request) {
   const std::string& name = request.bucket;
-  CO_TRY(BucketRef bucket, co_await find(name));
-  CO_TRY(const Quota quota, about_bucket(name, changed_quota(bucket->quota, request.quota)));
-  std::optional<std::string> kept;
-  if (quota) kept = to_string(quota);
-  auto changed = co_await core_.buckets.set(name, "quota", kept, core_.soon());
-  CO_TRY(bucket, about_bucket(name, std::move(changed)));
+  const Buckets::SettingsChange change = [&request](auto& settings) -> Status {
+    TRY(const Quota quota, changed_quota(parse_quota(settings["quota"]), request.quota));
+    settings.erase("quota");
+    if (quota) settings["quota"] = to_string(quota);
+    return {};
+  };
+  auto changed = co_await core_.buckets.change_settings(name, change, core_.soon());
+  CO_TRY(const BucketRef bucket, about_bucket(name, std::move(changed)));
   co_return co_await in_detail(bucket);
 }
 

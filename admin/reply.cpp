@@ -21,6 +21,7 @@ HttpResponse error_reply(const Error& error) {
     case ErrorCode::kBucketAlreadyExists:
     case ErrorCode::kBucketAlreadyOwnedByYou:
     case ErrorCode::kBucketNotEmpty:
+    case ErrorCode::kPreconditionFailed:
     case ErrorCode::kConflict: status = 409; break;
     case ErrorCode::kDenied: status = 403; break;
     case ErrorCode::kNotImplemented: status = 501; break;

@@ -222,15 +222,17 @@ Task<Result<api::TargetTest>> TargetsApi::test(api::ByName request) {
 }
 
 Task<Status> TargetsApi::remove_rules(std::string bucket, std::string target) {
-  CO_TRY(BucketRef now, co_await core_.buckets.find(bucket, core_.soon(), Freshness::kNow));
-  const rows::EventRules all = event_rules(*now);
-  rows::EventRules others;
-  for (const auto& rule : all.rules())
-    if (rule.target() != target) *others.add_rules() = rule;
-  std::optional<std::string> kept;
-  if (others.rules_size() > 0) kept = others.SerializeAsString();
-  CO_TRY(now,
-         co_await core_.buckets.set(bucket, kNotificationSetting, std::move(kept), core_.soon()));
+  const Buckets::SettingsChange change = [&target](auto& settings) -> Status {
+    rows::EventRules all, others;
+    if (!all.ParseFromString(settings[kNotificationSetting]))
+      return fail(ErrorCode::kCorrupt, "its notification rules cannot be decoded");
+    for (const auto& rule : all.rules())
+      if (rule.target() != target) *others.add_rules() = rule;
+    settings[kNotificationSetting] = others.SerializeAsString();
+    if (others.rules().empty()) settings.erase(kNotificationSetting);
+    return {};
+  };
+  CO_TRY(BucketRef now, co_await core_.buckets.change_settings(bucket, change, core_.soon()));
   co_return co_await events_.follow(std::move(now), core_.soon());
 }
 

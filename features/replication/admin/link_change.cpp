@@ -12,11 +12,6 @@ bool lacks_versions(const rows::LinkRow& link, const BucketState& bucket) {
   return !link.plain() && bucket.versioning != Versioning::kEnabled;
 }
 
-std::string rules_setting_of(const BucketState& bucket) {
-  const auto at = bucket.settings.find(kReplicationSetting);
-  return at == bucket.settings.end() ? std::string() : at->second;
-}
-
 tl::unexpected<Error> out_of_time() {
   return fail(ErrorCode::kTimeout, "the other side answers slowly: give fewer buckets at once");
 }
@@ -49,11 +44,10 @@ Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(const api::LinkChange& 
       co_return fail(ErrorCode::kInvalid, "bucket " + pair.here +
                                               " has the consistency `available`, and only a "
                                               "strong bucket can be linked");
-    const rows::LinkRules all = link_rules(*one.bucket);
-    const auto before = rules_for(all, link);
+    const auto before = rules_for(link_rules(*one.bucket), link);
     std::string there = pair.there;
     if (there.empty()) there = before.empty() ? pair.here : before.front().bucket();
-    one.rules = rules_with(all, link, there, plans.size() < named ? rules : api::LinkRuleChange());
+    if (plans.size() < named) one.change = rules;
     one.greeting = {one.bucket->name, there};
     plans.push_back(std::move(one));
   }
@@ -90,34 +84,48 @@ Task<Status> LinksApi::greet_all(rows::LinkRow& link, std::vector<Plan>& plans, 
   co_return Status();
 }
 
-Task<Status> LinksApi::prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves,
-                                   TimePoint until) {
-  for (Plan& one : plans) {
-    if (sources_.clock.now() >= until) co_return out_of_time();
-    // As it will be. Versions cannot be switched off again, so they wait until all is accepted.
-    auto bucket = std::make_shared<BucketState>(*one.bucket);
-    if (lacks_versions(*link, *bucket)) bucket->versioning = Versioning::kEnabled;
-    if (moves) {
-      // prepare() checks only a new destination, and does not know that the address has changed.
-      auto unlinked = std::make_shared<BucketState>(*bucket);
-      unlinked->settings[kReplicationSetting] =
-          rules_without(one.rules, link->name()).SerializeAsString();
-      const auto fits = co_await sources_.links.prepare(
-          std::move(unlinked), one.rules, std::string(), sources_.clock.after(kGreetedWithin));
-      if (!fits) co_return tl::unexpected(of_bucket(one.bucket->name, fits.error()));
-    }
-    // Another address may be another store, which has nothing yet.
-    std::string walker = moves ? link->name() : std::string();
-    auto setting = co_await sources_.links.prepare(std::move(bucket), one.rules, std::move(walker),
-                                                   sources_.clock.after(kGreetedWithin));
-    if (!setting) co_return tl::unexpected(of_bucket(one.bucket->name, setting.error()));
-    one.setting = std::move(*setting);
+Task<Status> LinksApi::prepare(LinkRef link, Plan& one, bool moves, TimePoint until) {
+  if (sources_.clock.now() >= until) co_return out_of_time();
+  const rows::LinkRules rules =
+      rules_with(link_rules(*one.bucket), link->name(), one.greeting.there, one.change);
+  // As it will be. Versions cannot be switched off again, so they wait until all is accepted.
+  auto bucket = std::make_shared<BucketState>(*one.bucket);
+  if (lacks_versions(*link, *bucket)) bucket->versioning = Versioning::kEnabled;
+  if (moves) {
+    // prepare() checks only a new destination, and does not know that the address has changed.
+    auto unlinked = std::make_shared<BucketState>(*bucket);
+    unlinked->settings[kReplicationSetting] =
+        rules_without(rules, link->name()).SerializeAsString();
+    const auto fits = co_await sources_.links.prepare(std::move(unlinked), rules, std::string(),
+                                                      sources_.clock.after(kGreetedWithin));
+    if (!fits) co_return tl::unexpected(of_bucket(one.bucket->name, fits.error()));
   }
+  // Another address may be another store, which has nothing yet.
+  std::string walker = moves ? link->name() : std::string();
+  auto setting = co_await sources_.links.prepare(std::move(bucket), rules, std::move(walker),
+                                                 sources_.clock.after(kGreetedWithin));
+  if (!setting) co_return tl::unexpected(of_bucket(one.bucket->name, setting.error()));
+  one.setting = std::move(*setting);
   co_return Status();
 }
 
+// Rules that another request has stored meanwhile are kept: the plan is applied to them.
+Task<Status> LinksApi::store(LinkRef link, Plan& one, bool moves, TimePoint until) {
+  for (;;) {
+    Status done =
+        co_await store_rules(one.bucket->name, rules_setting_of(*one.bucket), one.setting);
+    if (!done.is(ErrorCode::kPreconditionFailed)) co_return done;
+    CO_TRY(one.bucket, co_await find_bucket(one.bucket->name));
+    CO_TRY_STATUS(co_await prepare(link, one, moves, until));
+  }
+}
+
 // After an error the buckets get their earlier rules back.
-Task<Status> LinksApi::store_all(LinkRef link, const std::vector<Plan>& plans) {
+Task<Status> LinksApi::store_all(LinkRef link, std::vector<Plan>& plans, bool moves,
+                                 TimePoint until) {
+  for (Plan& one : plans) {
+    CO_TRY_STATUS(co_await prepare(link, one, moves, until));
+  }
   for (size_t i = 0; i < plans.size(); ++i) {
     const BucketRef& bucket = plans[i].bucket;
     Status done;
@@ -127,11 +135,12 @@ Task<Status> LinksApi::store_all(LinkRef link, const std::vector<Plan>& plans) {
           co_await sources_.buckets.set(bucket->name, "versioning", enabled, sources_.soon());
       if (!set) done = tl::unexpected(set.error());
     }
-    if (done) done = co_await store_rules(bucket->name, plans[i].setting);
+    if (done) done = co_await store(link, plans[i], moves, until);
     if (done) continue;
     for (size_t back = 0; back <= i; ++back) {
       const BucketRef& was = plans[back].bucket;
-      const Status undone = co_await store_rules(was->name, rules_setting_of(*was));
+      const Status undone =
+          co_await store_rules(was->name, plans[back].setting, rules_setting_of(*was));
       if (!undone)
         co_return fail(ErrorCode::kUnknownOutcome,
                        of_bucket(bucket->name, done.error()).message +
@@ -187,8 +196,7 @@ Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange reque
   if (differs) {
     CO_TRY_STATUS(co_await table.put(*link, sources_.soon()));
   }
-  Status done = co_await prepare_all(link, plans, moves, until);
-  if (done) done = co_await store_all(link, plans);
+  Status done = co_await store_all(link, plans, moves, until);
   if (!done && differs && !done.is(ErrorCode::kUnknownOutcome)) {
     Status undone;
     if (old) undone = co_await table.put(*old, sources_.soon());

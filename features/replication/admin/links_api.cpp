@@ -66,12 +66,30 @@ Task<Result<std::vector<BucketRef>>> LinksApi::buckets_of(std::string link, std:
                              only, link, link));
 }
 
-Task<Status> LinksApi::store_rules(std::string bucket, std::string setting) {
-  std::optional<std::string> kept;
-  if (!setting.empty()) kept = std::move(setting);
-  CO_TRY(BucketRef now, co_await sources_.buckets.set(bucket, kReplicationSetting, std::move(kept),
-                                                      sources_.soon()));
+std::string LinksApi::rules_setting_of(const BucketState& bucket) {
+  const auto at = bucket.settings.find(kReplicationSetting);
+  return at == bucket.settings.end() ? std::string() : at->second;
+}
+
+Task<Status> LinksApi::edit_rules(std::string bucket,
+                                  std::function<Status(std::string& setting)> edit) {
+  const Buckets::SettingsChange change = [&edit](auto& settings) -> Status {
+    TRY_STATUS(edit(settings[kReplicationSetting]));
+    if (settings[kReplicationSetting].empty()) settings.erase(kReplicationSetting);
+    return {};
+  };
+  CO_TRY(BucketRef now, co_await sources_.buckets.change_settings(bucket, change, sources_.soon()));
   co_return co_await sources_.events.follow(std::move(now), sources_.soon());
+}
+
+Task<Status> LinksApi::store_rules(std::string bucket, std::string expected, std::string setting) {
+  return edit_rules(std::move(bucket), [=](std::string& current) -> Status {
+    if (current != expected && current != setting)
+      return fail(ErrorCode::kPreconditionFailed,
+                  "its replication rules were changed at the same time; try again");
+    current = setting;
+    return {};
+  });
 }
 
 Task<Result<api::Link>> LinksApi::pause(bool paused, api::ByName request) {
@@ -112,7 +130,7 @@ Task<Result<api::LinkBuckets>> LinksApi::resync(api::LinkRequest request) {
     const auto setting = co_await sources_.links.prepare(bucket, link_rules(*bucket), link->name(),
                                                          sources_.clock.after(kGreetedWithin));
     if (!setting) co_return tl::unexpected(of_bucket(bucket->name, setting.error()));
-    const Status stored = co_await store_rules(bucket->name, *setting);
+    const Status stored = co_await store_rules(bucket->name, rules_setting_of(*bucket), *setting);
     if (!stored) co_return tl::unexpected(of_bucket(bucket->name, stored.error()));
     answer.buckets.push_back(bucket->name);
   }
@@ -122,10 +140,14 @@ Task<Result<api::LinkBuckets>> LinksApi::resync(api::LinkRequest request) {
 // Not through Links::prepare(): the other rules stay as it made them, and a fault of another link
 // must not keep this one from being removed.
 Task<Status> LinksApi::take_rules_out(std::string bucket, std::string link) {
-  CO_TRY(const BucketRef now, co_await find_bucket(bucket));
-  const rows::LinkRules others = rules_without(link_rules(*now), link);
-  std::string setting = others.rules().empty() ? std::string() : others.SerializeAsString();
-  co_return co_await store_rules(std::move(bucket), std::move(setting));
+  return edit_rules(std::move(bucket), [link](std::string& setting) -> Status {
+    rows::LinkRules all;
+    if (!all.ParseFromString(setting))
+      return fail(ErrorCode::kCorrupt, "its replication rules cannot be decoded");
+    const rows::LinkRules others = rules_without(all, link);
+    setting = others.rules().empty() ? std::string() : others.SerializeAsString();
+    return {};
+  });
 }
 
 Task<Result<api::LinkBuckets>> LinksApi::remove(api::LinkRequest request) {

@@ -35,7 +35,7 @@ class LinksApi {
   // One bucket of a change.
   struct Plan {
     BucketRef bucket;  // as it was
-    rows::LinkRules rules;
+    api::LinkRuleChange change;
     api::LinkGreeting greeting;
     std::string setting;  // from Links::prepare()
   };
@@ -53,8 +53,11 @@ class LinksApi {
   Task<Result<BucketRef>> find_bucket(std::string name);
   // Those with rules for the link, or the one called `only`. Errors: kNotFound (that has none).
   Task<Result<std::vector<BucketRef>>> buckets_of(std::string link, std::string only);
-  // Empty `setting`: the bucket has no rules.
-  Task<Status> store_rules(std::string bucket, std::string setting);
+  // An empty setting means no rules. Errors: kPreconditionFailed (the bucket's setting is no longer
+  // `expected`).
+  Task<Status> store_rules(std::string bucket, std::string expected, std::string setting);
+  Task<Status> edit_rules(std::string bucket, std::function<Status(std::string& setting)> edit);
+  static std::string rules_setting_of(const BucketState& bucket);
 
   // link_status.cpp
   Task<Result<std::vector<api::LinkStatus>>> status(api::ByName request);
@@ -65,8 +68,9 @@ class LinksApi {
   Task<Result<std::vector<Plan>>> plan(const api::LinkChange& request, bool adds, bool all_buckets);
   Task<Status> change_owners(rows::LinkRow& link, const api::LinkChange& request);
   Task<Status> greet_all(rows::LinkRow& link, std::vector<Plan>& plans, TimePoint until);
-  Task<Status> prepare_all(LinkRef link, std::vector<Plan>& plans, bool moves, TimePoint until);
-  Task<Status> store_all(LinkRef link, const std::vector<Plan>& plans);
+  Task<Status> prepare(LinkRef link, Plan& one, bool moves, TimePoint until);
+  Task<Status> store(LinkRef link, Plan& one, bool moves, TimePoint until);
+  Task<Status> store_all(LinkRef link, std::vector<Plan>& plans, bool moves, TimePoint until);
 
   // link_accept.cpp
   Task<Result<api::LinkAccepted>> accept(api::LinkAcceptRequest request);
