@@ -14,6 +14,8 @@ bool AdminRegistry::has_all_calls() const {
                              [this](auto& one) { return calls_.contains(one.call); });
 }
 
+Task<Result<std::string>> AdminRegistry::reply_with(std::string json) { co_return json; }
+
 Task<Result<std::string>> AdminRegistry::refuse(Error error) {
   co_return fail(error.code, std::move(error.message));
 }

@@ -67,6 +67,7 @@ class AdminRegistry final : public PeerHandler {
   using JsonHandler = std::function<Task<Result<std::string>>(std::string_view)>;
   void add(size_t call, JsonHandler handler);
   static Task<Result<std::string>> refuse(Error error);
+  static Task<Result<std::string>> reply_with(std::string json);
   template <class Reply>
   static Task<Result<std::string>> encode(Task<Result<Reply>> task) {
     CO_TRY(const Reply reply, co_await std::move(task));
@@ -74,8 +75,7 @@ class AdminRegistry final : public PeerHandler {
   }
   template <class Reply>
   static Task<Result<std::string>> encode(Result<Reply> result) {
-    CO_TRY(const Reply reply, std::move(result));
-    co_return api::write_json(reply);
+    return result ? reply_with(api::write_json(*result)) : refuse(std::move(result).error());
   }
 
   std::map<size_t, JsonHandler> calls_;

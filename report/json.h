@@ -12,14 +12,9 @@ namespace covey {
 
 using Json = nlohmann::ordered_json;
 
-inline std::string dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string dump(const Json& json);
 // Null unless `text` is JSON.
-inline Json parse_json(std::string_view text) {
-  Json json = Json::parse(text, nullptr, false);
-  return json.is_discarded() ? Json() : json;
-}
+Json parse_json(std::string_view text);
 inline std::string text_of(const Json& json, const char* name, std::string fallback = {}) {
   auto it = json.find(name);
   return it != json.end() && it->is_string() ? it->get<std::string>() : fallback;

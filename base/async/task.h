@@ -8,6 +8,7 @@
 #pragma once
 
 #include <coroutine>
+#include <new>
 #include <optional>
 #include <utility>
 
@@ -25,27 +26,37 @@ struct PromiseBase {
 
   std::suspend_always initial_suspend() noexcept { return {}; }
   struct Final {
+    std::coroutine_handle<> waiter;
     bool await_ready() noexcept { return false; }
-    template <class Promise>
-    void await_suspend(std::coroutine_handle<Promise> self) noexcept {
-      // The waiter may destroy `self` while it runs, so `self` is not used afterwards.
-      if (auto waiter = self.promise().waiter) waiter.resume();
+    // The waiter may destroy this coroutine while it runs, so no member is used afterwards.
+    void await_suspend(std::coroutine_handle<>) noexcept {
+      if (auto next = waiter) next.resume();
     }
     void await_resume() noexcept {}
   };
-  Final final_suspend() noexcept { return {}; }
+  Final final_suspend() noexcept { return {waiter}; }
   void unhandled_exception() noexcept { CHECK(!"an exception left a coroutine"); }
 };
 
+// A union, because std::optional would instantiate six classes for every T.
 template <class T>
 struct Promise : PromiseBase {
-  std::optional<T> value;
+  union {
+    T value;
+  };
+  bool has_value = false;
+
+  Promise() {}  // NOLINT(modernize-use-equals-default): the union would delete it
+  ~Promise() {
+    if (has_value) value.~T();
+  }
   Task<T> get_return_object();
   template <class U>
   void return_value(U&& result) {
-    value.emplace(std::forward<U>(result));
+    new (&value) T(static_cast<U&&>(result));
+    has_value = true;
   }
-  T take() { return std::move(*value); }
+  T take() { return static_cast<T&&>(value); }
 };
 
 template <>
@@ -64,7 +75,7 @@ class [[nodiscard]] Task {
   using Handle = std::coroutine_handle<promise_type>;
 
   explicit Task(Handle handle) : handle_(handle) {}
-  Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, {})) {}
+  Task(Task&& other) noexcept : handle_(other.handle_) { other.handle_ = {}; }
   Task& operator=(Task&& other) noexcept {
     if (this != &other) {
       if (handle_) handle_.destroy();

@@ -29,4 +29,8 @@ void log_line(LogLevel level, std::string_view text) {
                                     spdlog::string_view_t(text.data(), text.size()));
 }
 
+void log_formatted(LogLevel level, fmt::string_view format, fmt::format_args args) {
+  if (log_enabled(level)) log_line(level, fmt::vformat(format, args));
+}
+
 }  // namespace covey

@@ -19,26 +19,27 @@ void log_to_stderr();
 bool set_log_level(std::string_view name);
 bool log_enabled(LogLevel level);
 void log_line(LogLevel level, std::string_view text);
+void log_formatted(LogLevel level, fmt::string_view format, fmt::format_args args);
 
 template <class... Args>
 void log_at(LogLevel level, fmt::format_string<Args...> format, Args&&... args) {
-  if (log_enabled(level)) log_line(level, fmt::format(format, std::forward<Args>(args)...));
+  log_formatted(level, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_debug(fmt::format_string<Args...> format, Args&&... args) {
-  log_at(LogLevel::kDebug, format, std::forward<Args>(args)...);
+  log_formatted(LogLevel::kDebug, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_info(fmt::format_string<Args...> format, Args&&... args) {
-  log_at(LogLevel::kInfo, format, std::forward<Args>(args)...);
+  log_formatted(LogLevel::kInfo, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_warn(fmt::format_string<Args...> format, Args&&... args) {
-  log_at(LogLevel::kWarn, format, std::forward<Args>(args)...);
+  log_formatted(LogLevel::kWarn, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_error(fmt::format_string<Args...> format, Args&&... args) {
-  log_at(LogLevel::kError, format, std::forward<Args>(args)...);
+  log_formatted(LogLevel::kError, format, fmt::make_format_args(args...));
 }
 
 }  // namespace covey
