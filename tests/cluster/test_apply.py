@@ -183,6 +183,12 @@ def test_a_mistake_is_told_with_its_line_before_anything_changes(node):
     assert node.covey("export") == before
 
 
+def test_malformed_toml_is_an_error_and_not_a_crash(node):
+    for text in ("[.bucket]", "a = [}]", "[bucket.müller]", f"[{'a.' * 8000}a]", f"[{'a.' * 200_000}a]"):
+        done = try_apply(node, text)
+        assert done.returncode == 2 and ":1:" in done.stderr, text[:20]
+
+
 def test_pruning_removes_only_what_it_made_and_no_bucket_with_objects(node):
     s3, app = node.client(), node.client("app", "of-the-trainer")
     s3.create_bucket(Bucket="by-hand")

@@ -85,6 +85,16 @@ class FileReader {
       : mistakes_(file), resolve_(resolve) {}
 
   Result<FileContents> read(const std::string& file, const std::string& text) {
+    // The parser recurses for each part of a dotted key, without a limit.
+    constexpr size_t kLineDotsMax = 8192;
+    uint32_t line = 1, dots = 0;
+    for (const char c : text) {
+      if (c == '\n') ++line, dots = 0;
+      if (c != '.' || ++dots <= kLineDotsMax) continue;
+      mistakes_.add(line,
+                    fmt::format("a line may contain at most {} dots; split it", kLineDotsMax));
+      return mistakes_.error();
+    }
     const toml::parse_result parsed = toml::parse(text);
     if (!parsed) {
       // Not what the parser saw: it may be a secret.
