@@ -193,7 +193,7 @@ Exit run_manual(const Cli&, CLI::App& app, const std::vector<std::string>& words
 void add_all_commands(Command root, CLI::App& app, ServeNode serve,
                       const std::vector<CommandFamily>& features) {
   constexpr const char *kSetUp = "Setup", *kWatch = "Monitoring", *kNodes = "Nodes and repair",
-                       *kData = "Buckets and users", *kProgram = "General";
+                       *kProgram = "General";
   app.require_subcommand(1);
   app.formatter_fn(help_of);
   app.set_help_flag("-h,--help", "show this help");
@@ -219,7 +219,7 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
     add(under(kNodes));
   for (auto add : {add_key_commands, add_bucket_commands, add_class_commands, add_kms_commands,
                    add_user_commands, add_access_commands, add_sso_commands})
-    add(under(kData));
+    add(under(kDataTopic));
   for (const CommandFamily& family : features) family.add(under(family.topic));
   under(kProgram)
       .add("version", "show the version and the highest supported cluster level", run_version)

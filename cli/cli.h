@@ -10,6 +10,9 @@ namespace covey {
 // `covey serve`; returns the exit code. The bootstrap may be null.
 using ServeNode = int (*)(const Config&, const Bootstrap*);
 
+inline constexpr const char* kDataTopic = "Buckets and users";
+inline constexpr const char* kFlowsTopic = "Events, replication and migration";
+
 struct CommandFamily {
   const char* topic;  // the heading of its commands in --help
   void (*add)(Command root);

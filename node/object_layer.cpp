@@ -31,7 +31,6 @@ ObjectLayer::ObjectLayer(Deps deps, Duration reclaim_pause, bool has_aes)
                deps_.config.lifecycle_day),
       rewrapper_(deps_.runtime, store_, deps_.accounts.encryption(), deps_.accounts.tables(),
                  deps_.topology),
-      restorer_(deps_.runtime, store_, deps_.accounts.tables(), deps_.topology),
       cipher_choice_(deps_.runtime.clock, deps_.scope, deps_.accounts.tables(), deps_.topology,
                      {.set = cipher_named(deps_.config.encryption), .has_aes = has_aes},
                      [this](CipherKind cipher) { store_.encryption().cipher = cipher; }) {

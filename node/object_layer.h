@@ -5,7 +5,6 @@
 #include "base/async/memory_budget.h"
 #include "base/async/runtime.h"
 #include "config/config.h"
-#include "features/restore/core/restorer.h"
 #include "node/block_layer.h"
 #include "node/row_layer.h"
 #include "store/crypt/cipher_choice.h"
@@ -45,7 +44,6 @@ class ObjectLayer {
   Reclaimer& reclaimer() { return reclaimer_; }
   Expirer& expirer() { return expirer_; }
   Rewrapper& rewrapper() { return rewrapper_; }
-  Restorer& restorer() { return restorer_; }
   CipherChoice& cipher_choice() { return cipher_choice_; }
 
  private:
@@ -60,7 +58,6 @@ class ObjectLayer {
   Reclaimer reclaimer_;
   Expirer expirer_;
   Rewrapper rewrapper_;
-  Restorer restorer_;
   CipherChoice cipher_choice_;
 };
 

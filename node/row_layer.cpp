@@ -13,11 +13,11 @@ RowLayer::RowLayer(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, Topology
       conflicts_(kv, runtime.clock),
       tables_(garbage_clock_, &conflicts_) {}
 
-Task<Status> RowLayer::open(SyncSizes sync_sizes) {
+Task<Status> RowLayer::open(SyncSizes sync_sizes,
+                            std::vector<const RegisterTable*> feature_tables) {
   conflicts_.open();
   std::vector<const RegisterTable*> tables = tables_.all();
-  for (const RegisterTable* table : event_tables_.all()) tables.push_back(table);
-  tables.push_back(&import_table_);
+  tables.insert(tables.end(), feature_tables.begin(), feature_tables.end());
   CO_TRY(registers_,
          co_await RegisterService::open(runtime_, kv_, topology_, peers_, std::move(tables)));
   peers_.serve(PeerService::kRegister, *registers_);

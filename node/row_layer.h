@@ -4,8 +4,6 @@
 #include <memory>
 
 #include "base/async/runtime.h"
-#include "features/events/core/tables.h"
-#include "features/import/core/state_table.h"
 #include "store/merged/service.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/read_only.h"
@@ -20,7 +18,7 @@ class RowLayer {
   RowLayer(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, Topology& topology, uint64_t boot);
 
   // Registers its handlers with the peers. Errors: kCorrupt, kIo.
-  Task<Status> open(SyncSizes sync_sizes);
+  Task<Status> open(SyncSizes sync_sizes, std::vector<const RegisterTable*> feature_tables);
   // What runs for long is to end soon: before those are joined who wait for it.
   void request_stop();
   Task<void> stop();
@@ -44,8 +42,6 @@ class RowLayer {
   GarbageClock garbage_clock_;
   ConflictLog conflicts_;
   ObjectTables tables_;
-  EventTables event_tables_;
-  ImportStateTable import_table_;
   std::unique_ptr<RegisterService> registers_;
   std::unique_ptr<ReadOnlyRegisters> read_only_;
   std::unique_ptr<RowSync> sync_;

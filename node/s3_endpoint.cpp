@@ -7,12 +7,6 @@
 #include "base/os/descriptors.h"
 #include "config/live_config.h"
 #include "config/own_addresses.h"
-#include "features/events/s3/service.h"
-#include "features/replication/core/links.h"
-#include "features/replication/s3/service.h"
-#include "features/replication/users/receiver.h"
-#include "features/replication/users/sender.h"
-#include "node/minio_extensions.h"
 #include "remote/web_fetch.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/iam/oidc.h"
@@ -25,17 +19,6 @@ namespace {
 constexpr Duration kHurryAfter = std::chrono::seconds(2);
 constexpr std::chrono::milliseconds kCertificateRenewWithin = std::chrono::days(14);
 
-UserSyncDeps user_sync_deps(const S3Endpoint::Deps& deps) {
-  Accounts& accounts = deps.storage.accounts();
-  return {deps.runtime,
-          deps.cluster,
-          accounts.tables(),
-          accounts.users(),
-          accounts.encryption(),
-          deps.storage.objects().store().buckets(),
-          deps.storage.links().table()};
-}
-
 }  // namespace
 
 S3Endpoint::S3Endpoint(Deps deps)
@@ -45,13 +28,6 @@ S3Endpoint::S3Endpoint(Deps deps)
       iam_api_(make_iam_api(IamDeps{
           deps_.storage.accounts().users(), deps_.storage.accounts().policies(),
           deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),
-      event_api_(make_event_api(deps_.storage.events())),
-      user_receiver_(std::make_unique<UserSyncReceiver>(user_sync_deps(deps_))),
-      user_sender_(std::make_unique<UserSyncSender>(user_sync_deps(deps_))),
-      link_api_(make_link_api(deps_.storage.links(), deps_.storage.events(), *user_receiver_)),
-      minio_api_(std::make_unique<MinioExtensions>(
-          make_mc_admin_api(deps_.storage.objects().sizes(), deps_.minio_info), deps_.runtime,
-          deps_.config.meta_dir)),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),
@@ -72,17 +48,13 @@ GatewaySettings S3Endpoint::gateway_settings() {
   settings.ignore_acls = deps_.config.ignore_acls;
   settings.any_role = deps_.config.any_role;
   settings.cors_origins = deps_.config.cors_origins;
-  settings.minio = minio_api_.get();
   settings.watcher = &deps_.log;
   settings.encrypts_always = deps_.config.encryption != "off";
   settings.accounts = &deps_.storage.accounts();
   settings.services = iam_api_.get();
-  settings.events = event_api_.get();
-  settings.links = link_api_.get();
-  settings.wait_until_open = [this](BucketRef bucket) {
-    return deps_.storage.imports().wait_until_open(std::move(bucket));
-  };
   settings.level = [this] { return deps_.cluster.layout()->level; };
+  for (const auto& feature : deps_.storage.features())
+    feature->add_s3(deps_.storage.object_stage(), settings);
   return settings;
 }
 
@@ -107,10 +79,7 @@ Status S3Endpoint::listen() {
   return {};
 }
 
-void S3Endpoint::start_jobs(Jobs& jobs, Scope& scope) { user_sender_->start(jobs, scope); }
-
 Task<void> S3Endpoint::stop(TimePoint deadline) {
-  user_sender_->interrupt();
   co_await http_.stop(deadline);
   guard_.stop();
 }

@@ -21,8 +21,6 @@
 
 namespace covey {
 
-class UserSyncReceiver;
-class UserSyncSender;
 class OidcKeys;
 class WebFetch;
 
@@ -38,7 +36,6 @@ class S3Endpoint {
     RequestLog& log;
     // Answers /-/health: GatewaySettings.
     std::function<Task<HttpResponse>(std::string what)> health;
-    std::function<std::string()> minio_info;  // for `mc admin info`
   };
   // Everything in `deps` outlives it. REQUIRES: the storage was started.
   explicit S3Endpoint(Deps deps);
@@ -47,8 +44,6 @@ class S3Endpoint {
 
   // Errors: as HttpServer::listen and load_tls().
   Status listen();
-  // Begins to bring users to other clusters. `scope` is joined after stop().
-  void start_jobs(Jobs& jobs, Scope& scope);
   // What is under way may finish until the deadline.
   Task<void> stop(TimePoint deadline);
 
@@ -75,11 +70,6 @@ class S3Endpoint {
   std::unique_ptr<WebFetch> web_;
   std::unique_ptr<OidcKeys> oidc_;
   std::unique_ptr<ServiceApi> iam_api_;
-  std::unique_ptr<EventApi> event_api_;
-  std::unique_ptr<UserSyncReceiver> user_receiver_;
-  std::unique_ptr<UserSyncSender> user_sender_;
-  std::unique_ptr<LinkApi> link_api_;
-  std::unique_ptr<MinioApi> minio_api_;
   std::unique_ptr<Gateway> gateway_;
   MemoryGuard guard_;
   S3Gate gate_;

@@ -21,10 +21,6 @@
 #include "config/own_addresses.h"
 #include "doctor/examiner.h"
 #include "doctor/load_meter.h"
-#include "features/apply/admin/apply_at_start.h"
-#include "features/events/targets/sinks.h"
-#include "features/import/source/old_stores.h"
-#include "features/replication/carriers/carriers.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
 #include "node/store_admin.h"
@@ -363,11 +359,11 @@ Task<void> Server::serve_when_ready() {
     if (scope_.stop_requested()) co_return;
   }
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
-  add_store_admin(*admin_, runtime_, config_, *cluster_, *storage_, *user_names_, *s3_,
-                  bootstrap_ ? bootstrap_->access_key : "");
-  if (serving && bootstrap_ && !bootstrap_->cluster_file.empty()) {
-    serving = co_await apply_at_start(bootstrap_->cluster_file, config_.meta_dir, has_founded_,
-                                      admin_->registry(), runtime_.cpu, jobs_, scope_);
+  const ServerStage stage{
+      storage_->object_stage(), admin_->registry(), bootstrap_, has_founded_, jobs_, scope_};
+  add_store_admin(stage, admin_->health(), *storage_, *user_names_, *s3_);
+  for (const auto& feature : storage_->features()) {
+    if (serving) serving = co_await feature->prepare_serving(stage);
     if (scope_.stop_requested()) co_return;
   }
   if (serving) serving = serve_s3();
@@ -396,8 +392,7 @@ Task<void> Server::wait_for_peers() {
 }
 
 void Server::open_s3() {
-  storage_->start(sink_maker(config_.region), carrier_maker(),
-                  old_store_maker(runtime_, storage_->accounts()));
+  storage_->start();
   bucket_logs_ = std::make_unique<BucketLogs>(runtime_, storage_->objects().store(), config_.region,
                                               config_.bucket_log_interval);
   request_log_->use_bucket_logs(bucket_logs_.get());
@@ -407,9 +402,8 @@ void Server::open_s3() {
   auto health = [this](std::string what) {
     return admin_->health().answer(std::move(what), false);
   };
-  auto info = [this] { return admin_->health().info_for_mc(); };
   s3_ = std::make_unique<S3Endpoint>(S3Endpoint::Deps{
-      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health, info});
+      loop_, runtime_, config_, *storage_, *cluster_, *read_only_, *request_log_, health});
   read_only_->allow();
 }
 
@@ -422,7 +416,6 @@ Status Server::serve_s3() {
   numbers_->serve(storage_->objects().losses());
   jobs_.start(scope_, storage_->objects().sizes().job());
   jobs_.start(scope_, bucket_logs_->job());
-  s3_->start_jobs(jobs_, scope_);
   jobs_.start(scope_, request_log_->objects().job());
   if (external_keys_->has_service()) jobs_.start(scope_, external_keys_->job());
   console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_, *witness_);
@@ -545,7 +538,7 @@ Task<void> Server::stop() {
   if (admin_http_) co_await admin_http_->stop(deadline);
   log_debug("stopping: {} tasks", scope_.running());
   co_await scope_.join();
-  log_debug("stopping: events");
+  log_debug("stopping: features");
   if (storage_) co_await storage_->take_leave();
   log_debug("stopping: cluster");
   if (storage_) storage_->request_stop();

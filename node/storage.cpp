@@ -2,9 +2,6 @@
 
 #include "base/core/codec.h"
 #include "base/core/log.h"
-#include "features/events/core/service.h"
-#include "features/import/core/service.h"
-#include "features/replication/core/service.h"
 #include "store/erasure/service.h"
 #include "store/meta/node_rows.h"
 #include "store/sync/audit.h"
@@ -112,7 +109,10 @@ Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> 
   const IndexSummary* const summary = record ? &record->index : nullptr;
   CO_TRY_STATUS(co_await blocks_->open(summary));
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
-  CO_TRY_STATUS(co_await rows_->open(tuning_.sync_sizes));
+  std::vector<const RegisterTable*> tables;
+  for (const auto& feature : features_)
+    for (const RegisterTable* table : feature->tables()) tables.push_back(table);
+  CO_TRY_STATUS(co_await rows_->open(tuning_.sync_sizes, std::move(tables)));
   if (record && blocks_->watch().uses_summary()) restore_logs(record->logs);
   rows_->registers().replica().await_block = [this](PartitionId home, VersionId version,
                                                     TimePoint deadline) {
@@ -126,16 +126,7 @@ Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> 
   };
   follow_switch({});
   accounts_->tables().on_change(kLocalReadsTable, follow_switch);
-  accounts_->sealed().push_back(&targets_.emplace(accounts_->tables(), secrets));
-  accounts_->sealed().push_back(&link_table_.emplace(accounts_->tables(), secrets));
-  accounts_->sealed().push_back(&import_table_.emplace(accounts_->tables(), secrets));
-  events_ = std::make_unique<EventService>(EventService::Deps{runtime_, kv_, rows_->registers(),
-                                                              peers_, topology_, *targets_,
-                                                              config_.event_backlog_bytes});
-  peers_.serve(PeerService::kEvents, *events_);
-  links_ = std::make_unique<LinkService>(LinkService::Deps{
-      runtime_, kv_, rows_->registers(), peers_, topology_, *events_, *link_table_, tuning_.links});
-  peers_.serve(PeerService::kLink, *links_);
+  for (const auto& feature : features_) feature->open(metadata_stage(), secrets);
   erasure_ = std::make_unique<ErasureService>(
       ErasureService::Deps{runtime_, scope_, kv_, peers_, topology_, blocks_->service(),
                            accounts_->tables(), tuning_.erasure_pause});
@@ -150,11 +141,14 @@ void Storage::on_adopt(const LayoutState& state) {
   if (objects_) objects_->cipher_choice().choose(state);
 }
 
-Events& Storage::events() { return *events_; }
+MetadataStage Storage::metadata_stage() {
+  return {runtime_, config_, kv_, peers_, topology_, rows_->registers(), *accounts_};
+}
 
-Links& Storage::links() { return *links_; }
-
-Imports& Storage::imports() { return *imports_; }
+ObjectStage Storage::object_stage() {
+  return {metadata_stage(),  objects_->store(),  objects_->expirer(),
+          objects_->sizes(), objects_->quotas(), erasure_->classes()};
+}
 
 void Storage::start_sync() {
   resync_ = std::make_unique<Resync>(runtime_, kv_, rows_->sync(), rows_->registers(),
@@ -191,7 +185,7 @@ void Storage::start_sync() {
   jobs_.start(scope_, blocks_->refusals().job(pause));
 }
 
-void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store) {
+void Storage::start() {
   objects_ =
       std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
                                                       topology_, *blocks_, *rows_, *accounts_},
@@ -209,50 +203,32 @@ void Storage::start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMake
   jobs_.start(scope_, objects_->reclaimer().job());
   jobs_.start(scope_, objects_->expirer().job());
   jobs_.start(scope_, objects_->rewrapper().job());
-  jobs_.start(scope_, objects_->restorer().job());
   jobs_.start(scope_, resync_->job());
   jobs_.start(scope_, rows_->usage().job());
-  for (Job& job : links_->start(objects_->store(), std::move(make_carrier)))
-    jobs_.start(scope_, std::move(job));
-  objects_->expirer().unsent = [this](const BucketState& bucket, std::string_view key,
-                                      uint64_t order) {
-    return links_->unsent(bucket, key, order);
-  };
-  for (Job& job : events_->start(objects_->store().buckets(), std::move(make_sink)))
-    jobs_.start(scope_, std::move(job));
-  imports_ = std::make_unique<ImportService>(ImportService::Deps{
-      runtime_, rows_->registers(), topology_, objects_->store(), *links_, *events_, *import_table_,
-      accounts_->tables(), tuning_.imports, peers_.self(), std::move(make_old_store)});
-  jobs_.start(scope_, imports_->job());
+  std::vector<Job> feature_jobs;
+  for (const auto& feature : features_)
+    for (Job& job : feature->start(object_stage())) feature_jobs.push_back(std::move(job));
+  for (Job& job : feature_jobs) jobs_.start(scope_, std::move(job));
 }
 
 void Storage::end_waiting(TimePoint deadline) {
   if (blocks_) blocks_->service().transfer().lines().stop_at(deadline);
-  if (imports_) imports_->end_waiting();
-  if (events_) events_->request_stop();
-  if (links_) links_->request_stop();
-}
-
-Task<void> Storage::stop_events() {
-  if (imports_) imports_->request_stop();
-  if (links_) co_await links_->stop();
-  if (events_) co_await events_->stop();
+  for (const auto& feature : features_) feature->end_waiting();
 }
 
 Task<void> Storage::take_leave() {
   if (accounts_) co_await rows_->registers().local_reads().leases().give_back();
-  co_await stop_events();
+  co_await features_.stop();
 }
 
 void Storage::request_stop() {
   scope_.request_stop();
-  if (imports_) imports_->request_stop();
   if (rows_) rows_->request_stop();
 }
 
 Task<void> Storage::stop() {
   request_stop();
-  co_await stop_events();
+  co_await features_.stop();
   if (rows_) co_await rows_->stop();
   co_await scope_.join();
   if (blocks_) co_await blocks_->close();

@@ -10,12 +10,8 @@
 #include "base/async/runtime.h"
 #include "base/core/level.h"
 #include "config/config.h"
-#include "features/events/core/events.h"
-#include "features/import/core/imports.h"
-#include "features/import/core/settings.h"
-#include "features/replication/core/links.h"
-#include "features/replication/core/settings.h"
 #include "node/block_layer.h"
+#include "node/feature_list.h"
 #include "node/object_layer.h"
 #include "node/row_layer.h"
 #include "node/storage_mover.h"
@@ -28,10 +24,7 @@
 namespace covey {
 
 class Audit;
-class EventService;
 class ErasureService;
-class ImportService;
-class LinkService;
 
 // Counts this start of the node, durably: the new number. Errors: kCorrupt, kNoSpace, kIo.
 Task<Result<uint64_t>> count_start(Kv& kv);
@@ -50,8 +43,6 @@ struct StorageTuning {
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
   DiskWaits* disk_waits = nullptr;
   bool has_aes = has_aes_instructions();
-  LinkSettings links;
-  ImportSettings imports;
 };
 
 class Storage {
@@ -69,14 +60,15 @@ class Storage {
   DataMover& mover() { return *mover_; }
   // Call it with each layout that the node adopts.
   void on_adopt(const LayoutState& state);
-  // What runs for long is to end soon: before those are joined who wait for it.
+  // What runs for long is to end soon: before those are joined who wait for it. Call it after
+  // take_leave().
   void request_stop();
   // Begins what goes on in the background; the topology has a layout and the peers answer.
-  void start(SinkMaker make_sink, CarrierMaker make_carrier, OldStoreMaker make_old_store);
+  void start();
   // Readers of queues and watchers get their answers now, so that their requests end. Requests that
   // wait for a slow line end at the deadline.
   void end_waiting(TimePoint deadline);
-  // Gives read leases back, and saves how far events and links are. Call it while the other nodes
+  // Gives read leases back, and saves the features' progress. Call it while the other nodes
   // are still reached.
   Task<void> take_leave();
   Task<void> stop();
@@ -84,6 +76,7 @@ class Storage {
   // kUnavailable (the next start has to check everything), those of Kv.
   Task<Status> record_stop();
 
+  const FeatureList& features() const { return features_; }
   MemoryBudget& memory() { return memory_; }
   // Of everything below the gateway. REQUIRES: open() has succeeded.
   Levels levels();
@@ -94,9 +87,7 @@ class Storage {
   ErasureService& erasure() { return *erasure_; }
   // REQUIRES: start() was called.
   ObjectLayer& objects() { return *objects_; }
-  Events& events();
-  Links& links();
-  Imports& imports();
+  ObjectStage object_stage();
   // All zero before start().
   std::optional<TimePoint> compared(PartitionId partition) const {
     return resync_ ? resync_->compared(partition) : std::nullopt;
@@ -110,8 +101,8 @@ class Storage {
 
  private:
   void restore_logs(std::string_view saved);
+  MetadataStage metadata_stage();
   void start_sync();
-  Task<void> stop_events();
 
   Runtime runtime_;
   Jobs& jobs_;
@@ -127,15 +118,10 @@ class Storage {
   std::unique_ptr<BlockLayer> blocks_;
   std::unique_ptr<RowLayer> rows_;
   std::unique_ptr<Accounts> accounts_;
-  std::optional<EventTargets> targets_;
-  std::optional<LinkTable> link_table_;
-  std::optional<ImportTable> import_table_;
   std::unique_ptr<ErasureService> erasure_;
   std::unique_ptr<StorageMover> mover_;
   std::unique_ptr<ObjectLayer> objects_;
-  std::unique_ptr<EventService> events_;
-  std::unique_ptr<LinkService> links_;
-  std::unique_ptr<ImportService> imports_;
+  FeatureList features_ = make_features();
   std::unique_ptr<ChangedBlocks> changed_blocks_;
   std::unique_ptr<Resync> resync_;
   std::unique_ptr<Audit> audit_;

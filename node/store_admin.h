@@ -8,9 +8,8 @@
 
 namespace covey {
 
-// Everything outlives the use of `admin`. REQUIRES: the storage was started.
-void add_store_admin(Admin& admin, Runtime runtime, const Config& config, const Topology& topology,
-                     Storage& storage, UserNames& names, S3Endpoint& s3,
-                     const std::string& root_key);
+// Everything outlives the use of the registry. REQUIRES: the storage was started.
+void add_store_admin(const ServerStage& node, const HealthWatch& health, Storage& storage,
+                     UserNames& names, S3Endpoint& s3);
 
 }  // namespace covey

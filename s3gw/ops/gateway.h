@@ -62,15 +62,12 @@ class LinkApi {
   virtual Task<Result<HttpResponse>> receive_users(Call& call) = 0;
 };
 
-// MinIO's own requests. They check their permissions themselves.
-class MinioApi {
+// MinIO's admin API (features/mc_admin). It checks permissions itself.
+class MinioAdminApi {
  public:
-  virtual ~MinioApi() = default;
-  // `operation` is the path after the API's version: "add-user". nullopt: it is not here.
-  virtual Task<Result<std::optional<HttpResponse>>> serve_admin(Call& call,
-                                                                std::string operation) = 0;
-  // A PutObject whose body is a tar archive of objects.
-  virtual Task<Result<HttpResponse>> extract_archive(Call& call) = 0;
+  virtual ~MinioAdminApi() = default;
+  // `operation` is the path after the API's version: "add-user". nullopt: it is not implemented.
+  virtual Task<Result<std::optional<HttpResponse>>> serve(Call& call, std::string operation) = 0;
 };
 
 struct GatewaySettings {
@@ -99,7 +96,9 @@ struct GatewaySettings {
   ServiceApi* services = nullptr;
   EventApi* events = nullptr;  // outlives the answers under way; null: there are no events
   LinkApi* links = nullptr;    // likewise
-  MinioApi* minio = nullptr;   // likewise
+  MinioAdminApi* minio_admin = nullptr;  // likewise
+  // A PutObject whose body is a tar archive. It checks permissions itself. May be null.
+  std::function<Task<Result<HttpResponse>>(Call&)> extract_archive;
   // As Imports::wait_until_open. Null: a bucket that is closed for an import is refused at once.
   std::function<Task<Result<BucketRef>>(BucketRef)> wait_until_open;
   // The cluster's (docs/internals/adr/0012-levels.md). Null: the highest that this release knows.

@@ -81,10 +81,9 @@ Task<Result<std::optional<HttpResponse>>> answer_minio_admin(Call& call) {
   if (!bucket.is(ErrorCode::kNoSuchBucket)) co_return std::optional<HttpResponse>();
   if (auto reply = without_remote_targets(call)) co_return std::move(reply);
   call.for_minio_admin = true;
-  if (MinioApi* api = call.gateway.settings().minio; api && call.key.starts_with("admin/v")) {
+  if (auto* api = call.gateway.settings().minio_admin; api && call.key.starts_with("admin/v")) {
     std::string operation = call.key.substr(call.key.find('/', strlen("admin/")) + 1);
-    CO_TRY(std::optional<HttpResponse> served,
-           co_await api->serve_admin(call, std::move(operation)));
+    CO_TRY(std::optional<HttpResponse> served, co_await api->serve(call, std::move(operation)));
     if (served) co_return std::move(served);
   }
   const auto deed = std::find_if(std::begin(kDeeds), std::end(kDeeds), [&call](const Deed& one) {

@@ -37,6 +37,6 @@ ReplyTask put_object(Call& call) {
   co_return reply;
 }
 
-ReplyTask put_archive(Call& call) { return call.gateway.settings().minio->extract_archive(call); }
+ReplyTask put_archive(Call& call) { return call.gateway.settings().extract_archive(call); }
 
 }  // namespace covey

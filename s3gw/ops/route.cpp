@@ -236,7 +236,7 @@ static Result<Route> look_up(Call& call) {
 static bool is_archive(const Call& call) {
   const auto extract = call.header("x-amz-meta-snowball-auto-extract");
   return extract && lower(*extract) == "true" && !call.header("x-amz-copy-source") &&
-         call.gateway.settings().minio;
+         call.gateway.settings().extract_archive;
 }
 
 Result<Route> find_route(Call& call) {

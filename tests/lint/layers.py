@@ -36,16 +36,12 @@ INSIDE = {
         "erasure": {"meta", "quorum", "table", "register", "block", "merged", "objects"},
         "sync": {"meta", "quorum", "table", "crypt", "policy", "iam", "register", "block", "merged", "objects"},
     },
-    "features": {
-        "events": set(),
-        "replication": {"events"},
-        "bulk": set(),
-        "find": set(),
-        "import": {"bulk", "events", "replication"},
-        "mc_admin": {"import"},
-        "restore": set(),
-        "apply": {"events", "replication"},
-    },
+    "features": collections.defaultdict(lambda: {"hooks"}, {
+        "replication": {"hooks", "events"},
+        "import": {"hooks", "bulk", "events", "replication"},
+        "mc_admin": {"hooks", "import"},
+        "apply": {"hooks", "events", "replication"},
+    }),
 }
 # The simulation runs these, and puts its own loop, disk and sockets in the place of base/os. It has no files of LMDB.
 SIMULATED = re.compile(r"base/(?!os/)|proto/|gossip/|store/(?!meta/lmdb_\w+\.cpp)|s3gw/(?!http/)|cluster/(layout|amnesia)/|features/\w+/(core|s3)/")
@@ -78,9 +74,11 @@ def wrong(path, name):
         return "this folder must run without base/os; take the interface of base/async as an argument"
     if FEATURE_CORE.match(path) and not FEATURE_CORE.match(name) and LAYERS.index(target) > LAYERS.index("store"):
         return "the core of a feature knows only store/, what is below it, and other cores"
+    if top == "node" and target == "features" and folder(name, 2) != "hooks" and path != "node/feature_list.cpp":
+        return "only node/feature_list.cpp may include a feature; use a hook of features/hooks/feature.h"
     if top == target and top in INSIDE:
         mine, theirs = folder(path, 2), folder(name, 2)
-        if mine not in INSIDE[top]:
+        if top != "features" and mine not in INSIDE[top]:
             return f"tests/lint/layers.py does not know {top}/{mine}: say there what it may include"
         if theirs != mine and theirs not in INSIDE[top][mine]:
             return f"{top}/{mine} must not include {top}/{theirs}"

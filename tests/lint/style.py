@@ -93,6 +93,8 @@ def readmes(paths):
         # Unit tests mirror the tree: what they test is described there.
         if folder.startswith("tests/unit/") or folder in ("base", "store", "gossip"):
             continue
+        if os.path.dirname(folder) == "features":  # features/README.md describes them
+            continue
         if not os.path.isfile(os.path.join(tree.TREE, folder, "README.md")):
             yield f"{folder}/ ({top}): no README.md: what it is, what it may depend on, where to start reading"
 

@@ -10,13 +10,6 @@
 
 namespace covey {
 
-class MinioAdminApi {
- public:
-  virtual ~MinioAdminApi() = default;
-  // As MinioApi::serve_admin.
-  virtual Task<Result<std::optional<HttpResponse>>> serve(Call& call, std::string operation) = 0;
-};
-
 // `sizes` outlives it. `info`: the cluster, in the JSON that `mc admin info` reads. REQUIRES: the
 // gateway has accounts.
 std::unique_ptr<MinioAdminApi> make_mc_admin_api(SizeBook& sizes,

@@ -60,12 +60,12 @@ Task<Status> EventsLoad::set_up() {
     rows::TargetRow target;
     target.set_name(name), target.set_all_owners(true);
     if (target.name() == kQueue) target.set_kind(rows::TargetRow::QUEUE);
-    CO_TRY_STATUS(co_await at->storage().events().targets().put(
-        std::move(target), at->clock().after(kEventsDeadline)));
+    CO_TRY_STATUS(
+        co_await at->events().targets().put(std::move(target), at->clock().after(kEventsDeadline)));
   }
   if (world_.knobs.watched) {
-    CO_TRY(Watched now, co_await at->storage().events().watch(world_.bucket, std::nullopt,
-                                                              at->clock().after(kEventsDeadline)));
+    CO_TRY(Watched now, co_await at->events().watch(world_.bucket, std::nullopt,
+                                                    at->clock().after(kEventsDeadline)));
     watched_.push_back(std::move(now));
   }
   for (auto& [name, one] : buckets_) {
@@ -109,7 +109,7 @@ Task<Status> EventsLoad::subscribe(At at, Subscribed& to, bool steady, bool flip
   CO_TRY(BucketRef now, co_await at->objects().buckets().set(to.bucket->name, kNotificationSetting,
                                                              std::move(setting),
                                                              at->clock().after(kEventsDeadline)));
-  CO_TRY_STATUS(co_await at->storage().events().follow(now, at->clock().after(kEventsDeadline)));
+  CO_TRY_STATUS(co_await at->events().follow(now, at->clock().after(kEventsDeadline)));
   if (at->dead()) co_return fail(ErrorCode::kUnknownOutcome);
   co_return Status();
 }
@@ -174,15 +174,15 @@ Task<void> EventsLoad::read_queue() {
     At at = world_.pick(rng_);
     if (!at) continue;
     const Duration hidden = std::chrono::seconds(1 + rng_.below(25));
-    auto messages = co_await at->storage().events().receive(kQueue, 10, hidden, at->clock().now());
+    auto messages = co_await at->events().receive(kQueue, 10, hidden, at->clock().now());
     if (!messages || at->dead()) continue;
     for (rows::QueueMessage& one : *messages) {
       const bool deletes = calm_ || rng_.chance(0.7);
       heard(kQueue, std::move(*one.mutable_event()), deletes);
       At through = world_.pick(rng_);
       if (!deletes || !through) continue;
-      (void)co_await through->storage().events().finish(kQueue, one.receipt(), std::nullopt,
-                                                        through->clock().after(kEventsDeadline));
+      (void)co_await through->events().finish(kQueue, one.receipt(), std::nullopt,
+                                              through->clock().after(kEventsDeadline));
     }
   }
 }
@@ -195,7 +195,7 @@ Task<void> EventsLoad::watch() {
     At at = world_.pick(rng_);
     if (!at) continue;
     std::vector<Watched> from = watched_;
-    auto events = co_await at->storage().events().next(from, at->clock().now());
+    auto events = co_await at->events().next(from, at->clock().now());
     watch_ended_ = events.is(ErrorCode::kStale);
     if (!events || at->dead()) continue;
     const size_t read = calm_ ? events->size() : rng_.below(events->size() + 1);
@@ -222,7 +222,7 @@ Task<Result<std::set<std::string>>> EventsLoad::list_versions(At at, BucketRef b
 Task<std::string> EventsLoad::untold() {
   At at = world_.pick(rng_);
   if (!at) co_return "no node serves";
-  Events& events = at->storage().events();
+  Events& events = at->events();
   // A clock that is years ahead gives up what was refused a moment ago.
   for (const char* name : {kPush, kQueue, kCompletes, kFlip})
     (void)co_await events.retry(name, at->clock().after(kEventsDeadline));

@@ -55,7 +55,7 @@ Task<Result<OpenBucket>> ImportClients::open(At at, std::string name) {
   CO_TRY(BucketRef bucket, co_await at->objects().buckets().find(name, imported_deadline(at)));
   if (!at->serving()) co_return fail(ErrorCode::kUnavailable, "the node has ended");
   if (bucket->import.closed) {
-    CO_TRY(bucket, co_await at->storage().imports().wait_until_open(bucket));
+    CO_TRY(bucket, co_await at->imports().wait_until_open(bucket));
   }
   OpenBucket::Permit permit = [](const BucketState& now) -> Status {
     if (now.import.closed) return fail(ErrorCode::kUnavailable, "the bucket is closed");

@@ -90,7 +90,7 @@ void ImportLoad::freeze() {
 Task<Result<ImportStatus>> ImportLoad::status() {
   At at = world_.pick(rng_);
   if (!at) co_return fail(ErrorCode::kUnavailable, "no node serves");
-  auto now = co_await at->storage().imports().status(import_deadline(*at));
+  auto now = co_await at->imports().status(import_deadline(*at));
   if (at->dead()) co_return fail(ErrorCode::kUnavailable, "the node has died");
   if (!now) last_seen_ = to_string(now.error());
   if (!now) co_return now;
@@ -119,7 +119,7 @@ Task<bool> ImportLoad::begin() {
     At at = world_.pick(rng_);
     if (!at) continue;
     strays_.aim_at_start(*at);
-    const Status done = co_await at->storage().imports().start(row, import_deadline(*at));
+    const Status done = co_await at->imports().start(row, import_deadline(*at));
     strays_.spare_start();
     last_seen_ = done ? "ok" : to_string(done.error());
     world_.trace.line("import: start at n{}: {}", at->number(), last_seen_);
@@ -147,8 +147,7 @@ Task<void> ImportLoad::adjust(bool paused) {
   for (bool go_on = true; go_on; go_on = co_await think()) {
     At at = world_.pick(rng_);
     if (!at) continue;
-    const Status done =
-        co_await at->storage().imports().adjust(old, knobs_.fast, import_deadline(*at));
+    const Status done = co_await at->imports().adjust(old, knobs_.fast, import_deadline(*at));
     world_.trace.line("import: {} at n{}: {}", waits_for_, at->number(),
                       done ? "ok" : to_string(done.error()));
     if (done && !at->dead()) break;
@@ -175,7 +174,7 @@ Task<Result<bool>> ImportLoad::request(Action action, bool force) {
       if (!ends || !refusal_.empty()) co_return refusal_.empty();
     }
     if (attempt > 0) continue;
-    const auto sent = co_await at->storage().imports().request(action, force, import_deadline(*at));
+    const auto sent = co_await at->imports().request(action, force, import_deadline(*at));
     world_.trace.line("import: {} at n{}: {}", waits_for_, at->number(),
                       sent ? "ok" : to_string(sent.error()));
     if (sent && !at->dead()) attempt = *sent;
@@ -289,7 +288,7 @@ Task<void> ImportLoad::compare() {
   do {
     At at = world_.pick(rng_);
     if (!at) co_return;
-    auto step = co_await at->storage().imports().check(cursor, depth, at->clock().after(1min));
+    auto step = co_await at->imports().check(cursor, depth, at->clock().after(1min));
     world_.trace.line("import: check at n{}: {}", at->number(),
                       step ? "ok" : to_string(step.error()));
     if (!step || at->dead()) co_return;

@@ -222,7 +222,7 @@ Task<Result<std::string>> LinkWire::serve(std::shared_ptr<Request> request, Fate
   LinkRights may = [refusing, refused = refused_key_](LinkRight, std::string_view key) {
     return !refusing || key != refused;
   };
-  auto said = co_await at->storage().links().serve(*bucket, body, std::move(may), deadline);
+  auto said = co_await at->links().serve(*bucket, body, std::move(may), deadline);
   if (at->dead()) co_return fail(ErrorCode::kUnavailable, "the node has died");
   co_return said;
 }

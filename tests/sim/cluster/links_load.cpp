@@ -116,8 +116,8 @@ Task<Status> LinksLoad::set_up() {
     CO_TRY(BucketRef made, co_await at->objects().buckets().create(
                                std::move(bucket), at->clock().after(kLinksDeadline)));
     sites_.push_back(std::move(made));
-    CO_TRY_STATUS(co_await at->storage().links().table().put(link_to(site),
-                                                             at->clock().after(kLinksDeadline)));
+    CO_TRY_STATUS(
+        co_await at->links().table().put(link_to(site), at->clock().after(kLinksDeadline)));
   }
   if (knobs_.seeded) co_await clients_.seed(at);
   for (size_t site = 0; knobs_.seeded && site < 2; ++site) {
@@ -175,13 +175,13 @@ Task<Status> LinksLoad::set_rules(At at, Step step) {
     }
     if (step.walk && (walk.empty() || rng_.chance(0.5))) walk = link_name(to);
   }
-  CO_TRY(std::string value, co_await at->storage().links().prepare(
-                                bucket, std::move(rules), walk, at->clock().after(kLinksDeadline)));
+  CO_TRY(std::string value, co_await at->links().prepare(bucket, std::move(rules), walk,
+                                                         at->clock().after(kLinksDeadline)));
   std::optional<std::string> setting = std::move(value);
   CO_TRY(BucketRef now,
          co_await at->objects().buckets().set(bucket->name, kReplicationSetting, std::move(setting),
                                               at->clock().after(kLinksDeadline)));
-  co_return co_await at->storage().events().follow(now, at->clock().after(kLinksDeadline));
+  co_return co_await at->events().follow(now, at->clock().after(kLinksDeadline));
 }
 
 Task<Status> LinksLoad::take(At at, Step step) {
@@ -215,9 +215,8 @@ Task<void> LinksLoad::pause_a_link() {
     At at = world_.pick(rng_);
     if (!at) continue;
     // Of two writes of a control row the later one wins only if its node knew the earlier one.
-    Status done = co_await at->storage().links().table().confirm(at->clock().after(kLinksDeadline));
-    if (done)
-      done = co_await at->storage().links().table().put(link, at->clock().after(kLinksDeadline));
+    Status done = co_await at->links().table().confirm(at->clock().after(kLinksDeadline));
+    if (done) done = co_await at->links().table().put(link, at->clock().after(kLinksDeadline));
     world_.trace.line("links: {} is to {} at n{}: {}", link.name(),
                       link.paused() ? "pause" : "go on", at->number(),
                       done ? "ok" : to_string(done.error()));
@@ -255,7 +254,7 @@ Task<std::string> LinksLoad::behind() {
   if (scope_.running() > 0) co_return "the operator does not get the links switched on";
   At at = world_.pick(rng_);
   if (!at) co_return "no node serves";
-  Links& links = at->storage().links();
+  Links& links = at->links();
   const Links::Reports reports = co_await links.reports(at->clock().after(kLinksDeadline));
   if (!reports.silent.empty()) co_return "a node does not report";
   size_t ways = 0;
@@ -292,8 +291,8 @@ Task<std::string> LinksLoad::compare(At at, size_t from, size_t to) {
   if (!bucket) co_return to_string(bucket.error());
   std::string next;
   do {
-    auto page = co_await at->storage().links().check(*bucket, link_name(to), next,
-                                                     at->clock().after(kLinksDeadline));
+    auto page =
+        co_await at->links().check(*bucket, link_name(to), next, at->clock().after(kLinksDeadline));
     if (!page) co_return "the sites cannot be compared: " + to_string(page.error());
     // What a default retention holds back is no difference.
     const bool alike = log_.mirrors(from, to) || (knobs_.retains && !knobs_.short_graves);

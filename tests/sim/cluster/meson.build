@@ -1,6 +1,6 @@
 cluster_world_lib = static_library('cluster_world', unit_source['cluster_world'], cpp_args: no_exceptions,
-  link_with: register_world_lib, dependencies: up_to['storage'], override_options: unit_options['cluster_world'])
-in_world = {'link_with': cluster_world_lib, 'dependencies': up_to['storage']}
+  link_with: register_world_lib, dependencies: up_to['node'], override_options: unit_options['cluster_world'])
+in_world = {'link_with': cluster_world_lib, 'dependencies': up_to['node']}
 # The optimised libraries come first, as in node/meson.build.
 cluster_sim = executable('cluster_sim', 'main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 # A box is replaced by an empty one: each block comes once.
@@ -8,14 +8,8 @@ replaced_box = executable('replaced_box', 'replaced_box_main.cpp', cpp_args: no_
 test('replaced_box', replaced_box, args: ['--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 300)
 large_partitions = executable('large_partitions', 'large_partitions_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('large_partitions', large_partitions, suite: ['sim', 'extended'], timeout: 600)
-executable('large_partitions_seeded', 'large_partitions_main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
-  link_whole: [seeded['disks'], seeded['rows'], seeded['objects'], seeded['repair']], kwargs: in_world)
 round_trips = executable('round_trips', 'round_trips_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('round_trips', round_trips, suite: ['sim', 'extended'], timeout: 600)
-# cluster_sim with seeded bugs, one at a time (base/core/seeded_bug.h).
-executable('cluster_sim_seeded', 'main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
-  link_whole: [seeded['disks'], seeded['rows'], seeded['model'], seeded['objects'], seeded['repair'], seeded['cluster'], seeded['events'],
-               seeded['replication'], seeded['import']], kwargs: in_world)
 if get_option('b_sanitize') == 'none'
   test('cluster_sim_twice_short', cluster_sim, args: ['--twice', '--seeds', '10', '--seed', '5001'], suite: ['sim', 'extended'], timeout: 300)
   test('cluster_sim_twice', cluster_sim, args: ['--twice', '--seeds', '50', '--seed', '5011'], suite: ['sim', 'long'], timeout: 1200)

@@ -56,7 +56,7 @@ Task<Status> RestoreLoad::set_up() {
 }
 
 Task<Status> RestoreLoad::start(At at) {
-  Restorer& restorer = at->storage().objects().restorer();
+  Restorer& restorer = at->restorer();
   if (restorer.find(target()->name)) co_return Status();
   const Status begun = co_await restorer.start(wish_, at->clock().after(kRestoreCall));
   world_.trace.line("restore: start at n{}: {}", at->number(),
@@ -84,7 +84,7 @@ Task<Status> RestoreLoad::compare_body(At at, std::string key) {
 
 Task<Status> RestoreLoad::compare(At at) {
   CO_TRY_STATUS(co_await start(at));
-  const auto restore = at->storage().objects().restorer().find(target()->name);
+  const auto restore = at->restorer().find(target()->name);
   if (!restore || restore->is_running()) co_return fail(ErrorCode::kTimeout, "it does not end");
   const rows::RestoreProgressRow& done = restore->progress;
   if (done.lost() + done.changed() + done.failed() > 0 || !done.error().empty())

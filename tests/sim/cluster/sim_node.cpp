@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "features/import/feature.h"
+#include "features/restore/feature.h"
 #include "store/objects/imported/old_store.h"
 
 namespace covey::sim {
@@ -146,10 +148,9 @@ Task<Status> Incarnation::open_cluster() {
   tuning.erasure_pause = node_.erasure_pause;
   tuning.evict_below_percent = node_.evict_below_percent;
   tuning.has_aes = node_.has_aes;
-  tuning.links = node_.links;
-  tuning.imports = node_.imports;
   storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, *peers_,
                                        *cluster_, boot_, tuning);
+  configure_features();
   for (const std::string& dir : node_.config.data_dirs) {
     CO_TRY_STATUS(co_await runtime_.disk.make_dir(dir));
   }
@@ -170,6 +171,26 @@ Task<Status> Incarnation::open_cluster() {
   });
   co_return Status{};
 }
+
+void Incarnation::configure_features() {
+  const FeatureList& features = storage_->features();
+  features.get<EventsFeature>().make_sink = [this](const rows::TargetRow& target) {
+    return node_.make_sink(*this, target);
+  };
+  auto& replication = features.get<ReplicationFeature>();
+  replication.settings = node_.links;
+  replication.make_carrier = [this](const LinkRef& link, CarrierDeps deps) {
+    return (link->plain() ? node_.make_plain_carrier : node_.make_carrier)(*this, deps);
+  };
+  auto& migration = features.get<ImportFeature>();
+  migration.settings = node_.imports;
+  migration.make_old_store = [this](const rows::ImportRow&) { return node_.make_old_store(*this); };
+}
+
+Events& Incarnation::events() { return storage_->features().get<EventsFeature>().service(); }
+Links& Incarnation::links() { return storage_->features().get<ReplicationFeature>().service(); }
+Imports& Incarnation::imports() { return storage_->features().get<ImportFeature>().service(); }
+Restorer& Incarnation::restorer() { return storage_->features().get<RestoreFeature>().service(); }
 
 Task<Status> Incarnation::boot() {
   CO_TRY_STATUS(co_await open_metadata());
@@ -195,13 +216,8 @@ Task<void> Incarnation::serve_when_ready() {
   while (!ready && !scope_.stop_requested())
     ready = co_await cluster_->wait_ready(runtime_.clock.after(1s));
   if (scope_.stop_requested()) co_return;
-  storage_->start([this](const rows::TargetRow& target) { return node_.make_sink(*this, target); },
-                  [this](const LinkRef& link, CarrierDeps deps) {
-                    return (link->plain() ? node_.make_plain_carrier : node_.make_carrier)(*this,
-                                                                                           deps);
-                  },
-                  [this](const rows::ImportRow&) { return node_.make_old_store(*this); });
-  storage_->objects().restorer().page_versions = 3;  // so that faults come between its pages
+  storage_->start();
+  restorer().page_versions = 3;  // so that faults come between its pages
   cluster_->own().set_space(runtime_.clock.now(), node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

@@ -10,6 +10,12 @@
 #include "cluster/layout/cluster.h"
 #include "cluster/layout/ready_gate.h"
 #include "config/config.h"
+#include "features/events/core/events.h"
+#include "features/import/core/imports.h"
+#include "features/import/core/settings.h"
+#include "features/replication/core/links.h"
+#include "features/replication/core/settings.h"
+#include "features/restore/core/restorer.h"
 #include "gossip/swim/driver.h"
 #include "node/storage.h"
 #include "proto/protocol.h"
@@ -48,6 +54,10 @@ class Incarnation final : public PeerHandler {
   Clock& clock() { return runtime_.clock; }
   ObjectStore& objects() { return storage_->objects().store(); }
   Storage& storage() { return *storage_; }
+  Events& events();
+  Links& links();
+  Imports& imports();
+  Restorer& restorer();
   Cluster& cluster() const { return *cluster_; }
   Kv& kv() { return *kv_; }
   SimPeers& peers() { return *peers_; }
@@ -62,6 +72,7 @@ class Incarnation final : public PeerHandler {
   Task<void> pace_fold();
   void disk_failed(const Error& error);
   void start_gossip();
+  void configure_features();
   Task<Status> open_cluster();
   Task<void> serve_when_ready();
   Task<void> answer_fallback(NodeId node, uint32_t sequence);
