@@ -109,26 +109,42 @@ needed = [declare_dependency(include_directories: root_inc, link_args: profile_f
 libraries = []
 optimised = {'3': [], '2': [], 'g': []}
 together = find_program('deploy/together')
+sources_of = {}
+foreach line : run_command(together, '--list', check: true).stdout().strip().split('\n')
+  words = line.split()
+  sources_of += {words[1]: sources_of.get(words[1], []) + [words[0]]}
+endforeach
+foreach name : get_option('separate')
+  assert(name == 'all' or name in sources_of, f'-Dseparate takes "all" or names from the first column of units.txt, not "@name@"')
+endforeach
 foreach line : import('fs').read('units.txt').split('\n')
   if line == '' or line.startswith('#')
     continue
   endif
   words = line.split()
   name = words[0]
-  unit_source += {name: custom_target(output: name + '.cpp', depfile: name + '.d', command: [together, name, '@OUTPUT@', '@DEPFILE@'])}
+  needed += needs.get(name, [])
+  joined = custom_target(output: name + '.cpp', depfile: name + '.d', command: [together, name, '@OUTPUT@', '@DEPFILE@'])
+  if 'all' in get_option('separate') or name in get_option('separate')
+    unit_source += {name: files(sources_of[name])}
+  else
+    unit_source += {name: joined}
+    # Nothing links this library. It lists the sources in compile_commands.json, for editors.
+    static_library(name + '_sources', sources_of[name], dependencies: needed, build_by_default: false)
+  endif
   unit_options += {name: get_option('optimization') == '2' ? ['optimization=' + words[1]] : []}
   if words[2].startswith('tests/')
     continue
   endif
-  needed += needs.get(name, [])
   flags = name in with_exceptions ? [] : no_exceptions
   if words[1] == '3' or name in ['gossip', 'cluster']
     flags += profile_flags
   endif
-  how = {'sources': [unit_source[name], generated.get(name, [])], 'dependencies': needed, 'override_options': unit_options[name]}
-  libraries += static_library(name, cpp_args: flags, kwargs: how)
+  how = {'sources': generated.get(name, []), 'dependencies': needed}
+  libraries += static_library(name, unit_source[name], cpp_args: flags, override_options: unit_options[name], kwargs: how)
   optimised += {words[1]: optimised[words[1]] + [libraries[-1]]}
-  seeded += {name: static_library(name + '_seeded', cpp_args: [flags, '-DCOVEY_SEEDED_BUGS'], build_by_default: false, kwargs: how)}
+  seeded += {name: static_library(name + '_seeded', joined, cpp_args: [flags, '-DCOVEY_SEEDED_BUGS'], build_by_default: false,
+                                  override_options: ['optimization=g'], kwargs: how)}
   up_to += {name: declare_dependency(link_with: libraries, dependencies: needed)}
 endforeach
 

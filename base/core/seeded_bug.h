@@ -5,16 +5,20 @@
 //
 // In released programs it is the constant `false`. Only the test variants of the libraries
 // (`seeded` in meson.build, built with COVEY_SEEDED_BUGS) contain the bugs. One bug is on at
-// a time, by its name, which starts with the layer. docs/internals/testing.md lists all of them.
+// a time, by its name, which starts with the layer.
 #pragma once
 
 #ifdef COVEY_SEEDED_BUGS
 
+#include <cstdlib>
 #include <string_view>
 
 namespace covey {
 // The name of the bug that is on; empty: none. Set before anything runs.
-inline std::string_view seeded_bug;
+inline std::string_view seeded_bug = [] {
+  const char* name = std::getenv("COVEY_SEEDED_BUG");
+  return name ? name : "";
+}();
 }  // namespace covey
 
 #define SEEDED_BUG(name) (::covey::seeded_bug == std::string_view(name))

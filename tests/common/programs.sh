@@ -47,7 +47,7 @@ meson_suite() { # kind suite [short|extended|long|whole [pattern of test names]]
   build "$kind" "the $kind build of the suite $suite" "${targets[@]}" || return
   local results=build/$kind/meson-logs/testlog.json verdict name
   rm -f "$results"
-  within_time meson test -C "build/$kind" --no-rebuild --timeout-multiplier 20 --print-errorlogs "${names[@]}" | grep -v '^$'
+  within_time meson test -C "build/$kind" --no-rebuild --setup all --print-errorlogs "${names[@]}" | grep -v '^$'
   if [[ ! -s $results ]] && ! out_of_time; then fail "$suite ($kind) did not run"; return; fi
   while read -r verdict name; do
     case $verdict in

@@ -3,9 +3,6 @@ crash_deps = declare_dependency(compile_args: no_exceptions, link_with: sim_runt
 crash_lib = static_library('crash', unit_source['crash'], unit_source['syscalls'], dependencies: crash_deps)
 # link_whole: the definitions of libc's names must be in the program.
 crash_states = executable('crash_states', 'states_main.cpp', link_whole: crash_lib, dependencies: crash_deps)
-# The same with seeded bugs, one at a time (base/core/seeded_bug.h).
-executable('crash_states_seeded', 'states_main.cpp', cpp_args: '-DCOVEY_SEEDED_BUGS', build_by_default: false,
-  link_whole: [crash_lib, seeded['disks']], dependencies: crash_deps)
 # Each file operation fails in turn.
 crash_faults = executable('crash_faults', 'faults_main.cpp', link_whole: crash_lib, dependencies: crash_deps)
 # Damage to a stopped store's files. What it lets through is counted (docs/internals/adr/0001-absence.md); bytes that are served

@@ -10,7 +10,6 @@
 #include <string>
 
 #include "base/core/log.h"
-#include "base/core/seeded_bug.h"
 #include "tests/crash/explore.h"
 
 using namespace covey;
@@ -24,8 +23,7 @@ void usage() {
       "  --states N   stop after so many crash states (default: no limit)\n"
       "  --seed S     the first load; --seeds N how many (default 1)\n"
       "  --dir DIR    a folder to work in (default: in /dev/shm)\n"
-      "  --replay NAME  one state only, by the name that a failure prints\n"
-      "  --bug NAME   with a seeded bug (crash_states_seeded only)\n");
+      "  --replay NAME  one state only, by the name that a failure prints\n");
 }
 
 // Says what was looked at when the code under test died of it.
@@ -53,7 +51,7 @@ int main(int argc, char** argv) {
     else if (name == "--seeds")
       seeds = number;
     else if (name == "--dir")
-      options.dir = value;
+      options.dir = std::filesystem::absolute(value);
     else if (name == "--draws")
       options.draws = number;
     else if (name == "--step")
@@ -64,10 +62,6 @@ int main(int argc, char** argv) {
       options.replay = value, seed = number, seeds = 1;
     else if (name == "--log")
       log = value;
-#ifdef COVEY_SEEDED_BUGS
-    else if (name == "--bug")
-      seeded_bug = argv[i + 1];
-#endif
     else
       return usage(), 2;
   }

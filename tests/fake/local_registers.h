@@ -112,14 +112,15 @@ class LocalRegisters : public Registers {
   }
   Result<LocalState> local(const RegisterKey& key) override {
     LocalState state;
-    state.committed = true;
+    state.committed = committed;
     auto it = rows_.find(Name(key.table, key.partition, key.key));
     if (it != rows_.end()) state.row = it->second;
     return state;
   }
 
   std::vector<WallTime> wall_clocks{WallTime{}};
-  WriteBatch displaced;  // what on_replace added
+  WriteBatch displaced;   // what on_replace added
+  bool committed = true;  // what local() reports
   uint64_t attachment_reads = 0;
   // Everything that was attached to the rows is gone.
   void lose_attachments() { attachments_.clear(); }

@@ -17,10 +17,10 @@ endforeach
 
 # Each folder is one test, in a process of its own.
 folders = {}
-foreach line : run_command(together, '--list', check: true).stdout().strip().split('\n')
-  if line.startswith('tests/unit/')
-    folders += {import('fs').parent(line.split()[0]): programs[line.split()[1]]}
-  endif
+foreach name, program : programs
+  foreach source : sources_of[name]
+    folders += {import('fs').parent(source): program}
+  endforeach
 endforeach
 foreach folder, program : folders
   only = [f'--source-file=*@folder@/*', f'--source-file-exclude=*@folder@/*/*']

@@ -2,8 +2,6 @@
 //
 //   cluster_sim [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] [--fault NAME]
 //
-//   cluster_sim_seeded --bug NAME --seeds N    looks for the first seed that catches a seeded bug
-//
 // --log: what the nodes say of themselves, too. --twice runs each seed two times and compares the
 // histories' hashes; --fault has that fault only (knobs.cpp; "network": loss, delay and the like).
 // --with-links passes over the seeds that draw no links, and does not count them; --with-import
@@ -14,7 +12,6 @@
 #include <string>
 
 #include "base/core/log.h"
-#include "base/core/seeded_bug.h"
 #include "tests/sim/cluster/seeded_sodium.h"
 #include "tests/sim/cluster/world.h"
 
@@ -30,7 +27,7 @@ struct Args {
   bool with_sites = false, with_nat = false, with_roles = false, with_leases = false;
   bool with_restore = false, with_logs = false;
   bool with_cold = false;  // and no look-up may block the loop
-  std::string fault, bug;
+  std::string fault;
 };
 
 Args parse(int argc, char** argv) {
@@ -71,8 +68,6 @@ Args parse(int argc, char** argv) {
       args.with_leases = true;
     } else if (arg == "--with-cold") {
       args.with_cold = true;
-    } else if (arg == "--bug" && more) {
-      args.bug = argv[++i];
     } else if (arg == "--fault" && more) {
       args.fault = argv[++i];
     } else {
@@ -130,29 +125,7 @@ void run_seed(uint64_t seed, const Args& args, Totals& totals) {
   std::fflush(stdout);
 }
 
-#ifdef COVEY_SEEDED_BUGS
-int look_for(const Args& args) {
-  seeded_bug = args.bug;
-  for (uint64_t i = 0, seed = args.first; i < args.seeds; ++i, ++seed) {
-    seed = next_seed(seed, args);
-    World world(seed, args.fault, args.print);
-    if (world.run()) continue;
-    std::printf("%s: caught after %llu seeds\n", args.bug.c_str(), static_cast<Unsigned>(i + 1));
-    return 0;
-  }
-  std::printf("%s: not caught in %llu seeds\n", args.bug.c_str(),
-              static_cast<Unsigned>(args.seeds));
-  return 1;
-}
-#else
-int look_for(const Args&) {
-  std::printf("seeded bugs are in cluster_sim_seeded\n");
-  return 2;
-}
-#endif
-
 int run(const Args& args) {
-  if (!args.bug.empty()) return look_for(args);
   Totals totals;
   for (uint64_t i = 0, seed = args.first; i < args.seeds; ++i, ++seed) {
     seed = next_seed(seed, args);

@@ -99,7 +99,6 @@ bool RegisterCluster::end_and_judge() {
 
 void RegisterCluster::complain(const std::string& what) {
   good_ = false;
-  if (options_.quiet) return;
   std::printf("seed %llu: %s\n", static_cast<unsigned long long>(options_.seed), what.c_str());
 }
 

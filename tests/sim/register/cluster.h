@@ -22,7 +22,6 @@ class RegisterCluster {
     uint64_t seed = 1;
     bool trace = false;     // prints faults, and the history of a key that is not linearizable
     bool rollback = false;  // no layout changes, but a disk that goes back to an old backup
-    bool quiet = false;     // says nothing of violations: a seeded bug is looked for
     bool bound = false;     // proposals name a ballot, as from kSlowLinesLevel on
     bool sites = false;     // the nodes believe that they are far apart, at kOneRoundTripLevel
     bool leases = false;    // clients read under leases; nodes pause, and their clocks drift

@@ -1,10 +1,8 @@
 //   register_sim --seeds N --seed FIRST [--trace] [--rollback] [--bound] [--sites] [--leases]
-//   register_sim_seeded --bug NAME --seeds N     looks for the first seed that catches a seeded bug
 #include <cstdio>
 #include <cstdlib>
 
 #include "base/core/log.h"
-#include "base/core/seeded_bug.h"
 #include "tests/sim/register/cluster.h"
 
 namespace {
@@ -14,7 +12,6 @@ using ull = unsigned long long;
 struct Arguments {
   ull seeds = 200, first = 1;
   bool trace = false, rollback = false, bound = false, sites = false, leases = false;
-  std::string bug;
 };
 
 Arguments parse(int argc, char** argv) {
@@ -23,7 +20,6 @@ Arguments parse(int argc, char** argv) {
     std::string_view arg = argv[i];
     if (arg == "--seeds" && i + 1 < argc) args.seeds = std::strtoull(argv[++i], nullptr, 10);
     if (arg == "--seed" && i + 1 < argc) args.first = std::strtoull(argv[++i], nullptr, 10);
-    if (arg == "--bug" && i + 1 < argc) args.bug = argv[++i];
     if (arg == "--trace") args.trace = true;
     if (arg == "--rollback") args.rollback = true;
     if (arg == "--bound") args.bound = true;
@@ -38,7 +34,7 @@ int run_all(const Arguments& args, const char* program) {
   covey::History all;
   for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
     covey::RegisterCluster cluster(
-        {seed, args.trace, args.rollback, false, args.bound, args.sites, args.leases});
+        {seed, args.trace, args.rollback, args.bound, args.sites, args.leases});
     if (!cluster.run()) {
       ++bad;
       std::printf("replay: %s --seed %llu --seeds 1 --trace%s%s%s%s\n", program, seed,
@@ -67,34 +63,10 @@ int run_all(const Arguments& args, const char* program) {
   return bad == 0 && !untried ? 0 : 1;
 }
 
-#ifdef COVEY_SEEDED_BUGS
-int look_for(const Arguments& args) {
-  covey::seeded_bug = args.bug;
-  for (ull seed = args.first; seed < args.first + args.seeds; ++seed) {
-    covey::RegisterCluster cluster(
-        {seed, args.trace, args.rollback, !args.trace, args.bound, args.sites, args.leases});
-    if (cluster.run()) continue;
-    std::printf("%s: caught after %llu seeds (seed %llu)\n", args.bug.c_str(),
-                seed - args.first + 1, seed);
-    return 0;
-  }
-  std::printf("%s: not caught in %llu seeds\n", args.bug.c_str(), args.seeds);
-  return 1;
-}
-#endif
-
 }  // namespace
 
 int main(int argc, char** argv) {
   Arguments args = parse(argc, argv);
   covey::set_log_level("off");
-#ifdef COVEY_SEEDED_BUGS
-  if (!args.bug.empty()) return look_for(args);
-#else
-  if (!args.bug.empty()) {
-    std::printf("seeded bugs are in register_sim_seeded\n");
-    return 2;
-  }
-#endif
   return run_all(args, argv[0]);
 }

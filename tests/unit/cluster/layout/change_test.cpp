@@ -383,3 +383,36 @@ TEST_CASE("progress and the estimate follow the bytes of a partition that is sti
   const PartitionSize of_older_release = decode_partition_sizes("\x07", 1).front();
   EXPECT((of_older_release.bytes == 7 && of_older_release.objects == 0));
 }
+
+TEST_CASE("a former replica keeps its data for reads that began under the old layout") {
+  World world(38);
+  for (int n = 0; n < 3; ++n) world.start(n, n > 0);
+  REQUIRE(world.run_until_settled(3));
+  ModelWriter(world).write(100);
+  world.start(3, true);
+  REQUIRE(world.run_until_settled(4, 1h));
+  const size_t kept = leftovers(world);
+  world.loop.run_for(kPurgeAfter / 2);
+  EXPECT((kept > 0 && leftovers(world) == kept));
+  world.loop.run_for(200s);
+  EXPECT(leftovers(world) == 0);
+}
+
+TEST_CASE("with erasure coding a change waits for the blocks of an offline new replica") {
+  std::vector<Member> members;
+  for (int n = 0; n < 4; ++n)
+    members.push_back({World::id(n), "n" + std::to_string(n), "z" + std::to_string(n), 1 << 30});
+  ChangeInput in;
+  in.state.epoch = 2;
+  in.state.current = *assign_layout(nullptr, {members.begin(), members.end() - 1}, 256, 1);
+  number_columns(Layout(), in.state.current);
+  in.state.next = *assign_layout(&in.state.current, members, 256, 2);
+  number_columns(in.state.current, *in.state.next);
+  for (const Member& member : members)
+    in.reports[member.id] = {2, true, std::vector<uint8_t>(256, kRowsHere | kBlocksHere | kSettled),
+                             ""};
+  EXPECT(judge_change(in).safe);
+  in.reports[World::id(3)].partitions.assign(256, kRowsHere | kSettled);
+  in.away.insert(World::id(3));
+  EXPECT_FALSE(judge_change(in).safe);
+}

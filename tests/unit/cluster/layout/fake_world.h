@@ -242,6 +242,7 @@ class World {
   }
 
  public:
+  PeerHandler& layout_service(int n) { return *nodes_.at(n)->peers.handler_; }
   // No other node's gossip shows it any more; calls reach it all the same.
   void hide(int n) { nodes_.at(n)->group = "hidden"; }
   void merge_groups() {

@@ -59,3 +59,20 @@ TEST_CASE("layout messages survive their byte form; damaged ones are refused") {
   for (size_t cut = 0; cut < bytes.size(); ++cut)
     EXPECT_FALSE(decode_layout_request(bytes.substr(0, cut)));
 }
+
+TEST_CASE("a ballot for a layout is promised only once") {
+  World world(1);
+  world.start(0, false);
+  REQUIRE(world.run_until_settled(1));
+  LayoutState next = *world.at(0).layout();
+  const std::string base = encode_layout_state(next);
+  ++next.epoch;
+  for (const LayoutAnswer expected : {LayoutAnswer::kYes, LayoutAnswer::kNo}) {
+    PeerMessage prepare;
+    prepare.head = encode(
+        LayoutRequest{LayoutAsk::kPrepare, base, {7, World::id(0)}, encode_layout_state(next)});
+    const auto reply =
+        world.loop.run(world.layout_service(0).serve(World::id(0), std::move(prepare)));
+    EXPECT(decode_layout_reply(reply.value().head).value().answer == expected);
+  }
+}

@@ -6,6 +6,7 @@
 #include "features/events/core/backlog.h"
 #include "features/events/core/page_events.h"
 #include "features/events/core/tables.h"
+#include "proto/protocol.h"
 #include "store/objects/tables/change_rows.h"
 #include "store/objects/tables/keys.h"
 #include "tests/unit/store/register/three.h"
@@ -449,3 +450,20 @@ TEST_CASE("each scenario of the stream shows its bug") {
 }
 
 #endif
+
+TEST_CASE("a page waits for a guarded write that the holder has not stored yet") {
+  Fed f;
+  f.layout->level = kOneRoundTripLevel;
+  f.net.one_way = [](const NodeId&, const NodeId&) { return 50ms; };
+  for (auto& one : f.nodes) {
+    one->topology.delay = 100ms;
+    for (size_t i = 0; i < f.nodes.size(); ++i) one->topology.sites[f.nodes[i]->id()] = i;
+  }
+  REQUIRE(f.loop.run(f.tell_by(Fed::kA)));
+  f.scope.spawn(f.write_into(Fed::kA, Fed::put_of("x", kConditional), &f.answer));
+  f.loop.run_for(10ms);
+  REQUIRE(f.loop.run(f.tell_by(Fed::kA)));
+  f.loop.run(f.scope.join());
+  f.tell(Fed::kA);
+  EXPECT(f.heard == Heard{"x"});
+}

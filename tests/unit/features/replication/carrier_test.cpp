@@ -210,6 +210,17 @@ TEST_CASE_FIXTURE(Sites, "a lock brings back what the other side has removed") {
   EXPECT(versions("y").empty());
 }
 
+TEST_CASE_FIXTURE(Sites, "a removal that a lock refuses makes the links send the version again") {
+  const std::string id = write("x", "v");
+  agree();
+  REQUIRE(drop("x", id));
+  lock("y", id, {.legal_hold = true});
+  const RegisterKey head = head_key(site("y")->space, "k");
+  const Rank locked = loop.run(registers.read(head, false, {}, later())).value().rank;
+  send("x");
+  EXPECT(locked < loop.run(registers.read(head, false, {}, later())).value().rank);
+}
+
 TEST_CASE_FIXTURE(Sites, "a grave changes when the lock that outweighed it has ended") {
   auto grave = [this](uint64_t order) {
     return loop.run(store->linked().find(site("x"), "k", order, later())).value().grave.value();

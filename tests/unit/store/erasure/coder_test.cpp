@@ -133,7 +133,10 @@ TEST_CASE("a yes counts in its own epoch only, and nothing goes while the layout
 
 TEST_CASE("a column that has rotted is replaced before the others let go of their copies") {
   CodingCluster c(4);
+  for (size_t at : {1, 2}) REQUIRE(c.loop.run(c.coder(at).prepare(kHome, kTwoPairs)));
   c.rot(0, block(1, 2));
+  REQUIRE(c.loop.run(c.coder(0).prepare(kHome, kTwoPairs)));
+  EXPECT(c.loop.run(c.nodes[0].node.store->read_record({kHome, block(1, 2)})));
   c.code_all();
   c.net.cut_both(c.members[0].id, c.members[2].id);
   EXPECT(c.reads_all(0));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "store/meta/journal_format.h"
 #include "tests/unit/store/meta/helpers.h"
 
 using namespace covey;
@@ -120,4 +121,15 @@ TEST_CASE("a crash while it starts again loses nothing either") {
       REQUIRE(last_present(*t.kv) == run.acknowledged);
     }
   }
+}
+
+TEST_CASE("a record is valid only in its own use of a journal file") {
+  const covey::JournalHeader file{.generation = 3, .first_sequence = 10, .salt = 7};
+  std::string record(covey::kRecordHeaderBytes + 5, 'x');
+  finish_record(record, file, 10, 1);
+  covey::JournalHeader reused = file, other_salt = file;
+  ++reused.generation, ++other_salt.salt;
+  EXPECT(decode_record(record, 0, file));
+  EXPECT_FALSE(decode_record(record, 0, reused));
+  EXPECT_FALSE(decode_record(record, 0, other_salt));
 }

@@ -249,3 +249,16 @@ TEST_CASE_FIXTURE(ReclaimFixture, "garbage that a copy uses causes no writes unt
   EXPECT(blocks.blocks.empty());
   EXPECT_FALSE(kv->scan(table_begin(TableId::kGarbage), table_end(TableId::kGarbage))->valid());
 }
+
+TEST_CASE_FIXTURE(ReclaimFixture,
+                  "a replaced version keeps its blocks until its successor is committed") {
+  REQUIRE(put("replaced", bytes));
+  const size_t stored = blocks.blocks.size();
+  REQUIRE(put("replaced", "small"));
+  registers.committed = false;
+  run_reclaimer();
+  EXPECT(blocks.blocks.size() == stored);
+  registers.committed = true;
+  run_reclaimer();
+  EXPECT(blocks.blocks.size() < stored);
+}

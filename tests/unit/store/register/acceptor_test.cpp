@@ -196,3 +196,14 @@ TEST_CASE("only the row of that rank is marked committed") {
   EXPECT(r.acceptor->committed({{r.key, Rank{ballot(5), 1}}}).empty());
   EXPECT_FALSE(r.acceptor->committed({{r.key, Rank{ballot(5), 2}}}).empty());
 }
+
+TEST_CASE("a merge does not replace a row with an older one") {
+  Replica r;
+  r.accept({ballot(5), 2}, "new");
+  Entry older;
+  older.rank = {ballot(5), 1}, older.row = "old", older.committed = true;
+  Acceptor::Outcome merged;
+  REQUIRE(r.acceptor->merge(r.key, older, {}, merged.batch));
+  r.keep(std::move(merged));
+  EXPECT(r.keep(r.acceptor->read(r.key, Want::kRow, Fence{})).entry.row == "new");
+}

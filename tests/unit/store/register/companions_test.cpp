@@ -222,3 +222,23 @@ TEST_CASE("these scenarios show the bugs of companions") {
   covey::seeded_bug = "";
 }
 #endif
+
+TEST_CASE("a removal that is reported as not done has no effect") {
+  Chain c;
+  const ChainLink one = c.put(Chain::kA, 1);
+  c.put(Chain::kA, 2);
+  // B takes over, unnoticed by A, while A's Accepts are in flight.
+  c.fate = [](int from, int to, bool reply, Verb verb) -> Delays {
+    if (!reply && to == Chain::kA) return lost();
+    return in_ms(!reply && from == Chain::kA && verb == Verb::kAccept ? 900 : 1);
+  };
+  c.scope.spawn(c.write_into(Chain::kA, ChainTable::remove(one), &c.left));
+  c.loop.run_for(milliseconds(50));
+  c.node(Chain::kB).topology.dead = {c.node(Chain::kA).id()};
+  c.put(Chain::kB, 3);
+  c.fate = nullptr;
+  c.loop.run(c.scope.join());
+  REQUIRE(c.left);
+  const bool may_be_done = c.left->has_value() || c.left->is(ErrorCode::kUnknownOutcome);
+  EXPECT((may_be_done || c.list(Chain::kA) == Values{3, 2, 1}));
+}

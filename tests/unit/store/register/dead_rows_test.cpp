@@ -32,8 +32,9 @@ struct DeadRows : Three {
       return !reply && to == name && verb == Verb::kAccept ? lost() : in_ms(1);
     };
   }
-  Keys list(int name, bool with_hidden = false) {
+  Keys list(int name, bool with_hidden = false, std::string delimiter = {}) {
     RangeQuery query;
+    query.delimiter = std::move(delimiter);
     query.table = key.table, query.limit = 10, query.with_hidden = with_hidden;
     Keys keys;
     while (true) {
@@ -171,4 +172,16 @@ TEST_CASE("remembered runs have a limit") {
     REQUIRE(runs.bytes() <= kDeadRunsBytesMax);
     REQUIRE(runs.from(name) != nullptr);
   }
+}
+
+TEST_CASE("a prefix is listed when its first key turns out to be deleted") {
+  DeadRows rows;
+  rows.set("p/1", NumberTable::put(1));
+  rows.lose_writes_to(Three::kB);
+  rows.set("p/1", NumberTable::remove());
+  rows.lose_writes_to(Three::kC);
+  rows.set("p/2", NumberTable::put(2));
+  rows.dies(Three::kA);
+  rows.fate = nullptr;
+  EXPECT(rows.list(Three::kB, false, "/") == Keys{"p/"});
 }

@@ -375,3 +375,17 @@ TEST_CASE("two nodes that take each other for dead both get their writes done on
     }
   }
 }
+
+TEST_CASE("a promise survives a power cut") {
+  covey::Three three;
+  auto& node = three.node(covey::Three::kA);
+  covey::PrepareRequest prepare;
+  prepare.epoch = 1, prepare.ballot = {1, 5, 7, 1};
+  EXPECT(three.loop.run(node.now->service->replica().answer(prepare)).answer ==
+         covey::Answer::kYes);
+  node.crash();
+  three.loop.run(node.start());
+  --prepare.ballot.counter;
+  EXPECT(three.loop.run(node.now->service->replica().answer(prepare)).answer ==
+         covey::Answer::kNack);
+}

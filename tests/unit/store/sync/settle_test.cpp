@@ -134,3 +134,56 @@ TEST_CASE("settling continues behind its last page, but starts over in another e
   c.crash(0), c.crash(1), c.crash(2);
   for (int i = 0; i < 200; ++i) EXPECT(c.read(4, "k" + std::to_string(i)) == "v");
 }
+
+TEST_CASE("empty replicas do not settle a partition without a quorum of the old set") {
+  Moving c;
+  c.crash(2);
+  c.put(0, "k", "v");
+  c.crash(0), c.crash(1), c.start(2);
+  for (size_t i = 2; i < 5; ++i) c.adopt(i, c.joint);
+  const auto report = c.loop.run(c.nodes[2]->now->sync->settle(0, c.soon(60)));
+  EXPECT((!report || !report->done));
+}
+
+TEST_CASE("a listing during a layout change needs a quorum of the old set") {
+  Moving c;
+  c.put(0, "a", "v");
+  c.loop.run_for(std::chrono::seconds(1));
+  c.crash(2);
+  c.put(0, "b", "v");
+  c.loop.run_for(std::chrono::seconds(10));
+  c.start(2);
+  for (size_t i = 2; i < 5; ++i) c.adopt(i, c.joint);
+  // The two replicas that have "b" refuse requests until they adopt the layout.
+  auto adopt_late = [](Moving& cluster) -> Task<void> {
+    co_await cluster.loop.sleep(std::chrono::milliseconds(500));
+    for (size_t i : {0, 1}) cluster.adopt(i, cluster.joint);
+  };
+  Scope scope;
+  scope.spawn(adopt_late(c));
+  const auto page = c.loop.run(
+      c.nodes[2]->now->service->range({.table = TableId::kHeads, .limit = 10}, c.soon()));
+  c.loop.run(scope.join());
+  EXPECT(page.value().items.size() == 2);
+}
+
+TEST_CASE("a write succeeds through a holder that adopts a layout late") {
+  for (const bool stays_replica : {true, false}) {
+    Moving c;
+    c.put(0, "k", "old");
+    const LayoutState& layout = stays_replica ? c.joint : c.fresh;
+    for (size_t i = 1; i < 5; ++i) c.adopt(i, layout);
+    auto adopt_late = [](Moving& cluster, LayoutState state) -> Task<void> {
+      co_await cluster.loop.sleep(std::chrono::seconds(1));
+      cluster.adopt(0, std::move(state));
+    };
+    Scope scope;
+    scope.spawn(adopt_late(c, layout));
+    Mutation write;
+    write.operation = c.rng.id<OperationId>(), write.body = "Pnew";
+    write.fence.bucket.bytes[0] = 9;  // the holder has to ask a quorum before it writes
+    EXPECT(c.loop.run(c.nodes[0]->now->service->mutate(SyncCluster::key("k"), write, c.soon())));
+    c.loop.run(scope.join());
+    EXPECT(c.read(2, "k") == "new");
+  }
+}
