@@ -45,7 +45,7 @@ meson_suite() { # kind suite [short|extended|long|whole [pattern of test names]]
   # Without names, ninja and meson would take everything.
   if ((${#names[@]} == 0)); then fail "$suite ($kind) has no tests"; return; fi
   build "$kind" "the $kind build of the suite $suite" "${targets[@]}" || return
-  local results=build/$kind/meson-logs/testlog.json verdict name
+  local results=build/$kind/meson-logs/testlog-all.json verdict name
   rm -f "$results"
   within_time meson test -C "build/$kind" --no-rebuild --setup all --print-errorlogs "${names[@]}" | grep -v '^$'
   if [[ ! -s $results ]] && ! out_of_time; then fail "$suite ($kind) did not run"; return; fi
