@@ -138,13 +138,6 @@ bool AvailableLoad::may_be_replaced(const Write& write) const {
   });
 }
 
-// A single copy, taken while nobody else answered, is as good as the disk it is on.
-bool AvailableLoad::bodies_may_rot() const {
-  const auto& faults = world_.knobs.faults;
-  return std::count(faults.begin(), faults.end(), Fault::kBitFlip) > 0 ||
-         std::count(faults.begin(), faults.end(), Fault::kMisdirect) > 0;
-}
-
 // What the node shows; empty: it could be had.
 Task<std::string> AvailableLoad::look(At at, Shown& shown) {
   ListVersionsRequest request;
@@ -179,7 +172,6 @@ Task<std::string> AvailableLoad::body_of(At at, std::string key, VersionId versi
   ChunkCheck check(std::move(chunks));
   for (;;) {
     auto piece = co_await got->body->next();
-    if (!piece && bodies_may_rot()) co_return std::string();
     if (!piece) co_return "the body of " + key + " cannot be read: " + to_string(piece.error());
     if (piece->empty()) break;
     if (!check.take(piece->view())) co_return "wrong bytes in " + key;

@@ -42,7 +42,6 @@ class AvailableLoad {
   Task<std::string> look(At at, Shown& shown);
   bool may_be_replaced(const Write& write) const;
   int write_of(const ObjectInfo& info) const;
-  bool bodies_may_rot() const;
 
   World& world_;
   SimRng rng_;

@@ -227,9 +227,9 @@ Task<std::string> EventsLoad::untold() {
   for (const char* name : {kPush, kQueue, kCompletes, kFlip})
     (void)co_await events.retry(name, at->clock().after(kEventsDeadline));
   std::set<std::string> judged{kPush, kQueue, kCompletes};
-  // The recording for watchers ends by the clock, and gives way to a full backlog in silence.
+  // The recording for watchers ends by the clock or with a full backlog. The watcher must be told.
   const bool may_end = world_.knobs.has(Fault::kClockJump) || world_.knobs.small_backlog;
-  if (!watched_.empty() && !may_end) judged.insert(kWatcher);
+  if (!watched_.empty() && !(may_end && watch_ended_)) judged.insert(kWatcher);
   const Events::Reports reports = co_await events.reports(at->clock().after(kEventsDeadline));
   for (const rows::TargetReport& one : reports.targets)
     if (one.dropped() > 0 && world_.knobs.small_backlog) judged.erase(one.name());

@@ -182,7 +182,9 @@ void draw_sites(SimRng rng, Knobs& knobs) {
   knobs.between_sites = milliseconds(5 + rng.below(25));
   // Without site 0 the two others lose each other, so no step may wait for them while it is away.
   const bool needs_two = knobs.two_dead || knobs.lose_majority || knobs.links.old_doubts;
-  knobs.nat = knobs.sites == 3 && knobs.changes.empty() && !needs_two && rng.chance(0.6);
+  const bool loses_relay =
+      knobs.victim == 0 && std::ranges::count(knobs.changes, Change::kRemoveDead) > 0;
+  knobs.nat = knobs.sites == 3 && !loses_relay && !needs_two && rng.chance(0.6);
   // The first look comes after the holders have found their places, as on real nodes.
   knobs.links.settings.tidy_pause *= 3;
 }

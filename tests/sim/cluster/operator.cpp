@@ -90,6 +90,7 @@ void Operator::drain() {
   SimNode* node = any(true);
   if (!node || wanted() <= least) return;
   if (node->number == world_.knobs.victim && world_.knobs.has(Fault::kRot)) return;
+  if (node->number == 0 && world_.knobs.nat) return;  // it may be the only relay
   world_.trace.line("n{} is to go", node->number);
   node->wanted = false;
 }
