@@ -137,15 +137,18 @@ Task<Status> LinksApi::store_all(LinkRef link, std::vector<Plan>& plans, bool mo
     }
     if (done) done = co_await store(link, plans[i], moves, until);
     if (done) continue;
+    bool all_undone = true;
     for (size_t back = 0; back <= i; ++back) {
       const BucketRef& was = plans[back].bucket;
       const Status undone =
           co_await store_rules(was->name, plans[back].setting, rules_setting_of(*was));
-      if (!undone)
-        co_return fail(ErrorCode::kUnknownOutcome,
-                       of_bucket(bucket->name, done.error()).message +
-                           "; some buckets may have their rules: run the command again");
+      all_undone &= undone.has_value();
+      if (!undone && !undone.is(ErrorCode::kPreconditionFailed)) break;
     }
+    if (!all_undone)
+      co_return fail(ErrorCode::kUnknownOutcome,
+                     of_bucket(bucket->name, done.error()).message +
+                         "; some buckets may have their rules: run the command again");
     co_return tl::unexpected(of_bucket(bucket->name, done.error()));
   }
   co_return Status();
