@@ -28,15 +28,15 @@ class Direction:
 class Line:
     """Leads to the first of `ports` that listens, beginning with another one each time, as a load balancer does."""
 
-    def __init__(self, ports, mbit=0, round_trip_ms=0):
+    def __init__(self, ports, mbit=0, round_trip_ms=0, host="127.0.0.1"):
         self.ports, self.turns, self.delay = list(ports), itertools.count(), round_trip_ms / 2000
         self.out, self.back = Direction(mbit * 125_000), Direction(mbit * 125_000)
         self.is_cut, self.cut_at, self.damage_at = False, None, None
         self.connections, self.tasks = 0, set()
-        self.listener = socket.create_server(("127.0.0.1", 0), backlog=512)
+        self.listener = socket.create_server((host, 0), backlog=512)
         self.listener.setblocking(False)
         self.port = self.listener.getsockname()[1]
-        self.url = f"http://127.0.0.1:{self.port}"
+        self.url = f"http://{host}:{self.port}"
         self.loop = asyncio.new_event_loop()
         self.accepting = self.loop.create_task(self.accept())
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
