@@ -2,6 +2,7 @@
 #include <chrono>
 #include <thread>
 
+#include "base/core/text.h"
 #include "box/offline.h"
 #include "box/rebuild.h"
 #include "cli/commands.h"

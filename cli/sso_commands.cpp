@@ -1,4 +1,5 @@
 // sso: single sign-on for the console.
+#include "base/core/text.h"
 #include "cli/commands.h"
 #include "cli/print.h"
 #include "cli/secret_input.h"
