@@ -91,7 +91,7 @@ void SimInode::crash(Rng* rng) {
   std::erase_if(sectors_, [&](auto& sector) { return sector.first >= end; });
   if (size_t tail = size_ % kSimSectorBytes; tail && sectors_.contains(end - 1)) {
     Sector& last = sectors_[end - 1];
-    std::fill(last.begin() + static_cast<ptrdiff_t>(tail), last.end(), '\0');
+    std::fill(last.begin() + static_cast<std::ptrdiff_t>(tail), last.end(), '\0');
   }
 }
 

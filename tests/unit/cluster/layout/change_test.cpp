@@ -4,6 +4,7 @@
 #include "tests/unit/test.h"
 
 #include "base/core/log.h"
+#include "gossip/ring/columns.h"
 #include "tests/unit/cluster/layout/fake_world.h"
 
 using namespace covey;
