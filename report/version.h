@@ -1,11 +1,11 @@
-// The release of this program. meson.build holds its number.
+// The version of this program.
 #pragma once
 
 namespace covey {
 
+// From meson.build, followed by "+dev" unless the sources are those of the release tag.
 extern const char* const kCoveyVersion;
-// Of the sources, with "-dirty" if they were changed; "unknown" without git. Only cli/ links it, so
-// that a new commit relinks few programs.
+// Followed by "-dirty" if the sources were changed; "unknown" without git.
 extern const char* const kCoveyCommit;
 
 }  // namespace covey

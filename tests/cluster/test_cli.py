@@ -314,5 +314,7 @@ def cannot_read(client):
 def test_the_version_is_that_of_the_build_and_names_a_commit():
     said = subprocess.run([BINARY, "version"], capture_output=True, text=True, check=True).stdout
     version, commit = re.fullmatch(r"covey (\S+), commit ([0-9a-f]{7,})(?:-dirty)?, level \d+\n", said).groups()
-    assert f"  version: '{version}',\n" in pathlib.Path(TREE, "meson.build").read_text()
-    subprocess.run(["git", "cat-file", "-e", commit + "^{commit}"], cwd=TREE, check=True)
+    number = version.removesuffix("+dev")
+    assert f"  version: '{number}',\n" in pathlib.Path(TREE, "meson.build").read_text()
+    tags = subprocess.check_output(["git", "tag", "--points-at", commit + "^{commit}"], cwd=TREE, text=True).split()
+    assert (version == number) == (f"v{number}" in tags and "-dirty" not in said)

@@ -17,7 +17,7 @@ PATTERNS = {
     "short-id": r"\b(?=[0-9a-f]*[0-9])[0-9a-f]{8}\b",
     "age": r"(?:(?<=  )now(?=  )|\d+ (?:ms|s|min|h|days) ago)",
     "took": r"\d+(?:\.\d+)? (?:ms|s|min|h|days)\b",
-    "version": r"(?<![\w.])\d+\.\d+\.\d+(?:-\w+)?(?![\w.])",
+    "version": r"(?<![\w.])\d+\.\d+\.\d+(?:[-+]\w+)?(?![\w.])",
     "free": r"\d+\.[1-9] [KMG]iB",  # a size that is not round changes from run to run
     # Only where somebody writes them: what they stand for should be seen where it can be.
     "size": r"\d+(?:\.\d+)? (?:[KMGTP]i)?B",
