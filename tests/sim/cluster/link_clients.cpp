@@ -84,7 +84,6 @@ Task<void> LinkClients::leave_doubts(At at) {
 Task<void> LinkClients::operate(At at, LinkDeed deed) {
   const uint64_t dice = rng_.below(world_.knobs.links.lock ? 130 : 90);
   deed.called_ns = world_.loop.now().ns;
-  deed.before_versions = !sites_[deed.site]->has_versions();
   if (dice < 22) co_return co_await put(at, std::move(deed));
   if (dice < 27) co_return co_await upload(at, std::move(deed));
   if (dice < 34) {

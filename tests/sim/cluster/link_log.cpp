@@ -99,15 +99,6 @@ bool LinkLog::may_be_removed(const Story& story, size_t site) const {
   });
 }
 
-// A request from before the bucket had versions, and without an answer, may take effect late. It
-// then replaces the object without keeping it (docs/internals/adr/0013-versions.md).
-bool LinkLog::may_be_overwritten(const LinkDeed& write) const {
-  return std::any_of(deeds_.begin(), deeds_.end(), [&](const LinkDeed& deed) {
-    return deed.before_versions && !deed.acknowledged && deed.key == write.key &&
-           deed.site == write.site && ended_before(write, deed);
-  });
-}
-
 // Where removals stay at their site, no lock undoes them, and that site passes no lock on.
 bool LinkLog::lock_reaches(const LinkDeed& lock, size_t site) const {
   const auto stops = [&](const LinkDeed& deed) {
@@ -150,8 +141,7 @@ std::string LinkLog::is_kept(const Story& story, size_t site) const {
   const bool owed = any_deed(story.deeds, [&](const LinkDeed& deed) {
     // Before a bucket has versions, a write takes the place of the last one.
     const bool makes = deed.kind == Kind::kWrite || deed.kind == Kind::kMarker;
-    return makes && deed.acknowledged && deed.version != kNullVersion && reaches(deed.site, site) &&
-           !may_be_overwritten(deed);
+    return makes && deed.acknowledged && deed.version != kNullVersion && reaches(deed.site, site);
   });
   return owed ? "was acknowledged, and is missing" : "";
 }

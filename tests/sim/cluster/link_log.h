@@ -48,7 +48,6 @@ struct LinkDeed {
   bool was_at_last_site = false;  // kRemove, if that site has a default retention
   ObjectInfo saw;                 // the version at that site, just before
   bool acknowledged = false;
-  bool before_versions = false;  // its client was not told yet that the bucket has them
   int64_t called_ns = 0, returned_ns = INT64_MAX;  // it may take effect at any time in between
 };
 
@@ -99,7 +98,6 @@ class LinkLog {
   // Once the grave has expired, a site that the removal never reached may send the version again.
   bool can_return(const LinkDeed& removal, size_t site) const;
   bool lock_reaches(const LinkDeed& lock, size_t site) const;
-  bool may_be_overwritten(const LinkDeed& write) const;
   bool may_be_removed(const Story& story, size_t site) const;
 
   std::string gather(const std::vector<SiteListing>& sites, Stories& stories) const;

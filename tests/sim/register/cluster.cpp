@@ -118,6 +118,7 @@ void RegisterCluster::print(const std::vector<HistoryOp>& ops) {
 
 bool RegisterCluster::heal_and_check() {
   clients_->calm_down();
+  healed_ = true;
   net_.heal();
   net_.faults = SimNetworkFaults{};
   for (auto& node : nodes_) {

@@ -81,7 +81,9 @@ class RegisterCluster {
   std::unique_ptr<ChainClients> chains_;
   bool chains_run_ = false;  // rows are written with companions in this run
   Scope adopting_;
-  bool compares_ = false;  // replicas compare their rows in this run
+  bool healed_ = false;
+  TimePoint withheld_until_;  // when the last node that is late adopts its layout
+  bool compares_ = false;     // replicas compare their rows in this run
   Comparing comparing_{loop_, nodes_, history_};
 };
 

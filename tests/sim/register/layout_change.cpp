@@ -1,4 +1,6 @@
 // Layout changes during a run: old -> joint -> new, as docs/internals/protocol.md has them.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "proto/protocol.h"
@@ -84,6 +86,7 @@ Task<void> RegisterCluster::change_layout(SimRng& rng) {
 Task<void> RegisterCluster::adopt_later(RegisterNode& node,
                                         std::shared_ptr<const LayoutState> layout, Duration after) {
   co_await loop_.sleep(after);
+  note(fmt::format("n{} adopts epoch {}", node.id().bytes[0] - 1, layout->epoch));
   co_await node.adopt(std::move(layout));
 }
 
@@ -98,10 +101,13 @@ bool RegisterCluster::adopted(const LayoutState& layout) const {
 
 Task<void> RegisterCluster::spread(std::shared_ptr<const LayoutState> layout, SimRng& rng) {
   layout_ = layout;
-  // A few learn of it late, perhaps after the next one.
+  // A few learn of it late, perhaps after the next one. The final requests must survive one such
+  // delay, but two in a row keep a node from every quorum for longer than its clients wait.
+  const bool may_withhold = !healed_ || loop_.now() > withheld_until_ + std::chrono::seconds(3);
   for (auto& node : nodes_) {
-    Duration after =
-        milliseconds(rng.chance(0.3) ? rng.below(options_.leases ? 2000 : 1500) : rng.below(60));
+    const bool late = rng.chance(0.3) && may_withhold;
+    const Duration after = milliseconds(rng.below(!late ? 60 : options_.leases ? 2000 : 1500));
+    if (late) withheld_until_ = std::max(withheld_until_, loop_.after(after));
     adopting_.spawn(adopt_later(*node, layout, after));
   }
   while (!adopted(*layout)) co_await loop_.sleep(milliseconds(20));
