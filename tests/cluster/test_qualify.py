@@ -56,3 +56,12 @@ def test_nothing_runs_without_the_package(qualify):
     qualify.steps |= {qualify.PACKAGE_STEP: "false", "suite": "true"}
     assert qualify.main(["suite"]) == 1
     assert qualify.recorded("suite")["result"] == "not run"
+
+
+@pytest.mark.parametrize(("changed", "builds"), [("README.md", 1), ("main.cpp", 2)])
+def test_the_package_is_rebuilt_only_if_its_sources_change(qualify, tmp_path, changed, builds):
+    qualify.steps[qualify.PACKAGE_STEP] = "echo >>../builds"
+    assert qualify.main([]) == 0
+    subprocess.run(f"touch {changed} && git add . && {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
+    assert qualify.main([]) == 0
+    assert (tmp_path / "builds").read_text().count("\n") == builds
