@@ -160,19 +160,25 @@ Task<Result<api::Sso>> SsoApi::set(api::SsoChange request) {
                    "say which group of the provider may sign in: --group admins=covey-admin");
   CO_TRY_STATUS(co_await make_role());
   // First: a second try would no longer see that rights were taken away.
-  if (before && !keeps_rights(*before, row)) {
+  const bool revokes = before && !keeps_rights(*before, row);
+  if (revokes) {
     CO_TRY_STATUS(co_await end_sessions());
   }
-  CO_TRY_STATUS(co_await table_.put(std::move(row), core_.soon()));
+  CO_TRY_STATUS(co_await table_.replace(before, std::move(row), core_.soon()));
+  if (revokes) {  // again, for users who signed in meanwhile
+    CO_TRY_STATUS(co_await end_sessions());
+  }
   co_return co_await get();
 }
 
 // The role stays: it may own buckets.
 Task<Result<api::Sso>> SsoApi::remove() {
   CO_TRY_STATUS(co_await table_.confirm(core_.soon()));
-  if (!table_.provider()) co_return api::Sso();
+  const SsoTable::Ref before = table_.provider();
+  if (!before) co_return api::Sso();
   CO_TRY_STATUS(co_await end_sessions());
-  CO_TRY_STATUS(co_await table_.remove(kSsoRowName, core_.soon()));
+  CO_TRY_STATUS(co_await table_.replace(before, std::nullopt, core_.soon()));
+  CO_TRY_STATUS(co_await end_sessions());  // again, for users who signed in meanwhile
   co_return api::Sso();
 }
 

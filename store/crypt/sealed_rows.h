@@ -63,18 +63,27 @@ class SealedRows : public SealedTable {
   // Adds the row, or replaces the one of its name. Errors: kInvalid (its name), kTooLarge (there
   // are too many), and those of ControlTables::put.
   Task<Status> put(Row row, TimePoint deadline) {
-    const std::string noun = kind_.noun;
-    if (!is_row_name(row.name()))
-      co_return fail(ErrorCode::kInvalid,
-                     "the name of each " + noun + " has 1 to 64 letters, digits, '-' and '_'");
-    if (!find(row.name()) && rows_.size() >= kind_.most)
-      co_return fail(ErrorCode::kTooLarge, "a cluster has at most " + std::to_string(kind_.most) +
-                                               " " + noun + "s: remove one first");
-    std::string sealed = sealer_.seal(row.SerializeAsString(), row.name());
+    CO_TRY(std::string sealed, seal(row));
     co_return co_await tables_.put(kind_.table, row.name(), std::move(sealed), deadline);
   }
   Task<Status> remove(std::string name, TimePoint deadline) {
     return tables_.remove(kind_.table, std::move(name), deadline);
+  }
+  // Like put(), or remove() without `row`, for a change that is based on `old`, the result of
+  // find(). Errors: also those of ControlTables::replace.
+  Task<Status> replace(Ref old, std::optional<Row> row, TimePoint deadline) {
+    const std::string name = row ? row->name() : old->name();
+    std::optional<std::string> sealed;
+    if (row) {
+      CO_TRY(sealed, seal(*row));
+    }
+    if (find(name) == old) {
+      Status done = co_await tables_.replace(kind_.table, name, tables_.get(kind_.table, name),
+                                             std::move(sealed), deadline);
+      if (!done.is(ErrorCode::kConflict)) co_return done;
+    }
+    co_return fail(ErrorCode::kConflict,
+                   std::string("the ") + kind_.noun + " was changed at the same time; try again");
   }
 
   void use_secrets(const std::vector<std::string>& cluster_secrets) final {
@@ -95,6 +104,17 @@ class SealedRows : public SealedTable {
   }
 
  private:
+  Result<std::string> seal(const Row& row) const {
+    const std::string noun = kind_.noun;
+    if (!is_row_name(row.name()))
+      return fail(ErrorCode::kInvalid,
+                  "the name of each " + noun + " has 1 to 64 letters, digits, '-' and '_'");
+    if (!find(row.name()) && rows_.size() >= kind_.most)
+      return fail(ErrorCode::kTooLarge, "a cluster has at most " + std::to_string(kind_.most) +
+                                            " " + noun + "s: remove one first");
+    return sealer_.seal(row.SerializeAsString(), row.name());
+  }
+
   void reload(std::string_view name) {
     const std::string key(name);
     rows_.erase(key);

@@ -28,6 +28,12 @@ class ControlTables {
   virtual Task<Status> put(std::string table, std::string key, std::string value,
                            TimePoint deadline) = 0;
   virtual Task<Status> remove(std::string table, std::string key, TimePoint deadline) = 0;
+  // Compare-and-set for read-modify-write changes; nullopt stands for an absent row. It is atomic
+  // only against other calls of replace(), and takes four round trips. Errors: as put; kConflict
+  // (the row is not `expected`), kOverloaded (other calls took all the time).
+  virtual Task<Status> replace(std::string table, std::string key,
+                               std::optional<std::string> expected,
+                               std::optional<std::string> value, TimePoint deadline) = 0;
   // What get() does not show after it was not acknowledged before the call, and what it shows was
   // not removed: this node holds what a majority of the members holds. Before a row's absence is an
   // answer to anybody. Errors: kUnavailable (no majority of the members answers).

@@ -125,24 +125,42 @@ std::vector<std::pair<std::string, std::string>> ControlStore::list(std::string_
   return found;
 }
 
-Task<Status> ControlStore::put(std::string table, std::string key, std::string value,
-                               TimePoint deadline) {
-  if (value.size() > kRowBytesMax)
-    co_return fail(ErrorCode::kTooLarge, "a control row is at most 64 KiB");
-  if (rows_.size() >= kRowsMax) co_return fail(ErrorCode::kTooLarge, "the control tables are full");
+Result<rows::ControlRow> ControlStore::new_row(std::string table, std::string key,
+                                               std::optional<std::string> value) const {
+  if (value && value->size() > kRowBytesMax)
+    return fail(ErrorCode::kTooLarge, "a control row is at most 64 KiB");
+  if (value && rows_.size() >= kRowsMax)
+    return fail(ErrorCode::kTooLarge, "the control tables are full");
   rows::ControlRow row;
   row.set_table(std::move(table));
   row.set_key(std::move(key));
-  row.set_value(std::move(value));
+  row.set_removed(!value);
+  if (value) row.set_value(std::move(*value));
+  return row;
+}
+
+Task<Status> ControlStore::put(std::string table, std::string key, std::string value,
+                               TimePoint deadline) {
+  CO_TRY(rows::ControlRow row, new_row(std::move(table), std::move(key), std::move(value)));
   co_return co_await write(std::move(row), deadline);
 }
 
 Task<Status> ControlStore::remove(std::string table, std::string key, TimePoint deadline) {
-  rows::ControlRow row;
-  row.set_table(std::move(table));
-  row.set_key(std::move(key));
-  row.set_removed(true);
+  CO_TRY(rows::ControlRow row, new_row(std::move(table), std::move(key), std::nullopt));
   co_return co_await write(std::move(row), deadline);
+}
+
+Task<Status> ControlStore::replace(std::string table, std::string key,
+                                   std::optional<std::string> expected,
+                                   std::optional<std::string> value, TimePoint deadline) {
+  CO_TRY(rows::ControlRow row, new_row(table, key, std::move(value)));
+  CO_TRY_STATUS(co_await lock_.acquire(deadline));
+  Status done = fail(ErrorCode::kConflict, "the row has changed");
+  // With what the wait has left of the deadline, the outcome of the write might stay unknown.
+  if (get(table, key) == expected)
+    done = co_await write(std::move(row), runtime_.clock.after(kSyncTimeout));
+  lock_.release();
+  co_return done;
 }
 
 Task<Status> ControlStore::rewrite(std::string table, std::string key, std::string value,
@@ -480,6 +498,7 @@ Task<Status> ControlStore::compare_with_all() {
   if (layout) members = layout->joint() ? layout->next->members : layout->current.members;
   const bool is_member = std::any_of(members.begin(), members.end(),
                                      [&](const Member& one) { return one.id == peers_.self(); });
+  co_await lock_.clean_up();
   Status last;
   if (!unstored_.empty()) last = co_await store();
   for (const Member& member : members) {

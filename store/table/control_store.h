@@ -26,6 +26,7 @@
 #include "proto/rows.pb.h"
 #include "store/meta/kv.h"
 #include "store/table/control.h"
+#include "store/table/control_lock.h"
 #include "store/table/missed_pushes.h"
 
 namespace covey {
@@ -55,6 +56,8 @@ class ControlStore : public ControlTables, public PeerHandler {
   Task<Status> put(std::string table, std::string key, std::string value,
                    TimePoint deadline) override;
   Task<Status> remove(std::string table, std::string key, TimePoint deadline) override;
+  Task<Status> replace(std::string table, std::string key, std::optional<std::string> expected,
+                       std::optional<std::string> value, TimePoint deadline) override;
   // Who asks while a comparison is under way waits for the next one, together with all others, so
   // that many questions cost little.
   Task<Status> confirm(TimePoint deadline) override;
@@ -67,6 +70,8 @@ class ControlStore : public ControlTables, public PeerHandler {
  private:
   using RowKey = std::pair<std::string, std::string>;  // table, key
 
+  Result<rows::ControlRow> new_row(std::string table, std::string key,
+                                   std::optional<std::string> value) const;
   Task<Status> write(rows::ControlRow row, TimePoint deadline);
   Task<Status> write_as(rows::ControlRow row, HlcStamp rank, TimePoint deadline);
   // Majority of the members, of both sets while joint. kStale: the layout has changed meanwhile.
@@ -108,6 +113,7 @@ class ControlStore : public ControlTables, public PeerHandler {
   std::map<NodeId, Agreed> agreed_;
   MissedPushes missed_{topology_, [this](NodeId node) { return hand_over(node); }};
   std::vector<std::pair<std::string, std::function<void(std::string_view)>>> watchers_;
+  ControlLock lock_{runtime_, scope_, *this, peers_.self()};
 };
 
 }  // namespace covey

@@ -36,6 +36,12 @@ class MemoryTables : public ControlTables {
     tell(table, key);
     co_return Status();
   }
+  Task<Status> replace(std::string table, std::string key, std::optional<std::string> expected,
+                       std::optional<std::string> value, TimePoint deadline) override {
+    if (get(table, key) != expected) co_return fail(ErrorCode::kConflict);
+    if (!value) co_return co_await remove(std::move(table), std::move(key), deadline);
+    co_return co_await put(std::move(table), std::move(key), std::move(*value), deadline);
+  }
   Task<Status> confirm(TimePoint) override { co_return Status(); }
   Task<Status> rewrite(std::string table, std::string key, std::string value,
                        TimePoint deadline) override {

@@ -1,4 +1,4 @@
-"""Commands that change one bucket at the same time must all take effect."""
+"""Commands that change the same thing at the same time must take effect or fail."""
 import json
 from concurrent.futures import ThreadPoolExecutor
 
@@ -38,3 +38,18 @@ def test_concurrent_commands_keep_both_quotas(edge):
         run_together(edge, [["bucket", "quota", bucket, option, str(limit)] for option in ("--bytes", "--objects")])
         quota = json.loads(edge.covey(1, "bucket", "show", bucket, "--json").stdout)["quota"]
         assert quota == {"bytes": limit, "objects": limit}
+
+
+def test_concurrent_commands_on_three_nodes_keep_every_acknowledged_owner(core):
+    users = {k: new_name("user") for k in core.nodes}
+    assert len(users) == 3
+    run_together(core, [["key", "create", "--name", user] for user in users.values()])
+    for _ in range(10):
+        target = new_name("queue")
+        run_together(core, [["event", "target", "add", target, "--queue"]])
+        with ThreadPoolExecutor(len(users)) as pool:
+            results = {user: pool.submit(core.covey, k, "event", "target", "allow", target, "--owner", user) for k, user in users.items()}
+        acknowledged = {user for user, done in results.items() if done.result().returncode == 0}
+        assert acknowledged
+        [listed] = [one for one in json.loads(core.covey(1, "event", "target", "list", "--json").stdout) if one["name"] == target]
+        assert {owner["name"] for owner in listed["owners"]} == acknowledged

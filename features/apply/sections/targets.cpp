@@ -86,7 +86,9 @@ Status check_target(const Inventory& inventory, const Doc& cluster, EntryChange&
 
 Task<Status> write_target(const Inventory& inventory, const EntryChange& change) {
   CO_TRY(rows::TargetRow row, row_of_target(change, inventory.users));
-  co_return co_await inventory.sources.events.targets().put(std::move(row), inventory.core.soon());
+  EventTargets& targets = inventory.sources.events.targets();
+  const TargetRef old = targets.find(row.name());
+  co_return co_await targets.replace(old, std::move(row), inventory.core.soon());
 }
 
 Task<Status> remove_target(const Inventory& inventory, std::string name) {

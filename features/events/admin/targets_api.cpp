@@ -187,7 +187,7 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   if (old) keep_from(*old, request.users, target);
   const bool new_key = target.kind() == TargetRow::WEBHOOK && target.signing_key().empty();
   CO_TRY_STATUS(complete_target(target));
-  CO_TRY_STATUS(co_await targets.put(target, core_.soon()));
+  CO_TRY_STATUS(co_await targets.replace(old, target, core_.soon()));
 
   api::AddedTarget added{.target = shown_target(target, core_.names), .replaced = old != nullptr};
   if (new_key) added.signing_key = signing_key_text(target);
@@ -203,9 +203,7 @@ Task<Result<api::Target>> TargetsApi::allow(api::TargetGrant request) {
   CO_TRY(const TargetRef old, co_await find_target(targets, request.name, core_.soon()));
   CO_TRY_STATUS(check_readers(*old, request.users));
   CO_TRY(const TargetRow target, co_await with_users(*old, request.users, request.revoke));
-  if (targets.find(old->name()) != old)
-    co_return fail(ErrorCode::kConflict, "the target was changed at the same time; try again");
-  CO_TRY_STATUS(co_await targets.put(target, core_.soon()));
+  CO_TRY_STATUS(co_await targets.replace(old, target, core_.soon()));
   co_return shown_target(target, core_.names);
 }
 
@@ -259,7 +257,7 @@ Task<Result<api::RemovedTarget>> TargetsApi::remove(api::TargetRemoval request) 
   if (answer.removed) {
     // Otherwise a new target of this name would inherit them. A node that is down may keep some.
     (void)co_await events_.forget(name, core_.soon());
-    CO_TRY_STATUS(co_await targets.remove(name, core_.soon()));
+    CO_TRY_STATUS(co_await targets.replace(target, std::nullopt, core_.soon()));
   }
   co_return answer;
 }

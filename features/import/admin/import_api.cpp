@@ -137,7 +137,7 @@ Task<Result<api::ImportState>> ImportApi::adjust(std::optional<bool> paused,
     CO_TRY_STATUS(co_await survey(sources_.runtime, sources_.accounts, sources_.config.region,
                                   std::move(tried)));
   }
-  CO_TRY_STATUS(co_await sources_.imports.adjust(std::move(old), fast, sources_.soon()));
+  CO_TRY_STATUS(co_await sources_.imports.adjust(import, std::move(old), fast, sources_.soon()));
   const api::ImportQuestion in_full;
   co_return co_await status(in_full);
 }

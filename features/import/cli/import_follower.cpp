@@ -8,7 +8,7 @@ namespace covey {
 namespace {
 
 constexpr std::chrono::milliseconds kImportStepAskedEvery{100};  // applications wait for a switch
-constexpr int kImportStepTries = 5;
+constexpr int kImportStepTries = 7;  // outlasts the lock of a node that has crashed
 constexpr std::chrono::seconds kImportPatience{300};
 
 // The node's own codes would be mistaken for those of the follower.

@@ -60,7 +60,8 @@ class Imports {
   // no clear answer. REQUIRES: `owner` exists. Errors: as may_start().
   virtual Task<Status> start(rows::ImportRow import, TimePoint deadline) = 0;
   // Replaces ImportRow::old and ImportRow::fast: to pause, to resume, for another pace or key.
-  virtual Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) = 0;
+  virtual Task<Status> adjust(ImportRef before, rows::LinkRow old, bool fast,
+                              TimePoint deadline) = 0;
 
   // Stores the request, and returns its number. The request was carried out or refused when
   // ImportState::answered has reached that number. After FINISH and CANCEL there is no import then.

@@ -177,12 +177,12 @@ Task<Result<ImportStatus>> ImportService::status(TimePoint deadline) {
   co_return now;
 }
 
-Task<Status> ImportService::adjust(rows::LinkRow old, bool fast, TimePoint deadline) {
-  CO_TRY(const ImportStatus now, co_await status(deadline));
-  rows::ImportRow import = *now.import;
+Task<Status> ImportService::adjust(ImportRef before, rows::LinkRow old, bool fast,
+                                   TimePoint deadline) {
+  rows::ImportRow import = *before;
   *import.mutable_old() = std::move(old);
   import.set_fast(fast);
-  co_return co_await deps_.table.put(std::move(import), deadline);
+  return deps_.table.replace(std::move(before), std::move(import), deadline);
 }
 
 Task<Result<uint64_t>> ImportService::request(rows::ImportRow::Action action, bool force,
@@ -196,7 +196,10 @@ Task<Result<uint64_t>> ImportService::request(rows::ImportRow::Action action, bo
   rows::ImportRow import = *now.import;
   const uint64_t attempt = std::max(import.attempt(), now.state.answered()) + 1;
   import.set_action(action), import.set_force(force), import.set_attempt(attempt);
-  CO_TRY_STATUS(co_await deps_.table.put(std::move(import), deadline));
+  Status stored = co_await deps_.table.replace(now.import, std::move(import), deadline);
+  // The command repeats the request after this error, instead of abandoning a switch.
+  if (stored.is(ErrorCode::kConflict)) stored.error().code = ErrorCode::kUnavailable;
+  CO_TRY_STATUS(std::move(stored));
   co_return attempt;
 }
 

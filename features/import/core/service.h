@@ -46,7 +46,7 @@ class ImportService final : public Imports {
   ImportRef current() const override { return deps_.table.current(); }
   Task<Result<std::string>> may_start(rows::ImportRow import, TimePoint deadline) override;
   Task<Status> start(rows::ImportRow import, TimePoint deadline) override;
-  Task<Status> adjust(rows::LinkRow old, bool fast, TimePoint deadline) override;
+  Task<Status> adjust(ImportRef before, rows::LinkRow old, bool fast, TimePoint deadline) override;
   Task<Result<uint64_t>> request(rows::ImportRow::Action action, bool force,
                                  TimePoint deadline) override;
   Task<Result<ImportStatus>> status(TimePoint deadline) override;

@@ -193,17 +193,16 @@ Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange reque
   }
 
   LinkTable& table = sources_.links.table();
-  if (table.find(name) != old)
-    co_return fail(ErrorCode::kConflict, "the link was changed at the same time; try again");
   const bool differs = !old || old->SerializeAsString() != link->SerializeAsString();
-  if (differs) {
-    CO_TRY_STATUS(co_await table.put(*link, sources_.soon()));
+  if (differs || table.find(name) != old) {
+    CO_TRY_STATUS(co_await table.replace(old, *link, sources_.soon()));
   }
+  const LinkRef stored = table.find(name);
   Status done = co_await store_all(link, plans, moves, until);
-  if (!done && differs && !done.is(ErrorCode::kUnknownOutcome)) {
-    Status undone;
-    if (old) undone = co_await table.put(*old, sources_.soon());
-    if (!old) undone = co_await table.remove(name, sources_.soon());
+  if (!done && differs && stored && !done.is(ErrorCode::kUnknownOutcome)) {
+    std::optional<rows::LinkRow> before;
+    if (old) before = *old;
+    const Status undone = co_await table.replace(stored, std::move(before), sources_.soon());
     if (!undone) done.error().message += "; the link is stored without these rules";
   }
   CO_TRY_STATUS(std::move(done));

@@ -100,7 +100,7 @@ Task<Result<api::Link>> LinksApi::pause(bool paused, api::ByName request) {
   rows::LinkRow changed = *link;
   changed.set_paused(paused);
   if (paused != link->paused()) {
-    CO_TRY_STATUS(co_await sources_.links.table().put(changed, sources_.soon()));
+    CO_TRY_STATUS(co_await sources_.links.table().replace(link, changed, sources_.soon()));
   }
   co_return describe(changed);
 }
@@ -165,7 +165,7 @@ Task<Result<api::LinkBuckets>> LinksApi::remove(api::LinkRequest request) {
     answer.buckets.push_back(bucket->name);
   }
   if (request.bucket.empty()) {
-    CO_TRY_STATUS(co_await sources_.links.table().remove(link->name(), sources_.soon()));
+    CO_TRY_STATUS(co_await sources_.links.table().replace(link, std::nullopt, sources_.soon()));
   }
   answer.removed = request.bucket.empty();
   co_return answer;

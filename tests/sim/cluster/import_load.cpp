@@ -146,8 +146,10 @@ Task<void> ImportLoad::adjust(bool paused) {
   old.set_paused(paused), old.set_bytes_per_second(knobs_.bytes_per_second);
   for (bool go_on = true; go_on; go_on = co_await think()) {
     At at = world_.pick(rng_);
-    if (!at) continue;
-    const Status done = co_await at->imports().adjust(old, knobs_.fast, import_deadline(*at));
+    const ImportRef before = at ? at->imports().current() : nullptr;
+    if (!before) continue;
+    const Status done =
+        co_await at->imports().adjust(before, old, knobs_.fast, import_deadline(*at));
     world_.trace.line("import: {} at n{}: {}", waits_for_, at->number(),
                       done ? "ok" : to_string(done.error()));
     if (done && !at->dead()) break;

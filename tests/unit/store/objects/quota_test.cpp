@@ -1,6 +1,7 @@
 // Quotas: of a bucket, of all buckets of a user, and what many writes at once may add.
 #include "store/objects/quotas/quotas.h"
 
+#include "tests/fake/memory_tables.h"
 #include "tests/unit/store/objects/fixture.h"
 
 namespace covey {
@@ -8,40 +9,8 @@ namespace {
 
 Usage usage(int64_t objects, int64_t bytes) { return {.objects = objects, .bytes = bytes}; }
 
-class OwnTables : public ControlTables {
- public:
-  std::optional<std::string> get(std::string_view, std::string_view key) const override {
-    auto row = rows_.find(std::string(key));
-    return row == rows_.end() ? std::nullopt : std::optional(row->second);
-  }
-  std::vector<std::pair<std::string, std::string>> list(std::string_view) const override {
-    return {rows_.begin(), rows_.end()};
-  }
-  Task<Status> put(std::string, std::string key, std::string value, TimePoint) override {
-    rows_[key] = std::move(value);
-    watcher_(key);
-    co_return Status();
-  }
-  Task<Status> remove(std::string, std::string key, TimePoint) override {
-    rows_.erase(key);
-    watcher_(key);
-    co_return Status();
-  }
-  Task<Status> confirm(TimePoint) override { co_return Status(); }
-  Task<Status> rewrite(std::string, std::string, std::string, TimePoint) override {
-    co_return Status();
-  }
-  void on_change(std::string, std::function<void(std::string_view)> watcher) override {
-    watcher_ = std::move(watcher);
-  }
-
- private:
-  std::map<std::string, std::string> rows_;
-  std::function<void(std::string_view)> watcher_;
-};
-
 struct Limited : ObjectsFixture {
-  OwnTables control;
+  MemoryTables control;
   size_t looks = 0;
   SizeBook book{loop, [this](TimePoint until) { return look(until); }};
   Quotas quotas{book, control};

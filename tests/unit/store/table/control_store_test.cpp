@@ -82,6 +82,14 @@ struct Tables : SyncCluster {
     Status sure = co_await stores[i]->confirm(soon());
     seen.push_back(sure ? get(i, key) : "unsure");
   }
+  // Appends a letter to row "k", and to `acknowledged` if that succeeds.
+  Task<void> append(size_t i, char letter, Duration delay, std::string& acknowledged) {
+    co_await loop.sleep(delay);
+    const std::optional<std::string> old = stores[i]->get("keys", "k");
+    const Status done =
+        co_await stores[i]->replace("keys", "k", old, old.value_or("") + letter, soon(5));
+    if (done) acknowledged += letter;
+  }
   // What a restart would find.
   std::string stored(size_t i, std::string key) {
     open(i);
@@ -299,4 +307,43 @@ TEST_CASE("a silent member does not use up the time of the first write under a n
   EXPECT(t.loop.run(keys.create("named", "", t.soon(4))).has_value());
   EXPECT(t.stores[0]->missed().by_node().contains(t.nodes[2]->id));
   t.loop.run_for(61s);  // the delayed calls arrive while their receiver exists
+}
+
+TEST_CASE("concurrent compare-and-set calls lose no acknowledged change") {
+  Tables c(4, 3);
+  for (int round = 0; round < 200; ++round) {
+    c.net.heal();
+    REQUIRE(c.put(2, "k", ""));
+    for (size_t i = 0; i < 4; ++i) REQUIRE(c.confirm(i));
+    if (round % 2 == 1)
+      c.net.cut(c.nodes[0]->id, c.nodes[1]->id), c.net.cut(c.nodes[1]->id, c.nodes[0]->id);
+    std::string acknowledged;
+    Scope writers;
+    for (int n = 0; n < 6; ++n) {
+      const Duration delay = std::chrono::microseconds(n * round * round * 10);
+      writers.spawn(c.append(n % 4, static_cast<char>('a' + n), delay, acknowledged));
+    }
+    c.loop.run(writers.join());
+    c.loop.run_for(std::chrono::seconds(5));
+    REQUIRE(c.confirm(2));
+    if (round % 2 == 0) EXPECT_FALSE(acknowledged.empty());
+    for (const char letter : acknowledged) EXPECT(c.get(2, "k").find(letter) != std::string::npos);
+  }
+}
+
+TEST_CASE("the claim of a crashed node blocks changes only until it expires or is withdrawn") {
+  Tables c;
+  REQUIRE(c.loop.run(c.stores[1]->put("lock-claims", c.nodes[1]->id.hex(), "claimed", c.soon())));
+  std::string acknowledged;
+  c.loop.run(c.append(0, 'a', {}, acknowledged));
+  SUBCASE("expired") { c.loop.run_for(ControlLock::kClaimLifetime); }
+  SUBCASE("expired before a restart") {
+    c.loop.run_for(ControlLock::kClaimLifetime);
+    REQUIRE(c.run_job(2));
+    c.open(0);
+  }
+  SUBCASE("withdrawn") { REQUIRE(c.run_job(1)); }
+  c.loop.run(c.append(0, 'b', {}, acknowledged));
+  EXPECT(acknowledged == "b");
+  EXPECT(c.get(2, "k") == "b");
 }
