@@ -12,6 +12,7 @@
 #include "base/core/round.h"
 #include "base/os/descriptors.h"
 #include "base/os/resources.h"
+#include "store/meta/damaged_row.h"
 #include "store/meta/lmdb_compaction.h"
 #include "store/meta/lmdb_cursor.h"
 #include "store/meta/lmdb_env.h"
@@ -35,7 +36,8 @@ Status lmdb_error(int rc, const char* doing) {
 tl::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how) {
   return fail(ErrorCode::kCorrupt,
               fmt::format("metadata row {}: {}; the peers have it, repair this node's copy",
-                          hex_encode(lmdb_key.substr(0, 64)), how));
+                          hex_encode(lmdb_key.substr(0, 64)), how),
+              kDamagedRow);
 }
 
 Lmdb::Lmdb(std::string file, LmdbOptions options, Pool& writer)

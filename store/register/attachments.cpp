@@ -21,7 +21,7 @@ Task<Result<std::string>> look_for_attachment(ReplicaCalls& calls, ReplicasRef a
     if (reply.answer == Answer::kYes && reply.text) co_return std::move(*reply.text);
     if (reply.answer == Answer::kYes) without.push_back(node);
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kCorrupt)
-      error = Error{reply.code, reply.message, {}};
+      error = Error{reply.code, reply.message, reply.detail};
   }
   co_return tl::unexpected<Error>(std::move(error));
 }

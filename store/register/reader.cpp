@@ -52,6 +52,7 @@ Task<Result<ReadResult>> KeyReader::read(RegisterKey key, bool with_inline, Fenc
     if (!result.error().again) co_return tl::unexpected<Error>(std::move(result.error().error));
     wanted.first_try = false;
     error.code = result.error().error.code;
+    error.detail = result.error().error.detail;
   }
   co_return tl::unexpected<Error>(std::move(error));
 }
@@ -156,9 +157,11 @@ Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
   }
   if (!judged.missing) holdings_.heard(wanted.key, judged.rank.ballot);
   if (!judged.decided) {
-    const bool corrupt = !replies.who(is_corrupt).empty();
-    if (!at->sets.quorum(replies.who(said_yes)))
-      co_return try_again({corrupt ? ErrorCode::kCorrupt : ErrorCode::kUnavailable, {}, {}});
+    if (!at->sets.quorum(replies.who(said_yes))) {
+      const std::vector<NodeId> corrupt = replies.who(is_corrupt);
+      if (corrupt.empty()) co_return try_again(no_quorum());
+      co_return try_again({ErrorCode::kCorrupt, {}, replies.from(corrupt.front())->detail});
+    }
     const RegisterTable* table = tables_.find(wanted.key.table);
     if (!table || !table->head_of(wanted.key.key))
       co_return co_await relay(std::move(wanted), at, std::move(judged));

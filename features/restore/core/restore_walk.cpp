@@ -1,6 +1,7 @@
 #include "features/restore/core/restore_walk.h"
 
 #include "base/async/together.h"
+#include "store/meta/damaged_row.h"
 
 namespace covey {
 namespace {
@@ -17,7 +18,7 @@ tl::unexpected<Error> unfit_bucket(const BucketState& bucket, const char* why) {
 
 bool is_fault_of_key(const Error& error) {
   const ErrorCode code = error.code;
-  return error.detail != kCannotGoOn &&
+  return error.detail != kCannotGoOn && error.detail != kDamagedRow &&
          (code == ErrorCode::kCorrupt || code == ErrorCode::kDenied ||
           code == ErrorCode::kInvalid || code == ErrorCode::kNotImplemented ||
           code == ErrorCode::kTooLarge);

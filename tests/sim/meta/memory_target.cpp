@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "base/core/ids.h"
+#include "store/meta/damaged_row.h"
 
 namespace covey {
 namespace {
@@ -16,7 +17,8 @@ constexpr Duration kColdAfter = std::chrono::minutes(3);
 
 tl::unexpected<Error> damaged_row(std::string_view key) {
   return fail(ErrorCode::kCorrupt,
-              "metadata row " + hex_encode(key.substr(0, 64)) + ": its checksum does not match");
+              "metadata row " + hex_encode(key.substr(0, 64)) + ": its checksum does not match",
+              kDamagedRow);
 }
 
 class MemoryCursor : public FoldCursor {
