@@ -91,7 +91,11 @@ api::Path NetworkApi::path_to(const MemberView& member) {
            sources_.links.connected(known.route->relay))
     dead_beside_relay_.insert(member.id);
   if (relayed && !dead_beside_relay_.contains(member.id)) path.relay = known.route->relay.hex();
-  if (known.up || member.state != MemberState::kAlive) {
+  // Nodes without a path keep suspecting each other, although their gossip still arrives here.
+  const bool runs = member.state == MemberState::kAlive ||
+                    (member.state == MemberState::kSuspect &&
+                     sources_.runtime.clock.now() - member.last_seen < kOutageLasts);
+  if (known.up || !runs) {
     outages_.erase(member.id);
     return path;
   }

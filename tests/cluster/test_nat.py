@@ -249,6 +249,9 @@ def test_status_names_a_closed_port_and_advises_no_restart():
             assert not lab.status(site)["healthy"]
         lab.wait("nobody advises a restart", lambda: not any("restart" in step or "recover box" in step
                                                              for site in lab.sites for step in lab.status(site)["next"]))
+        for _ in range(30):  # the other two nodes suspect each other every few seconds
+            assert {one["node"] for one in lab.status(0)["problems"] if one["kind"] == "no-path"} == {"box1", "box2"}
+            time.sleep(1)
         assert lab.covey(1, "status", "--network").returncode == 1
         lab.firewall(0, "")
         lab.wait_healthy()
