@@ -5,6 +5,7 @@ import pytest
 
 from applications import Applications, Cache, Editor, Logger, Uploader
 from holdings import assert_same, holdings, listed, listed_objects
+from local import wait_until
 from moving import OBJECTS, ODD_KEYS, end_move, fill_odd, fill_plain, fill_versions
 from old_stores import Garage, SeaweedFs
 
@@ -58,10 +59,24 @@ def test_no_key_is_lost_where_a_store_lists_by_folders(single, old, versions):
     bucket = old.bucket(versions)
     keys = [f"d/{number:04}" for number in range(1100)] + ["d-1", "d.txt", "d-old/a", "d-old/b", "e", "e-1"]
     keys += [f"f-{number:04}" for number in range(890)] + ["g", *(f"g-{number}" for number in range(20))]
+    first = wait_until("SeaweedFS has created the bucket's volumes", lambda: put(keys[0]))
     with ThreadPoolExecutor(4) as pool:
-        written = sorted(pool.map(put, keys + ["d-1", "e", "g"] * 3 * versions))
+        written = sorted([first, *pool.map(put, keys[1:] + ["d-1", "e", "g"] * 3 * versions)])
     single.begin(old, "--fast")
     assert single.wait_for_names()["some_failed"] == []
     single.switch()
     assert_same(sorted(version[:2] for version in listed(single.s3_of(old.key), bucket)), written)
     single.imports("check")
+
+
+@pytest.mark.parametrize("old", [SeaweedFs], indirect=True)
+def test_tags_that_follow_a_write_are_not_missed(single, old):
+    which = {"Bucket": old.bucket(True), "Key": "page"}
+    single.begin(old, "--fast")
+    single.wait_for_names()
+    which["VersionId"] = old.s3.put_object(Body=b"x", **which)["VersionId"]
+    single.imports("prepare")
+    tags = [{"Key": "state", "Value": "checked"}]
+    old.s3.put_object_tagging(Tagging={"TagSet": tags}, **which)
+    single.imports("switch", "--prepared", "--yes")
+    assert single.s3_of(old.key).get_object_tagging(**which)["TagSet"] == tags

@@ -23,6 +23,8 @@ namespace {
 // No page is begun after the first time. After the second, all that is under way is given up.
 constexpr Duration kSurveyCounts = std::chrono::seconds(6);
 constexpr Duration kSurveyEnds = std::chrono::seconds(10);
+// The import cannot start without the users, and a small machine exports thousands slowly.
+constexpr Duration kUsersExportedWithin = std::chrono::minutes(2);
 constexpr size_t kBucketsSurveyedAtOnce = 4;
 constexpr size_t kBucketNotesMax = 100, kBucketsNamedInNote = 3;
 // Rough figures for a small cluster in a local network, with --fast.
@@ -44,6 +46,7 @@ class Surveyor {
         accounts_(accounts),
         import_(import),
         client_(runtime, remote_of(import.old())),
+        users_client_(runtime, remote_of(import.old())),
         store_(old_store_maker(runtime, accounts)(import)),
         counts_until_(runtime.clock.after(kSurveyCounts)) {}
 
@@ -83,8 +86,14 @@ class Surveyor {
 
   Task<void> survey_users() {
     if (!import_.users()) co_return;
-    MinioUsers users(runtime_, client_, accounts_, import_);
+    MinioUsers users(runtime_, users_client_, accounts_, import_);
+    const TimerId late = runtime_.clock.schedule(runtime_.clock.after(kUsersExportedWithin),
+                                                 [this] { users_client_.interrupt(); });
     Result<MinioUsersSurvey> found = co_await users.survey();
+    runtime_.clock.cancel(late);
+    if (found.is(ErrorCode::kCancelled))
+      found = fail(ErrorCode::kInvalid,
+                   "the export of its users did not finish in time; try again, or add --no-users");
     if (!found) {
       failure_ = found.error();
       co_return;
@@ -267,7 +276,7 @@ class Surveyor {
   Runtime runtime_;
   Accounts& accounts_;
   const rows::ImportRow& import_;
-  S3Client client_;
+  S3Client client_, users_client_;
   const std::unique_ptr<OldStore> store_;
   const TimePoint counts_until_;
 
@@ -295,6 +304,7 @@ Task<Result<Survey>> survey(Runtime runtime, Accounts& accounts, std::string reg
   });
   Result<Survey> made = co_await surveyor.run(std::move(region));
   if (!is_over) runtime.clock.cancel(timer);
+  co_await runtime.loop.yield();  // a client may still be inside its interrupt()
   co_return made;
 }
 
