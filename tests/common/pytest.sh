@@ -36,7 +36,7 @@ pytest_suite() { # folder [pytest options]
   if [[ -n $minutes ]]; then deadline=$(($(date +%s) + $(seconds_left))); fi
   rm -f "$report"
   PATH=$venv/bin:$PATH PYTHONPATH=$PWD/tests COVEY_TESTS_UNTIL=$deadline \
-    "$venv/bin/python" -m pytest -q -p no:cacheprovider -p deadline --junitxml="$report" "$@" "$folder"
+    "$venv/bin/python" -m pytest -q -p no:cacheprovider -p deadline -p early_failures --junitxml="$report" "$@" "$folder"
   local status=$?
   local good=0 bad=0 verdict name
   while read -r verdict name; do
