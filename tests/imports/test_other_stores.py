@@ -80,3 +80,17 @@ def test_tags_that_follow_a_write_are_not_missed(single, old):
     old.s3.put_object_tagging(Tagging={"TagSet": tags}, **which)
     single.imports("switch", "--prepared", "--yes")
     assert single.s3_of(old.key).get_object_tagging(**which)["TagSet"] == tags
+
+
+@pytest.mark.parametrize("old", [SeaweedFs], indirect=True)
+def test_a_repeated_put_leaves_the_imported_version_unchanged(single, old):
+    """A client repeats the PUT that the switch has interrupted, and then tags the new version."""
+    which = {"Bucket": old.bucket(True), "Key": "page"}
+    first = old.s3.put_object(Body=b"x", ContentType="text/html", **which)["VersionId"]
+    single.begin(old, "--fast")
+    single.wait_for_names()
+    single.switch()
+    single.s3_of(old.key).put_object(Body=b"x", ContentType="text/html", Tagging="edit=1", **which)
+    wait_until("the tags have arrived", lambda: old.s3.get_object_tagging(**which)["TagSet"])
+    single.imports("check", "--all")
+    assert old.s3.get_object_tagging(VersionId=first, **which)["TagSet"] == []

@@ -220,7 +220,9 @@ class PlainCarrier final : public Carrier {
     }
     CO_TRY_STATUS(co_await fit_to_store(ends, object));
     bool changed = true;
-    if (there && (ends.with_locks ? is_same_version : is_same_object)(object, *there)) {
+    // New tags on an equal imported version would make it differ from its copy here.
+    const bool is_candidate = there && !(way_back_ && is_foreign_version(object, *there));
+    if (is_candidate && (ends.with_locks ? is_same_version : is_same_object)(object, *there)) {
       co_await uploads_.abandon(ends, key);
       CO_TRY(changed, co_await send_tags(ends, object));
     } else {

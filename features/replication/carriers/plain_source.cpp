@@ -229,6 +229,12 @@ bool is_same_version(const ObjectInfo& object, const S3Reply& there) {
          (both_null || there.header(kStampHeader) == sent_stamp(object, true));
 }
 
+bool is_foreign_version(const ObjectInfo& object, const S3Reply& there) {
+  const std::string_view id = there.header("x-amz-version-id");
+  return !id.empty() && !object.version_id.empty() && id != object.version_id &&
+         there.header(kStampHeader).empty();
+}
+
 bool are_even(const std::vector<uint64_t>& sizes) {
   return sizes.empty() ||
          (sizes.back() <= sizes[0] && std::all_of(sizes.begin(), sizes.end() - 1,

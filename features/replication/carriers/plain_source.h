@@ -58,6 +58,8 @@ bool is_same_object(const ObjectInfo& object, const S3Reply& there);
 // Likewise, and it was imported from that version or sent `with_locks` as that version. Two equal
 // versions may have different locks.
 bool is_same_version(const ObjectInfo& object, const S3Reply& there);
+// Whether the answer describes another version, which this cluster did not send.
+bool is_foreign_version(const ObjectInfo& object, const S3Reply& there);
 
 // The sizes of the parts in which the object goes. None: it goes in one PUT. The object's own parts
 // keep its ETag. `even`: only if are_even().
