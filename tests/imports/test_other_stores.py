@@ -70,19 +70,6 @@ def test_no_key_is_lost_where_a_store_lists_by_folders(single, old, versions):
 
 
 @pytest.mark.parametrize("old", [SeaweedFs], indirect=True)
-def test_tags_that_follow_a_write_are_not_missed(single, old):
-    which = {"Bucket": old.bucket(True), "Key": "page"}
-    single.begin(old, "--fast")
-    single.wait_for_names()
-    which["VersionId"] = old.s3.put_object(Body=b"x", **which)["VersionId"]
-    single.imports("prepare")
-    tags = [{"Key": "state", "Value": "checked"}]
-    old.s3.put_object_tagging(Tagging={"TagSet": tags}, **which)
-    single.imports("switch", "--prepared", "--yes")
-    assert single.s3_of(old.key).get_object_tagging(**which)["TagSet"] == tags
-
-
-@pytest.mark.parametrize("old", [SeaweedFs], indirect=True)
 def test_a_repeated_put_leaves_the_imported_version_unchanged(single, old):
     """A client repeats the PUT that the switch has interrupted, and then tags the new version."""
     which = {"Bucket": old.bucket(True), "Key": "page"}

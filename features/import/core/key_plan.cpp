@@ -9,7 +9,7 @@ namespace covey {
 
 // A version that stands keeps its order, and so its body, unless a new version has to go below it
 // and finds no room there.
-std::vector<KeyStep> plan_key(const KeyPair& pair, bool has_versions, WallTime reread_from) {
+std::vector<KeyStep> plan_key(const KeyPair& pair, bool has_versions, bool thorough) {
   const std::vector<OldVersion>& theirs = pair.there.versions;
   std::multimap<VersionId, const ListedVersion*> unwanted;
   for (const ListedVersion& version : pair.here) unwanted.emplace(version.id, &version);
@@ -26,7 +26,7 @@ std::vector<KeyStep> plan_key(const KeyPair& pair, bool has_versions, WallTime r
     step.kind = KeyStep::Kind::kUpdate, step.order = below = same->second->order;
     step.imported = same->second->imported;
     unwanted.erase(same);
-    const bool may_differ = theirs[i].modified.ms >= reread_from.ms && hides_details(theirs[i]);
+    const bool may_differ = thorough && !theirs[i].deletion && theirs[i].details.empty();
     if (may_differ || !step.imported.starts_with(listing_hash(theirs[i])))
       writes.push_back(std::move(step));
   }

@@ -31,14 +31,8 @@ struct KeyStep {
 };
 
 // The steps, to be done one after the other; none if the key is equal. Discards come first, and
-// then the oldest version. Versions that hide their details are read again if they were created
-// at `reread_from` or later.
-std::vector<KeyStep> plan_key(const KeyPair& pair, bool has_versions, WallTime reread_from);
-inline constexpr WallTime kRereadAll{INT64_MIN}, kRereadNone{INT64_MAX};
-
-// Whether its tags and locks can change without a trace in the listing.
-inline bool hides_details(const OldVersion& version) {
-  return !version.deletion && version.details.empty();
-}
+// then the oldest version. `thorough`: versions whose listing tells nothing of tags and locks are
+// updated, too.
+std::vector<KeyStep> plan_key(const KeyPair& pair, bool has_versions, bool thorough);
 
 }  // namespace covey

@@ -149,23 +149,6 @@ Task<Status> NameCopier::confirm(const BucketPair& bucket, KeyPair& pair) {
   co_return Status();
 }
 
-// Applications often tag or lock a version right after writing it, so the next pass reads new
-// versions again. The limit keeps the last pass short, because clients wait for it.
-std::vector<KeyStep> NameCopier::plan(const BucketPair& bucket, const KeyPair& pair,
-                                      bool thorough) {
-  constexpr int64_t kNewForMs = 30'000;
-  constexpr size_t kReadEarlyMax = 500;
-  const ChangedKey key{bucket.here->name, pair.there.key};
-  const auto early = read_early_.extract(key);
-  const WallTime from = thorough ? kRereadAll : early ? early.mapped() : kRereadNone;
-  const int64_t new_from_ms = term_.runtime.clock.wall_now().ms - kNewForMs;
-  if (read_early_.size() < kReadEarlyMax)
-    for (const OldVersion& version : pair.there.versions)  // newest first
-      if (hides_details(version) && version.modified.ms >= new_from_ms)
-        read_early_[key] = version.modified;
-  return plan_key(pair, bucket.versions_there, from);
-}
-
 Task<Status> NameCopier::make_equal(const BucketPair& bucket, std::vector<KeyPair> pairs,
                                     bool sure) {
   const bool versions = bucket.versions_there;
@@ -173,22 +156,19 @@ Task<Status> NameCopier::make_equal(const BucketPair& bucket, std::vector<KeyPai
   // A key that is new here needs no second look: each version is asked for when it is written.
   for (KeyPair& pair : pairs)
     if (!sure && (!pair.here.empty() || has_only_markers(pair.there)) &&
-        !plan_key(pair, versions, kRereadNone).empty())
+        !plan_key(pair, versions, false).empty())
       suspects.push_back(&pair);
   auto look_up = [&](size_t i) { return confirm(bucket, *suspects[i]); };
   CO_TRY_STATUS(co_await for_each_at_once(term_.runtime.loop, suspects.size(),
                                           term_.pacer.keys_at_once(), look_up));
   std::vector<KeyWork> work;
-  auto read_early = read_early_;
   for (KeyPair& pair : pairs) {
     KeyWork& one = work.emplace_back();
-    if (pair.there.refused.empty()) one.steps = plan(bucket, pair, thorough_ || sure);
+    if (pair.there.refused.empty()) one.steps = plan_key(pair, versions, thorough_ || sure);
     if (!pair.there.refused.empty()) one.failed = Error(ErrorCode::kInvalid, pair.there.refused);
     one.there = std::move(pair.there);
   }
-  Status written = co_await writer_.write(bucket.here, work);
-  if (!written) read_early_ = std::move(read_early);  // these keys are compared again
-  CO_TRY_STATUS(std::move(written));
+  CO_TRY_STATUS(co_await writer_.write(bucket.here, work));
   for (KeyWork& one : work)
     if (one.failed || !failed_.empty())
       note({bucket.here->name, std::move(one.there.key)}, one.failed);

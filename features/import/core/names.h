@@ -21,7 +21,7 @@ class NameCopier {
   NameCopier(const ImportTerm& term, BucketClaims& claims, OldFollower& follower)
       : term_(term), claims_(claims), follower_(follower), writer_(term) {}
 
-  // Begins a pass over all keys. `thorough`: with kRereadAll.
+  // Begins a pass over all keys. `thorough`: as for plan_key().
   void begin_pass(bool thorough);
   // Goes on with the pass that the ledger has.
   void resume_pass();
@@ -61,7 +61,6 @@ class NameCopier {
   Mark mark() const { return {follower_.epoch(), claims_.news()}; }
   BucketPair pair_of(OpenBucket bucket) const;
   // `sure`: the pairs come from look_up_pair().
-  std::vector<KeyStep> plan(const BucketPair& bucket, const KeyPair& pair, bool thorough);
   Task<Status> make_equal(const BucketPair& bucket, std::vector<KeyPair> pairs, bool sure);
   Task<Status> confirm(const BucketPair& bucket, KeyPair& pair);
   void note(ChangedKey key, const std::optional<Error>& failed);
@@ -71,7 +70,6 @@ class NameCopier {
   OldFollower& follower_;
   KeyWriter writer_;
 
-  std::map<ChangedKey, WallTime> read_early_;  // the oldest version that was still new when read
   bool passing_ = false, thorough_ = false;
   uint64_t pass_ = 0;
   Mark pass_began_, passed_;
