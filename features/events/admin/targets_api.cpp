@@ -255,9 +255,9 @@ Task<Result<api::RemovedTarget>> TargetsApi::remove(api::TargetRemoval request) 
   }
   answer.removed = answer.buckets.empty();
   if (answer.removed) {
-    // Otherwise a new target of this name would inherit them. A node that is down may keep some.
-    (void)co_await events_.forget(name, core_.soon());
     CO_TRY_STATUS(co_await targets.replace(target, std::nullopt, core_.soon()));
+    // A new target of this name must not inherit rejected events. An offline node may keep some.
+    (void)co_await events_.forget(name, core_.soon());
   }
   co_return answer;
 }
