@@ -98,17 +98,6 @@ Task<Status> JournalFiles::load(uint64_t first_needed) {
 }
 
 Task<Status> JournalFiles::settle_found() {
-  for (JournalFile& file : closed_) {
-    if (SEEDED_BUG("meta-replayed-unsynced")) break;
-    if (options_.keep_all) break;  // another process will, or the node that is rebuilt
-    // What was replayed may stand in the page cache only, left there by a process that died or
-    // whose sync failed: the kernel takes such pages for clean, so that only writing them again,
-    // not another sync, makes them durable.
-    CO_TRY(Blob bytes, co_await file.file->read(0, file.used));
-    std::vector<Blob> pieces;
-    pieces.push_back(std::move(bytes));
-    CO_TRY_STATUS(co_await file.file->write_sync(0, std::move(pieces)));
-  }
   if (spares_.empty()) {
     CO_TRY_STATUS(co_await make_spare());
   }

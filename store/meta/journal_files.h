@@ -59,7 +59,7 @@ class JournalFiles {
   Task<Status> load(uint64_t first_needed);
   // By generation; they may hold batches that are not folded.
   std::vector<JournalFile>& closed() { return closed_; }
-  // Makes what recovery read from them durable, and sees to a spare. Errors: kNoSpace, kIo.
+  // Creates a spare if there is none, and syncs the directory. Errors: kNoSpace, kIo.
   Task<Status> settle_found();
 
   // The one that is written. REQUIRES: begin_next() has succeeded.

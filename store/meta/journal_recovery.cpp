@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/core/seeded_bug.h"
+
 namespace covey {
 
 Task<Status> JournalRecovery::load(std::optional<FoldPosition> position) {
@@ -101,7 +103,15 @@ Task<Status> JournalRecovery::replay_file(size_t i,
     at += record->padded_bytes;
   }
   file.used = at;
-  co_return settle_end(bytes, at, i);
+  CO_TRY_STATUS(settle_end(bytes, at, i));
+  // With keep_all the files belong to another process, or to the node that is being rebuilt.
+  if (files_.options().keep_all || SEEDED_BUG("meta-replayed-unsynced")) co_return Status();
+  // The last records may be only in the page cache. They must be durable before a fold starts, or
+  // a power loss could leave part of a batch. After a failed sync the kernel considers the pages
+  // clean, so they are written again.
+  std::vector<Blob> pieces;
+  pieces.push_back(blob.slice(0, at));
+  co_return co_await file.file->write_sync(0, std::move(pieces));
 }
 
 }  // namespace covey

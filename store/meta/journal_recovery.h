@@ -21,8 +21,9 @@ class JournalRecovery {
 
   // Finds the files that hold what follows `position`. Errors: kCorrupt (one is missing), kIo.
   Task<Status> load(std::optional<FoldPosition> position);
-  // Hands each batch after the position, in order, to `apply`. REQUIRES: for each of
-  // JournalFiles::closed, in order. Errors: kCorrupt (acknowledged records are damaged), kIo.
+  // Hands each batch after the position, in order, to `apply`, and makes it durable. REQUIRES: for
+  // each of JournalFiles::closed, in order. Errors: kCorrupt (acknowledged records are damaged),
+  // kNoSpace, kIo.
   Task<Status> replay(size_t i, std::function<void(uint64_t, WriteBatch)> apply);
 
   uint64_t last_sequence() const { return last_sequence_; }  // of the last batch found

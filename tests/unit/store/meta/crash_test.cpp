@@ -123,6 +123,26 @@ TEST_CASE("a crash while it starts again loses nothing either") {
   }
 }
 
+TEST_CASE("a batch that was never synced stays whole if the power fails during recovery") {
+  constexpr uint64_t kRows = 100;  // several transactions of a fold
+  SimKv t(1);
+  REQUIRE(t.start().has_value());
+  WriteBatch batch;
+  for (uint64_t n = 0; n < kRows; ++n) batch.put(number_key(n), "x");
+  t.host.disk.faults.fail_syncs = 1;
+  REQUIRE_FALSE(t.loop.run(t.kv->write(std::move(batch))).has_value());
+  t.stop();
+  t.options.fold_bytes = 1;
+  t.fold_pace = [&t]() -> Task<void> {
+    if (!t.rows.rows.empty()) t.host.disk.crash_dropping_all();
+    co_return;
+  };
+  REQUIRE_FALSE(t.start().has_value());
+  t.fold_pace = nullptr;
+  REQUIRE(t.start().has_value());
+  EXPECT(t.rows.rows.size() == kRows);
+}
+
 TEST_CASE("a record is valid only in its own use of a journal file") {
   const covey::JournalHeader file{.generation = 3, .first_sequence = 10, .salt = 7};
   std::string record(covey::kRecordHeaderBytes + 5, 'x');
