@@ -16,7 +16,6 @@ EMPTY_ANSWERS = {
 }
 UNSET_ERRORS = {
     # AWS encrypts every new bucket and says so; Covey does not yet, and must not claim it.
-    "get_bucket_encryption": "ServerSideEncryptionConfigurationNotFoundError",
     "get_bucket_cors": "NoSuchCORSConfiguration",
     "get_bucket_lifecycle_configuration": "NoSuchLifecycleConfiguration",
     "get_bucket_policy": "NoSuchBucketPolicy",
@@ -113,5 +112,7 @@ def test_sub_resources_with_a_default(nodes, bucket):
     s3 = nodes.boto3()
     assert s3.get_bucket_request_payment(Bucket=bucket)["Payer"] == "BucketOwner"
     assert s3.get_bucket_location(Bucket=bucket)["LocationConstraint"] is None
+    [rule] = s3.get_bucket_encryption(Bucket=bucket)["ServerSideEncryptionConfiguration"]["Rules"]
+    assert rule["ApplyServerSideEncryptionByDefault"] == {"SSEAlgorithm": "AES256"}
     acl = s3.get_bucket_acl(Bucket=bucket)
     assert [grant["Permission"] for grant in acl["Grants"]] == ["FULL_CONTROL"]
