@@ -2,6 +2,7 @@
 #include <optional>
 
 #include "peer/grpc/grpc_peers.h"
+#include "peer/grpc/library.h"
 #include "peer/grpc/link.h"
 #include "tests/unit/test.h"
 
@@ -212,42 +213,49 @@ Task<void> other_release(Node& a, Node& b, Clock& clock) {
 
 TEST_CASE("calls, errors, self calls and hints") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop);
   run_task(loop, calls(a, b, loop));
 }
 
 TEST_CASE("bodies of 1 MiB go both ways") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop);
   run_task(loop, bodies(a, b, loop));
 }
 
 TEST_CASE("two thousand calls at once share frames") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop);
   run_task(loop, many(a, b, loop));
 }
 
 TEST_CASE("a call ends at its deadline and a late reply is dropped") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop);
   run_task(loop, deadline(a, b, loop));
 }
 
 TEST_CASE("a peer that goes away is noticed") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop);
   run_task(loop, death(a, b, loop));
 }
 
 TEST_CASE("a peer that answers pings keeps its connection, however long a call takes") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop);
   run_task(loop, slow_answer(a, b, loop));
 }
 
 TEST_CASE("nobody without the secret is served") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop, ClusterSecret::random());
   run_task(loop, strangers(a, b, loop));
 }
@@ -262,12 +270,14 @@ TEST_CASE("a node that takes too long is not said to lack the secret") {
 
 TEST_CASE("a node of another protocol is refused and told why") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop, kSecret, 1), b(loop, kSecret, 2);
   run_task(loop, other_release(a, b, loop));
 }
 
 TEST_CASE("a node is who was dialled") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Node a(loop), b(loop), c(loop);
   run_task(loop, impostor(a, b, c, loop));
 }

@@ -3,6 +3,7 @@
 
 #include "peer/data/data_server.h"
 #include "peer/grpc/grpc_peers.h"
+#include "peer/grpc/library.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -235,6 +236,7 @@ TEST_CASE("a frame opens only unchanged, in its place, and in its direction") {
 TEST_CASE("sealed bodies cross the line as they are, and nothing else does") {
   for (const bool second_has_aes : {false, true}) {
     UvLoop loop("test");
+    const GrpcLibrary grpc;
     DataNode a(loop, true), b(loop, second_has_aes);
     TappedLine line(loop, a, b);
     run_task(loop, only_sealed_bodies_show(line));
@@ -244,6 +246,7 @@ TEST_CASE("sealed bodies cross the line as they are, and nothing else does") {
 TEST_CASE("either node can keep sealed bodies in TLS") {
   for (const bool caller_refuses : {false, true}) {
     UvLoop loop("test");
+    const GrpcLibrary grpc;
     DataNode a(loop, true, !caller_refuses), b(loop, true, caller_refuses);
     TappedLine line(loop, a, b);
     run_task(loop, nothing_shows(line));
@@ -252,6 +255,7 @@ TEST_CASE("either node can keep sealed bodies in TLS") {
 
 TEST_CASE("a changed frame, a repeated one and a repeated connection are not served") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   DataNode a(loop, true), b(loop, true);
   TappedLine line(loop, a, b);
   run_task(loop, changed_on_the_line(line));
@@ -259,6 +263,7 @@ TEST_CASE("a changed frame, a repeated one and a repeated connection are not ser
 
 TEST_CASE("a small call takes one packet each way, and hints alone do not close the window") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   DataNode a(loop, true), b(loop, true);
   TappedLine line(loop, a, b);
   run_task(loop, calls_and_hints(line));
@@ -266,6 +271,7 @@ TEST_CASE("a small call takes one packet each way, and hints alone do not close 
 
 TEST_CASE("a data connection serves only while its node is trusted") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Sockets sockets(loop);
   run_task(loop, until_distrusted(loop, sockets));
 }

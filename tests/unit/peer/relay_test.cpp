@@ -3,6 +3,7 @@
 
 #include "base/core/limits.h"
 #include "peer/grpc/grpc_peers.h"
+#include "peer/grpc/library.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -146,18 +147,21 @@ Task<void> strangers_at(Address port, Sockets& sockets, UvLoop& loop) {
 
 TEST_CASE("nodes that only dial out are reached through tunnels, until a better route opens") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Site open(loop), a(loop), b(loop);
   run_task(loop, through_tunnels(open, a, b, loop));
 }
 
 TEST_CASE("a relay refuses bad requests, unknown nodes and too many tunnels of one node") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Site open(loop), a(loop), b(loop);
   run_task(loop, refusals_of_relay(open, a, b, loop));
 }
 
 TEST_CASE("a datagram and its answer cross over TCP") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   Site open(loop), a(loop);
   run_task(loop, questions_over_tcp(open, a, loop));
 }

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "peer/grpc/grpc_peers.h"
+#include "peer/grpc/library.h"
 #include "peer/grpc/transport.h"
 #include "tests/unit/test.h"
 
@@ -181,6 +182,7 @@ Task<void> old_connection(UvLoop& loop, RenewingNode& to, ClusterSecret old_one,
 
 TEST_CASE("secrets are rotated without losing a call") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   SecretRing old_ring(ClusterSecret::random());
   RenewingNode a(loop, old_ring), b(loop, old_ring);
   run_task(loop, rotate(a, b, old_ring, ClusterSecret::random(), loop));
@@ -189,6 +191,7 @@ TEST_CASE("secrets are rotated without losing a call") {
 
 TEST_CASE("another secret, expired and forged certificates are refused before anything is parsed") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   ClusterSecret secret = ClusterSecret::random();
   RenewingNode to(loop, secret);
   run_task(loop, refuse_strangers(loop, to, secret));
@@ -196,6 +199,7 @@ TEST_CASE("another secret, expired and forged certificates are refused before an
 
 TEST_CASE("connections with the old secret end with it") {
   UvLoop loop("test");
+  const GrpcLibrary grpc;
   ClusterSecret old_one = ClusterSecret::random();
   RenewingNode to(loop, old_one);
   run_task(loop, old_connection(loop, to, old_one, ClusterSecret::random()));
