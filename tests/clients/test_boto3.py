@@ -15,7 +15,6 @@ EMPTY_ANSWERS = {
     "get_bucket_versioning": "Status",
 }
 UNSET_ERRORS = {
-    # AWS encrypts every new bucket and says so; Covey does not yet, and must not claim it.
     "get_bucket_cors": "NoSuchCORSConfiguration",
     "get_bucket_lifecycle_configuration": "NoSuchLifecycleConfiguration",
     "get_bucket_policy": "NoSuchBucketPolicy",
