@@ -8,12 +8,18 @@
 
 namespace covey {
 
-// As Registers::read_attachment, and which replicas said that they do not have it. kUnavailable:
-// nobody who answered has it.
+struct AttachmentSearch {
+  std::vector<NodeId> without;  // replicas that said they do not have it
+  bool epochs_differ = false;   // a replica refused the request because it has another layout
+};
+
+// Asks each replica once. kUnavailable: no replica that answered has the attachment.
 Task<Result<std::string>> look_for_attachment(ReplicaCalls& calls, ReplicasRef at,
                                               PartitionId partition, VersionId owner,
                                               std::string suffix, TimePoint deadline,
-                                              std::vector<NodeId>& without);
+                                              AttachmentSearch& search);
+
+// Both functions retry until the deadline while a new layout spreads through the cluster.
 Task<Result<std::string>> read_attachment(ReplicaCalls& calls, PartitionId partition,
                                           VersionId owner, std::string suffix, TimePoint deadline);
 

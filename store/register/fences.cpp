@@ -29,8 +29,12 @@ Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadlin
     request.epoch = at->epoch;
     replies = Replies();
     raised = co_await calls_.on_quorum_patiently(at, request, deadline, replies);
-    // The bucket's row is written already, so a disk that is behind is waited for.
-    if (!raised.is(ErrorCode::kOverloaded) || !calls_.in_time(deadline - 2 * kBusyPause)) break;
+    // The bucket's row is written already, so wait for a busy disk or for a new layout to spread.
+    const auto epoch_differs = [](const Reply& reply) { return reply.answer == Answer::kEpoch; };
+    const bool transient =
+        raised.is(ErrorCode::kOverloaded) ||
+        (raised.is(ErrorCode::kUnavailable) && !replies.who(epoch_differs).empty());
+    if (!transient || !calls_.in_time(deadline - 2 * kBusyPause)) break;
     co_await calls_.pause(kBusyPause);
   }
   const NodeMask named = named_in(replies.answers());

@@ -265,12 +265,12 @@ Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId part
   for (const Companion& one : state.companions)
     names.insert(names.end(), one.entry.names.begin(), one.entry.names.end());
   for (const AttachmentName& name : names) {
-    std::vector<NodeId> without;
+    AttachmentSearch search;
     auto value = co_await look_for_attachment(calls_, at, partition, name.owner, name.suffix,
-                                              deadline, without);
+                                              deadline, search);
     if (value) {
       attachments.push_back({name.owner, name.suffix, Blob::own(std::move(*value))});
-    } else if (without.size() < at->all.size()) {
+    } else if (search.without.size() < at->all.size()) {
       // Whoever had the row, and with it what it names, may just have gone: written again without,
       // the row would be chosen with its data on that one replica.
       co_return tl::unexpected<Error>(std::move(value.error()));
