@@ -21,6 +21,20 @@ constexpr size_t kPurgeBatchRows = 1000, kPurgeBatchBytes = 32 * kKiB;
 constexpr size_t kKeptOwnersMax = 100'000;
 constexpr auto kPurgedTables = tables_with<[](TableTraits t) { return t.purged; }>();
 
+// Returns false, and halves `batch_bytes`, if the caller must repeat the batch with fewer rows.
+Task<Result<bool>> write_or_shrink(Kv& kv, WriteBatch batch, size_t& batch_bytes,
+                                   const std::function<bool()>& go_on) {
+  if (go_on && !go_on())
+    co_return fail(ErrorCode::kCancelled, "this node is a replica of the partition again");
+  const Status written = co_await kv.write(std::move(batch));
+  if (written.is(ErrorCode::kTooLarge) && batch_bytes > 1) {
+    batch_bytes /= 2;
+    co_return false;
+  }
+  CO_TRY_STATUS(written);
+  co_return true;
+}
+
 // Which attachments a joined row needs; the owner of each is a version.
 void add_owners(TableId table, const MergedRow& row, std::set<VersionId>& owners) {
   if (owners.size() >= kKeptOwnersMax) return;
@@ -51,6 +65,7 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
       }
     }
     const std::string begin = register_store_prefix(table, partition);
+    size_t batch_bytes = kPurgeBatchBytes;
     bool more = true;
     while (more) {
       co_await kv.load_rows(begin, prefix_end(begin), kPurgeBatchRows);
@@ -58,7 +73,7 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
       std::vector<std::pair<std::string, std::string>> found;
       {
         auto rows = kv.scan(begin, prefix_end(begin));
-        for (size_t bytes = 0; rows->valid() && bytes < kPurgeBatchBytes; rows->next()) {
+        for (size_t bytes = 0; rows->valid() && bytes < batch_bytes; rows->next()) {
           found.emplace_back(rows->key(), rows->value());
           bytes += 2 * rows->key().size() + rows->value().size();
         }
@@ -81,11 +96,8 @@ Task<Result<std::set<VersionId>>> keep_as_hints(Kv& kv, PartitionId partition,
         batch.put(std::move(kept_key), encode_hint(hint));
         batch.erase(std::move(key));
       }
-      if (go_on && !go_on())
-        co_return fail(ErrorCode::kCancelled, "this node is a replica of the partition again");
-      if (!batch.empty()) {
-        CO_TRY_STATUS(co_await kv.write(std::move(batch)));
-      }
+      CO_TRY(const bool fits, co_await write_or_shrink(kv, std::move(batch), batch_bytes, go_on));
+      if (!fits) more = true;
     }
   }
   co_return owners;
@@ -95,14 +107,15 @@ Task<Status> erase_rows(Kv& kv, std::string prefix, std::function<bool(const KvI
                         std::function<bool()> go_on) {
   std::string behind = prefix;
   const std::string end = prefix_end(prefix);
+  size_t batch_bytes = kPurgeBatchBytes;
   for (bool more = true; more;) {
+    const std::string first = behind;
     co_await kv.load_rows(behind, end, kPurgeBatchRows);
     WriteBatch batch;
     {
       auto rows = kv.scan(behind, end);
       size_t seen = 0, bytes = 0;
-      for (; rows->valid() && seen < kPurgeBatchRows && bytes < kPurgeBatchBytes;
-           rows->next(), ++seen) {
+      for (; rows->valid() && seen < kPurgeBatchRows && bytes < batch_bytes; rows->next(), ++seen) {
         bytes += rows->key().size();
         behind = std::string(rows->key()) + '\0';
         if (goes(*rows)) batch.erase(std::string(rows->key()));
@@ -110,10 +123,10 @@ Task<Status> erase_rows(Kv& kv, std::string prefix, std::function<bool(const KvI
       CO_TRY_STATUS(rows->status());
       more = rows->valid();
     }
-    if (go_on && !go_on())
-      co_return fail(ErrorCode::kCancelled, "this node is a replica of the partition again");
-    if (!batch.empty()) {
-      CO_TRY_STATUS(co_await kv.write(std::move(batch)));
+    CO_TRY(const bool fits, co_await write_or_shrink(kv, std::move(batch), batch_bytes, go_on));
+    if (!fits) {
+      behind = first;
+      more = true;
     }
   }
   co_return Status();

@@ -123,6 +123,14 @@ TEST_CASE("purging forgets a partition and nothing else; what is entered starts 
   EXPECT_FALSE(c.has_attachment(0, "+x", "b"));
 }
 
+TEST_CASE("a purge splits batches that the metadata store refuses as too large") {
+  SyncCluster c;
+  for (int i = 0; i < 300; ++i) c.put(0, std::string(200, 'k') + std::to_string(i), "x");
+  Kv& kv = *c.nodes[0]->now->kv;
+  REQUIRE(c.loop.run(purge_partition(kv, 0)).has_value());
+  EXPECT(*partition_is_empty(kv, 0));
+}
+
 TEST_CASE("two walks collect any number of tombstones, however short each call is") {
   SyncCluster c;
   for (int i = 0; i < 9000; ++i) c.remove(0, "k" + std::to_string(i));
