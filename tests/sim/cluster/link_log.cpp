@@ -240,10 +240,20 @@ std::string LinkLog::has_arrived(const Story& story, size_t from, size_t to) con
   };
   std::string wrong =
       differ(fixed_text(*source, knobs_.seeded), fixed_text(*target, knobs_.seeded));
+  // The source's own changes expire with its grave, so a version that returns lacks them. A target
+  // that kept the version still has them.
+  const auto expired_at_source = [&](const LinkDeed& change) {
+    if (knobs_.both_ways || change.site != from || (knobs_.removals && !is_backup(to)))
+      return false;
+    return any_deed(story.deeds, [&](const LinkDeed& deed) {
+      return deed.kind == Kind::kRemove && deed.site == from && !ended_before(deed, change) &&
+             can_return(deed, from);
+    });
+  };
   const auto shared = [&](std::initializer_list<Kind> kinds) {
     return !any_deed(story.deeds, [&](const LinkDeed& deed) {
       return std::count(kinds.begin(), kinds.end(), deed.kind) > 0 && reaches(deed.site, to) &&
-             !reaches(deed.site, from);
+             (!reaches(deed.site, from) || expired_at_source(deed));
     });
   };
   if (wrong.empty() && shared({Kind::kTags}))
