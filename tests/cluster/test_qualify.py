@@ -1,4 +1,4 @@
-"""tests/qualify reports only what has run completely, and on which commit."""
+"""tests/qualify and tests/figures report only what has run completely, and on which commit."""
 import importlib.machinery
 import os
 import subprocess
@@ -12,13 +12,19 @@ from local import TREE
 COMMIT = "git -c user.name=test -c user.email=test@localhost commit --quiet --allow-empty -m change"
 
 
+def load_script(name, directory):
+    module = types.ModuleType(name)
+    module.__file__ = os.path.join(TREE, "tests", name)
+    importlib.machinery.SourceFileLoader(name, module.__file__).exec_module(module)
+    module.TREE, module.RESULTS = directory / "tree", directory / "results"
+    return module
+
+
 @pytest.fixture
 def qualify(tmp_path):
-    module = types.ModuleType("qualify")
-    module.__file__ = os.path.join(TREE, "tests", "qualify")
-    importlib.machinery.SourceFileLoader("qualify", module.__file__).exec_module(module)
+    module = load_script("qualify", tmp_path)
     subprocess.run(f"git init --quiet tree && cd tree && {COMMIT}", shell=True, cwd=tmp_path, check=True)
-    module.TREE, module.RESULTS, module.steps = tmp_path / "tree", tmp_path / "results", {module.PACKAGE_STEP: "true"}
+    module.steps = {module.PACKAGE_STEP: "true"}
     module.all_steps = lambda: module.steps
     return module
 
@@ -65,3 +71,34 @@ def test_the_package_is_rebuilt_only_if_its_sources_change(qualify, tmp_path, ch
     subprocess.run(f"touch {changed} && git add . && {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
     assert qualify.main([]) == 0
     assert (tmp_path / "builds").read_text().count("\n") == builds
+
+
+@pytest.mark.parametrize("name", ["suite", "seeds-1"])
+def test_a_step_that_crashed_is_repeated_with_its_seed(qualify, tmp_path, name):
+    qualify.steps[name] = "echo $COVEY_SEED >>../seeds; echo 'replay: true --trace'; false"
+    assert qualify.main([]) == qualify.main([]) == 1
+    first, second = (tmp_path / "seeds").read_text().split()
+    assert first == second
+
+
+def test_replayed_seeds_do_not_qualify_the_new_commit(qualify, tmp_path, capsys):
+    qualify.steps["seeds-1"] = "printf 'replay: %s --trace\\n' 'test -e ../fixed' true; echo '9 seeds, 2 bad;'; false"
+    assert qualify.main([]) == qualify.main([]) == 1
+    assert qualify.recorded("seeds-1")["result"] == "failed"
+    before = qualify.clean_commit()
+    (tmp_path / "fixed").touch()
+    subprocess.run(COMMIT, shell=True, cwd=qualify.TREE, check=True)
+    assert qualify.main([]) == 1
+    assert f"| seeds-1 | passed | {before:.7}; failed seeds replayed on {qualify.clean_commit():.7} |" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("second", "figure"), [("echo 1 kills; echo 600 kills", "1,100"), ("echo 600 kills; false", "old"), ("true", "old")])
+def test_figures_need_a_result_from_every_step(qualify, tmp_path, second, figure):
+    qualify.steps |= {"first": "echo 500 kills", "second": second}
+    qualify.main([])
+    figures = load_script("figures", tmp_path)
+    figures.BLOCKS = {"kills": ("page.md", lambda: figures.Logs("first", "second").total("kills"))}
+    page, text = qualify.TREE / "page.md", "<!-- figures: kills -->\n\n{}\n\n<!-- end -->\ntext\n<!-- figures: other -->\n<!-- end -->\n"
+    page.write_text(text.format("old"))
+    assert figures.main([]) == (figure == "old")
+    assert page.read_text() == text.format(figure)
