@@ -121,14 +121,13 @@ class SyncCluster {
     return made;
   }
 
-  void start(SyncNode& node) {
+  void start(SyncNode& node, KvOptions options = {}) {
     auto one = std::make_shared<SyncNode::Incarnation>(
         SyncNode::Incarnation{node.host->runtime(), {}, {}, {}, {}, {}});
     SimDisk* disk = &node.host->disk;
     uint64_t crashes = disk->crashes();
     one->target = std::make_unique<MemoryTarget>(
         loop, node.rows, [disk, crashes] { return disk->crashes() != crashes; });
-    KvOptions options;
     options.dir = "/meta";
     options.fatal = [](const Error&) {};
     options.journal_file_bytes = 1 * kMiB;

@@ -126,6 +126,8 @@ TEST_CASE("purging forgets a partition and nothing else; what is entered starts 
 TEST_CASE("a purge splits batches that the metadata store refuses as too large") {
   SyncCluster c;
   for (int i = 0; i < 300; ++i) c.put(0, std::string(200, 'k') + std::to_string(i), "x");
+  c.crash(0);
+  c.start(*c.nodes[0], {.batch_bytes_max = 8 * kKiB});
   Kv& kv = *c.nodes[0]->now->kv;
   REQUIRE(c.loop.run(purge_partition(kv, 0)).has_value());
   EXPECT(*partition_is_empty(kv, 0));
