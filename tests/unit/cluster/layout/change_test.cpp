@@ -5,6 +5,7 @@
 
 #include "base/core/log.h"
 #include "gossip/ring/columns.h"
+#include "store/merged/hint_rows.h"
 #include "tests/unit/cluster/layout/fake_world.h"
 
 using namespace covey;
@@ -97,6 +98,24 @@ TEST_CASE("a cluster with data grows 1, 2, 3, 5 and shrinks to 3 while it is wri
   EXPECT(leftovers(world) == 0);
   EXPECT(world.at(4).mover().leaving() == 0);
   EXPECT(writer.acked() > 400);
+}
+
+TEST_CASE("a drained node has not handed a partition over while it has a hint for it") {
+  World world(31);
+  for (int n = 0; n < 4; ++n) {
+    world.start(n, n > 0);
+    REQUIRE(world.loop.run_until([&] { return world.settled(static_cast<size_t>(n) + 1); }, 300s));
+  }
+  const auto hint = [](PartitionId p) { return hint_key({TableId::kAvailableUploads, p, "key"}); };
+  const size_t partitions = world.at(3).layout()->current.partitions();
+  for (size_t p = 0; p < partitions; ++p) world.kv(3).rows[hint(p)] = "x";
+  REQUIRE(world.loop.run(world.at(2).planner().apply({{"n3"}, {}, true})));
+  REQUIRE(world.loop.run_until([&] { return world.settled(3); }, 300s));
+  world.loop.run_for(120s);
+  EXPECT(world.at(3).mover().leaving() > 0);
+  for (size_t p = 0; p < partitions; ++p) world.kv(3).rows.erase(hint(p));
+  world.loop.run_for(120s);
+  EXPECT(world.at(3).mover().leaving() == 0);
 }
 
 TEST_CASE("a dead node is removed, and a wiped one takes its old place by itself") {
