@@ -163,7 +163,7 @@ void print_nodes(const std::vector<api::Node>& nodes) {
     if (uint64_t left = node.partitions_to_hand_over; left > 0)
       state += fmt::format(", hands over {} partitions", left);
     else if (node.role == "out")
-      state += ", taken out, holds no data";
+      state += node.answers ? ", taken out, holds no data" : ", taken out";
     else if (node.role == "joins" || node.role == "leaves")
       state += ", " + node.role;
     else if (is_gateway)

@@ -7,8 +7,6 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/merged/hint_rows.h"
-#include "store/meta/range_scan.h"
-#include "store/meta/table_traits.h"
 
 namespace covey {
 namespace {
@@ -25,18 +23,6 @@ const char* name_of(uint8_t kind) {
 
 bool flag(const std::vector<uint8_t>& flags, PartitionId partition, uint8_t which) {
   return partition < flags.size() && (flags[partition] & which) != 0;
-}
-
-// A purge turns rows of available buckets into hints, which may be the only copies.
-Task<Status> check_hints_delivered(Kv& kv, PartitionId partition) {
-  for (const TableId table : kJoinedTables) {
-    for (RangeScan scan(kv, hint_prefix(table, partition)); !scan.done();) {
-      CO_TRY(const RangeScan::Page page, co_await scan.next(1));
-      if (!page.empty())
-        co_return fail(ErrorCode::kUnavailable, "rows of available buckets await delivery");
-    }
-  }
-  co_return Status();
 }
 
 }  // namespace
@@ -98,6 +84,17 @@ NodeReport Mover::report() const {
   if (std::ranges::any_of(retries_, [](const auto& one) { return one.second.failures > 0; }))
     report.error = error_;
   return report;
+}
+
+size_t Mover::leaving() const {
+  const NodeId self = topology_.self();
+  if (!state_ || state_->current.find(self) || (joint_ && state_->next->find(self)))
+    return leaving_.size();
+  // A node outside the layout may be switched off for good, and a hint may be the only copy of a
+  // write. Unreadable hints must not count as delivered.
+  PartitionSet left = partitions_with_hints(kv_).value_or(PartitionSet{0});
+  left.insert(leaving_.begin(), leaving_.end());
+  return left.size();
 }
 
 void Mover::start(Scope& scope) {
@@ -195,8 +192,7 @@ Task<Status> Mover::execute(Step step) {
   CO_TRY_STATUS(co_await data_->purge_blocks(step.partition, blocks_by));
   // It may be on its way back; then its rows will be live ones.
   if (entering_.contains(step.partition) || !leaving_.contains(step.partition)) co_return Status();
-  CO_TRY_STATUS(co_await data_->purge_rows(step.partition));
-  co_return co_await check_hints_delivered(kv_, step.partition);
+  co_return co_await data_->purge_rows(step.partition);
 }
 
 Task<Status> Mover::finish(Step step, uint32_t epoch) {

@@ -50,8 +50,8 @@ class Mover {
   // What the leader knows.
   void hear(const ChangeView& view);
   NodeReport report() const;
-  // Partitions this node has left and not purged yet.
-  size_t leaving() const { return leaving_.size(); }
+  // Partitions this node has left and not purged yet; outside the layout, also those with hints.
+  size_t leaving() const;
   // The leader's newest view of the change under way; nullptr: none, or nothing heard of it yet.
   const ChangeView* view() const { return view_.epoch == epoch_ && joint_ ? &view_ : nullptr; }
 

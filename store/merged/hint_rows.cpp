@@ -50,4 +50,16 @@ Result<Hint> decode_hint(std::string_view bytes) {
   return hint;
 }
 
+Result<std::set<PartitionId>> partitions_with_hints(Kv& kv) {
+  std::set<PartitionId> partitions;
+  const auto rows = kv.scan(table_begin(TableId::kHints), table_end(TableId::kHints));
+  while (rows->valid()) {
+    TRY(const RegisterKey key, key_of_hint(rows->key()));
+    partitions.insert(key.partition);
+    rows->seek(prefix_end(register_store_prefix(TableId::kHints, key.partition)));
+  }
+  TRY_STATUS(rows->status());
+  return partitions;
+}
+
 }  // namespace covey

@@ -2,6 +2,7 @@
 // Format: docs/internals/formats/registers.md.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -21,5 +22,7 @@ std::string hint_key(const RegisterKey& key);
 Result<RegisterKey> key_of_hint(std::string_view hint_key);
 std::string encode_hint(const Hint& hint);
 Result<Hint> decode_hint(std::string_view bytes);
+// One seek per result, in a table that the delivery job reads every second. Errors: kCorrupt, kIo.
+Result<std::set<PartitionId>> partitions_with_hints(Kv& kv);
 
 }  // namespace covey

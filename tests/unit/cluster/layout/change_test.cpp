@@ -112,10 +112,14 @@ TEST_CASE("a drained node has not handed a partition over while it has a hint fo
   REQUIRE(world.loop.run(world.at(2).planner().apply({{"n3"}, {}, true})));
   REQUIRE(world.loop.run_until([&] { return world.settled(3); }, 300s));
   world.loop.run_for(120s);
-  EXPECT(world.at(3).mover().leaving() > 0);
+  EXPECT(world.at(3).mover().leaving() == partitions);  // also those that it never stored
   for (size_t p = 0; p < partitions; ++p) world.kv(3).rows.erase(hint(p));
-  world.loop.run_for(120s);
   EXPECT(world.at(3).mover().leaving() == 0);
+
+  // A write that arrives after the hand-over reopens it. A member has nothing to hand over.
+  for (const int n : {2, 3}) world.kv(n).rows[hint(7)] = world.kv(n).rows[hint(7) + "2"] = "x";
+  EXPECT(world.at(3).mover().leaving() == 1);
+  EXPECT(world.at(2).mover().leaving() == 0);
 }
 
 TEST_CASE("a dead node is removed, and a wiped one takes its old place by itself") {
