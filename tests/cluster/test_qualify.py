@@ -102,3 +102,9 @@ def test_figures_need_a_result_from_every_step(qualify, tmp_path, second, figure
     page.write_text(text.format("old"))
     assert figures.main([]) == (figure == "old")
     assert page.read_text() == text.format(figure)
+
+
+def test_figures_add_up_logs_without_a_summary(qualify, tmp_path):
+    qualify.steps |= {"first": "echo 500 operations; echo 600 operations", "second": "echo 7 operations"}
+    qualify.main([])
+    assert load_script("figures", tmp_path).Logs("first", "second").count("operations") == "1,107"
