@@ -102,7 +102,8 @@ def test_grow_and_shrink_under_load(grown):
     load.check()
     everything_is_there(cluster, [1, 2, 3, 4])
     wait_until("the nodes that left hand over nothing any more",
-               lambda: cluster.covey(1, "status").stdout.count("taken out, holds no data") == 2, seconds=180)
+               lambda: all(n["partitions_to_hand_over"] == 0 for n in cluster.status(1)["nodes"])
+               and cluster.covey(1, "status").stdout.count("taken out, holds no data") == 2, seconds=180)
     cluster.kill(4, 5)
 
     def silent_nodes_are_not_called_empty():
