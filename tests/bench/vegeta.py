@@ -4,7 +4,6 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import time
 
@@ -17,6 +16,10 @@ PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "build/bench/bin/vegeta"
 PREFIXES = 256
 METHODS = {"put": "PUT", "fill": "PUT", "get": "GET", "list": "GET", "delete": "DELETE"}
 END_OF_TARGETS = "no targets to attack"
+
+
+class RequestsFailed(Exception):
+    pass
 
 
 def install():
@@ -56,7 +59,7 @@ def run(server, op, size, keys, inflight, seconds):
         cpu = cpu_seconds(server.pids) - before
         report = json.loads(subprocess.run([PROGRAM, "report", "-type=json", "results"], cwd=folder, capture_output=True, check=True).stdout)
     if errors := set(report["errors"]) - {END_OF_TARGETS}:
-        sys.exit(f"bench: {op} at {server.urls} failed: {errors}")
+        raise RequestsFailed(f"{op} at {server.urls}: {errors}")
     done = sum(count for status, count in report["status_codes"].items() if status.startswith("2"))
     return {"ops_per_cpu_s": done / cpu, "mb_per_cpu_s": done * size / 1e6 / cpu,
             "p50_us": report["latencies"]["50th"] / 1000, "p99_us": report["latencies"]["99th"] / 1000}
