@@ -87,9 +87,7 @@ NodeReport Mover::report() const {
 }
 
 size_t Mover::leaving() const {
-  const NodeId self = topology_.self();
-  if (!state_ || state_->current.find(self) || (joint_ && state_->next->find(self)))
-    return leaving_.size();
+  if (!state_ || state_->member(topology_.self())) return leaving_.size();
   // A node outside the layout may be switched off for good, and a hint may be the only copy of a
   // write. Unreadable hints must not count as delivered.
   PartitionSet left = partitions_with_hints(kv_).value_or(PartitionSet{0});

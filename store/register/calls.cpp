@@ -119,6 +119,15 @@ void ReplicaCalls::suspect(const NodeId& node) {
   scope_.spawn(probe(node));
 }
 
+bool ReplicaCalls::is_reachable(const NodeId& node) const {
+  return node == self_ || (!unreachable_.contains(node) && topology_.alive(node));
+}
+
+void ReplicaCalls::note_missed_ping(const NodeId& node) {
+  suspect(node);
+  unreachable_.insert(node);
+}
+
 Task<void> ReplicaCalls::probe(NodeId node) {
   const std::string ping = encode_request(PingRequest());
   while (true) {
@@ -126,8 +135,10 @@ Task<void> ReplicaCalls::probe(NodeId node) {
     if (!go_on) break;
     Reply reply = co_await call(node, ping, within(kFailOverAfter));
     if (reply.answer == Answer::kYes) break;
+    unreachable_.insert(node);
   }
   suspects_.erase(node);
+  unreachable_.erase(node);
 }
 
 Task<void> ReplicaCalls::pause(Duration min) {

@@ -90,6 +90,10 @@ class ReplicaCalls : public Deadlines {
   bool healthy(const NodeId& node) const;
   // Did not answer in time: others are asked first until it does.
   void suspect(const NodeId& node);
+  // A suspect counts as reachable until it misses a ping: its request may only have waited for
+  // another partition's quorum.
+  bool is_reachable(const NodeId& node) const;
+  void note_missed_ping(const NodeId& node);
   std::vector<NodeId> nearest(const Replicas& at) const;
   // Whoever is asked to write: the first that is healthy, and does not wait for its metadata.
   NodeId first(const Replicas& at) const;
@@ -118,6 +122,7 @@ class ReplicaCalls : public Deadlines {
   Scope& scope_;
   const NodeId self_;
   std::set<NodeId> suspects_;
+  std::set<NodeId> unreachable_;  // suspects that missed a ping
 };
 
 }  // namespace covey

@@ -19,10 +19,10 @@ std::optional<NodeId> LocalReads::lease_holder(PartitionId partition) const {
   return at && !(*at)->alone() ? near_.find(**at) : std::nullopt;
 }
 
-bool LocalReads::has_healthy_quorum(const Replicas& at) const {
-  std::vector<NodeId> healthy = at.all;
-  std::erase_if(healthy, [this](const NodeId& node) { return !calls_.healthy(node); });
-  return at.sets.quorum(healthy);
+bool LocalReads::has_reachable_quorum(const Replicas& at) const {
+  std::vector<NodeId> reachable = at.all;
+  std::erase_if(reachable, [this](const NodeId& node) { return !calls_.is_reachable(node); });
+  return at.sets.quorum(reachable);
 }
 
 Task<bool> LocalReads::hears_quorum(ReplicasRef at, TimePoint deadline) {
@@ -35,14 +35,14 @@ Task<bool> LocalReads::hears_quorum(ReplicasRef at, TimePoint deadline) {
     more = co_await calls_.more(replies, until);
   }
   for (const NodeId& node : at->others)
-    if (!has_node(replies.who(said_yes), node)) calls_.suspect(node);
+    if (!has_node(replies.who(said_yes), node)) calls_.note_missed_ping(node);
   co_return false;
 }
 
 template <class T, class Ask>
 Task<Result<T>> LocalReads::stale_if_cut_off(PartitionId partition, Ask ask, TimePoint deadline) {
   CO_TRY(const ReplicasRef at, calls_.replicas_for_looking(partition));
-  if (has_healthy_quorum(*at)) {
+  if (has_reachable_quorum(*at)) {
     Result<T> exact = co_await ask(false, calls_.within(kQuorumPatience, deadline));
     if (!exact.is(ErrorCode::kUnavailable)) co_return exact;
     const bool only_slow = co_await hears_quorum(at, deadline);

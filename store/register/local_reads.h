@@ -50,8 +50,8 @@ class LocalReads {
   // `ask(cut_off, deadline)` reads from a quorum, or from the replicas that are left.
   template <class T, class Ask>
   Task<Result<T>> stale_if_cut_off(PartitionId partition, Ask ask, TimePoint deadline);
-  bool has_healthy_quorum(const Replicas& at) const;
-  // Pings the replicas. If no quorum answers, the silent ones become suspects.
+  bool has_reachable_quorum(const Replicas& at) const;
+  // Pings the replicas. If no quorum answers, the silent ones count as unreachable.
   Task<bool> hears_quorum(ReplicasRef at, TimePoint deadline);
 
   ReplicaCalls& calls_;

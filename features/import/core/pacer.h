@@ -39,7 +39,7 @@ class ImportPacer {
   WorkBudget budget;
 
  private:
-  // A gentle import works for a quarter of the time (docs/reference/performance.md).
+  // A gentle import works for a quarter of the time.
   static constexpr WorkLimits kGentle{.rest_per_work = 3, .rest_max = std::chrono::seconds(2)};
 
   Clock& clock_;
