@@ -108,3 +108,17 @@ def test_figures_add_up_logs_without_a_summary(qualify, tmp_path):
     qualify.steps |= {"first": "echo 500 operations; echo 600 operations", "second": "echo 7 operations"}
     qualify.main([])
     assert load_script("figures", tmp_path).Logs("first", "second").count("operations") == "1,107"
+
+
+@pytest.mark.parametrize(("changed", "is_same_program"), [("README.md", True), ("main.cpp", False)])
+def test_published_benchmarks_measure_one_program(qualify, tmp_path, changed, is_same_program):
+    for step, file in (("bench-one-node", "main.cpp"), ("bench-latency", changed)):
+        subprocess.run(f"echo {step} >{file} && git add . && {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
+        qualify.steps[step] = r"printf 'progress\n| load | Covey |\n|---|---|\n| GET | 1,234 |\n'"
+        qualify.main([step])
+    figures = load_script("figures", tmp_path)
+    if is_same_program:
+        assert figures.printed_table("latency") == "| load | Covey |\n| --- | --- |\n| GET | 1,234 |"
+    else:
+        with pytest.raises(figures.NoFigures, match="different programs"):
+            figures.printed_table("latency")
