@@ -146,12 +146,13 @@ Task<void> ReplicaCalls::pause(Duration min) {
   co_await scope_.sleep(runtime_.clock, min + random);
 }
 
-Task<void> ReplicaCalls::back_off(Duration step) {
+Task<void> ReplicaCalls::back_off(TimePoint deadline, Duration step) {
   step = std::max(step, distance(clock().now()).round_trip);
   const Duration most = kBackOffMin + kBackOffRoundTripsMax * step;
   const Duration random(
       static_cast<int64_t>(runtime_.rng.below(static_cast<uint64_t>(most.count()))));
-  co_await scope_.sleep(runtime_.clock, kBackOffMin + random);
+  const Duration left = std::max(extended(deadline) - clock().now(), Duration::zero());
+  co_await scope_.sleep(runtime_.clock, std::min(kBackOffMin + random, left));
 }
 
 }  // namespace covey

@@ -108,7 +108,7 @@ class ReplicaCalls : public Deadlines {
   Task<void> pause(Duration min);
   // Before another try against a rival holder: at times so long that the rival can finish.
   // `step`: what one of its steps takes, if that is more than a round trip.
-  Task<void> back_off(Duration step = {});
+  Task<void> back_off(TimePoint deadline, Duration step = {});
 
  private:
   Task<void> probe(NodeId node);

@@ -69,7 +69,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
   const bool blind = table->blind(mutation);
   Error error = no_quorum();
   for (int tries = 0; tries < kMutationAttemptsMax; ++tries) {
-    if (tries > 0) co_await calls_.back_off();
+    if (tries > 0) co_await calls_.back_off(deadline);
     if (!calls_.in_time(deadline)) break;
     // Replicas with another layout refuse at once, which would use up all attempts in a moment.
     // A takeover waits for a quorum until the deadline, and only one runs per partition.

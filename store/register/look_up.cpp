@@ -59,7 +59,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     }
     auto state = co_await learner_.learn(key, *ballot, deadline);
     if (!state) {
-      co_await calls_.back_off();
+      co_await calls_.back_off(deadline);
       continue;
     }
     bool found = contains(state->entry, lost.operation);
@@ -86,7 +86,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
       if (rows) {
         add_missing(state->companions, std::move(*rows));
       } else {
-        co_await calls_.back_off();
+        co_await calls_.back_off(deadline);
         continue;
       }
     }
@@ -97,7 +97,7 @@ Task<Holder::Found> Holder::look_up(RegisterKey key, Lost lost, TimePoint deadli
     // Sent again under a higher rank: what is looked for may now stand there.
     if (found) lost.rank = std::max(lost.rank, sent.rank), once_found = true;
     if (!found && sent.rank != Rank{} && sent.sending != Sending::kRefused) barrier = sent.rank;
-    co_await calls_.back_off();
+    co_await calls_.back_off(deadline);
   }
   co_return Found::kUnknown;
 }

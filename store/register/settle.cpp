@@ -33,7 +33,7 @@ Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
       done = tl::unexpected<Error>(std::move(settled.error().error));
       break;
     }
-    co_await calls_.back_off();
+    co_await calls_.back_off(deadline);
   }
   turns_.release(store_key);
   co_return done;

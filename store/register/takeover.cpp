@@ -62,7 +62,7 @@ Task<Status> Takeovers::take_over(PartitionId partition, TimePoint deadline) {
   }
   holdings_.drop(partition, promised.ballot);
   if (learnt.is(ErrorCode::kNoSpace)) co_return learnt;
-  co_await calls_.back_off();
+  co_await calls_.back_off(deadline);
   co_return Status();
 }
 
@@ -72,9 +72,9 @@ Task<Status> Takeovers::learn_streams(PartitionId partition, Ballot ballot, Time
   CompanionRange range{
       TableId::kEventStreams, {}, std::string(BucketId::kSize + 1, '\xff'), SIZE_MAX};
   while (true) {
-    CO_TRY(Learner::Rows rows,
-           co_await learner_.learn_rows(partition, ballot, range,
-                                        calls_.within(kTakeOverStep, deadline)));
+    // The learner extends this for slow disks, so it must not be extended already.
+    const TimePoint until = std::min(deadline, calls_.within(kTakeOverStep));
+    CO_TRY(Learner::Rows rows, co_await learner_.learn_rows(partition, ballot, range, until));
     for (CompanionRow& one : rows.exist)
       holdings_.streams.set(stream_of(partition, one.key), std::move(one.row));
     for (const Companion& one : rows.in_doubt) {
@@ -143,7 +143,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     const TimePoint ended = calls_.clock().now();
     const Duration step =
         std::min(ended - began, (calls_.extended(deadline) - ended) / kStepsInDeadline);
-    co_await calls_.back_off(done ? step : Duration::zero());
+    co_await calls_.back_off(deadline, done ? step : Duration::zero());
   }
   co_return fail(error.code, error.message);
 }

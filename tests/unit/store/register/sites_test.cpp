@@ -167,6 +167,18 @@ TEST_CASE("a state covers lower rows, and tombstones that may have been collecte
   EXPECT_FALSE((missing.covers(older) || collected.covers(older)));
 }
 
+TEST_CASE("a write without a quorum does not back off past its deadline") {
+  ThreeSites three;
+  for (const int name : {Three::kA, Three::kC})
+    three.net.cut_both(three.node(Three::kB).id(), three.node(name).id());
+  three.holds(Three::kB);
+  for (int attempt = 0; attempt < 10; ++attempt) {  // the back-off is random
+    const TimePoint deadline = three.loop.after(milliseconds(5000));
+    EXPECT(three.loop.run(three.write(Three::kB, NumberTable::put(2))).is(ErrorCode::kUnavailable));
+    EXPECT(three.loop.now() - deadline < milliseconds(10));
+  }
+}
+
 TEST_CASE("a replica that is far from both others is the last to hold a partition") {
   ThreeSites three;
   SimTopology& topology = three.node(Three::kA).topology;
