@@ -49,8 +49,8 @@ std::string out_of_sequence(const std::vector<Sequenced>& all) {
 
 }  // namespace
 
-void EventLog::heard(rows::Event event, bool taken, int64_t now_ns) {
-  all_.push_back({std::move(event), taken, now_ns});
+void EventLog::heard(rows::Event event, bool taken, int64_t now_ns, EventPush push) {
+  all_.push_back({std::move(event), taken, now_ns, push});
 }
 
 std::string EventLog::last_state(const std::string& key, const std::optional<ObjectInfo>& standing,
@@ -171,12 +171,17 @@ std::string EventLog::only_versions_that_were(const std::set<std::string>& liste
 }
 
 std::string EventLog::arrived_in_order() const {
-  std::map<std::string, std::set<std::string>> seen;
+  std::map<std::string, std::map<std::string, const Heard*>> seen;
   for (const Heard& one : all_) {
-    std::set<std::string>& of_key = seen[one.event.key()];
+    auto& of_key = seen[one.event.key()];
     const std::string& sequencer = one.event.change().sequencer();
-    if (of_key.insert(sequencer).second && sequencer != *of_key.rbegin())
-      return "an event of " + one.event.key() + " arrived after a later one";
+    if (!of_key.emplace(sequencer, &one).second) continue;
+    for (auto later = of_key.upper_bound(sequencer); later != of_key.end(); ++later) {
+      // A new holder cannot recall a request that the previous one has already sent.
+      const EventPush& other = later->second->push;
+      if (other.sender == one.push.sender || other.sent_ns <= one.push.sent_ns)
+        return "an event of " + one.event.key() + " arrived after a later one";
+    }
   }
   return {};
 }

@@ -23,11 +23,17 @@ struct VersionDeeds {
   std::map<std::string, VersionDeed> made, removed;  // by version id
 };
 
+// The request that pushed an event. Empty for events that a client fetched.
+struct EventPush {
+  NodeId sender;
+  int64_t sent_ns = 0;
+};
+
 // Each verdict says what is wrong; empty: nothing.
 class EventLog {
  public:
   // `taken`: the subscriber has said so to the node. Else the node has to tell the event again.
-  void heard(rows::Event event, bool taken, int64_t now_ns);
+  void heard(rows::Event event, bool taken, int64_t now_ns, EventPush push);
   size_t size() const { return all_.size(); }
 
   // Of a bucket without versions. `since_ns`: when the subscription was acknowledged, or 0 if that
@@ -55,6 +61,7 @@ class EventLog {
     rows::Event event;
     bool taken = false;
     int64_t at_ns = 0;
+    EventPush push;
   };
   std::vector<Heard> all_;
 };

@@ -131,7 +131,8 @@ Task<void> EventsLoad::switch_rules(Subscribed& to) {
   }
 }
 
-void EventsLoad::heard(const std::string& subscriber, rows::Event event, bool taken) {
+void EventsLoad::heard(const std::string& subscriber, rows::Event event, bool taken,
+                       EventPush push) {
   const rows::ChangeRow& change = event.change();
   const Rank sent = from_sortable(change.sequencer());
   world_.trace.line("events: {} hears {} {}/{} {} sent {}{}", subscriber,
@@ -139,7 +140,7 @@ void EventsLoad::heard(const std::string& subscriber, rows::Event event, bool ta
                     hex_encode(change.version()).substr(0, 8), rank_text(sent),
                     taken ? "" : ", and does not say so");
   EventLog& log = buckets_.at(event.bucket()).logs[subscriber];
-  log.heard(std::move(event), taken, world_.loop.now().ns);
+  log.heard(std::move(event), taken, world_.loop.now().ns, push);
 }
 
 SendOutcome::Kind EventsLoad::answer(bool& arrives) {
@@ -156,13 +157,15 @@ SendOutcome::Kind EventsLoad::answer(bool& arrives) {
 
 Task<std::vector<SendOutcome>> EventsLoad::receive(Incarnation& from, std::string target,
                                                    std::vector<rows::Event> events) {
+  const EventPush push{from.id(), world_.loop.now().ns};
   const uint64_t most_ms = !calm_ && rng_.chance(0.05) ? 5000 : 30;
   co_await world_.loop.sleep(std::chrono::milliseconds(1 + rng_.below(most_ms)));
   std::vector<SendOutcome> outcomes(events.size());
   for (size_t i = 0; i < events.size() && !from.dead(); ++i) {
     bool arrives = false;
     outcomes[i].kind = answer(arrives);
-    if (arrives) heard(target, std::move(events[i]), outcomes[i].kind == SendOutcome::Kind::kTaken);
+    if (arrives)
+      heard(target, std::move(events[i]), outcomes[i].kind == SendOutcome::Kind::kTaken, push);
   }
   co_return outcomes;
 }
@@ -274,7 +277,7 @@ bool EventsLoad::is_site(const std::string& bucket) const {
   return links_ && bucket == links_->sites()[kSubscribedSite]->name;
 }
 
-// No partition has had to change its holder, and no event was refused.
+// No fault has forced a partition to change its holder, and no event was refused.
 bool EventsLoad::undisturbed() const {
   const Knobs& knobs = world_.knobs;
   // A journal that waits for slow folds refuses writes, and partitions change their holder.

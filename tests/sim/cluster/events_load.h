@@ -50,7 +50,7 @@ class EventsLoad {
   Task<void> read_queue();
   Task<void> watch();
   Task<bool> think(Duration most);
-  void heard(const std::string& subscriber, rows::Event event, bool taken);
+  void heard(const std::string& subscriber, rows::Event event, bool taken, EventPush push = {});
   SendOutcome::Kind answer(bool& arrives);
 
   Task<std::string> untold();
