@@ -47,7 +47,8 @@ Task<Router::Sent> Router::propose(NodeId to, std::string head, TimePoint deadli
     }
     // Slow or gone? A holder is left to finish while it answers pings.
     const PingRequest ping;
-    Reply pong = co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter));
+    Reply pong =
+        co_await calls_.call(to, encode_request(ping), calls_.within(kFailOverAfter, deadline));
     if (pong.answer != Answer::kYes) break;
     if (replies.answers().empty())
       co_await calls_.more(replies, calls_.within(kPingEvery, deadline));
