@@ -6,7 +6,7 @@ import sys
 import pytest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from local import LocalCluster, local_netns, running, wait_until  # noqa: E402
+from local import NO_DISK_WARNING, LocalCluster, local_netns, running, wait_until  # noqa: E402
 
 numbers = itertools.count(1)
 NETNS = ("test_partition", "test_history")  # they share the names and addresses of the namespaces
@@ -14,7 +14,7 @@ NETNS = ("test_partition", "test_history")  # they share the names and addresses
 
 @pytest.fixture(scope="module")
 def file_cluster(request):
-    yield from running(request, LocalCluster(request.module.__name__.removeprefix("test_")))
+    yield from running(request, LocalCluster(request.module.__name__.removeprefix("test_"), settings=[NO_DISK_WARNING]))
 
 
 @pytest.fixture(scope="module")

@@ -28,6 +28,7 @@ PORTS = range(FIRST_PORT, max(30000, FIRST_PORT + 800))
 SETTLES_WITHIN_S = 120  # nothing takes this long: a bound that ends a test that would wait for ever
 UPLOADS_TRIED = 4
 TRIED_BUCKET = "tried-by-the-tests"
+NO_DISK_WARNING = "disk_warning = 100"  # for tests that expect no warnings: the host's disk may be nearly full
 UNKNOWN_ERRORS = (botocore.exceptions.HTTPClientError, botocore.exceptions.ConnectionError)
 
 

@@ -12,7 +12,7 @@ import boto3
 import botocore.config
 import pytest
 
-from local import LONG, LocalCluster, running, wait_until
+from local import LONG, NO_DISK_WARNING, LocalCluster, running, wait_until
 from process import OwnNode, covey, set_lines
 
 pytestmark = pytest.mark.long
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.long
 @pytest.fixture(scope="module")
 def file_cluster(request):
     """Its joiners run on ports of their own."""
-    yield from running(request, LocalCluster("secrets"))
+    yield from running(request, LocalCluster("secrets", settings=[NO_DISK_WARNING]))
 
 
 def secret_file(cluster, k):

@@ -140,7 +140,8 @@ class Lab:
         (home / "secret").touch(0o600)
         (home / "secret").write_text(SECRET + "\n")
         usual = {"name": f"box{site}", "zone": f"site{site}", "advertise": self.address(site),
-                 "seeds": [f"{self.address(0)}:3901"] if site else []}
+                 "seeds": [f"{self.address(0)}:3901"] if site else [],
+                 "disk_warning": 100}  # the host's disk may be nearly full
         (home / "covey.toml").write_text("".join(f"{name} = {json.dumps(value)}\n" for name, value in (usual | settings).items()))
 
     def command(self, site, *args):

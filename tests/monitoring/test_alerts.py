@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from local import TREE, LocalCluster, running, wait_until
+from local import NO_DISK_WARNING, TREE, LocalCluster, running, wait_until
 from prometheus import RULES, Prometheus, promtool, read
 
 DASHBOARD = os.path.join(TREE, "deploy", "monitoring", "dashboard.json")
@@ -15,7 +15,7 @@ NODE_DOWN_FOR_S = 3  # five minutes, hurried
 @pytest.fixture(scope="module")
 def cluster(request):
     # The disk of the machine may be as full as it likes.
-    yield from running(request, LocalCluster("monitoring", settings=["disk_warning = 100"]))
+    yield from running(request, LocalCluster("monitoring", settings=[NO_DISK_WARNING]))
 
 
 @pytest.fixture(scope="module")
