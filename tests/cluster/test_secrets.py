@@ -148,13 +148,17 @@ def test_a_member_that_is_away_is_waited_for(cluster, bucket):
                    lambda: "secret rotation: waiting for node3" in cluster.problems(1).get("secret-rotation", {}).get("what", ""))
         refused = cluster.covey(1, "invite")
         assert refused.returncode == 1 and "being rotated" in refused.stderr
-        cluster.kill(1)  # what it knows of the rotation is on its disk
+        assert work.failed == [], work.failed[:5]
+        # Node 1 has the rotation on its disk. Until it is back, there is no majority and requests may fail.
+        cluster.kill(1)
         cluster.start(1)
+    wait_until("both nodes accept uploads", lambda: not cluster.refusal(1) and not cluster.refusal(2))
+    with Work(cluster, bucket, clients=2) as work:
         work.wait_for(20)
         assert not settled(cluster, 1) and not settled(cluster, 2) and settled(cluster, 3)
         cluster.start(3)
         wait_rotated(cluster, before)
-    assert [text for text in work.failed if text.startswith("1/")] == [], work.failed[:5]  # through node 2
+    assert work.failed == [], work.failed[:5]
     assert cluster.covey(3, "secret", "status").returncode == 0
 
 
