@@ -158,6 +158,8 @@ def test_a_full_arbiter_refuses_blocks_and_goes_on_voting(three):
     assert client.get_object(Bucket="large", Key="small")["Body"].read() == b"fits"
     three.start(2)
     wait_at_rest(three)
+    segments = os.path.join(three.dir, f"node{ARBITER}", "data", "segments")
+    wait_until("compaction has removed the full segments", lambda: len(os.listdir(segments)) <= 1)
     three.kill(1)
     objects.write(2, 50 * MB)
     objects.check(2)
