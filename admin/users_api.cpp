@@ -236,6 +236,7 @@ Task<Result<api::User>> UsersApi::change_user(api::UserChange request) {
     co_return fail(ErrorCode::kInvalid,
                    "the user has no key yet: covey key create --user " + request.user);
   for (AccessKey& key : keys) {
+    key = users_.find(key.access_key).value_or(key);  // it may have changed during this loop
     key.create_buckets = *request.create_buckets;
     CO_TRY_STATUS(co_await users_.change(key, core_.soon()));
   }

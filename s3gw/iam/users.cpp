@@ -7,6 +7,7 @@
 #include "s3gw/ops/text.h"
 #include "store/objects/users/key_terms.h"
 #include "store/objects/users/key_users.h"
+#include "store/table/control_edit.h"
 
 namespace covey {
 namespace {
@@ -93,11 +94,14 @@ Task<Status> update_user(IamCall& call) {
       CO_TRY_STATUS(check_free(call, name));
     }
     row.set_name(name);
-    for (AccessKey& key : keys_of(call, row.id())) {
-      key.display_name = name;
-      AccessKey changed = key;
-      CO_TRY_STATUS(co_await call.deps.users.change(std::move(changed), call.soon()));
+    const IamRef stored = call.deps.iam.find(IamKind::kUser, row.id());
+    for (const AccessKey& listed : keys_of(call, row.id())) {
+      std::optional<AccessKey> key = call.deps.users.find(listed.access_key);
+      if (!key) continue;  // deleted during this loop
+      key->display_name = name;
+      CO_TRY_STATUS(co_await call.deps.users.change(std::move(*key), call.soon()));
     }
+    if (call.deps.iam.find(IamKind::kUser, row.id()) != stored) co_return edit_conflict();
   }
   co_return co_await keep(call, IamKind::kUser, std::move(row));
 }

@@ -5,6 +5,7 @@
 #include "base/core/log.h"
 #include "store/iam/ready_made.h"
 #include "store/policy/context.h"
+#include "store/table/control_edit.h"
 
 namespace covey {
 namespace {
@@ -103,11 +104,12 @@ std::optional<std::string> Iam::name_of(std::string_view id) const {
 
 Task<Status> Iam::put(IamKind kind, rows::IamRow row, TimePoint deadline) {
   std::string key = iam_key(kind, kind == IamKind::kUser ? row.id() : row.name());
-  co_return co_await tables_.put(kIamTable, std::move(key), row.SerializeAsString(), deadline);
+  co_return co_await edit_row(tables_, kIamTable, std::move(key), row.SerializeAsString(),
+                              deadline);
 }
 
 Task<Status> Iam::remove(IamKind kind, std::string name, TimePoint deadline) {
-  co_return co_await tables_.remove(kIamTable, iam_key(kind, name), deadline);
+  co_return co_await remove_row(tables_, kIamTable, iam_key(kind, name), deadline);
 }
 
 std::string Iam::document(std::string_view arn) const {

@@ -36,7 +36,7 @@ class Iam {
   std::vector<IamRef> list(IamKind kind) const;  // by their names
   // How a user or a role is called; nullopt: neither has this id.
   std::optional<std::string> name_of(std::string_view id) const;
-  // Replaces the one of that name. Errors: as ControlTables::put.
+  // Replaces the one of that name. Requirements and errors: as edit_row().
   Task<Status> put(IamKind kind, rows::IamRow row, TimePoint deadline);
   Task<Status> remove(IamKind kind, std::string name, TimePoint deadline);
 

@@ -2,8 +2,10 @@
 
 import json
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from botocore.exceptions import ClientError
 
 from accounts import admin, client, document, role, trust
 from conftest import ALT, ENDPOINTS, MAIN, make_client
@@ -39,6 +41,36 @@ def user(iam, name):
         iam.delete_user_policy(UserName=name, PolicyName=policy)
     iam.delete_access_key(UserName=name, AccessKeyId=key["AccessKeyId"])
     iam.delete_user(UserName=name)
+
+
+def succeeds(request, **arguments):
+    try:
+        request(**arguments)
+    except ClientError as error:
+        assert error.response["ResponseMetadata"]["HTTPStatusCode"] in (404, 503)
+        return False
+    return True
+
+
+def test_simultaneous_changes_to_a_user_keep_every_acknowledged_tag(iam, other, user):
+    acknowledged = set()
+    with ThreadPoolExecutor(2) as pool:
+        for turn in range(10):
+            requests = {key: pool.submit(succeeds, node.tag_user, UserName=user[0], Tags=[{"Key": key, "Value": "v"}])
+                        for key, node in ((f"a{turn}", iam), (f"b{turn}", other))}
+            acknowledged |= {key for key, request in requests.items() if request.result()}
+    assert acknowledged
+    assert acknowledged <= {tag["Key"] for tag in iam.list_user_tags(UserName=user[0])["Tags"]}
+
+
+def test_a_simultaneous_change_does_not_restore_a_deleted_key(iam, other, user):
+    with ThreadPoolExecutor(1) as pool:
+        for _ in range(20):
+            key = {"UserName": user[0], "AccessKeyId": iam.create_access_key(UserName=user[0])["AccessKey"]["AccessKeyId"]}
+            change = pool.submit(succeeds, other.update_access_key, Status="Active", **key)
+            iam.delete_access_key(**key)
+            change.result()
+    assert len(iam.list_access_keys(UserName=user[0])["AccessKeyMetadata"]) == 1
 
 
 def test_only_administrators(iam, name):

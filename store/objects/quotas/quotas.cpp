@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "store/table/control_edit.h"
+
 namespace covey {
 namespace {
 
@@ -35,9 +37,9 @@ Quota Quotas::of_user(const std::string& user) const {
 
 Task<Status> Quotas::set_user(std::string user, Quota quota, TimePoint deadline) {
   if (quota)
-    co_return co_await tables_.put(kQuotaTable, std::move(user), to_string(quota), deadline);
+    co_return co_await edit_row(tables_, kQuotaTable, std::move(user), to_string(quota), deadline);
   if (!users_.contains(user)) co_return Status();
-  co_return co_await tables_.remove(kQuotaTable, std::move(user), deadline);
+  co_return co_await remove_row(tables_, kQuotaTable, std::move(user), deadline);
 }
 
 // ---- letting writes in

@@ -9,6 +9,7 @@
 #include "base/core/log.h"
 #include "proto/iam.pb.h"
 #include "store/objects/users/key_terms.h"
+#include "store/table/control_edit.h"
 
 namespace covey {
 namespace {
@@ -155,17 +156,16 @@ Task<Status> KeyUsers::put(AccessKey key, TimePoint deadline) {
 
 Task<Status> KeyUsers::change(AccessKey key, TimePoint deadline) {
   CO_TRY_STATUS(check_access_key(key.access_key, key.secret_key));
-  CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (!tables_.get(kKeyTable, key.access_key))
     co_return fail(ErrorCode::kNotFound, "no such access key");
-  co_return co_await tables_.put(kKeyTable, key.access_key, sealed_row(key), deadline);
+  co_return co_await edit_row(tables_, kKeyTable, key.access_key, sealed_row(key), deadline);
 }
 
 Task<Status> KeyUsers::remove(std::string access_key, TimePoint deadline) {
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (!tables_.get(kKeyTable, access_key))
     co_return fail(ErrorCode::kNotFound, "no such access key");
-  co_return co_await tables_.remove(kKeyTable, std::move(access_key), deadline);
+  co_return co_await remove_row(tables_, kKeyTable, std::move(access_key), deadline);
 }
 
 AccessKey KeyUsers::generate(std::string display_name, WallTime now) {

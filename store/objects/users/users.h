@@ -38,7 +38,7 @@ class Users {
   // kAlreadyExists when the access key is taken, kInvalid for a malformed one.
   virtual Task<Status> put(AccessKey key, TimePoint deadline) = 0;
   virtual Task<Status> remove(std::string access_key, TimePoint deadline) = 0;  // kNotFound
-  // Changes the rights and the name of the user of an existing key. Errors: kNotFound.
+  // Stores a changed result of find(), with no suspension in between. Errors: kNotFound, kConflict.
   virtual Task<Status> change(AccessKey key, TimePoint deadline) = 0;
 };
 
