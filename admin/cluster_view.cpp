@@ -40,6 +40,18 @@ NodeView& add_member(std::vector<NodeView>& nodes, const Member& member, const c
   return node;
 }
 
+// A report does not cover the partitions that the node received in a layout change that ended
+// afterwards. Earlier releases report only a number of repairs.
+void add_unreported_gaps(const LayoutState& layout, NodeView& node) {
+  const bool has_unknown_gaps = !node.tells_gaps && node.to_repair > 0;
+  const bool is_outdated = node.layout_epoch && *node.layout_epoch < layout.epoch;
+  if (!has_unknown_gaps && !is_outdated) return;
+  for (PartitionId p = 0; p < layout.current.partitions(); ++p) {
+    const std::optional<uint32_t> since = layout.current.tenure(p, node.id);
+    if (since && (has_unknown_gaps || *node.layout_epoch <= *since)) node.gaps.unchecked.insert(p);
+  }
+}
+
 }  // namespace
 
 Task<void> ClusterView::ask(NodeView& node, TimePoint deadline) {
@@ -74,6 +86,9 @@ bool ClusterView::recall(NodeView& node) const {
   if (told == told_.end() || node.state != "alive" ||
       told->second.connection != peers_.connection(node.id) ||
       clock_.now() - told->second.at >= kDistantAskedEvery)
+    return false;
+  const auto layout = topology_.layout();
+  if (layout && told->second.numbers.layout_epoch.value_or(layout->epoch) != layout->epoch)
     return false;
   take(told->second, node);
   node.recalled = true;
@@ -110,11 +125,7 @@ Task<std::vector<NodeView>> ClusterView::collect(bool routine) {
     bool stays = !layout->next || layout->next->find(member.id);
     add_member(nodes, member, stays ? "member" : "leaves").member = true;
   }
-  for (NodeView& node : nodes) {
-    if (node.tells_gaps || node.to_repair == 0) continue;
-    for (PartitionId p = 0; p < layout->current.partitions(); ++p)
-      if (has_node(layout->current.replicas(p), node.id)) node.gaps.unchecked.insert(p);
-  }
+  for (NodeView& node : nodes) add_unreported_gaps(*layout, node);
   co_return nodes;
 }
 

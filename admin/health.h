@@ -37,10 +37,11 @@ struct NodeView {
   uint64_t partitions_behind = 0, rows_behind = 0;  // of its metadata, since it was away
   std::string behind_because;  // why it did not catch up when it last tried; empty: it did not fail
   BlockGaps gaps;
-  bool tells_gaps = true;  // a node of an earlier release only counts its repairs
-  uint64_t leaving = 0;    // partitions it no longer keeps and has not handed over yet
-  bool self = false;       // the node that looks
-  bool member = false;     // holds data by the current layout
+  std::optional<uint64_t> layout_epoch;  // of the layout that `gaps` refers to
+  bool tells_gaps = true;                // a node of an earlier release only counts its repairs
+  uint64_t leaving = 0;  // partitions it no longer keeps and has not handed over yet
+  bool self = false;     // the node that looks
+  bool member = false;   // holds data by the current layout
   // "member", "joins" or "leaves" (with the change under way), "out" (taken out), "waits",
   // "gateway"
   std::string role = "waits";

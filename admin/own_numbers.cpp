@@ -54,6 +54,7 @@ api::NodeNumbers OwnNumbers::numbers() {
       .block_bytes = usage.used_bytes,
       .written_bytes_per_hour = usage.written_bytes_per_hour};
   own.metadata_unchecked = behind.metadata_unchecked;
+  own.layout_epoch = behind.layout_epoch;
   if (const auto& cache = usage.cache)
     own.cache = {cache->size_bytes, cache->used_bytes, cache->hit_bytes, cache->fetched_bytes};
   if (space.slow) own.slow = {space.slow->used_bytes, space.slow->free_bytes};
@@ -85,6 +86,7 @@ void take_numbers(const api::NodeNumbers& said, NodeView& node) {
   node.quarantined = said.quarantined, node.to_repair = said.to_repair;
   if (said.gaps) node.gaps = copy_gaps<BlockGaps>(*said.gaps);
   node.tells_gaps = said.gaps.has_value();
+  node.layout_epoch = said.layout_epoch;
   node.lost = {said.lost, said.lost_objects};
   if (said.tells_detours) node.detours = said.detours;
   node.problems = problems_from(said.problems);

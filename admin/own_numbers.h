@@ -21,6 +21,7 @@ class OwnNumbers {
     uint64_t partitions = 0, rows = 0;
     std::string why;  // the last attempt failed; empty: none did
     BlockGaps gaps;
+    uint32_t layout_epoch = 0;
     bool metadata_unchecked = false;
   };
   struct Sources {

@@ -68,6 +68,7 @@ OwnNumbers::Behind behind(Storage& storage, const Topology& topology, const Veri
   behind.rows = progress.rows_left;
   behind.why = progress.why;
   auto layout = topology.layout();
+  if (layout) behind.layout_epoch = layout->epoch;
   if (progress.partitions > 0 || !layout) return behind;
   for (PartitionId p = 0; p < layout->current.partitions(); ++p) {
     std::vector<NodeId> all = replica_sets(*layout, p).all();

@@ -86,6 +86,18 @@ TEST_CASE_FIXTURE(WatchedSites, "clocks are compared while a console asks all th
   EXPECT((!clock.state().apart.empty() || clock.state().behind != Duration::zero()));
 }
 
+TEST_CASE_FIXTURE(WatchedSites, "a report from before a node received a partition is no evidence") {
+  const auto changed = layout();
+  changed->epoch = 3, changed->current.since = {{0, 2}};
+  topology.adopt(changed);
+  here.numbers = far.numbers = "\"layout_epoch\":2,";
+  look_for(10s);
+  EXPECT_FALSE(watch.last().healthy);
+  far.numbers = "\"layout_epoch\":3,";
+  look_for(10s);
+  EXPECT(watch.last().healthy);
+}
+
 TEST_CASE_FIXTURE(WatchedSites, "a verdict expires if it is not renewed") {
   look_for(10s);
   REQUIRE(watch.last().healthy);
