@@ -247,18 +247,20 @@ def test_a_box_leaves_and_comes_back(site, tmp_path):
 
 
 @pytest.mark.long
-def test_a_box_becomes_an_arbiter_and_a_gateway(site):
+def test_a_box_becomes_an_arbiter_and_a_gateway(site, tmp_path):
+    package = repack(tmp_path, "{}.1")  # the release that an earlier test installed
+
     def run_with(playbook, *options, **own):
         site.own["node3"] = own
         site.write_inventory()
-        site.play(playbook, *options)
+        site.play(playbook, *options, package=package)
         return site.machines.all[0].ssh("covey status").stdout
 
     assert "alive, arbiter" in run_with("site", covey_role="arbiter")
     run_with("remove", "-e", "box=node3", "-e", "covey_fewer_copies=true")
     gateway = {"covey_role": "gateway", "covey_cache_dir": "/srv/cache", "covey_cache_size": "100MB"}
     assert "gateway node3: its cache holds" in run_with("add", "-e", "box=node3", **gateway)
-    assert not any(site.play("site").values())
+    assert not any(site.play("site", package=package).values())
     assert "any one of 3 nodes may fail" in run_with("site")
 
 
