@@ -19,6 +19,12 @@ constexpr Backoff kBootstrapRetry{std::chrono::milliseconds(100), std::chrono::s
 constexpr const char *kRootName = "admin", *kMinioDefaultKey = "minioadmin";
 constexpr const char* kRootPolicyName = "covey-admin";
 
+// A request on another node may change the root key, or hold its lock, while this node starts.
+bool lost_key_race(const Status& done) {
+  return done.is(ErrorCode::kConflict) || done.is(ErrorCode::kOverloaded) ||
+         done.is(ErrorCode::kAlreadyExists);
+}
+
 }  // namespace
 
 Bootstrapper::Note Bootstrapper::read_note() const {
@@ -87,6 +93,8 @@ Task<Status> Bootstrapper::set_root_key(Note before) {
   } else if (known->secret_key != key.secret_key) {
     CO_TRY_STATUS(
         co_await revoke_sessions(accounts_.policies(), key.user_id, clock_.wall_now(), soon()));
+    key = keys.find(key.access_key).value_or(key);  // it may have changed meanwhile
+    key.secret_key = wanted_.secret_key;
     CO_TRY_STATUS(co_await keys.change(key, soon()));
     log_info("the root key {} has a new secret, and the root's sessions have ended",
              key.access_key);
@@ -158,9 +166,10 @@ Task<Status> Bootstrapper::run() {
     const Status done = co_await settle_key();
     if (done) break;
     const std::string why = "the root key cannot be set: " + to_string(done.error());
-    if (!done.is(ErrorCode::kUnavailable) && !done.is(ErrorCode::kTimeout))
-      co_return fail(done.error().code, why);
-    if (tries == 0) log_warn("{}. S3 waits for a majority of the nodes", why);
+    const bool lacks_majority = done.is(ErrorCode::kUnavailable) || done.is(ErrorCode::kTimeout);
+    if (!lacks_majority && !lost_key_race(done)) co_return fail(done.error().code, why);
+    if (tries == 0)
+      log_warn("{}. {}", why, lacks_majority ? "S3 waits for a majority of the nodes" : "Retrying");
     const bool go_on = co_await scope_.sleep(clock_, kBootstrapRetry.pause(tries));
     if (!go_on) co_return Status();
   }

@@ -29,6 +29,10 @@ Status check_free(const IamCall& call, const std::string& name) {
   return {};
 }
 
+tl::unexpected<Error> no_such_access_key(const std::string& id) {
+  return s3_error(S3Code::kNoSuchEntity, "The Access Key with id " + id + " cannot be found.");
+}
+
 // The key that the request names, and whose it is.
 Result<AccessKey> named_key(const IamCall& call) {
   TRY(const std::string id, call.needed("AccessKeyId", 128));
@@ -39,7 +43,7 @@ Result<AccessKey> named_key(const IamCall& call) {
   } else if (key && key->user_id == call.who().user_id) {
     return *key;
   }
-  return s3_error(S3Code::kNoSuchEntity, "The Access Key with id " + id + " cannot be found.");
+  return no_such_access_key(id);
 }
 
 void write_user(IamCall& call, const rows::IamRow& row) {
@@ -177,8 +181,7 @@ Task<Status> update_access_key(IamCall& call) {
 Task<Status> get_access_key_last_used(IamCall& call) {
   CO_TRY(const std::string id, call.needed("AccessKeyId", 128));
   const auto key = call.deps.users.find(id);
-  if (!key)
-    co_return s3_error(S3Code::kNoSuchEntity, "The Access Key with id " + id + " cannot be found.");
+  if (!key) co_return no_such_access_key(id);
   call.xml.element("UserName", key->display_name);
   call.xml.open("AccessKeyLastUsed");
   call.xml.element("Region", "N/A");
@@ -194,11 +197,15 @@ Task<Status> delete_access_key(IamCall& call) {
     for (rows::IamRow& row : all_users(call)) {
       if (row.id() != key.user_id) continue;
       rows::IamRow kept = std::move(row);
-      CO_TRY_STATUS(co_await keep(call, IamKind::kUser, std::move(kept)));
+      const Status stored = co_await keep(call, IamKind::kUser, std::move(kept));
+      // After a conflict, another request has stored the user.
+      if (!stored && !stored.is(ErrorCode::kConflict)) co_return stored;
       break;
     }
   }
-  co_return co_await call.deps.users.remove(key.access_key, call.soon());
+  const Status removed = co_await call.deps.users.remove(key.access_key, call.soon());
+  if (removed.is(ErrorCode::kNotFound)) co_return no_such_access_key(key.access_key);
+  co_return removed;
 }
 
 }  // namespace covey

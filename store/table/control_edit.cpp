@@ -14,8 +14,6 @@ tl::unexpected<Error> edit_conflict() {
 Task<Status> edit_row(ControlTables& tables, std::string table, std::string key, std::string value,
                       TimePoint deadline) {
   std::optional<std::string> old = tables.get(table, key);
-  if (!old)
-    co_return co_await tables.put(std::move(table), std::move(key), std::move(value), deadline);
   Status done = co_await tables.replace(std::move(table), std::move(key), std::move(old),
                                         std::move(value), deadline);
   if (done.is(ErrorCode::kConflict)) co_return edit_conflict();

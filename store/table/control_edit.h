@@ -8,7 +8,7 @@
 
 namespace covey {
 
-// Stores `value` unless the row changes first. Creating a row takes no lock.
+// Stores `value` unless another request creates, changes or removes the row first.
 // REQUIRES: the caller has not suspended since it read the row. Errors: as ControlTables::replace.
 Task<Status> edit_row(ControlTables& tables, std::string table, std::string key, std::string value,
                       TimePoint deadline);

@@ -1,12 +1,15 @@
 #include "store/table/control_lock.h"
 
+#include <fmt/format.h>
+#include <xxhash.h>
+
 #include <algorithm>
 
 namespace covey {
 namespace {
 
 constexpr const char* kClaimsTable = "lock-claims";
-constexpr const char* kClaimed = "claimed";
+constexpr size_t kNodeClaimsMax = 256;  // further requests wait
 constexpr Duration kClaimPause = std::chrono::milliseconds(20);
 constexpr Duration kWithdrawTimeout = std::chrono::seconds(1);  // missed pushes are repeated
 
@@ -27,38 +30,51 @@ ControlLock::ControlLock(Runtime runtime, Scope& scope, ControlTables& tables, c
   });
 }
 
+std::string ControlLock::name_of(std::string_view table, std::string_view key) {
+  const uint64_t seed = XXH3_64bits(table.data(), table.size());
+  return fmt::format("{:016x}", XXH3_64bits_withSeed(key.data(), key.size(), seed));
+}
+
 bool ControlLock::has_expired(const std::string& node) const {
   const auto received = received_.find(node);
   const TimePoint since = received == received_.end() ? started_ : received->second;
   return runtime_.clock.now() - since >= kClaimLifetime;
 }
 
-bool ControlLock::has_rival() const {
-  return std::ranges::any_of(tables_.list(kClaimsTable), [this](const auto& claim) {
-    return claim.first != self_ && claim.second == kClaimed && !has_expired(claim.first);
+bool ControlLock::has_rival(const std::string& name) const {
+  return std::ranges::any_of(tables_.list(kClaimsTable), [&](const auto& row) {
+    return row.first != self_ && row.second.find(name) != std::string::npos &&
+           !has_expired(row.first);
   });
 }
 
-Task<Status> ControlLock::try_claim(TimePoint deadline) {
-  CO_TRY_STATUS(co_await tables_.put(kClaimsTable, self_, kClaimed, deadline));
+Task<Status> ControlLock::publish_claims(TimePoint deadline) {
+  std::string names;
+  for (const std::string& name : claims_) names += name + ' ';
+  // put() stamps the row before it suspends, so the newest row has every current claim.
+  co_return co_await tables_.put(kClaimsTable, self_, std::move(names), deadline);
+}
+
+Task<Status> ControlLock::try_claim(std::string name, TimePoint deadline) {
+  CO_TRY_STATUS(co_await publish_claims(deadline));
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  if (has_rival()) co_return lock_is_busy();
+  if (has_rival(name)) co_return lock_is_busy();
   // The last holder may have written and withdrawn after that comparison began.
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (runtime_.clock.now() >= deadline) co_return fail(ErrorCode::kUnavailable);
   co_return Status();
 }
 
-Task<Status> ControlLock::acquire(TimePoint deadline) {
+Task<Status> ControlLock::acquire(std::string name, TimePoint deadline) {
   Clock& clock = runtime_.clock;
   deadline = std::min(deadline, clock.after(kWaitMax));
   while (clock.now() < deadline) {
     const TimePoint began = clock.now();
-    if (!is_claiming_ && !has_rival()) {
-      is_claiming_ = true;
-      Status claimed = co_await try_claim(deadline);
+    if (claims_.size() < kNodeClaimsMax && !claims_.contains(name) && !has_rival(name)) {
+      claims_.insert(name);
+      Status claimed = co_await try_claim(name, deadline);
       if (claimed) co_return claimed;
-      release();
+      release(name);
       if (claimed.is(ErrorCode::kUnavailable))
         co_return fail(claimed.code(), "too few nodes answered in time; try again");
       if (!claimed.is(ErrorCode::kOverloaded)) co_return claimed;
@@ -71,8 +87,8 @@ Task<Status> ControlLock::acquire(TimePoint deadline) {
   co_return lock_is_busy();
 }
 
-void ControlLock::release() {
-  is_claiming_ = false;
+void ControlLock::release(const std::string& name) {
+  claims_.erase(name);
   // A scope that is stopping may already have been joined.
   if (!scope_.stop_requested()) scope_.spawn(withdraw());
 }
@@ -80,15 +96,15 @@ void ControlLock::release() {
 Task<void> ControlLock::clean_up() {
   for (const auto& claim : tables_.list(kClaimsTable)) {
     const std::string& node = claim.first;
-    const bool is_abandoned = node == self_ ? !is_claiming_ : has_expired(node);
-    if (!is_abandoned || tables_.get(kClaimsTable, node) != kClaimed) continue;
+    const bool is_abandoned = node == self_ ? claims_.empty() : has_expired(node);
+    if (!is_abandoned || tables_.get(kClaimsTable, node).value_or("").empty()) continue;
     // Unlike a removal, this loses against a new claim of that node.
     (void)co_await tables_.rewrite(kClaimsTable, node, "", runtime_.clock.after(kWithdrawTimeout));
   }
 }
 
 Task<void> ControlLock::withdraw() {
-  (void)co_await tables_.remove(kClaimsTable, self_, runtime_.clock.after(kWithdrawTimeout));
+  (void)co_await publish_claims(runtime_.clock.after(kWithdrawTimeout));
 }
 
 }  // namespace covey

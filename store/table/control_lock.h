@@ -1,10 +1,13 @@
-// A cluster-wide lock for ControlTables::replace. A node writes a claim to a majority and then
+// Cluster-wide row locks for ControlTables::replace. A node writes a claim to a majority and then
 // reads a majority, so of two concurrent claimants at least one sees the other and withdraws.
-// Claims are ordinary control rows, one per node, which earlier releases also replicate.
+// Each node lists all of its claims in one ordinary control row, which earlier releases also
+// replicate. A row per claim would leave a tombstone for every row that was ever locked.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "base/async/runtime.h"
 #include "base/async/scope.h"
@@ -22,17 +25,21 @@ class ControlLock {
   // `tables` outlives it, and `scope` is joined before it is destroyed.
   ControlLock(Runtime runtime, Scope& scope, ControlTables& tables, const NodeId& self);
 
+  // Names have a fixed length. Rows whose names collide merely share a lock.
+  static std::string name_of(std::string_view table, std::string_view key);
+
   // On success, this node has every row that earlier holders had acknowledged. The caller must
   // release it within kWaitMax. Errors: kOverloaded, and those of put().
-  Task<Status> acquire(TimePoint deadline);
-  void release();
+  Task<Status> acquire(std::string name, TimePoint deadline);
+  void release(const std::string& name);
   // Ends the claims that crashes have left, which would look new after every restart.
   Task<void> clean_up();
 
  private:
   bool has_expired(const std::string& node) const;
-  bool has_rival() const;
-  Task<Status> try_claim(TimePoint deadline);
+  bool has_rival(const std::string& name) const;
+  Task<Status> publish_claims(TimePoint deadline);
+  Task<Status> try_claim(std::string name, TimePoint deadline);
   Task<void> withdraw();
 
   Runtime runtime_;
@@ -40,8 +47,8 @@ class ControlLock {
   ControlTables& tables_;
   const std::string self_;
   const TimePoint started_;
-  std::map<std::string, TimePoint> received_;  // of each node's claim, unless it was read from disk
-  bool is_claiming_ = false;
+  std::map<std::string, TimePoint> received_;  // of each node's row, unless it was read from disk
+  std::set<std::string> claims_;
 };
 
 }  // namespace covey

@@ -154,12 +154,13 @@ Task<Status> ControlStore::replace(std::string table, std::string key,
                                    std::optional<std::string> expected,
                                    std::optional<std::string> value, TimePoint deadline) {
   CO_TRY(rows::ControlRow row, new_row(table, key, std::move(value)));
-  CO_TRY_STATUS(co_await lock_.acquire(deadline));
+  const std::string lock_name = ControlLock::name_of(table, key);
+  CO_TRY_STATUS(co_await lock_.acquire(lock_name, deadline));
   Status done = fail(ErrorCode::kConflict, "the row has changed");
   // With what the wait has left of the deadline, the outcome of the write might stay unknown.
   if (get(table, key) == expected)
     done = co_await write(std::move(row), runtime_.clock.after(kSyncTimeout));
-  lock_.release();
+  lock_.release(lock_name);
   co_return done;
 }
 

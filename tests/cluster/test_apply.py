@@ -4,6 +4,7 @@ import json
 import re
 import stat
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -266,6 +267,14 @@ def test_a_file_reaches_every_node_also_with_one_down(cluster):
     cluster.heal()
     assert "nothing to do" in cluster.covey(3, "apply", "cluster.toml").stdout
     assert len(cluster.client_of("app", "of-the-trainer", 3).list_buckets()["Buckets"]) == 100
+
+
+def test_all_nodes_can_apply_the_same_users_at_once(cluster):
+    Path("cluster.toml").write_text("".join(APP.replace("app", f"twin{number}") + f"[group.twins{number}]\n" for number in range(8)))
+    with ThreadPoolExecutor(3) as pool:
+        for done in pool.map(lambda k: cluster.covey(k, "apply", "cluster.toml"), cluster.nodes):
+            assert done.returncode == 0, done.stdout + done.stderr
+    assert "nothing to do" in cluster.covey(3, "apply", "cluster.toml").stdout
 
 
 def test_a_mistake_stops_only_a_store_that_has_never_served(folder):

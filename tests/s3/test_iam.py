@@ -47,7 +47,7 @@ def succeeds(request, **arguments):
     try:
         request(**arguments)
     except ClientError as error:
-        assert error.response["ResponseMetadata"]["HTTPStatusCode"] in (404, 503)
+        assert error.response["ResponseMetadata"]["HTTPStatusCode"] in (404, 409, 503)
         return False
     return True
 
@@ -71,6 +71,24 @@ def test_a_simultaneous_change_does_not_restore_a_deleted_key(iam, other, user):
             iam.delete_access_key(**key)
             change.result()
     assert len(iam.list_access_keys(UserName=user[0])["AccessKeyMetadata"]) == 1
+
+
+def test_only_one_of_two_simultaneous_creations_succeeds(iam, other, name):
+    with ThreadPoolExecutor(2) as pool:
+        for _ in range(20):
+            requests = {path: pool.submit(succeeds, node.create_group, GroupName=name, Path=path) for path, node in (("/a/", iam), ("/b/", other))}
+            acknowledged = [path for path, request in requests.items() if request.result()]
+            stored = iam.get_group(GroupName=name)["Group"]["Path"]
+            iam.delete_group(GroupName=name)
+            assert acknowledged == [stored]
+
+
+def test_simultaneous_deletions_of_a_key_cause_no_internal_error(iam, other, user):
+    with ThreadPoolExecutor(4) as pool:
+        for _ in range(10):
+            key = {"UserName": user[0], "AccessKeyId": iam.create_access_key(UserName=user[0])["AccessKey"]["AccessKeyId"]}
+            requests = [pool.submit(succeeds, node.delete_access_key, **key) for node in (iam, other) * 2]
+            assert sum(request.result() for request in requests) > 0
 
 
 def test_only_administrators(iam, name):

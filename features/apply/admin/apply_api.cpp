@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kApplyCallTime = std::chrono::seconds(5);  // then it answers, and is asked again
 // A step may change what another entry means, and the last pass proves that nothing differs.
 constexpr int kApplyPassesMax = 3;
+constexpr int kStepAttemptsMax = 5;
 
 // The mark comes first: what a failed step has made can be pruned, too.
 Task<Status> take_step(const Inventory& inventory, const PlannedStep& step, ApplyMarks& marks) {
@@ -24,7 +25,12 @@ Task<Status> take_step(const Inventory& inventory, const PlannedStep& step, Appl
     co_return co_await marks.remove(kind, name, inventory.core.soon());
   }
   CO_TRY_STATUS(co_await marks.put(kind, name, step.mark, inventory.core.soon()));
-  co_return co_await section_named(kind).write(inventory, step.change);
+  // Several nodes may apply the same file at once, and only one of them wins each attempt.
+  for (int attempt = 1;; ++attempt) {
+    const Status done = co_await section_named(kind).write(inventory, step.change);
+    const bool lost_race = done.is(ErrorCode::kConflict) || done.is(ErrorCode::kAlreadyExists);
+    if (!lost_race || attempt == kStepAttemptsMax) co_return done;
+  }
 }
 
 // An earlier apply may have ended between storing a bucket's rules and starting its streams.

@@ -59,6 +59,8 @@ Task<Status> write_key_entry(const Inventory& inventory, const EntryChange& chan
   const AdminCore& core = inventory.core;
   KeyUsers& keys = core.accounts.users();
   const std::optional<AccessKey> old = keys.find(change.name);
+  if (old && change.is_new && old->user_id != inventory.users.id_of(change["user"]))
+    co_return fail(ErrorCode::kAlreadyExists, "it was just created for another user");
   AccessKey key =
       old.value_or(AccessKey{.access_key = change.name, .created = {change.created_ms}});
   KeyTerms terms = terms_of(key);
@@ -77,7 +79,7 @@ Task<Status> write_key_entry(const Inventory& inventory, const EntryChange& chan
   set_terms(key, std::move(terms));
   if (!old) co_return co_await keys.put(std::move(key), core.soon());
   // Whoever had the old secret may have made sessions with it.
-  if (change.differs("secret")) {
+  if (old->secret_key != key.secret_key) {
     CO_TRY_STATUS(co_await revoke_sessions(core.accounts.policies(), key.user_id,
                                            core.clock.wall_now(), core.soon()));
   }

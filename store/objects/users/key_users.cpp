@@ -151,7 +151,7 @@ Task<Status> KeyUsers::put(AccessKey key, TimePoint deadline) {
   KeyTerms terms = terms_of(key);
   if (terms.minio_root.empty()) terms.minio_root = user.minio_root();
   set_terms(key, std::move(terms));
-  co_return co_await tables_.put(kKeyTable, key.access_key, sealed_row(key), deadline);
+  co_return co_await edit_row(tables_, kKeyTable, key.access_key, sealed_row(key), deadline);
 }
 
 Task<Status> KeyUsers::change(AccessKey key, TimePoint deadline) {

@@ -35,7 +35,7 @@ class Users {
   // Afterwards what is not found was not there when this was called. Before anybody is refused
   // because a key is unknown or another. Errors: kUnavailable (the other nodes do not answer).
   virtual Task<Status> confirm(TimePoint deadline) = 0;
-  // kAlreadyExists when the access key is taken, kInvalid for a malformed one.
+  // kAlreadyExists when the access key is taken, kInvalid for a malformed one, kConflict.
   virtual Task<Status> put(AccessKey key, TimePoint deadline) = 0;
   virtual Task<Status> remove(std::string access_key, TimePoint deadline) = 0;  // kNotFound
   // Stores a changed result of find(), with no suspension in between. Errors: kNotFound, kConflict.

@@ -96,6 +96,14 @@ struct Tables : SyncCluster {
     if (stores[i]->get("keys", "k"))
       (void)co_await edit_row(*stores[i], "keys", "k", "edited", soon(5));
   }
+  Task<void> create(size_t i, std::string key, std::string& winners) {
+    const Status done = co_await edit_row(*stores[i], "keys", key, std::to_string(i), soon(15));
+    if (done) winners += std::to_string(i);
+  }
+  void abandon_claim(size_t i, std::string_view key) {
+    const std::string name = ControlLock::name_of("keys", key);
+    REQUIRE(loop.run(stores[i]->put("lock-claims", nodes[i]->id.hex(), name, soon())));
+  }
   // What a restart would find.
   std::string stored(size_t i, std::string key) {
     open(i);
@@ -339,7 +347,7 @@ TEST_CASE("concurrent compare-and-set calls lose no acknowledged change") {
 
 TEST_CASE("the claim of a crashed node blocks changes only until it expires or is withdrawn") {
   Tables c;
-  REQUIRE(c.loop.run(c.stores[1]->put("lock-claims", c.nodes[1]->id.hex(), "claimed", c.soon())));
+  c.abandon_claim(1, "k");
   std::string acknowledged;
   c.loop.run(c.append(0, 'a', {}, acknowledged));
   SUBCASE("expired") { c.loop.run_for(ControlLock::kClaimLifetime); }
@@ -372,9 +380,34 @@ TEST_CASE("a simultaneous edit does not restore a removed row") {
 TEST_CASE("the claim of a crashed node does not prevent a removal") {
   Tables c;
   REQUIRE(c.put(0, "k", "v"));
-  REQUIRE(c.loop.run(c.stores[1]->put("lock-claims", c.nodes[1]->id.hex(), "claimed", c.soon())));
+  c.abandon_claim(1, "k");
   EXPECT(
       c.loop.run(edit_row(*c.stores[0], "keys", "k", "w", c.soon(5))).is(ErrorCode::kOverloaded));
   EXPECT(c.loop.run(remove_row(*c.stores[0], "keys", "k", c.soon(5))));
   EXPECT(c.get(2, "k") == "-");
+}
+
+TEST_CASE("the claim of a crashed node does not block other rows") {
+  Tables c;
+  c.abandon_claim(1, "k");
+  EXPECT(c.loop.run(edit_row(*c.stores[0], "keys", "other", "v", c.soon(5))));
+  EXPECT(c.loop.run(edit_row(*c.stores[0], "iam", "k", "v", c.soon(5))));
+}
+
+TEST_CASE("each row is created exactly once while three nodes compete for hundreds of them") {
+  constexpr size_t kRows = 300;  // more than one node may claim at once
+  for (int round = 0; round < 6; ++round) {
+    Tables c;
+    if (round % 2 == 1)
+      c.net.cut(c.nodes[0]->id, c.nodes[1]->id), c.net.cut(c.nodes[1]->id, c.nodes[0]->id);
+    std::vector<std::string> winners(kRows);
+    Scope creators;
+    for (size_t row = 0; row < kRows; ++row) {
+      for (size_t i = 0; i < 3; ++i) creators.spawn(c.create(i, std::to_string(row), winners[row]));
+      c.loop.run_for(std::chrono::milliseconds(round));
+    }
+    c.loop.run(creators.join());
+    REQUIRE(c.confirm(2));
+    for (size_t row = 0; row < kRows; ++row) EXPECT(c.get(2, std::to_string(row)) == winners[row]);
+  }
 }
