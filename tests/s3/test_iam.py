@@ -1,6 +1,7 @@
 """IAM, as the aws CLI and Terraform use it: every change is read back through another node."""
 
 import json
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -84,10 +85,14 @@ def test_only_one_of_two_simultaneous_creations_succeeds(iam, other, name):
 
 
 def test_simultaneous_deletions_of_a_key_cause_no_internal_error(iam, other, user):
-    with ThreadPoolExecutor(4) as pool:
-        for _ in range(10):
+    def delete(key, turn):
+        time.sleep(turn / 100)  # later requests find the key just before the first one removes it
+        return succeeds((iam, other)[turn % 2].delete_access_key, **key)
+
+    with ThreadPoolExecutor(12) as pool:
+        for _ in range(5):
             key = {"UserName": user[0], "AccessKeyId": iam.create_access_key(UserName=user[0])["AccessKey"]["AccessKeyId"]}
-            requests = [pool.submit(succeeds, node.delete_access_key, **key) for node in (iam, other) * 2]
+            requests = [pool.submit(delete, key, turn) for turn in range(12)]
             assert sum(request.result() for request in requests) > 0
 
 
