@@ -1,5 +1,6 @@
 #include "features/events/targets/threaded_sink.h"
 
+#include <openssl/crypto.h>
 #include <pthread.h>
 
 #include <algorithm>
@@ -23,6 +24,12 @@ constexpr size_t kPipelinedMax = 256;
 // A webhook gets as many requests in one send as it answers in kTurnUs. That spares a fast one the
 // switches between threads, and spreads the events of a slow one over all connections.
 constexpr int64_t kTurnUs = 50'000, kRequestsMax = 32;
+
+// A thread that was left behind may still use OpenSSL while the process exits, so OpenSSL must not
+// free its state then. The option takes effect only in the library's first initialization.
+[[gnu::constructor]] void disable_openssl_cleanup() {
+  (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 // One call of send(). The loop and the thread share it, since either may leave first.
 struct LaneJob {

@@ -1,7 +1,9 @@
 #include <netinet/in.h>
+#include <openssl/crypto.h>
 #include <sodium.h>
 #include <unistd.h>
 
+#include "base/core/check.h"
 #include "base/os/uv_loop.h"
 #include "features/events/s3/format.h"
 #include "features/events/targets/sinks.h"
@@ -50,6 +52,12 @@ struct SilentTarget {
   UvLoop loop{"test"};
   std::unique_ptr<EventSink> sink;
 };
+
+// Runs after the atexit handlers, when the thread of an interrupted send may still use OpenSSL.
+// Initialization fails once OpenSSL has been cleaned up.
+[[gnu::destructor]] void check_openssl_outlives_exit() {
+  CHECK(OPENSSL_init_crypto(0, nullptr) == 1);
+}
 
 }  // namespace
 
