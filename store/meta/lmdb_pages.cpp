@@ -11,8 +11,9 @@
 namespace covey {
 namespace {
 
-// The kernel may evict a page at any time. It seldom takes one so soon after it was seen.
-constexpr Duration kResidencyPeriod = std::chrono::milliseconds(250);
+// How long a result of mincore() is reused. A page that is evicted within this time blocks the loop
+// until the disk answers, but a system call for every page would slow down all lookups.
+constexpr Duration kResidencyPeriod = std::chrono::milliseconds(5);
 constexpr uint64_t kResidencyChunkPages = 64;
 constexpr size_t kLeafValueBytesMax = 1024;  // a value up to this size never has pages of its own
 // What a cursor that has come to a cold page gets at once.

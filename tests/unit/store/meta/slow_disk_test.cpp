@@ -126,6 +126,24 @@ TEST_CASE("look-ups of cold pages fail without a read, and are right once the pa
   }
 }
 
+TEST_CASE("an evicted page counts as cold 5 ms after it was last seen in memory") {
+  const auto page = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  const uint64_t pages = 64;
+  const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
+  void* memory = ::mmap(nullptr, pages * page, PROT_WRITE, flags | MAP_POPULATE, -1, 0);
+  REQUIRE(memory != MAP_FAILED);
+  const LmdbMap map{.base = static_cast<const char*>(memory), .page_bytes = page, .pages = pages};
+  std::vector<ColdRow> cold;
+  LmdbResidency residency;
+  residency.note_in(&cold, TimePoint() + 1s);
+  EXPECT(residency.has(map, 0, page));
+  // A new mapping at the same address has no resident pages.
+  REQUIRE(::mmap(memory, pages * page, PROT_WRITE, flags | MAP_FIXED, -1, 0) == memory);
+  residency.note_in(&cold, TimePoint() + 1s + 5ms);
+  EXPECT_FALSE(residency.has(map, 0, page));
+  ::munmap(memory, pages * page);
+}
+
 TEST_CASE("a cursor stops before a cold page, and the pages ahead come together") {
   for (const bool check_as_read : {false, true}) {
     CAPTURE(check_as_read);
