@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 
+#include "base/os/signals.h"
 #include "base/os/uv_loop.h"
 #include "s3gw/http/server.h"
 #include "tests/unit/test.h"
@@ -213,6 +214,7 @@ class Handler : public HttpHandler {
 class Server {
  public:
   explicit Server(HttpLimits limits = {}) : handler(loop_) {
+    ignore_sigpipe();  // as a node does: either end may write after the other has closed
     loop_.start();
     run_task(loop_, open(limits));
   }
