@@ -285,7 +285,7 @@ def test_the_network_table_agrees_with_the_lines():
         assert pairs["01"]["round_trip_us"] >= 60_000
         assert pairs["12"]["round_trip_us"] >= 120_000
         assert 0 < pairs["01"]["b"]["bytes_per_second"] < 2 * 10e6 / 8
-        lab.shape(10, loss=0.05)
+        lab.shape(10, loss=pairs["01"]["loss"] + 0.05)  # the first upload may already have lost 5% of its packets
         trials.put(lab, 1, "lossy", os.urandom(1_000_000))
         assert network(lab, 0)["01"]["loss"] > pairs["01"]["loss"]
         lab.shape(0)
