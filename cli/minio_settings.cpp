@@ -16,23 +16,37 @@ namespace {
 
 constexpr size_t kEnvFileBytesMax = 1 << 20;
 
+// Removes a line that ends with LF, CR LF or CR from `text`, and returns it.
+std::string_view take_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  if (text.starts_with('\r')) text.remove_prefix(1);
+  if (text.starts_with('\n')) text.remove_prefix(1);
+  return line;
+}
+
 // Lines of `NAME=value`, optionally with `export` and with quotes around the value.
 Status load_env_file(const std::string& path, Variables& variables) {
   const Result<std::string> text = read_saved_text(path, kEnvFileBytesMax);
   if (!text) return usage_error("MINIO_CONFIG_ENV_FILE: " + text.error().message);
   std::string_view rest = *text;
   for (size_t number = 1; !rest.empty(); ++number) {
-    std::string_view line = trim_blanks(take_item(rest, '\n'));
+    std::string_view line = trim_blanks(take_line(rest));
     if (line.empty() || line.starts_with('#')) continue;
-    if (line.find('=') == line.npos)  // the line may hold a secret, so it is not shown
-      return usage_error(
-          fmt::format("MINIO_CONFIG_ENV_FILE: line {} of {} is not NAME=value", number, path));
+    const bool has_value = line.find('=') != line.npos;
     std::string_view name = take_item(line, '=');
     if (constexpr std::string_view kExport = "export"; name.starts_with(kExport))
       name.remove_prefix(kExport.size());
+    name = trim_blanks(name), line = trim_blanks(line);
+    // Ignoring `set MINIO_ROOT_USER=...` or damaged UTF-16 would leave the default root key active.
+    const bool is_garbled =
+        name.find('\0') != name.npos || (name.find("MINIO_") != name.npos && !is_word(name, "_.-"));
+    if (!has_value || is_garbled)  // the line may hold a secret, so it is not shown
+      return usage_error(
+          fmt::format("MINIO_CONFIG_ENV_FILE: line {} of {} is not NAME=value", number, path));
     if (line.size() >= 2 && line.front() == line.back() && (line[0] == '"' || line[0] == '\''))
       line = line.substr(1, line.size() - 2);
-    variables.set(std::string(trim_blanks(name)), std::string(line));
+    variables.set(std::string(name), std::string(line));
   }
   return {};
 }

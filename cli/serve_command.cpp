@@ -124,6 +124,24 @@ Status share_secret(const std::string& shared, const Places& places) {
   return replace_private(shared, text);
 }
 
+// MinIO selects among the certificates in subdirectories by host name, and trusts those in CAs.
+void warn_of_unused_certificates(const std::filesystem::path& certs) {
+  for (const std::filesystem::path& entry : entries_of(certs)) {
+    const std::string name = entry.filename();
+    if (name.starts_with("..")) continue;  // Kubernetes keeps the mounted files themselves there
+    if (name == "CAs" && !entries_of(entry).empty())
+      fmt::print(stderr,
+                 "! the certificates in {} are not trusted. Pass them with --ca to the commands "
+                 "that connect to other servers, or set SSL_CERT_FILE\n",
+                 entry.string());
+    else if (is_there(entry / "public.crt"))
+      fmt::print(stderr,
+                 "! the certificate in {} is not served: Covey uses one certificate for all host "
+                 "names. List them all in {}\n",
+                 entry.string(), (certs / "public.crt").string());
+  }
+}
+
 Status add_tls_settings(const ServeOptions& options, const Config& config,
                         std::vector<SettingValue>& settings) {
   std::string folder = options.certs_dir;
@@ -135,6 +153,7 @@ Status add_tls_settings(const ServeOptions& options, const Config& config,
     folder = default_minio_certs();
   if (folder.empty()) return {};
   const std::filesystem::path certs = std::filesystem::absolute(folder);
+  warn_of_unused_certificates(certs);
   if (!may_exist(certs / "public.crt")) {
     fmt::print(stderr, "! {} has no public.crt, so TLS stays as it is\n", folder);
     return {};

@@ -13,7 +13,7 @@ import pytest
 import release
 from folder_node import NOBODY, ROOT, FolderNode
 from local import TREE, wait_until
-from process import BINARY, set_lines
+from process import BINARY, certificate, set_lines
 
 MIB = 1 << 20
 
@@ -150,6 +150,33 @@ def test_the_root_key_comes_from_files(node, tmp_path, saved):
     (tmp_path / "key").write_bytes(saved)
     node.start(env={"MINIO_ROOT_USER_FILE": str(tmp_path / "key"), "MINIO_ROOT_PASSWORD_FILE": str(tmp_path / "key")})
     assert buckets(node.client("from-a-file", "from-a-file")) == []
+
+
+@pytest.mark.parametrize("text,secret", [
+    ("MINIO_ROOT_USER = demo\nexport MINIO_ROOT_PASSWORD =\tsecret-1 \n", "secret-1"), ('MINIO_ROOT_USER=demo\r\nMINIO_ROOT_PASSWORD = " secret-1"', " secret-1"),
+    ("# the root\rMINIO_ROOT_USER=demo\rMINIO_ROOT_PASSWORD=secret-1\r", "secret-1")])
+def test_the_root_key_comes_from_an_env_file(node, tmp_path, text, secret):
+    (tmp_path / "env").write_bytes(text.encode())
+    node.start(command=(BINARY, "server"), env={"MINIO_CONFIG_ENV_FILE": str(tmp_path / "env")})
+    assert buckets(node.client("demo", secret)) == []
+    assert refusal(node.client("minioadmin", "minioadmin")) == "InvalidAccessKeyId"
+
+
+@pytest.mark.parametrize("saved,line", [(b"#\r\n\r\nset MINIO_ROOT_PASSWORD=secret-1", 3), ("MINIO_ROOT_PASSWORD=secret-1".encode("utf-16")[:-1], 1)])
+def test_a_garbled_env_file_does_not_leave_the_default_key(node, tmp_path, saved, line):
+    (tmp_path / "env").write_bytes(saved)
+    status, said = node.refused(command=(BINARY, "server"), env={"MINIO_CONFIG_ENV_FILE": str(tmp_path / "env")})
+    assert status == 2 and f"line {line} of" in said and "secret-1" not in said, said
+
+
+def test_certificates_in_subdirectories_are_reported(node, tmp_path):
+    certs = tmp_path / "certs"
+    for folder in (certs, certs / "s3.example.net", certs / "CAs", certs / "..data"):
+        folder.mkdir()
+        certificate(folder, "public")[1].rename(folder / "private.key")
+    node.launch("--certs-dir", certs)
+    wait_until("it serves", lambda: "endpoint    https://" in node.said())
+    assert re.findall(r"! the certificates? in (\S+) \w+ not (\w+)", node.said()) == [(f"{certs}/CAs", "trusted"), (f"{certs}/s3.example.net", "served")]
 
 
 @pytest.mark.parametrize("options,env,word", [
