@@ -83,6 +83,27 @@ def test_find_filters_and_agrees_with_head(cluster, bucket):
     assert cluster.covey(1, "find", f"{bucket}/w", "--print0").stdout == f"{bucket}/{third}\0"
 
 
+def test_find_takes_the_units_of_mc(cluster, bucket):
+    sizes = [999, 1001, 1025, 1_000_001]
+    put_archive(cluster.client(1), bucket, tar_of({f"{size:07}": bytes(size) for size in sizes}))
+    for larger, smallest in {"1k": 1001, "1kb": 1001, "1Kb": 1001, "1K": 1025, "1ki": 1025, "1kib": 1025, "0.5 mb": 1_000_001, "1m": 1_000_001,
+                             "1M": None, "1p": None, "1000b": 1001}.items():
+        assert min((one["size"] for one in find(cluster, bucket, "--larger", larger)), default=None) == smallest, larger
+    for age, is_recent in {"7d10h": True, "1w": True, "1y": True, "1ms1h": True, "1.5h30m": True, "0": False, "0w1ms": False}.items():
+        assert [bool(find(cluster, bucket, option, age)) for option in ("--newer", "--older")] == [is_recent, not is_recent], age
+    for options in ("--larger 1,5GB", "--larger 1kk", "--larger 1k1", "--larger 99e", "--newer 7d10", "--newer 1.2.3h", "--newer 1fortnight"):
+        assert cluster.covey(1, "find", bucket, *options.split()).returncode == 2, options
+
+
+def test_find_decodes_metadata(cluster, bucket):
+    values = {"b": "=?UTF-8?B?S8O2bG4=?=", "latin": "=?iso-8859-1?q?K=F6ln?=", "q": "=?UTF-8?Q?K=C3=B6ln?=", "split": "=?utf-8?Q?K=C3=B6?= =?UTF-8?B?bG4=?=",
+              "within": "in =?UTF-8?Q?K=C3=B6ln_am?= Rhein", "wrong": "=?UTF-8?Q?K=C?= =?UTF-8?B?!?= =?"}
+    for key, value in values.items():
+        cluster.client(1).put_object(Bucket=bucket, Key=key, Metadata={"city": value})
+    for pattern, keys in {"Köln": ["b", "latin", "q", "split"], "in K?ln am Rhein": ["within"], values["q"]: ["q"], "*!*": ["wrong"]}.items():
+        assert [one["key"] for one in find(cluster, bucket, "--meta", f"city={pattern}")] == keys, pattern
+
+
 def test_find_continues_over_pages_and_sums(cluster, bucket):
     s3 = cluster.client(1, timeout=120)
     s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})

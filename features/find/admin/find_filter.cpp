@@ -6,6 +6,8 @@
 #include <clocale>
 
 #include "base/core/text.h"
+#include "features/find/admin/decoded_words.h"
+#include "s3gw/ops/encoded_words.h"
 #include "store/objects/model/storage_class.h"
 
 namespace covey {
@@ -69,7 +71,10 @@ bool FindFilter::matches(const ListedObject& object, bool is_delete_marker) cons
 
 bool FindFilter::Field::is_in(const ListedDetails::Fields& fields) const {
   return std::ranges::any_of(fields, [this](const auto& field) {
-    return field.first == name && matches_pattern(pattern, field.second);
+    // Encoding first also converts a value that was sent in ISO 8859-1.
+    return field.first == name &&
+           (matches_pattern(pattern, field.second) ||
+            matches_pattern(pattern, decoded_words(encoded_words(field.second))));
   });
 }
 

@@ -11,6 +11,7 @@
 #include "cli/progress_line.h"
 #include "cli/terminal_text.h"
 #include "config/times.h"
+#include "features/find/cli/find_units.h"
 
 namespace covey {
 namespace {
@@ -24,7 +25,7 @@ struct FindOptions {
 };
 
 Result<std::optional<uint64_t>> size_filter(const std::string& option, const std::string& text) {
-  const std::optional<uint64_t> size = parse_size(text);
+  const std::optional<uint64_t> size = parse_find_size(text);
   if (size || text.empty()) return size;
   return usage_error(option + " takes a size, such as 4096, 100KiB or 1.5GB");
 }
@@ -33,10 +34,9 @@ Result<std::optional<int64_t>> time_filter(const std::string& option, const std:
                                            WallTime now) {
   if (text.empty()) return std::nullopt;
   if (const auto time = parse_time(text)) return time->ms;
-  if (const auto age = parse_duration(text))
-    return now.ms - std::min<int64_t>(age->count(), INT32_MAX) * 1000;
+  if (const auto age = parse_find_age_ms(text)) return now.ms - *age;
   return usage_error(
-      option + " takes an age, such as 90m, 48h or 7d, or a time, such as \"2026-12-24 14:00\"");
+      option + " takes an age, such as 90m, 7d10h or 2w, or a time, such as \"2026-12-24 14:00\"");
 }
 
 Result<api::FindRequest> find_request(const FindOptions& given, bool json, WallTime now) {
