@@ -83,8 +83,11 @@ def test_compressed_archives_are_verified(s3, bucket, compress):
         upload(s3, bucket, packed[:-2])
     with fails("BadRequest", 400):
         upload(s3, bucket, packed[:100_000] + bytes([packed[100_000] ^ 1]) + packed[100_001:])
+    with fails("BadRequest", 400):
+        upload(s3, bucket, packed + bytes(200_000) + packed)
     assert contents(s3, bucket) == {}
-    assert upload(s3, bucket, packed) == (2, 0)
+    for padding in (0, 1, 3, 4, 200_000):
+        assert upload(s3, bucket, packed + bytes(padding)) == (2, 0)
     assert contents(s3, bucket) == files
 
 
@@ -97,10 +100,48 @@ def test_s2_copies_and_repeats(s3, bucket):
 
 @pytest.mark.parametrize("style", [tarfile.PAX_FORMAT, tarfile.GNU_FORMAT])
 def test_names_stay_keys(s3, bucket, style):
-    names = ["BZh9", "a/../b", "a//b", "a/./b", "/root", "._fork", "c:\\d", " +%41&<\n", "caf\u00e9", "cafe\u0301", "日本/" + "x" * 1017]
+    names = ["BZh9", "a/.../b", "..a", "._fork", "c:\\d", " +%41&<\n", "caf\u00e9", "cafe\u0301", "日本/" + "x" * 1017]
     files = {name: name.encode() for name in names}
     upload(s3, bucket, archive(files, style=style))
     assert contents(s3, bucket) == files
+
+
+def test_names_are_normalized(s3, bucket, tmp_path):
+    (tmp_path / "set").mkdir()
+    (tmp_path / "set/f").write_bytes(b"f")
+    upload(s3, bucket, piped("tar", "-c", "-C", tmp_path, "set/.")(b""))
+    upload(s3, bucket, archive({"a//1": b"1", "/a/2": b"2", "././a/./3": b"3", "a/x/../4": b"4"}))
+    upload(s3, bucket, archive({"/5": b"5"}), {"minio-snowball-prefix": "/./a//"})
+    with fails("InvalidArgument", 400):
+        upload(s3, bucket, archive({"x/../../6": b""}), {"minio-snowball-prefix": "a"})
+    assert contents(s3, bucket) == {"set/": b"", "set/f": b"f"} | {f"a/{n}": b"%d" % n for n in range(1, 6)}
+
+
+def test_the_normalized_key_is_authorized(s3, alt, bucket):
+    allowed, denied = ({"Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{bucket}/{keys}"} for keys in ("team/*", "team/closed/*"))
+    s3.put_bucket_policy(Bucket=bucket, Policy=document(allowed, denied | {"Effect": "Deny"}))
+    for name in ("team/../elsewhere", "team/./closed/a", "team//closed/a"):
+        with fails("AccessDenied", 403):
+            upload(alt, bucket, archive({name: b""}))
+    upload(alt, bucket, archive({"/team/a": b""}))
+    assert contents(s3, bucket) == {"team/a": b""}
+
+
+@pytest.mark.parametrize("sent", [None, "application/octet-stream", "application/x-tar", "Application/GZIP; a=b", "application/x-www-form-urlencoded",
+                                  "image/webp"])
+def test_content_types(s3, bucket, sent):
+    by_extension = {"a.JPG": "image/jpeg", "b.json": "application/json", "c.jpg/d": "binary/octet-stream"}
+    tar = entry("own.jpg", headers=[("Content-Type", "text/plain")]) + entry("meta.png", headers=[("X-Amz-Meta-A", "1")])
+    upload(s3, bucket, tar + archive(dict.fromkeys(by_extension, b"")), **{"ContentType": sent} if sent else {})
+    expected = {key: sent if sent == "image/webp" else kind for key, kind in (by_extension | {"meta.png": "image/png"}).items()}
+    assert {key: s3.head_object(Bucket=bucket, Key=key)["ContentType"] for key in contents(s3, bucket)} == expected | {"own.jpg": "text/plain"}
+
+
+@pytest.mark.parametrize("compressor", ["gzip", "bzip2", "zstd", "lz4"])
+def test_an_archive_of_bsdtar(s3, bucket, tmp_path, compressor):
+    (tmp_path / "f").write_bytes(b"data")
+    upload(s3, bucket, piped("bsdtar", "-c", f"--{compressor}", "-f", "-", "-C", tmp_path, ".")(b""))
+    assert contents(s3, bucket) == {"f": b"data"}
 
 
 @pytest.mark.parametrize("style", ["gnu", "posix"])

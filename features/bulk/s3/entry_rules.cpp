@@ -1,6 +1,7 @@
 #include "features/bulk/s3/entry_rules.h"
 
 #include "base/core/limits.h"
+#include "features/bulk/tar/content_types.h"
 #include "s3gw/ops/encryption.h"
 #include "s3gw/ops/fields.h"
 #include "s3gw/ops/text.h"
@@ -13,9 +14,37 @@ bool controls_extraction(const std::string& name) {
          name.starts_with("x-amz-meta-minio-snowball-");
 }
 
+// Clients send these by default, or derive them from the name of the archive.
+bool is_archive_type(std::string_view content_type) {
+  std::string type = lower(trim(take_item(content_type, ';')));
+  type.erase(0, type.find('/') + 1);
+  if (type.starts_with("x-")) type.erase(0, 2);
+  return type.empty() ||
+         has_word(
+             "octet-stream www-form-urlencoded tar gtar ustar gtar-compressed compressed-tar "
+             "compressed tgz gzip bzip bzip2 bzip-compressed-tar bzip2-compressed-tar zstd "
+             "zstd-compressed-tar lz4 lz4-compressed-tar snappy-framed",
+             type);
+}
+
 bool describes_archive(const std::pair<std::string, std::string>& header) {
-  const std::string& name = header.first;
-  return name == "content-type" || name == "content-encoding" || controls_extraction(name);
+  const auto& [name, value] = header;
+  return (name == "content-type" && is_archive_type(value)) || name == "content-encoding" ||
+         controls_extraction(name);
+}
+
+// Removes empty and "." segments and resolves "..", because sync tools skip keys that have them.
+// A ".." that leads above the start is kept.
+std::string normalized_path(std::string_view path) {
+  std::vector<std::string> segments;
+  while (!path.empty()) {
+    const std::string_view segment = take_item(path, '/');
+    if (segment == ".." && !segments.empty() && segments.back() != "..")
+      segments.pop_back();
+    else if (!segment.empty() && segment != ".")
+      segments.emplace_back(segment);
+  }
+  return joined(segments, "/");
 }
 
 // Other headers could change what policies see of the sender, such as the user agent.
@@ -68,9 +97,8 @@ Task<Result<EntryRules>> EntryRules::of(Call& call) {
   EntryRules rules(call);
   rules.ignores_directories_ = lower(option("ignore-dirs")) == "true";
   rules.ignores_errors_ = lower(option("ignore-errors")) == "true";
-  rules.prefix_ = option("prefix");
-  rules.prefix_.erase(0, rules.prefix_.find_first_not_of('/'));
-  if (!rules.prefix_.empty() && !rules.prefix_.ends_with('/')) rules.prefix_ += '/';
+  rules.prefix_ = normalized_path(option("prefix"));
+  if (!rules.prefix_.empty()) rules.prefix_ += '/';
   std::erase_if(call.http.headers, describes_archive);
   CO_TRY(rules.shared_.attributes, read_attributes(call));
   CO_TRY(rules.shared_.client_key, read_client_key(call));
@@ -79,17 +107,17 @@ Task<Result<EntryRules>> EntryRules::of(Call& call) {
 }
 
 std::string EntryRules::key_of(const TarEntry& entry) const {
-  std::string_view name = entry.name;
-  if (name.starts_with("./")) name.remove_prefix(2);  // `tar -C FOLDER .` adds it
+  const std::string name = normalized_path(entry.name);
   const bool is_directory = entry.kind == TarEntry::Kind::kDirectory;
-  if (name.empty() || (is_directory && (ignores_directories_ || name == "." || name == "/")))
-    return {};
-  return std::string(prefix_).append(name).append(is_directory && !name.ends_with('/') ? "/" : "");
+  if (name.empty() || (is_directory && ignores_directories_)) return {};
+  return concat({prefix_, name, is_directory ? "/" : ""});
 }
 
 Task<Result<PutRequest>> EntryRules::authorize_entry(const TarEntry& entry, std::string key) const {
   PutRequest request = shared_;
   if (key.empty()) co_return s3_error(S3Code::kInvalidArgument, "An entry has no name.");
+  if (concat({"/", key, "/"}).find("/../") != std::string::npos)
+    co_return s3_error(S3Code::kInvalidArgument, "A name must not lead out of the archive.");
   if (entry.records.empty()) {
     CO_TRY(request.bucket, co_await open_for_entry(*call_, key));
   } else {
@@ -111,6 +139,8 @@ Task<Result<PutRequest>> EntryRules::authorize_entry(const TarEntry& entry, std:
   if (entry.kind == TarEntry::Kind::kHardLink)
     co_return s3_error(S3Code::kInvalidArgument,
                        "A hard link has no content. Use tar --hard-dereference.");
+  if (const std::string_view type = content_type_of(key, ""); !type.empty())
+    request.attributes.headers.emplace("content-type", type);  // unless it has one
   request.key = std::move(key);
   co_return request;
 }

@@ -90,7 +90,10 @@ struct DecodedFrames {
       if (in.empty()) {
         TRY(in, source());
       }
-      if (in.empty() && !frame) return in;
+      if (!frame && (in.empty() || in.front() == '\0')) {  // no frame begins with a zero
+        TRY_STATUS(read_padding(std::exchange(in, {}), source));
+        return std::string_view();
+      }
       if (!frame) frame = std::make_shared<Codec>();
       TRY(const CodecStep step, frame->step(in, out));
       in.remove_prefix(step.read);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <string>
+#include <utility>
 
 #include "base/core/codec.h"
 #include "base/core/crc32c.h"
@@ -61,7 +62,11 @@ struct S2Chunks {
     const auto damaged = fail(ErrorCode::kInvalid, "its Snappy or S2 data is damaged");
     while (true) {
       const Status began = fill(4);
-      if (began.is(ErrorCode::kIncompleteBody) && chunk.empty()) return std::string_view();
+      if (!began && !began.is(ErrorCode::kIncompleteBody)) return tl::unexpected(began.error());
+      if (chunk.find_first_not_of('\0') == std::string::npos) {  // no chunk has this header
+        TRY_STATUS(read_padding(chunk.append(std::exchange(in, {})), source));
+        return std::string_view();
+      }
       TRY_STATUS(began);
       Reader header(chunk);
       const uint64_t type = read_little_endian(header, 1), size = read_little_endian(header, 3);

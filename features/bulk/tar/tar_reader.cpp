@@ -12,7 +12,6 @@ namespace covey {
 namespace {
 
 constexpr size_t kTarSupplyBytes = 32 * kKiB, kTarHeaderBytesMax = 128 * kKiB;
-constexpr size_t kTarPaddingBytesMax = 16 * kMiB;
 
 // Each record is "LENGTH NAME=VALUE\n". The path is taken from here because libarchive converts it
 // to the locale.
@@ -102,14 +101,8 @@ tl::unexpected<Error> TarReader::error() const {
 
 // Reading to the end also verifies the checksum of the compression.
 Status TarReader::check_end(uint64_t start) {
-  uint64_t padding = 0;
   const std::string rest = std::string(supplied_since(start)).append(unsupplied_);
-  for (std::string_view piece = rest; !piece.empty();) {
-    padding += piece.size();
-    if (piece.find_first_not_of('\0') != std::string_view::npos || padding > kTarPaddingBytesMax)
-      return fail(ErrorCode::kInvalid, "data follows its end marker");
-    TRY(piece, source_());
-  }
+  TRY(const uint64_t padding, read_padding(rest, source_));
   if (needs_end_marker_ && padding < kTarBlockBytes) return truncated_archive();
   return {};
 }

@@ -9,7 +9,7 @@
 
 #include "base/async/together.h"
 #include "base/core/limits.h"
-#include "features/import/cli/content_types.h"
+#include "features/bulk/tar/content_types.h"
 #include "features/replication/carriers/plain_source.h"
 #include "store/objects/model/digest.h"
 

@@ -1,4 +1,4 @@
-#include "features/import/cli/content_types.h"
+#include "features/bulk/tar/content_types.h"
 #include "features/import/cli/folder_sender.h"
 #include "tests/unit/test.h"
 

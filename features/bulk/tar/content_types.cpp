@@ -1,8 +1,8 @@
-#include "features/import/cli/content_types.h"
+#include "features/bulk/tar/content_types.h"
 
 #include <utility>
 
-#include "s3gw/http/header_text.h"
+#include "base/core/text.h"
 
 namespace covey {
 namespace {
@@ -94,12 +94,12 @@ constexpr std::pair<std::string_view, std::string_view> kTypesByEnding[] = {
 
 }  // namespace
 
-std::string_view content_type_of(std::string_view name) {
+std::string_view content_type_of(std::string_view name, std::string_view unknown) {
   const size_t dot = name.rfind('.');
   const std::string ending = dot == std::string_view::npos ? "" : lower(name.substr(dot + 1));
   for (const auto& [known, type] : kTypesByEnding)
     if (known == ending) return type;
-  return "application/octet-stream";
+  return unknown;
 }
 
 }  // namespace covey
