@@ -2,13 +2,14 @@
 import json
 import os
 import random
+import signal
 import subprocess
 
 import pytest
 import requests
 
 from local import SETTLES_WITHIN_S, wait_until
-from process import BINARY, OwnNode, certificate
+from process import BINARY, OwnNode, certificate, set_lines
 
 MIB = 1 << 20
 
@@ -128,6 +129,25 @@ def test_it_names_what_it_skips(single, folder):
     assert contents(single.s3) == {"in/good": b"good"}
 
 
+def test_links_are_followed_on_request(single, folder, tmp_path):
+    files = {"config.json": b"{}", "weights": os.urandom(100_000)}
+    write(tmp_path / "blobs", files)
+    for name in files:
+        (folder / name).symlink_to(f"../blobs/{name}")
+    done = single.try_import("folder", str(folder), "--bucket", "files", "--owner", owner(single))
+    assert done.returncode == 1 and "every file was skipped" in done.stderr and "--follow-links" in done.stderr
+
+    (folder / "all").symlink_to("../blobs")
+    (tmp_path / "blobs/back").symlink_to(folder)
+    (folder / "node").symlink_to(f"{single.dir}/node1/meta")
+    assert {one["path"] for one in copy(single, folder, "--follow-links")["some_skipped"]} == {"all/back/", "node/"}
+    assert contents(single.s3) == files | {f"all/{name}": body for name, body in files.items()}
+
+    (folder / "broken").symlink_to("missing")
+    done = copy(single, folder, "--follow-links", code=1)
+    assert (done["were_there"], [one["path"] for one in done["some_skipped"] if one["lost"]]) == (4, ["broken"])
+
+
 @pytest.mark.parametrize("changes", [False, True])
 def test_a_large_file_goes_on_after_a_kill_unless_it_has_changed(single, folder, changes):
     body = random.randbytes(96 * MIB)
@@ -218,3 +238,27 @@ def test_it_reaches_a_node_whose_certificate_has_another_name(folder, tmp_path):
         done = subprocess.run([BINARY, "--config", node.config, "import", "folder", folder, "--bucket", "files"], text=True,
                               capture_output=True)
         assert done.stdout == "made the bucket files of owner\nfiles: 1 file with 4 B sent, 0 there already, 0 skipped\n", done.stderr
+
+
+@pytest.mark.parametrize("new_name", ["node", "moved"])
+def test_it_outlasts_a_renewal_of_the_certificate(folder, tmp_path, new_name):
+    files = {f"{n}": os.urandom(100_000) for n in range(40)}
+    write(folder, files)
+    old, key = certificate(tmp_path, "node")
+    with OwnNode(tmp_path / "own", tls_certificate=f'"{old}"', tls_key=f'"{key}"', broadcast="false") as node:
+        owner_key = node.start().new_key("owner")
+        s3 = node.client(owner_key, "https", verify=str(old))
+        s3.create_bucket(Bucket="files")
+        with subprocess.Popen([BINARY, "--config", node.config, "import", "folder", folder, "--bucket", "files", "--bandwidth", "1MB"]) as running:
+            try:
+                wait_until("some are there", lambda: s3.list_objects_v2(Bucket="files")["KeyCount"])
+                running.send_signal(signal.SIGSTOP)
+                new, key = certificate(tmp_path, new_name)
+                set_lines(node.config, tls_certificate=f'"{new}"', tls_key=f'"{key}"')
+                node.stop()  # only new connections get the new certificate
+                node.start()
+                running.send_signal(signal.SIGCONT)
+                assert running.wait(600) == 0
+            finally:
+                running.kill()
+        assert contents(node.client(owner_key, "https", verify=str(new))) == files

@@ -64,11 +64,12 @@ struct FolderPlan {
   S3Remote remote;  // without a key
   rows::LinkRow pace;
   std::string folder, bucket, prefix;
+  bool follows_links = false;
 
   Result<FolderWalk> walk() const {
     std::vector<std::string> own = config.data_dirs;
     own.push_back(config.meta_dir);
-    return FolderWalk::open(folder, kObjectKeyBytesMax - prefix.size(), own);
+    return FolderWalk::open(folder, kObjectKeyBytesMax - prefix.size(), own, follows_links);
   }
 };
 
@@ -77,6 +78,7 @@ class FolderImport {
   FolderImport(Runtime runtime, const FolderPlan& plan, bool uses_archives)
       : runtime_(runtime),
         plan_(plan),
+        certificate_(plan.remote.ca),
         sender_({runtime, plan.bucket, plan.pace.bytes_per_second(), [this] { return client(); },
                  uses_archives}) {}
 
@@ -104,7 +106,11 @@ class FolderImport {
   int conclude(bool json, const api::FolderBucket& target) {
     report_.target = target;
     report_.sent_bytes = sender_.sent_bytes();
-    if (stopped_) report_.error = stopped_->message;
+    const bool skipped_all = report_.skipped > 0 && report_.sent + report_.were_there == 0;
+    if (stopped_)
+      report_.error = stopped_->message;
+    else if (skipped_all)
+      report_.error = "nothing was imported, because every file was skipped";
     if (json)
       print_json(report_);
     else
@@ -112,12 +118,14 @@ class FolderImport {
                  human_count(report_.sent, "file"), human_size(sender_.sent_bytes()),
                  report_.were_there, report_.skipped);
     std::fflush(stdout);
-    if (stopped_) fmt::print(stderr, "covey: {}\n", terminal_text(stopped_->message));
+    if (!report_.error.empty()) fmt::print(stderr, "covey: {}\n", terminal_text(report_.error));
+    if (has_skipped_link_)
+      fmt::print(stderr, "To import the targets of symbolic links, add --follow-links.\n");
     if (stopped_ || report_.lost > 0)
       fmt::print(stderr,
                  "Not everything has come. When the cause is gone, run the same command "
                  "again: it sends only what is missing.\n");
-    return stopped_ || report_.lost > 0 ? kExitFailed : kExitOk;
+    return stopped_ || skipped_all || report_.lost > 0 ? kExitFailed : kExitOk;
   }
 
  private:
@@ -131,6 +139,7 @@ class FolderImport {
     if (client_ && clock.wall_now() < renew_at_) co_return client_;
     CO_TRY(const api::FolderSession session, ask_session());
     S3Remote remote = plan_.remote;
+    remote.ca = certificate_;
     remote.access_key = session.access_key;
     remote.secret_key = session.secret_key;
     remote.session_token = session.token;
@@ -169,16 +178,31 @@ class FolderImport {
     for (int tries = 1;; ++tries) {
       Status sent = co_await sender_.send(entry, plan_.prefix + entry.path, progress);
       if (sent || stopped_) co_return sent;
-      const int most = passes_with_time(sent.error()) ? kFolderTries : 1;
+      const bool failed_tls = is_tls_failure(sent.error());
+      const int most = failed_tls || passes_with_time(sent.error()) ? kFolderTries : 1;
       if (tries >= (sent.is(ErrorCode::kStale) ? kChangingFileTries : most)) co_return sent;
       trouble_ = sent.error().message;
       co_await runtime_.clock.sleep(kFolderRetry.pause(tries - 1));
       trouble_.clear();
+      if (failed_tls) reload_certificate();
     }
+  }
+
+  // The node and this command notice a renewal at different times, in either order.
+  bool is_tls_failure(const Error& error) const {
+    return plan_.remote.pinned && error.code == ErrorCode::kDenied && error.detail.empty();
+  }
+  void reload_certificate() {
+    const Result<std::string> pem =
+        own_certificate(load_config(plan_.config.file).value_or(plan_.config));
+    if (!pem || *pem == certificate_) return;  // an unreadable file may still be being written
+    certificate_ = *pem;
+    client_.reset();
   }
 
   void skip(const FolderEntry& entry) {
     ++report_.skipped, report_.lost += entry.lost ? 1 : 0;
+    has_skipped_link_ |= entry.skipped == kSkippedLink;
     std::string path = terminal_text(entry.path);
     if (!is_utf8(path))
       std::ranges::replace_if(
@@ -221,11 +245,13 @@ class FolderImport {
 
   Runtime runtime_;
   const FolderPlan& plan_;
+  std::string certificate_;  // of the node, as it was last read
   FolderSender sender_;
   std::shared_ptr<S3Client> client_;
   WallTime renew_at_;
   std::optional<Error> stopped_;  // why no further file is begun
   api::FolderReport report_;
+  bool has_skipped_link_ = false;
 
   ProgressLine line_{runtime_.clock};
   std::list<FolderSender::Progress> under_way_;  // one for each worker
@@ -237,11 +263,12 @@ class FolderImport {
 
 struct FolderOptions : WayOptions {
   std::string path, bucket, prefix, owner;
+  bool follow_links = false;
 };
 
 Result<FolderPlan> folder_plan(const Cli& cli, const FolderOptions& given) {
   FolderPlan plan;
-  plan.folder = given.path, plan.bucket = given.bucket;
+  plan.folder = given.path, plan.bucket = given.bucket, plan.follows_links = given.follow_links;
   TRY(plan.prefix, folder_prefix(given.prefix));
   api::RemoteChange pace;
   TRY_STATUS(put_pace(pace, given));
@@ -299,6 +326,8 @@ void add_import_folder(Command group) {
       .option("--bucket", given.bucket, "the destination bucket, created if it does not exist")
       .required()
       .option("--prefix", given.prefix, "store the files under this prefix")
+      .option("--follow-links", given.follow_links,
+              "import the targets of symbolic links, even outside the directory")
       .option("--owner", given.owner, "the user who owns a new bucket (default: the only user)");
   with_import_pace(folder, given);
 }

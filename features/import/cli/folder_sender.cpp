@@ -90,7 +90,7 @@ struct FolderSender::Source {
   Status open(const FolderEntry& entry) {
     // It may have become a pipe or a link since the walk saw it.
     fd = ::openat(::dirfd(entry.parent.get()), entry.name.c_str(),
-                  O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
+                  O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | entry.open_flags);
     struct stat info {};
     if (fd < 0 || ::fstat(fd, &info) != 0) return unreadable_file(errno);
     if (!S_ISREG(info.st_mode)) return file_changed();

@@ -32,9 +32,9 @@ std::string cannot_read() { return fmt::format("cannot be read: {}", std::strerr
 }  // namespace
 
 Result<FolderWalk> FolderWalk::open(const std::string& folder, size_t key_bytes_max,
-                                    const std::vector<std::string>& avoided) {
+                                    const std::vector<std::string>& avoided, bool follows_links) {
   FolderWalk walk;
-  walk.key_bytes_max_ = key_bytes_max;
+  walk.key_bytes_max_ = key_bytes_max, walk.follows_links_ = follows_links;
   struct stat info {};
   for (const std::string& path : avoided)
     if (::stat(path.c_str(), &info) == 0) walk.avoided_.emplace_back(info.st_dev, info.st_ino);
@@ -43,7 +43,7 @@ Result<FolderWalk> FolderWalk::open(const std::string& folder, size_t key_bytes_
     return fail(ErrorCode::kInvalid, fmt::format("the folder {} {}", folder, cannot_read()));
   if (::fstat(::dirfd(top.get()), &info) == 0 && walk.avoids(info))
     return fail(ErrorCode::kInvalid, folder + " is a folder of this node itself: name another one");
-  walk.levels_.push_back({std::move(top), {}});
+  walk.levels_.push_back({std::move(top), {}, {info.st_dev, info.st_ino}});
   return walk;
 }
 
@@ -74,21 +74,29 @@ bool FolderWalk::examine(FolderEntry& entry) {
   struct stat info {};
   if (::fstatat(parent, entry.name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return lose(entry, cannot_read());
+  if (follows_links_ && S_ISLNK(info.st_mode)) {
+    if (::fstatat(parent, entry.name.c_str(), &info, 0) != 0)
+      return lose(entry, "the target of the link " + cannot_read());
+    entry.open_flags = 0;
+  }
+  const std::pair id(info.st_dev, info.st_ino);
   if (S_ISDIR(info.st_mode)) entry.path += '/';
   if (S_ISLNK(info.st_mode))
-    entry.skipped = "a symbolic link";
+    entry.skipped = kSkippedLink;
   else if (!S_ISDIR(info.st_mode) && !S_ISREG(info.st_mode))
     entry.skipped = "a device, a pipe or a socket";
   else if (S_ISDIR(info.st_mode) && avoids(info))
     entry.skipped = "a folder of this node itself";
+  else if (follows_links_ && std::ranges::count(levels_, id, &Level::id) > 0)
+    entry.skipped = "a link to a directory that contains it";
   if (!entry.skipped.empty()) return true;
   if (!is_utf8(entry.name)) return lose(entry, "the name is not UTF-8: rename it");
   if (entry.path.size() > key_bytes_max_)
     return lose(entry, "the key would have more than 1024 bytes: shorten it");
   if (S_ISREG(info.st_mode)) return entry.size = static_cast<uint64_t>(info.st_size), true;
-  std::shared_ptr<DIR> below = open_folder(parent, entry.name.c_str(), O_NOFOLLOW);
+  std::shared_ptr<DIR> below = open_folder(parent, entry.name.c_str(), entry.open_flags);
   if (!below) return lose(entry, cannot_read());
-  levels_.push_back({std::move(below), entry.path});
+  levels_.push_back({std::move(below), entry.path, id});
   return false;
 }
 

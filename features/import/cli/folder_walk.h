@@ -1,8 +1,10 @@
-// FolderWalk: the files below a folder, one after the other. It follows no symbolic link, also if
-// one appears while it walks: root may run it over the folders of other users. Blocking.
+// FolderWalk: the files below a folder, one after the other. By default it follows no symbolic
+// link, even one that appears during the walk: root may run it over the folders of other users.
+// Blocking.
 #pragma once
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <memory>
@@ -14,6 +16,8 @@
 
 namespace covey {
 
+inline constexpr const char* kSkippedLink = "a symbolic link";
+
 struct FolderEntry {
   std::string path;  // below the folder
   // Why it is skipped; empty: it is a file. `lost`: something that was meant to come is missing.
@@ -23,13 +27,14 @@ struct FolderEntry {
   // Where to open it.
   std::shared_ptr<DIR> parent;
   std::string name;
+  int open_flags = O_NOFOLLOW;
 };
 
 class FolderWalk {
  public:
   // `key_bytes_max`: of a path. `avoided`: folders that are skipped. Errors: kInvalid.
   static Result<FolderWalk> open(const std::string& folder, size_t key_bytes_max,
-                                 const std::vector<std::string>& avoided);
+                                 const std::vector<std::string>& avoided, bool follows_links);
   // In the order in which the disk lists them, so that memory does not grow with a folder.
   std::optional<FolderEntry> next();
 
@@ -37,6 +42,7 @@ class FolderWalk {
   struct Level {
     std::shared_ptr<DIR> folder;
     std::string path;  // empty, or it ends with '/'
+    std::pair<dev_t, ino_t> id;
   };
   // False: it is a folder, and was entered.
   bool examine(FolderEntry& entry);
@@ -44,6 +50,7 @@ class FolderWalk {
 
   std::vector<Level> levels_;  // at most key_bytes_max_ / 2
   size_t key_bytes_max_ = 0;
+  bool follows_links_ = false;
   std::vector<std::pair<dev_t, ino_t>> avoided_;
 };
 
