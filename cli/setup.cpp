@@ -109,14 +109,13 @@ Exit print_setup(const std::string& file) {
 }  // namespace
 
 Places places_for(const Cli& cli, const SetupOptions& options) {
-  const bool usual = cli.config_file.empty() || find_config(cli.config_file) == kServiceConfig;
-  if (options.dir.empty() && usual && ::geteuid() == 0)
+  const std::string given = cli.config_file.empty() ? "" : find_config(cli.config_file);
+  if (options.dir.empty() && (given.empty() || given == kServiceConfig) && ::geteuid() == 0)
     return {kServiceConfig, "/etc/covey/secret", "/var/lib/covey/meta", "/var/lib/covey/data"};
   namespace fs = std::filesystem;
   fs::path folder = options.dir.empty() ? "." : options.dir;
-  if (options.dir.empty() && !cli.config_file.empty())
-    folder = fs::path(cli.config_file).parent_path();
-  fs::path config = cli.config_file.empty() ? folder / "covey.toml" : fs::path(cli.config_file);
+  if (options.dir.empty() && !given.empty()) folder = fs::path(given).parent_path();
+  fs::path config = given.empty() ? folder / "covey.toml" : fs::path(given);
   return {config.string(), (folder / "secret").string(), "meta", "data"};
 }
 

@@ -68,8 +68,10 @@ Status change_settings(const std::string& path, const std::vector<SettingValue>&
                  ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                  ::fsync(fd) == 0 && ::rename(fresh.c_str(), path.c_str()) == 0;
   const std::string why = std::strerror(errno);
+  const bool denied = errno == EACCES || errno == EPERM || errno == EROFS;
   if (fd >= 0) ::close(fd);
   if (written) return {};
+  if (!denied) return fail(ErrorCode::kIo, "cannot replace " + path + ": " + why);
   return fail(ErrorCode::kDenied,
               "cannot replace " + path + ": " + why +
                   ": let the user that covey runs as own the settings and their folder (chown; in "

@@ -77,7 +77,8 @@ static std::string usual_name(std::string file) {
   namespace fs = std::filesystem;
   const fs::path service = kServiceConfig;
   std::error_code error;
-  if (fs::is_directory(file, error)) file = fs::path(file) / service.filename();
+  if (file.ends_with('/') || fs::is_directory(file, error))
+    file = fs::path(file) / service.filename();
   const fs::path given = fs::absolute(file, error);
   const bool same_place = given.filename() == service.filename() &&
                           fs::equivalent(given.parent_path(), service.parent_path(), error);

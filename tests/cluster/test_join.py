@@ -27,3 +27,17 @@ def test_gossip_ahead_of_the_welcome_is_skipped(tmp_path):
             done = covey("join", token, "--dir", tmp_path / "second", "--name", "second")
             passed_on.result()
         assert done.returncode == 0, done.stderr
+
+
+def test_config_may_name_a_directory(tmp_path):
+    (tmp_path / "empty").mkdir()
+    with OwnNode(tmp_path / "first", broadcast="false") as first, OwnNode(tmp_path / "set-up", name="set-up", broadcast="false"):
+        token = json.loads(first.start().covey("invite", "--json").stdout)["token"]
+        for folder in ("empty", "set-up", "missing/"):
+            done = covey("--config", f"{tmp_path}/{folder}", "join", token, "--name", folder.strip("/"), "--yes")
+            assert done.returncode == 0, done.stderr
+            assert (tmp_path / folder / "secret").read_text() == (tmp_path / "first/secret").read_text()
+            assert f'127.0.0.1:{first.port("gossip")}' in (tmp_path / folder / "covey.toml").read_text()
+    (tmp_path / "new").mkdir()
+    assert covey("--config", tmp_path / "new", "init").returncode == 0
+    assert (tmp_path / "new/covey.toml").exists()
