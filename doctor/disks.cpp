@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -15,6 +17,7 @@
 #include "base/core/limits.h"
 #include "base/os/in_place.h"
 #include "base/os/mounts.h"
+#include "doctor/write_cache.h"
 #include "store/meta/snapshots.h"
 
 namespace covey {
@@ -96,6 +99,14 @@ std::string copied_one(const std::vector<std::string>& paths) {
   return "";
 }
 
+fs::path sysfs_device(const Mount& mount, const std::string& folder) {
+  struct stat info {};
+  if (::stat(folder.c_str(), &info) == 0 && major(info.st_dev) != 0)
+    return fmt::format("/sys/dev/block/{}:{}", major(info.st_dev), minor(info.st_dev));
+  std::error_code error;  // Btrfs reports a device number of its own
+  return "/sys/class/block" / fs::weakly_canonical(mount.source, error).filename();
+}
+
 void disk(const Mount& mount, const std::string& folder, Notes& notes) {
   std::string label = fmt::format("{} ({} on {})", folder, mount.type, mount.source);
   file_system(mount, label, notes);
@@ -114,7 +125,17 @@ void disk(const Mount& mount, const std::string& folder, Notes& notes) {
         fmt::format("{}: cannot write there: {}", label, std::strerror(static_cast<int>(-ms))),
         "chown covey " + folder + "    # or whoever covey runs as");
   std::string seen = fmt::format("{}: {}, a sync takes {:.1f} ms", label, left, ms);
-  if (ms < kSlowSyncMs) return notes.fine(std::move(seen));
+  const std::vector<std::string> unflushed = unflushed_usb_disks(sysfs_device(mount, folder));
+  for (const std::string& name : unflushed)
+    notes.warning(
+        fmt::format("{}, but Linux sends no flushes to the USB disk {}, which reports \"write "
+                    "through\". If it has a write cache, a power cut loses acknowledged writes",
+                    seen, name),
+        fmt::format("echo 'temporary write back' | sudo tee /sys/block/{}/device/scsi_disk/*/"
+                    "cache_type    # docs/operate/disks.md makes this permanent",
+                    name));
+  if (ms < kSlowSyncMs && unflushed.empty()) notes.fine(seen);
+  if (ms < kSlowSyncMs) return;
   notes.warning(std::move(seen),
                 "every write waits for that: an SSD for `meta_dir`, and journal = \"meta\"");
 }
