@@ -5,6 +5,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "box/diagnosis.h"
 #include "box/folders.h"
 #include "box/service.h"
 #include "cli/commands.h"
@@ -148,6 +149,11 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
   if (!folder.empty()) std::filesystem::create_directories(folder, error);
   if (error)
     return fail(ErrorCode::kIo, "cannot create " + folder.string() + ": " + error.message());
+  const std::string secret_dir = std::filesystem::absolute(places.secret).parent_path();
+  // An existing secret may be a mounted file, on another file system than its directory.
+  if (!std::filesystem::exists(places.secret, error))
+    if (std::string cause = diagnose_private_files(secret_dir); !cause.empty())
+      return fail(ErrorCode::kIo, std::move(cause));
   auto saved = save_secret(places.secret, secret ? *secret : ClusterSecret::random());
   if (!saved && !(saved.is(ErrorCode::kAlreadyExists) && !secret)) return saved;
   TRY_STATUS(write_new(places.config, *text));

@@ -15,6 +15,7 @@
 #include "base/os/signals.h"
 #include "base/os/uv_pool.h"
 #include "box/damaged_start.h"
+#include "box/diagnosis.h"
 #include "box/folders.h"
 #include "box/join_box.h"
 #include "box/service.h"
@@ -43,7 +44,11 @@ void join_other(UvLoop& loop, const Runtime& runtime, Config& config, const Join
 void tell_failed_start(const Config& config, const Error& error) {
   log_error("{}", error.message);
   const std::string closed = closed_folder(config);
-  if (closed.empty()) return;
+  if (closed.empty()) {
+    if (const std::string cause = diagnose_directories(config); !cause.empty())
+      log_error("{}", cause);
+    return;
+  }
   if (std::string unit = unit_drop_in(config); !unit.empty())
     log_info("the unit needs, in {}:\n{}", kUnitDropIn, unit);
   log_error("{}", closed);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <csignal>
 
+#include "base/core/shell_word.h"
 #include "cli/print.h"
 #include "cli/terminal_text.h"
 #include "features/events/cli/event_commands.h"
@@ -68,15 +69,6 @@ std::string watch_line(api::WatchEvent event, bool json) {
   if (!event.user.empty()) what += "  by " + event.user;
   return fmt::format("{}  {:<26}  {:>9}  {}", human_time(event.time_ms), event.event,
                      event.size ? human_size(*event.size) : "", terminal_text(what));
-}
-
-std::string shell_word(const std::string& text) {
-  std::string bare = text;
-  std::erase_if(bare, [](char c) { return c == '/' || c == ',' || c == ':'; });
-  if (is_bare_name(bare)) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
 }
 
 void print_way_on(const Cli& cli, const WatchOptions& options, const std::string& from) {
