@@ -10,7 +10,7 @@
 namespace covey {
 namespace {
 
-constexpr size_t kHostNameMax = 63;
+constexpr size_t kHostNameMax = 63, kLoginNameMax = 32;
 constexpr const char* kSourcesFile = "/etc/apt/sources.list.d/covey.sources";
 // At first a box may have no address yet, or a clock that the network has not set.
 constexpr int kTries = 360, kPauseSeconds = 10;
@@ -18,8 +18,24 @@ constexpr int kTries = 360, kPauseSeconds = 10;
 // Raspberry Pi OS has it switched off. Before anything that needs the network, so that somebody can
 // log in and look when the rest fails; once, so that its owner may switch it off again.
 constexpr const char* kSwitchOnSsh =
-    "bootcmd:\n"
     "  - [cloud-init-per, instance, covey-ssh, systemctl, enable, --now, --no-block, ssh]\n";
+
+// Raspberry Pi OS asks for a user at its console, and cloud-init's last stage waits for the answer.
+constexpr const char* kSkipUserWizard =
+    "  - [sh, -c, '! systemctl is-enabled --quiet userconfig || systemctl mask --now "
+    "userconfig']\n";
+// Raspberry Pi OS keeps the journal in RAM, where the cause of a crash is lost with the reboot.
+constexpr const char* kPersistentJournal =
+    "  - path: /etc/systemd/journald.conf.d/covey.conf\n"
+    "    content: |\n"
+    "      [Journal]\n"
+    "      Storage=persistent\n"
+    "      SystemMaxUse=200M\n";
+
+bool is_login_name(const std::string& name) {
+  return is_word(name, "-_", kLoginNameMax) && name == lower(name) && name.front() >= 'a' &&
+         !has_word("root covey default", name);
+}
 
 bool is_host_name(const std::string& name) {
   return is_word(name, "-", kHostNameMax) && name.front() != '-' && name.back() != '-';
@@ -36,9 +52,22 @@ template <class Each>
 void each_line(const std::string& text, Each each) {
   for (size_t at = 0; at < text.size();) {
     size_t end = std::min(text.find('\n', at), text.size());
-    if (end > at) each(text.substr(at, end - at));
+    const std::string line = text.substr(at, end - at);
+    if (!trim_space(line).empty()) each(line.substr(0, line.find('\r')));
     at = end + 1;
   }
+}
+
+// Raspberry Pi OS creates only the users that are listed. The account has no password, so sudo
+// cannot ask for one.
+std::string users_section(const std::string& user, const std::vector<std::string>& keys) {
+  std::string out = fmt::format(
+      "users:\n  - name: {}\n    shell: /bin/bash\n    lock_passwd: true\n"
+      "    sudo: \"ALL=(ALL) NOPASSWD:ALL\"\n",
+      yaml_quoted(user.empty() ? "pi" : user));
+  const std::string key_list = keys.empty() ? "" : "ssh_authorized_keys: [" + joined(keys) + "]\n";
+  if (!keys.empty()) out += "    " + key_list;
+  return user.empty() ? out + "  - default\n" + key_list : out;
 }
 
 }  // namespace
@@ -46,20 +75,26 @@ void each_line(const std::string& text, Each each) {
 Result<std::string> cloud_config(const CardOptions& wish) {
   if (!is_host_name(wish.name))
     return fail(ErrorCode::kInvalid, "--name must be a host name: letters, digits and -");
+  if (!wish.user.empty() && !is_login_name(wish.user))
+    return fail(ErrorCode::kInvalid,
+                "--user must be a login name in lower case, other than root, covey and default");
   std::string out = "#cloud-config\n# Covey: at its first start this box joins the cluster.\n";
-  out += fmt::format("hostname: {}\n", yaml_quoted(wish.name));
+  // sudo complains about a host name that does not resolve.
+  out += fmt::format("hostname: {}\nmanage_etc_hosts: localhost\n", yaml_quoted(wish.name));
   bool good = true;
-  std::string keys;
+  std::vector<std::string> keys;
   each_line(wish.ssh_keys, [&](const std::string& line) {
     good &= is_ssh_key(line);
-    keys += fmt::format("  - {}\n", yaml_quoted(line));
+    keys.push_back(yaml_quoted(line));
   });
   if (!good)
     return fail(ErrorCode::kInvalid,
                 "--ssh-key must name a file of public keys, such as id_ed25519.pub");
-  if (!keys.empty()) out += "ssh_authorized_keys:\n" + keys + kSwitchOnSsh;
+  out += users_section(wish.user, keys);
+  out += fmt::format("bootcmd:\n{}{}write_files:\n{}", kSkipUserWizard,
+                     keys.empty() ? "" : kSwitchOnSsh, kPersistentJournal);
   if (!wish.sources.empty()) {
-    out += fmt::format("write_files:\n  - path: {}\n    content: |\n", kSourcesFile);
+    out += fmt::format("  - path: {}\n    content: |\n", kSourcesFile);
     each_line(wish.sources, [&](const std::string& line) { out += "      " + line + "\n"; });
     out += "package_update: true\npackages: [covey]\n";
   }
@@ -70,7 +105,8 @@ Result<std::string> cloud_config(const CardOptions& wish) {
   std::vector<std::string> more = wish.role;
   if (!wish.zone.empty()) more.insert(more.begin(), {"--zone", wish.zone});
   out += fmt::format(
-      "runcmd:\n  - - sh\n    - -c\n    - |\n"
+      "runcmd:\n  - systemctl restart systemd-journald && journalctl --flush\n"
+      "  - - sh\n    - -c\n    - |\n"
       "      for try in $(seq {}); do\n"
       "{}"
       "        covey join \"$@\" --serve && exit\n"

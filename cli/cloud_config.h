@@ -15,9 +15,10 @@ struct CardOptions {
   std::string ssh_keys;                // public ones, a line each; empty: none
   std::string
       sources;  // an apt source that has the package (covey.sources); empty: the image has it
+  std::string user = {};  // empty: pi, in addition to the default user of the image
 };
-// A `user-data` file. Errors: kInvalid (the name is no host name, or ssh_keys holds something
-// else).
+// A `user-data` file. Errors: kInvalid (the host name or user name is invalid, or ssh_keys holds
+// something else).
 Result<std::string> cloud_config(const CardOptions& wish);
 
 }  // namespace covey

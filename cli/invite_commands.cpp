@@ -15,7 +15,7 @@ constexpr size_t kCardFileBytesMax = 1 << 20;
 constexpr const char* kOwnSources = "/etc/apt/sources.list.d/covey.sources";
 
 struct UserDataOptions {
-  std::string name, zone, ssh_key, sources, expires = "1d";
+  std::string name, zone, user, ssh_key, sources, expires = "1d";
   RoleOptions role;
 };
 
@@ -67,7 +67,7 @@ Result<std::string> card_file(const std::string& path) {
 Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   auto valid = parse_duration(options.expires);
   if (!valid) return usage_error("--expires takes a time such as 1h or 7d");
-  CardOptions card{.name = options.name, .zone = options.zone};
+  CardOptions card{.name = options.name, .zone = options.zone, .user = options.user};
   TRY_STATUS(options.role.settings());
   if (!options.role.cache.empty() && !options.role.cache[0].starts_with('/'))
     return usage_error(
@@ -122,6 +122,9 @@ void add_invite_commands(Command root) {
           .option("--name", card.name, "the host name and node name of the new machine")
           .required()
           .option("--zone", card.zone, "the zone of the new node")
+          .option("--user", card.user,
+                  "the account to create, with sudo and without a password (default: pi, and the "
+                  "default user of the image)")
           .option("--ssh-key", card.ssh_key, "a file of authorized SSH public keys")
           .option("--sources", card.sources,
                   "an apt sources file for the package, as written by `deploy/package repo` "

@@ -19,7 +19,9 @@ TEST_CASE("a card's file names the box, lets its owner in, and joins") {
   std::string text = *cloud_config(card());
   EXPECT(text.starts_with("#cloud-config\n"));
   EXPECT(has(text, "hostname: \"pi2\"\n"));
-  EXPECT(has(text, "ssh_authorized_keys:\n  - \"ssh-ed25519 AAAA me@desk\"\n"));
+  EXPECT(has(text, "users:\n  - name: \"pi\"\n"));
+  EXPECT(has(text, "  - default\nssh_authorized_keys: [\"ssh-ed25519 AAAA me@desk\"]\n"));
+  EXPECT(has(text, "Storage=persistent"));
   EXPECT(has(text, "systemctl, enable, --now, --no-block, ssh]\n"));
   EXPECT(has(text, "covey join \"$@\" --serve"));
   EXPECT(has(text,
@@ -32,6 +34,7 @@ TEST_CASE("a card's file names the box, lets its owner in, and joins") {
   text = *cloud_config(plain);
   EXPECT_FALSE(has(text, "--zone"));
   EXPECT_FALSE(has(text, "ssh"));  // nobody could log in anyway
+  EXPECT(has(text, "systemctl mask --now userconfig"));
   EXPECT(has(text, "    content: |\n      Types: deb\n      URIs: http://pi1\n"));
   EXPECT(has(text, "packages: [covey]\n"));
 }
@@ -44,5 +47,19 @@ TEST_CASE("a card's file holds no private key, and no name that no host can have
     wrong = card();
     wrong.name = name;
     EXPECT(cloud_config(wrong).is(ErrorCode::kInvalid));
+  }
+}
+
+TEST_CASE("a named user is the only one, and gets the keys and sudo") {
+  CardOptions options = card();
+  options.user = "alice", options.ssh_keys = "ssh-ed25519 A\r\n\r\nssh-rsa B\r\n";
+  const std::string text = *cloud_config(options);
+  EXPECT(has(text, "users:\n  - name: \"alice\"\n"));
+  EXPECT(
+      has(text, "NOPASSWD:ALL\"\n    ssh_authorized_keys: [\"ssh-ed25519 A\", \"ssh-rsa B\"]\n"));
+  EXPECT_FALSE(has(text, "default"));
+  for (const char* user : {"root", "covey", "Alice", "-a", "1", "a b"}) {
+    options.user = user;
+    EXPECT(cloud_config(options).is(ErrorCode::kInvalid));
   }
 }

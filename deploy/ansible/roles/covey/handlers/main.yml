@@ -3,6 +3,11 @@
     name: systemd-journald.service
     state: restarted
 
+- name: Move the journal from RAM to the disk
+  ansible.builtin.command: journalctl --flush
+  changed_when: true
+  listen: Restart journald
+
 - name: Reload systemd's own settings
   ansible.builtin.systemd_service:
     daemon_reexec: true

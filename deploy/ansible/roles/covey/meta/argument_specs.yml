@@ -126,7 +126,7 @@ argument_specs:
       covey_journal_size:
         type: str
         default: 200M
-        description: How much systemd's journal may take. Empty leaves it alone.
+        description: The size limit of systemd's journal, which is also made persistent. Empty leaves the journal alone.
       covey_watchdog:
         type: str
         default: 15s

@@ -50,11 +50,12 @@
     mode: "0755"
   loop: [journald.conf.d, system.conf.d]
 
-- name: Limit the journal, so that logs do not fill the disk
+- name: Keep the journal on disk, with a size limit
   ansible.builtin.copy:
     dest: /etc/systemd/journald.conf.d/covey.conf
     content: |
       [Journal]
+      Storage=persistent
       SystemMaxUse={{ covey_journal_size }}
     mode: "0644"
   notify: Restart journald
