@@ -1,3 +1,6 @@
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+
 #include "base/os/descriptors.h"
 #include "base/os/resources.h"
 #include "cli/cli.h"
@@ -6,6 +9,8 @@
 #include "node/tls_ciphers.h"
 
 int main(int argc, char** argv) {
+  // The archive's launcher runs a dynamic loader, after which the kernel has named the process.
+  if (::getauxval(AT_BASE) == 0) ::prctl(PR_SET_NAME, "covey");
   covey::fit_thread_stacks();
   covey::raise_descriptor_limit();
   covey::prefer_fastest_tls_cipher();

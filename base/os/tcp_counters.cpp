@@ -14,14 +14,15 @@ namespace {
 
 constexpr uint64_t kTcpIpv4HeaderBytes = 52, kTcpIpv6HeaderBytes = 72;  // with timestamps
 
-// glibc's tcp_info ends before these fields of Linux 4.19, and <linux/tcp.h> clashes with its
-// header.
+// The tcp_info of Linux 4.19. glibc's has a different length in each release, and <linux/tcp.h>
+// clashes with its header.
 struct KernelTcpInfo {
-  tcp_info old;
+  uint32_t skipped[25], total_retrans;
   uint64_t pacing_rates[2], bytes_acked, bytes_received;
   uint32_t segs_out, segs_in, notsent_bytes, min_rtt, data_segs_in, data_segs_out;
   uint64_t unused[5], bytes_sent;
 };
+static_assert(offsetof(KernelTcpInfo, total_retrans) == offsetof(tcp_info, tcpi_total_retrans));
 static_assert(offsetof(KernelTcpInfo, bytes_sent) == 200);
 
 }  // namespace
@@ -48,7 +49,7 @@ std::vector<TcpCounters> tcp_counters() {
     const uint64_t header = is_ipv6(peer.host) ? kTcpIpv6HeaderBytes : kTcpIpv4HeaderBytes;
     const uint64_t headers = header * info.segs_out + header * info.segs_in;
     all.push_back({file.st_ino, std::move(peer), info.bytes_sent + info.bytes_received + headers,
-                   info.data_segs_out, info.old.tcpi_total_retrans, fd});
+                   info.data_segs_out, info.total_retrans, fd});
   }
   return all;
 }

@@ -1,14 +1,21 @@
 // The `covey` of the release archive. It is linked statically, and starts lib/covey.bin with the
-// bundled dynamic loader: an ELF file can name its loader only by a fixed path.
+// bundled dynamic loader, or with the host's if that belongs to a newer glibc.
 #include <err.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { kCannotRun = 127 };
+
+#ifdef __aarch64__
+static char kHostLoader[] = "/lib/ld-linux-aarch64.so.1";
+#else
+static char kHostLoader[] = "/lib64/ld-linux-x86-64.so.2";
+#endif
 
 static int is_readable(const char* path) { return access(path, R_OK) == 0; }
 
@@ -43,6 +50,48 @@ static void select_utf8_locale(const char* directory) {
   setenv("LOCPATH", path, 0);
 }
 
+// Runs a command, and stores the start of its output. Returns whether it succeeded.
+static int capture(char* const* command, char* output, size_t size) {
+  int ends[2];
+  if (pipe(ends) != 0) return 0;
+  const pid_t child = fork();
+  if (child == 0) {
+    dup2(ends[1], STDOUT_FILENO);
+    dup2(ends[1], STDERR_FILENO);
+    execv(command[0], command);
+    _exit(kCannotRun);
+  }
+  close(ends[1]);
+  size_t used = 0;
+  for (char byte; read(ends[0], &byte, 1) == 1;)
+    if (used + 1 < size) output[used++] = byte;
+  output[used] = '\0';
+  close(ends[0]);
+  int status = 1;
+  return waitpid(child, &status, 0) == child && status == 0;
+}
+
+// The host's NSS modules and preloaded libraries may need symbols that only its own glibc has.
+static int host_has_newer_glibc(void) {
+  char* const command[] = {kHostLoader, "--version", NULL};
+  char text[256] = "";
+  if (is_readable(kHostLoader)) capture(command, text, sizeof text);
+  const char* version = strstr(text, " release version ");
+  int major = 0, minor = 0;
+  return version && sscanf(version, " release version %d.%d", &major, &minor) == 2 &&
+         major == __GLIBC__ && minor > __GLIBC_MINOR__;
+}
+
+// A preloaded library may also need musl, or a newer version of a bundled library.
+static void drop_unusable_preload(char* const* trial) {
+  const char* preload = getenv("LD_PRELOAD");
+  char text[256];
+  if (!preload || !*preload || capture(trial, text, sizeof text)) return;
+  text[strcspn(text, "\n")] = '\0';
+  warnx("ignoring LD_PRELOAD, which does not work with the archive's libraries: %s", text);
+  unsetenv("LD_PRELOAD");
+}
+
 int main(int argc, char** argv) {
   char* self = realpath("/proc/self/exe", NULL);
   if (!self) err(kCannotRun, "/proc must be mounted: /proc/self/exe");
@@ -50,14 +99,19 @@ int main(int argc, char** argv) {
   select_system_certificates();
   select_utf8_locale(directory);
 
-  // The loader's file name becomes the name of the process. It expands $ORIGIN after splitting the
-  // path, so the directory's name may contain colons.
-  char* const loader[] = {
-      bundled(directory, "covey"),    "--library-path", "$ORIGIN", "--argv0", argv[0],
-      bundled(directory, "covey.bin")};
+  // The loader expands $ORIGIN after splitting the path, so the directory's name may contain colons.
+  const int uses_host = host_has_newer_glibc();
+  char* const loader[] = {uses_host ? kHostLoader : bundled(directory, "covey"),
+                          "--library-path",
+                          uses_host ? "$ORIGIN" : "$ORIGIN/glibc:$ORIGIN",
+                          "--argv0",
+                          argv[0],
+                          bundled(directory, "covey.bin")};
   const size_t count = sizeof loader / sizeof *loader;
-  char* arguments[count + argc];
+  char* arguments[count + argc + 1];
   memcpy(arguments, loader, sizeof loader);
+  arguments[count] = "--help", arguments[count + 1] = NULL;
+  drop_unusable_preload(arguments);
   memcpy(arguments + count, argv + 1, argc * sizeof *argv);
   execv(arguments[0], arguments);
   err(kCannotRun, "cannot run %s", arguments[0]);
