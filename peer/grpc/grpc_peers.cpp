@@ -93,6 +93,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     const bool is_new = !links_.contains(node);
     if (is_new) use_link(node, new_link(node));
     if (changed || is_new) links_[node]->addresses_changed();
+    if (changed) seek_better_route(node);
   }
   void want(NodeId node) override {
     if (const auto found = links_.find(node); found != links_.end()) found->second->dialer().want();
@@ -153,6 +154,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     if (std::exchange(stopping_, true)) co_return;
     scope_.request_stop();
     for (auto& [id, link] : links_) link->stop();
+    while (!improving_.empty()) improving_.extract(improving_.begin()).mapped()->set();
     sockets_.close_all();
     for (auto& [id, link] : links_) co_await link->drained();
     if (server_) co_await server_->stop();
@@ -207,16 +209,36 @@ class GrpcPeersImpl final : public GrpcPeers {
     if (stopping_) return;
     if (options_.on_path_change) options_.on_path_change(node);
     if (!link.up()) return;
-    if (!route.is_tunnel())
-      return log_debug("connected to node {} {}", node_name(node), route.text());
-    log_info("connected to node {} {}", node_name(node), route.text());
-    if (improving_.insert(node).second) scope_.spawn(improve(node));
+    if (route.is_tunnel())
+      log_info("connected to node {} {}", node_name(node), route.text());
+    else
+      log_debug("connected to node {} {}", node_name(node), route.text());
+    if (!improving_.contains(node)) seek_better_route(node);
   }
 
   void on_incoming(std::shared_ptr<FrameStream> stream, NodeId from, bool tunnel) {
     routes_.add_incoming(from, std::move(stream), tunnel);
-    if (const auto found = links_.find(from); found != links_.end())
-      found->second->dialer().begin_anew();
+    if (!links_.contains(from)) return;
+    links_[from]->dialer().begin_anew();
+    if (!tunnel) seek_better_route(from);  // a network between the two may have come up
+  }
+
+  // A connection to an address that the node no longer announces may still work, but the operator
+  // has chosen another network, such as a VPN that came up after the node started.
+  bool needs_better_route(NodeId node) const {
+    const PeerPath now = path(node);
+    if (stopping_ || !now.up) return false;
+    return now.route->is_tunnel() ||
+           std::ranges::count(routes_.list(node), now.route->address, &PeerRoute::address) == 0;
+  }
+
+  void seek_better_route(NodeId node) {
+    if (!needs_better_route(node)) return;
+    const auto [at, is_new] = improving_.try_emplace(node, std::make_shared<Event>());
+    if (is_new)
+      scope_.spawn(improve(node, at->second));
+    else
+      at->second->set();
   }
 
   // Dials beside the node's link, for as long as that one is up.
@@ -252,14 +274,21 @@ class GrpcPeersImpl final : public GrpcPeers {
   }
 
   // A tunnel may have won only because the line had a fault, or a port may have been opened since.
-  Task<void> improve(NodeId node) {
+  // `news` restarts the back-off.
+  Task<void> improve(NodeId node, std::shared_ptr<Event> news) {
     uint64_t connection = 0;
-    for (uint32_t tries = 0;; ++tries) {
+    for (uint32_t tries = 0; !stopping_; ++tries) {
       if (connection != links_[node]->connection()) tries = 0;
       connection = links_[node]->connection();
-      const bool go_on = co_await scope_.sleep(options_.loop, kTryBetterRoutes.pause(tries));
+      const TimePoint due = options_.loop.after(kTryBetterRoutes.pause(tries));
+      const bool has_news = co_await news->wait_until(options_.loop, due);
+      if (has_news) {
+        tries = 0;
+        (void)co_await scope_.sleep(options_.loop, kTryBetterRoutes.min);
+        news->reset();
+      }
+      if (!needs_better_route(node)) break;
       const PeerPath now = links_[node]->path();
-      if (!go_on || !now.up || !now.route->is_tunnel()) break;
       const uint64_t change = secrets_change_;
       const bool relayed = now.route->kind == PeerRoute::Kind::kRelayed;
       const PeerRoute::Kind worst = relayed ? PeerRoute::Kind::kReverse : PeerRoute::Kind::kOther;
@@ -354,8 +383,8 @@ class GrpcPeersImpl final : public GrpcPeers {
   size_t renewing_ = 0;  // connections with older secrets that are still there
   std::array<PeerHandler*, kPeerServicesMax> handlers_{};
   std::unordered_map<NodeId, std::unique_ptr<Link>> links_;
-  std::set<NodeId> improving_;                  // nodes for which improve() runs
-  std::unordered_map<NodeId, size_t> running_;  // requests of each peer
+  std::map<NodeId, std::shared_ptr<Event>> improving_;  // nodes for which improve() runs
+  std::unordered_map<NodeId, size_t> running_;          // requests of each peer
   size_t bulk_running_ = 0;
   bool started_ = false, stopping_ = false, stopped_ = false;
   Scope scope_;
