@@ -98,9 +98,14 @@ std::vector<std::string> broadcast_addresses(const std::vector<InterfaceAddress>
   const bool any = unspecified(host);
   std::vector<std::string> found;
   for (const InterfaceAddress& one : all) {
-    const bool known = std::find(found.begin(), found.end(), one.broadcast) != found.end();
-    if (one.broadcast.empty() || known || kind_of(one) == Kind::kUseless) continue;
-    if (any || one.host == host) found.push_back(one.broadcast);
+    const auto has_broadcast = [&one](const InterfaceAddress& other) {
+      return other.interface == one.interface && !other.broadcast.empty();
+    };
+    const bool ipv6_only = kind_of(one) == Kind::kIpv6 && std::ranges::none_of(all, has_broadcast);
+    const std::string to = ipv6_only ? std::string(kAllIpv6Nodes) + one.interface : one.broadcast;
+    const bool known = std::find(found.begin(), found.end(), to) != found.end();
+    if (to.empty() || known || kind_of(one) == Kind::kUseless) continue;
+    if (any || one.host == host) found.push_back(to);
   }
   return found;
 }

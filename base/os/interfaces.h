@@ -33,9 +33,11 @@ inline bool is_loopback(std::string_view host) { return host.starts_with("127.")
 // Pure.
 std::vector<std::string> useful_addresses(const std::vector<InterfaceAddress>& all, size_t max);
 
+inline constexpr std::string_view kAllIpv6Nodes = "ff02::1%";
+
 // Where a datagram goes that is to reach every machine on the networks of `host`: of all networks
 // when it stands for any address. As above, those of containers and virtual machines do not count.
-// Pure.
+// An interface without an IPv4 network gives kAllIpv6Nodes followed by its name. Pure.
 std::vector<std::string> broadcast_addresses(const std::vector<InterfaceAddress>& all,
                                              std::string_view host);
 

@@ -1,11 +1,14 @@
 #include "base/os/uv_datagrams.h"
 
 #include <fmt/core.h>
+#include <net/if.h>
 
+#include <cstring>
 #include <string>
 #include <utility>
 
 #include "base/os/address.h"
+#include "base/os/interfaces.h"
 
 namespace covey {
 
@@ -17,6 +20,33 @@ struct SendRequest {
   uv_udp_send_t request;
   std::string bytes;
 };
+
+// The kernel would send from the link-local address, which the receivers could not pass on to other
+// nodes. So this names the source: the interface's first routable address, which is its newest.
+void send_to_link(int fd, const std::string& interface, uint16_t port, std::string_view bytes) {
+  auto own = interface_addresses().value_or(std::vector<InterfaceAddress>());
+  std::erase_if(own, [&interface](const InterfaceAddress& one) {
+    return one.interface != interface || !is_ipv6(one.host);
+  });
+  const std::vector<std::string> hosts = useful_addresses(own, 1);
+  in6_pktinfo source{.ipi6_ifindex = ::if_nametoindex(interface.c_str())};
+  auto to = to_sockaddr({"ff02::1", port});
+  if (!to || hosts.empty() || ::inet_pton(AF_INET6, hosts[0].c_str(), &source.ipi6_addr) != 1)
+    return;
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof source)] = {};
+  iovec piece{const_cast<char*>(bytes.data()), bytes.size()};
+  const msghdr message{.msg_name = &*to,
+                       .msg_namelen = sizeof(sockaddr_in6),
+                       .msg_iov = &piece,
+                       .msg_iovlen = 1,
+                       .msg_control = control,
+                       .msg_controllen = sizeof control};
+  auto* header = reinterpret_cast<cmsghdr*>(control);
+  header->cmsg_len = CMSG_LEN(sizeof source);
+  header->cmsg_level = IPPROTO_IPV6, header->cmsg_type = IPV6_PKTINFO;
+  std::memcpy(CMSG_DATA(header), &source, sizeof source);
+  (void)::sendmsg(fd, &message, MSG_DONTWAIT);
+}
 }  // namespace
 
 Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address address) {
@@ -65,6 +95,9 @@ Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address add
 void UvDatagrams::send(const Address& to, std::string_view bytes) {
   bool v4 = to.host.find(':') == std::string::npos;
   if (bytes.size() >= kDatagramBytesMax || (!ipv6_ && !v4)) return;
+  if (int fd = -1; to.host.starts_with(kAllIpv6Nodes) &&
+                   uv_fileno(reinterpret_cast<uv_handle_t*>(socket_.get()), &fd) == 0)
+    return send_to_link(fd, to.host.substr(kAllIpv6Nodes.size()), to.port, bytes);
   auto where = to_sockaddr(ipv6_ && v4 ? Address{"::ffff:" + to.host, to.port} : to);
   if (!where) return;
   auto* address = reinterpret_cast<sockaddr*>(&*where);

@@ -43,6 +43,14 @@ TEST_CASE("whoever calls everybody reaches the networks of the box, not those of
   EXPECT(broadcast_addresses({}, "0.0.0.0").empty());
 }
 
+TEST_CASE("a network without IPv4 is reached by multicast") {
+  const std::vector<InterfaceAddress> box = {
+      {"lo", "::1"},       {"eth0", "2001:db8::7"}, {"eth0", "fd00::7"},
+      {"eth1", "fe80::1"}, {"wlan0", "fd01::7"},    {"wlan0", "10.0.0.7", "10.0.0.255"}};
+  EXPECT(broadcast_addresses(box, "0.0.0.0") == Hosts{"ff02::1%eth0", "10.0.0.255"});
+  EXPECT(broadcast_addresses(box, "::1").empty());
+}
+
 TEST_CASE("this machine has an address of its own, if only the loopback") {
   auto all = interface_addresses();
   REQUIRE(all);
