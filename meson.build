@@ -90,10 +90,10 @@ needs = {
   'disks': [proto_dep, dependency('lmdb')],
   'model': [crypto_dep, ipsec_dep],
   'gateway': [llhttp_dep, dependency('openssl', static: false), dependency('expat')],
-  'cluster': [grpc_dep],
+  'cluster': [grpc_dep, dependency('zlib')],
   # The shared library of hiredis has another name in each release of Debian.
   'events': [cpp.find_library('hiredis', static: true)],
-  'import': [dependency('zlib'), dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
+  'import': [dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
   'admin': [declare_dependency(sources: admin_api[0])],
   # The shared libarchive would load libxml2 and ICU, which its tar reader does not need.
   'bulk': [cpp.find_library('archive', static: true), dependency('libzstd'), dependency('liblz4'), cpp.find_library('bz2')],

@@ -1,12 +1,12 @@
 #include "console/pages.h"
 
 #include <fmt/format.h>
-#include <isa-l/igzip_lib.h>
 
 #include <algorithm>
 
 #include "admin/reply.h"
 #include "console/embedded.h"
+#include "logs/log_archive.h"
 #include "s3gw/auth/auth.h"
 #include "s3gw/ops/text.h"
 
@@ -37,15 +37,9 @@ HttpResponse inert_error(ErrorCode code, std::string message) {
 }
 
 std::string unpacked(const EmbeddedFile& file) {
-  std::string packed(file.gzip), plain(file.plain_bytes, '\0');
-  auto state = std::make_unique<inflate_state>();
-  isal_inflate_init(state.get());
-  state->crc_flag = ISAL_GZIP;
-  state->next_in = reinterpret_cast<uint8_t*>(packed.data());
-  state->avail_in = static_cast<uint32_t>(packed.size());
-  state->next_out = reinterpret_cast<uint8_t*>(plain.data());
-  state->avail_out = static_cast<uint32_t>(plain.size());
-  CHECK(isal_inflate_stateless(state.get()) == ISAL_DECOMP_OK);
+  std::string plain;
+  plain.reserve(file.plain_bytes);
+  CHECK(gunzip(file.gzip, [&plain](std::string_view piece) { plain += piece; }));
   return plain;
 }
 

@@ -6,6 +6,7 @@
 #include <isa-l/igzip_lib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -14,6 +15,7 @@
 #include <memory>
 
 #include "base/core/check.h"
+#include "base/core/log.h"
 #include "base/os/blocking_files.h"
 
 namespace covey {
@@ -90,24 +92,25 @@ std::string gzip(std::string_view text) {
   return packed;
 }
 
-void gunzip(std::string_view packed, const std::function<void(std::string_view)>& see) {
-  auto state = std::make_unique<inflate_state>();
+// With zlib, because ISA-L's arm64 decoder can fail on valid input (intel/isa-l, issue 316).
+bool gunzip(std::string_view packed, const std::function<void(std::string_view)>& see) {
+  z_stream stream{};
+  CHECK(inflateInit2(&stream, 16 + MAX_WBITS) == Z_OK);
   std::string piece(kPieceBytes, '\0');
-  while (!packed.empty()) {  // one member after the other
-    isal_inflate_init(state.get());
-    state->crc_flag = ISAL_GZIP;
-    state->next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(packed.data()));
-    state->avail_in = static_cast<uint32_t>(packed.size());
-    do {
-      state->next_out = reinterpret_cast<uint8_t*>(piece.data());
-      state->avail_out = static_cast<uint32_t>(piece.size());
-      if (isal_inflate(state.get()) != ISAL_DECOMP_OK) return;
-      const size_t size = piece.size() - state->avail_out;
-      if (size == 0 && state->block_state != ISAL_BLOCK_FINISH) return;  // it was cut short
-      see(std::string_view(piece).substr(0, size));
-    } while (state->block_state != ISAL_BLOCK_FINISH);
-    packed.remove_prefix(packed.size() - state->avail_in);
+  int status = Z_STREAM_END;
+  while (status == Z_OK || (status == Z_STREAM_END && !packed.empty())) {
+    if (status == Z_STREAM_END) inflateReset(&stream);  // one member follows another
+    const size_t offered = std::min(packed.size(), kPieceBytes);
+    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(packed.data()));
+    stream.avail_in = static_cast<uInt>(offered);
+    stream.next_out = reinterpret_cast<Bytef*>(piece.data());
+    stream.avail_out = static_cast<uInt>(piece.size());
+    status = inflate(&stream, Z_NO_FLUSH);
+    packed.remove_prefix(offered - stream.avail_in);
+    see(std::string_view(piece).substr(0, piece.size() - stream.avail_out));
   }
+  inflateEnd(&stream);
+  return status == Z_STREAM_END;
 }
 
 // ---- files
@@ -212,7 +215,9 @@ LogArchive::Found LogArchive::find(std::string_view text, size_t most) const {
   if (!all.empty()) found.since_ms = all.front().number;
   for (auto file = all.rbegin(); file != all.rend() && !found.more; ++file) {
     LineFinder finder(text, most);
-    gunzip(read_file(path_of(file->number)), [&](std::string_view piece) { finder.see(piece); });
+    const std::string path = path_of(file->number);
+    if (!gunzip(read_file(path), [&](std::string_view piece) { finder.see(piece); }))
+      log_warn("{} is damaged or incomplete: a search missed its last lines", path);
     finder.lines.insert(finder.lines.end(), found.lines.begin(), found.lines.end());
     found.lines = std::move(finder.lines);
     found.more = finder.dropped || found.lines.size() > most;

@@ -63,7 +63,8 @@ class LogArchive {
 
 // One member of a gzip file.
 std::string gzip(std::string_view text);
-// Calls `see` with one piece after the other, up to the end or to what is damaged.
-void gunzip(std::string_view packed, const std::function<void(std::string_view piece)>& see);
+// Calls `see` with one piece after the other, up to the end or to what is damaged. Returns whether
+// it reached the end.
+bool gunzip(std::string_view packed, const std::function<void(std::string_view piece)>& see);
 
 }  // namespace covey

@@ -50,6 +50,18 @@ TEST_CASE("gzip takes any text, and members that follow each other are one") {
   EXPECT(unpacked("no gzip").empty());
 }
 
+TEST_CASE("gunzip returns members that end near the end of its buffer, and reports a cut") {
+  const auto ignore = [](std::string_view) {};
+  for (const size_t buffer : {128 * 1024, 256 * 1024}) {
+    for (size_t bytes = buffer - 2; bytes <= buffer + 2; ++bytes) {
+      const std::string text = noise(bytes), packed = gzip(text) + gzip("last\n");
+      EXPECT(unpacked(packed) == text + "last\n");
+      EXPECT(gunzip(packed, ignore));
+      EXPECT_FALSE(gunzip(packed.substr(0, packed.size() - 1), ignore));
+    }
+  }
+}
+
 TEST_CASE("an archive finds lines, the latest of them, also behind a file that was cut short") {
   Folder folder;
   std::filesystem::create_directory(folder.path + "/logs");
