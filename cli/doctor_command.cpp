@@ -3,6 +3,7 @@
 #include <csignal>
 
 #include "base/core/ids.h"
+#include "base/core/text.h"
 #include "box/service.h"
 #include "cli/commands.h"
 #include "cli/print.h"
@@ -40,6 +41,15 @@ Findings examine_s3(const std::string& endpoint, const Config& config, WallTime 
   return findings;
 }
 
+// Only the status knows whether the secret has a backup.
+void examine_secret_backup(const Config& config, Findings& findings) {
+  const auto status = ask_node(config, api::kGetStatus).value_or(api::ClusterStatus());
+  for (const api::Problem& problem : status.problems)
+    if (problem.kind == "secret-not-backed-up")
+      Notes("secret", findings)
+          .warning(problem.what + ": " + problem.means, joined(problem.next, "; "));
+}
+
 // Without settings or a running node it says what it can see.
 Findings examine_all(const Cli& cli, const std::string& endpoint) {
   Findings findings;
@@ -63,6 +73,7 @@ Findings examine_all(const Cli& cli, const std::string& endpoint) {
   }
   Findings nodes = findings_from(reply->findings);
   findings.insert(findings.end(), nodes.begin(), nodes.end());
+  examine_secret_backup(*config, findings);
   Findings s3 = examine_s3(endpoint, *config, WallTime{reply->now_ms});
   findings.insert(findings.end(), s3.begin(), s3.end());
   return findings;

@@ -1,8 +1,10 @@
 // secret: the cluster's secret.
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/commands.h"
 #include "cli/print.h"
+#include "cli/secret_input.h"
 
 namespace covey {
 namespace {
@@ -46,6 +48,33 @@ Exit run_secret_show(const Cli& cli) {
   TRY(const api::Secret shown, cli.ask(api::kShowSecret, {.show = true}));
   cli.json ? print_json(shown) : fmt::print("{}\n", shown.secret);
   return kExitOk;
+}
+
+// Whether `path`, or standard input if that is empty, is a file on the secret's file system.
+bool shares_disk_with_secret(const std::string& path, const Config& config) {
+  struct stat copy {};
+  struct stat original {};
+  const int found = path.empty() ? ::fstat(STDIN_FILENO, &copy) : ::stat(path.c_str(), &copy);
+  // A shell may pass a here-document as a deleted file.
+  return found == 0 && S_ISREG(copy.st_mode) && copy.st_nlink > 0 &&
+         ::stat(config.secret_file.c_str(), &original) == 0 && copy.st_dev == original.st_dev;
+}
+
+void print_secret_confirmed(const api::Empty&) {
+  fmt::print("the copy is correct; make a new one after each rotation\n");
+}
+
+Exit run_secret_confirm(const Cli& cli, const std::string& path) {
+  TRY(const Config config, cli.config());
+  if (shares_disk_with_secret(path, config))
+    return usage_error(
+        fmt::format("this copy is on the same file system as {}, and would be lost with it. Move "
+                    "it to another disk, or run this command without a file and paste the secret",
+                    config.secret_file));
+  const Result<std::string> copy =
+      path.empty() ? secret_from_stdin("cluster secret") : secret_file("the copy", path);
+  if (!copy) return usage_error(copy.error().message);
+  return cli.show(api::kConfirmSecret, {*copy}, print_secret_confirmed);
 }
 
 Exit run_secret_rotate(const Cli& cli, const api::RotateRequest& request, bool no_wait) {
@@ -114,6 +143,14 @@ void add_secret_commands(Command root) {
            run_secret_show)
       .example("covey secret show > /media/safe/covey.secret")
       .json();
+  auto& copy = root.arguments<std::string>();
+  secret
+      .add("confirm",
+           "verify a backup of the secret, which ends a single node's reminder to make one",
+           run_secret_confirm, copy)
+      .example("covey secret confirm /media/safe/covey.secret")
+      .json()
+      .option("file", copy, "the backup (default: standard input)");
 }
 
 }  // namespace covey

@@ -75,6 +75,10 @@ Exit run_init(const Cli& cli, const SetupOptions& options, ServeNode serve) {
         "--seed needs the secret of the cluster to which the seeds belong: run covey invite on one "
         "of them, then covey join TOKEN here");
   TRY_STATUS(write_setup(places, options, nullptr));
+  if (options.seeds.empty())
+    fmt::print(
+        "! keep a copy of the secret on another machine or disk: without it, no object can be "
+        "read\n");
   if (options.serve) return serve_from(places, serve);
   std::string with = config_argument(places);
   fmt::print("next:\n  {}\n  covey{} key create --name me\n", first_start_command(places.config),

@@ -23,6 +23,7 @@
 #include "doctor/load_meter.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
+#include "node/secret_backup.h"
 #include "node/store_admin.h"
 #include "store/crypt/aes_instructions.h"
 #include "store/erasure/service.h"
@@ -295,6 +296,7 @@ void Server::open_admin() {
   numbers_.emplace(parts, clock_, admin_->health(), own);
   activity_.emplace(parts, clock_, Activity::Sources{jobs_, request_log_->errors(), *disks_});
   cluster_secrets_->add_to(parts, *invitations_);
+  parts.make<SecretBackup>(config_, secrets_, *cluster_, local_.kv());
   parts.make<StatusApi>(clock_, runtime_.cpu, *cluster_, admin_->view(), admin_->health(),
                         config_.region);
   parts.make<LayoutAdmin>(runtime_, *cluster_, *witness_, admin_->health(),

@@ -116,3 +116,14 @@ def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, 
         tab.click("Home")
         tab.shows("Your data is safe")
     assert bucket.get("kept") == bytes(1 << 20)
+
+
+def test_a_single_node_asks_for_a_backup_of_its_secret(new_tab, tmp_path):
+    with OwnNode(tmp_path, broadcast="false") as node:
+        set_lines(node.config, console_listen=node.listen("console"), gossip_listen=f'"127.0.0.1:{node.port("gossip") + 1}"')
+        key = node.start().new_key("owner")
+        assert node.covey("user", "policy", "put", "owner", "covey-admin").returncode == 0
+        tab = new_tab(node.port("console")).sign_in(key)
+        expect(tab.section("Notices")).to_contain_text("covey secret confirm")
+        assert node.covey("secret", "confirm", stdin=node.covey("secret", "show").stdout).returncode == 0
+        expect(tab.section("Notices")).not_to_contain_text("secret")
