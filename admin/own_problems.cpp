@@ -296,6 +296,20 @@ Problem failed_disk_problem(const std::string& node, const std::string& dir,
   return problem;
 }
 
+std::vector<Problem> unreadable_file_problems(const std::string& node,
+                                              const std::map<uint64_t, std::string>& errors) {
+  if (errors.empty()) return {};
+  Problem problem;
+  problem.kind = "files-unreadable", problem.node = node;
+  problem.what = fmt::format("node {}: {} cannot be read: {}", node,
+                             human_count(errors.size(), "segment file"), errors.begin()->second);
+  problem.over = "node " + node + " has no unreadable segment files";
+  problem.means = "their blocks count as missing, and are restored from other nodes";
+  problem.next = {fmt::format("on {}, check the file's owner and the disk: dmesg | tail", node),
+                  "then try the files again: covey repair start"};
+  return {problem};
+}
+
 Problem descriptor_problem(const std::string& node, uint64_t limit) {
   Problem problem;
   // No `refuses_reads`: /health/read would take all nodes out of a load balancer because of one.

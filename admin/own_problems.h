@@ -33,6 +33,9 @@ std::vector<Problem> folder_problems(const std::string& node,
                                      const std::map<std::string, std::string>& dirs);
 Problem failed_disk_problem(const std::string& node, const std::string& dir,
                             const std::string& error);
+// `errors`: of the segment files that cannot be opened.
+std::vector<Problem> unreadable_file_problems(const std::string& node,
+                                              const std::map<uint64_t, std::string>& errors);
 std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits& waits,
                                         TimePoint now);
 Problem descriptor_problem(const std::string& node, uint64_t limit);

@@ -486,6 +486,7 @@ std::vector<Problem> Server::problems() const {
   add(folder_problems(node, storage_->blocks().watch().missing_dirs()));
   for (const auto& [dir, error] : storage_->blocks().watch().failed_dirs())
     all.push_back(failed_disk_problem(node, dir, error));
+  add(unreadable_file_problems(node, storage_->blocks().watch().unreadable()));
   add(scrub_problems(node, storage_->blocks().scrub().shortfall()));
   add(cache_problems(node, config_.cache_dir, storage_->blocks().service().usage().cache));
   if (has_descriptor_shortage()) all.push_back(descriptor_problem(node, descriptor_limit()));

@@ -127,7 +127,9 @@ Task<Status> Compaction::walk(uint64_t segment, Purpose purpose) {
   CO_TRY(const std::shared_ptr<File> file, co_await files_.file(segment));
   std::vector<RecordWalk::Record> batch;  // live records that will share a disk sync
   for (RecordWalk records(segment, *file);;) {
-    CO_TRY(const std::optional<RecordWalk::Record> record, co_await records.next());
+    Result<std::optional<RecordWalk::Record>> next = co_await records.next();
+    if (next.is(ErrorCode::kIo)) co_await reread(segment);
+    CO_TRY(const std::optional<RecordWalk::Record> record, std::move(next));
     // What follows `end` in the active segment is still being written.
     if (!record || (!files_.at(segment).closed && record->place.start >= files_.at(segment).end))
       co_return co_await move_all(batch, purpose);
@@ -141,6 +143,16 @@ Task<Status> Compaction::walk(uint64_t segment, Purpose purpose) {
     CO_TRY(const auto place, index_.find({record->head.home, record->head.id}));
     if (place == record->place) batch.push_back(*record);
   }
+}
+
+// Finds the blocks that a read error has affected, so that they are repaired before the next scrub.
+// Only once, because it scans the index.
+Task<void> Compaction::reread(uint64_t segment) {
+  files_.suspect_dirs().insert(files_.at(segment).dir);
+  if (std::exchange(files_.at(segment).reread, true)) co_return;
+  const Result<std::vector<BlockKey>> keys = co_await damaged_.blocks_in(segment);
+  if (!keys) co_return;
+  for (const BlockKey& key : *keys) (void)co_await reader_.read_record(key);
 }
 
 Task<Status> Compaction::move_all(std::vector<RecordWalk::Record>& records, Purpose purpose) {

@@ -50,6 +50,7 @@ class Compaction {
   uint64_t most_garbage() const;
   Task<Status> compact(uint64_t segment);
   Task<Status> walk(uint64_t segment, Purpose purpose);
+  Task<void> reread(uint64_t segment);
   Task<Status> rescue(File& file, RecordWalk::Record record);
   // Empties `records`.
   Task<Status> move_all(std::vector<RecordWalk::Record>& records, Purpose purpose);

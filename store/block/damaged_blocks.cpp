@@ -1,6 +1,7 @@
 #include "store/block/damaged_blocks.h"
 
 #include "base/core/log.h"
+#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 #include "store/meta/range_scan.h"
 
@@ -72,27 +73,34 @@ Task<void> DamagedBlocks::report_all(std::vector<BlockKey> keys) {
   co_await runtime_.loop.yield();
 }
 
-Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
-  uint64_t lost = 0;
+Task<Result<std::vector<BlockKey>>> DamagedBlocks::blocks_in(uint64_t segment) {
+  std::vector<BlockKey> keys;
   for (RangeScan scan(kv_, table_begin(TableId::kBlockIndex)); !scan.done();) {
     CO_TRY(const RangeScan::Page page, co_await scan.next(kRowsAtOnce));
-    BlockIndex::Placed found;
     for (const RangeScan::Row& row : page) {
       auto key = decode_block_row_key(row.key);
       auto place = decode_block_place(row.value);
       if (!key || !place) continue;  // BlockIndex::recount() says what is wrong
-      if (place->segment == segment && files_.holds(*place)) found.emplace_back(*key, *place);
+      if (place->segment == segment && files_.holds(*place)) keys.push_back(*key);
     }
-    lost += found.size();
-    std::vector<BlockKey> keys;
-    if (!found.empty()) {
-      WriteBatch batch;
-      for (const auto& [key, place] : found) index_.forget(batch, key, place), keys.push_back(key);
-      Status written = co_await kv_.write_bulk(std::move(batch));
-      if (!written) index_.unforget(found);
-      CO_TRY_STATUS(std::move(written));
-    }
-    co_await report_all(std::move(keys));
+    co_await runtime_.loop.yield();
+  }
+  co_return keys;
+}
+
+Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
+  CO_TRY(const std::vector<BlockKey> keys, co_await blocks_in(segment));
+  uint64_t lost = 0;
+  for (const BlockKey& key : keys) {
+    CO_TRY(const std::optional<BlockPlace> place, co_await read_place(index_, key));
+    if (!place || place->segment != segment) continue;
+    WriteBatch batch;
+    index_.forget(batch, key, *place);
+    Status written = co_await kv_.write_bulk(std::move(batch));
+    if (!written) index_.unforget({{key, *place}});
+    CO_TRY_STATUS(std::move(written));
+    ++lost;
+    co_await report_all(std::vector(1, key));
   }
   quarantined_ += lost;
   if (lost > 0)

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
 
 #include "base/async/runtime.h"
 #include "store/block/block_index.h"
@@ -24,6 +23,8 @@ class DamagedBlocks {
   void on_damaged(std::function<void(const BlockKey&)> callback) { damaged_ = std::move(callback); }
   // Errors: those of Kv::write_unlogged.
   Status set_aside(const BlockKey& key, const BlockPlace& place, const Error& error);
+  // The blocks that the index finds in the segment. Scans the whole index. Errors: kCorrupt, kIo.
+  Task<Result<std::vector<BlockKey>>> blocks_in(uint64_t segment);
   // Sets aside all that the index still finds in the segment. Errors: kCorrupt, kIo, kNoSpace.
   Task<Status> set_all_aside(uint64_t segment);
   // Recounts the index, and reports the blocks whose files are missing or too short. Returns how
@@ -32,8 +33,6 @@ class DamagedBlocks {
   uint64_t quarantined() const { return quarantined_; }  // since the start
   // Rises with each report of a block of the partition, and at once when a disk fails.
   uint64_t reports(PartitionId home) const;
-  // Directories in which a read has failed. SegmentWatch tests whether they still take writes.
-  std::set<size_t>& suspect_dirs() { return suspect_dirs_; }
 
  private:
   Task<void> keep_for_inspection(BlockKey key, BlockPlace place);
@@ -47,7 +46,6 @@ class DamagedBlocks {
   BlockIndex& index_;
   std::function<void(const BlockKey&)> damaged_;
   std::map<PartitionId, uint64_t> reports_;
-  std::set<size_t> suspect_dirs_;
   uint64_t quarantined_ = 0;
   size_t kept_ = 0;  // records kept for inspection
 };

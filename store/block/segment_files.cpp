@@ -24,8 +24,8 @@ Task<Result<uint64_t>> end_of_records(uint64_t segment, File& file, uint64_t fro
 }
 
 // A copy that was made of a file while it was written has its full size, and zeros where the later
-// records belong. Cuts these zeros off, so that the size says which records are there.
-Task<Status> cut_unwritten(uint64_t segment, uint64_t end, File& file) {
+// records belong. Returns the size without these zeros.
+Task<Result<uint64_t>> size_without_unwritten(uint64_t segment, uint64_t end, File& file) {
   constexpr uint64_t kLastRecordWithin = kRecordHeadBytesMax + kBlockBytesMax + 2 * kDirectAlign;
   const uint64_t near_end = end - std::min(end - kSegmentHeaderBytes, kLastRecordWithin);
   CO_TRY(uint64_t written,
@@ -33,12 +33,17 @@ Task<Status> cut_unwritten(uint64_t segment, uint64_t end, File& file) {
   if (written < near_end) {
     CO_TRY(written, co_await end_of_records(segment, file, kSegmentHeaderBytes, end));
   }
-  if (written >= end) co_return Status();
+  if (written >= end) co_return file.size();
   // A record whose head is damaged stays.
   CO_TRY(const Blob next, co_await file.read(written, 2 * kDirectAlign));
-  if (next.view().find_first_not_of('\0') != std::string_view::npos) co_return Status();
-  CO_TRY_STATUS(co_await file.truncate(written));
-  co_return co_await file.sync();
+  co_return next.view().find_first_not_of('\0') == std::string_view::npos ? written : file.size();
+}
+
+Task<Status> cut_segment_file(Disk& disk, std::string path, uint64_t size) {
+  CO_TRY(const std::unique_ptr<File> file,
+         co_await disk.open(std::move(path), Disk::Open::kReadWrite));
+  CO_TRY_STATUS(co_await file->truncate(size));
+  co_return co_await file->sync();
 }
 
 }  // namespace
@@ -69,6 +74,7 @@ const Segment* SegmentFiles::find(uint64_t segment) const {
 
 void SegmentFiles::remove(uint64_t segment) {
   segments_.erase(segment);
+  unreadable_.erase(segment);
   open_files_.remove_if([&](const auto& open) { return open.first == segment; });
 }
 
@@ -78,6 +84,7 @@ bool SegmentFiles::holds(const BlockPlace& place) const {
 }
 
 void SegmentFiles::set_missing(uint64_t segment) {
+  unreadable_.erase(segment);
   if (!contains(segment) || at(segment).missing) return;
   at(segment).missing = true;
   at(segment).file_bytes = 0;
@@ -92,26 +99,38 @@ void SegmentFiles::set_failed(size_t dir, const Error& error) {
     if (segment.dir == dir) set_missing(id);
 }
 
+void SegmentFiles::set_unreadable(uint64_t segment, const Error& error) {
+  if (!contains(segment)) return;
+  if (!unreadable_.contains(segment))
+    log_error("{}; the blocks in this file count as missing", error.message);
+  set_missing(segment);
+  unreadable_[segment] = error.message;
+}
+
+Task<Result<uint64_t>> SegmentFiles::usable_bytes(uint64_t segment, std::string path,
+                                                  uint64_t segment_bytes) {
+  const uint64_t end = at(segment).end;
+  CO_TRY(const std::unique_ptr<File> file, co_await disk_.open(path, Disk::Open::kRead));
+  if (file->size() < end || (file->size() == end && end != segment_bytes)) co_return file->size();
+  CO_TRY(const uint64_t size, co_await size_without_unwritten(segment, end, *file));
+  // This only frees space and saves the next start a search, so the disk may be read-only.
+  if (size < file->size()) (void)co_await cut_segment_file(disk_, std::move(path), size);
+  co_return size;
+}
+
 Task<Status> SegmentFiles::set_found(uint64_t segment, size_t dir, uint64_t segment_bytes) {
   CHECK(at(segment).missing);  // so compaction does not remove it meanwhile
-  const uint64_t end = at(segment).end;
-  CO_TRY(std::unique_ptr<File> file,
-         co_await disk_.open(folder(dir) + "/" + name(segment), Disk::Open::kReadWrite));
-  if (file->size() > end || (file->size() == end && end == segment_bytes)) {
-    CO_TRY_STATUS(co_await cut_unwritten(segment, end, *file));
-  }
+  Result<uint64_t> size =
+      co_await usable_bytes(segment, folder(dir) + "/" + name(segment), segment_bytes);
   if (failed_dirs_.contains(dir)) co_return fail(ErrorCode::kIo, failed_dirs_[dir]);
   Segment& found = at(segment);
   found.dir = dir;
-  found.file_bytes = file->size();
+  if (size.is(ErrorCode::kIo)) set_unreadable(segment, size.error());
+  CO_TRY(found.file_bytes, std::move(size));
   found.missing = found.searched = false;
+  unreadable_.erase(segment);
   ++changes_;
   co_return Status();
-}
-
-bool SegmentFiles::is_open(uint64_t segment) const {
-  return std::any_of(open_files_.begin(), open_files_.end(),
-                     [&](const auto& open) { return open.first == segment; });
 }
 
 Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
@@ -122,8 +141,13 @@ Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
   }
   auto is_here = [&] { return contains(segment) && !at(segment).missing; };
   if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
-  auto asked = co_await disk_.open(path(segment), Disk::Open::kReadWrite);
+  // Not for writing: ext4 becomes read-only after an error.
+  auto asked = co_await disk_.open(path(segment), Disk::Open::kRead);
   if (asked.is(ErrorCode::kNotFound)) set_missing(segment);
+  if (asked.is(ErrorCode::kIo)) {
+    if (contains(segment)) suspect_dirs_.insert(at(segment).dir);
+    set_unreadable(segment, asked.error());
+  }
   CO_TRY(std::unique_ptr<File> opened, std::move(asked));
   if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
   keep_open(segment, std::move(opened));

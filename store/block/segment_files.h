@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -40,11 +41,12 @@ struct Segment {
   uint64_t recounted = 0;              // live bytes that BlockIndex::recount() has passed
   uint64_t file_bytes = kGrowing;      // an older copy of the file is shorter than `end`
   bool closed = true;
-  bool missing = false;  // its file is in no data folder now. It may come back
+  bool missing = false;  // its file is in no data folder now, or unreadable. It may come back
   // For compaction.h.
   bool thinned = false;   // as Compaction::set_thinned()
   bool searched = false;  // for needed records that the index does not name
   bool failed = false;    // its last compaction did
+  bool reread = false;    // its blocks were verified after a read error
   TimePoint written;      // the last time something was
   // For eviction.h.
   bool was_read = false;  // for a client, since `used_ms`
@@ -88,15 +90,19 @@ class SegmentFiles {
   void set_failed(size_t dir, const Error& error);
   // By the number of the directory, each with its error.
   const std::map<size_t, std::string>& failed_dirs() const { return failed_dirs_; }
+  // Missing segments whose file exists but cannot be opened, each with its error.
+  const std::map<uint64_t, std::string>& unreadable() const { return unreadable_; }
+  // Directories in which a read has failed. SegmentWatch tests whether they still take writes.
+  std::set<size_t>& suspect_dirs() { return suspect_dirs_; }
   // Rises whenever a file goes missing or is found.
   uint64_t changes() const { return changes_; }
 
-  // Errors: kNotFound (the segment was removed, or is missing now), kOverloaded, kIo.
+  // For reading. Errors: kNotFound (the segment was removed, or is missing now), kOverloaded, kIo
+  // (the segment is missing from now on).
   Task<Result<std::shared_ptr<File>>> file(uint64_t segment);
   // The segment's file is open already. Beyond `open_max` files, the least recently used one is
   // closed as soon as no read or write holds it.
   void keep_open(uint64_t segment, std::shared_ptr<File> file);
-  bool is_open(uint64_t segment) const;
   void close_all() { open_files_.clear(); }
 
   // The row of a segment in Kv: the position up to which the index knows its records.
@@ -106,12 +112,17 @@ class SegmentFiles {
   static std::string use_key(uint64_t segment) { return row_key(segment) + 'u'; }
 
  private:
+  void set_unreadable(uint64_t segment, const Error& error);
+  Task<Result<uint64_t>> usable_bytes(uint64_t segment, std::string path, uint64_t segment_bytes);
+
   Disk& disk_;
   std::vector<std::string> dirs_;
   size_t open_max_;
   std::unordered_map<uint64_t, Segment> segments_;
   std::list<std::pair<uint64_t, std::shared_ptr<File>>> open_files_;  // most recently used first
   std::map<size_t, std::string> failed_dirs_;
+  std::map<uint64_t, std::string> unreadable_;
+  std::set<size_t> suspect_dirs_;
   uint64_t changes_ = 0;
 };
 

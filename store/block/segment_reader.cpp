@@ -32,13 +32,15 @@ Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t of
 // Success: the read is to be tried again. Otherwise the error that the caller gets.
 Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, int tries,
                                  Error error) {
+  if (error.code == ErrorCode::kIo && files_.unreadable().contains(place.segment))
+    return fail(ErrorCode::kCorrupt, std::move(error.message));
   TRY(std::optional<BlockPlace> now, index_.find(key));
   if (!now) return fail(ErrorCode::kNotFound, "no such block here");
   if (*now != place && tries < kMovesMax) return {};
   if (*now != place) return fail(ErrorCode::kUnavailable, "the block keeps moving");
-  if (error.code == ErrorCode::kIo) damaged_.suspect_dirs().insert(files_.at(place.segment).dir);
-  // A read may fail once and the copy be good. A file that cannot be opened says nothing of it.
-  const bool read_failed = error.code == ErrorCode::kIo && files_.is_open(place.segment);
+  const bool read_failed = error.code == ErrorCode::kIo;
+  if (read_failed) files_.suspect_dirs().insert(files_.at(place.segment).dir);
+  // A read may fail once and the copy be good.
   if (read_failed && tries + 1 < kFailedReadsMax) return {};
   if (read_failed || error.code == ErrorCode::kCorrupt) {
     TRY_STATUS(damaged_.set_aside(key, place, error));
@@ -89,10 +91,11 @@ Task<Result<RecordHead>> SegmentReader::head_of(BlockKey key) {
   CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
   if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
   CO_TRY(std::shared_ptr<File> file, co_await files_.file(place->segment));
-  CO_TRY(Blob bytes, co_await file->read(place->start, place->head_bytes));
-  auto head = decode_record_head(bytes.view(), place->segment);
-  if (!head) co_return fail(ErrorCode::kCorrupt, "a record's head is bad");
-  co_return std::move(*head);
+  const Result<Blob> bytes = co_await file->read(place->start, place->head_bytes);
+  auto head = bytes ? decode_record_head(bytes->view(), place->segment) : std::nullopt;
+  if (head) co_return std::move(*head);
+  CO_TRY(auto record, co_await read_record(key));  // which retries, and has a bad copy replaced
+  co_return std::move(record.first);
 }
 
 Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace place, BlockKey key) {

@@ -124,14 +124,26 @@ Task<Status> SegmentRecovery::open_segments(std::vector<uint64_t> ids, size_t di
   std::set<uint64_t> without_row;
   for (const uint64_t id : ids)
     if (!files_.contains(id)) add(id), without_row.insert(id);
-  auto open = [&](size_t i) { return files_.set_found(ids[i], dir, segment_bytes_); };
+  auto open = [&](size_t i) { return find_file(ids[i], dir); };
   CO_TRY_STATUS(co_await for_each_at_once(runtime_.loop, ids.size(), kSegmentsOpenedAtOnce, open));
   for (const uint64_t id : ids) {
     if (!without_row.contains(id) && files_.at(id).end >= files_.at(id).file_bytes) continue;
-    CO_TRY(const std::shared_ptr<File> file, co_await files_.file(id));
+    auto opened = co_await runtime_.disk.open(files_.path(id), Disk::Open::kReadWrite);
+    if (opened.is(ErrorCode::kIo)) {
+      log_warn("{}; its newest blocks count as missing", opened.error().message);
+      if (without_row.contains(id)) files_.remove(id);  // else compaction would take it for empty
+      continue;
+    }
+    CO_TRY(const std::unique_ptr<File> file, std::move(opened));
     CO_TRY_STATUS(co_await scan(id, *file));
   }
   co_return Status();
+}
+
+// One unreadable file must not keep the node from starting, and from repairing its blocks.
+Task<Status> SegmentRecovery::find_file(uint64_t id, size_t dir) {
+  Status found = co_await files_.set_found(id, dir, segment_bytes_);
+  co_return found.is(ErrorCode::kIo) ? Status() : found;
 }
 
 // Reads records from the remembered end on. What is not a record there is a torn write, never

@@ -29,6 +29,7 @@ class SegmentRecovery {
   Segment& add(uint64_t segment);
   Status read_rows();
   Task<Status> open_segments(std::vector<uint64_t> ids, size_t dir);
+  Task<Status> find_file(uint64_t id, size_t dir);
   Task<Status> scan(uint64_t segment, File& file);
   Task<Status> save_found(uint64_t unless_below);
 

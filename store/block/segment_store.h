@@ -66,8 +66,7 @@ class SegmentStore {
   Task<Status> make_room() { return tiers_.make_room(); }
   Level waiting() const { return tiers_.waiting(); }  // blocks for the disk
 
-  // Errors: kNotFound; kCorrupt (the copy is set aside and not used again),
-  // kIo.
+  // Errors: kNotFound; kCorrupt and kIo (the copy no longer counts, and is repaired).
   Task<Result<SegmentReader::Stored>> get(BlockKey key, uint32_t offset, uint32_t size,
                                           CheckedBy by = CheckedBy::kChecksums) {
     return reader_.get(key, offset, size, by);

@@ -1,6 +1,7 @@
 #include "store/block/segment_watch.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <vector>
 
@@ -53,8 +54,11 @@ bool SegmentWatch::lacks_fast_dirs() const {
 
 Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
   if (std::exchange(looking_, true)) co_return 0;  // the scrub looks, too
+  if (listing == Listing::kAll) files_.close_all();  // so that reads show which can still be opened
+  // Less and less often, so that a file that stays unreadable does not keep its disk awake.
+  const bool retries = !files_.unreadable().empty() && std::has_single_bit(++looks_since_change_);
   for (size_t dir = 0; dir < options_.dirs.size(); ++dir) {
-    if (damaged_.suspect_dirs().erase(dir) > 0 && options_.can_lose(dir)) {
+    if (files_.suspect_dirs().erase(dir) > 0 && options_.can_lose(dir)) {
       const Status written = co_await test_write(dir);
       if (written.is(ErrorCode::kIo)) files_.set_failed(dir, written.error());
     }
@@ -64,7 +68,7 @@ Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
     }
     bool lists = true;
     if (listing == Listing::kChanged && stamp_of) lists = co_await may_have_changed(dir);
-    if (lists) co_await look_into(dir);
+    if (lists || retries) co_await look_into(dir);
   }
   Result<uint64_t> missing = co_await follow_changes(listing == Listing::kAll && uses_summary_);
   looking_ = false;
@@ -101,10 +105,7 @@ Task<void> SegmentWatch::look_into(size_t dir) {
   for (const uint64_t id : listed) {
     if (!files_.contains(id) || !files_.at(id).missing) continue;
     const Status found = co_await files_.set_found(id, dir, options_.segment_bytes);
-    if (found.is(ErrorCode::kOverloaded))
-      stamps_[dir] = {};
-    else if (!found)
-      missing_dirs_[options_.dirs[dir]] = found.error().message;
+    if (found.is(ErrorCode::kOverloaded)) stamps_[dir] = {};
   }
 }
 
@@ -115,7 +116,7 @@ Task<Result<uint64_t>> SegmentWatch::follow_changes(bool recounts) {
   uses_summary_ = false;
   if (changes == counted_) co_return 0;
   if (missing == 0) log_info("segment files went or came back; no block is missing now");
-  counted_ = changes;
+  counted_ = changes, looks_since_change_ = 0;
   if (on_change) on_change();
   co_return missing;
 }

@@ -46,6 +46,8 @@ class SegmentWatch {
   const std::map<std::string, std::string>& missing_dirs() const { return missing_dirs_; }
   // Likewise those that have failed a write.
   std::map<std::string, std::string> failed_dirs() const;
+  // As SegmentFiles::unreadable().
+  const std::map<uint64_t, std::string>& unreadable() const { return files_.unreadable(); }
   bool is_usable(const std::string& dir) const {
     return !missing_dirs_.contains(dir) && !failed_dirs().contains(dir);
   }
@@ -71,6 +73,7 @@ class SegmentWatch {
   std::map<std::string, std::string> missing_dirs_;
   std::map<size_t, Stamps> stamps_;
   uint64_t counted_ = 0;  // changes() when the index was last counted
+  uint64_t looks_since_change_ = 0;
   bool looking_ = false, uses_summary_ = false;
 };
 

@@ -16,6 +16,7 @@ namespace {
 constexpr uint8_t kFormat = 1;
 constexpr std::string_view kStateRow = "scrub";
 constexpr Duration kScrubRetryAfter = std::chrono::seconds(1);
+constexpr Duration kScrubRelistAfter = std::chrono::minutes(1);
 constexpr size_t kScrubbedAtOnce = 256;
 constexpr Duration kScrubLook = std::chrono::seconds(1);
 constexpr Duration kKeepEvery = std::chrono::seconds(60);
@@ -236,7 +237,8 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
     if (begun_ != mine) co_return;
     if (!found) {
       log_warn("scrub: partition {} cannot be listed: {}", home, to_string(found.error()));
-      break;
+      (void)co_await scope.sleep(runtime_.clock, kScrubRelistAfter);
+      co_return;  // a pass that skipped it would not be complete
     }
     more = found->size() == kScrubbedAtOnce;
     for (const BlockIndex::Listed& one : *found) {

@@ -95,6 +95,12 @@ Task<Result<std::unique_ptr<File>>> SimDisk::open(std::string path, Open mode) {
   bool up = co_await delay(false);
   if (!up) co_return power_lost();
   if (loop_.now() < faults.no_descriptors_until) co_return no_descriptors();
+  const auto is_below = [&path](const std::string& prefix) {
+    return !prefix.empty() && path.starts_with(prefix);
+  };
+  if (is_below(faults.unopenable_below) ||
+      (mode != Open::kRead && is_below(faults.read_only_below)))
+    co_return fail(ErrorCode::kIo, "simulated disk: cannot open " + path);
   InodeRef inode = find(path);
   if (mode == Open::kCreate) {
     if (inode) co_return fail(ErrorCode::kAlreadyExists, path + " exists");

@@ -34,6 +34,8 @@ struct SimDiskFaults {
   uint32_t misdirect_writes = 0;  // the next n report success but go somewhere else in the file
   std::string misdirect_below;    // only files whose path begins so
   std::string dead_below;  // files whose path begins so fail all reads and writes; empty: none
+  std::string unopenable_below;  // likewise: they cannot be opened
+  std::string read_only_below;   // likewise: they cannot be opened for writing
   TimePoint no_descriptors_until;        // open, list and sync_dir fail with kOverloaded
   uint64_t capacity_bytes = UINT64_MAX;  // sum of file sizes; beyond it kNoSpace
 };

@@ -24,6 +24,11 @@ struct TwoDiskNode {
     return got && got->view() == BlockNode::payload(block(1, index), kOnDiskBytes);
   }
   uint64_t look() { return loop.run(node.store->watch().look()).value(); }
+  // Of block 0.
+  std::string segment_path() const {
+    const auto place = node.store->index().find(BlockNode::at(block(1, 0)));
+    return "/second/segments/" + SegmentFiles::name(place.value().value().segment);
+  }
   bool has_failed() const { return node.store->watch().failed_dirs().contains("/second"); }
 
   SimLoop loop;
@@ -60,6 +65,57 @@ TEST_CASE("a disk that dies while it is only read is found, and a bad sector fai
   EXPECT_FALSE(t.reads(0));
   (void)t.look();
   EXPECT(t.has_failed());
+}
+
+TEST_CASE("the blocks of a file that cannot be opened are reported, and count again when it can") {
+  TwoDiskNode t;
+  std::vector<BlockKey> reported;
+  SUBCASE("under the running node") {
+    t.node.host.disk.faults.unopenable_below = t.segment_path();
+    t.node.store->damaged().on_damaged([&](const BlockKey& key) { reported.push_back(key); });
+    (void)t.look();
+    EXPECT_FALSE(t.reads(0));
+    EXPECT(t.look() == 1);
+    EXPECT(reported == std::vector{BlockNode::at(block(1, 0))});
+  }
+  SUBCASE("at a start") {
+    t.node.host.disk.faults.unopenable_below = t.segment_path();
+    REQUIRE(t.loop.run(t.node.kv->fold()));
+    t.node.stop();
+    REQUIRE(t.node.start());
+    EXPECT(t.node.store->damaged().reports(3) == 1);
+  }
+  EXPECT_FALSE(t.node.store->index().has(BlockNode::at(block(1, 0))));
+  EXPECT(t.node.store->watch().unreadable().size() == 1);
+  EXPECT(t.node.store->watch().is_usable("/second"));
+  t.node.host.disk.faults.unopenable_below.clear();
+  (void)t.look();
+  EXPECT(t.reads(0));
+  EXPECT(t.node.store->watch().unreadable().empty());
+}
+
+TEST_CASE("a disk that has become read-only is still read") {
+  TwoDiskNode t;
+  t.node.host.disk.faults.read_only_below = "/second";
+  EXPECT(t.look() == 0);
+  EXPECT(t.reads(0));
+}
+
+TEST_CASE("a read error that compaction or a read of the head meets leads to a repair") {
+  TwoDiskNode t;
+  SUBCASE("compaction") {
+    REQUIRE(t.node.put_now(block(2, 0), 2 * kOnDiskBytes));
+    REQUIRE(t.node.put_now(block(3, 0), kOnDiskBytes));  // closes the segment
+    REQUIRE(t.node.drop_now(block(2, 0)));
+    t.node.host.disk.faults.dead_below = t.segment_path();
+    EXPECT(t.loop.run(t.node.store->compact_one()).is(ErrorCode::kIo));
+  }
+  SUBCASE("head") {
+    t.node.host.disk.faults.dead_below = t.segment_path();
+    EXPECT_FALSE(t.loop.run(t.node.store->head_of(BlockNode::at(block(1, 0)))));
+  }
+  EXPECT(t.node.store->damaged().reports(3) == 1);
+  EXPECT_FALSE(t.node.store->index().has(BlockNode::at(block(1, 0))));
 }
 
 TEST_CASE("a failed disk is fatal if it is the first one, or if no other node has copies") {
