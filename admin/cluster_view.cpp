@@ -43,7 +43,8 @@ NodeView& add_member(std::vector<NodeView>& nodes, const Member& member, const c
 // A report does not cover the partitions that the node received in a layout change that ended
 // afterwards. Earlier releases report only a number of repairs.
 void add_unreported_gaps(const LayoutState& layout, NodeView& node) {
-  const bool has_unknown_gaps = !node.tells_gaps && node.to_repair > 0;
+  const bool has_unknown_gaps =
+      (!node.tells_gaps && node.to_repair > 0) || !node.sample_error.empty();
   const bool is_outdated = node.layout_epoch && *node.layout_epoch < layout.epoch;
   if (!has_unknown_gaps && !is_outdated) return;
   for (PartitionId p = 0; p < layout.current.partitions(); ++p) {
@@ -54,9 +55,9 @@ void add_unreported_gaps(const LayoutState& layout, NodeView& node) {
 
 }  // namespace
 
-Task<void> ClusterView::ask(NodeView& node, TimePoint deadline) {
+Task<void> ClusterView::ask(NodeView& node, const char* question, TimePoint deadline) {
   PeerMessage request;
-  request.head = "numbers";
+  request.head = question;
   const TimePoint asked = clock_.now();
   const WallTime own = clock_.own_wall();
   auto answer = co_await peers_.call(node.id, PeerService::kAdmin, std::move(request), deadline);
@@ -72,7 +73,9 @@ Task<void> ClusterView::ask(NodeView& node, TimePoint deadline) {
     told.clock = ClockSample{node.id, apart - half, half};
   }
   take(told, node);
-  if (topology_.is_distant(node.id) && is_well(node)) told_[node.id] = std::move(told);
+  // The wait for a sample makes the answer useless for comparing clocks later.
+  if (topology_.is_distant(node.id) && is_well(node) && question != std::string_view(kSampleAsked))
+    told_[node.id] = std::move(told);
 }
 
 void ClusterView::take(const Told& told, NodeView& node) const {
@@ -106,7 +109,7 @@ Task<std::vector<NodeView>> ClusterView::collect(bool routine) {
   Scope scope;
   TimePoint until = clock_.after(kCollectTimeout + 2 * distance_of(topology_).beyond_usual);
   for (NodeView& node : nodes)
-    if (node.reachable() && !node.recalled) scope.spawn(ask(node, until));
+    if (node.reachable() && !node.recalled) scope.spawn(ask(node, "numbers", until));
   co_await scope.join();
   auto layout = topology_.layout();
   if (!layout) co_return nodes;
@@ -126,6 +129,21 @@ Task<std::vector<NodeView>> ClusterView::collect(bool routine) {
     add_member(nodes, member, stays ? "member" : "leaves").member = true;
   }
   for (NodeView& node : nodes) add_unreported_gaps(*layout, node);
+  co_return nodes;
+}
+
+Task<std::vector<NodeView>> ClusterView::collect_sampled(NodeId leaving) {
+  std::vector<NodeView> nodes = co_await collect();  // so that no silent node is waited for long
+  const auto is_leaving = [&](const NodeView& node) { return node.member && node.id == leaving; };
+  if (std::ranges::none_of(nodes, is_leaving)) co_return nodes;
+  Scope scope;
+  const TimePoint until =
+      clock_.after(kSampleWithin + kCollectTimeout + 2 * distance_of(topology_).beyond_usual);
+  for (NodeView& node : nodes)
+    if (node.member && node.answers() && !is_leaving(node))
+      scope.spawn(ask(node, kSampleAsked, until));
+  co_await scope.join();
+  for (NodeView& node : nodes) add_unreported_gaps(*topology_.layout(), node);
   co_return nodes;
 }
 

@@ -13,6 +13,9 @@ namespace covey {
 
 inline constexpr Duration kDistantAskedEvery = std::chrono::seconds(60);
 
+// The question for a node's numbers after a new sample of its disks. Older releases answer at once.
+inline constexpr const char* kSampleAsked = "sample";
+
 class ClusterView {
  public:
   // Everything outlives it. `gossip`: the nodes that gossip knows.
@@ -24,6 +27,8 @@ class ClusterView {
   // Gossip's view completed by what each reachable node says of itself.
   // `routine`: a distant node that was well a minute ago is not asked again.
   Task<std::vector<NodeView>> collect(bool routine = false);
+  // The same after every member except `leaving` has sampled its disks, which may wake them.
+  Task<std::vector<NodeView>> collect_sampled(NodeId leaving);
   // Sets the clock by those of the other members, as they just told.
   void compare_clocks(const std::vector<NodeView>& nodes);
 
@@ -34,7 +39,7 @@ class ClusterView {
     TimePoint at;
     uint64_t connection = 0;
   };
-  Task<void> ask(NodeView& node, TimePoint deadline);
+  Task<void> ask(NodeView& node, const char* question, TimePoint deadline);
   bool recall(NodeView& node) const;
   void take(const Told& told, NodeView& node) const;
 

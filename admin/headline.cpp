@@ -67,6 +67,7 @@ std::string not_healthy(const HealthFacts& facts, const Health& health) {
   const Problem* worst = refusal_of(health);
   if (!worst) worst = first_of_kind(health, kDiskFailed);
   if (!worst) worst = first_of_kind(health, kDiskMissing);
+  if (!worst) worst = first_of_kind(health, "disk-unverified");
   for (const NodeView& node : facts.nodes) {
     if (worst || !node.member) continue;
     const bool lacks = !node.gaps.lacking.empty();

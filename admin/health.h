@@ -49,8 +49,10 @@ struct NodeView {
   NodeRole wanted_role = NodeRole::kData;  // by its settings
   uint64_t block_bytes = 0, written_bytes_per_hour = 0;
   std::optional<api::Cache> cache;
-  bool metadata_unchecked = false;  // since its start
-  LostObjects lost;                 // as it knows them
+  std::optional<api::DiskReads> disk_reads;  // nullopt: its release does not sample disks
+  std::string sample_error;                  // if it was asked for a sample, and that failed
+  bool metadata_unchecked = false;           // since its start
+  LostObjects lost;                          // as it knows them
   bool silent = false;    // it did not answer this node just now, whatever gossip still says of it
   bool recalled = false;  // it was not asked, and its numbers are up to a minute old
   bool no_room = false;   // its data disks take no more blocks

@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kBucketListTimeout = std::chrono::seconds(2);
 constexpr Duration kVerdictLifetime = std::chrono::seconds(60);
+constexpr size_t kSpareChecksMax = 8;  // at once: they need no credentials
 constexpr const char* kVerdictOutdated =
     "unknown: this node has not checked the cluster for a minute";
 
@@ -22,7 +23,7 @@ constexpr const char* kVerdictOutdated =
 Task<Status> HealthWatch::look() {
   const TimePoint now = clock_.now();
   // Commands renew the numbers of distant nodes, too, but do not compare the clocks.
-  const bool routine = now >= asks_all_until_ && now - compared_clocks_ < kDistantAskedEvery;
+  const bool routine = now - compared_clocks_ < kDistantAskedEvery;
   std::vector<NodeView> nodes = co_await view_.collect(routine);
   if (std::ranges::none_of(nodes, &NodeView::recalled))
     view_.compare_clocks(nodes), compared_clocks_ = now;
@@ -94,21 +95,35 @@ Departure HealthWatch::judge_departure_of(const NodeId& box,
 }
 
 Task<Departure> HealthWatch::departure_of(NodeId box) {
-  const std::vector<NodeView> nodes = co_await view_.collect();
-  co_return judge_departure_of(box, nodes);
+  const std::vector<NodeView> nodes = co_await view_.collect_sampled(box);
+  Departure departure = judge_departure_of(box, nodes);
+  for (const NodeView& node : nodes) {
+    if (!node.member || !node.answers() || node.id == box) continue;
+    departure.others.push_back({node.name, node.disk_reads && node.sample_error.empty(),
+                                node.disk_reads.value_or(api::DiskReads()).scrubbed_ago_ms});
+  }
+  std::ranges::sort(departure.others, {}, &api::SampledNode::name);
+  co_return departure;
 }
 
-bool HealthWatch::is_recalled() const { return std::ranges::any_of(nodes_, &NodeView::recalled); }
-
-bool HealthWatch::can_spare_this_node() const {
+bool HealthWatch::can_spare_this_node(const std::vector<NodeView>& nodes) const {
   const auto layout = topology_.layout();
   const auto is_unchecked = [this](const NodeView& node) {
     return node.member && node.metadata_unchecked && node.id != topology_.self();
   };
-  return layout && looked_ && !is_outdated() && !is_recalled() &&
-         std::ranges::none_of(nodes_, is_unchecked) &&
-         outage_of(*layout, serving_nodes(nodes_)).no_quorum.empty() &&
-         !judge_departure_of(topology_.self(), nodes_).breaks_something();
+  return layout && std::ranges::none_of(nodes, is_unchecked) &&
+         outage_of(*layout, serving_nodes(nodes)).no_quorum.empty() &&
+         !judge_departure_of(topology_.self(), nodes).breaks_something();
+}
+
+// The last look is enough for a refusal, which then wakes no disk.
+Task<bool> HealthWatch::confirm_spare() {
+  if (!looked_ || is_outdated() || !can_spare_this_node(nodes_) || spare_checks_ >= kSpareChecksMax)
+    co_return false;
+  ++spare_checks_;
+  const std::vector<NodeView> nodes = co_await view_.collect_sampled(topology_.self());
+  --spare_checks_;
+  co_return can_spare_this_node(nodes);
 }
 
 bool HealthWatch::is_voting_member() const {
@@ -145,10 +160,8 @@ Task<HttpResponse> HealthWatch::answer(std::string what, bool in_detail) {
     co_return list_members();
   }
   if (what != "spare") co_return answer_of_this_node(what, in_detail);
-  // Old numbers of distant nodes do not show that this one can be spared.
-  const TimePoint before = std::exchange(asks_all_until_, clock_.after(std::chrono::minutes(1)));
-  if (before <= clock_.now() && is_recalled()) (void)co_await look();
-  co_return can_spare_this_node() ? text_reply(200, "ok\n") : text_reply(503, "needed\n");
+  const bool is_spare = co_await confirm_spare();
+  co_return is_spare ? text_reply(200, "ok\n") : text_reply(503, "needed\n");
 }
 
 HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_detail) const {

@@ -48,7 +48,7 @@ class HealthWatch {
   Task<Health> judge(const std::vector<NodeView>& nodes);
   // REQUIRES: there is a layout.
   std::vector<api::ZoneVerdict> zones(const std::vector<NodeView>& nodes) const;
-  // Asks all nodes now. REQUIRES: there is a layout.
+  // Asks all nodes now, and has the other members sample their disks. REQUIRES: there is a layout.
   Task<Departure> departure_of(NodeId box);
   // Fills in since when the problems are there.
   void date(std::vector<Problem>& problems) { problems_.date(problems, clock_.wall_now()); }
@@ -57,7 +57,8 @@ class HealthWatch {
   // `what`: "" is 200 once this node serves S3, 503 before; "read" and "write" are 200 only where
   // all such requests to S3 would be served. The text names the problems; with names of nodes and
   // disks only if `in_detail`.
-  // "spare" is 200 where all keys would still be served without this node. "live" always is.
+  // "spare" is 200 where all keys would still be served without this node, as a new sample of
+  // the other members' disks shows. "live" always is.
   // "member" is 200 where this node serves S3, holds data, and votes with a majority. "members"
   // lists the nodes that hold data or still hand some over, only `in_detail`.
   Task<HttpResponse> answer(std::string what, bool in_detail);
@@ -74,10 +75,10 @@ class HealthWatch {
   bool is_outdated() const;
   HttpResponse answer_of_this_node(std::string_view what, bool in_detail) const;
   Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
-  bool can_spare_this_node() const;
+  bool can_spare_this_node(const std::vector<NodeView>& nodes) const;
+  Task<bool> confirm_spare();
   bool is_voting_member() const;
   HttpResponse list_members() const;
-  bool is_recalled() const;
 
   const Clock& clock_;
   const Topology& topology_;
@@ -91,7 +92,7 @@ class HealthWatch {
   std::optional<uint64_t> room_bytes_;
   bool looked_ = false;
   TimePoint looked_at_, compared_clocks_;
-  TimePoint asks_all_until_;  // because somebody wants to know whether this node can be spared
+  size_t spare_checks_ = 0;  // under way
 };
 
 }  // namespace covey

@@ -305,6 +305,7 @@ Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
                                              ? " is a gateway: only its own clients need it"
                                              : " is no member and holds no data that counts"));
   if (!member) co_return shown;
+  shown.others = std::move(departure.others);
   api::WithoutMember& left = shown.member.emplace(without(state, member->id, up));
   left.without_quorum = departure.outage.no_quorum.size();
   left.without_blocks = departure.outage.no_blocks.size();

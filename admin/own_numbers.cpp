@@ -26,7 +26,15 @@ OwnNumbers::OwnNumbers(AdminRegistry& admin, const ClusterClock& clock, HealthWa
     : admin_(admin), clock_(clock), health_(health), sources_(std::move(sources)) {
   // Also the answer to a question that this release does not know.
   admin.questions[""] = [this](auto) { return peer_answer(api::write_json(numbers())); };
+  admin.questions[kSampleAsked] = [this](auto) { return answer_after_sample(); };
   admin.metrics.emplace_back([this](MetricText& out) { tell(out); });
+}
+
+Task<Result<PeerMessage>> OwnNumbers::answer_after_sample() {
+  const Status sampled = co_await sources_.probe.confirm(clock_.now(), clock_.after(kSampleWithin));
+  api::NodeNumbers own = numbers();
+  if (!sampled) own.sample_error = sampled.error().message;
+  co_return co_await peer_answer(api::write_json(own));
 }
 
 api::NodeNumbers OwnNumbers::numbers() {
@@ -54,6 +62,7 @@ api::NodeNumbers OwnNumbers::numbers() {
       .block_bytes = usage.used_bytes,
       .written_bytes_per_hour = usage.written_bytes_per_hour};
   own.metadata_unchecked = behind.metadata_unchecked;
+  own.disk_reads = sources_.disk_reads();
   own.layout_epoch = behind.layout_epoch;
   if (const auto& cache = usage.cache)
     own.cache = {cache->size_bytes, cache->used_bytes, cache->hit_bytes, cache->fetched_bytes};
@@ -87,6 +96,7 @@ void take_numbers(const api::NodeNumbers& said, NodeView& node) {
   if (said.gaps) node.gaps = copy_gaps<BlockGaps>(*said.gaps);
   node.tells_gaps = said.gaps.has_value();
   node.layout_epoch = said.layout_epoch;
+  node.disk_reads = said.disk_reads, node.sample_error = said.sample_error;
   node.lost = {said.lost, said.lost_objects};
   if (said.tells_detours) node.detours = said.detours;
   node.problems = problems_from(said.problems);

@@ -10,6 +10,7 @@
 #include "admin/room.h"
 #include "store/block/blocks.h"
 #include "store/erasure/figures.h"
+#include "store/sync/disk_probe.h"
 #include "store/sync/losses.h"
 
 namespace covey {
@@ -32,6 +33,8 @@ class OwnNumbers {
     std::function<Behind()> behind;   // of its rows and blocks
     std::function<size_t()> leaving;  // partitions to be handed over and purged
     std::function<std::vector<api::Path>()> detours;
+    std::function<api::DiskReads()> disk_reads;
+    DiskProbe& probe;
   };
   // Everything outlives it. `health` remembers since when each problem is there.
   OwnNumbers(AdminRegistry& admin, const ClusterClock& clock, HealthWatch& health, Sources sources);
@@ -41,6 +44,7 @@ class OwnNumbers {
 
  private:
   api::NodeNumbers numbers();
+  Task<Result<PeerMessage>> answer_after_sample();
   void tell(MetricText& out) const;
 
   const AdminRegistry& admin_;

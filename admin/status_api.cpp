@@ -38,7 +38,8 @@ api::Node describe_node(const NodeView& node, const NodeId& self) {
           .partitions_to_hand_over = node.leaving,
           .to_repair = node.to_repair,
           .arbiter = node.arbiter,
-          .cache = node.cache};
+          .cache = node.cache,
+          .disk_reads = node.disk_reads};
 }
 
 // What mends them, each step once: for programs that were written before problems had theirs.

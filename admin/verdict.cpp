@@ -49,6 +49,8 @@ void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, D
   for (const NodeView& node : nodes) {
     if (!outage.any() || node.id == box || !node.member) continue;
     if (stalls(node)) out.reasons.push_back("a disk of node " + node.name + " does not answer");
+    if (!node.sample_error.empty())
+      out.reasons.push_back("node " + node.name + " cannot be relied on: " + node.sample_error);
     if (const Problem* shortage = node.own_problem(kTooManyOpenFiles))
       out.reasons.push_back(shortage->what);
   }

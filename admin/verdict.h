@@ -19,6 +19,7 @@ struct Departure {
   // Why the box should not be unplugged now. Copies that are on their way count here, too, though
   // nothing would be unreadable without them.
   std::vector<std::string> reasons;
+  std::vector<api::SampledNode> others;  // the evidence of the members that stay
   bool breaks_something() const { return outage.any() || has_only_copy; }
 };
 // `buckets`: at least the available ones; null: nobody could tell.

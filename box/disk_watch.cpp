@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "base/core/human.h"
 #include "base/core/text.h"
@@ -26,6 +28,8 @@ uint64_t device_of(const std::string& folder) {
 std::string stamp_blocking(const std::string& folder) {
   struct stat info;
   if (::stat(folder.c_str(), &info) != 0) return {};
+  // Unlike stat(), this fails on an ext4 that has shut down. It needs no disk either.
+  if (::getxattr(folder.c_str(), "user.covey", nullptr, 0) < 0 && errno == EIO) return {};
   // A disk that was unplugged stays mounted, and stat() still answers for it.
   const std::string device =
       fmt::format("/sys/dev/block/{}:{}", major(info.st_dev), minor(info.st_dev));

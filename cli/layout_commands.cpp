@@ -107,6 +107,13 @@ void print_node_check(const api::NodeCheck& check) {
   if (unverified > 0)
     fmt::print("{} partitions have a copy elsewhere that was not compared since its node started\n",
                unverified);
+  // A sample misses single bad blocks, so the scrub's age is the rest of the evidence.
+  for (const api::SampledNode& other : check.others) {
+    const std::string scrub =
+        other.scrubbed_ago_ms ? human_ago(*other.scrubbed_ago_ms) : "none known";
+    fmt::print("{}: {}; last complete scrub: {}\n", other.name,
+               other.sampled ? "its disks passed a sample" : "its disks are not verified", scrub);
+  }
 }
 
 Exit run_node_check(const Cli& cli, const api::ByNode& request) {

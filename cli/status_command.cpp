@@ -63,6 +63,16 @@ void print_cache(const std::string& gateway, const api::Cache& cache) {
              human_size(cache.hit_bytes), human_size(cache.fetched_bytes));
 }
 
+void print_disk_reads(const std::string& node, const api::DiskReads& reads) {
+  std::vector<std::string> disks;
+  for (const api::DiskRead& disk : reads.disks)
+    disks.push_back(disk.path + " " +
+                    (disk.read_ago_ms ? human_ago(*disk.read_ago_ms) : "not yet"));
+  if (disks.empty()) return;
+  fmt::print("{} last read {}; last complete scrub: {}\n", node, fmt::join(disks, ", "),
+             reads.scrubbed_ago_ms ? human_ago(*reads.scrubbed_ago_ms) : "none yet");
+}
+
 void print_status(const Cli& cli, const api::ClusterStatus& status) {
   fmt::print("{}\n\n", status.summary);
   print_nodes(status.nodes);
@@ -76,6 +86,8 @@ void print_status(const Cli& cli, const api::ClusterStatus& status) {
   for (const api::Arbiter& arbiter : status.arbiters) print_arbiter(arbiter);
   for (const api::Node& node : status.nodes)
     if (node.cache) print_cache(node.name, *node.cache);
+  for (const api::Node& node : status.nodes)
+    if (node.disk_reads) print_disk_reads(node.name, *node.disk_reads);
   fmt::print("{}", forms_text(status));
   if (status.local_reads) fmt::print("{}", local_reads_text(*status.local_reads));
   for (auto print_lines : cli.status_lines) print_lines(status);

@@ -25,9 +25,11 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
       repair_(runtime, kv, topology, service_),
       hand_over_(runtime, topology, service_),
       scrub_(runtime, kv, topology, service_, repair_, scrub_settings(config)),
+      probe_(runtime.clock, segments_, scrub_),
       orphans_(runtime, scope, kv, peers, topology, service_, orphan_settings(config)),
       refusals_(runtime, kv, topology, service_) {
   peers.serve(PeerService::kOrphans, orphans_);
+  repair_.checks().trusts_disks = [this] { return probe_.trusts_disks(); };
   service_.transfer().lines().background_limit = [&config, &clock = runtime.clock] {
     const bool holds = config.repair_bandwidth > 0 &&
                        config.repair_bandwidth_hours.contains(local_minute(clock.wall_now()));

@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "store/block/block_service.h"
 #include "store/sync/block_repair.h"
+#include "store/sync/disk_probe.h"
 #include "store/sync/orphans.h"
 #include "store/sync/refusal_expiry.h"
 #include "store/sync/scrub.h"
@@ -35,6 +36,7 @@ class BlockLayer {
   BlockRepair& repair() { return repair_; }
   Job arbiter_job() { return hand_over_.arbiter_job(); }
   Scrub& scrub() { return scrub_; }
+  DiskProbe& probe() { return probe_; }
   Orphans& orphans() { return orphans_; }
   RefusalExpiry& refusals() { return refusals_; }
 
@@ -44,6 +46,7 @@ class BlockLayer {
   BlockRepair repair_;
   HandOver hand_over_;
   Scrub scrub_;
+  DiskProbe probe_;
   Orphans orphans_;
   RefusalExpiry refusals_;
   bool open_ = false;

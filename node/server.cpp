@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <iterator>
 
+#include "admin/disk_reads.h"
 #include "admin/metrics.h"
 #include "admin/own_problems.h"
 #include "admin/status_api.h"
@@ -292,7 +293,14 @@ void Server::open_admin() {
       .no_room = [this, &blocks] { return disks_->no_room() || blocks.watch().lacks_fast_dirs(); },
       .behind = [this] { return behind(*storage_, *cluster_, local_.verifier()); },
       .leaving = [this] { return cluster_->mover().leaving(); },
-      .detours = [this] { return network_->detours(); }};
+      .detours = [this] { return network_->detours(); },
+      .disk_reads =
+          [this, &blocks] {
+            return disk_reads(runtime_.clock, blocks.service().segments(), blocks.probe(),
+                              blocks.scrub());
+          },
+      .probe = blocks.probe()};
+  blocks.probe().sample_metadata = [this] { return sample_metadata(runtime_.disk, config_); };
   numbers_.emplace(parts, clock_, admin_->health(), own);
   activity_.emplace(parts, clock_, Activity::Sources{jobs_, request_log_->errors(), *disks_});
   cluster_secrets_->add_to(parts, *invitations_);
@@ -487,6 +495,7 @@ std::vector<Problem> Server::problems() const {
   for (const auto& [dir, error] : storage_->blocks().watch().failed_dirs())
     all.push_back(failed_disk_problem(node, dir, error));
   add(unreadable_file_problems(node, storage_->blocks().watch().unreadable()));
+  add(probe_problems(node, storage_->blocks().probe(), storage_->blocks().scrub()));
   add(scrub_problems(node, storage_->blocks().scrub().shortfall()));
   add(cache_problems(node, config_.cache_dir, storage_->blocks().service().usage().cache));
   if (has_descriptor_shortage()) all.push_back(descriptor_problem(node, descriptor_limit()));

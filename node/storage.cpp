@@ -96,6 +96,7 @@ Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> 
   segments.cache = {config_.cache_dir, config_.cache_bytes};
   segments.written_ms = tuning_.written_ms;
   segments.waits = tuning_.disk_waits;
+  segments.sample_rng = tuning_.sample_rng;
   segments.segment_bytes = tuning_.segment_bytes;
   segments.align_from_bytes = tuning_.align_from_bytes;
   segments.open_files_max = tuning_.open_segments_max;
@@ -131,7 +132,7 @@ Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> 
       ErasureService::Deps{runtime_, scope_, kv_, peers_, topology_, blocks_->service(),
                            accounts_->tables(), tuning_.erasure_pause});
   mover_ = std::make_unique<StorageMover>(runtime_, kv_, rows_->registers(), rows_->sync(),
-                                          blocks_->repair(), accounts_->tables(),
+                                          blocks_->repair(), blocks_->probe(), accounts_->tables(),
                                           erasure_->classes(), topology_);
   co_return Status{};
 }
@@ -194,6 +195,7 @@ void Storage::start() {
   start_sync();
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
+  blocks_->probe().start(jobs_, scope_);
   if (config_.role == NodeRole::kArbiter) jobs_.start(scope_, blocks_->arbiter_job());
   jobs_.start(scope_, after_catch_up(*this, runtime_.clock, erasure_->job()));
   jobs_.start(scope_, objects_->losses().job());

@@ -42,6 +42,7 @@ struct StorageTuning {
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
   DiskWaits* disk_waits = nullptr;
+  Rng* sample_rng = nullptr;
   bool has_aes = has_aes_instructions();
 };
 

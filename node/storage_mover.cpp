@@ -24,6 +24,15 @@ Task<Status> StorageMover::settle(PartitionId partition, TimePoint deadline) {
 }
 
 Task<Status> StorageMover::catch_up_blocks(PartitionId partition, TimePoint deadline) {
+  constexpr Duration kSampleLasts = std::chrono::minutes(10);
+  const TimePoint now = runtime_.clock.now();
+  const uint32_t epoch = topology_.layout()->epoch;
+  if (std::exchange(epoch_, epoch) != epoch) epoch_since_ = now;
+  // The next layout relies on the blocks that are here already, which the catch-up does not read.
+  if (blocks_.estimate(partition) > 0) {
+    const TimePoint since = now - std::min(now - epoch_since_, kSampleLasts);
+    CO_TRY_STATUS(co_await probe_.confirm(since, deadline));
+  }
   CO_TRY(BlockRepair::Report done, co_await blocks_.catch_up(partition, deadline));
   // Lost blocks have been told in the log; nobody has them, so nobody is waited for.
   (void)done;

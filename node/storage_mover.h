@@ -6,6 +6,7 @@
 #include "store/erasure/classes.h"
 #include "store/meta/kv.h"
 #include "store/sync/block_repair.h"
+#include "store/sync/disk_probe.h"
 #include "store/sync/row_sync.h"
 #include "store/table/control_store.h"
 
@@ -15,13 +16,14 @@ class StorageMover final : public DataMover {
  public:
   // Everything outlives it.
   StorageMover(Runtime runtime, Kv& kv, RegisterService& registers, RowSync& rows,
-               BlockRepair& blocks, ControlStore& control, const StorageClasses& classes,
-               const Topology& topology)
+               BlockRepair& blocks, DiskProbe& probe, ControlStore& control,
+               const StorageClasses& classes, const Topology& topology)
       : runtime_(runtime),
         kv_(kv),
         registers_(registers),
         rows_(rows),
         blocks_(blocks),
+        probe_(probe),
         control_(control),
         classes_(classes),
         topology_(topology) {}
@@ -35,7 +37,7 @@ class StorageMover final : public DataMover {
   bool wants_columns() const override { return classes_.of_any().coded; }
   Task<Result<PartitionSizes>> sizes() override;
   uint64_t losses(PartitionId partition) const override {
-    return blocks_.checks().losses(partition).blocks;
+    return blocks_.checks().losses(partition).blocks + probe_.findings();
   }
 
  private:
@@ -44,10 +46,13 @@ class StorageMover final : public DataMover {
   RegisterService& registers_;
   RowSync& rows_;
   BlockRepair& blocks_;
+  DiskProbe& probe_;
   ControlStore& control_;
   const StorageClasses& classes_;
   const Topology& topology_;
   std::map<PartitionId, std::optional<RowComparison>> comparisons_;
+  uint32_t epoch_ = 0;
+  TimePoint epoch_since_;  // when blocks were first asked for in `epoch_`
 };
 
 }  // namespace covey

@@ -92,7 +92,8 @@ Task<void> ActiveSegment::close() {
   segment.closed = true;
   id_ = 0;
   std::shared_ptr<File> file = std::move(file_);
-  if (files_.failed_dirs().contains(segment.dir)) co_return;
+  // A file that went missing or was cut must not be filled up with zeros.
+  if (segment.file_bytes != Segment::kGrowing) co_return;
   Status cut = co_await file->truncate(segment.end);
   if (!cut) log_warn("a finished segment keeps its unused space: {}", to_string(cut.error()));
 }

@@ -148,7 +148,7 @@ Task<Status> Compaction::walk(uint64_t segment, Purpose purpose) {
 // Finds the blocks that a read error has affected, so that they are repaired before the next scrub.
 // Only once, because it scans the index.
 Task<void> Compaction::reread(uint64_t segment) {
-  files_.suspect_dirs().insert(files_.at(segment).dir);
+  files_.note_read_error(files_.at(segment).dir);
   if (std::exchange(files_.at(segment).reread, true)) co_return;
   const Result<std::vector<BlockKey>> keys = co_await damaged_.blocks_in(segment);
   if (!keys) co_return;

@@ -13,9 +13,12 @@ namespace covey {
 
 class RecordWalk {
  public:
-  // The file outlives it. REQUIRES: `from` is a multiple of kRecordAlign.
-  RecordWalk(uint64_t segment, File& file, uint64_t from = kSegmentHeaderBytes)
-      : segment_(segment), file_(file), at_(from) {}
+  using Read = decltype(&File::read);
+  // Of the records that start in [from, to). The file outlives it.
+  // REQUIRES: `from` is a multiple of kRecordAlign.
+  RecordWalk(uint64_t segment, File& file, uint64_t from = kSegmentHeaderBytes,
+             Read read = &File::read, uint64_t to = UINT64_MAX)
+      : segment_(segment), file_(file), read_(read), at_(from), to_(to) {}
 
   struct Record {
     RecordHead head;
@@ -27,7 +30,8 @@ class RecordWalk {
  private:
   uint64_t segment_;
   File& file_;
-  uint64_t at_;
+  Read read_;
+  uint64_t at_, to_;
   uint64_t window_at_ = 0;
   Blob window_;  // the file's bytes from `window_at_` on: small records share one read
 };

@@ -23,9 +23,18 @@ Task<Result<uint64_t>> end_of_records(uint64_t segment, File& file, uint64_t fro
   co_return reached;
 }
 
-// A copy that was made of a file while it was written has its full size, and zeros where the later
-// records belong. Returns the size without these zeros.
-Task<Result<uint64_t>> size_without_unwritten(uint64_t segment, uint64_t end, File& file) {
+Task<Status> cut_segment_file(Disk& disk, std::string path, uint64_t size) {
+  CO_TRY(const std::unique_ptr<File> file,
+         co_await disk.open(std::move(path), Disk::Open::kReadWrite));
+  CO_TRY_STATUS(co_await file->truncate(size));
+  co_return co_await file->sync();
+}
+
+}  // namespace
+
+Task<Result<uint64_t>> written_size(uint64_t segment, uint64_t end, uint64_t segment_bytes,
+                                    File& file) {
+  if (file.size() < end || (file.size() == end && end != segment_bytes)) co_return file.size();
   constexpr uint64_t kLastRecordWithin = kRecordHeadBytesMax + kBlockBytesMax + 2 * kDirectAlign;
   const uint64_t near_end = end - std::min(end - kSegmentHeaderBytes, kLastRecordWithin);
   CO_TRY(uint64_t written,
@@ -39,17 +48,8 @@ Task<Result<uint64_t>> size_without_unwritten(uint64_t segment, uint64_t end, Fi
   co_return next.view().find_first_not_of('\0') == std::string_view::npos ? written : file.size();
 }
 
-Task<Status> cut_segment_file(Disk& disk, std::string path, uint64_t size) {
-  CO_TRY(const std::unique_ptr<File> file,
-         co_await disk.open(std::move(path), Disk::Open::kReadWrite));
-  CO_TRY_STATUS(co_await file->truncate(size));
-  co_return co_await file->sync();
-}
-
-}  // namespace
-
 SegmentFiles::SegmentFiles(Disk& disk, std::vector<std::string> dirs, size_t open_max)
-    : disk_(disk), dirs_(std::move(dirs)), open_max_(open_max) {}
+    : disk_(disk), dirs_(std::move(dirs)), open_max_(open_max), activity_(dirs_.size()) {}
 
 std::string SegmentFiles::name(uint64_t segment) {
   std::string name;
@@ -75,7 +75,7 @@ const Segment* SegmentFiles::find(uint64_t segment) const {
 void SegmentFiles::remove(uint64_t segment) {
   segments_.erase(segment);
   unreadable_.erase(segment);
-  open_files_.remove_if([&](const auto& open) { return open.first == segment; });
+  close(segment);
 }
 
 bool SegmentFiles::holds(const BlockPlace& place) const {
@@ -88,7 +88,7 @@ void SegmentFiles::set_missing(uint64_t segment) {
   if (!contains(segment) || at(segment).missing) return;
   at(segment).missing = true;
   at(segment).file_bytes = 0;
-  open_files_.remove_if([&](const auto& open) { return open.first == segment; });
+  close(segment);
   ++changes_;
 }
 
@@ -111,8 +111,7 @@ Task<Result<uint64_t>> SegmentFiles::usable_bytes(uint64_t segment, std::string 
                                                   uint64_t segment_bytes) {
   const uint64_t end = at(segment).end;
   CO_TRY(const std::unique_ptr<File> file, co_await disk_.open(path, Disk::Open::kRead));
-  if (file->size() < end || (file->size() == end && end != segment_bytes)) co_return file->size();
-  CO_TRY(const uint64_t size, co_await size_without_unwritten(segment, end, *file));
+  CO_TRY(const uint64_t size, co_await written_size(segment, end, segment_bytes, *file));
   // This only frees space and saves the next start a search, so the disk may be read-only.
   if (size < file->size()) (void)co_await cut_segment_file(disk_, std::move(path), size);
   co_return size;
@@ -145,7 +144,7 @@ Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
   auto asked = co_await disk_.open(path(segment), Disk::Open::kRead);
   if (asked.is(ErrorCode::kNotFound)) set_missing(segment);
   if (asked.is(ErrorCode::kIo)) {
-    if (contains(segment)) suspect_dirs_.insert(at(segment).dir);
+    if (contains(segment)) note_read_error(at(segment).dir);
     set_unreadable(segment, asked.error());
   }
   CO_TRY(std::unique_ptr<File> opened, std::move(asked));
@@ -154,9 +153,18 @@ Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
   co_return open_files_.front().second;
 }
 
+void SegmentFiles::close(uint64_t segment) {
+  open_files_.remove_if([&](const auto& open) { return open.first == segment; });
+}
+
+void SegmentFiles::note_read_error(size_t dir) {
+  suspect_dirs_.insert(dir);
+  ++activity_[dir].errors;
+}
+
 void SegmentFiles::keep_open(uint64_t segment, std::shared_ptr<File> file) {
   // Concurrent reads may each have opened the file.
-  open_files_.remove_if([&](const auto& open) { return open.first == segment; });
+  close(segment);
   open_files_.emplace_front(segment, std::move(file));
   if (open_files_.size() > open_max_) open_files_.pop_back();
 }

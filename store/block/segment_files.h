@@ -54,6 +54,17 @@ struct Segment {
   int64_t used_ms = 0;    // when it was last read or written; 0: not looked up yet
 };
 
+// A copy that was made of a file while it was written has its full size, and zeros where the later
+// records belong. Returns the size without those zeros. `end`: as in Segment. Errors: kIo.
+Task<Result<uint64_t>> written_size(uint64_t segment, uint64_t end, uint64_t segment_bytes,
+                                    File& file);
+
+// Counters of one data directory, since the start.
+struct DirActivity {
+  uint64_t accesses = 0;  // writes and uncached reads, which show that the disk is awake
+  uint64_t errors = 0;    // reads that failed or returned bad data
+};
+
 class SegmentFiles {
  public:
   SegmentFiles(Disk& disk, std::vector<std::string> dirs, size_t open_max);
@@ -94,6 +105,8 @@ class SegmentFiles {
   const std::map<uint64_t, std::string>& unreadable() const { return unreadable_; }
   // Directories in which a read has failed. SegmentWatch tests whether they still take writes.
   std::set<size_t>& suspect_dirs() { return suspect_dirs_; }
+  void note_read_error(size_t dir);
+  DirActivity& activity(size_t dir) { return activity_[dir]; }
   // Rises whenever a file goes missing or is found.
   uint64_t changes() const { return changes_; }
 
@@ -103,6 +116,7 @@ class SegmentFiles {
   // The segment's file is open already. Beyond `open_max` files, the least recently used one is
   // closed as soon as no read or write holds it.
   void keep_open(uint64_t segment, std::shared_ptr<File> file);
+  void close(uint64_t segment);
   void close_all() { open_files_.clear(); }
 
   // The row of a segment in Kv: the position up to which the index knows its records.
@@ -123,6 +137,7 @@ class SegmentFiles {
   std::map<size_t, std::string> failed_dirs_;
   std::map<uint64_t, std::string> unreadable_;
   std::set<size_t> suspect_dirs_;
+  std::vector<DirActivity> activity_;
   uint64_t changes_ = 0;
 };
 

@@ -9,6 +9,7 @@
 
 #include "base/async/disk.h"
 #include "base/async/disk_waits.h"
+#include "base/async/rng.h"
 #include "base/core/limits.h"
 #include "base/core/result.h"
 
@@ -54,6 +55,7 @@ struct SegmentOptions {
   // ends the process.
   std::function<void(const Error&)> fatal;
   DiskWaits* waits = nullptr;  // hears of writes; may be null
+  Rng* sample_rng = nullptr;   // chooses the samples of the disks; null: that of the runtime
 
   // The first directory also holds the node's identity, snapshots and, by default, its journal.
   bool can_lose(size_t dir) const { return dir > 0 && is_replicated && is_replicated(); }

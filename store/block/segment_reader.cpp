@@ -39,7 +39,9 @@ Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, i
   if (*now != place && tries < kMovesMax) return {};
   if (*now != place) return fail(ErrorCode::kUnavailable, "the block keeps moving");
   const bool read_failed = error.code == ErrorCode::kIo;
-  if (read_failed) files_.suspect_dirs().insert(files_.at(place.segment).dir);
+  const size_t dir = files_.at(place.segment).dir;
+  if (read_failed) files_.note_read_error(dir);
+  if (error.code == ErrorCode::kCorrupt) ++files_.activity(dir).errors;
   // A read may fail once and the copy be good.
   if (read_failed && tries + 1 < kFailedReadsMax) return {};
   if (read_failed || error.code == ErrorCode::kCorrupt) {
@@ -100,6 +102,7 @@ Task<Result<RecordHead>> SegmentReader::head_of(BlockKey key) {
 
 Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace place, BlockKey key) {
   CO_TRY(std::shared_ptr<File> file, co_await files_.file(place.segment));
+  ++files_.activity(files_.at(place.segment).dir).accesses;
   size_t whole = static_cast<size_t>(place.record_bytes());
   CO_TRY(Blob bytes, co_await file->read_once(place.start, whole));
   auto head = decode_record_head(bytes.view().substr(0, place.head_bytes), place.segment);

@@ -15,6 +15,8 @@ SegmentStore::SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv)
       reader_(files_, index_, damaged_),
       tiers_(options_, runtime, scope_, kv, files_, index_),
       watch_(options_, runtime.disk, files_, damaged_, tiers_),
+      sampler_(options_, options_.sample_rng ? *options_.sample_rng : runtime.rng, files_, index_,
+               reader_, watch_),
       compaction_(runtime.disk, kv, files_, index_, damaged_, reader_, tiers_),
       eviction_(options_, runtime, kv, files_, tiers_, compaction_) {}
 

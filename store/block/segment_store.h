@@ -29,6 +29,7 @@
 #include "store/block/segment_files.h"
 #include "store/block/segment_options.h"
 #include "store/block/segment_reader.h"
+#include "store/block/segment_sampler.h"
 #include "store/block/segment_watch.h"
 #include "store/meta/kv.h"
 
@@ -96,6 +97,8 @@ class SegmentStore {
 
   DamagedBlocks& damaged() { return damaged_; }
   SegmentWatch& watch() { return watch_; }
+  SegmentSampler& sampler() { return sampler_; }
+  DirActivity activity(size_t dir) { return files_.activity(dir); }
   Compaction& compaction() { return compaction_; }
 
   // Moves the live blocks out of the segment with the most garbage, and removes that segment. More
@@ -123,6 +126,7 @@ class SegmentStore {
   SegmentReader reader_;
   Tiers tiers_;
   SegmentWatch watch_;
+  SegmentSampler sampler_;
   Compaction compaction_;
   Eviction eviction_;
 };

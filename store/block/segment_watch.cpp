@@ -19,7 +19,7 @@ constexpr size_t kSegmentsPerWatchPause = 2000, kWatchPausesMax = 12;
 Job SegmentWatch::job() {
   Job job;
   job.name = "segment-files";
-  job.pass = [this](Scope&) { return outcome_of(look_into_dirs(Listing::kChanged)); };
+  job.pass = [this](Scope&) { return outcome_of(look_at_changes()); };
   job.pause = [this] {
     const size_t pauses =
         std::min(1 + files_.all().size() / kSegmentsPerWatchPause, kWatchPausesMax);
@@ -53,12 +53,13 @@ bool SegmentWatch::lacks_fast_dirs() const {
 }
 
 Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
-  if (std::exchange(looking_, true)) co_return 0;  // the scrub looks, too
+  co_await looking_.acquire();                       // the scrub and the probe look, too
   if (listing == Listing::kAll) files_.close_all();  // so that reads show which can still be opened
   // Less and less often, so that a file that stays unreadable does not keep its disk awake.
   const bool retries = !files_.unreadable().empty() && std::has_single_bit(++looks_since_change_);
   for (size_t dir = 0; dir < options_.dirs.size(); ++dir) {
-    if (files_.suspect_dirs().erase(dir) > 0 && options_.can_lose(dir)) {
+    const bool is_suspect = files_.suspect_dirs().erase(dir) > 0;
+    if (is_suspect && options_.can_lose(dir)) {
       const Status written = co_await test_write(dir);
       if (written.is(ErrorCode::kIo)) files_.set_failed(dir, written.error());
     }
@@ -68,10 +69,13 @@ Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
     }
     bool lists = true;
     if (listing == Listing::kChanged && stamp_of) lists = co_await may_have_changed(dir);
-    if (lists || retries) co_await look_into(dir);
+    if (lists || retries || is_suspect) co_await look_into(dir);
+    // A file system that has shut down may still list a folder from memory.
+    if (std::exchange(stamps_[dir].is_newly_lost, false) && is_usable(options_.dirs[dir]))
+      files_.note_read_error(dir);
   }
   Result<uint64_t> missing = co_await follow_changes(listing == Listing::kAll && uses_summary_);
-  looking_ = false;
+  looking_.release();
   co_return missing;
 }
 
@@ -81,6 +85,8 @@ Task<bool> SegmentWatch::may_have_changed(size_t dir) {
   const std::string stamp = co_await stamp_of(files_.folder(dir));
   Stamps& known = stamps_[dir];
   const bool same = !stamp.empty() && stamp == known.last && stamp == known.before;
+  known.is_newly_lost = stamp.empty() && !known.is_lost;
+  known.is_lost = stamp.empty();
   known.before = std::exchange(known.last, stamp);
   co_return !same || missing_dirs_.contains(options_.dirs[dir]);
 }

@@ -32,6 +32,8 @@ class SegmentWatch {
   // returns their number. A file that this node has no row of waits for the next start.
   // Errors: kCorrupt, kIo (of the index).
   Task<Result<uint64_t>> look() { return look_into_dirs(Listing::kAll); }
+  // The same for folders that have changed or failed a read.
+  Task<Result<uint64_t>> look_at_changes() { return look_into_dirs(Listing::kChanged); }
   // Looks every few seconds, and lists only folders that have changed: a listing may wake a disk.
   Job job();
   // Tells without the disk whether a folder has changed, as folder_stamp() of box/disk_watch.h.
@@ -58,6 +60,8 @@ class SegmentWatch {
   enum class Listing : uint8_t { kAll, kChanged };
   struct Stamps {  // before the last two listings
     std::string last, before;
+    bool is_lost = false,
+         is_newly_lost = false;  // the last stamp was empty; and the one before was not
   };
   Task<Result<uint64_t>> look_into_dirs(Listing listing);
   Task<bool> may_have_changed(size_t dir);
@@ -74,7 +78,8 @@ class SegmentWatch {
   std::map<size_t, Stamps> stamps_;
   uint64_t counted_ = 0;  // changes() when the index was last counted
   uint64_t looks_since_change_ = 0;
-  bool looking_ = false, uses_summary_ = false;
+  Semaphore looking_{1};
+  bool uses_summary_ = false;
 };
 
 }  // namespace covey

@@ -214,6 +214,7 @@ Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
     return fail(ErrorCode::kIo, "the segment's file went missing during the write");
   segment.used += place.record_bytes();
   segment.written = clock_.now();
+  ++files_.activity(segment.dir).accesses;
   Status named =
       pending.move ? still_here(pending.key) : index_.may_be_named(pending.key.id.version);
   if (!named) {  // dropped while it was written

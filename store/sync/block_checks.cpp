@@ -40,9 +40,11 @@ BlockChecks::State BlockChecks::state(PartitionId partition) const {
 BlockGaps BlockChecks::gaps() const {
   BlockGaps gaps;
   const auto layout = topology_.layout();
+  const bool is_trusted = trusts_disks();
   for (PartitionId p = 0; layout && p < layout->current.partitions(); ++p) {
     const State now = state(p);
-    if (now == State::kComplete || !has_node(layout->current.replicas(p), topology_.self()))
+    if ((now == State::kComplete && is_trusted) ||
+        !has_node(layout->current.replicas(p), topology_.self()))
       continue;
     (now == State::kLacking ? gaps.lacking : gaps.unchecked).insert(p);
     const auto found = checks_.find(p);

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -55,6 +56,9 @@ class BlockChecks {
   bool was_lacking(PartitionId partition) const;
   // Of the partitions that this node keeps by the current layout.
   BlockGaps gaps() const;
+  // Whether the disks return what the index lists (disk_probe.h). If not, gaps() has all
+  // partitions.
+  std::function<bool()> trusts_disks = [] { return true; };
 
  private:
   enum class State : uint8_t { kUnchecked, kLacking, kInherited, kComplete };

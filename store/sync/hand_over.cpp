@@ -1,11 +1,13 @@
 #include "store/sync/hand_over.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/async/work_budget.h"
 #include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
+#include "proto/protocol.h"
 #include "store/block/block_loads.h"
 #include "store/quorum/replicas.h"
 
@@ -15,6 +17,7 @@ namespace {
 constexpr size_t kHandedAtOnce = 1024;
 constexpr Duration kHeldAnswerWithin = std::chrono::seconds(10);
 constexpr size_t kVerifiedAtOnce = 8;  // each is read, perhaps from a slow card
+constexpr size_t kSampledPerBatch = 4;
 constexpr Duration kArbiterLookEvery = std::chrono::seconds(5);
 // Of one partition in one pass. It ends a pass soon enough for a node that stops.
 constexpr Duration kArbiterStep = std::chrono::seconds(10);
@@ -141,8 +144,9 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
     }
     for (size_t i = replicas.size(); i-- > 0 && !SEEDED_BUG("layout-purge-unasked");) {
       // After a failure nothing is dropped in this pass, so nothing has to be read.
-      Task<Status> giving = verified && all ? give_verified(partition, ids, replicas[i])
-                                            : give(partition, ids, replicas[i], deadline);
+      Task<Status> giving = !all       ? give(partition, ids, replicas[i], deadline)
+                            : verified ? give_verified(partition, ids, replicas[i])
+                                       : give_sampled(partition, ids, replicas[i], deadline);
       Status given = co_await std::move(giving);
       if (given) continue;
       all = std::move(given);
@@ -183,6 +187,26 @@ Task<Status> HandOver::check_missing(PartitionId partition, Replicas at, TimePoi
     missing_checked_[partition] = {at.epoch, ids.back()};
   } while (runtime_.clock.now() < deadline);
   co_return fail(ErrorCode::kTimeout, "there was more to hand over than time allowed");
+}
+
+// As give(), and the node reads a few of the blocks. If one is bad, it has to read all of them.
+Task<Status> HandOver::give_sampled(PartitionId partition, std::vector<BlockId> ids, NodeId node,
+                                    TimePoint deadline) {
+  CO_TRY_STATUS(co_await give(partition, ids, node, deadline));
+  if (topology_.layout()->level < kRolesLevel) co_return Status();
+  std::vector<BlockId> sample;
+  const size_t count = std::min(ids.size(), kSampledPerBatch);
+  for (size_t i = 0; i < count; ++i) sample.push_back(ids[i * ids.size() / count]);
+  CO_TRY(const std::vector<Holding> held,
+         co_await blocks_.transfer().verified_at(node, partition, std::move(sample),
+                                                 runtime_.clock.after(kHeldAnswerWithin)));
+  if (std::ranges::all_of(held, is_covered)) co_return Status();
+  for (size_t first = 0; first < ids.size(); first += kVerifiedAtOnce) {
+    const auto some = std::span(ids).subspan(first, std::min(kVerifiedAtOnce, ids.size() - first));
+    std::vector<BlockId> batch(some.begin(), some.end());
+    CO_TRY_STATUS(co_await give_verified(partition, std::move(batch), node));
+  }
+  co_return Status();
 }
 
 // As give(). That a block was brought is no proof: the node may have refused it for a while.

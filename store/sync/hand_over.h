@@ -38,6 +38,8 @@ class HandOver {
   std::vector<NodeId> takers(const Replicas& at) const;
   Task<Status> give(PartitionId partition, std::vector<BlockId> ids, NodeId node,
                     TimePoint deadline);
+  Task<Status> give_sampled(PartitionId partition, std::vector<BlockId> ids, NodeId node,
+                            TimePoint deadline);
   Task<Status> check_missing(PartitionId partition, Replicas at, TimePoint deadline);
   Task<Status> give_verified(PartitionId partition, std::vector<BlockId> ids, NodeId node);
 

@@ -75,6 +75,7 @@ Result<Scrub::State> Scrub::decode(const std::string& value) {
   bool known = r.u8() == kFormat;
   uint8_t flags = r.u8();
   state.paused = flags & 1, state.running = flags & 2, state.asked = flags & 4;
+  state.after_damage = state.running && (flags & 16);
   state.passes = r.varint(), state.checked_blocks = r.varint(), state.checked_bytes = r.varint();
   state.bad_blocks = r.varint();
   state.started_ms = static_cast<int64_t>(r.u64());
@@ -95,7 +96,7 @@ void Scrub::keep() {
   Writer w(value);
   w.u8(kFormat);
   w.u8(static_cast<uint8_t>(state_.paused | state_.running << 1 | state_.asked << 2 |
-                            state_.done.has_value() << 3));
+                            state_.done.has_value() << 3 | state_.after_damage << 4));
   w.varint(state_.passes), w.varint(state_.checked_blocks), w.varint(state_.checked_bytes);
   w.varint(state_.bad_blocks);
   w.u64(static_cast<uint64_t>(state_.started_ms)), w.u64(static_cast<uint64_t>(state_.finished_ms));
@@ -149,6 +150,13 @@ void Scrub::begin(bool asked) {
 void Scrub::start() {
   state_.paused = false;
   begin(true);
+}
+
+void Scrub::start_after_damage() {
+  const uint64_t found_before = state_.running ? state_.bad_blocks : 0;
+  state_.after_damage = true;
+  begin(true);
+  state_.bad_blocks = found_before;  // these were set aside, and are not found again
 }
 
 void Scrub::pause(bool paused) {
@@ -212,7 +220,7 @@ Task<Status> Scrub::pass(Scope& scope) {
     if (state_.home == 0 && !state_.done) co_await check_files();
     co_await check_partition(scope, budget);
   }
-  state_.running = false;
+  state_.running = state_.after_damage = false;
   ++state_.passes;
   state_.finished_ms = runtime_.clock.wall_now().ms;
   keep();

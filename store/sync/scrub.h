@@ -40,6 +40,11 @@ class Scrub {
 
   // Begins a pass from the start, at once and whatever the hours; also ends a pause.
   void start();
+  // Begins a pass from the start because a disk is damaged, whatever the hours. It respects a
+  // pause.
+  void start_after_damage();
+  // Such a pass has not ended yet, so damaged blocks may still count as present.
+  bool follows_damage() const { return state_.after_damage; }
   // A pause lasts until start() or pause(false), even across restarts.
   void pause(bool paused);
 
@@ -66,6 +71,7 @@ class Scrub {
  private:
   struct State {                                          // durable
     bool paused = false, running = false, asked = false;  // asked: by start()
+    bool after_damage = false;
     uint64_t passes = 0, checked_blocks = 0, checked_bytes = 0, bad_blocks = 0;
     int64_t started_ms = 0, finished_ms = 0;
     PartitionId home = 0;         // under way

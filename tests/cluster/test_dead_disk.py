@@ -1,46 +1,20 @@
 """A data disk without the journal dies under load."""
-import fcntl
 import itertools
 import os
 import random
-import struct
-import subprocess
 
 import pytest
 from local import LocalCluster, running, served, wait_until
 from process import set_lines
+from two_disks import kill_disk, mount_second_disk
 
 pytestmark = pytest.mark.long
-EXT4_IOC_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 OBJECTS = 100
 
 
 @pytest.fixture
 def three(request):
     yield from running(request, LocalCluster("dead-disk", capacity="1GiB"))
-
-
-def mount_second_disk(cluster):
-    """The image is sparse, and larger than the first disk, so that new blocks go there."""
-    image, disk = (os.path.join(cluster.dir, name) for name in ("image", "second"))
-    space = os.statvfs(cluster.dir)
-    with open(image, "wb") as file:
-        file.truncate(2 * space.f_blocks * space.f_frsize)
-    os.mkdir(disk)
-    if os.geteuid() != 0:
-        pytest.skip("only root can mount a disk")
-    subprocess.run(["mkfs.ext4", "-q", "-T", "largefile4", "-J", "size=16", image], check=True)
-    if subprocess.run(["mount", "-o", "loop,noinit_itable", image, disk], check=False).returncode != 0:
-        pytest.skip("this machine has no loop devices")
-    cluster.mounts.append(disk)
-    return disk
-
-
-def kill_disk(disk):
-    """From now on the file system fails with EIO, as it does when its device is gone."""
-    folder = os.open(disk, os.O_RDONLY)
-    fcntl.ioctl(folder, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
-    os.close(folder)
 
 
 def body_of(number):

@@ -16,6 +16,15 @@ constexpr Duration kDisksBackWithin = 5min;
 
 std::string segments_of(const std::string& dir) { return dir + "/segments"; }
 
+SimFiles::Folder zeroed(SimFiles::Folder files) {
+  for (auto& [name, inode] : files) {
+    SimInode zeros;
+    zeros.set_size(inode->size(), 0);
+    *inode = zeros.copy();
+  }
+  return files;
+}
+
 }  // namespace
 
 std::string Disks::any_folder(const SimNode& node) {
@@ -53,8 +62,11 @@ void Disks::use_older(SimNode& node) {
     older_ = {&node, path, disk.copy_folder(path)};
     return;
   }
-  world_.trace.line("n{} gets an older {}", node.number, older_->path);
+  const bool is_zeroed = rng_.chance(0.4);
+  world_.trace.line("n{} gets {} {}", node.number, is_zeroed ? "a zeroed" : "an older",
+                    older_->path);
   change(node, true, [&] {
+    if (is_zeroed) older_->files = zeroed(disk.copy_folder(older_->path));
     away_.push_back({&node, older_->path, disk.take_folder(older_->path), true});
     disk.put_folder(older_->path, older_->files);
   });
@@ -64,7 +76,13 @@ void Disks::use_older(SimNode& node) {
 
 void Disks::kill_last(SimNode& node) {
   world_.trace.line("the disk of {} dies in n{}", node.config.data_dirs.back(), node.number);
-  node.host.disk.faults.dead_below = node.config.data_dirs.back();
+  SimDiskFaults& faults = node.host.disk.faults;
+  const std::string folder = segments_of(node.config.data_dirs.back());
+  const SimFiles::Folder files = node.host.disk.copy_folder(folder);
+  if (!files.empty() && rng_.chance(0.4))  // or only one file
+    faults.unopenable_below = folder + "/" + files.begin()->first;
+  else
+    faults.dead_below = node.config.data_dirs.back();
 }
 
 // With `may_lose`, either the folder or what stood in for it may be gone for good.

@@ -17,7 +17,8 @@ class Disks {
 
   // ---- Faults of the machine that may lose its data.
   void take_away(SimNode& node);
-  // The first call keeps a copy of a folder, and the next one puts it in the folder's place.
+  // The first call keeps a copy of a folder, and the next one puts it in the folder's place, or
+  // else the folder's files full of zeros.
   void use_older(SimNode& node);
   void kill_last(SimNode& node);
   void bring_back_some();

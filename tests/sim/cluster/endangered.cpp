@@ -241,6 +241,11 @@ std::string misjudged(World& world) {
   for (auto& node : world.nodes)
     if (node->serving() && node->now()->cluster().layout()->epoch == newest->epoch)
       serving[node->id].gaps = node->now()->storage().blocks().repair().checks().gaps();
+  const auto damages_files = [](Fault fault) { return fault >= Fault::kBitFlip; };
+  for (auto& node : world.nodes)
+    if (node->serving() && node->now()->storage().blocks().probe().findings() > 0 &&
+        std::ranges::none_of(world.knobs.faults, damages_files))
+      return fmt::format("a sample of n{} found damage where there is none", node->number);
   Look look(world, *newest);
   (void)look.look();
   std::string wrong = misjudged_without(world, *newest, serving, look.blocks(), nullptr);

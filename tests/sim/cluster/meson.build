@@ -16,6 +16,7 @@ if get_option('b_sanitize') == 'none'
 endif
 test('cluster_sim_stalls', cluster_sim, args: ['--fault', 'stall', '--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_dead_disk', cluster_sim, args: ['--fault', 'dead-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_older_disk', cluster_sim, args: ['--fault', 'older-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_restore', cluster_sim, args: ['--with-restore', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '20' : '2'], suite: ['sim', 'extended'], timeout: 600)
 # Histories that once found a fault: answers of nodes that were cut off, by a definition that was wrong (41140) and too late (50277);

@@ -147,6 +147,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.resync.work = node_.sync_turn.value_or(tuning.resync.work);
   tuning.erasure_pause = node_.erasure_pause;
   tuning.evict_below_percent = node_.evict_below_percent;
+  tuning.sample_rng = &node_.sample_rng;
   tuning.has_aes = node_.has_aes;
   storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, *peers_,
                                        *cluster_, boot_, tuning);
