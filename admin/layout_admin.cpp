@@ -217,8 +217,7 @@ std::vector<Problem> LayoutAdmin::change_problems() const {
   std::string full;
   for (const ChangeView::Node& node : view->nodes) {
     const Member* member = state && state->next ? state->next->find(node.id) : nullptr;
-    if (member && node.error.find(error_name(ErrorCode::kNoSpace)) != std::string::npos)
-      full += (full.empty() ? "" : ", ") + member->name;
+    if (member && node.is_full()) full += (full.empty() ? "" : ", ") + member->name;
   }
   if (full.empty()) return {problem};
   problem.severity = Severity::kBroken;

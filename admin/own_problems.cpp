@@ -211,6 +211,12 @@ std::vector<Problem> candidate_problems(Cluster& cluster) {
                                is_gateway ? "gateway of the layout" : "member", candidate.waits);
     problem.means =
         is_gateway ? "it serves S3, but would not get a new secret" : "it keeps no data";
+    if (candidate.lacks_space) {
+      problem.kind = "no-space-to-join", problem.severity = Severity::kWarning;
+      problem.what = fmt::format("node {} cannot join: {}", name, candidate.waits);
+      problem.next = {
+          fmt::format("on {}, free space, add a disk to data_dirs or correct `capacity`", name)};
+    }
     problems.push_back(std::move(problem));
   }
   return problems;

@@ -37,7 +37,8 @@ Status watch_change(const Cli& cli) {
 Exit change_layout(const Cli& cli, LayoutOptions options,
                    Exit (*report)(const Cli&, const api::LayoutPlan&)) {
   TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
-  if (layout.next) {
+  // The node accepts a plan during another change only if it restores lost copies.
+  if (layout.next && !cli.ask(api::kPlanLayout, options.edit)) {
     fmt::print(stderr, "waiting until another change has ended:\n");
     TRY_STATUS(watch_change(cli));
   }

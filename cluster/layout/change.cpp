@@ -229,6 +229,23 @@ ChangeVerdict judge_change(const ChangeInput& in) {
   return out;
 }
 
+LayoutState reverted(const LayoutState& joint) {
+  LayoutState last = joint;
+  last.epoch = joint.epoch + 1;
+  last.current.version = joint.next->version + 1;
+  last.next.reset();
+  std::erase_if(last.departed,
+                [&](const NodeId& node) { return joint.current.find(node) != nullptr; });
+  return last;
+}
+
+bool restores_copies(const LayoutState& joint, const std::function<bool(const NodeId&)>& is_lost) {
+  return joint.current.short_of_copies() > 0 ||
+         std::ranges::any_of(joint.current.members, [&](const Member& member) {
+           return joint.replaced(member.id) || (!joint.next->find(member.id) && is_lost(member.id));
+         });
+}
+
 std::string needed_blocks(const Layout& next) {
   const bool is_coded = next.has_columns() && block_copies(next) == next.copies;
   return is_coded ? "a share of coded objects" : "copies of objects";

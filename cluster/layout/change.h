@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -47,6 +48,9 @@ struct ChangeView {
     uint64_t bytes = 0;  // about so much comes to it
     uint64_t bytes_done = 0;
     std::string error;
+    bool is_full() const {
+      return error.find(error_name(ErrorCode::kNoSpace)) != std::string::npos;
+    }
   };
   std::vector<Node> nodes;  // of the next layout, by id
   uint32_t to_settle = 0, settled = 0;
@@ -80,6 +84,11 @@ struct ChangeVerdict {
   double work = 0, work_done = 0;
 };
 ChangeVerdict judge_change(const ChangeInput& input);
+
+// The state that follows `joint` if its change is reverted.
+LayoutState reverted(const LayoutState& joint);
+// Whether the change brings back lost copies: those of a recovery, or of a member that `is_lost`.
+bool restores_copies(const LayoutState& joint, const std::function<bool(const NodeId&)>& is_lost);
 
 // What the nodes in ChangeVerdict::needed get, for people.
 std::string needed_blocks(const Layout& next);

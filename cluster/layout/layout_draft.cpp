@@ -4,6 +4,7 @@
 
 #include "base/core/human.h"
 #include "cluster/layout/change.h"
+#include "gossip/ring/arbiters.h"
 #include "gossip/ring/bucket_copies.h"
 #include "gossip/ring/columns.h"
 #include "gossip/ring/room.h"
@@ -81,8 +82,7 @@ std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string&
     return "auto_layout is off: covey layout plan, then covey layout apply";
   if (paused(node.id) && node.meta.role == NodeRole::kGateway)
     return "it gossips, but does not answer on rpc";
-  if (paused(node.id))
-    return "it was away, so its joining was reverted; the next try is in a minute";
+  if (paused(node.id)) return "its joining was reverted; the next try is in a minute";
   return otherwise;
 }
 
@@ -90,8 +90,11 @@ std::vector<Candidate> LayoutDrafts::candidates(const std::string& otherwise) co
   std::vector<Candidate> list;
   for (MemberView& node : roster_.new_nodes()) {
     if (is_listed(*layouts_.state(), node)) continue;
-    std::string waits = why_waiting(node, otherwise);
-    list.push_back({std::move(node), std::move(waits)});
+    const auto shortage = shortages_.find(node.id);
+    // Only the leader's finding is current.
+    const bool lacks_space = shortage != shortages_.end() && roster_.leads();
+    std::string waits = lacks_space ? shortage->second.why : why_waiting(node, otherwise);
+    list.push_back({std::move(node), std::move(waits), lacks_space});
   }
   return list;
 }
@@ -182,11 +185,41 @@ LayoutDraft LayoutDrafts::news(bool asked) const {
   if (lacks_bucket_copies(*state))
     draft.what.push_back("names and settings of buckets are kept on " +
                          std::to_string(bucket_copies(state->current.members)) + " nodes");
-  if (closed()) return draft;
-  for (const MemberView& node : roster_.new_nodes())
-    if (!paused(node.id) && !state->has_departed(node.id) && !is_listed(*state, node))
-      add_node(draft, node, false);
+  add_new_nodes(draft, asked, false);
   return draft;
+}
+
+LayoutDraft LayoutDrafts::replacements() const {
+  LayoutDraft draft = unchanged(*layouts_.state());
+  add_new_nodes(draft, false, true);
+  return draft;
+}
+
+// An operator's plan includes a node that lacks space, so that it shows how much.
+void LayoutDrafts::add_new_nodes(LayoutDraft& draft, bool asked, bool only_heirs) const {
+  const auto state = layouts_.state();
+  if (closed()) return;
+  for (const MemberView& node : roster_.new_nodes()) {
+    if (paused(node.id) || state->has_departed(node.id) || is_listed(*state, node)) continue;
+    const bool is_heir = node.meta.role != NodeRole::kGateway &&
+                         named(state->current.members, node.meta.name) != nullptr;
+    const auto shortage = shortages_.find(node.id);
+    const bool waits =
+        !asked && shortage != shortages_.end() && clock_.now() < shortage->second.until;
+    if (is_heir || (!only_heirs && !waits)) add_node(draft, node, false);
+  }
+}
+
+void LayoutDrafts::set_lacks_space(const NodeId& node, std::string why) {
+  std::erase_if(shortages_, [this](const auto& one) { return !gossip_.alive(one.first); });
+  if (why.empty())
+    shortages_.erase(node);
+  else
+    shortages_[node] = {std::move(why), clock_.after(kShortagePause)};
+}
+
+bool LayoutDrafts::is_optional(const LayoutState& joint) const {
+  return !restores_copies(joint, [this](const NodeId& node) { return gossip_.silent(node); });
 }
 
 Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name) const {
@@ -226,14 +259,29 @@ Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) cons
                   : "another member is named " + meant.name + " and is up");
 }
 
+// Whether every node of the wish has the name of a lost member: that member, or its replacement.
+bool LayoutDrafts::only_restores(const LayoutEdit& wish) const {
+  const auto concern_lost = [this](const std::vector<std::string>& names, Meant meant) {
+    return std::ranges::all_of(names, [&](const std::string& name) {
+      const Result<NamedNode> node = roster_.find(name, meant);
+      const Member* member = node ? named(layouts_.state()->current.members, node->name) : nullptr;
+      return member != nullptr && gossip_.silent(member->id);
+    });
+  };
+  return concern_lost(wish.remove, Meant::kMember) && concern_lost(wish.add, Meant::kNoMember);
+}
+
 Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const {
   auto state = layouts_.state();
   if (!state) return fail(ErrorCode::kUnavailable, standing_.waits());
-  if (state->joint() || busy)
-    return fail(ErrorCode::kConflict,
-                "a change of the layout is under way: see covey status, and try again after it");
-  if (wish.remove.empty() && wish.add.empty()) return news(true);
-  LayoutDraft draft = unchanged(*state);
+  const auto under_way =
+      fail(ErrorCode::kConflict,
+           "a change of the layout is under way: see covey status, and try again after it");
+  const bool is_empty = wish.remove.empty() && wish.add.empty();
+  if (state->joint() ? is_empty || !is_optional(*state) || !only_restores(wish) : busy)
+    return under_way;
+  if (is_empty) return news(true);
+  LayoutDraft draft = unchanged(state->joint() ? reverted(*state) : *state);
   for (const std::string& name : wish.remove) {
     TRY_STATUS(remove_named(draft, name));
   }
@@ -241,6 +289,10 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
   for (const std::string& name : wish.add) {
     TRY_STATUS(add_named(draft, name));
   }
+  // With too few nodes left the wish restores nothing, and the change under way may be what does.
+  if (state->joint() && (draft.members.size() < state->current.copies ||
+                         data_members(draft.members).size() < block_copies(state->current)))
+    return under_way;
   // One that is taken in by the same change may take the place of all that leave.
   if (draft.members.empty()) return fail(ErrorCode::kInvalid, "the last node cannot be removed");
   return draft;

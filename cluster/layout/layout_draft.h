@@ -14,6 +14,8 @@
 
 namespace covey {
 
+// A node without enough free space is considered again after this time.
+inline constexpr Duration kShortagePause = std::chrono::seconds(15);
 // A node whose coming was taken back is not taken up again for so long.
 inline constexpr Duration kTakenBackPause = std::chrono::seconds(60);
 
@@ -41,6 +43,7 @@ struct LayoutEdit {
 struct Candidate {
   MemberView gossip;
   std::string waits;  // why it is not, for people
+  bool lacks_space = false;
 };
 
 class LayoutDrafts {
@@ -64,6 +67,12 @@ class LayoutDrafts {
   // What has come about by itself. `asked`: by an operator, so members also take their new roles.
   // REQUIRES: there is a layout.
   LayoutDraft news(bool asked) const;
+  // Only the replacements among news(). REQUIRES: there is a layout.
+  LayoutDraft replacements() const;
+  // Whether the change under way may be reverted for one that restores copies.
+  bool is_optional(const LayoutState& joint) const;
+  // During an optional change it accepts a wish that restores copies, and drafts it as if that
+  // change had been reverted.
   // Without a wish: news(). `busy`: this node changes the layout already. Errors: kNotFound (no
   // such node), kInvalid (nothing to change, or the last node), kConflict (a change is under way),
   // kUnavailable.
@@ -81,12 +90,20 @@ class LayoutDrafts {
   void pause(const NodeId& node, Duration span = kTakenBackPause) {
     taken_back_[node] = clock_.after(span);
   }
+  // The node does not join by itself for a while, because of this; empty: it has enough space.
+  void set_lacks_space(const NodeId& node, std::string why);
 
  private:
+  struct Shortage {
+    std::string why;
+    TimePoint until;
+  };
   bool closed() const { return settings_.closed && settings_.closed(); }
   bool paused(const NodeId& node) const;
   bool balance(LayoutDraft& draft, std::vector<uint64_t> sizes, LayoutState& joint) const;
   void add_node(LayoutDraft& draft, const MemberView& node, bool asked) const;
+  bool only_restores(const LayoutEdit& wish) const;
+  void add_new_nodes(LayoutDraft& draft, bool asked, bool only_heirs) const;
   std::string why_role_waits(const LayoutDraft& draft, const MemberView& node, bool asked) const;
   Status remove_named(LayoutDraft& draft, const std::string& name) const;
   Status add_named(LayoutDraft& draft, const std::string& name) const;
@@ -99,6 +116,7 @@ class LayoutDrafts {
   const Roster& roster_;
   const Standing& standing_;
   std::map<NodeId, TimePoint> taken_back_;  // until when
+  std::map<NodeId, Shortage> shortages_;
 };
 
 }  // namespace covey

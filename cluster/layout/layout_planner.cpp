@@ -23,6 +23,42 @@ std::string gigabytes(uint64_t bytes) {
   return tenths.substr(0, tenths.size() - 1) + "." + tenths.back() + " GiB";
 }
 
+std::vector<uint64_t> partition_bytes(const Layout& layout, const SizesByNode& sizes) {
+  std::vector<uint64_t> bytes(layout.partitions());
+  for (PartitionId p = 0; p < bytes.size(); ++p) bytes[p] = full_size(sizes, p).bytes;
+  return bytes;
+}
+
+// What each member of either layout gets and gives up.
+std::map<NodeId, LayoutPlan::Node> planned_moves(const LayoutState& joint,
+                                                 const SizesByNode& sizes) {
+  std::map<NodeId, LayoutPlan::Node> nodes;
+  for (const Layout* layout : {&joint.current, &*joint.next})
+    for (const Member& member : layout->members) nodes[member.id].name = member.name;
+  for (const Move& move : moves_of(joint.current, *joint.next)) {
+    LayoutPlan::Node& node = nodes[move.to];
+    ++node.in;
+    if (!move.blocks) continue;
+    node.in_bytes += full_size(sizes, move.partition).bytes;
+    if (sizes.contains(move.to)) node.held_bytes += sizes.at(move.to)[move.partition].block_bytes;
+  }
+  for (const Move& move : moves_of(*joint.next, joint.current)) {
+    ++nodes[move.to].out;
+    if (move.blocks) nodes[move.to].out_bytes += full_size(sizes, move.partition).bytes;
+  }
+  // Who loses its column gets both blocks of each pair: at most as much again as it has.
+  for (PartitionId p = 0; p < joint.current.partitions(); ++p)
+    for (const NodeId& node : joint.next->replicas(p))
+      if (column_of(joint.current, p, node) && !column_of(*joint.next, p, node) &&
+          node != replica_sets(joint, p).next_arbiter)
+        nodes[node].in_bytes += full_size(sizes, p).bytes;
+  return nodes;
+}
+
+uint64_t missing_bytes(const LayoutPlan::Node& node) {
+  return node.in_bytes - std::min(node.in_bytes, node.held_bytes);
+}
+
 }  // namespace
 
 // A change that could not move its data is not begun: while joint, writes need both layouts.
@@ -55,10 +91,22 @@ std::vector<std::string> LayoutPlanner::problems(const LayoutState& joint) const
   return list;
 }
 
+bool LayoutPlanner::has_heir() const {
+  if (!auto_layout_) return false;
+  LayoutDraft draft = drafts_.replacements();
+  if (draft.heirs == 0) return false;
+  const Result<LayoutState> joint = drafts_.joint_of(draft, {});
+  return joint && problems(*joint).empty();
+}
+
 Task<void> LayoutPlanner::begin_when_settled() {
-  LayoutDraft draft = drafts_.news(false);
+  // A replacement goes alone, because any other move could delay or block it.
+  LayoutDraft draft = has_heir() ? drafts_.replacements() : drafts_.news(false);
   TimePoint now = clock_.now();
-  if (draft.members != settling_.members || draft.gateways != settling_.gateways) {
+  // After a revert, the wait lets the change go first for which it was made.
+  const uint32_t epoch = layouts_.state()->epoch;
+  if (std::exchange(settling_epoch_, epoch) != epoch || draft.members != settling_.members ||
+      draft.gateways != settling_.gateways) {
     settling_ = draft;
     const bool alone = draft.heirs == draft.what.size();
     settled_at_ = now + (alone ? kHeirSettles : kCandidatesSettle);
@@ -101,26 +149,42 @@ Task<Status> LayoutPlanner::reach_joiners(LayoutDraft draft) {
   co_return Status();
 }
 
-Task<std::vector<uint64_t>> LayoutPlanner::partition_bytes() {
-  const uint32_t partitions = layouts_.state()->current.partitions();
-  const SizesByNode sizes =
-      co_await calls_.ask_sizes(roster_.live_members(), partitions, layouts_.bytes());
-  std::vector<uint64_t> bytes(partitions);
-  for (PartitionId p = 0; p < partitions; ++p) bytes[p] = full_size(sizes, p).bytes;
-  co_return bytes;
+// A node that joins may still have blocks from an earlier membership.
+Task<SizesByNode> LayoutPlanner::ask_sizes(LayoutDraft draft) {
+  std::vector<NodeId> nodes = roster_.live_members();
+  for (const Member& member : draft.members)
+    if (!has_node(nodes, member.id) && gossip_.alive(member.id)) nodes.push_back(member.id);
+  co_return co_await calls_.ask_sizes(std::move(nodes), layouts_.state()->current.partitions(),
+                                      layouts_.bytes());
 }
 
 Task<Status> LayoutPlanner::begin_unasked(LayoutDraft draft) {
   const uint32_t epoch = layouts_.state()->epoch;
   CO_TRY_STATUS(co_await reach_joiners(draft));
-  std::vector<uint64_t> sizes;
-  if (drafts_.may_balance(draft)) sizes = co_await partition_bytes();
+  // Even a replacement that is too small restores some copies, so it is never held back.
+  SizesByNode sizes;
+  if (draft.heirs == 0) sizes = co_await ask_sizes(draft);
   if (layouts_.state()->epoch != epoch)
     co_return fail(ErrorCode::kConflict, "another change of the layout came first");
-  CO_TRY(LayoutState joint, drafts_.joint_of(draft, std::move(sizes)));
+  CO_TRY(LayoutState joint,
+         drafts_.joint_of(draft, partition_bytes(layouts_.state()->current, sizes)));
   const std::vector<std::string> why_not = problems(joint);
   if (!why_not.empty()) co_return fail(ErrorCode::kUnavailable, why_not.front());
+  CO_TRY_STATUS(check_space(joint, sizes));
   co_return co_await begin(std::move(joint), std::move(draft.what));
+}
+
+// A new node without space is left out of the next drafts, so that it holds up no other change.
+Status LayoutPlanner::check_space(const LayoutState& joint, const SizesByNode& sizes) {
+  std::string first;
+  for (const auto& [id, node] : planned_moves(joint, sizes)) {
+    const std::string why = lack_of_space(id, node);
+    const bool joins = joint.current.find(id) == nullptr;
+    if (joins) drafts_.set_lacks_space(id, why);
+    if (first.empty() && (joins || joint.current.short_of_copies() == 0)) first = why;
+  }
+  if (first.empty()) return {};
+  return fail(ErrorCode::kUnavailable, std::move(first));
 }
 
 // REQUIRES: `joint` was computed in this turn of the loop.
@@ -142,54 +206,69 @@ Task<Status> LayoutPlanner::begin(LayoutState joint, std::vector<std::string> wh
 }
 
 Task<Status> LayoutPlanner::apply(LayoutEdit wish) {
-  CO_TRY(LayoutPlan planned, co_await plan(wish));
+  CO_TRY(LayoutDraft wanted, drafts_.draft(wish, changes_.busy()));
+  const SizesByNode sizes = co_await ask_sizes(std::move(wanted));
+  CO_TRY(LayoutPlan planned, plan_with(wish, sizes, changes_.busy()));
   if (!planned.problems.empty()) co_return fail(ErrorCode::kUnavailable, planned.problems.front());
   if (!planned.dangers.empty() && !wish.accepted)
     co_return fail(ErrorCode::kDenied, planned.dangers.front() + "; to do it all the same: --yes");
+  if (const LayoutState base = *layouts_.state(); base.joint()) {
+    log_warn("the change of the layout is reverted: {}", kRestoringGoesFirst);
+    LayoutState last = reverted(base);
+    CO_TRY_STATUS(co_await changes_.propose(base, std::move(last)));
+    // This node may still be busy with its last look at the reverted change, which does no harm.
+    CO_TRY(planned, plan_with(wish, sizes, false));
+  }
   LayoutChanges::Turn turn(changes_);
   co_return co_await begin(std::move(planned.joint), std::move(planned.what));
 }
 
 // What a node gets must fit beside what it has. What leaves it is given up only afterwards.
+std::string LayoutPlanner::lack_of_space(const NodeId& id, const LayoutPlan::Node& node) const {
+  const MemberView* known = gossip_.find(id);
+  if (!known || known->meta.capacity_bytes == 0) return {};
+  const uint64_t free = known->meta.free_bytes;
+  // A disk is filled in whole segments, and keeps one in reserve. If `capacity` is the limit
+  // instead, the disk has more.
+  const uint64_t unusable =
+      free < known->meta.capacity_bytes ? std::min(free, 2 * kSegmentBytes) : 0;
+  if (missing_bytes(node) <= free - unusable) return {};
+  return node.name + " has no room: it would get " + human_size(missing_bytes(node)) +
+         " and can take " + human_size(free - unusable);
+}
+
 void LayoutPlanner::look_for_room(LayoutPlan& plan, const NodeId& id,
                                   const LayoutPlan::Node& node) const {
   const MemberView* known = gossip_.find(id);
-  if (!known || known->meta.capacity_bytes == 0 || node.in_bytes == 0) return;
-  const uint64_t free = known->meta.free_bytes, capacity = known->meta.capacity_bytes;
-  if (node.in_bytes > free) {
-    plan.problems.push_back(node.name + " has no room: it would get " + gigabytes(node.in_bytes) +
-                            " and has " + gigabytes(free) + " free");
-  } else if ((free - node.in_bytes) * 100 < capacity * (100 - kFullPercent)) {
-    plan.dangers.push_back(node.name + " would be nearly full: " + gigabytes(free - node.in_bytes) +
-                           " of " + gigabytes(capacity) + " would be left");
-  }
+  if (!known || known->meta.capacity_bytes == 0 || missing_bytes(node) == 0) return;
+  if (std::string why = lack_of_space(id, node); !why.empty())
+    return plan.problems.push_back(std::move(why));
+  const uint64_t left = known->meta.free_bytes - missing_bytes(node);
+  const uint64_t capacity = known->meta.capacity_bytes;
+  if (left * 100 < capacity * (100 - kFullPercent))
+    plan.dangers.push_back(node.name + " would be nearly full: " + gigabytes(left) + " of " +
+                           gigabytes(capacity) + " would be left");
 }
 
 Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
   CO_TRY(LayoutDraft wanted, drafts_.draft(wish, changes_.busy()));
-  const std::vector<uint64_t> sizes = co_await partition_bytes();
-  CO_TRY(wanted, drafts_.draft(wish, changes_.busy()));  // the layout may have changed meanwhile
-  CO_TRY(LayoutState joint, drafts_.joint_of(wanted, sizes));
+  const SizesByNode sizes = co_await ask_sizes(std::move(wanted));
+  co_return plan_with(wish, sizes, changes_.busy());
+}
+
+// It drafts anew, because the layout may have changed while the sizes were collected.
+Result<LayoutPlan> LayoutPlanner::plan_with(const LayoutEdit& wish, const SizesByNode& sizes,
+                                            bool busy) const {
+  TRY(LayoutDraft wanted, drafts_.draft(wish, busy));
+  TRY(LayoutState joint,
+      drafts_.joint_of(wanted, partition_bytes(layouts_.state()->current, sizes)));
   LayoutPlan plan;
   plan.what = std::move(wanted.what);
+  if (layouts_.state()->joint())
+    plan.what.insert(plan.what.begin(), "the change that is under way is reverted");
   plan.problems = problems(joint);
-  std::map<NodeId, LayoutPlan::Node> nodes;
-  for (const Layout* layout : {&joint.current, &*joint.next})
-    for (const Member& member : layout->members) nodes[member.id].name = member.name;
-  for (const Move& move : moves_of(joint.current, *joint.next)) {
-    const uint64_t bytes = move.blocks ? sizes[move.partition] : 0;
-    ++plan.moves, plan.bytes += bytes;
-    ++nodes[move.to].in, nodes[move.to].in_bytes += bytes;
-  }
-  for (const Move& move : moves_of(*joint.next, joint.current))
-    ++nodes[move.to].out, nodes[move.to].out_bytes += move.blocks ? sizes[move.partition] : 0;
-  // Who loses its column gets both blocks of each pair: at most as much again as it has.
-  for (PartitionId p = 0; p < joint.current.partitions(); ++p)
-    for (const NodeId& node : joint.next->replicas(p))
-      if (column_of(joint.current, p, node) && !column_of(*joint.next, p, node) &&
-          node != replica_sets(joint, p).next_arbiter)
-        plan.bytes += sizes[p], nodes[node].in_bytes += sizes[p];
-  for (auto& [id, node] : nodes) {
+  for (auto& [id, node] : planned_moves(joint, sizes)) {
+    plan.moves += node.in, plan.bytes += node.in_bytes;
     look_for_room(plan, id, node);
     plan.nodes.push_back(std::move(node));
   }
@@ -206,7 +285,7 @@ Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
       plan.dangers.push_back("arbiter " + member.name +
                              " would keep all objects, since fewer than two data nodes stay");
   plan.joint = std::move(joint);
-  co_return plan;
+  return plan;
 }
 
 void LayoutPlanner::pause(const std::vector<NodeId>& joiners) {

@@ -172,6 +172,13 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
   TimePoint now = uses_.clock.now();
   if (verdict.cannot_finish > 0 && now - change_.no_quorum_since >= kNoQuorumMax)
     return "too few nodes of the new layout are up to take writes";
+  if (uses_.planner.is_optional(state)) {
+    if (uses_.planner.has_heir()) return kRestoringGoesFirst;
+    // Beside a member that is down, a full node leaves the new layout no quorum for uploads.
+    for (const ChangeView::Node& node : verdict.view.nodes)
+      if (node.is_full() && !node.away && !change_.away_since.empty())
+        return "node " + state.next->find(node.id)->name + " is full, and another node is down";
+  }
   for (const Member& member : state.next->members) {
     auto since = change_.away_since.find(member.id);
     if (since == change_.away_since.end()) continue;
@@ -191,15 +198,10 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
 Task<Status> ChangeLeader::end_joint(bool complete) {
   LayoutState base = *uses_.layouts.state();
   if (!base.joint()) co_return Status();
-  LayoutState last = base;
-  last.epoch = base.epoch + 1;
-  last.next.reset();
+  LayoutState last = reverted(base);
   if (complete) {
-    last.current = *base.next;
+    last.current = *base.next, last.departed = base.departed;
   } else {
-    last.current.version = base.next->version + 1;
-    std::erase_if(last.departed,
-                  [&](const NodeId& node) { return base.current.find(node) != nullptr; });
     std::vector<NodeId> joiners;
     for (const Member& member : base.next->members)
       if (!base.current.find(member.id)) joiners.push_back(member.id);

@@ -220,6 +220,73 @@ TEST_CASE("a new node that dies while it joins never stops the cluster") {
   EXPECT(writer.missing(true) == 0);
 }
 
+namespace {
+
+// Nodes 0 to 3, with 800 MiB of data.
+struct FilledWorld : World {
+  FilledWorld() : World(43) {
+    start(0, false);
+    for (int n = 1; n < 4; ++n) start(n, true);
+    REQUIRE(run_until_settled(4));
+    for (int n = 0; n < 4; ++n) put_row(n);
+    for (PartitionId p = 0; p < 16; ++p) heavy.insert(p * 15);
+  }
+  bool is_member(int n) { return at(0).layout()->current.find(id(n)) != nullptr; }
+  bool is_joint() { return at(0).layout()->joint(); }
+  // Node 4 passes the check of its space, and then takes no block.
+  void begin_endless_join(ErrorCode error) {
+    block_errors[4] = error;
+    start(4, true);
+    REQUIRE(loop.run_until([&] { return is_joint(); }, 1min));
+    loop.run_for(1min);
+    REQUIRE(is_joint());
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(FilledWorld, "a node without space does not join, and holds up no other one") {
+  free_bytes[4] = 100 * kMiB;
+  start(4, true);
+  start(5, true);
+  EXPECT_FALSE(loop.run_until([&] { return at(0).layout()->member(id(4)) != nullptr; }, 5min));
+  EXPECT((is_member(5) && !is_joint()));
+  EXPECT(at(0).planner().candidates().at(0).lacks_space);
+  EXPECT(loop.run(at(0).planner().plan({})).value().problems.at(0).starts_with("n4 has no room"));
+  stop(4);
+  free_bytes.clear();
+  start(4, true);
+  EXPECT(run_until_settled(6));
+}
+
+TEST_CASE_FIXTURE(FilledWorld, "restoring the copies of a lost node interrupts a join") {
+  begin_endless_join(ErrorCode::kUnavailable);
+  stop(3);
+  SUBCASE("by a replacement") { start(9, true, "n3"); }
+  SUBCASE("by a removal") {
+    EXPECT(loop.run(at(1).planner().apply({{"n2"}, {}, true})).is(ErrorCode::kConflict));
+    REQUIRE(loop.run(at(1).planner().apply({{"n3"}, {}, true})));
+  }
+  REQUIRE(loop.run_until([&] { return !is_member(3); }, 1min));
+  EXPECT_FALSE(is_member(4));
+  block_errors.clear();
+  EXPECT(loop.run_until([&] { return is_member(4); }, 5min));
+}
+
+TEST_CASE_FIXTURE(FilledWorld, "a removal that would restore no copies waits for a join") {
+  REQUIRE(loop.run(at(0).planner().apply({{"n3"}, {}, true})));
+  REQUIRE(run_until_settled(3));
+  begin_endless_join(ErrorCode::kUnavailable);
+  stop(2);
+  EXPECT(loop.run(at(1).planner().apply({{"n2"}, {}, true})).is(ErrorCode::kConflict));
+}
+
+TEST_CASE_FIXTURE(FilledWorld, "a join that has run out of space is reverted when a member fails") {
+  begin_endless_join(ErrorCode::kNoSpace);
+  stop(3);
+  EXPECT(loop.run_until([&] { return !is_joint(); }, 1min));
+}
+
 TEST_CASE("an operator takes a change back") {
   World world(36);
   ModelWriter writer(world);

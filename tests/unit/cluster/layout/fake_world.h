@@ -105,6 +105,8 @@ class World {
 
   // What the next start() of a node says of itself.
   std::map<int, std::pair<std::string, uint64_t>> zone_and_capacity;
+  std::map<int, uint64_t> free_bytes;
+  std::map<int, ErrorCode> block_errors;  // these nodes take no blocks
   bool auto_layout = true;
   uint32_t level = 1;  // that the next start() knows
   std::function<std::optional<Address>(NodeId)> last_known;
@@ -125,7 +127,7 @@ class World {
     auto other = zone_and_capacity.find(n);
     if (other != zone_and_capacity.end())
       std::tie(options.meta.zone, options.meta.capacity_bytes) = other->second;
-    options.meta.free_bytes = options.meta.capacity_bytes;
+    options.meta.free_bytes = free_bytes.contains(n) ? free_bytes[n] : options.meta.capacity_bytes;
     options.meta.rpc = {"10.0.0." + std::to_string(n), 3902};
     node->membership.meta = options.meta;
     node->cluster = std::make_unique<Cluster>(options, node->host.runtime(), kv(n), node->peers,
@@ -272,6 +274,7 @@ class FakeData final : public DataMover {
   }
   Task<Status> catch_up_blocks(PartitionId p, TimePoint) override {
     co_await think();
+    if (world_.block_errors.contains(n_)) co_return fail(world_.block_errors[n_]);
     co_return pull(TableId::kBlockIndex, p);
   }
   Task<Status> settle(PartitionId p, TimePoint) override {
