@@ -65,14 +65,16 @@ class PartitionJudge {
     bool everybody = true;
     for (const NodeId& node : sets.next) {
       bool rows_here = has(in_.reports, node, p, kRowsHere);
-      bool all_here = rows_here && has(in_.reports, node, p, kBlocksHere);
+      const bool reported = rows_here && has(in_.reports, node, p, kBlocksHere);
+      const bool all_here = reported && !in_.unconfirmed.contains(node);
+      if (!all_here && !in_.away.contains(node)) out_.whole = false;
       if (rows_here) rows.push_back(node);
       if (all_here) all.push_back(node);
       if (!rows_here && !in_.away.contains(node)) everybody = false;
       const bool needed =
           is_needed_for_blocks(in_.state, p, node) && !SEEDED_BUG("forms-away-excused");
       if (needed && !all_here) out_.safe = false, out_.needed.insert(node);
-      count(p, sets, node, all_here);
+      count(p, sets, node, reported);
     }
     if (everybody && is_majority(sets.next, rows)) flags |= kRowsThere;
     ++out_.view.to_settle;
@@ -85,7 +87,6 @@ class PartitionJudge {
  private:
   void count(PartitionId p, const ReplicaSets& sets, const NodeId& node, bool done) {
     ChangeView::Node& shown = nodes_[node];
-    if (!done && !in_.away.contains(node)) out_.whole = false;
     const bool gets_blocks = node != sets.next_arbiter && !sets.keeps_blocks_now(node);
     if (has_node(sets.current, node) && !gets_blocks) return;
     ++shown.moves, shown.moves_done += done;

@@ -70,7 +70,9 @@ struct ChangeInput {
   LayoutState state;                     // joint
   std::map<NodeId, NodeReport> reports;  // the newest of each node, of this epoch
   std::set<NodeId> away;                 // members that are not there now
-  SizesByNode sizes;                     // the newest of each node; may be empty
+  // Nodes that missed the last question. They may have withdrawn kBlocksHere since their report.
+  std::set<NodeId> unconfirmed;
+  SizesByNode sizes;   // the newest of each node; may be empty
   bool empty = false;  // a quorum of each partition's old replicas held nothing when they adopted
 };
 struct ChangeVerdict {

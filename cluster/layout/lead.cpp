@@ -97,10 +97,12 @@ Task<void> ChangeLeader::collect_reports() {
   }
   auto told = co_await uses_.calls.ask_details(nodes, LayoutAsk::kReport, encode(change_.view),
                                                uses_.layouts.bytes());
+  change_.unconfirmed = std::move(ask);
   for (const LayoutCalls::Detail& one : told) {
     auto report = decode_node_report(one.detail);
     if (!report || report->epoch != state.epoch) continue;
     change_.reports[one.from] = std::move(*report);
+    change_.unconfirmed.erase(one.from);
     change_.heard[one.from] = uses_.clock.now();
   }
   // Somebody has not adopted this state, or lost the push.
@@ -128,6 +130,7 @@ ChangeVerdict ChangeLeader::judge() {
   input.state = *uses_.layouts.state();
   input.reports = change_.reports;
   input.away = away_members();
+  input.unconfirmed = change_.unconfirmed;
   input.sizes = change_.sizes;
   input.empty = change_.empty;
   ChangeVerdict verdict = judge_change(input);

@@ -75,6 +75,7 @@ class ChangeLeader {
     std::optional<TimePoint> measured_from;
     double work_done_then = 0;
     std::map<NodeId, NodeReport> reports;
+    std::set<NodeId> unconfirmed;  // as in ChangeInput
     std::map<NodeId, TimePoint> heard, away_since;
     ChangeView view;
   };

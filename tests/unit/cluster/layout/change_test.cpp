@@ -5,6 +5,7 @@
 
 #include "base/core/log.h"
 #include "gossip/ring/columns.h"
+#include "proto/protocol.h"
 #include "store/merged/hint_rows.h"
 #include "tests/unit/cluster/layout/fake_world.h"
 
@@ -451,6 +452,30 @@ TEST_CASE("a node that loses blocks during a change withdraws its report and fet
   EXPECT_FALSE(reports_blocks());
   REQUIRE(world.run_until_settled(2));
   EXPECT(world.kv(1).rows.contains(key));
+}
+
+TEST_CASE("a change does not end on the last report of an offline node") {
+  World world(44);
+  world.level = kErasureLevel;
+  world.start(0, false);
+  for (int n = 1; n < 3; ++n) world.start(n, true);
+  REQUIRE(world.run_until_settled(3));
+  for (int n = 0; n < 3; ++n) world.put_row(n);
+  // The new node has a column of its own, so the change needs its blocks.
+  world.wants_columns = true;
+  REQUIRE(world.loop.run_until([&] { return world.at(0).layout()->current.has_columns(); }, 1h));
+  world.block_errors[1] = ErrorCode::kUnavailable;
+  world.start(3, true);
+  world.loop.run_for(2min);
+  const ChangeView::Node shown = world.at(0).mover().view()->nodes.at(3);
+  REQUIRE((shown.moves > 0 && shown.moves_done == shown.moves));
+  world.cut_off.insert(3);
+  for (PartitionId p = 0; p < 256; ++p) world.data(3).lose_blocks(p);
+  world.block_errors.clear();
+  world.loop.run_for(5min);
+  EXPECT(world.at(0).layout()->joint());
+  world.cut_off.clear();
+  EXPECT(world.run_until_settled(4));
 }
 
 TEST_CASE("progress and the estimate follow the bytes of a partition that is still moving") {

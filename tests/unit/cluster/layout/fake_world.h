@@ -107,7 +107,7 @@ class World {
   std::map<int, std::pair<std::string, uint64_t>> zone_and_capacity;
   std::map<int, uint64_t> free_bytes;
   std::map<int, ErrorCode> block_errors;  // these nodes take no blocks
-  bool auto_layout = true;
+  bool auto_layout = true, wants_columns = false;
   uint32_t level = 1;  // that the next start() knows
   std::function<std::optional<Address>(NodeId)> last_known;
   std::vector<std::string> seeds, hosts;  // of the nodes that start next
@@ -311,6 +311,7 @@ class FakeData final : public DataMover {
       sizes[p].bytes = world_.heavy.contains(p) ? 50 * kMiB : 1000;
     co_return sizes;
   }
+  bool wants_columns() const override { return world_.wants_columns; }
   uint64_t losses(PartitionId) const override { return losses_; }
   void lose_blocks(PartitionId p) { erase(TableId::kBlockIndex, p), ++losses_; }
 
