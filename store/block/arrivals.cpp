@@ -30,19 +30,29 @@ Status Arrivals::expect(const BlockKey& key, const NodeId& from) {
   const TimePoint now = clock_.now();
   auto sent = expected_.find(key);
   const bool coming = sent != expected_.end() && sent->second.until > now;
-  if (coming && sent->second.from == from) return {};
+  if (coming && sent->second.from == from) {
+    sent->second.offered = true;
+    return {};
+  }
   const std::optional<TimePoint> fetched = fetches_.taken_since(key);
   if (coming || (fetched && now - *fetched < kExpectedWithin))
     return fail(ErrorCode::kConflict, "the block is on its way there from elsewhere");
   progress(key, from);
+  if (sent = expected_.find(key); sent != expected_.end()) sent->second.offered = true;
   return {};
+}
+
+bool Arrivals::was_offered(const BlockKey& key) const {
+  const auto sent = expected_.find(key);
+  return sent != expected_.end() && sent->second.offered;
 }
 
 void Arrivals::progress(const BlockKey& key, const NodeId& from) {
   const TimePoint now = clock_.now();
   if (expected_.size() >= kExpectedMax)
     std::erase_if(expected_, [now](const auto& one) { return one.second.until <= now; });
-  if (expected_.size() < kExpectedMax) expected_[key] = {from, now + kExpectedWithin};
+  const Expected renewed{from, now + kExpectedWithin, was_offered(key)};
+  if (expected_.size() < kExpectedMax) expected_[key] = renewed;
 }
 
 Task<void> Arrivals::await(BlockKey key, TimePoint deadline) {

@@ -33,6 +33,9 @@ class Arrivals {
   // its way from elsewhere).
   Status expect(const BlockKey& key, const NodeId& from);
 
+  // Whether the block has been announced by expect(), which the write of a client never is.
+  bool was_offered(const BlockKey& key) const;
+
   // That node has sent a piece of the block, or has it queued, so it is still on its way.
   void progress(const BlockKey& key, const NodeId& from);
 
@@ -59,6 +62,7 @@ class Arrivals {
   struct Expected {
     NodeId from;
     TimePoint until;  // it may be gone
+    bool offered = false;
   };
   void stored(const BlockKey& key);
 

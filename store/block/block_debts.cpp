@@ -44,14 +44,15 @@ BlockDebts::BlockDebts(Runtime runtime, Scope& scope, Kv& kv, Peers& peers,
       segments_(segments),
       transfer_(transfer) {}
 
-Task<Status> BlockDebts::put_here(BlockMessage message, Blob payload) {
+Task<Status> BlockDebts::put_here(BlockMessage message, Blob payload, bool is_copy) {
   BlockKey key{message.home, message.id};
   WriteBatch batch;
   batch.put(debt_key(key), "");
   if (young_.size() >= kYoungMax) young_.clear();
   young_[hash_of(message.id)] = runtime_.clock.after(kYoungFor);
-  return segments_.put(key, std::move(message.owner), std::move(payload), std::move(batch),
-                       std::move(message.chunk_crcs));
+  CO_TRY_STATUS(co_await segments_.put(key, std::move(message.owner), std::move(payload),
+                                       std::move(batch), std::move(message.chunk_crcs)));
+  co_return is_copy ? Status() : segments_.index().may_be_named(key.id.version);
 }
 
 void BlockDebts::recovered(BlockKey key) {

@@ -33,7 +33,9 @@ class BlockDebts {
              SegmentStore& segments, BlockTransfer& transfer);
 
   // Stores a copy that is owed to the other replicas. Errors: those of SegmentStore::put.
-  Task<Status> put_here(BlockMessage message, Blob payload);
+  // A pending refusal of the version rejects a client's block (kStale), but not a copy of one that
+  // exists: its holder may be waiting to drop it, and the refusal may never be resolved.
+  Task<Status> put_here(BlockMessage message, Blob payload, bool is_copy = false);
   // After a crash nobody knows whether the other copies of the block exist.
   void recovered(BlockKey key);
   // All replicas have the blocks that a kSettled message names.

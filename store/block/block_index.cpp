@@ -171,6 +171,11 @@ Status BlockIndex::may_be_named(VersionId version) const {
   return {};
 }
 
+Status BlockIndex::may_be_stored(VersionId version) const {
+  TRY(const bool is_final, refused_for_good(version));
+  return is_final ? may_be_named(version) : Status();
+}
+
 bool BlockIndex::refused(VersionId version) const {
   auto row = kv_.get(refused_store_key(version));
   return !row || row->has_value();  // an unreadable row must not let a refused version through

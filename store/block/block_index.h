@@ -56,9 +56,11 @@ class BlockIndex {
   // Whether the version is refused for good: it was proved that no row will ever name it again. A
   // refusal that may still be taken back does not count. Errors: kCorrupt, kIo (not known).
   Result<bool> refused_for_good(VersionId version) const;
-  // Whether this node accepts blocks of the version. Errors: kStale (refused), kCorrupt (not
+  // Whether this node accepts new blocks of the version. Errors: kStale (refused), kCorrupt (not
   // known).
   Status may_be_named(VersionId version) const;
+  // The same for copies of existing blocks, which only a final refusal rejects.
+  Status may_be_stored(VersionId version) const;
 
   // Bytes of the records of one partition.
   uint64_t bytes_of(PartitionId home) const;

@@ -50,7 +50,7 @@ enum class BlockMessageKind : uint8_t {
 // What a node has of a block. The last two are of coded versions only (coverage.h).
 enum class Holding : char {
   kLacks = '0',
-  kHas = '1',       // or its version is refused
+  kHas = '1',       // or its version is refused for good
   kCovered = '2',   // it does not need the block
   kUncovered = '3'  // it has the block, and needs another one of that pair
 };

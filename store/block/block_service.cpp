@@ -200,7 +200,8 @@ Task<Result<std::string>> BlockService::store_copy(BlockMessage put, Blob payloa
   put.chunk_crcs = chunk_crcs_of(payload.view());
   if (whole_crc(put.chunk_crcs, payload.size()) != put.crc)
     co_return fail(ErrorCode::kCorrupt, "a block changed on its way");
-  CO_TRY_STATUS(co_await debts_.put_here(std::move(put), std::move(payload)));
+  const bool is_copy = transfer_.arrivals().was_offered(key);
+  CO_TRY_STATUS(co_await debts_.put_here(std::move(put), std::move(payload), is_copy));
   std::string answer;
   if (!coverage_.is_possible()) co_return answer;
   co_await load_block(segments_.index(), key);
@@ -208,10 +209,10 @@ Task<Result<std::string>> BlockService::store_copy(BlockMessage put, Blob payloa
   co_return answer;
 }
 
-// A refused version is as good as there: it must not be sent. Where nobody can tell whether it was
-// refused, whoever asks may give up its copy because of the answer.
+// A version that is refused for good is as good as there: it must not be sent. A pending refusal
+// may be withdrawn, and whoever asks may give up its copy because of the answer.
 Holding BlockService::holding_of(const BlockKey& key) {
-  if (segments_.index().may_be_named(key.id.version).is(ErrorCode::kStale)) return Holding::kHas;
+  if (segments_.index().refused_for_good(key.id.version).value_or(false)) return Holding::kHas;
   const bool here = segments_.index().has(key);
   if (!coverage_.is_possible()) return here ? Holding::kHas : Holding::kLacks;
   if (coverage_.is_covered(key)) return here ? Holding::kHas : Holding::kCovered;

@@ -219,7 +219,8 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
   PieceOptions options{.urgency = kInBackground};
   auto pushed = co_await send(node, std::move(message), std::move(record.second),
                               runtime_.clock.after(kBringTimeout), std::move(options));
-  if (pushed.is(ErrorCode::kStale)) co_return Status();
+  // Only the next question shows whether that refusal is final.
+  if (pushed.is(ErrorCode::kStale)) co_return fail(ErrorCode::kConflict, pushed.error().message);
   if (!pushed) co_return tl::unexpected<Error>(std::move(pushed).error());
   co_return covered_by(*pushed);
 }

@@ -30,7 +30,7 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
   if (failed_) co_return fail(ErrorCode::kIo, "the disk failed");
   co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has(key); });
   CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
-  CO_TRY_STATUS(index_.may_be_named(key.id.version));
+  CO_TRY_STATUS(index_.may_be_stored(key.id.version));
   if (waiting_.size() >= kWaitingMax)
     co_return fail(ErrorCode::kOverloaded, "too many blocks wait for the disk");
   if (index_.has(key)) {  // sent twice: it is on the disk already
@@ -216,7 +216,7 @@ Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
   segment.written = clock_.now();
   ++files_.activity(segment.dir).accesses;
   Status named =
-      pending.move ? still_here(pending.key) : index_.may_be_named(pending.key.id.version);
+      pending.move ? still_here(pending.key) : index_.may_be_stored(pending.key.id.version);
   if (!named) {  // dropped while it was written
     index_.count_garbage(place);
     // Recovery may look at it again: the next record remembers the position.

@@ -91,13 +91,13 @@ Status BlockRepair::still(const CatchUp& run) const {
 bool BlockRepair::lacks(const BlockKey& key) const {
   const std::vector<BlockId> needed = blocks_.coverage().lacking(key);
   return std::count(needed.begin(), needed.end(), key.id) > 0 &&
-         !blocks_.segments().index().refused(key.id.version);
+         blocks_.segments().index().may_be_stored(key.id.version);
 }
 
 // Adds what this node needs, given that the block exists.
 void BlockRepair::want(PartitionId partition, Wanted exists, std::vector<Wanted>& wanted) const {
   for (const BlockId& id : blocks_.coverage().lacking({partition, exists.id})) {
-    if (blocks_.segments().index().refused(id.version)) return;
+    if (!blocks_.segments().index().may_be_stored(id.version)) return;
     if (wanted.empty() || wanted.back().id != id)
       wanted.push_back({id, exists.bytes, id == exists.id});
   }

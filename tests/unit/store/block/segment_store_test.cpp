@@ -288,7 +288,7 @@ TEST_CASE("segments: what is refused only until a judge says more is kept") {
   WriteBatch refuse;
   refuse.put(refused_store_key(judged.version), std::string(37, '\x01'));
   REQUIRE(loop.run(node.kv->write(std::move(refuse))));
-  EXPECT(node.put_now(block(1, 1), 5000).is(ErrorCode::kStale));
+  EXPECT(node.store->index().may_be_named(judged.version).is(ErrorCode::kStale));
   REQUIRE(node.drop_now(block(2, 0)));
   while (*loop.run(node.store->compact_one())) {
   }

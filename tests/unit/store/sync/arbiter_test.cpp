@@ -88,15 +88,22 @@ TEST_CASE("a data node's copy that has rotted is replaced before the arbiter dro
   EXPECT(cluster.get(0, block(1, 0)));
 }
 
-TEST_CASE("a refusal that may be taken back does not let the arbiter drop a block") {
+TEST_CASE("a refusal that may be taken back does not replace a copy on a data node") {
   ArbiterCluster cluster;
   cluster.write_during_outage(block(1, 0));
   cluster.nodes[1].start();
   WriteBatch batch;
   batch.put(refused_store_key(block(1, 0).version), "until a judge says more");
   REQUIRE(cluster.loop.run(cluster.nodes[1].node.kv->write(std::move(batch))));
-  EXPECT_FALSE(cluster.hand_over());
-  EXPECT(cluster.holds(kArbiter, block(1, 0)));
+  SUBCASE("the node takes the block") {
+    EXPECT(cluster.hand_over());
+    EXPECT(cluster.holds(1, block(1, 0)));
+  }
+  SUBCASE("the node cannot store it") {
+    cluster.nodes[1].node.host.disk.faults.capacity_bytes = 0;
+    EXPECT_FALSE(cluster.hand_over());
+    EXPECT(cluster.holds(kArbiter, block(1, 0)));
+  }
 }
 
 TEST_CASE("a new data node is not complete by the arbiter's list alone") {

@@ -7,6 +7,7 @@
 #include "store/objects/tables/keys.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/acceptor.h"
+#include "store/sync/hand_over.h"
 #include "tests/unit/store/block/block_cluster.h"
 
 using namespace covey;
@@ -432,4 +433,16 @@ TEST_CASE("a version filter contains all that was added, and little else") {
     EXPECT(found == count);
     EXPECT(wrong <= count / 10'000);
   }
+}
+
+TEST_CASE("a pending refusal neither stands in for a block nor holds up its hand-over") {
+  OrphanCluster c(31);
+  const BlockId id = block(1, 0);
+  for (const size_t at : {1, 2}) c.write(at, refused_store_key(id.version), "pending");
+  REQUIRE(c.nodes[0].node.put_now(id, kOrphanBytes));
+  for (BlockMember& member : c.nodes) member.topology.adopt(c.state(2, {1, 2}));
+  HandOver hand_over(c.nodes[0].node.host.runtime(), c.nodes[0].topology, *c.nodes[0].service);
+  REQUIRE(c.loop.run(hand_over.purge(kHome, c.loop.after(seconds(60)))));
+  EXPECT((!c.holds(0, id) && c.holds(1, id) && c.holds(2, id)));
+  EXPECT_FALSE(c.put(1, block(1, 1)));
 }
