@@ -15,6 +15,8 @@ constexpr size_t kColdRowsPerRound = 32;
 
 std::vector<ColdRow> ColdReads::missed_by(const std::function<void()>& look_ups) {
   std::vector<ColdRow> cold;
+  // A page that was evicted a moment ago would now block the loop for the rest of the stall.
+  if (options_.waits && options_.waits->now().any > Duration(0)) target_.forget_warm_rows();
   target_.note_cold_rows(&cold, clock_.now());
   look_ups();
   target_.note_cold_rows(nullptr, {});

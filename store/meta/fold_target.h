@@ -65,6 +65,8 @@ class FoldTarget {
   // Until it is called with null, get() and cursors do not wait for the disk. They add the row to
   // `cold` instead, and fail with row_is_cold().
   virtual void note_cold_rows(std::vector<ColdRow>* cold, TimePoint now) = 0;
+  // The next note_cold_rows() trusts no earlier finding that a row is in memory.
+  virtual void forget_warm_rows() {}
   // Reads the row into memory. Several calls may be under way.
   virtual Task<void> load(ColdRow row) = 0;
   // Durable once complete. Rows may arrive in several transactions; the position is in the last

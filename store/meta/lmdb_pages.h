@@ -30,6 +30,8 @@ class LmdbResidency {
  public:
   // As FoldTarget::note_cold_rows.
   void note_in(std::vector<ColdRow>* cold, TimePoint now);
+  // As FoldTarget::forget_warm_rows.
+  void forget() { ++period_; }
   bool is_noting() const { return cold_ != nullptr; }
 
   // The following three note the row and fail with kOverloaded if a page is not in memory.

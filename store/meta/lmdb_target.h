@@ -46,6 +46,7 @@ class Lmdb : public FoldTarget {
   Result<std::optional<FoldPosition>> position() override;
   Result<std::optional<std::string>> get(std::string_view key) override;
   std::unique_ptr<FoldCursor> cursor() override;
+  void forget_warm_rows() override { residency_.forget(); }
   void note_cold_rows(std::vector<ColdRow>* cold, TimePoint now) override {
     residency_.note_in(moving_ ? nullptr : cold, now);
   }

@@ -37,8 +37,19 @@ Task<Reply> ReplicaCalls::call(NodeId to, std::string head, TimePoint deadline, 
 }
 
 Task<Reply> ReplicaCalls::ask(NodeId node, const Request& request, TimePoint deadline) {
-  if (node == self_) co_return co_await replica_.answer(request);
-  co_return co_await call(node, encode_request(request), deadline);
+  if (node != self_) co_return co_await call(node, encode_request(request), deadline);
+  co_return co_await await_own(answer_copy(replica_, copy_request(request)), deadline);
+}
+
+Task<Reply> ReplicaCalls::await_own(Task<Reply> answer, TimePoint deadline) {
+  Replies own;
+  own.ask(scope_, self_, std::move(answer));
+  while (!own.complete()) {
+    if (!in_time(deadline) && topology_.disk_wait(self_).any > Duration(0))
+      co_return refusal({ErrorCode::kUnavailable, "a disk with metadata is too slow", {}}).reply;
+    (void)co_await more(own, clock().after(kFailOverAfter));
+  }
+  co_return std::move(own.answers().front().reply);
 }
 
 void ReplicaCalls::ask_others(Replies& replies, const Replicas& at, const Request& request,

@@ -71,6 +71,8 @@ class ReplicaCalls : public Deadlines {
   }
   // Asked as by another node: what it promises ends what this node holds.
   void ask_self(Replies& replies, const Request& request);
+  // Waits for this replica's answer, but beyond the deadline not for a slow disk: Answer::kError.
+  Task<Reply> await_own(Task<Reply> answer, TimePoint deadline);
   // Waits for one more answer. False at the deadline, or when all have answered.
   Task<bool> more(const Replies& replies, TimePoint deadline) {
     return replies.more(runtime_.clock, deadline);

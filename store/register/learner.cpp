@@ -165,7 +165,8 @@ Task<std::optional<KeyState>> Learner::learn_here(RegisterKey key, Ballot ballot
   const bool loaded = co_await replica_.load(request, calls_.clock().after(kFailOverAfter));
   const auto at = calls_.replicas(request.key.partition);
   if (!loaded || !at || (*at)->epoch != ballot.epoch) co_return std::nullopt;
-  Reply own = co_await replica_.finish(replica_.acceptor().learn(request.key, ballot));
+  Task<Reply> durable = replica_.finish(replica_.acceptor().learn(request.key, ballot));
+  Reply own = co_await calls_.await_own(std::move(durable), calls_.clock().after(kFailOverAfter));
   if (!said_yes(own) || (own.present && !own.entry.committed)) co_return std::nullopt;
   KeyState state;
   state.unconfirmed = summary_of(own);

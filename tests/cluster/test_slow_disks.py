@@ -124,6 +124,18 @@ def test_all_disks_stall(cluster, stored, bucket):
             one.result()
 
 
+def test_a_listing_does_not_wait_for_a_stalled_journal_without_a_majority(cluster, bucket):
+    client = cluster.client(1, timeout=90)
+    served(client.list_objects_v2, Bucket=bucket)
+    with cluster.disks[1].slow(stalls=True):
+        for n in range(20):  # node 1 has these rows, but not on its disk
+            served(client.put_object, Bucket=bucket, Key=str(n), Body=b"")
+        cluster.kill(2, 3)
+        with pytest.raises(client.exceptions.ClientError, match="ServiceUnavailable"):
+            client.list_objects_v2(Bucket=bucket)
+    cluster.start_together([2, 3])
+
+
 def test_a_node_with_a_stalled_disk_and_no_majority_gives_up(cluster, bucket):
     client = cluster.client(1, timeout=90)
     served(client.put_object, Bucket=bucket, Key="first", Body=b"")

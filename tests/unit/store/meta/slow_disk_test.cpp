@@ -126,7 +126,7 @@ TEST_CASE("look-ups of cold pages fail without a read, and are right once the pa
   }
 }
 
-TEST_CASE("an evicted page counts as cold 5 ms after it was last seen in memory") {
+TEST_CASE("an evicted page counts as cold after 5 ms, and at once while a disk is slow") {
   const auto page = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
   const uint64_t pages = 64;
   const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
@@ -139,7 +139,8 @@ TEST_CASE("an evicted page counts as cold 5 ms after it was last seen in memory"
   EXPECT(residency.has(map, 0, page));
   // A new mapping at the same address has no resident pages.
   REQUIRE(::mmap(memory, pages * page, PROT_WRITE, flags | MAP_FIXED, -1, 0) == memory);
-  residency.note_in(&cold, TimePoint() + 1s + 5ms);
+  SUBCASE("later") { residency.note_in(&cold, TimePoint() + 1s + 5ms); }
+  SUBCASE("slow disk") { residency.forget(); }
   EXPECT_FALSE(residency.has(map, 0, page));
   ::munmap(memory, pages * page);
 }
