@@ -126,7 +126,7 @@ def test_all_disks_stall(cluster, stored, bucket):
 
 def test_a_listing_does_not_wait_for_a_stalled_journal_without_a_majority(cluster, bucket):
     client = cluster.client(1, timeout=90)
-    served(client.list_objects_v2, Bucket=bucket)
+    served(client.put_object, Bucket=bucket, Key="first", Body=b"")  # the first one stores the encryption key
     with cluster.disks[1].slow(stalls=True):
         for n in range(20):  # node 1 has these rows, but not on its disk
             served(client.put_object, Bucket=bucket, Key=str(n), Body=b"")
