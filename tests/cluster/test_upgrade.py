@@ -10,7 +10,7 @@ pytestmark = pytest.mark.long  # the program of the old release has to be built
 WITHOUT_LINKS = named("e842b0b")  # and without imports: its level is lower than this tree's
 
 
-@pytest.fixture(scope="module", params=[RELEASES[0], named("0a131fa"), WITHOUT_LINKS], ids=name_of)
+@pytest.fixture(scope="module", params=[RELEASES[0], named("a058018"), named("0a131fa"), WITHOUT_LINKS], ids=name_of)
 def release(request):
     return request.param
 
