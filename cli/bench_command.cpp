@@ -1,5 +1,6 @@
 // covey bench: small and large PUT and GET through this node, and what limits each.
 #include <unistd.h>
+#include <xxhash.h>
 
 #include <set>
 
@@ -105,7 +106,9 @@ Status Bench::run_loads(uint64_t room_bytes) {
     return fail(ErrorCode::kNoSpace, "the cluster has too little room; see covey status");
   for (const uint64_t bytes : {kBenchSmallBytes, kBenchLargeBytes}) {
     std::string body;  // that no disk or line can compress
-    for (OsRng rng; body.size() < bytes;) Writer(body).u64(rng.next());
+    const uint64_t seed = OsRng().next();
+    for (uint64_t word = 0; body.size() < bytes; ++word)
+      Writer(body).u64(XXH3_64bits_withSeed(&word, sizeof word, seed));
     BenchObjects objects{Blob::own(std::move(body)), std::min(objects_max, bytes_max / bytes)};
     const uint64_t clients = bytes == kBenchSmallBytes
                                  ? options_.clients
