@@ -81,9 +81,18 @@ LogPosition ChangeLog::end(PartitionId partition) const {
 }
 
 Result<ChangeLog::Page> ChangeLog::read(PartitionId partition, LogPosition from, LogPosition to,
-                                        size_t limit) const {
-  if (!contains(partition, from) || !contains(partition, to))
-    return fail(ErrorCode::kStale, "the change log no longer has these entries");
+                                        size_t limit) {
+  if (contains(partition, from) && contains(partition, to)) {
+    Result<Page> page = read_pages(partition, from, to, limit);
+    if (!page.is(ErrorCode::kCorrupt) || SEEDED_BUG("changelog-damage-kept")) return page;
+    // Its readers would otherwise fail at the same page forever.
+    logs_.erase(partition);
+  }
+  return fail(ErrorCode::kStale, "the change log no longer has these entries");
+}
+
+Result<ChangeLog::Page> ChangeLog::read_pages(PartitionId partition, LogPosition from,
+                                              LogPosition to, size_t limit) const {
   const Log& log = logs_.at(partition);
   Page page{{}, {log.id, from.offset}};
   uint64_t& offset = page.next.offset;

@@ -54,8 +54,9 @@ class ChangeLog {
     std::set<std::string> places;  // the table's number, then the key
     LogPosition next;
   };
-  // At most `limit` entries of [from, to). Errors: kStale (they were discarded), kCorrupt, kIo.
-  Result<Page> read(PartitionId partition, LogPosition from, LogPosition to, size_t limit) const;
+  // At most `limit` entries of [from, to). Errors: kStale (they were discarded, or the log is
+  // damaged and is discarded now), kIo.
+  Result<Page> read(PartitionId partition, LogPosition from, LogPosition to, size_t limit);
 
   // Those with a log.
   std::vector<PartitionId> partitions() const;
@@ -76,6 +77,8 @@ class ChangeLog {
     std::map<NodeId, uint64_t> readers;
     uint64_t begin() const;
   };
+  Result<Page> read_pages(PartitionId partition, LogPosition from, LogPosition to,
+                          size_t limit) const;
   Status store_tail(PartitionId partition, Log& log);
   Result<WriteBatch> unneeded_pages() const;
 

@@ -22,9 +22,11 @@ std::string stop_record_header(const NodeId& node, uint64_t boot, uint64_t seque
 }  // namespace
 
 Task<Status> write_stop_record(Kv& kv, NodeId node, uint64_t boot, StopRecord record) {
-  // The record describes rows that bypassed the journal.
+  // The record describes rows that bypassed the journal, so it bypasses the journal, too. Otherwise
+  // a replay onto older metadata would bring the record back without those rows.
   CO_TRY_STATUS(co_await kv.fold());
-  std::string value = stop_record_header(node, boot, kv.visible_version() + 1);
+  const bool journaled = SEEDED_BUG("changelog-record-journaled");
+  std::string value = stop_record_header(node, boot, kv.visible_version() + (journaled ? 1 : 0));
   Writer writer(value);
   writer.u64(record.index.segments_digest), writer.varint(record.index.live_bytes.size());
   for (const auto& [partition, bytes] : record.index.live_bytes)
@@ -32,7 +34,9 @@ Task<Status> write_stop_record(Kv& kv, NodeId node, uint64_t boot, StopRecord re
   writer.bytes(record.logs);
   WriteBatch batch;
   batch.put(node_row_key(kStopRecordRow), std::move(value));
-  co_return co_await kv.write(std::move(batch));
+  if (journaled) co_return co_await kv.write(std::move(batch));
+  CO_TRY_STATUS(kv.write_unlogged(std::move(batch)));
+  co_return co_await kv.fold();
 }
 
 Result<std::optional<StopRecord>> read_stop_record(Kv& kv, const NodeId& node, uint64_t boot,

@@ -175,6 +175,37 @@ void a_record_serves_one_start(LargeCluster& c) {
   EXPECT(c.scans > 0 && !c.segments(2).watch().uses_summary());
 }
 
+// As after `covey meta rebuild --cluster`: the journal is replayed onto older metadata.
+void a_record_does_not_outlive_the_metadata(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  CHECK(c.loop.run(c.at(1).kv().fold()).has_value());
+  const MemoryRows older = c.nodes[1]->rows;
+  c.put_range(kObjects, 60);
+  c.stop(1);
+  c.nodes[1]->rows = older;
+  c.nodes[1]->start();
+  c.start(2);
+  EXPECT(!c.segments(1).watch().uses_summary());
+  EXPECT(c.heads(2) == c.heads(1) && c.blocks_of(2) == c.blocks_of(1));
+}
+
+void a_log_without_its_pages_is_discarded(LargeCluster& c) {
+  c.fill();
+  c.stop(2);
+  c.put_range(kObjects, 200);
+  for (const size_t node : {0, 1}) {
+    WriteBatch pages;
+    Kv& kv = c.at(node).kv();
+    for (auto page = kv.scan(table_begin(TableId::kChangeLog), table_end(TableId::kChangeLog));
+         page->valid(); page->next())
+      pages.erase(std::string(page->key()));
+    EXPECT(!pages.empty() && kv.write_unlogged(std::move(pages)).has_value());
+  }
+  c.start(2);
+  EXPECT(c.heads(2) == c.heads(0) && c.blocks_of(2) == c.blocks_of(0));
+}
+
 void a_shortened_file_is_noticed(LargeCluster& c) {
   c.fill();
   c.stop(2);
@@ -331,6 +362,8 @@ constexpr Scenario kScenarios[] = {
     {"missed writes", missed_writes_arrive_before_healthy, "changelog-blocks-unchecked"},
     {"block out of reach", a_block_out_of_reach_is_not_healthy},
     {"crash", a_record_serves_one_start, "changelog-record-reused"},
+    {"older metadata", a_record_does_not_outlive_the_metadata, "changelog-record-journaled"},
+    {"missing pages", a_log_without_its_pages_is_discarded, "changelog-damage-kept"},
     {"short file", a_shortened_file_is_noticed, "changelog-files-unchecked"},
     {"new log", a_new_log_is_not_the_old_one, "changelog-any-id"},
     {"rows in doubt", a_cursor_waits_for_rows_in_doubt, "changelog-passes-doubts"},
