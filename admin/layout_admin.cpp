@@ -154,6 +154,7 @@ Task<Result<api::RecoveryPlan>> LayoutAdmin::plan_recovery(api::LostNodes reques
                           .coded = state && state->current.has_columns()};
   for (const RecoveryPlan::Node& node : plan.nodes) {
     api::RecoveryNode one{node.id.hex(), node.name, node.lost, node.answers};
+    one.rolled_back = node.rolled_back, one.newest = node.newest;
     if (node.silent) one.silent_ms = ms_of(*node.silent);
     for (const Asked& asked : answers)
       if (asked.node == node.id && asked.health) one.partitions_behind = asked.health->behind;

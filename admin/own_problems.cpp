@@ -102,13 +102,23 @@ std::vector<Problem> scrub_problems(const std::string& node,
   return {problem};
 }
 
-std::vector<Problem> vote_problems(const std::string& node, const std::string& waits) {
+std::vector<Problem> vote_problems(const std::string& node, const std::string& waits,
+                                   const std::string& recover_on) {
   if (waits.empty()) return {};
   Problem problem;
   problem.kind = "does-not-vote", problem.severity = Severity::kBroken, problem.node = node;
   problem.what = "node " + node + " does not vote: " + waits;
   problem.over = "node " + node + " votes again";
   problem.means = "its copies do not count until then";
+  if (recover_on.empty()) return {problem};
+  problem.means = fmt::format(
+      "the cluster can continue from {0}, which has the newest state; everything written after the "
+      "backup or snapshot of {0} is then lost",
+      recover_on);
+  problem.next = {
+      fmt::format("to continue from {0}, run there: covey recover --accept-loss (without the "
+                  "option, it only shows what would be lost)",
+                  recover_on)};
   return {problem};
 }
 

@@ -19,7 +19,8 @@
 namespace covey {
 
 // `waits`: why this node does not vote; empty: it does.
-std::vector<Problem> vote_problems(const std::string& node, const std::string& waits);
+std::vector<Problem> vote_problems(const std::string& node, const std::string& waits,
+                                   const std::string& recover_on);
 std::vector<Problem> rebirth_problems(const std::string& node, const std::optional<Reborn>& last);
 // Whether this node is a member, and which members it has to ignore.
 std::vector<Problem> member_problems(const std::string& node, const Cluster& cluster);

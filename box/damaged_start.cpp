@@ -7,6 +7,7 @@
 #include "base/core/log.h"
 #include "box/rebirth.h"
 #include "cluster/amnesia/sessions.h"
+#include "cluster/amnesia/trailer.h"
 #include "config/own_addresses.h"
 #include "gossip/ring/layout.h"
 #include "peer/identity/identity.h"

@@ -10,6 +10,7 @@
 #include "box/folder_keys.h"
 #include "box/metadata_place.h"
 #include "box/service.h"
+#include "cluster/amnesia/own_starts.h"
 #include "cluster/members/known_peers.h"
 #include "peer/identity/identity.h"
 #include "peer/identity/secrets.h"
@@ -112,7 +113,9 @@ Task<Status> copy_all(Kv& from, Kv& to) {
   }
   if (starts) {
     std::string value;
-    Writer(value).u64(Reader(starts->bytes).u64() + kStartsLeap);
+    const uint64_t boot_after_leap = Reader(starts->bytes).u64() + kStartsLeap;
+    Writer(value).u64(boot_after_leap);
+    accept_lost_writes(leap, boot_after_leap);
     leap.put(node_row_key(kStartsRow), std::move(value));
   }
   co_return co_await to.write(std::move(leap));

@@ -1,4 +1,4 @@
-// recover: going on without nodes that are lost for good.
+// recover: going on without nodes that are lost for good, or from the newest of restored nodes.
 #include <unistd.h>
 #include <algorithm>
 #include <cstdio>
@@ -15,7 +15,7 @@ struct RecoverOptions {
 };
 
 std::string answer_state(const api::RecoveryNode& node) {
-  if (node.answers) return "answers";
+  if (node.answers) return node.rolled_back ? "rolled back" : "answers";
   if (!node.silent_ms) return "not heard of since this node started";
   return "silent; last heard of " + human_ago(*node.silent_ms);
 }
@@ -28,12 +28,31 @@ std::string names_of(const api::RecoveryPlan& plan, bool api::RecoveryNode::*fla
   return names;
 }
 
+bool has_rollbacks(const api::RecoveryPlan& plan) {
+  return std::ranges::any_of(plan.nodes, &api::RecoveryNode::rolled_back);
+}
+
 void print_recovery_nodes(const api::RecoveryPlan& plan) {
   TextTable table({"NODE", "ID", "STATE", ""});
   for (const api::RecoveryNode& node : plan.nodes)
-    table.add(
-        {node.name, node.id.substr(0, 8), answer_state(node), node.lost ? "to be given up" : ""});
+    table.add({node.name, node.id.substr(0, 8), answer_state(node),
+               node.lost                            ? "to be given up"
+               : node.newest && has_rollbacks(plan) ? "newest"
+                                                    : ""});
   fmt::print("{}\n", table.str());
+}
+
+void print_rollback_losses(const api::RecoveryPlan& plan) {
+  fmt::print(
+      "Each partition continues from its newest replica. What is lost:\n"
+      "- everything that was written after the backup or snapshot of that replica; objects that "
+      "were deleted since then return\n"
+      "- earlier writes that this replica had missed, for example while it was offline\n");
+  if (plan.coded)
+    fmt::print(
+        "! objects that were written and erasure-coded between two backups, so that only one node "
+        "has a part of them; covey status then names them\n");
+  fmt::print("The older nodes keep their IDs and blocks, and fetch the newer metadata.\n\n");
 }
 
 void print_recovery_losses(const api::RecoveryPlan& plan) {
@@ -72,7 +91,7 @@ void print_recovery_losses(const api::RecoveryPlan& plan) {
 
 int print_plan(const api::RecoveryPlan& plan, const api::LostNodes& nodes) {
   print_recovery_nodes(plan);
-  if (nodes.lost.empty()) {
+  if (nodes.lost.empty() && !has_rollbacks(plan)) {
     const std::string silent = names_of(plan, &api::RecoveryNode::answers, false);
     if (silent.empty()) {
       fmt::print("every node answers: nothing has to be given up\n");
@@ -87,7 +106,8 @@ int print_plan(const api::RecoveryPlan& plan, const api::LostNodes& nodes) {
   }
   for (const std::string& problem : plan.problems) fmt::print(stderr, "! {}\n", problem);
   if (!plan.problems.empty()) return kExitFailed;
-  print_recovery_losses(plan);
+  if (has_rollbacks(plan)) print_rollback_losses(plan);
+  if (!nodes.lost.empty()) print_recovery_losses(plan);
   return kExitOk;
 }
 
@@ -122,16 +142,30 @@ void print_read_only(const api::Remains& begun) {
       "other node that clients use, and start the silent nodes\n");
 }
 
+Exit continue_from_newest(const Cli& cli, const api::RecoveryPlan& plan, bool accept_loss) {
+  if (!accept_loss) {
+    fmt::print(
+        "If a later state of the nodes still exists, restore that instead.\n"
+        "To continue from this one: covey recover --accept-loss\n");
+    return kExitOk;
+  }
+  TRY(const api::Recovered done, cli.ask(api::kRecover, api::LostNodes()));
+  fmt::print("the cluster continues from {}, as {}\nnext: covey status\n",
+             names_of(plan, &api::RecoveryNode::newest, true), done.cluster);
+  return kExitOk;
+}
+
 Exit run_recover(const Cli& cli, const RecoverOptions& options) {
   if (options.read_only) return cli.show(api::kBeginReadOnly, {}, print_read_only);
   const api::LostNodes& nodes = options.nodes;
   TRY(const api::RecoveryPlan plan, cli.ask(api::kPlanRecovery, nodes));
+  const bool only_asks = nodes.lost.empty() && !has_rollbacks(plan);
   if (cli.json && !options.accept_loss) {
     print_json(plan);
-    return nodes.lost.empty() || plan.problems.empty() ? kExitOk : kExitFailed;
+    return only_asks || plan.problems.empty() ? kExitOk : kExitFailed;
   }
-  if (const int shown = print_plan(plan, nodes); shown != kExitOk || nodes.lost.empty())
-    return shown;
+  if (const int shown = print_plan(plan, nodes); shown != kExitOk || only_asks) return shown;
+  if (nodes.lost.empty()) return continue_from_newest(cli, plan, options.accept_loss);
   if (!options.accept_loss) {
     std::string named;
     for (const std::string& name : nodes.lost) named += name + " ";
@@ -158,7 +192,8 @@ void add_recover_command(Command root) {
   auto& options = root.arguments<RecoverOptions>();
   root.add("recover",
            "as a last resort, continue with the remaining nodes after most nodes are permanently "
-           "lost. Without --accept-loss, only show what would be lost",
+           "lost, or from the newest node after several were restored from backups. Without "
+           "--accept-loss, only show what would be lost",
            run_recover, options)
       .example("covey recover --read-only\n  covey recover node2 node3")
       .json()
@@ -167,8 +202,9 @@ void add_recover_command(Command root) {
               "serve reads on this node from the remaining copies until enough nodes return; no "
               "data is discarded")
       .excludes("node")
-      .option("--accept-loss", options.accept_loss,
-              "continue without the lost nodes and abandon data that was stored only on them");
+      .option(
+          "--accept-loss", options.accept_loss,
+          "continue, and abandon data that was stored only on the lost nodes or after the backups");
 }
 
 }  // namespace covey

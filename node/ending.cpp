@@ -24,7 +24,8 @@ void Ending::make_way(const std::string& why) {
   log_error(
       "another process runs under this node's id, so this one stops: {}. Stop the process that "
       "runs on the copy. To make the copy a separate node, move its meta_dir and data_dirs aside "
-      "and run `covey join` there",
+      "and run `covey join` there. If there is no copy, but this machine was rolled back to a "
+      "snapshot, start the node again: it then takes a new ID",
       why);
   why_ = Why::kClone;
   stop_this_process();

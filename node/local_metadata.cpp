@@ -11,6 +11,7 @@
 #include "base/core/node_names.h"
 #include "box/data_owner.h"
 #include "box/metadata_place.h"
+#include "cluster/amnesia/own_starts.h"
 #include "node/storage.h"
 #include "store/meta/open_kv.h"
 
@@ -98,7 +99,7 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   snapshots_ =
       std::make_unique<Snapshots>(runtime_, *kv_, *verifier_, std::move(folders), settings);
   CO_TRY_STATUS(co_await snapshots_->open());
-  CO_TRY(start_.boot, co_await count_start(*kv_));
+  CO_TRY(start_.boot, co_await count_start(*kv_, runtime_.rng.next() | 1));
   co_return Status{};
 }
 

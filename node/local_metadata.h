@@ -11,7 +11,6 @@
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
 #include "box/check_note.h"
-#include "cluster/amnesia/witness.h"
 #include "config/config.h"
 #include "peer/identity/secrets.h"
 #include "report/problems.h"
@@ -36,7 +35,12 @@ class LocalMetadata {
   Task<void> close();
 
   const NodeIdentity& identity() const { return identity_; }
-  const Witness::Start& this_start() const { return start_; }
+  struct Start {
+    uint64_t boot = 0;
+    uint64_t recovered = 0;  // durable_sequence() before this start wrote anything
+    bool fresh = false;      // the id was made at this start
+  };
+  const Start& this_start() const { return start_; }
   Kv& kv() { return *kv_; }
   // Of the metadata, and of blocks, too.
   DiskWaits& disk_waits() { return disk_waits_; }
@@ -58,7 +62,7 @@ class LocalMetadata {
   std::function<void(const Error&)> fatal_;
   CheckNote check_note_;
   NodeIdentity identity_;
-  Witness::Start start_;
+  Start start_;
   std::optional<std::string> damaged_;
   bool started_ = false;
   DiskWaits disk_waits_{runtime_.clock};

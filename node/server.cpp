@@ -117,7 +117,7 @@ Status Server::open_peers() {
     if (others_job_) others_job_->wake();
   };
   peers_ = make_grpc_peers(std::move(options));
-  witness_ = std::make_unique<Witness>(runtime_, local_.kv(), *peers_, local_.this_start());
+  witness_ = std::make_unique<Witness>(runtime_, local_.kv(), *peers_, local_.this_start().fresh);
   witness_->start_check().on_change = [this] { look_who_votes(); };
   witness_->start_check().on_forgot = [this](const std::string& why) {
     ending_.give_up_identity(why, known_->live());
@@ -212,9 +212,10 @@ void Server::open_cluster() {
   options.may_vote = [this] { return witness_->start_check().cleared(); };
   options.auto_layout = config_.auto_layout;
   options.closed = [this] { return cluster_secrets_ && cluster_secrets_->under_way(); };
-  options.unfit = [this] {
-    return witness_->start_check().unfit() ? witness_->start_check().waits() : std::string();
+  options.doubts.damage = [this] {
+    return witness_->start_check().damaged() ? witness_->start_check().waits() : std::string();
   };
+  options.doubts.survey = [this] { return witness_->start_check().survey(); };
   options.disk_waits = &local_.disk_waits();
   options.on_retired = [this] { look_who_votes(); };
   options.on_founded = [this] { has_founded_ = true; };
@@ -501,7 +502,7 @@ std::vector<Problem> Server::problems() const {
   if (has_descriptor_shortage()) all.push_back(descriptor_problem(node, descriptor_limit()));
   add(failing_jobs_.problems(node));
   add(ending_.problems());
-  add(vote_problems(node, witness_->start_check().waits()));
+  add(vote_problems(node, witness_->start_check().waits(), witness_->start_check().recover_on()));
   add(own_meta_.problems());
   add(rebirth_problems(node, folders_.last_rebirth()));
   add(secret_inquiry_->problems(node));

@@ -39,25 +39,6 @@ Job after_catch_up(Storage& storage, Clock& clock, Job job) {
 
 }  // namespace
 
-Task<Result<uint64_t>> count_start(Kv& kv) {
-  std::string key = node_row_key(kStartsRow);
-  CO_TRY(auto stored, kv.get(key));
-  uint64_t starts = 0;
-  if (stored) {
-    Reader reader(stored->bytes);
-    starts = reader.u64();
-    if (!reader.done())
-      co_return fail(ErrorCode::kCorrupt, "the count of this node's starts cannot be read");
-  }
-  std::string value;
-  Writer(value).u64(++starts);
-  WriteBatch batch;
-  batch.put(std::move(key), std::move(value));
-  batch.use_reserve();  // a node must start on a full disk, too: deletes make room
-  CO_TRY_STATUS(co_await kv.write(std::move(batch)));
-  co_return starts;
-}
-
 Storage::Storage(Runtime runtime, Jobs& jobs, const Config& config, const SecretRing& secrets,
                  Kv& kv, Peers& peers, Topology& topology, uint64_t boot, StorageTuning tuning)
     : runtime_(runtime),

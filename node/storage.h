@@ -26,9 +26,6 @@ namespace covey {
 class Audit;
 class ErasureService;
 
-// Counts this start of the node, durably: the new number. Errors: kCorrupt, kNoSpace, kIo.
-Task<Result<uint64_t>> count_start(Kv& kv);
-
 // What no operator sets, but a simulation does, to see in minutes what takes days.
 struct StorageTuning {
   uint64_t segment_bytes = kSegmentBytes;

@@ -1,12 +1,15 @@
-// Marks: what this node remembers of every other one, durable in its metadata (TableId::kNode, key
-// "mark" and the node's id). Loop thread only.
+// Marks: what this node remembers of every other one, durable in its metadata
+// (docs/internals/formats/registers.md). Loop thread only.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <unordered_map>
 
 #include "base/async/event.h"
 #include "base/async/runtime.h"
 #include "cluster/amnesia/sessions.h"
+#include "cluster/amnesia/trailer.h"
 #include "store/meta/kv.h"
 
 namespace covey {
@@ -15,6 +18,15 @@ inline constexpr size_t kMarksMax = 4096;
 // What was heard is durable so soon, and no more often written. A power cut of this node loses what
 // came later.
 inline constexpr Duration kMarksWithin = std::chrono::milliseconds(100);
+
+// The counts of messages between this node and a peer (trailer.h). They are stored together with
+// marks, and never cause a write of their own.
+struct Receipts {
+  uint64_t own = 0;  // messages that this node has received from the peer
+  // The highest Counters::received and Counters::stored in this session of the peer.
+  uint64_t session = 0, reported = 0, reported_stored = 0;
+  bool operator==(const Receipts&) const = default;
+};
 
 class Marks {
  public:
@@ -25,19 +37,25 @@ class Marks {
   Mark of(const NodeId& node) const;
   const std::unordered_map<NodeId, Mark>& all() const { return marks_; }
 
+  Receipts receipts_of(const NodeId& node) const;
+  // For a message to the node.
+  Counters counters_for(const NodeId& node) const;
+  void count_message_from(const NodeId& node);
+
   // The node said this in this session. False: it is not the session that is remembered.
-  bool heard(const NodeId& node, Trailer trailer) {
-    auto it = marks_.find(node);
-    if (it == marks_.end() || it->second.session != trailer.session) return false;
-    if (it->second.sequence < trailer.sequence) {
-      it->second.sequence = trailer.sequence;
-      changed();
-    }
-    return true;
-  }
-  // Judges a start of the node, and when it is fine remembers it durably. Errors: kNoSpace,
-  // kOverloaded, kIo; nothing may be relied on then.
-  Task<Result<Verdict>> admit(NodeId node, SessionStart start);
+  bool heard(const NodeId& node, const Trailer& trailer);
+  // Judges a start of the node, and when it is fine remembers it durably. `counters` came with the
+  // claim. Errors: kNoSpace, kOverloaded, kIo; nothing may be relied on then.
+  Task<Result<Verdict>> admit(NodeId node, SessionStart start, StartHistory history,
+                              std::optional<Counters> counters);
+
+  // How often the cluster was recovered. A recovery accepts what its nodes have lost, so a higher
+  // number than before erases all marks, and returns true.
+  bool follow_recoveries(uint32_t recoveries);
+  uint32_t recoveries() const { return recoveries_.value_or(0); }
+
+  // The rows that differ from those on the disk.
+  WriteBatch unsaved() const;
 
   // This node's own sequence as others are to remember it: what it writes only to remember others
   // does not count, or idle nodes would keep each other writing.
@@ -65,6 +83,8 @@ class Marks {
   Kv& kv_;
   std::unordered_map<NodeId, Mark> marks_;
   std::unordered_map<NodeId, Mark> saved_;  // what is durable
+  std::map<NodeId, Receipts> receipts_, saved_receipts_;
+  std::optional<uint32_t> recoveries_, saved_recoveries_;  // releases up to 1.1 stored none
   uint64_t changes_ = 0;
   KvVersion run_first_ = 0, run_last_ = 0;  // the last unbroken run of batches with marks alone
   Event something_, news_;                  // for run(), and for changed_after()

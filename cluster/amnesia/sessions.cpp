@@ -38,22 +38,44 @@ Mark get_mark(Reader& r) {
   return mark;
 }
 
+StartHistory get_history(Reader& r) {
+  StartHistory history;
+  while (!r.rest().empty() && history.size() < kStartHistoryMax) history.push_back(get_start(r));
+  return history;
+}
+
+// Whether the remembered session is not in the history, or the next start had less than it.
+bool contradicts(const StartHistory& history, const Mark& mark) {
+  for (const SessionStart& one : history) {
+    if (one.boot > mark.boot) return one.recovered < mark.sequence;
+    if (one.boot == mark.boot && one.session != mark.session) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
-Verdict judge(const Mark& mark, const SessionStart& start) {
+Verdict judge(const Mark& mark, const SessionStart& start, const StartHistory& history,
+              bool lost_receipts) {
   if (mark == Mark() || SEEDED_BUG("witness-believes-all")) return Verdict::kFine;
   if (start.session == mark.session && start.boot == mark.boot) return Verdict::kFine;
   if (start.boot <= mark.boot) return Verdict::kCopied;
-  return start.recovered < mark.sequence ? Verdict::kForgot : Verdict::kFine;
-}
-
-Mark admitted(const Mark& mark, const SessionStart& start) {
-  return {start.boot, start.session, std::max(mark.sequence, start.recovered)};
+  const auto accepts_loss = [&mark](const SessionStart& one) {
+    return one.session == kLossAccepted && one.boot > mark.boot;
+  };
+  if (std::ranges::any_of(history, accepts_loss)) return Verdict::kFine;
+  const bool forgot = start.recovered < mark.sequence ||
+                      (contradicts(history, mark) && !SEEDED_BUG("witness-history-ignored")) ||
+                      (lost_receipts && !SEEDED_BUG("witness-stored-count-ignored"));
+  return forgot ? Verdict::kForgot : Verdict::kFine;
 }
 
 std::string describe(Verdict verdict, const Mark& mark, const SessionStart& start) {
   // No start was counted: the node could not read what it has (box/damaged_start.h).
   if (verdict != Verdict::kFine && start.boot == 0) return "its metadata is damaged";
+  if (verdict == Verdict::kForgot && start.recovered >= mark.sequence)
+    return "its disk forgot writes it had acknowledged before an earlier start, as happens when a "
+           "backup or a snapshot is restored";
   if (verdict == Verdict::kForgot)
     return fmt::format(
         "its disk forgot writes it had acknowledged (it started with sequence {}, other nodes "
@@ -78,7 +100,7 @@ std::string encode(const WitnessRequest& request) {
     w.u64(one.session);
     w.varint(one.sequence);
   }
-  return out;
+  return out + encode(request.history);
 }
 
 Result<WitnessRequest> decode_witness_request(std::string_view bytes) {
@@ -98,6 +120,7 @@ Result<WitnessRequest> decode_witness_request(std::string_view bytes) {
     one.sequence = r.varint();
     request.heard.push_back(one);
   }
+  if (request.ask == WitnessAsk::kCheck) request.history = get_history(r);
   if (!r.done()) return fail(ErrorCode::kInvalid, "a malformed question to a witness");
   return request;
 }
@@ -108,6 +131,10 @@ std::string encode(const WitnessReply& reply) {
   w.u8(static_cast<uint8_t>(reply.verdict));
   write_start(w, reply.mark);
   w.u8(reply.cleared);
+  if (const auto& rollbacks = reply.rollbacks) {
+    w.u32(rollbacks->recoveries), w.u8(rollbacks->rejected ? 1 : 0);
+    for (const NodeId& node : rollbacks->rejected_by) w.raw(node.view());
+  }
   return out;
 }
 
@@ -118,23 +145,26 @@ Result<WitnessReply> decode_witness_reply(std::string_view bytes) {
   reply.verdict = static_cast<Verdict>(verdict);
   reply.mark = get_mark(r);
   reply.cleared = r.u8() != 0;
+  if (!r.rest().empty()) reply.rollbacks = {r.u32(), r.u8() != 0, {}};
+  while (reply.rollbacks && !r.rest().empty())
+    reply.rollbacks->rejected_by.push_back(
+        NodeId::from_bytes(r.raw(NodeId::kSize)).value_or(NodeId{}));
   if (!r.done() || verdict > 2) return fail(ErrorCode::kInvalid, "a malformed answer of a witness");
   return reply;
 }
 
-std::string encode(const SessionStart& start) {
+std::string encode(const StartHistory& history) {
   std::string out;
   Writer w(out);
-  write_start(w, start);
+  for (const SessionStart& start : history) write_start(w, start);
   return out;
 }
 
-Result<SessionStart> decode_session_start(std::string_view bytes) {
+Result<StartHistory> decode_start_history(std::string_view bytes) {
   Reader r(bytes);
-  SessionStart start = get_start(r);
-  if (!r.done() || start.session == 0)
-    return fail(ErrorCode::kInvalid, "a malformed start of a node");
-  return start;
+  StartHistory history = get_history(r);
+  if (!r.done() || history.empty()) return fail(ErrorCode::kInvalid, "a malformed start of a node");
+  return history;
 }
 
 std::string encode(const Mark& mark) {
@@ -150,22 +180,6 @@ Result<Mark> decode_mark(std::string_view bytes) {
   if (!r.done())
     return fail(ErrorCode::kCorrupt, "what is remembered of another node does not decode");
   return mark;
-}
-
-void put_trailer(std::string& head, Trailer trailer) {
-  Writer w(head);
-  w.u64(trailer.session);
-  w.u64(trailer.sequence);
-}
-
-std::optional<Trailer> take_trailer(std::string& head) {
-  if (head.size() < kTrailerBytes) return std::nullopt;
-  Reader r(std::string_view(head).substr(head.size() - kTrailerBytes));
-  Trailer trailer;
-  trailer.session = r.u64();
-  trailer.sequence = r.u64();
-  head.resize(head.size() - kTrailerBytes);
-  return trailer;
 }
 
 }  // namespace covey

@@ -25,6 +25,13 @@ struct SessionStart {
   bool operator==(const SessionStart&) const = default;
 };
 
+// A node's latest starts, the oldest first. A node that was restored can raise its sequence and its
+// start count by itself, but the first start after the restore stays on record.
+using StartHistory = std::vector<SessionStart>;
+inline constexpr size_t kStartHistoryMax = 64;
+// In place of a session: an operator accepted the loss of earlier writes.
+inline constexpr uint64_t kLossAccepted = 0;
+
 // What is remembered of a node. All zero: nothing.
 struct Mark {
   uint64_t boot = 0;
@@ -38,9 +45,10 @@ enum class Verdict : uint8_t {
   kForgot = 1,  // its disk has less than somebody relied on
   kCopied = 2,  // this start, or a later one, was counted by another process: an old or second copy
 };
-Verdict judge(const Mark& mark, const SessionStart& start);
-// What is remembered after a start that was found fine.
-Mark admitted(const Mark& mark, const SessionStart& start);
+// `history`: the node's starts from the remembered one on, as far as it has them. `lost_receipts`:
+// its disk counts fewer messages from this node than it once did (trailer.h).
+Verdict judge(const Mark& mark, const SessionStart& start, const StartHistory& history = {},
+              bool lost_receipts = false);
 // For people: what is wrong with a node of which `mark` is remembered.
 std::string describe(Verdict verdict, const Mark& mark, const SessionStart& start);
 
@@ -48,7 +56,7 @@ std::string describe(Verdict verdict, const Mark& mark, const SessionStart& star
 
 enum class WitnessAsk : uint8_t {
   kCheck = 1,  // "this is how I started": answered with a WitnessReply
-  kWho = 2,    // "how did you start?": answered with a SessionStart
+  kWho = 2,    // "how did you start?": answered with a StartHistory, this start last
   kHeard = 3,  // a hint: what the sender remembers of others
 };
 struct WitnessRequest {
@@ -59,11 +67,19 @@ struct WitnessRequest {
   WitnessAsk ask = WitnessAsk::kWho;
   SessionStart start;        // kCheck
   std::vector<Heard> heard;  // kHeard
+  StartHistory history;      // kCheck; only in a message with counters
 };
 struct WitnessReply {
   Verdict verdict = Verdict::kFine;
   Mark mark;             // what the verdict rests upon
   bool cleared = false;  // who answers may vote itself
+  // What the answering node knows of rollbacks; only in a message with counters.
+  struct Rollbacks {
+    uint32_t recoveries = 0;
+    bool rejected = false;
+    std::vector<NodeId> rejected_by;  // those that have said so since it started
+  };
+  std::optional<Rollbacks> rollbacks = {};
 };
 inline constexpr size_t kHeardMax = 512;  // in one message
 
@@ -71,20 +87,9 @@ std::string encode(const WitnessRequest& request);
 Result<WitnessRequest> decode_witness_request(std::string_view bytes);  // kInvalid
 std::string encode(const WitnessReply& reply);
 Result<WitnessReply> decode_witness_reply(std::string_view bytes);  // kInvalid
-std::string encode(const SessionStart& start);
-Result<SessionStart> decode_session_start(std::string_view bytes);  // kInvalid
+std::string encode(const StartHistory& history);
+Result<StartHistory> decode_start_history(std::string_view bytes);  // kInvalid, also if empty
 std::string encode(const Mark& mark);
 Result<Mark> decode_mark(std::string_view bytes);  // kCorrupt
-
-// ---- what every message between nodes ends with
-
-struct Trailer {
-  uint64_t session = 0;
-  uint64_t sequence = 0;
-};
-inline constexpr size_t kTrailerBytes = 16;
-void put_trailer(std::string& head, Trailer trailer);
-// Takes it off again. nullopt: there is none.
-std::optional<Trailer> take_trailer(std::string& head);
 
 }  // namespace covey

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "base/async/beat.h"
 #include "base/core/log.h"
 #include "base/core/node_names.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
@@ -25,11 +25,38 @@ std::set<NodeId> all_members(const LayoutState& state) {
 
 }  // namespace
 
+Status StartCheck::load() {
+  TRY(history_, load_start_history(kv_));
+  CHECK(!history_.empty());
+  TRY(rejection_, load_rejection(kv_, channel_.self()));
+  if (rejection_) state_ = State::kForgot, why_ = rejection_->why;
+  return {};
+}
+
 void StartCheck::begin(const Topology& topology) {
   topology_ = &topology;
   began_ = runtime_.clock.now();
-  if (fresh_) become(State::kCleared);
+  follow_recoveries();
+  if (rejected()) log_error("this node does not vote: {}", why_);
+  if (fresh_ && state_ == State::kAsking) become(State::kCleared);
   scope_.spawn(run());
+}
+
+// The recovered layout uses only those rows of a rejected node that no other replica supersedes
+// (gossip/ring/recovery.h), so the node may vote again.
+void StartCheck::follow_recoveries() {
+  const auto layout = topology_->layout();
+  if (!layout) return;
+  const uint32_t recoveries = layout->epoch / kRecoveryEpochs;
+  if (marks_.follow_recoveries(recoveries))
+    for (auto& [member, opinion] : opinions_) opinion.rollbacks = {};
+  if (!rejection_ || rejection_->recoveries >= recoveries || state_ != State::kForgot) return;
+  rejection_.reset(), rejected_by_.clear();
+  if (damaged_) return;
+  log_info("the cluster was recovered, so this node's earlier rejection no longer applies");
+  began_ = runtime_.clock.now();
+  for (auto& [member, opinion] : opinions_) opinion.answered = false;
+  become(State::kAsking);
 }
 
 Task<bool> StartCheck::wait_cleared(TimePoint deadline) {
@@ -40,12 +67,13 @@ Task<bool> StartCheck::wait_cleared(TimePoint deadline) {
 // Asks every member until each has answered, and from time to time whether it still says the same.
 Task<void> StartCheck::run() {
   while (!scope_.stop_requested()) {
+    follow_recoveries();
     auto layout = topology_->layout();
     TimePoint now = runtime_.clock.now();
     bool settled = cleared();
     if (layout) {
       std::set<NodeId> members = all_members(*layout);
-      members.erase(peers_.self());
+      members.erase(channel_.self());
       std::erase_if(opinions_, [&](const auto& opinion) {
         return !opinion.second.asking && !members.contains(opinion.first);
       });
@@ -65,41 +93,57 @@ Task<void> StartCheck::run() {
 }
 
 Task<void> StartCheck::ask(NodeId member) {
-  WitnessRequest check;
-  check.ask = WitnessAsk::kCheck;
-  check.start = start_;
-  PeerMessage request;
-  request.head = encode(check);
-  auto raw = co_await peers_.call(member, PeerService::kWitness, std::move(request),
-                                  runtime_.clock.after(kWitnessTimeout));
+  const uint32_t recoveries = marks_.recoveries();
+  auto reply = co_await channel_.ask_for_verdict(member);
   Opinion& opinion = opinions_[member];
   opinion.asking = false;
   opinion.next = runtime_.clock.after(kWitnessRetry);
-  if (!raw || scope_.stop_requested()) co_return;
-  auto reply = decode_witness_reply(raw->head);
-  if (!reply) {
-    log_warn("node {}: {}", node_name(member), reply.error().message);
-    co_return;
-  }
-  opinion.answered = true;
+  opinion.reachable = reply.has_value();
+  if (!reply || scope_.stop_requested() || recoveries != marks_.recoveries()) co_return;
+  const TimePoint now = runtime_.clock.now();
+  if (!opinion.cleared || now - opinion.answered_at > kWitnessAgain) opinion.cleared_since = now;
+  opinion.answered = true, opinion.answered_at = now;
   opinion.cleared = reply->cleared;
-  if (cleared()) opinion.next = on_beat(runtime_.clock.now(), kWitnessAgain);
-  conclude(member, *reply);
-}
-
-void StartCheck::conclude(const NodeId& member, const WitnessReply& reply) {
-  if (reply.verdict != Verdict::kFine && (state_ == State::kAsking || cleared())) {
-    why_ = describe(reply.verdict, reply.mark, start_);
-    bool second = cleared() && reply.verdict == Verdict::kCopied;
-    log_error("this node does not vote: {}; node {} says so", why_, node_name(member));
-    become(second ? State::kSuperseded : State::kForgot);
-    if (second) on_superseded(why_);
+  opinion.rollbacks = reply->rollbacks.value_or(WitnessReply::Rollbacks());
+  if (cleared()) opinion.next = on_beat(now, kWitnessAgain);
+  if (reply->verdict == Verdict::kFine) {
+    opinion.admitted = true;
+  } else {
+    // Only a member that has changed its verdict shows that another process has started since.
+    const bool second = cleared() && opinion.admitted && reply->verdict == Verdict::kCopied;
+    reject(member,
+           {std::max(recoveries, opinion.rollbacks.recoveries),
+            describe(reply->verdict, reply->mark, start())},
+           second ? State::kSuperseded : State::kForgot);
   }
   look_at_answers();
 }
 
+void StartCheck::reject(const NodeId& peer, Rejection rejection, State state) {
+  rejected_by_.insert(peer);
+  if (state_ != State::kAsking && !cleared()) return;
+  why_ = rejection.why;
+  log_error("this node does not vote: {}; node {} says so", why_, node_name(peer));
+  rejection_ = std::move(rejection);
+  if (!scope_.stop_requested()) scope_.spawn(keep_rejection());
+  began_ = runtime_.clock.now();
+  for (auto& [member, opinion] : opinions_) opinion.next = {};
+  become(state);
+  if (state == State::kSuperseded) on_superseded(why_);
+}
+
+// The peer that knows of the loss may be offline at the next start.
+Task<void> StartCheck::keep_rejection() {
+  for (bool go_on = true; go_on && rejection_;) {
+    const Status stored = co_await store_rejection(kv_, channel_.self(), *rejection_);
+    if (stored) co_return;
+    log_warn("cannot store that this node must not vote: {}", to_string(stored.error()));
+    go_on = co_await scope_.sleep(runtime_.clock, kWitnessAgain);
+  }
+}
+
 void StartCheck::give_up(const std::string& why) {
-  if (state_ == State::kForgot || state_ == State::kSuperseded) return;
+  if (damaged_ || state_ == State::kSuperseded) return;
   why_ = why;
   damaged_ = true;
   log_error("this node does not vote any more: {}", why_);
@@ -107,22 +151,27 @@ void StartCheck::give_up(const std::string& why) {
   look_at_answers();
 }
 
-// A majority of each live layout. This node counts where it is asked who may vote, but not where it
-// is asked who could take over from it.
-bool StartCheck::majority(bool of_cleared) const {
+// Of each live layout, this node included.
+bool StartCheck::majority_answered() const {
   auto layout = topology_->layout();
-  auto enough = [&](const Layout& of) {
-    std::vector<NodeId> all, yes;
-    for (const Member& member : of.members) {
-      all.push_back(member.id);
-      auto opinion = opinions_.find(member.id);
-      bool said = opinion != opinions_.end() && opinion->second.answered;
-      if (of_cleared ? said && opinion->second.cleared : said || member.id == peers_.self())
-        yes.push_back(member.id);
-    }
-    return is_majority(all, yes);
-  };
-  return enough(layout->current) && (!layout->next || of_cleared || enough(*layout->next));
+  std::vector<NodeId> yes{channel_.self()};
+  for (const auto& [member, opinion] : opinions_)
+    if (opinion.answered) yes.push_back(member);
+  const auto enough = [&yes](const Layout& of) { return is_majority(members_of(of), yes); };
+  return enough(layout->current) && (!layout->next || enough(*layout->next));
+}
+
+bool StartCheck::others_can_take_over() const {
+  TimePoint last_arrival = began_;
+  for (const auto& [member, opinion] : opinions_)
+    if (opinion.cleared) last_arrival = std::max(last_arrival, opinion.cleared_since);
+  std::vector<NodeId> voting;
+  for (const auto& [member, opinion] : opinions_)
+    if (opinion.cleared && (damaged_ || opinion.answered_at >= last_arrival + kOthersVoteFor))
+      voting.push_back(member);
+  const auto state = topology_->layout();
+  return damaged_ ? is_majority(members_of(state->current), voting)
+                  : can_replace_the_rest(state->current, voting);
 }
 
 bool StartCheck::everybody_spoke() const {
@@ -130,7 +179,8 @@ bool StartCheck::everybody_spoke() const {
   Duration waited = runtime_.clock.now() - began_;
   for (const NodeId& member : all_members(*layout)) {
     auto opinion = opinions_.find(member);
-    bool said = member == peers_.self() || (opinion != opinions_.end() && opinion->second.answered);
+    bool said =
+        member == channel_.self() || (opinion != opinions_.end() && opinion->second.answered);
     if (said || waited >= kWitnessesWithinMax) continue;
     if (waited < kWitnessesWithin || topology_->alive(member)) return false;
   }
@@ -139,12 +189,12 @@ bool StartCheck::everybody_spoke() const {
 
 void StartCheck::look_at_answers() {
   if (!topology_ || !topology_->layout()) return;
-  if (state_ == State::kAsking && majority(false) && everybody_spoke()) {
+  if (state_ == State::kAsking && majority_answered() && everybody_spoke()) {
     become(State::kCleared);
     for (auto& [member, opinion] : opinions_)
       if (opinion.answered) opinion.next = runtime_.clock.after(kWitnessAgain);
   }
-  if (state_ != State::kForgot || told_forgot_ || !majority(true)) return;
+  if (state_ != State::kForgot || told_forgot_ || !others_can_take_over()) return;
   told_forgot_ = true;
   on_forgot(why_);
 }
@@ -155,24 +205,56 @@ void StartCheck::become(State state) {
   on_change();
 }
 
+WitnessReply::Rollbacks StartCheck::rollbacks() const {
+  return {marks_.recoveries(), rejected(), {rejected_by_.begin(), rejected_by_.end()}};
+}
+
+RollbackSurvey StartCheck::known_rollbacks() const {
+  RollbackSurvey survey{{channel_.self()}, {}};
+  if (rejected()) survey.rejections[channel_.self()] = rollbacks().rejected_by;
+  for (const auto& [member, opinion] : opinions_) {
+    if (!opinion.reachable) continue;
+    survey.answering.push_back(member);
+    if (opinion.rollbacks.rejected) survey.rejections[member] = opinion.rollbacks.rejected_by;
+  }
+  return survey;
+}
+
+Task<RollbackSurvey> StartCheck::survey() {
+  Scope asking;
+  if (topology_ && topology_->layout())
+    for (const NodeId& member : all_members(*topology_->layout()))
+      if (member != channel_.self()) asking.spawn(ask(member));
+  co_await asking.join();
+  co_return known_rollbacks();
+}
+
+std::string StartCheck::recover_on() const {
+  if (!rejected() || damaged_ || !topology_ || !topology_->layout()) return {};
+  const auto state = topology_->layout();
+  const RollbackSurvey survey = known_rollbacks();
+  std::vector<NodeId> unaffected = members_of(state->current);
+  std::erase_if(unaffected, [&](const NodeId& node) { return survey.rejections.contains(node); });
+  if (can_replace_the_rest(state->current, unaffected)) return {};
+  std::vector<NodeId> answering = survey.answering;
+  std::erase_if(answering, [&state](const NodeId& node) { return !state->member(node); });
+  const std::vector<NodeId> newest = newest_of(std::move(answering), survey.rejections);
+  return newest.empty() ? "" : state->member(newest.front())->name;
+}
+
 std::string StartCheck::waits() const {
   if (cleared() || !topology_ || !topology_->layout()) return {};
   if (state_ == State::kSuperseded)
     return "another process runs under this node's id, and the others accepted it: " + why_;
   size_t answered = 0;
   for (const auto& [member, opinion] : opinions_) answered += opinion.answered;
-  if (state_ == State::kForgot) {
-    if (topology_->layout()->current.members.size() < 3)
-      return damaged_ ? why_ +
-                            "; no majority of other nodes could refill it: stop this node and run "
-                            "`covey meta rebuild --cluster --replace`"
-                      : why_ +
-                            "; of two nodes none can take the place of the other by itself: put "
-                            "the disk's newest "
-                            "state back, or see docs/operate/replace-node.md";
+  if (damaged_ && topology_->layout()->current.members.size() < 3)
     return why_ +
-           "; it takes a new id as soon as a majority of the other nodes is there and has spoken";
-  }
+           "; no majority of other nodes could refill it: stop this node and run `covey meta "
+           "rebuild --cluster --replace`";
+  if (!recover_on().empty()) return why_ + "; too few unaffected nodes are left to refill it";
+  if (state_ == State::kForgot)
+    return why_ + "; it takes a new ID as soon as enough of the other nodes are online";
   return fmt::format(
       "it waits until a majority of the members says that its disk forgot nothing ({} of the {} "
       "others have answered)",

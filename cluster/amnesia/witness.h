@@ -5,6 +5,9 @@
 //   (marks.h) before the answer reaches the service that relies on it.
 // - A message of a session that is not known yet waits until this node has judged that session
 //   itself: a node that forgot gets no answer here, and its answers count for nothing.
+// - Every message also says what the sender remembers of the receiver. A process that was rolled
+//   back with its memory keeps its session, and learns of the rollback from this
+//   (message_counts.h).
 // - A node whose own start is not cleared yet answers nobody (start_check.h).
 //
 // Loop thread only.
@@ -19,6 +22,7 @@
 
 #include "base/async/runtime.h"
 #include "cluster/amnesia/marks.h"
+#include "cluster/amnesia/message_counts.h"
 #include "cluster/amnesia/start_check.h"
 #include "gossip/ring/topology.h"
 #include "proto/peers.h"
@@ -30,20 +34,17 @@ namespace covey {
 inline constexpr Duration kHeardAfter = kMarksWithin / 2;
 inline constexpr Duration kHeardEvery = std::chrono::milliseconds(500);  // at most
 
-class Witness final : public Peers {
+class Witness final : public Peers, private StartCheck::Channel {
  public:
-  struct Start {
-    uint64_t boot = 0;
-    uint64_t recovered = 0;  // durable_sequence() before this start wrote anything
-    bool fresh = false;      // the id was made at this start: it has promised nothing to anybody
-  };
-  // Everything handed in outlives it.
-  Witness(Runtime runtime, Kv& kv, Peers& inner, Start start);
+  // Everything handed in outlives it. `fresh`: the id was made at this start, so it has promised
+  // nothing to anybody.
+  Witness(Runtime runtime, Kv& kv, Peers& inner, bool fresh);
   // REQUIRES: stopped, or never started.
   ~Witness() override;
 
-  // Reads what is remembered of others. Before the first message. Errors: kCorrupt, kIo.
-  Status load() { return marks_.load(); }
+  // Reads what is remembered of others. Before the first message. REQUIRES: count_start() has
+  // recorded this start with a session. Errors: kCorrupt, kIo.
+  Status load();
   // Begins to ask. `topology` outlives its work.
   void start(const Topology& topology);
   void request_stop();
@@ -75,12 +76,25 @@ class Witness final : public Peers {
   };
   struct Vet {
     Event done;
+    bool passed = false;
+  };
+  struct Answer {
+    PeerMessage message;
+    Trailer trailer;
   };
 
-  Trailer trailer() const { return {start_check_.start().session, marks_.own_sequence()}; }
+  Task<Result<WitnessReply>> ask_for_verdict(NodeId member) override;
+
+  Result<Answer> take_answer(const NodeId& from, Result<PeerMessage> raw);
+  Task<Result<Answer>> ask(NodeId node, WitnessRequest request);
+  bool is_silenced(PeerService service) const;
+  bool passes_unjudged(PeerService service, const Trailer& trailer) const;
   Task<bool> trusted(NodeId node, Trailer trailer);
+  std::shared_ptr<Vet> begin_vet(const NodeId& node);
   Task<void> vet(NodeId node);
-  Task<Result<PeerMessage>> answer(NodeId from, PeerMessage request);
+  Task<Result<Verdict>> admit(NodeId node, SessionStart start, StartHistory history,
+                              Trailer trailer);
+  Task<Result<PeerMessage>> answer(NodeId from, PeerMessage request, Trailer trailer);
   void hear(const WitnessRequest& request);
   Task<void> tell_others();
 
@@ -93,6 +107,7 @@ class Witness final : public Peers {
   std::array<std::unique_ptr<Door>, kPeerServicesMax> doors_;
   Scope scope_;
   StartCheck start_check_;
+  MessageCounts counts_;
 };
 
 }  // namespace covey

@@ -29,7 +29,7 @@ Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
       leader_({runtime.clock, kv, layouts_, calls_, gossip_, roster_, changes_, planner_, scope_}),
       levels_(options_.meta.level, options_.level_pause, runtime.clock, layouts_, gossip_,
               changes_),
-      recovery_(runtime, layouts_, calls_, gossip_, roster_, standing_, changes_, options_.unfit),
+      recovery_(runtime, layouts_, calls_, gossip_, roster_, standing_, changes_, options_.doubts),
       mover_(runtime, kv, *this, options_.rows_within),
       slow_disks_(runtime.clock, peers, *this, options_.disk_waits) {
   layouts_.knows_level(options_.meta.level);

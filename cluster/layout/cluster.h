@@ -55,8 +55,7 @@ struct ClusterOptions {
   // While this says true no new node is taken in: the cluster's secret is being rotated. May be
   // empty.
   std::function<bool()> closed;
-  // Why what this node has stored is not to be relied upon, for people; empty: it is. May be empty.
-  std::function<std::string()> unfit;
+  Recovery::Doubts doubts;
   // Standing::retired() has something to say now. May be empty.
   std::function<void()> on_retired;
   // This node has just created the cluster. May be empty.

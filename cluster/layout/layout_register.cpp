@@ -68,8 +68,8 @@ Task<Status> LayoutRegister::adopt_in_turn(LayoutState chosen) {
   // 'empty' means empty of everything accepted under a lower epoch.
   bool was_joint = state_ && state_->joint();
   if (state_ && state_->cluster != chosen.cluster)
-    log_warn("this cluster was recovered without nodes that are lost: it is {} now, and was {}",
-             chosen.cluster.hex(), state_->cluster.hex());
+    log_warn("this cluster was recovered: it is {} now, and was {}", chosen.cluster.hex(),
+             state_->cluster.hex());
   bytes_ = encode_layout_state(chosen);
   digest_ = XXH3_64bits(bytes_.data(), bytes_.size());
   auto fresh = std::make_shared<const LayoutState>(std::move(chosen));
@@ -190,11 +190,13 @@ Task<Status> LayoutRegister::propose(LayoutState base, LayoutState value) {
   return decide(std::move(base), std::move(value), std::move(voters));
 }
 
-Task<Status> LayoutRegister::recover(LayoutState base, LayoutState value) {
+Task<Status> LayoutRegister::recover(LayoutState base, LayoutState value,
+                                     const std::vector<NodeId>& abstaining) {
   Voters voters{members_of(value.current), true};
   if (value.next)
     for (const Member& member : value.next->members)
       if (!has_node(voters.nodes, member.id)) voters.nodes.push_back(member.id);
+  std::erase_if(voters.nodes, [&](const NodeId& node) { return has_node(abstaining, node); });
   return decide(std::move(base), std::move(value), std::move(voters));
 }
 

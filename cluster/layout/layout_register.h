@@ -69,9 +69,9 @@ class LayoutRegister final : public PeerHandler {
   // (another value was chosen; it is adopted), kStale (base is not the newest), kUnavailable.
   Task<Status> propose(LayoutState base, LayoutState value);
 
-  // Has `value`, a recovery of `base`, chosen by all who stay, and adopts it. Errors: as propose;
-  // kUnavailable (one of them does not agree, or does not answer).
-  Task<Status> recover(LayoutState base, LayoutState value);
+  // Has `value`, a recovery of `base`, chosen by all who stay and do not abstain, and adopts it.
+  // Errors: as propose; kUnavailable (one of them does not agree, or does not answer).
+  Task<Status> recover(LayoutState base, LayoutState value, const std::vector<NodeId>& abstaining);
 
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
 

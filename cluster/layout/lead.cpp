@@ -5,6 +5,7 @@
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
+#include "gossip/ring/recovery.h"
 
 namespace covey {
 namespace {
@@ -172,6 +173,7 @@ bool ChangeLeader::may_complete(const ChangeVerdict& verdict) const {
 std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
   const LayoutState& state = *uses_.layouts.state();
   if (verdict.cannot_serve > 0) return {};  // neither way helps
+  if (is_restoring(state)) return {};
   TimePoint now = uses_.clock.now();
   if (verdict.cannot_finish > 0 && now - change_.no_quorum_since >= kNoQuorumMax)
     return "too few nodes of the new layout are up to take writes";
@@ -216,6 +218,10 @@ Task<Status> ChangeLeader::end_joint(bool complete) {
 Task<Status> ChangeLeader::revert() {
   if (!uses_.layouts.state() || !uses_.layouts.state()->joint())
     co_return fail(ErrorCode::kInvalid, "no change of the layout is under way");
+  if (is_restoring(*uses_.layouts.state()))
+    co_return fail(ErrorCode::kConflict,
+                   "this change refills the restored nodes and cannot be reverted; start the nodes "
+                   "that are offline, or see covey recover");
   co_return co_await end_joint(false);
 }
 

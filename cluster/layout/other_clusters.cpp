@@ -55,7 +55,8 @@ Task<void> OtherClusters::meet(MemberView node) {
     if (!adopted) log_error("cannot adopt the layout: {}", to_string(adopted.error()));
   } else if (has_node(theirs.lost, gossip_.self())) {
     left_behind(theirs, node);
-  } else if (theirs.cluster != layouts_.state()->cluster) {
+  } else if (theirs.cluster != layouts_.state()->cluster &&
+             !layouts_.state()->recovers(theirs, node.id)) {
     refuse(node);
     retire_if_split_from(theirs, node);
   }

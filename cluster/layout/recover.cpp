@@ -7,10 +7,11 @@
 namespace covey {
 namespace {
 
-std::string names_of(const std::vector<RecoveryPlan::Node>& nodes) {
+std::string names_of(const std::vector<RecoveryPlan::Node>& nodes,
+                     bool RecoveryPlan::Node::*flag = &RecoveryPlan::Node::lost) {
   std::string names;
   for (const auto& node : nodes)
-    if (node.lost) names += (names.empty() ? "" : " ") + node.name;
+    if (node.*flag) names += (names.empty() ? "" : " ") + node.name;
   return names;
 }
 
@@ -19,10 +20,10 @@ std::string names_of(const std::vector<RecoveryPlan::Node>& nodes) {
 std::vector<std::string> Recovery::problems(const RecoveryPlan& plan,
                                             const LayoutState& state) const {
   std::vector<std::string> problems;
-  std::vector<NodeId> members, left;
+  std::vector<NodeId> members, left, not_voting;
   for (const Member& member : state.current.members) members.push_back(member.id);
   for (const RecoveryPlan::Node& node : plan.nodes) {
-    if (!node.lost) left.push_back(node.id);
+    (node.lost || node.rolled_back ? not_voting : left).push_back(node.id);
     if (node.lost && node.answers) {
       problems.push_back(node.name + " answers: it is not lost");
     } else if (node.lost && gossip_.alive(node.id)) {
@@ -34,10 +35,18 @@ std::vector<std::string> Recovery::problems(const RecoveryPlan& plan,
                          " does not answer: start it first, or name it too if it is lost for good");
     }
   }
-  const bool served = plan.remains.gone == 0 && plan.remains.no_quorum == 0;
-  if (served && is_majority(members, left))
-    problems.push_back("enough nodes are left, so nothing has to be given up: covey node remove " +
-                       names_of(plan.nodes));
+  const Remains voting = remains_without(state, not_voting);
+  const auto is_newest = [](const RecoveryPlan::Node& node) { return node.newest; };
+  const auto self = std::ranges::find(plan.nodes, gossip_.self(), &RecoveryPlan::Node::id);
+  const auto newest = std::ranges::find_if(plan.nodes, is_newest);
+  if (voting.gone == 0 && voting.no_quorum == 0 && is_majority(members, left)) {
+    const std::string lost = names_of(plan.nodes);
+    problems.push_back("enough nodes are left, so nothing has to be given up: " +
+                       (lost.empty() ? "see covey status" : "covey node remove " + lost));
+  } else if (!plan.rejections.empty() && newest != plan.nodes.end() &&
+             (self == plan.nodes.end() || !self->newest)) {
+    problems.push_back(newest->name + " has the newest state: run this command there");
+  }
   return problems;
 }
 
@@ -67,7 +76,18 @@ Task<Result<RecoveryPlan>> Recovery::plan(std::vector<std::string> lost) {
       plan.nodes.begin(), plan.nodes.end(),
       [](const RecoveryPlan::Node& a, const RecoveryPlan::Node& b) { return a.name < b.name; });
   const std::vector<NodeId> there = co_await calls_.who_answers(std::move(all));
-  for (RecoveryPlan::Node& node : plan.nodes) node.answers = has_node(there, node.id);
+  RollbackSurvey survey;
+  if (doubts_.survey) survey = co_await doubts_.survey();
+  std::vector<NodeId> left;
+  for (RecoveryPlan::Node& node : plan.nodes) {
+    // A rejected node, and the node that rejects it, answer each other no question about layouts.
+    node.answers = has_node(there, node.id) || has_node(survey.answering, node.id);
+    node.rolled_back = !node.lost && survey.rejections.contains(node.id);
+    if (node.rolled_back) plan.rejections.insert(survey.rejections.extract(node.id));
+    if (!node.lost && node.answers) left.push_back(node.id);
+  }
+  const std::vector<NodeId> newest = newest_of(std::move(left), plan.rejections);
+  for (RecoveryPlan::Node& node : plan.nodes) node.newest = has_node(newest, node.id);
   plan.remains = remains_without(*state, gone);
   plan.problems = problems(plan, *state);
   co_return plan;
@@ -85,8 +105,8 @@ Task<Remains> Recovery::remains() {
 
 Status Recovery::agree(const LayoutState& value) const {
   if (!standing_.retired().empty()) return fail(ErrorCode::kConflict, standing_.retired());
-  std::string unfit = unfit_ ? unfit_() : std::string();
-  if (!unfit.empty()) return fail(ErrorCode::kConflict, std::move(unfit));
+  std::string damage = doubts_.damage ? doubts_.damage() : std::string();
+  if (!damage.empty()) return fail(ErrorCode::kConflict, std::move(damage));
   for (const MemberStatus& one : roster_.members())
     if (has_node(value.lost, one.member.id) && gossip_.alive(one.member.id))
       return fail(ErrorCode::kConflict, "it hears of " + one.member.name);
@@ -96,20 +116,26 @@ Status Recovery::agree(const LayoutState& value) const {
 Task<Status> Recovery::recover(std::vector<std::string> lost) {
   CO_TRY(RecoveryPlan planned, co_await plan(std::move(lost)));
   if (!planned.problems.empty()) co_return fail(ErrorCode::kConflict, planned.problems.front());
-  std::vector<NodeId> gone;
+  std::vector<NodeId> gone, outdated;
   for (const RecoveryPlan::Node& node : planned.nodes)
-    if (node.lost) gone.push_back(node.id);
+    if (!node.newest) (node.lost ? gone : outdated).push_back(node.id);
   const LayoutState base = *layouts_.state();
   CO_TRY(LayoutState next, recovered_layout(base, gone, runtime_.rng.id<ClusterId>()));
-  log_warn("the cluster is to go on without {}", names_of(planned.nodes));
+  if (!gone.empty()) log_warn("the cluster is to go on without {}", names_of(planned.nodes));
+  if (!planned.rejections.empty()) {
+    next = restored_layout(std::move(next), planned.rejections);
+    log_warn("the cluster is to continue from the state of {}",
+             names_of(planned.nodes, &RecoveryPlan::Node::newest));
+  }
   Status done;
   {
     LayoutChanges::Turn turn(changes_);
-    done = co_await layouts_.recover(base, std::move(next));
+    done = co_await layouts_.recover(base, std::move(next), outdated);
   }
   // An earlier attempt may have got so far that it had to be finished instead.
   auto now = layouts_.state();
-  const bool same = std::all_of(gone.begin(), gone.end(),
+  const bool same = now->cluster != base.cluster &&
+                    std::all_of(gone.begin(), gone.end(),
                                 [&](const NodeId& node) { return has_node(now->lost, node); });
   if (!done && !same) co_return done;
   co_await changes_.tell();

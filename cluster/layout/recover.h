@@ -1,5 +1,6 @@
 // Recovery: going on without members that are lost for good, when they take the quorum of some
-// partitions with them (docs/internals/adr/0010-recovery.md). Loop thread only.
+// partitions with them, or with the newest of members that were restored from backups
+// (docs/internals/adr/0010-recovery.md). Loop thread only.
 #pragma once
 
 #include <functional>
@@ -20,20 +21,26 @@ struct RecoveryPlan {
     bool lost = false;               // named as such
     bool answers = false;            // this node
     std::optional<Duration> silent;  // since gossip heard of it last; nullopt: not since the start
+    bool rolled_back = false;        // it is not lost, but has lost acknowledged writes
+    bool newest = false;             // no remaining member remembers a later state of it
   };
   std::vector<Node> nodes;            // the members
   std::vector<std::string> problems;  // why it cannot be done now, for people
   uint32_t partitions = 0;
   Remains remains;
+  Rejections rejections;  // of the members that are not lost
 };
 
 class Recovery {
  public:
-  // `unfit`: why what this node has stored is not to be relied upon, for people; empty: it is. May
-  // be empty.
+  // Both may be empty.
+  struct Doubts {
+    // Why this node's metadata is damaged, for people; empty: it is not.
+    std::function<std::string()> damage;
+    std::function<Task<RollbackSurvey>()> survey;
+  };
   Recovery(Runtime runtime, LayoutRegister& layouts, LayoutCalls& calls, const GossipView& gossip,
-           const Roster& roster, const Standing& standing, LayoutChanges& changes,
-           std::function<std::string()> unfit)
+           const Roster& roster, const Standing& standing, LayoutChanges& changes, Doubts doubts)
       : runtime_(runtime),
         layouts_(layouts),
         calls_(calls),
@@ -41,14 +48,15 @@ class Recovery {
         roster_(roster),
         standing_(standing),
         changes_(changes),
-        unfit_(std::move(unfit)) {}
+        doubts_(std::move(doubts)) {}
 
   // What is left without these members, by name or id. Errors: kNotFound, kInvalid (no member),
   // kUnavailable.
   Task<Result<RecoveryPlan>> plan(std::vector<std::string> lost);
   // What is left of each partition without the members that do not answer now. Asks all of them.
   Task<Remains> remains();
-  // Goes on without them as another cluster: whatever only they had is lost. Completes when all
+  // Goes on without them as another cluster: whatever only they had is lost, as is whatever
+  // members that were rolled back had before that. Completes when all
   // others have agreed. Errors: as plan; kConflict (RecoveryPlan::problems).
   Task<Status> recover(std::vector<std::string> lost);
   // Whether this node goes on with a recovery that another one proposes. One of those asked may see
@@ -65,7 +73,7 @@ class Recovery {
   const Roster& roster_;
   const Standing& standing_;
   LayoutChanges& changes_;
-  std::function<std::string()> unfit_;
+  Doubts doubts_;
 };
 
 }  // namespace covey

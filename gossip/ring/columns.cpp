@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gossip/ring/recovery.h"
+
 namespace covey {
 
 bool can_have_columns(const Layout& layout, PartitionId partition) {
@@ -40,10 +42,13 @@ std::optional<uint8_t> column_of(const LayoutState& state, PartitionId partition
   const Member* arbiter = state.next->arbiter(partition);
   if (arbiter != nullptr && arbiter->id == node) return now;
   const std::optional<uint8_t> next = column_of(*state.next, partition, node);
-  return now == next || !state.current.tenure(partition, node) ? next : std::nullopt;
+  return now == next || !state.current.tenure(partition, node) || is_restoring(state)
+             ? next
+             : std::nullopt;
 }
 
 bool is_needed_for_blocks(const LayoutState& state, PartitionId partition, const NodeId& node) {
+  if (is_restoring(state)) return false;  // every replica keeps the blocks that it had
   const ReplicaSets sets = replica_sets(state, partition);
   if (sets.has_arbiter()) return sets.changes() && node != sets.next_arbiter;
   if (!state.current.has_columns()) return false;

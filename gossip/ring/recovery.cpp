@@ -45,6 +45,23 @@ Layout left_of(const Layout& layout, const std::vector<NodeId>& lost, uint32_t e
   return left;
 }
 
+bool is_outdated(const NodeId& node, const std::vector<NodeId>& among,
+                 const Rejections& rejections) {
+  const auto found = rejections.find(node);
+  return found != rejections.end() &&
+         std::ranges::any_of(found->second, [&](const NodeId& by) { return has_node(among, by); });
+}
+
+// A replica that is rejected only by other nodes stays, because its fellow replicas may have been
+// offline and have even less. An arbiter's rows would name blocks that the data nodes never got.
+std::vector<NodeId> replicas_to_keep(const Layout& layout, PartitionId partition,
+                                     const Rejections& rejections) {
+  std::vector<NodeId> replicas = layout.replicas(partition);
+  if (newest_of(replicas, rejections).size() == replicas.size()) return replicas;
+  if (const Member* arbiter = layout.arbiter(partition)) std::erase(replicas, arbiter->id);
+  return newest_of(std::move(replicas), rejections);
+}
+
 template <typename T>
 void keep_newest(std::vector<T>& list, size_t most) {
   if (list.size() > most) list.erase(list.begin(), list.end() - static_cast<std::ptrdiff_t>(most));
@@ -93,6 +110,50 @@ Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector
   then.version = ++version;
   next.next = std::move(then);
   return next;
+}
+
+bool can_replace_the_rest(const Layout& layout, const std::vector<NodeId>& left) {
+  for (PartitionId p = 0; p < layout.partitions(); ++p)
+    if (!is_majority(layout.replicas(p), left)) return false;
+  const auto is_left = [&left](const Member& member) { return has_node(left, member.id); };
+  return 2 * static_cast<size_t>(std::ranges::count_if(layout.members, is_left)) >
+         layout.members.size();
+}
+
+std::vector<NodeId> newest_of(std::vector<NodeId> nodes, const Rejections& rejections) {
+  std::ranges::sort(nodes);
+  std::vector<NodeId> newest;
+  for (const NodeId& node : nodes)
+    if (!is_outdated(node, nodes, rejections)) newest.push_back(node);
+  if (newest.empty() && !nodes.empty()) newest.push_back(nodes.front());
+  return newest;
+}
+
+LayoutState restored_layout(LayoutState recovered, const Rejections& rejections) {
+  Layout all = recovered.current;
+  Layout& newest = recovered.current;
+  std::erase_if(recovered.departed, [&all](const NodeId& node) { return all.find(node); });
+  for (PartitionId p = 0; p < all.partitions(); ++p) {
+    const std::vector<NodeId> kept = replicas_to_keep(all, p, rejections);
+    newest.assignment[p].clear(), newest.since[p].clear();
+    for (size_t i = 0; i < all.assignment[p].size(); ++i) {
+      if (has_node(kept, all.members[all.assignment[p][i]].id)) {
+        newest.assignment[p].push_back(all.assignment[p][i]);
+        newest.since[p].push_back(all.since[p][i]);
+      } else {
+        all.since[p][i] = recovered.epoch;
+      }
+    }
+  }
+  if (all.has_columns()) number_columns(all, newest);
+  ++all.version;
+  recovered.next = std::move(all);
+  return recovered;
+}
+
+bool is_restoring(const LayoutState& state) {
+  return state.joint() && state.epoch % kRecoveryEpochs == 0 &&
+         state.current.members == state.next->members;
 }
 
 }  // namespace covey

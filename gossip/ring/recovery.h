@@ -3,6 +3,7 @@
 // (docs/internals/adr/0010-recovery.md). Pure.
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "gossip/ring/layout.h"
@@ -26,5 +27,29 @@ Remains remains_without(const LayoutState& state, const std::vector<NodeId>& los
 // left, or the epochs are used up).
 Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector<NodeId>& lost,
                                      ClusterId fresh);
+
+// ---- members that were restored from backups or snapshots (cluster/amnesia)
+
+// Each member that has lost acknowledged writes, with the nodes that remember a later state of it.
+using Rejections = std::map<NodeId, std::vector<NodeId>>;
+struct RollbackSurvey {
+  std::vector<NodeId> answering;
+  Rejections rejections;
+};
+
+// Whether `left` has a majority of the members and of each partition's replicas.
+bool can_replace_the_rest(const Layout& layout, const std::vector<NodeId>& left);
+
+// Those of `nodes` of which none of the others remembers a later state. If there is no such node,
+// the one with the lowest ID.
+std::vector<NodeId> newest_of(std::vector<NodeId> nodes, const Rejections& rejections);
+
+// Turns the result of recovered_layout() into a change from each partition's newest replicas to all
+// of its replicas. The older ones begin a new tenure, so they drop their rows and keep their
+// blocks. A change that was under way is abandoned.
+LayoutState restored_layout(LayoutState recovered, const Rejections& rejections);
+// Whether this is such a change. It cannot be reverted: no replica takes over the blocks of
+// another.
+bool is_restoring(const LayoutState& state);
 
 }  // namespace covey

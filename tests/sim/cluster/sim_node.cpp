@@ -70,8 +70,26 @@ Task<Status> Incarnation::open_metadata() {
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.dir));
   CO_TRY(kv_, co_await open_kv(std::move(options), runtime_, *target_));
   recovered_ = kv_->durable_sequence();
-  CO_TRY(boot_, co_await count_start(*kv_));
+  if (node_.resumed_marks) {
+    CO_TRY(const StartHistory history, load_start_history(*kv_));
+    boot_ = history.back().boot;
+    co_return kv_->write_unlogged(*node_.resumed_marks);
+  }
+  const uint64_t session = node_.witnessed ? runtime_.rng.next() | 1 : 0;
+  CO_TRY(boot_, co_await count_start(*kv_, session));
   co_return Status{};
+}
+
+Status Incarnation::open_witness() {
+  const bool resumed = std::exchange(node_.resumed_marks, std::nullopt).has_value();
+  witness_ = std::make_unique<Witness>(runtime_, *kv_, *peers_, resumed || boot_ == 1);
+  StartCheck& check = witness_->start_check();
+  check.on_change = [this, &check] { storage_->rows().registers().stand_by(!check.cleared()); };
+  check.on_forgot = check.on_superseded = [this](const std::string& why) {
+    node_.trace.line("n{} gives up its ID: {}", node_.number, why);
+    gives_up = true;
+  };
+  return witness_->load();
 }
 
 Task<void> Incarnation::pace_fold() {
@@ -117,7 +135,7 @@ Task<void> Incarnation::answer_fallback(NodeId node, uint32_t sequence) {
   PeerMessage ping;
   ping.head = "ping";
   auto answer =
-      co_await peers_->call(node, PeerService::kAdmin, std::move(ping), runtime_.clock.after(1s));
+      co_await calls().call(node, PeerService::kAdmin, std::move(ping), runtime_.clock.after(1s));
   if (answer && !scope_.stop_requested()) gossip_->fallback_acked(sequence);
 }
 
@@ -133,7 +151,11 @@ Task<Status> Incarnation::open_cluster() {
   options.rows_within = node_.sync_turn.value_or(options.rows_within);
   if (node_.balances) options.balance_from_fill = 0;
   options.level_pause = kSimLevelPause;
-  cluster_ = std::make_unique<Cluster>(std::move(options), runtime_, *kv_, *peers_, *membership_);
+  if (witness_) {
+    options.may_vote = [this] { return witness_->start_check().cleared(); };
+    options.doubts.survey = [this] { return witness_->start_check().survey(); };
+  }
+  cluster_ = std::make_unique<Cluster>(std::move(options), runtime_, *kv_, calls(), *membership_);
   StorageTuning tuning;
   tuning.disk_waits = &disk_waits_;
   tuning.segment_bytes = kSimSegmentBytes;
@@ -149,7 +171,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.evict_below_percent = node_.evict_below_percent;
   tuning.sample_rng = &node_.sample_rng;
   tuning.has_aes = node_.has_aes;
-  storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, *peers_,
+  storage_ = std::make_unique<Storage>(runtime_, jobs_, node_.config, node_.secret, *kv_, calls(),
                                        *cluster_, boot_, tuning);
   configure_features();
   for (const std::string& dir : node_.config.data_dirs) {
@@ -158,14 +180,15 @@ Task<Status> Incarnation::open_cluster() {
   CO_TRY_STATUS(
       co_await storage_->open(recovered_, [this](const Error& error) { disk_failed(error); }));
   storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
+  if (witness_) storage_->rows().registers().stand_by(true);
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());
   control_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->accounts().tables());
   block_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->blocks().service());
-  peers_->serve(PeerService::kBlock, *block_gate_);
-  peers_->serve(PeerService::kRegister, *register_gate_);
-  peers_->serve(PeerService::kControl, *control_gate_);
-  peers_->serve(PeerService::kAdmin, *this);
+  calls().serve(PeerService::kBlock, *block_gate_);
+  calls().serve(PeerService::kRegister, *register_gate_);
+  calls().serve(PeerService::kControl, *control_gate_);
+  calls().serve(PeerService::kAdmin, *this);
   cluster_->on_adopt([this](const LayoutState& state) {
     storage_->on_adopt(state);
     node_.on_layout(state);
@@ -196,12 +219,16 @@ Restorer& Incarnation::restorer() { return storage_->features().get<RestoreFeatu
 Task<Status> Incarnation::boot() {
   CO_TRY_STATUS(co_await open_metadata());
   peers_ = std::make_unique<SimPeers>(node_.net, id_, runtime_.clock);
+  if (node_.witnessed) {
+    CO_TRY_STATUS(open_witness());
+  }
   start_gossip();
   CO_TRY_STATUS(co_await open_cluster());
   if (target_->cache) target_->cache->evict_all();
   peers_->up();
   cluster_started_ = true;
   CO_TRY_STATUS(co_await cluster_->start());
+  if (witness_) witness_->start(*cluster_);
   // A start may block. A zombie does not know the rows that the next process has folded.
   if (target_->cache)
     target_->cache->on_blocked = [this](const std::string& row) {
@@ -235,11 +262,13 @@ Task<void> Incarnation::wind_up(bool in_order) {
   if (std::exchange(winding_up_, true)) co_return;
   serving_ = false;
   scope_.request_stop();
+  if (witness_) witness_->request_stop();
   co_await scope_.join();
   if (storage_) co_await storage_->take_leave();
   if (storage_) storage_->request_stop();
   if (cluster_started_) co_await cluster_->stop();
   if (storage_) co_await storage_->stop();
+  if (witness_) co_await witness_->stop();
   if (gossip_) gossip_->stop(in_order);
   if (peers_) {
     peers_->down();

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "cluster/amnesia/witness.h"
 #include "cluster/layout/cluster.h"
 #include "cluster/layout/ready_gate.h"
 #include "config/config.h"
@@ -61,6 +62,10 @@ class Incarnation final : public PeerHandler {
   Cluster& cluster() const { return *cluster_; }
   Kv& kv() { return *kv_; }
   SimPeers& peers() { return *peers_; }
+  // REQUIRES: SimNode::witnessed.
+  Witness& witness() { return *witness_; }
+  // It would now stop, and then take a new ID.
+  bool gives_up = false;
   // What it holds in memory, beside the limits. REQUIRES: serving().
   Levels levels() { return storage_->levels(); }
 
@@ -71,6 +76,8 @@ class Incarnation final : public PeerHandler {
   Task<Status> open_metadata();
   Task<void> pace_fold();
   void disk_failed(const Error& error);
+  Status open_witness();
+  Peers& calls() { return witness_ ? static_cast<Peers&>(*witness_) : *peers_; }
   void start_gossip();
   void configure_features();
   Task<Status> open_cluster();
@@ -87,6 +94,7 @@ class Incarnation final : public PeerHandler {
   std::unique_ptr<MemoryTarget> target_;
   std::unique_ptr<Kv> kv_;
   std::unique_ptr<SimPeers> peers_;
+  std::unique_ptr<Witness> witness_;
   std::unique_ptr<SimDatagrams> datagrams_;
   std::unique_ptr<Gossip> gossip_;
   std::unique_ptr<GossipMembership> membership_;
@@ -160,6 +168,10 @@ class SimNode {
   SimRng sample_rng = host.rng;  // a copy, so that samples do not change what old seeds replay
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;
   bool has_aes = true;
+  bool witnessed = false;  // messages pass through a Witness
+  // Makes the next process continue the session of the start on the disk, with these marks, as one
+  // does that is resumed from a snapshot of its memory.
+  std::optional<WriteBatch> resumed_marks;
   std::vector<std::string> founding_peers;  // as ClusterOptions has them
   LinkSettings links;
   ImportSettings imports;

@@ -32,9 +32,11 @@ Task<void> RegisterNode::start() {
   auto kv = co_await open_kv(std::move(options), one->runtime, *one->target);
   CHECK(kv.has_value());
   one->kv = std::move(*kv);
-  const uint64_t recovered = one->kv->durable_sequence();
+  Result<uint64_t> boot = 0;
+  if (witnessed) boot = co_await count_start(*one->kv, one->runtime.rng.next() | 1);
+  CHECK(boot.has_value());
   co_await purge(*one->kv);
-  Peers& peers = peers_of(*one, recovered);
+  Peers& peers = peers_of(*one, *boot == 1);
   auto service = co_await RegisterService::open(one->runtime, *one->kv, topology, peers, tables_);
   CHECK(service.has_value());
   one->service = std::move(*service);
@@ -56,12 +58,11 @@ Task<void> RegisterNode::start() {
   co_await purge(*one->kv);  // it may have adopted a layout meanwhile
 }
 
-Peers& RegisterNode::peers_of(RegisterIncarnation& one, uint64_t recovered) {
+Peers& RegisterNode::peers_of(RegisterIncarnation& one, bool fresh) {
   one.peers = std::make_unique<SimPeers>(net_, id_, host.clock);
   one.peers->up();
   if (!witnessed) return *one.peers;
-  Witness::Start start{++boots_, recovered, boots_ == 1};
-  one.witness = std::make_unique<Witness>(one.runtime, *one.kv, *one.peers, start);
+  one.witness = std::make_unique<Witness>(one.runtime, *one.kv, *one.peers, fresh);
   CHECK(one.witness->load().has_value());
   return *one.witness;
 }
@@ -70,7 +71,6 @@ void RegisterNode::restore(const Backup& backup) {
   CHECK(!now);
   host.disk.restore(*backup.disk);
   rows_ = backup.rows;
-  boots_ = backup.boots;
 }
 
 void RegisterNode::crash() {

@@ -60,9 +60,8 @@ class RegisterNode {
   struct Backup {
     std::shared_ptr<const SimDisk::Image> disk;
     MemoryRows rows;
-    uint64_t boots = 0;
   };
-  Backup backup() const { return {host.disk.image(), rows_, boots_}; }
+  Backup backup() const { return {host.disk.image(), rows_}; }
   void restore(const Backup& backup);
 
   WalkLimits walk_limits;
@@ -74,7 +73,7 @@ class RegisterNode {
   SimTopology topology;
 
  private:
-  Peers& peers_of(RegisterIncarnation& one, uint64_t recovered);
+  Peers& peers_of(RegisterIncarnation& one, bool fresh);
   Task<void> purge(Kv& kv);
 
   SimLoop& loop_;
@@ -82,7 +81,6 @@ class RegisterNode {
   std::vector<const RegisterTable*> tables_;
   NodeId id_;
   MemoryRows rows_;
-  uint64_t boots_ = 0;          // stands for count_start()
   std::set<PartitionId> left_;  // rows of these are to be dropped
   std::vector<std::shared_ptr<RegisterIncarnation>> all_;
   Scope zombies_;

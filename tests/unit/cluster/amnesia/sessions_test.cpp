@@ -1,5 +1,6 @@
 #include "cluster/amnesia/sessions.h"
 
+#include "cluster/amnesia/trailer.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -16,9 +17,20 @@ TEST_CASE("a start is judged by what is remembered of the last one") {
   EXPECT(judge(mark, SessionStart{5, 78, 1000}) == Verdict::kCopied);  // counted already
   EXPECT(judge(mark, SessionStart{4, 78, 9000}) == Verdict::kCopied);
   EXPECT(judge(mark, SessionStart{4, 77, 9000}) == Verdict::kCopied);
-  EXPECT(admitted(mark, SessionStart{6, 78, 1200}) == Mark{6, 78, 1200});
   EXPECT(describe(Verdict::kForgot, mark, SessionStart{6, 78, 999}).find("999") !=
          std::string::npos);
+}
+
+TEST_CASE("the first start after the remembered one decides, whatever followed") {
+  const Mark mark{5, 77, 1000};
+  const SessionStart known{5, 77, 900}, now{8, 80, 2000};
+  EXPECT(judge(mark, now, {known, {6, 78, 1000}, now}) == Verdict::kFine);
+  EXPECT(judge(mark, now, {known, {6, 78, 999}, {7, 79, 1500}, now}) == Verdict::kForgot);
+  EXPECT(judge(mark, now, {{5, 70, 900}, {6, 78, 1000}, now}) == Verdict::kForgot);
+  EXPECT(judge(mark, now, {{3, 70, 10}, now}) == Verdict::kFine);  // an older release in between
+  EXPECT(judge(mark, now, {now}, true) == Verdict::kForgot);
+  EXPECT(judge(mark, now, {{7, kLossAccepted, 0}, now}, true) == Verdict::kFine);
+  EXPECT(judge(mark, now, {{4, kLossAccepted, 0}, known, {6, 78, 999}, now}) == Verdict::kForgot);
 }
 
 TEST_CASE("messages survive their encoding, and nothing else decodes") {
@@ -41,16 +53,24 @@ TEST_CASE("messages survive their encoding, and nothing else decodes") {
   for (size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(decode_witness_request(std::string_view(bytes).substr(0, size)));
   EXPECT_FALSE(decode_witness_reply(encode(reply) + "x"));
-  EXPECT_FALSE(decode_session_start(""));
+  EXPECT_FALSE(decode_start_history(""));
   EXPECT(decode_mark("").is(ErrorCode::kCorrupt));
 }
 
 TEST_CASE("a trailer comes off as it was put on") {
   std::string head = "head";
   put_trailer(head, {7, 8});
-  EXPECT(head.size() == 4 + kTrailerBytes);
   auto trailer = take_trailer(head);
   REQUIRE(trailer);
   EXPECT((head == "head" && trailer->session == 7 && trailer->sequence == 8));
   EXPECT_FALSE(take_trailer(head));
+  const Counters counters{1, 300, 200, true, UINT64_MAX, 1ULL << 40, 70'000};
+  put_trailer(head, {7, 8, counters});
+  for (size_t size = 16; size < head.size() - 4; ++size) {
+    std::string end = head.substr(head.size() - size);
+    EXPECT_FALSE(take_trailer(end));
+  }
+  trailer = take_trailer(head);
+  REQUIRE(trailer);
+  EXPECT((head == "head" && trailer->session == 7 && trailer->counters == counters));
 }

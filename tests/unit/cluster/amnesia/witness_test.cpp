@@ -55,13 +55,11 @@ struct Machine {
   struct Backup {
     std::shared_ptr<const SimDisk::Image> disk;
     MemoryRows rows;
-    uint64_t boots;
   };
   int number;
   SimHost host;
   SimTopology topology;
   MemoryRows rows;
-  uint64_t boots = 0;  // stands for count_start()
   std::shared_ptr<Process> now;
   std::vector<std::shared_ptr<Process>> all;
 };
@@ -91,7 +89,8 @@ struct WitnessCluster {
     loop.run_until_idle();
   }
 
-  void start(int n, bool fresh = false) {
+  // `resumed`: the process continues the session on its disk, with these marks in memory.
+  void start(int n, bool fresh = false, const WriteBatch* resumed = nullptr) {
     Machine& machine = *machines[static_cast<size_t>(n)];
     auto process = std::make_shared<Process>();
     machine.all.push_back(process);
@@ -108,9 +107,12 @@ struct WitnessCluster {
     REQUIRE(kv);
     process->kv = std::move(*kv);
     process->peers = std::make_unique<SimPeers>(net, node_id(machine.number), machine.host.clock);
-    Witness::Start start{++machine.boots, process->kv->durable_sequence(), fresh};
+    if (resumed)
+      REQUIRE(process->kv->write_unlogged(*resumed));
+    else
+      REQUIRE(loop.run(count_start(*process->kv, rng.next() | 1)));
     process->witness =
-        std::make_unique<Witness>(machine.host.runtime(), *process->kv, *process->peers, start);
+        std::make_unique<Witness>(machine.host.runtime(), *process->kv, *process->peers, fresh);
     REQUIRE(process->witness->load());
     process->keeper = std::make_unique<Keeper>(*process->kv);
     process->witness->serve(PeerService::kRegister, *process->keeper);
@@ -135,20 +137,31 @@ struct WitnessCluster {
   }
   Machine::Backup backup(int n) {
     Machine& machine = *machines[static_cast<size_t>(n)];
-    return {machine.host.disk.image(), machine.rows, machine.boots};
+    return {machine.host.disk.image(), machine.rows};
   }
   void restore(int n, const Machine::Backup& backup) {
     Machine& machine = *machines[static_cast<size_t>(n)];
     CHECK(!machine.now);
     machine.host.disk.restore(*backup.disk);
     machine.rows = backup.rows;
-    machine.boots = backup.boots;
   }
   // One more box whose disk says it is node `number`.
   int add_machine(int number) {
     machines.push_back(
         std::make_unique<Machine>(loop, rng, number, machines[0]->topology.layout()));
     return static_cast<int>(machines.size()) - 1;
+  }
+  // As background jobs do: the sequence rises without any message.
+  void write_alone(int n, int batches) {
+    for (int i = 0; i < batches; ++i) {
+      WriteBatch own;
+      own.put("own", "row");
+      REQUIRE(loop.run(at(n).kv->write(std::move(own))));
+    }
+  }
+  void isolate(int n) {
+    for (size_t other = 0; other < machines.size(); ++other)
+      net.cut_both(node_id(n), node_id(static_cast<int>(other)));
   }
   Process& at(int n) { return *machines[static_cast<size_t>(n)]->now; }
   bool cleared(int n) { return at(n).witness->start_check().cleared(); }
@@ -319,6 +332,86 @@ TEST_CASE("a node that was away when it mattered learns of it when it is back") 
   EXPECT_FALSE(cluster.keep(0, 1));
   EXPECT(cluster.loop.run_until([&] { return !cluster.cleared(1); }, 60s));
   EXPECT(cluster.loop.run_until([&] { return !cluster.at(1).forgot.empty(); }, 60s));
+}
+
+TEST_CASE("a rejection outlasts restarts, also when the rejecting node is offline") {
+  WitnessCluster cluster(3);
+  cluster.start_all();
+  cluster.crash(0);
+  const Machine::Backup old = cluster.backup(2);
+  EXPECT(cluster.keep(1, 2));
+  cluster.crash(2);
+  cluster.restore(2, old);
+  cluster.start(2);
+  cluster.loop.run_for(5s);
+  REQUIRE(cluster.at(2).witness->start_check().rejected());
+  cluster.crash(1), cluster.crash(2);
+  cluster.start(0), cluster.start(2);
+  cluster.loop.run_for(60s);
+  EXPECT((cluster.cleared(0) && !cluster.cleared(2)));
+  EXPECT_FALSE(cluster.keep(0, 2));
+  EXPECT_FALSE(cluster.keep(2, 0));
+  cluster.start(1);
+  EXPECT(cluster.loop.run_until([&] { return !cluster.at(2).forgot.empty(); }, 60s));
+}
+
+TEST_CASE("restarts and writes of its own do not make up for what a restored node lost") {
+  for (const size_t restarts : {size_t{1}, kStartHistoryMax + 1}) {
+    CAPTURE(restarts);
+    WitnessCluster cluster(3);
+    cluster.start_all();
+    const Machine::Backup old = cluster.backup(2);
+    EXPECT(cluster.keep(1, 2));
+    // Beyond the history, the evidence is a count that was stored with a mark.
+    if (restarts > kStartHistoryMax)
+      cluster.write_alone(1, 1), cluster.keep(1, 2), cluster.loop.run_for(10s);
+    cluster.crash(2);
+    cluster.restore(2, old);
+    cluster.isolate(2);
+    for (size_t i = 0; i < restarts; ++i)
+      cluster.start(2), cluster.write_alone(2, 20), cluster.crash(2);
+    cluster.net.heal();
+    cluster.start(2);
+    EXPECT(cluster.loop.run_until([&] { return !cluster.at(2).forgot.empty(); }, 60s));
+  }
+}
+
+TEST_CASE("a node that restarts many times while a peer is offline is admitted by it") {
+  WitnessCluster cluster(3);
+  cluster.start_all();
+  EXPECT(cluster.keep(0, 2));
+  cluster.loop.run_for(10s);
+  cluster.crash(0);
+  for (size_t i = 0; i < kStartHistoryMax + 5; ++i) cluster.crash(2), cluster.start(2);
+  cluster.start(0);
+  cluster.loop.run_for(30s);
+  EXPECT((cluster.keep(0, 2) && cluster.keep(2, 0) && cluster.cleared(2)));
+}
+
+TEST_CASE("a process that was rolled back with its memory is neither served nor believed") {
+  for (const bool calls_first : {false, true}) {
+    CAPTURE(calls_first);
+    WitnessCluster cluster(3);
+    cluster.start_all();
+    cluster.loop.run_for(10s);
+    const Machine::Backup old = cluster.backup(2);
+    const WriteBatch memory = cluster.at(2).witness->marks().unsaved();
+    EXPECT((cluster.keep(1, 2) && cluster.keep(2, 1)));
+    cluster.crash(0), cluster.crash(2);
+    cluster.restore(2, old);
+    // A resumed process may ask for its next verdict only seconds later.
+    cluster.net.script = [](const NodeId&, const NodeId&, bool reply, const std::string& head) {
+      const bool drops = !reply && head[0] == static_cast<char>(WitnessAsk::kCheck);
+      return drops ? std::optional(std::vector<Duration>()) : std::nullopt;
+    };
+    cluster.start(2, true, &memory);
+    cluster.write_alone(2, 20);
+    const std::string row = (*cluster.at(1).kv->get("row"))->bytes;
+    EXPECT_FALSE((calls_first ? cluster.keep(2, 1) : cluster.keep(1, 2)));
+    EXPECT((*cluster.at(1).kv->get("row"))->bytes == row);
+    EXPECT(cluster.at(2).witness->start_check().rejected());
+    cluster.net.script = {};
+  }
 }
 
 TEST_CASE("of two processes with one id only one is heard, and the other told") {
