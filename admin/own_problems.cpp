@@ -112,8 +112,8 @@ std::vector<Problem> vote_problems(const std::string& node, const std::string& w
   problem.means = "its copies do not count until then";
   if (recover_on.empty()) return {problem};
   problem.means = fmt::format(
-      "the cluster can continue from {0}, which has the newest state; everything written after the "
-      "backup or snapshot of {0} is then lost",
+      "the cluster can continue from {}, which has the newest state; everything written after the "
+      "latest backup or snapshot of a data node is then lost",
       recover_on);
   problem.next = {
       fmt::format("to continue from {0}, run there: covey recover --accept-loss (without the "

@@ -44,7 +44,7 @@ void print_recovery_nodes(const api::RecoveryPlan& plan) {
 
 void print_rollback_losses(const api::RecoveryPlan& plan) {
   fmt::print(
-      "Each partition continues from its newest replica. What is lost:\n"
+      "Each partition continues from its newest data replica. What is lost:\n"
       "- everything that was written after the backup or snapshot of that replica; objects that "
       "were deleted since then return\n"
       "- earlier writes that this replica had missed, for example while it was offline\n");
@@ -142,7 +142,7 @@ void print_read_only(const api::Remains& begun) {
       "other node that clients use, and start the silent nodes\n");
 }
 
-Exit continue_from_newest(const Cli& cli, const api::RecoveryPlan& plan, bool accept_loss) {
+Exit continue_from_newest(const Cli& cli, bool accept_loss) {
   if (!accept_loss) {
     fmt::print(
         "If a later state of the nodes still exists, restore that instead.\n"
@@ -150,8 +150,8 @@ Exit continue_from_newest(const Cli& cli, const api::RecoveryPlan& plan, bool ac
     return kExitOk;
   }
   TRY(const api::Recovered done, cli.ask(api::kRecover, api::LostNodes()));
-  fmt::print("the cluster continues from {}, as {}\nnext: covey status\n",
-             names_of(plan, &api::RecoveryNode::newest, true), done.cluster);
+  fmt::print("the cluster continues as {}\nKeep the backups until covey status is healthy.\n",
+             done.cluster);
   return kExitOk;
 }
 
@@ -165,7 +165,7 @@ Exit run_recover(const Cli& cli, const RecoverOptions& options) {
     return only_asks || plan.problems.empty() ? kExitOk : kExitFailed;
   }
   if (const int shown = print_plan(plan, nodes); shown != kExitOk || only_asks) return shown;
-  if (nodes.lost.empty()) return continue_from_newest(cli, plan, options.accept_loss);
+  if (nodes.lost.empty()) return continue_from_newest(cli, options.accept_loss);
   if (!options.accept_loss) {
     std::string named;
     for (const std::string& name : nodes.lost) named += name + " ";

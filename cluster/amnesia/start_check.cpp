@@ -103,8 +103,9 @@ Task<void> StartCheck::ask(NodeId member) {
   const TimePoint now = runtime_.clock.now();
   if (!opinion.cleared || now - opinion.answered_at > kWitnessAgain) opinion.cleared_since = now;
   opinion.answered = true, opinion.answered_at = now;
-  opinion.cleared = reply->cleared;
   opinion.rollbacks = reply->rollbacks.value_or(WitnessReply::Rollbacks());
+  // A recovered layout that this node has not adopted yet may depend on its rows.
+  opinion.cleared = reply->cleared && opinion.rollbacks.recoveries <= recoveries;
   if (cleared()) opinion.next = on_beat(now, kWitnessAgain);
   if (reply->verdict == Verdict::kFine) {
     opinion.admitted = true;

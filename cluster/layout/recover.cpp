@@ -120,13 +120,14 @@ Task<Status> Recovery::recover(std::vector<std::string> lost) {
   for (const RecoveryPlan::Node& node : planned.nodes)
     if (!node.newest) (node.lost ? gone : outdated).push_back(node.id);
   const LayoutState base = *layouts_.state();
-  CO_TRY(LayoutState next, recovered_layout(base, gone, runtime_.rng.id<ClusterId>()));
+  const auto fresh = runtime_.rng.id<ClusterId>();
+  const bool restores = !planned.rejections.empty();
+  CO_TRY(LayoutState next, restores ? restored_layout(base, gone, fresh, planned.rejections)
+                                    : recovered_layout(base, gone, fresh));
   if (!gone.empty()) log_warn("the cluster is to go on without {}", names_of(planned.nodes));
-  if (!planned.rejections.empty()) {
-    next = restored_layout(std::move(next), planned.rejections);
-    log_warn("the cluster is to continue from the state of {}",
-             names_of(planned.nodes, &RecoveryPlan::Node::newest));
-  }
+  if (restores)
+    log_warn("the cluster is to continue with the restored nodes {}",
+             names_of(planned.nodes, &RecoveryPlan::Node::rolled_back));
   Status done;
   {
     LayoutChanges::Turn turn(changes_);

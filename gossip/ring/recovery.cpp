@@ -45,6 +45,26 @@ Layout left_of(const Layout& layout, const std::vector<NodeId>& lost, uint32_t e
   return left;
 }
 
+// A partition that has lost all its old replicas continues with what its new ones have pulled.
+void keep_new_replicas(const LayoutState& state, const std::vector<NodeId>& lost, Layout& now) {
+  for (PartitionId p = 0; p < now.partitions(); ++p) {
+    if (!left_of(state.current.replicas(p), lost).empty()) continue;
+    std::vector<uint16_t> replicas;
+    std::vector<uint32_t> since;
+    for (const NodeId& node : state.next->replicas(p))
+      if (const Member* member = now.find(node)) {
+        replicas.push_back(static_cast<uint16_t>(member - now.members.data()));
+        since.push_back(*state.next->tenure(p, node));
+      }
+    if (replicas.empty()) continue;
+    now.assignment[p] = std::move(replicas), now.since[p] = std::move(since);
+    if (!now.has_columns()) continue;
+    Layout numbered = now;
+    number_columns(*state.next, numbered);
+    now.columns[p] = std::move(numbered.columns[p]);
+  }
+}
+
 bool is_outdated(const NodeId& node, const std::vector<NodeId>& among,
                  const Rejections& rejections) {
   const auto found = rejections.find(node);
@@ -58,7 +78,8 @@ std::vector<NodeId> replicas_to_keep(const Layout& layout, PartitionId partition
                                      const Rejections& rejections) {
   std::vector<NodeId> replicas = layout.replicas(partition);
   if (newest_of(replicas, rejections).size() == replicas.size()) return replicas;
-  if (const Member* arbiter = layout.arbiter(partition)) std::erase(replicas, arbiter->id);
+  const auto is_arbiter = [&layout](const NodeId& node) { return layout.find(node)->arbiter; };
+  if (!std::ranges::all_of(replicas, is_arbiter)) std::erase_if(replicas, is_arbiter);
   return newest_of(std::move(replicas), rejections);
 }
 
@@ -100,6 +121,7 @@ Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector
   // A change that was under way goes on where both of its sides have survivors.
   Layout now = left_of(state.current, lost, next.epoch), then;
   if (state.next) then = left_of(*state.next, lost, next.epoch);
+  if (state.next) keep_new_replicas(state, lost, now);
   if (now.members.empty()) std::swap(now, then);
   if (now.members.empty()) return fail(ErrorCode::kInvalid, "nobody would be left");
   uint64_t version = state.next ? state.next->version : state.current.version;
@@ -129,12 +151,15 @@ std::vector<NodeId> newest_of(std::vector<NodeId> nodes, const Rejections& rejec
   return newest;
 }
 
-LayoutState restored_layout(LayoutState recovered, const Rejections& rejections) {
-  Layout all = recovered.current;
+Result<LayoutState> restored_layout(const LayoutState& state, const std::vector<NodeId>& lost,
+                                    ClusterId fresh, const Rejections& rejections) {
+  TRY(LayoutState recovered, recovered_layout(state, lost, fresh));
+  const Layout complete = recovered.current;
+  Layout all = is_restoring(state) ? *recovered.next : complete;
   Layout& newest = recovered.current;
   std::erase_if(recovered.departed, [&all](const NodeId& node) { return all.find(node); });
   for (PartitionId p = 0; p < all.partitions(); ++p) {
-    const std::vector<NodeId> kept = replicas_to_keep(all, p, rejections);
+    const std::vector<NodeId> kept = replicas_to_keep(complete, p, rejections);
     newest.assignment[p].clear(), newest.since[p].clear();
     for (size_t i = 0; i < all.assignment[p].size(); ++i) {
       if (has_node(kept, all.members[all.assignment[p][i]].id)) {
@@ -146,14 +171,28 @@ LayoutState restored_layout(LayoutState recovered, const Rejections& rejections)
     }
   }
   if (all.has_columns()) number_columns(all, newest);
-  ++all.version;
+  all.version = newest.version + 1;
   recovered.next = std::move(all);
   return recovered;
 }
 
 bool is_restoring(const LayoutState& state) {
-  return state.joint() && state.epoch % kRecoveryEpochs == 0 &&
-         state.current.members == state.next->members;
+  if (!state.joint() || state.epoch % kRecoveryEpochs != 0 ||
+      state.current.members != state.next->members)
+    return false;
+  // No replica leaves, and each one that is added has its tenure from a recovery.
+  for (PartitionId p = 0; p < state.current.partitions(); ++p) {
+    const std::vector<uint16_t>&old = state.current.assignment[p], &all = state.next->assignment[p];
+    size_t staying = 0;
+    for (size_t i = 0; i < all.size(); ++i) {
+      if (std::ranges::count(old, all[i]) > 0)
+        ++staying;
+      else if (state.next->since[p][i] % kRecoveryEpochs != 0)
+        return false;
+    }
+    if (staying != old.size()) return false;
+  }
+  return true;
 }
 
 }  // namespace covey

@@ -44,10 +44,11 @@ bool can_replace_the_rest(const Layout& layout, const std::vector<NodeId>& left)
 // the one with the lowest ID.
 std::vector<NodeId> newest_of(std::vector<NodeId> nodes, const Rejections& rejections);
 
-// Turns the result of recovered_layout() into a change from each partition's newest replicas to all
-// of its replicas. The older ones begin a new tenure, so they drop their rows and keep their
-// blocks. A change that was under way is abandoned.
-LayoutState restored_layout(LayoutState recovered, const Rejections& rejections);
+// As recovered_layout(), followed by a change from each partition's newest replicas to all of its
+// replicas. The older ones begin a new tenure, so they drop their rows and keep their blocks. Any
+// other change that was under way is abandoned.
+Result<LayoutState> restored_layout(const LayoutState& state, const std::vector<NodeId>& lost,
+                                    ClusterId fresh, const Rejections& rejections);
 // Whether this is such a change. It cannot be reverted: no replica takes over the blocks of
 // another.
 bool is_restoring(const LayoutState& state);

@@ -203,7 +203,7 @@ def test_backups_that_were_taken_one_after_another_continue_from_the_newest(requ
         wait_until("status names the command", lambda cluster=cluster, advice=advice: advice in cluster.covey(1, "status").stdout)
         shown = cluster.covey(nodes, "status")
         print(shown.stdout)
-        assert shown.returncode != 0 and f"after the backup or snapshot of node{nodes} is then lost" in shown.stdout
+        assert shown.returncode != 0 and "after the latest backup or snapshot of a data node is then lost" in shown.stdout
         assert "takes a new ID" not in shown.stdout
         elsewhere = cluster.covey(1, "recover", "--accept-loss")
         assert elsewhere.returncode == 1 and f"node{nodes} has the newest state" in elsewhere.stderr

@@ -414,6 +414,29 @@ TEST_CASE("a process that was rolled back with its memory is neither served nor 
   }
 }
 
+TEST_CASE("a rejected node keeps its metadata for a recovery that it has not adopted yet") {
+  WitnessCluster cluster(3);
+  cluster.start_all();
+  const Machine::Backup old = cluster.backup(2);
+  EXPECT(cluster.keep(1, 2));
+  cluster.crash(0), cluster.crash(2);
+  cluster.restore(2, old);
+  cluster.start(2);
+  cluster.loop.run_for(5s);
+  REQUIRE(cluster.at(2).witness->start_check().rejected());
+  auto recovered = std::make_shared<LayoutState>(*cluster.machines[0]->topology.layout());
+  recovered->epoch = kRecoveryEpochs;
+  for (const size_t n : {0, 1}) cluster.machines[n]->topology.adopt(recovered);
+  cluster.start(0);
+  cluster.loop.run_for(60s);
+  EXPECT((cluster.cleared(0) && !cluster.cleared(2) && cluster.at(2).forgot.empty()));
+  cluster.machines[2]->topology.adopt(recovered);
+  EXPECT(cluster.loop.run_until([&] { return cluster.cleared(2); }, 60s));
+  cluster.crash(2), cluster.start(2);
+  cluster.loop.run_for(15s);
+  EXPECT(cluster.keep(1, 2));
+}
+
 TEST_CASE("of two processes with one id only one is heard, and the other told") {
   WitnessCluster cluster(3);
   cluster.start_all();

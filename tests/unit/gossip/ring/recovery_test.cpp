@@ -2,6 +2,7 @@
 
 #include "tests/unit/test.h"
 
+#include "gossip/ring/columns.h"
 #include "gossip/ring/topology.h"
 
 using namespace covey;
@@ -33,6 +34,27 @@ ClusterId other_cluster() {
   ClusterId id;
   id.bytes[0] = 2;
   return id;
+}
+
+// As after backups that were taken in the order of the members' numbers.
+Rejections backed_up_in_order(uint8_t count) {
+  Rejections rejections;
+  for (uint8_t older = 1; older < count; ++older)
+    for (uint8_t newer = older + 1; newer <= count; ++newer)
+      rejections[member_id(older)].push_back(member_id(newer));
+  return rejections;
+}
+
+LayoutState with_columns(LayoutState state) {
+  number_columns(Layout(), state.current);
+  return state;
+}
+
+LayoutState stored(const Result<LayoutState>& state) {
+  REQUIRE(state);
+  const auto decoded = decode_layout_state(encode_layout_state(*state));
+  REQUIRE(decoded);
+  return *decoded;
 }
 
 }  // namespace
@@ -134,4 +156,58 @@ TEST_CASE("a cluster can be recovered again") {
   }
   EXPECT(state.former.size() == kFormerClustersMax);
   EXPECT(decode_layout_state(encode_layout_state(state)));
+}
+
+TEST_CASE(
+    "each partition of restored nodes continues from its newest replica, and no column moves") {
+  const LayoutState old = with_columns(state_of_members({1, 2, 3, 4, 5}));
+  const LayoutState next = stored(restored_layout(old, {}, other_cluster(), backed_up_in_order(5)));
+  REQUIRE(is_restoring(next));
+  for (PartitionId p = 0; p < 64; ++p) {
+    const std::vector<NodeId> replicas = old.current.replicas(p);
+    const NodeId newest = std::ranges::max(replicas);
+    EXPECT(next.current.replicas(p) == std::vector{newest});
+    EXPECT(next.next->replicas(p) == replicas);
+    for (const NodeId& node : replicas) {
+      EXPECT((next.tenure(p, node) == old.tenure(p, node)) == (node == newest));
+      EXPECT(column_of(next, p, node) == column_of(old, p, node));
+    }
+  }
+}
+
+TEST_CASE("a restored replica keeps its rows unless a remaining data replica is newer") {
+  LayoutState old = state_of_members({1, 2, 3});
+  const std::vector lost{member_id(3)};
+  const Rejections by_the_lost{{member_id(1), lost}}, by_the_second{{member_id(1), {member_id(2)}}};
+  EXPECT(
+      stored(restored_layout(old, lost, other_cluster(), by_the_lost)).current.replicas(0).size() ==
+      2u);
+  old.current.members[1].arbiter = true;
+  for (const auto& gone : {lost, std::vector<NodeId>()})
+    EXPECT(stored(restored_layout(old, gone, other_cluster(), by_the_second))
+               .tenure(0, member_id(1)) == old.tenure(0, member_id(1)));
+}
+
+TEST_CASE("a second recovery during the refill of restored nodes drops no only copy") {
+  const LayoutState old = with_columns(state_of_members({1, 2, 3}));
+  const LayoutState refill =
+      stored(restored_layout(old, {}, other_cluster(), backed_up_in_order(3)));
+  const LayoutState without_newest = stored(recovered_layout(refill, {member_id(3)}, old.cluster));
+  const LayoutState again = stored(restored_layout(refill, {}, old.cluster, backed_up_in_order(3)));
+  EXPECT(is_restoring(again));
+  for (PartitionId p = 0; p < 64; ++p) {
+    for (const NodeId& node : {member_id(1), member_id(2)})
+      EXPECT(without_newest.tenure(p, node) == refill.tenure(p, node));
+    EXPECT(again.next->replicas(p) == old.current.replicas(p));
+    EXPECT(again.next->columns[p] == old.current.columns[p]);
+  }
+}
+
+TEST_CASE("a recovery during a change that moves data is no refill of restored nodes") {
+  LayoutState old = state_of_members({1, 2, 3, 4, 5, 6});
+  old.next = *assign_layout(&old.current, members({1, 2, 3, 4, 6}), 64, old.epoch);
+  const LayoutState next =
+      stored(recovered_layout(old, {member_id(5), member_id(6)}, other_cluster()));
+  REQUIRE(next.current.members == next.next->members);
+  EXPECT_FALSE(is_restoring(next));
 }
