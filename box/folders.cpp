@@ -17,7 +17,6 @@
 
 #include "base/os/mounts.h"
 #include "box/service.h"
-#include "peer/identity/private_file.h"
 
 namespace covey {
 namespace {
@@ -88,31 +87,10 @@ std::string setting(const char* name, const std::set<std::string>& paths,
   return line.empty() ? "" : fmt::format("{}={}\n", name, line);
 }
 
-// Whether the folder is on a disk that the unit does not wait for. It waits for that of
-// /var/lib/covey.
-bool has_own_disk(const std::string& folder) {
+// The mount point of the folder's disk, also while that is not mounted.
+std::string mount_point_for(const std::string& folder) {
   const std::string missing = missing_mount(folder);
-  const std::string point = missing.empty() ? mount_of(standing(folder)).point : missing;
-  return is_in(point, kOpen) && point != kOpen.front();
-}
-
-Status run_systemctl() {
-  if (std::system("systemctl daemon-reload") == 0) return {};
-  return fail(ErrorCode::kIo, "systemctl daemon-reload failed");
-}
-
-Status write_drop_in(const std::string& text) {
-  std::error_code error;
-  if (file_text(kUnitDropIn) == text) return {};
-  if (text.empty()) {
-    fs::remove(kUnitDropIn, error);
-  } else {
-    fs::create_directories(folder_of(kUnitDropIn), error);
-    // Synced: an empty one after a power cut would leave the service without its folders.
-    TRY_STATUS(replace_private(kUnitDropIn, text));
-    (void)::chmod(kUnitDropIn, 0644);  // systemd warns of a unit that only root can read
-  }
-  return run_systemctl();
+  return missing.empty() ? mount_of(standing(folder)).point : missing;
 }
 
 constexpr uid_t kNobody = static_cast<uid_t>(-1);
@@ -247,17 +225,35 @@ bool mounted_at_start(const std::string& point) {
   return false;
 }
 
+// Its link in /dev/disk/by-uuid, which stays the same when the disk is plugged in again. Empty:
+// none.
+fs::path link_by_uuid(const std::string& device) {
+  std::error_code error;
+  const fs::path wanted = fs::canonical(device, error);
+  for (const auto& link : fs::directory_iterator("/dev/disk/by-uuid", error))
+    if (!wanted.empty() && fs::canonical(link.path(), error) == wanted) return link.path();
+  return {};
+}
+
+// Those that systemd mounts, and can recognize when they return.
+RemovableDisks removable_disks(const Config& config) {
+  RemovableDisks disks;
+  for (const std::string& folder : own_folders(config)) {
+    const Mount mount = mount_of(standing(folder));
+    if (mount.point == "/" || !mounted_at_start(mount.point)) continue;
+    if (const fs::path link = link_by_uuid(mount.source); !link.empty()) disks[mount.point] = link;
+  }
+  return disks;
+}
+
 // For a disk that was mounted by hand: the line of /etc/fstab that mounts it at every start.
 std::string missing_at_start(const std::string& folder) {
   const Mount mount = mount_of(standing(folder));
   if (is_in(folder, kOpen) || mount.point == "/" || !mount.source.starts_with("/dev/") ||
       mounted_at_start(mount.point))
     return "";
-  std::string source = mount.source;
-  std::error_code error;
-  for (const auto& link : fs::directory_iterator("/dev/disk/by-uuid", error))
-    if (fs::equivalent(link.path(), mount.source, error))
-      source = "UUID=" + link.path().filename().string();
+  const fs::path link = link_by_uuid(mount.source);
+  const std::string source = link.empty() ? mount.source : "UUID=" + link.filename().string();
   return fmt::format(
       "{} is not mounted when the box starts again, unless /etc/fstab has a line for it: {} {} {} "
       "defaults,noatime,lazytime,nofail 0 2",
@@ -272,7 +268,9 @@ std::string unit_drop_in(const Config& config) {
     const bool hidden = is_in(folder, kHiddenFolders);
     if (hidden) bound.insert(folder);
     if (!hidden && !is_in(folder, kOpen)) written.insert(folder);
-    if (hidden || !is_in(folder, kOpen) || has_own_disk(folder)) disks.insert(folder);
+    const std::string point = mount_point_for(folder);
+    if (!is_in(folder, kOpen)) disks.insert(folder);
+    if (is_in(point, kOpen)) disks.insert(point);
   }
   for (const std::string& file : rotated_files(config)) {
     const std::string folder = folder_of(file);
@@ -288,8 +286,10 @@ std::string unit_drop_in(const Config& config) {
   if (is_in(config.secret_file, kHiddenFolders) && !bound.contains(folder_of(config.secret_file)))
     shown.insert(config.secret_file);
   const bool home = !bound.empty() || !shown.empty();
-  const std::string unit = setting("RequiresMountsFor", disks);
+  const std::string unit = wait_for_mounts(disks);
   const std::string service =
+      // StateDirectory= would stop the service with that disk, and never start it again.
+      (disks.contains(std::string(kOpen.front())) ? "StateDirectory=\n" : "") +
       setting("ReadWritePaths", written) + (home ? "ProtectHome=tmpfs\n" : "") +
       setting("BindPaths", bound, ":") + setting("BindReadOnlyPaths", shown, ":");
   if (unit.empty() && service.empty()) return "";
@@ -313,7 +313,9 @@ Result<std::vector<std::string>> prepare_folders(const Config& config) {
   // Only a note: a node runs without its log, and with a secret that it cannot rotate.
   for (const std::string& file : rotated_files(config))
     if (Status given = give_folder_of(user, file); !given) notes.push_back(given.error().message);
-  TRY_STATUS(write_drop_in(unit_drop_in(config)));
+  UnitFiles files = units_for_returning(removable_disks(config));
+  if (std::string text = unit_drop_in(config); !text.empty()) files[kUnitDropIn] = std::move(text);
+  TRY_STATUS(install_unit_files(files));
   return notes;
 }
 

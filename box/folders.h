@@ -7,11 +7,10 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "box/unit_files.h"
 #include "config/config.h"
 
 namespace covey {
-
-inline constexpr const char* kUnitDropIn = "/etc/systemd/system/covey.service.d/folders.conf";
 
 // The drop-in that the unit needs for these settings; empty: none.
 std::string unit_drop_in(const Config& config);

@@ -29,7 +29,8 @@ TEST_CASE("the usual folders need nothing of the unit") {
 TEST_CASE("for folders on other disks the unit waits, and may write there") {
   EXPECT(unit_drop_in(with(
              kUsual + "data_dirs = [\"/mnt/b/covey\", \"/mnt/a\", \"/var/lib/covey/data\"]")) ==
-         kHead + std::string("[Unit]\nRequiresMountsFor=\"/mnt/a\" \"/mnt/b/covey\"\n"
+         kHead + std::string("[Unit]\nWants=mnt-a.mount mnt-b-covey.mount mnt-b.mount mnt.mount\n"
+                             "After=mnt-a.mount mnt-b-covey.mount mnt-b.mount mnt.mount\n"
                              "[Service]\nReadWritePaths=\"/mnt/a\" \"/mnt/b/covey\"\n"));
   // A name that only begins like one of its own.
   EXPECT(unit_drop_in(with(kUsual + "data_dirs = [\"/var/lib/covey2\"]"))
@@ -43,7 +44,8 @@ TEST_CASE("folders and files under /home, which the unit hides, are shown to it 
   EXPECT(unit_drop_in(with(
              kUsual + "data_dirs = [\"/home/pi/covey\"]\n"
                       "tls_certificate = \"/home/pi/cert.pem\"\ntls_key = \"/home/pi/key.pem\"")) ==
-         kHead + std::string("[Unit]\nRequiresMountsFor=\"/home/pi/covey\"\n"
+         kHead + std::string("[Unit]\nWants=home-pi-covey.mount home-pi.mount home.mount\n"
+                             "After=home-pi-covey.mount home-pi.mount home.mount\n"
                              "[Service]\nProtectHome=tmpfs\nBindPaths=\"/home/pi/covey\"\n"
                              "BindReadOnlyPaths=\"/home/pi/cert.pem\" \"/home/pi/key.pem\"\n"));
 }
@@ -51,6 +53,7 @@ TEST_CASE("folders and files under /home, which the unit hides, are shown to it 
 TEST_CASE("a path stands in the unit as systemd reads it") {
   const std::string text = unit_drop_in(with(kUsual + "data_dirs = [\"/mnt/my disk/100%\"]"));
   EXPECT(text.find("ReadWritePaths=\"/mnt/my disk/100%%\"\n") != std::string::npos);
+  EXPECT(text.find("After=mnt-my\\x20disk-100\\x25.mount ") != std::string::npos);
   EXPECT(unit_drop_in(with(kUsual + "data_dirs = [\"/home/a:b\"]"))
              .find("BindPaths=\"/home/a\\\\:b\"\n") != std::string::npos);
 }
@@ -63,4 +66,18 @@ TEST_CASE(
                              "BindPaths=\"/home/no-one/key\" \"/home/no-one/logs\"\n"));
   EXPECT(unit_drop_in(with("secret_file = \"/root/secret\"")) ==
          kHead + std::string("[Service]\nProtectHome=tmpfs\nBindReadOnlyPaths=\"/root/secret\"\n"));
+}
+
+TEST_CASE("a disk that returns restarts the service, but only when all disks are present") {
+  EXPECT(units_for_returning({}).empty());
+  const UnitFiles files = units_for_returning(
+      {{"/mnt/usb-1", "/dev/disk/by-uuid/1-a"}, {"/mnt/b", "/dev/disk/by-uuid/2"}});
+  const std::string units = "/etc/systemd/system/";
+  EXPECT(files.at(units + "dev-disk-by\\x2duuid-1\\x2da.device.d/covey-disk.conf")
+             .ends_with("Wants=covey-disk-return.service\n"));
+  EXPECT(files.contains(units + "mnt-usb\\x2d1.mount.d/covey-disk.conf"));
+  for (const char* line :
+       {"ConditionPathExists=/dev/disk/by-uuid/1-a\n", "ConditionPathExists=/dev/disk/by-uuid/2\n",
+        "ConditionPathIsMountPoint=|!/mnt/b\n", "After=mnt-b.mount\n"})
+    EXPECT(files.at(units + "covey-disk-return.service").find(line) != std::string::npos);
 }

@@ -12,7 +12,7 @@
   ansible.builtin.shell:
     cmd: find "$UNIT" -newermt "$(systemctl show --timestamp=unix --property=ExecMainStartTimestamp --value covey.service)"
   environment:
-    UNIT: /etc/systemd/system/covey.service.d/disks.conf
+    UNIT: /etc/systemd/system/covey.service.d/folders.conf
   register: covey_unit_newer
   changed_when: false
   when: covey_own_folders | length > 0

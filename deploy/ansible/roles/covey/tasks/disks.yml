@@ -69,23 +69,3 @@
   register: covey_features
   changed_when: "'changed' in covey_features.stdout"
   when: covey_encrypts and not ansible_check_mode
-
-- name: Make a folder for settings of the unit
-  ansible.builtin.file:
-    path: /etc/systemd/system/covey.service.d
-    state: directory
-    mode: "0755"
-  when: covey_own_folders | length > 0
-
-- name: Let the unit wait for these folders, and write there
-  ansible.builtin.copy:
-    dest: /etc/systemd/system/covey.service.d/disks.conf
-    content: |
-      # Written by Ansible.
-      [Unit]
-      RequiresMountsFor={{ covey_own_folders | join(' ') }}
-      [Service]
-      ReadWritePaths={{ covey_own_folders | join(' ') }}
-    mode: "0644"
-  register: covey_unit
-  when: covey_own_folders | length > 0

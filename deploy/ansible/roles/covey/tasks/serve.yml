@@ -6,6 +6,17 @@
 - name: Write the settings
   ansible.builtin.include_tasks: settings.yml
 
+- name: Let the service wait for its disks and write to them
+  ansible.builtin.shell:
+    cmd: |
+      units() { cat /etc/systemd/system/covey.service.d/* /etc/systemd/system/covey-disk-return.service 2>/dev/null || true; }
+      before=$(units)
+      covey prepare >&2 || exit
+      [ "$before" = "$(units)" ] || echo changed
+  register: covey_unit
+  changed_when: covey_unit.stdout == 'changed'
+  when: not ansible_check_mode
+
 # The disk of a box that is lost, in its heir: what is on it does not have to come from the others.
 - name: Take over the data that is there already
   ansible.builtin.command:
@@ -21,7 +32,7 @@
     name: covey.service
     enabled: true
     state: started
-    daemon_reload: "{{ covey_unit is changed or covey_fstab is changed }}"
+    daemon_reload: "{{ covey_fstab is changed }}"
   register: covey_started
   when: not ansible_check_mode
 
