@@ -179,6 +179,9 @@ def upgraded(request, old_program, other):
             cluster.tool("down")
             cluster.program = None
             cluster.up().wait_healthy()
+            # A version is PENDING until its partition's holder has read the event stream again.
+            wait_until("the replication statuses are known", lambda cluster=cluster: not any(
+                "'COMPLETED' became 'PENDING'" in one for one in changes(cluster.before, state_with_settings(cluster, 1))))
             cluster.after = {k: state_with_settings(cluster, k) for k in cluster.nodes}  # the tests let the work go on
             yield cluster
 
