@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/async/disk_waits.h"
 #include "base/async/jobs.h"
 #include "base/async/runtime.h"
 #include "box/check_note.h"
