@@ -12,7 +12,7 @@ from local_machines import make_root, run
 from process import BINARY
 
 PACKAGES = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "e2fsprogs", "xfsprogs", "util-linux-extra",
-            "linux-image-cloud-amd64", "tiny-initramfs"]
+            "curl", "linux-image-cloud-amd64", "tiny-initramfs"]
 PATIENCE_S = 900  # an emulated processor is 10 to 20 times slower
 SHELL = """[Unit]
 After=multi-user.target

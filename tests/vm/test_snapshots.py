@@ -1,4 +1,5 @@
 """A node is rolled back to a snapshot of its disks and memory."""
+import json
 import os
 
 from botocore.exceptions import ClientError
@@ -60,8 +61,10 @@ def test_deleted_objects_do_not_return(cluster, guest):
 def test_no_id_is_issued_twice(cluster, guest):
     """A single node has no peer that would reject it. An upload's ID comes from the same generator as a body's."""
     cluster.kill_all()
-    key = guest.shell("covey init --name vm >/dev/null && systemctl start covey && until covey key create --name me; do sleep 1; done")
-    access_key, secret_key = (key.split(f"{part} key")[-1].split()[0] for part in ("access", "secret"))
+    guest.shell("covey init --name vm && systemctl start covey")
+    wait_until("the node is healthy", lambda: guest.shell("covey status | cat").startswith("healthy"), PATIENCE_S, pause=1)
+    key = json.loads(guest.shell("covey key create --name me --json"))
+    access_key, secret_key = key["access_key"], key["secret_key"]
     served(cluster.client_of(access_key, secret_key, guest.number, timeout=120).create_bucket, Bucket=BUCKET)
     guest.command("savevm before")
     ids = []
