@@ -50,10 +50,11 @@ Result<Trailer> MessageCounts::receive(const NodeId& from, std::string& head) {
   if (!trailer->counters) return *trailer;
   const Counters& counters = *trailer->counters;
   link.format = Link::Format::kCounters, link.knows_session = counters.your_session;
+  // The stored count must not catch up before the sender has judged this session by it.
+  if (counters.your_session != start_check_.start().session) return *trailer;
   const bool lost_messages =
       counters.your_received > marks_.receipts_of(from).own && !SEEDED_BUG("witness-count-ignored");
-  const bool went_back = counters.your_session == start_check_.start().session &&
-                         counters.recoveries >= marks_.recoveries() &&
+  const bool went_back = counters.recoveries >= marks_.recoveries() &&
                          (lost_messages || counters.your_sequence > kv_.durable_sequence());
   // The count must not catch up either, because the sender judges this node by it.
   if (went_back)

@@ -109,6 +109,9 @@ active proctype World() {
           reported = 0; requested = 0; reported_stored = x.stored; lost_request = false;
           if :: !rolled_back -> served_since = false :: else fi
        fi }
+#ifdef BUG_COUNTS_BEFORE_ADMISSION
+  :: atomic { !KNOWN && x.count < COUNT_MAX -> x.count++ }
+#endif
   :: atomic { !x.rejected -> wrong = told; assert(wrong == 0) }  /* a vote for B */
   :: atomic { x.rejected -> assert(rolled_back) }
   :: atomic { ROOM -> x.sequence++ }

@@ -10,6 +10,8 @@ large_partitions = executable('large_partitions', 'large_partitions_main.cpp', c
 test('large_partitions', large_partitions, suite: ['sim', 'extended'], timeout: 600)
 rollbacks = executable('rollbacks', 'rollbacks_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('rollbacks_short', rollbacks, args: ['--seeds', get_option('b_sanitize') == 'none' ? '30' : '4'], suite: ['sim', 'extended'], timeout: 600)
+# A restarted node raised its stored count before its peer had judged it.
+test('rollbacks_701080', rollbacks, args: ['--seed', '701080'], suite: ['sim', 'extended'], timeout: 300)
 test('rollbacks', rollbacks, args: ['--seed', '1001', '--seeds', get_option('b_sanitize') == 'none' ? '300' : '20'], suite: ['sim', 'long'], timeout: 2400)
 round_trips = executable('round_trips', 'round_trips_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('round_trips', round_trips, suite: ['sim', 'extended'], timeout: 600)
