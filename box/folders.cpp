@@ -87,10 +87,13 @@ std::string setting(const char* name, const std::set<std::string>& paths,
   return line.empty() ? "" : fmt::format("{}={}\n", name, line);
 }
 
-// The mount point of the folder's disk, also while that is not mounted.
+// The mount point of the folder's disk, also while that is not mounted. Empty for a bind mount
+// within one file system, as the service sees /var/lib/covey.
 std::string mount_point_for(const std::string& folder) {
   const std::string missing = missing_mount(folder);
-  return missing.empty() ? mount_of(standing(folder)).point : missing;
+  if (!missing.empty()) return missing;
+  const Mount mount = mount_of(standing(folder));
+  return mount.source == mount_of(folder_of(mount.point)).source ? "" : mount.point;
 }
 
 constexpr uid_t kNobody = static_cast<uid_t>(-1);
