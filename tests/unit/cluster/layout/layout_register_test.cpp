@@ -76,3 +76,25 @@ TEST_CASE("a ballot for a layout is promised only once") {
     EXPECT(decode_layout_reply(reply.value().head).value().answer == expected);
   }
 }
+
+TEST_CASE("a layout that a majority has accepted is chosen, whatever is proposed next") {
+  World world(1);
+  world.start(0, false);
+  for (int n = 1; n < 4; ++n) world.start(n, true);
+  REQUIRE(world.run_until_settled(4));
+  LayoutState accepted = *world.at(0).layout();
+  const std::string base = encode_layout_state(accepted);
+  ++accepted.epoch;
+  // Its proposer stops before any node learns that it was chosen.
+  for (int n = 0; n < 3; ++n) {
+    PeerMessage accept;
+    accept.head = encode(
+        LayoutRequest{LayoutAsk::kAccept, base, {7, World::id(3)}, encode_layout_state(accepted)});
+    REQUIRE(world.loop.run(world.layout_service(n).serve(World::id(3), std::move(accept))));
+  }
+  LayoutEdit edit;
+  edit.remove.emplace_back("n3");
+  edit.accepted = true;
+  EXPECT(world.loop.run(world.at(0).planner().apply(std::move(edit))).is(ErrorCode::kConflict));
+  EXPECT(*world.at(0).layout() == accepted);
+}
