@@ -1,5 +1,5 @@
 // Layout states, as peers and the disk hand them over, and the messages that carry them.
-// sources: gossip/ring/columns.cpp
+// sources: gossip/ring/columns.cpp gossip/ring/recovery.cpp
 // sources: gossip/ring/layout*.cpp gossip/ring/topology.cpp cluster/layout/layout_messages.cpp
 // packages: libxxhash
 #include "cluster/layout/layout_messages.h"
