@@ -4,11 +4,10 @@
 //   replaced_box [--seeds N] [--seed FIRST] [--trace]
 #include <sodium.h>
 
-#include <cstdlib>
 #include <string>
 
-#include "base/core/log.h"
 #include "store/block/block_messages.h"
+#include "tests/sim/cluster/seed_options.h"
 #include "tests/sim/cluster/three_nodes.h"
 
 namespace covey::sim {
@@ -84,16 +83,7 @@ int main(int argc, char** argv) {
   using namespace covey;
   sim::use_seeded_sodium();
   if (sodium_init() < 0) return 2;
-  uint64_t first = 1, seeds = 1;
-  auto print = sim::Trace::Print::kNothing;
-  set_log_level("off");
-  for (int i = 1; i < argc; ++i) {
-    const std::string arg = argv[i];
-    if (arg == "--trace") print = sim::Trace::Print::kLines;
-    if (arg == "--log") set_log_level("debug");
-    if (arg == "--seeds" && i + 1 < argc) seeds = std::strtoull(argv[++i], nullptr, 10);
-    if (arg == "--seed" && i + 1 < argc) first = std::strtoull(argv[++i], nullptr, 10);
-  }
+  const auto [first, seeds, print] = sim::parse_seed_options(argc, argv);
   bool good = true;
   for (uint64_t i = 0; i < seeds; ++i) good = sim::run_seed(first + i, print) && good;
   return good ? 0 : 1;

@@ -6,11 +6,10 @@
 #include <sodium.h>
 
 #include <array>
-#include <cstdlib>
 
-#include "base/core/log.h"
 #include "store/erasure/service.h"
 #include "store/meta/node_rows.h"
+#include "tests/sim/cluster/seed_options.h"
 #include "tests/sim/cluster/three_nodes.h"
 
 namespace covey::sim {
@@ -290,16 +289,7 @@ int main(int argc, char** argv) {
   using namespace covey;
   sim::use_seeded_sodium();
   if (sodium_init() < 0) return 2;
-  uint64_t first = 1, seeds = 1;
-  auto print = sim::Trace::Print::kNothing;
-  set_log_level("off");
-  for (int i = 1; i < argc; ++i) {
-    const std::string arg = argv[i];
-    if (arg == "--trace") print = sim::Trace::Print::kLines;
-    if (arg == "--log") set_log_level("debug");
-    if (arg == "--seeds" && i + 1 < argc) seeds = std::strtoull(argv[++i], nullptr, 10);
-    if (arg == "--seed" && i + 1 < argc) first = std::strtoull(argv[++i], nullptr, 10);
-  }
+  const auto [first, seeds, print] = sim::parse_seed_options(argc, argv);
   int failed = 0, replaced = 0, recovered = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     sim::Rollbacks world(seed, print);
