@@ -60,6 +60,7 @@ TEST_CASE("messages survive their encoding, and nothing else decodes") {
 TEST_CASE("a trailer comes off as it was put on") {
   std::string head = "head";
   put_trailer(head, {7, 8});
+  EXPECT(head.size() == 4 + 16);  // as earlier releases read it
   auto trailer = take_trailer(head);
   REQUIRE(trailer);
   EXPECT((head == "head" && trailer->session == 7 && trailer->sequence == 8));
