@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from local import LocalCluster, running
+from local import LocalCluster, running, wait_until
 from process import covey
 
 # No compression and no base64 hides them.
@@ -91,6 +91,8 @@ def test_encrypted_folders_show_nothing(request):
             assert rotated.returncode == 0, rotated.stderr
             one.kill_all()
             subprocess.run(["umount", one.dir], check=True)  # the kernel forgets the key
+            # It does so only after other tests' mount namespaces have released their copy of the mount, too.
+            wait_until("the file system is released", lambda: not subprocess.check_output(["losetup", "--associated", image]))
             with open(image, "rb") as f:
                 disk = f.read()
             seen = {word for word in [*WORDS.values(), NAME.encode(), TAG.encode()] if word in disk}
