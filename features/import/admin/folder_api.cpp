@@ -35,10 +35,9 @@ FolderApi::FolderApi(AdminRegistry& admin, const AdminCore& sources) : sources_(
 Result<AccessKey> FolderApi::key_of(const std::string& user) const {
   for (const AccessKey& key : sources_.accounts.users().list())
     if (key.user_id == user) return key;
-  return fail(
-      ErrorCode::kInvalid,
-      fmt::format("the bucket's owner {0} has no key: covey key create --name {0} --user {0}",
-                  sources_.names.name_of(user)));
+  return fail(ErrorCode::kInvalid, fmt::format("the bucket owner {0} has no access key; create one "
+                                               "with `covey key create --name {0} --user {0}`",
+                                               sources_.names.name_of(user)));
 }
 
 Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string owner) {
@@ -46,10 +45,11 @@ Task<Result<BucketRef>> FolderApi::make_bucket(std::string name, std::string own
     std::set<std::string> ids;
     for (const AccessKey& key : sources_.accounts.users().list()) ids.insert(key.user_id);
     if (ids.size() != 1)
-      co_return fail(ErrorCode::kInvalid,
-                     ids.empty()
-                         ? "a new bucket needs an owner: make one with covey key create --name NAME"
-                         : "say who owns the new bucket: --owner USER; covey user list shows them");
+      co_return fail(
+          ErrorCode::kInvalid,
+          ids.empty()
+              ? "a new bucket requires an owner; create a user with `covey key create --name NAME`"
+              : "specify the owner of the new bucket with --owner USER; see `covey user list`");
     owner = *ids.begin();
   }
   CO_TRY_STATUS(key_of(owner));
@@ -65,8 +65,8 @@ Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
   const std::string& name = request.bucket;
   if (!valid_bucket_name(name))
     co_return fail(ErrorCode::kInvalid,
-                   "--bucket: a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-'; --prefix names "
-                   "a folder in it");
+                   "invalid value for --bucket: expected 3 to 63 characters from a-z, 0-9, '.' and "
+                   "'-'; use --prefix for a path within the bucket");
   CO_TRY_STATUS(co_await sources_.accounts.users().confirm(sources_.soon()));
   std::string owner;
   if (!request.owner.empty()) {
@@ -77,9 +77,10 @@ Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
   if (makes) found = co_await make_bucket(name, owner);
   CO_TRY(const BucketRef bucket, std::move(found));
   if (!owner.empty() && owner != bucket->owner)
-    co_return fail(ErrorCode::kInvalid,
-                   fmt::format("bucket {} belongs to {}: leave out --owner, or choose another name",
-                               name, sources_.names.name_of(bucket->owner)));
+    co_return fail(
+        ErrorCode::kInvalid,
+        fmt::format("bucket {} is owned by {}; omit --owner or choose a different bucket name",
+                    name, sources_.names.name_of(bucket->owner)));
   CO_TRY(const AccessKey key, key_of(bucket->owner));
   CO_TRY(const SessionKey sealer,
          co_await sources_.accounts.session_keys().to_seal(sources_.soon()));

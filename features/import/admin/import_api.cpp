@@ -61,7 +61,7 @@ Task<Result<ImportRef>> ImportApi::find() {
       sources_.soon()));  // it confirms all control tables
   if (ImportRef import = sources_.imports.current()) co_return import;
   co_return fail(ErrorCode::kNotFound,
-                 "there is no import; covey import minio --help says how to start one");
+                 "no import is in progress; to start one, see `covey import minio --help`");
 }
 
 Task<Result<api::ImportState>> ImportApi::status(api::ImportQuestion request) {
@@ -103,7 +103,9 @@ Task<Result<api::ImportUploads>> ImportApi::open_uploads() {
 // The cursor may have any bytes, and JSON takes only text.
 Task<Result<api::ImportCheckStep>> ImportApi::check(api::ImportCheckRequest request) {
   std::optional<std::string> cursor = hex_decode(request.from);
-  if (!cursor) co_return fail(ErrorCode::kInvalid, "\"from\" takes the \"next\" of the last step");
+  if (!cursor)
+    co_return fail(ErrorCode::kInvalid,
+                   "\"from\" must be the \"next\" value returned by the previous step");
   if (request.from.empty()) {
     CO_TRY_STATUS(co_await find());
   }
@@ -125,8 +127,8 @@ Task<Result<api::ImportState>> ImportApi::adjust(std::optional<bool> paused,
   CO_TRY(rows::LinkRow old, changed_old_store(import->old(), request.remote));
   if (import->users() && !old.session_token().empty())
     co_return fail(ErrorCode::kInvalid,
-                   "this import brings MinIO's users, so it needs the key of the root "
-                   "(MINIO_ROOT_USER), without a session token");
+                   "this import includes MinIO's users, so it requires the root user's key "
+                   "(MINIO_ROOT_USER) without a session token");
   old.set_paused(paused.value_or(old.paused()));
   const bool fast = request.fast.value_or(import->fast());
   if (!same_way(old, import->old())) {

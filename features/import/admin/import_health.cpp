@@ -68,7 +68,7 @@ void add_import_settings(api::ImportProgress& shown, const rows::ImportRow& impo
 Problem import_problem(const char* kind, std::string what, const char* over) {
   Problem problem;
   problem.kind = kind, problem.what = std::move(what), problem.over = over;
-  problem.next = {"see more: covey import status"};
+  problem.next = {"show the details: covey import status"};
   return problem;
 }
 
@@ -78,15 +78,17 @@ Problem failing_import(const ImportFigures& figures) {
   std::replace_if(error.begin(), error.end(), is_control, ' ');
   Problem problem = import_problem(
       kImportFailing,
-      fmt::format("the import from {} does not go on: {}", figures.import->old().address(), error),
-      "the import goes on");
+      fmt::format("the import from {} is stalled: {}", figures.import->old().address(), error),
+      "the import has resumed");
   problem.since.ms = state.failing_since_ms();
-  problem.means = "it goes on by itself when the cause is gone";
+  problem.means = "the import will resume automatically once the cause is fixed";
   if (state.phase() == ImportState::OPEN && (!state.counted() || state.far().versions() > 0)) {
     problem.severity = Severity::kBroken;
-    problem.means = "objects whose bodies have not come may answer 503; " + problem.means;
+    problem.means =
+        "requests for objects whose data has not been copied may fail with 503; " + problem.means;
   }
-  problem.next.push_back("if the old store has another key now: covey import set --key KEY");
+  problem.next.push_back(
+      "if the source store's access key has changed, update it: covey import set --key KEY");
   return problem;
 }
 
@@ -98,18 +100,19 @@ Problem unfinished_import(const ImportFigures& figures) {
   Problem problem = import_problem(
       kImportUnfinished, "the import from " + address + " is not finished", "the import has ended");
   problem.severity = Severity::kNote;
-  problem.means = "keep the old store until covey import finish has succeeded";
+  problem.means = "keep the source store until `covey import finish` has succeeded";
   // A node that has just started has not read the state yet.
   const bool is_open = state.phase() == ImportState::OPEN ||
                        (state.id().empty() && figures.import->action() == rows::ImportRow::SWITCH);
   const bool all_here = state.counted() && state.far().versions() + state.failed() == 0;
   if (!is_open || all_here) return problem;
   problem.severity = Severity::kWarning;
-  problem.what = state.counted() && state.far().bytes() > 0
-                     ? human_size(state.far().bytes()) + " of objects are only in the old store"
-                     : "some objects may be only in the old store";
+  problem.what =
+      state.counted() && state.far().bytes() > 0
+          ? human_size(state.far().bytes()) + " of object data exists only in the source store"
+          : "some objects may exist only in the source store";
   problem.what += " at " + address;
-  problem.means = "they are lost with it; " + problem.means;
+  problem.means = "this data will be lost if the source store is lost; " + problem.means;
   return problem;
 }
 
@@ -166,42 +169,49 @@ std::vector<Problem> import_problems(const ImportFigures& figures) {
   if (import_failing_ms(figures) > kImportFailingAfterMs)
     problems.push_back(failing_import(figures));
   if (state.failed() + state.failed_bodies() > 0 && bodies_will_come(state)) {
-    problems.push_back(import_problem("import-keys-failed", "the import has keys that failed",
-                                      "the import has no failed keys"));
-    problems.back().means = "they cannot be read here; they are tried again, and other keys go on";
+    problems.push_back(import_problem("import-keys-failed", "some keys failed to import",
+                                      "the import no longer has failed keys"));
+    problems.back().means =
+        "these keys cannot be read from this cluster; they will be retried, and other keys are not "
+        "affected";
   }
   if (!bodies_fit(figures)) {
     problems.push_back(import_problem(
         "import-no-room",
-        fmt::format("the import has {} still to bring, and there is room for {}",
+        fmt::format("the import has {} left to copy, but only {} is free",
                     human_size(state.far().bytes()), human_size(*figures.room_bytes)),
-        "the import fits"));
-    problems.back().means = "the disks will fill up, and then refuse all uploads";
-    problems.back().next = {"stop it for now: covey import pause", "add a box: covey invite"};
+        "there is enough free space for the import"));
+    problems.back().means = "the disks will fill up, after which all uploads will be rejected";
+    problems.back().next = {"pause the import: covey import pause", "add a node: covey invite"};
   }
   return problems;
 }
 
 void tell_import(MetricText& out, const ImportFigures& figures) {
-  out.add("covey_import_running", "1: there is an import from another store.",
+  out.add("covey_import_running", "1 if an import from another store is in progress.",
           figures.import != nullptr);
   if (!figures.import) return;
   const ImportState& state = figures.state;
-  out.family("covey_import_phase", "The phase of the import. Always 1.");
+  out.family("covey_import_phase", "Current phase of the import, as a label. Always 1.");
   out.line({{"phase", phase_name(state.phase())}}, 1);
-  out.add("covey_import_resting", "1: the import is paused, or outside its hours.",
+  out.add("covey_import_resting", "1 if the import is paused or outside its scheduled hours.",
           import_rests(figures));
-  out.add("covey_import_versions", "Versions that the import has found in the old store.",
+  out.add("covey_import_versions", "Versions that the import has found in the source store.",
           state.names().versions());
-  out.add("covey_import_bytes", "The bodies of these versions.", state.names().bytes());
-  out.add("covey_import_far_versions", "Versions whose bodies are still in the old store.",
+  out.add("covey_import_bytes", "Total size of the versions found in the source store.",
+          state.names().bytes());
+  out.add("covey_import_far_versions",
+          "Versions whose data has not yet been copied from the source store.",
           state.far().versions());
-  out.add("covey_import_far_bytes", "The bodies that are still to come.", state.far().bytes());
-  out.add("covey_import_fetched_bytes_total", "The bodies that the import's job has brought.",
+  out.add("covey_import_far_bytes", "Bytes not yet copied from the source store.",
+          state.far().bytes());
+  out.add("covey_import_fetched_bytes_total", "Bytes copied by the background import job.",
           state.fetched().bytes());
-  out.add("covey_import_failed_keys", "Keys and bodies that did not come, and are tried again.",
+  out.add("covey_import_failed_keys",
+          "Keys whose metadata or data failed to import and will be retried.",
           state.failed() + state.failed_bodies());
-  out.add("covey_import_failing_seconds", "For how long the import does not go on; 0: it does.",
+  out.add("covey_import_failing_seconds",
+          "How long the import has been stalled, or 0 if it is not stalled.",
           static_cast<double>(import_failing_ms(figures)) / 1000);
 }
 

@@ -21,19 +21,20 @@ Result<rows::ImportRow> import_of(const api::NewImport& request) {
   // It would come as the key of the root, and never expire.
   if (import.users() && !import.old().session_token().empty())
     return fail(ErrorCode::kInvalid,
-                "MinIO's users come only with the key of its root (MINIO_ROOT_USER), which has no "
-                "session token. Give that key, or add --no-users --owner USER");
+                "importing MinIO's users requires the root user's key (MINIO_ROOT_USER), which has "
+                "no session token. Use that key, or add --no-users --owner USER");
   import.set_no_way_back(!request.way_back.value_or(true));
   import.set_fast(request.fast);
   for (const std::string& name : request.buckets) {
     if (name.empty() || name.size() > kOldBucketNameBytesMax || name.find('/') != std::string::npos)
-      return fail(ErrorCode::kInvalid, "--bucket takes the name of a bucket, without a path");
+      return fail(ErrorCode::kInvalid,
+                  "invalid value for --bucket: expected a bucket name without a path");
     if (std::count(import.buckets().begin(), import.buckets().end(), name) == 0)
       import.add_buckets(name);
     if (static_cast<size_t>(import.buckets_size()) > kImportBucketsMax)
-      return fail(
-          ErrorCode::kInvalid,
-          fmt::format("give at most {} buckets; without --bucket all come", kImportBucketsMax));
+      return fail(ErrorCode::kInvalid,
+                  fmt::format("too many buckets (maximum {}); omit --bucket to import all buckets",
+                              kImportBucketsMax));
   }
   return import;
 }
@@ -58,15 +59,15 @@ api::ImportSurvey describe_survey(const Survey& found, std::optional<uint64_t> r
 
 Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::string named) {
   if (!named.empty() && import.users())
-    co_return fail(ErrorCode::kInvalid,
-                   "MinIO's root comes along and owns the buckets: leave out --owner, or add "
-                   "--no-users");
+    co_return fail(
+        ErrorCode::kInvalid,
+        "MinIO's root user is imported and will own the buckets; omit --owner or add --no-users");
   if (!named.empty()) co_return co_await sources_.names.find(std::move(named), sources_.soon());
   const std::optional<AccessKey> key = sources_.accounts.users().find(import.old().access_key());
   if (!key && !import.old().session_token().empty())
     co_return fail(ErrorCode::kInvalid,
-                   "a temporary key does not become a user here. Give the buckets to a user with "
-                   "--owner USER (covey key create makes one)");
+                   "cannot create a user from temporary credentials. Specify the bucket owner with "
+                   "--owner USER (`covey key create` creates a user)");
   if (!key) co_return std::string();
   if (key->secret_key == import.old().secret_key()) {
     if (import.users() && !is_from_minio(key->terms)) {
@@ -74,10 +75,12 @@ Task<Result<std::string>> ImportApi::known_owner(rows::ImportRow import, std::st
     }
     co_return key->user_id;
   }
-  co_return fail(ErrorCode::kAlreadyExists,
-                 fmt::format("the key {0} exists here with another secret. Delete it (covey key "
-                             "delete {0}), or give the buckets to a user with {1}--owner USER",
-                             key->access_key, import.users() ? "--no-users " : ""));
+  co_return fail(
+      ErrorCode::kAlreadyExists,
+      fmt::format(
+          "access key {0} already exists in this cluster with a different secret. Delete it with "
+          "`covey key delete {0}`, or specify the bucket owner with {1}--owner USER",
+          key->access_key, import.users() ? "--no-users " : ""));
 }
 
 // The policies from MinIO hold in all buckets of the user who has the root's key.
@@ -87,9 +90,9 @@ Task<Status> ImportApi::check_no_own_buckets(AccessKey root) {
     if (bucket->owner == root.user_id)
       co_return fail(
           ErrorCode::kAlreadyExists,
-          fmt::format("the root's key is here already, and its user owns the bucket {0}. MinIO's "
-                      "users would reach that bucket. Give it to another user (covey bucket give "
-                      "{0} --user USER), or import with --no-users",
+          fmt::format("the MinIO root key already exists in this cluster and its user owns bucket "
+                      "{0}, so the imported users would gain access to that bucket. Transfer it "
+                      "with `covey bucket give {0} --user USER`, or import with --no-users",
                       bucket->name));
   co_return Status();
 }
@@ -100,8 +103,8 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
   const std::string id = key.user_id;
   const Status stored = co_await sources_.accounts.users().put(std::move(key), sources_.soon());
   if (stored) co_return id;
-  co_return fail(stored.code(), fmt::format("the old store's key cannot become a user here: {}. "
-                                            "Give the buckets to another user with --owner USER",
+  co_return fail(stored.code(), fmt::format("cannot create a user from the source store's access "
+                                            "key: {}. Specify the bucket owner with --owner USER",
                                             stored.error().message));
 }
 

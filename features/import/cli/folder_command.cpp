@@ -50,7 +50,8 @@ Result<std::string> folder_prefix(std::string prefix) {
                    framed.find("/./") != std::string::npos ||
                    framed.find("/../") != std::string::npos;
   if (!odd && is_utf8(prefix) && prefix.size() < kObjectKeyBytesMax) return prefix;
-  return fail(ErrorCode::kInvalid, "--prefix takes a folder in the bucket, such as photos/2019");
+  return fail(ErrorCode::kInvalid,
+              "invalid value for --prefix: expected a path within the bucket, such as photos/2019");
 }
 
 bool passes_with_time(const Error& error) {
@@ -110,11 +111,11 @@ class FolderImport {
     if (stopped_)
       report_.error = stopped_->message;
     else if (skipped_all)
-      report_.error = "nothing was imported, because every file was skipped";
+      report_.error = "nothing was imported because every file was skipped";
     if (json)
       print_json(report_);
     else
-      fmt::print("{}: {} with {} sent, {} there already, {} skipped\n", plan_.bucket,
+      fmt::print("{}: {} sent ({}), {} already present, {} skipped\n", plan_.bucket,
                  human_count(report_.sent, "file"), human_size(sender_.sent_bytes()),
                  report_.were_there, report_.skipped);
     std::fflush(stdout);
@@ -123,8 +124,8 @@ class FolderImport {
       fmt::print(stderr, "To import the targets of symbolic links, add --follow-links.\n");
     if (stopped_ || report_.lost > 0)
       fmt::print(stderr,
-                 "Not everything has come. When the cause is gone, run the same command "
-                 "again: it sends only what is missing.\n");
+                 "Some files were not imported. Fix the cause and run the same command again to "
+                 "send only the missing files.\n");
     return stopped_ || skipped_all || report_.lost > 0 ? kExitFailed : kExitOk;
   }
 
@@ -223,16 +224,16 @@ class FolderImport {
   std::string progress_text() {
     uint64_t done = done_bytes_;
     for (const FolderSender::Progress& one : under_way_) done += one.done_bytes;
-    const std::string text =
-        fmt::format("{} of {} files, {} of {}", report_.sent + report_.were_there, report_.files,
-                    human_size(done), human_size(report_.bytes));
+    const std::string text = fmt::format("{} of {}, {} of {}", report_.sent + report_.were_there,
+                                         human_count(report_.files, "file"), human_size(done),
+                                         human_size(report_.bytes));
     const TimePoint now = runtime_.clock.now();
     const bool rests = outside_hours(plan_.pace, runtime_.clock.wall_now());
     // The pace counts from the last moment at which nothing was to send.
     if (rests || (sender_.sent_bytes() == 0 && done > looked_bytes_))
       began_ = now, sent_before_ = sender_.sent_bytes(), looked_bytes_ = done;
-    if (rests) return text + "; waiting for the hours of --hours";
-    if (!trouble_.empty()) return text + "; trying again: " + terminal_text(trouble_);
+    if (rests) return text + "; waiting for the time window set by --hours";
+    if (!trouble_.empty()) return text + "; retrying: " + terminal_text(trouble_);
     const auto ms = static_cast<double>(ms_of(now - began_));
     const auto sent = static_cast<double>(sender_.sent_bytes() - sent_before_);
     if (ms < 1000 || sent == 0 || done >= report_.bytes) return text;
@@ -290,14 +291,15 @@ Exit run_import_folder(const Cli& cli, const FolderOptions& given) {
   TRY(const api::FolderSession session,
       cli.ask(api::kCreateFolderSession, {given.bucket, given.owner, true}));
   if (session.target.made && !cli.json)
-    fmt::print("made the bucket {} of {}\n", given.bucket, terminal_text(session.target.owner));
+    fmt::print("created bucket {}, owned by {}\n", given.bucket,
+               terminal_text(session.target.owner));
   std::fflush(stdout);
 
   ignore_sigpipe();
   CHECK(sodium_init() >= 0);
   UvLoop loop("covey");
   if (outside_hours(plan->pace, loop.wall_now()))
-    fmt::print(stderr, "waiting for the hours {}\n", given.hours);
+    fmt::print(stderr, "waiting for the time window {}\n", given.hours);
   UvPool pool("files", kFolderThreads);
   OsDisk disk(pool);
   OsRng rng;

@@ -29,7 +29,7 @@ tl::unexpected<Error> unreadable_file(int error) {
 }
 
 tl::unexpected<Error> file_changed() {
-  return fail(ErrorCode::kStale, "it changed while it was sent");
+  return fail(ErrorCode::kStale, "the file changed while it was being sent");
 }
 
 Result<Blob> read_piece(int fd, uint64_t at, uint64_t left) {

@@ -39,10 +39,10 @@ Result<FolderWalk> FolderWalk::open(const std::string& folder, size_t key_bytes_
   for (const std::string& path : avoided)
     if (::stat(path.c_str(), &info) == 0) walk.avoided_.emplace_back(info.st_dev, info.st_ino);
   std::shared_ptr<DIR> top = open_folder(AT_FDCWD, folder.c_str(), 0);
-  if (!top)
-    return fail(ErrorCode::kInvalid, fmt::format("the folder {} {}", folder, cannot_read()));
+  if (!top) return fail(ErrorCode::kInvalid, fmt::format("directory {} {}", folder, cannot_read()));
   if (::fstat(::dirfd(top.get()), &info) == 0 && walk.avoids(info))
-    return fail(ErrorCode::kInvalid, folder + " is a folder of this node itself: name another one");
+    return fail(ErrorCode::kInvalid,
+                folder + " is one of this node's own directories; choose a different directory");
   walk.levels_.push_back({std::move(top), {}, {info.st_dev, info.st_ino}});
   return walk;
 }
@@ -76,7 +76,7 @@ bool FolderWalk::examine(FolderEntry& entry) {
     return lose(entry, cannot_read());
   if (follows_links_ && S_ISLNK(info.st_mode)) {
     if (::fstatat(parent, entry.name.c_str(), &info, 0) != 0)
-      return lose(entry, "the target of the link " + cannot_read());
+      return lose(entry, "the link target " + cannot_read());
     entry.open_flags = 0;
   }
   const std::pair id(info.st_dev, info.st_ino);
@@ -84,15 +84,15 @@ bool FolderWalk::examine(FolderEntry& entry) {
   if (S_ISLNK(info.st_mode))
     entry.skipped = kSkippedLink;
   else if (!S_ISDIR(info.st_mode) && !S_ISREG(info.st_mode))
-    entry.skipped = "a device, a pipe or a socket";
+    entry.skipped = "not a regular file (device, pipe or socket)";
   else if (S_ISDIR(info.st_mode) && avoids(info))
-    entry.skipped = "a folder of this node itself";
+    entry.skipped = "one of this node's own directories";
   else if (follows_links_ && std::ranges::count(levels_, id, &Level::id) > 0)
-    entry.skipped = "a link to a directory that contains it";
+    entry.skipped = "symbolic link to a parent directory";
   if (!entry.skipped.empty()) return true;
-  if (!is_utf8(entry.name)) return lose(entry, "the name is not UTF-8: rename it");
+  if (!is_utf8(entry.name)) return lose(entry, "the name is not valid UTF-8; rename it");
   if (entry.path.size() > key_bytes_max_)
-    return lose(entry, "the key would have more than 1024 bytes: shorten it");
+    return lose(entry, "the key would be longer than 1024 bytes; shorten the path");
   if (S_ISREG(info.st_mode)) return entry.size = static_cast<uint64_t>(info.st_size), true;
   std::shared_ptr<DIR> below = open_folder(parent, entry.name.c_str(), entry.open_flags);
   if (!below) return lose(entry, cannot_read());

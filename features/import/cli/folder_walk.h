@@ -16,7 +16,7 @@
 
 namespace covey {
 
-inline constexpr const char* kSkippedLink = "a symbolic link";
+inline constexpr const char* kSkippedLink = "symbolic link";
 
 struct FolderEntry {
   std::string path;  // below the folder

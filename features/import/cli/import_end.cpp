@@ -21,7 +21,8 @@ int end_import(const Cli& cli, const ImportStepOptions& given,
     if (done) done = follower.carry_out(step, given.force);
   if (!done)
     return import_failed(done.error(), done.is(ErrorCode::kCancelled)
-                                           ? "It goes on: covey import status shows how far it is."
+                                           ? "The operation continues in the background; run "
+                                             "`covey import status` to see its progress."
                                            : "");
   cli.json ? print_json(*done) : fmt::print("{}\n", told);
   return kExitOk;
@@ -29,19 +30,26 @@ int end_import(const Cli& cli, const ImportStepOptions& given,
 
 std::string risk_of_finish(const api::ImportState& state, bool force) {
   std::string risk = fmt::format(
-      "After this {} is neither read nor written, and there is no way back.", state.address);
+      "This cluster will stop reading from and writing to {}, and rollback will no longer be "
+      "possible.",
+      state.address);
   if (const uint64_t failed = progress_of(state).failed; failed > 0)
-    risk += fmt::format("\n! {} did not come: covey import status", human_count(failed, "key"));
-  risk += fmt::format("\n! {}{}", progress_of(state).minio ? "" : "If the old store is MinIO: ",
+    risk += fmt::format("\n! {} failed to import; see `covey import status`.",
+                        human_count(failed, "key"));
+  risk += fmt::format("\n! {}{}", progress_of(state).minio ? "" : "If the source store is MinIO: ",
                       kMinioHidesObjects);
-  risk += force ? "\n! The stores are not compared. What only the old store has stays behind."
-                : "\n! Only names, sizes and ETags are compared now. `covey import check --all` "
-                  "also compares metadata, tags, retention and legal holds.";
+  risk += force ? "\n! The stores will not be compared. Data that exists only in the source store "
+                  "will not be imported."
+                : "\n! Only keys, sizes and ETags will be compared. Run `covey import check --all` "
+                  "to also compare metadata, tags, retention and legal holds.";
   if (!force || has_all_bodies(state)) return risk;
   const std::string count = progress_of(state).counted
                                 ? std::to_string(progress_of(state).far_versions)
                                 : "not counted yet";
-  return risk + "\n! Versions whose bodies have not come are removed here: " + count;
+  return risk +
+         "\n! Versions that will be removed from this cluster because their data has not been "
+         "copied: " +
+         count;
 }
 
 Exit run_import_finish(const Cli& cli, const ImportStepOptions& given) {
@@ -49,33 +57,35 @@ Exit run_import_finish(const Cli& cli, const ImportStepOptions& given) {
   const bool open = state.phase == "open";
   // With --yes the node decides, by a count of its own.
   if (open && !given.yes && !given.force && progress_of(state).far_versions > 0)
-    return import_failed({ErrorCode::kInvalid, "it is too early: " + import_text(state)},
-                         "covey import status --wait waits for the bodies. --force removes the "
-                         "versions whose bodies have not come.");
-  return end_import(cli, given, {api::kFinishImport},
-                    open ? risk_of_finish(state, given.force) : "",
-                    fmt::format("The import is finished{}. This cluster no longer uses {}.",
-                                given.force ? " without a comparison"
-                                            : " after a comparison of names, sizes and ETags",
-                                state.address));
+    return import_failed(
+        {ErrorCode::kInvalid, "cannot finish the import yet: " + import_text(state)},
+        "Run `covey import status --wait` to wait for the remaining data, or use --force to remove "
+        "the versions whose data has not been copied.");
+  return end_import(
+      cli, given, {api::kFinishImport}, open ? risk_of_finish(state, given.force) : "",
+      fmt::format("Import finished{}. This cluster no longer uses {}.",
+                  given.force ? " without a comparison" : " after comparing keys, sizes and ETags",
+                  state.address));
 }
 
 Exit run_import_cancel(const Cli& cli, const ImportStepOptions& given) {
   TRY(const api::ImportState state, ask_import(cli));
   const std::string& phase = state.phase;
-  std::string risk =
-      fmt::format("What came from {} is removed here. Nothing is removed there.", state.address);
+  std::string risk = fmt::format(
+      "The data imported from {} will be removed from this cluster. Nothing will be removed from "
+      "the source store.",
+      state.address);
   std::vector<ImportStepCall> steps{api::kCancelImport};
   const bool hurries = phase == "closing" && given.force;
   if (hurries) steps.insert(steps.begin(), api::kSwitchImportBack);
-  if (hurries) risk += "\n! The old store will never get the writes that still wait.";
+  if (hurries) risk += "\n! Pending writes will never be sent to the source store.";
   return end_import(
       cli, given, steps,
       hurries || phase == "names" || phase == "following" || phase == "closed" ? risk : "",
       progress_of(state).opened_ms == 0
-          ? "The import is cancelled."
-          : "The import is cancelled. Its users and keys stay, and so do objects that were written "
-            "here, with their buckets.");
+          ? "Import cancelled."
+          : "Import cancelled. Imported users and access keys were kept. Objects written to this "
+            "cluster were also kept, along with their buckets.");
 }
 
 }  // namespace

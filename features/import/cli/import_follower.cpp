@@ -39,7 +39,7 @@ Result<api::ImportState> ImportFollower::until(
     if (state && progress_of(*state).error.empty()) well_at = now();
     if (now() - well_at > kImportPatience) {
       TRY_STATUS(state);
-      return fail(ErrorCode::kInvalid, "the import does not go on: " + progress_of(*state).error);
+      return fail(ErrorCode::kInvalid, "the import is stalled: " + progress_of(*state).error);
     }
     progress.show(state ? import_text(*state) : terminal_text(state.error().message));
     TRY_STATUS(interruption_.sleep(every));
@@ -59,7 +59,7 @@ Result<api::ImportState> ImportFollower::await(const api::ImportAttempt& stored)
   TRY(api::ImportState state, until(answered, kImportStepAskedEvery));
   if (state.phase == "none") return state;
   if (replaced(state))
-    return fail(ErrorCode::kInvalid, "another command has changed the import meanwhile");
+    return fail(ErrorCode::kInvalid, "the import was changed by another command");
   if (std::string refusal = progress_of(state).refusal; !refusal.empty())
     return fail(ErrorCode::kDenied, std::move(refusal));
   return state;
@@ -71,7 +71,7 @@ Result<api::ImportState> ImportFollower::carry_out(ImportStepCall step, bool for
   const bool ends =
       step.number == api::kFinishImport.number || step.number == api::kCancelImport.number;
   if (state.phase == "none" && !ends)
-    return fail(ErrorCode::kInvalid, "another command has ended the import meanwhile");
+    return fail(ErrorCode::kInvalid, "the import was ended by another command");
   return state;
 }
 

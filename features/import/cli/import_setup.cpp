@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kImportCaHelp =
     "a PEM file of trusted CA certificates (default: the system CAs)";
 constexpr const char* kImportFastHelp =
-    "do not pause between steps to leave capacity for applications";
+    "run at full speed instead of pausing between steps to leave capacity for applications";
 
 struct OldStoreOptions : WayOptions {
   std::string session_token_file;
@@ -35,7 +35,7 @@ std::string token_in_environment(const std::string& key) {
 Status put_old_store(api::RemoteChange& request, const OldStoreOptions& given) {
   if (given.session_token_stdin && !given.session_token_file.empty())
     return fail(ErrorCode::kInvalid,
-                "give --session-token-file or --session-token-stdin, not both");
+                "--session-token-file and --session-token-stdin cannot be used together");
   TRY_STATUS(put_way(request, given, Blanks::kKept));
   std::optional<std::string>& token = request.secrets.session_token;
   if (!given.session_token_file.empty()) {
@@ -81,13 +81,14 @@ Exit run_import_start(const Cli& cli, const ImportStartOptions& given) {
   }
   if (cli.json) return print_json(survey), kExitOk;
   fmt::print("\n{}\n", given.dry_run ? "Nothing was changed."
-                                     : "The import has begun. Next: covey import status --wait");
+                                     : "Import started. Next: covey import status --wait");
   return kExitOk;
 }
 
 Exit run_import_pause(const Cli& cli) {
-  return cli.show(api::kPauseImport, {},
-                  [](const auto&) { fmt::print("paused; covey import resume goes on\n"); });
+  return cli.show(api::kPauseImport, {}, [](const auto&) {
+    fmt::print("paused; run `covey import resume` to continue\n");
+  });
 }
 
 Exit run_import_resume(const Cli& cli) {
@@ -100,7 +101,7 @@ Exit run_import_set(const Cli& cli, const OldStoreOptions& given, FlagPair fast)
   if (const Status put = put_old_store(request.remote, given); !put)
     return usage_error(put.error().message);
   if (api::write_json(request) == api::write_json(api::ImportChange()))
-    return usage_error("say what to change; covey import set --help lists it");
+    return usage_error("no settings specified; see `covey import set --help`");
   drop_refused_blanks(cli, api::kSetImport, request);
   return cli.show(api::kSetImport, request,
                   [](const auto& state) { fmt::print("{}", import_details(state)); });
@@ -124,7 +125,7 @@ Command add_import_from(Command group, bool minio, const char* help) {
       .required()
       .option("--key", given.key,
               minio ? "the MinIO root user; the command prompts for the password"
-                    : "the access key for the remote store; the command prompts for its secret")
+                    : "the access key for the source store; the command prompts for its secret")
       .required();
   with_old_secrets(command, given)
       .repeatable("--bucket", request.buckets,
@@ -140,7 +141,7 @@ Command add_import_from(Command group, bool minio, const char* help) {
                  "disable rollback and never write to the source store");
   return with_import_pace(command, given)
       .option("--fast", request.fast, kImportFastHelp)
-      .option("--region", given.region, "the region of the remote store (default: us-east-1)")
+      .option("--region", given.region, "the region of the source store (default: us-east-1)")
       .option("--ca", given.ca, kImportCaHelp)
       .option("--dry-run", given.dry_run, "only show what would and would not be imported")
       .option("--yes", given.yes, "skip confirmation");

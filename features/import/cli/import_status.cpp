@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kImportAskedEvery{500};
 constexpr const char* kNoImport =
-    "there is no import; covey import minio --help says how to start one";
+    "no import is in progress; to start one, see `covey import minio --help`";
 
 // Only failed bodies are left: they may never come.
 bool bodies_are_stuck(const api::ImportState& import) {
@@ -31,7 +31,8 @@ Exit run_import_status(const Cli& cli, bool wait) {
   if (wait && !import_has_arrived(state)) {
     auto ends = [](const auto& now) { return import_has_arrived(now) || progress_of(now).paused; };
     const auto reached = ImportFollower(cli).until(ends, kImportAskedEvery);
-    if (!reached) return import_failed(reached.error(), "The import itself keeps trying.");
+    if (!reached)
+      return import_failed(reached.error(), "The import will keep retrying in the background.");
     TRY(state, cli.ask(api::kGetImport));
   }
   if (cli.json)
@@ -59,16 +60,16 @@ Exit run_import_check(const Cli& cli, const api::ImportCheckRequest& request) {
   if (code != kExitOk) return code;
   if (request.all && !report.unsampled)
     return import_failed({ErrorCode::kNotImplemented,
-                          "this node runs an older release, which has only compared a sample"},
-                         "Restart the node with this release, and check again.");
+                          "this node is running an older release, which compared only a sample"},
+                         "Restart the node with this release and run the check again.");
   if (cli.json) return print_json(report), check.exit_code();
-  fmt::print("{} in what was compared:\n{}", check.conclude(), check_extent_text(report));
+  fmt::print("{}. Scope of the comparison:\n{}", check.conclude(), check_extent_text(report));
   if (report.differing > 0 && (before_switch || waits))
-    fmt::print("What applications have written just now may still be on its way: check again.\n");
+    fmt::print("Recent writes may not have been copied yet; run the check again.\n");
   if (!before_switch && std::ranges::any_of(report.differences, &api::ImportDifference::at_risk))
     fmt::print(
-        "The old store may have data that is not here. Copy such objects here with an S3 client, "
-        "or delete them there.\n");
+        "The source store may contain data that is missing from this cluster. Copy those objects "
+        "to this cluster with an S3 client, or delete them from the source store.\n");
   if (progress_of(state).minio) fmt::print(stderr, "! {}\n", kMinioHidesObjects);
   if (report.differing == 0 && state.phase == "open" && has_all_bodies(state))
     fmt::print("Next: covey import finish\n");

@@ -38,7 +38,7 @@ class ImportSwitch {
     if (open.is(ErrorCode::kDenied)) return give_up(open.error());
     if (!open)
       return import_failed(open.error(),
-                           "The switch may still happen: covey import status says whether it has.");
+                           "The switch may still complete; check with `covey import status`.");
     return tell_done(*open);
   }
 
@@ -50,8 +50,8 @@ class ImportSwitch {
     open_uploads_ = open->open_uploads;
     if (*open_uploads_ > 0)
       fmt::print(stderr,
-                 "! open in the old store: {} ({}). An upload that is still open at the switch "
-                 "does not come, and its client has to begin again\n",
+                 "! the source store has {} in progress ({}). Uploads that are still incomplete at "
+                 "the switch are not imported and must be restarted by the client.\n",
                  human_count(*open_uploads_, "multipart upload"), names_in(open->buckets));
   }
 
@@ -59,18 +59,18 @@ class ImportSwitch {
     TRY(const api::ImportState state, follower_.await(prepared));
     if (const uint64_t failed = progress_of(state).failed; failed > 0 && !given_.force)
       return fail(ErrorCode::kInvalid,
-                  fmt::format("{} did not come, and would be missing here. covey import status "
-                              "says why; --force switches all the same",
+                  fmt::format("{} failed to import and would be missing from this cluster. Run "
+                              "`covey import status` for details, or use --force to switch anyway",
                               human_count(failed, "key")));
     Interruption& interruption = follower_.interruption();
     TRY_STATUS(interruption.sleep({}));
     maybe_pointed_ = true;
     if (given_.run.empty() && !given_.yes) {
-      TRY_STATUS(interruption.wait_for_enter(fmt::format(
-          "This cluster has caught up. Now point the applications to {}, or stop them.\n"
-          "Their requests wait here for up to 20 s. Press Enter at once when that is done; "
-          "Ctrl-C gives up. ",
-          own_s3_endpoint(cli_))));
+      TRY_STATUS(interruption.wait_for_enter(
+          fmt::format("This cluster has caught up. Now point the applications to {}, or stop "
+                      "them.\nTheir requests will be held for up to 20 s, so press Enter as soon "
+                      "as you are done (Ctrl-C to abort). ",
+                      own_s3_endpoint(cli_))));
     }
     // With --yes alone, the applications were stopped before this command began.
     if (!given_.yes || !given_.run.empty()) paused_at_ = follower_.now();
@@ -80,13 +80,13 @@ class ImportSwitch {
   // The request comes first: a terminal that was closed takes no text.
   int give_up(const Error& why) {
     const auto undone = follower_.request(api::kCopyImport, false);
-    std::string then = "The switch has not happened, and the old store is still the one in use.";
+    std::string then = "The switch did not take place; the source store is still the active store.";
     if (maybe_pointed_)
       then += fmt::format(
-          " Applications that point here get 503: point them back to {}, or run "
-          "covey import switch again.",
+          " Applications that point to this cluster will receive 503 errors. Point them back to "
+          "{}, or run `covey import switch` again.",
           state_.address);
-    if (!undone) then += "\nThe switch could not be called off: " + undone.error().message;
+    if (!undone) then += "\nFailed to cancel the switch: " + undone.error().message;
     return import_failed(why, then);
   }
 
@@ -95,11 +95,14 @@ class ImportSwitch {
     if (cli_.json)
       return print_json(api::ImportSwitchReport{state, paused_ms, open_uploads_}), kExitOk;
     fmt::print("The buckets are open. Writes were paused for {}{}.\n", human_span(paused_ms),
-               given_.run.empty() ? ", from when the applications were ready" : "");
+               given_.run.empty() ? ", measured from when the applications were ready" : "");
     if (!has_all_bodies(state))
-      fmt::print("Keep the old store running: bodies that have not come yet are read there.\n");
+      fmt::print(
+          "Keep the source store running; data that has not been copied yet is still read from "
+          "it.\n");
     if (!progress_of(state).no_way_back)
-      fmt::print("What is written here also goes to the old store; covey import back returns.\n");
+      fmt::print(
+          "New writes are also sent to the source store. To roll back, run `covey import back`.\n");
     fmt::print("Next: {}\n", import_next(state));
     return kExitOk;
   }
@@ -118,17 +121,17 @@ Exit run_import_switch(const Cli& cli, const ImportStepOptions& given) {
   TRY(const api::ImportState state, ask_import(cli));
   if (state.phase != "following") {
     const std::string next = import_next(state);
-    return import_failed({ErrorCode::kInvalid, "no switch is possible now: " + import_text(state)},
+    return import_failed({ErrorCode::kInvalid, "cannot switch now: " + import_text(state)},
                          next.empty() ? next : "Next: " + next);
   }
   if (kOnlyPrepares) return ImportSwitch(cli, given, state).prepare();
   if (given.prepared && progress_of(state).wish != "prepare")
-    return import_failed({ErrorCode::kInvalid, "the switch is not prepared"},
+    return import_failed({ErrorCode::kInvalid, "the switch has not been prepared"},
                          "Next: covey import prepare");
   if (given.run.empty() && !given.yes && ::isatty(STDIN_FILENO) != 1) {
     fmt::print(stderr,
-               "nothing was changed; add --run COMMAND, which points the applications here, or "
-               "--yes if they are stopped\n");
+               "nothing was changed; use --run with a command that points the applications to this "
+               "cluster, or --yes if they are stopped\n");
     return kExitFailed;
   }
   return ImportSwitch(cli, given, state).run();
@@ -140,29 +143,38 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
   const bool loses = given.force || progress_of(state).no_way_back;
   if (!given.yes && (phase == "open" || (phase == "closing" && given.force))) {
     fmt::print(stderr,
-               "! The buckets close here for good. Applications get 503 until they point to {}.\n",
+               "! The imported buckets in this cluster will be closed permanently. Applications "
+               "will receive 503 errors until they point to {}.\n",
                address);
-    if (loses) fmt::print(stderr, "! What was written here and is not there will be missing.\n");
+    if (loses)
+      fmt::print(
+          stderr,
+          "! Writes that have not reached the source store will be missing after the rollback.\n");
     if (!confirmed()) return kExitFailed;
   }
   ImportFollower follower(cli);
   const auto done = follower.carry_out(api::kSwitchImportBack, given.force);
   if (!done)
     return import_failed(done.error(), done.is(ErrorCode::kCancelled)
-                                           ? "It goes on. To wait for it: covey import back"
+                                           ? "The rollback continues in the background; run `covey "
+                                             "import back` again to wait for it."
                                            : "");
   const std::string hint = fmt::format("Point the applications to {} now.", address);
   if (!given.run.empty())
     if (const Status ran = follower.interruption().run(given.run); !ran)
-      return import_failed(ran.error(), "The buckets are closed here. " + hint);
+      return import_failed(ran.error(), "The buckets in this cluster are closed. " + hint);
   if (cli.json) return print_json(*done), kExitOk;
   const std::string left_out = state.way_back ? names_in(state.way_back->left_out) : "";
   if (!left_out.empty())
-    fmt::print("! The old store does not take these, so objects went without them: {}\n", left_out);
+    fmt::print(
+        "! Objects were sent without these attributes, which the source store does not accept: "
+        "{}\n",
+        left_out);
   fmt::print(
-      "The buckets are closed here{}.{}\n"
-      "Next: covey import cancel removes what was imported\n",
-      loses ? "" : ", and the old store has the last writes", given.run.empty() ? " " + hint : "");
+      "The buckets in this cluster are closed{}.{}\nNext: run `covey import cancel` to remove the "
+      "imported data\n",
+      loses ? "" : ", and the final writes have reached the source store",
+      given.run.empty() ? " " + hint : "");
   return kExitOk;
 }
 

@@ -9,8 +9,8 @@ namespace covey {
 
 // What no comparison with a MinIO can rule out.
 inline constexpr const char* kMinioHidesObjects =
-    "MinIO does not list a/b while there is a key a, and its count may miss it, too: see "
-    "\"Hidden objects\" in docs/guide/migration.md";
+    "MinIO does not list an object a/b while the key a exists, and its object count may also omit "
+    "it; see \"Hidden objects\" in docs/guide/migration.md";
 
 // Several lines.
 std::string survey_text(const api::ImportSurvey& survey);

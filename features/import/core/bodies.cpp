@@ -181,7 +181,8 @@ Task<Status> BodyJob::bring(OpenBucket bucket, ListedVersion version) {
   }
   if (fetched && *fetched == Fetched::kUnproven) {
     state.set_unproven(state.unproven() + 1);
-    name_failure(*state.mutable_some_unproven(), bucket->name, key, "it does not fit its ETag");
+    name_failure(*state.mutable_some_unproven(), bucket->name, key,
+                 "the data does not match the ETag");
   }
   if (fetched || fetched.is(ErrorCode::kNoSuchVersion)) {
     left_.set_versions(less(left_.versions(), 1));

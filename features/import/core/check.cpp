@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 
+#include "base/core/human.h"
 #include "features/import/core/key_pairs.h"
 #include "features/import/core/term.h"
 
@@ -61,7 +62,7 @@ struct CheckCursor {
       *number = r.varint();
     at.details_key = r.bytes(), at.details_order = r.varint();
     if (!r.done() || at.stage > kOtherListing)
-      return fail(ErrorCode::kInvalid, "this is no cursor of a check");
+      return fail(ErrorCode::kInvalid, "invalid check cursor");
     return at;
   }
 };
@@ -75,11 +76,12 @@ std::string shown_old_id(const OldVersion& version) {
 }
 
 std::string refused_there(const Error& error) {
-  return "it cannot be compared, since the old store refuses it: " + error.message;
+  return "cannot be compared because the source store rejected the request: " + error.message;
 }
 
 const char* what_differs(const ListedVersion& here, const OldVersion& there) {
-  if (here.deletion != there.deletion) return "it is a delete marker on one side only";
+  if (here.deletion != there.deletion)
+    return "the version is a delete marker in only one of the stores";
   if (here.object.size != there.size) return "the size differs";
   return here.object.etag != there.etag ? "the ETag differs" : "the date differs";
 }
@@ -152,10 +154,10 @@ Differences compare_versions(const KeyPair& pair, const std::vector<VersionId>& 
     below_imported = below_imported || same || was_removed;
     if (same || was_removed || (changed && (!below_imported || there.id.empty()))) continue;
     if (here) add(shown_old_id(there), what_differs(*here.mapped(), there), Risk::kLoss);
-    if (!here) add(shown_old_id(there), "it is missing here", Risk::kMissing);
+    if (!here) add(shown_old_id(there), "missing from this cluster", Risk::kMissing);
   }
   for (const auto& [id, version] : unmatched)
-    if (!changed || id != "null") add(id, "it is missing in the old store", Risk::kNone);
+    if (!changed || id != "null") add(id, "missing from the source store", Risk::kNone);
   return found;
 }
 
@@ -286,7 +288,7 @@ class PageCheck {
     std::string what = pair.there.refused;
     if (what.empty()) suspect.found = compare_versions(pair, removed, changed);
     if (what.empty() && !opened && suspect.found.empty() && !lists_the_same(pair, true))
-      what = "the tags, the locks or the order of the versions differ";
+      what = "the tags, locks or version order differ";
     if (what.empty() && changed && !import_.status.import->no_way_back()) {
       CO_TRY(what, co_await compare_current(pair));
     }
@@ -304,20 +306,22 @@ class PageCheck {
     const Result<OldObject> read = co_await import_.old.describe(std::move(name), false);
     if (read.is(ErrorCode::kStale)) co_return Status();
     if (!read && !read.is(ErrorCode::kInvalid)) co_return tl::unexpected(read.error());
-    suspect.found.push_back({{},
-                             suspect.key,
-                             {},
-                             "it is missing here, and one listing of the old store leaves it out"});
+    suspect.found.push_back(
+        {{},
+         suspect.key,
+         {},
+         "missing from this cluster and omitted from one of the source store's listings"});
     co_return Status();
   }
 
   Task<Result<std::string>> compare_current(const KeyPair& pair) {
     const bool here = !pair.here.empty() && !pair.here[0].deletion;
     const bool there = !pair.there.versions.empty() && !pair.there.versions[0].deletion;
-    if (!here) co_return there ? "it was deleted here, but the old store has it" : "";
-    if (!there) co_return "it was written here, but the old store lacks it";
+    if (!here)
+      co_return there ? "deleted in this cluster but still present in the source store" : "";
+    if (!there) co_return "written to this cluster but missing from the source store";
     const OldVersion& theirs = pair.there.versions[0];
-    const char* other = "it was written here, but the old store has another object";
+    const char* other = "written to this cluster, but the source store has a different object";
     if (pair.here[0].object.size != theirs.size) co_return other;
     // The ETag also differs after an upload in other parts, and in a bucket that encrypts.
     if (pair.here[0].object.etag == theirs.etag) co_return "";
@@ -395,13 +399,13 @@ class PageCheck {
       const Result<OldObject> there = co_await import_.old.describe(name, false);
       if (there.is(ErrorCode::kStale)) co_return Status();
       if (!there && !there.is(ErrorCode::kInvalid)) co_return tl::unexpected(there.error());
-      what = there ? "the metadata, the tags or the locks differ" : refused_there(there.error());
+      what = there ? "the metadata, tags or locks differ" : refused_there(there.error());
       if (!there) continue;
       // Clients may have changed its tags or locks here. The way back brings only some of that.
       const bool changed_here = !now.version->imported().ends_with(details_hash(*now.version));
       described = !changed_here;
       if (!changed_here && !now.version->imported().ends_with(details_hash(there->row))) continue;
-      CO_TRY(what, co_await compare_bytes(version, name, "the bytes differ"));
+      CO_TRY(what, co_await compare_bytes(version, name, "the data differs"));
       if (!version.far) ++result_.bodies;
       break;
     }
@@ -451,9 +455,9 @@ Task<Result<std::string>> doubt_of_counts(const CheckedImport& import, const Che
   if (at.missing_in_other > at.missing && at.missing == 0) co_return "";  // the keys are named
   if (at.missing_in_other > at.missing)
     co_return fmt::format(
-        "another listing of the old store shows more objects that are missing here: {}. The "
-        "check names them once the others are here",
-        at.missing_in_other - at.missing);
+        "a second listing of the source store shows {} missing from this cluster; the check will "
+        "list the keys once the other missing objects have been copied",
+        human_count(at.missing_in_other - at.missing, "more object"));
   CO_TRY(const OldCount count, co_await import.old.count(at.bucket));
   const bool by_keys = count.keys > at.found.keys;
   const uint64_t counted = by_keys ? count.keys : count.objects;
@@ -463,10 +467,9 @@ Task<Result<std::string>> doubt_of_counts(const CheckedImport& import, const Che
   const uint64_t excused = co_await removed_by_way_back(import, at);
   if (counted - listed <= excused) co_return "";
   co_return fmt::format(
-      "the old store counts {} {} in this bucket, but lists only {}. Its listing hides some, or "
-      "its "
-      "count is out of date: see \"Hidden objects\" in docs/guide/migration.md",
-      counted, by_keys ? "keys" : "versions", listed);
+      "the source store reports {} in this bucket but lists only {}. Either its listing is "
+      "incomplete or its count is out of date; see \"Hidden objects\" in docs/guide/migration.md",
+      human_count(counted, by_keys ? "key" : "version"), listed);
 }
 
 // One page of the bucket. False: it was the last.
@@ -513,14 +516,18 @@ Task<Result<ImportCheck>> check_import(const CheckedImport& import, std::string 
     // A bucket that came before the switch was deleted here by a client.
     const rows::ImportState& state = import.status.state;
     const bool came = state.failed() == 0 && bucket.created_there.ms < state.opened_ms();
-    result.differences.push_back(
-        {name, {}, {}, "the bucket is missing here", came ? Risk::kNone : Risk::kLoss});
+    result.differences.push_back({name,
+                                  {},
+                                  {},
+                                  "the bucket is missing from this cluster",
+                                  came ? Risk::kNone : Risk::kLoss});
     co_return result;
   }
   if (at.stage == CheckCursor::kSettings) {
     const Result<OldSettings> settings = co_await import.old.settings(name);
     if (settings.is(ErrorCode::kNoSuchBucket)) {
-      result.differences.push_back({name, {}, {}, "the old store lacks the bucket", Risk::kNone});
+      result.differences.push_back(
+          {name, {}, {}, "the bucket is missing from the source store", Risk::kNone});
       co_return result;
     }
     if (!settings) co_return tl::unexpected(settings.error());

@@ -24,9 +24,10 @@ void take_settings(BucketClaims::SettingsMap& here, const OldSettings& there) {
 }
 
 Status check_term(const BucketImport& stored, const BucketImport& own) {
-  if (stored.id != own.id) return fail(ErrorCode::kNoSuchBucket, "the import has left the bucket");
+  if (stored.id != own.id)
+    return fail(ErrorCode::kNoSuchBucket, "the bucket is no longer part of the import");
   if (stored.term > own.term && !SEEDED_BUG("import-unfenced"))
-    return fail(ErrorCode::kCancelled, "another node has taken the import over");
+    return fail(ErrorCode::kCancelled, "another node has taken over the import");
   return {};
 }
 
@@ -58,7 +59,8 @@ std::optional<OpenBucket> BucketClaims::find(const std::string& name) const {
                      versions = known->second->has_versions()](const BucketState& now) -> Status {
                       TRY_STATUS(check_term(now.import, own));
                       if (now.has_versions() == versions || !now.import.closed) return {};
-                      return fail(ErrorCode::kConflict, "the bucket has got versions meanwhile");
+                      return fail(ErrorCode::kConflict,
+                                  "the bucket's versioning state changed during the operation");
                     });
 }
 
@@ -158,7 +160,8 @@ Task<Status> BucketClaims::create(OldBucket there, SettingsMap settings) {
   Change nothing = [](SettingsMap&) {};
   CO_TRY_STATUS(co_await change(there.name, std::move(nothing)));
   if (!buckets_.contains(there.name))
-    refused_[there.name] = "a bucket of this name exists here: delete it, and it will be imported";
+    refused_[there.name] =
+        "a bucket with this name already exists in this cluster; delete it to allow the import";
   co_return Status();
 }
 

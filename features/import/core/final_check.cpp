@@ -28,9 +28,9 @@ Task<Status> FinalCheck::step(CheckedImport import) {
 std::string FinalCheck::refusal() const {
   if (!obstacle_) return {};
   return fmt::format(
-      "the old store may have data that is not here. {}/{}: {}. `covey import check` names every "
-      "difference. Copy such objects here with an S3 client, or delete them there, and finish "
-      "again. With --force they stay behind",
+      "the source store may contain data that is missing from this cluster ({}/{}: {}). Run `covey "
+      "import check` to list all differences. Copy those objects to this cluster with an S3 client "
+      "or delete them from the source store, then finish again. Use --force to finish without them",
       obstacle_->bucket, obstacle_->key, obstacle_->what);
 }
 

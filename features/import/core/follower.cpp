@@ -35,7 +35,8 @@ Task<void> OldFollower::run() {
     Status ended;
     if (changes) ended = co_await listen(**changes);
     connected_ = false;
-    if (!ended) log_debug("following the old store: {}", to_string(ended.error()));
+    if (!ended)
+      log_debug("cannot follow changes in the source store: {}", to_string(ended.error()));
     (void)co_await term_.sleep(kFollowAgainAfter);
   }
   tried_.set();

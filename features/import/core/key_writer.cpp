@@ -22,7 +22,8 @@ Task<Status> KeyWriter::write(OpenBucket bucket, std::vector<KeyWork>& work) {
   size_t steps = 0, bytes = 0;
   for (KeyWork& one : work) {
     if (!one.steps.empty() && one.there.key.size() > kObjectKeyBytesMax) {
-      one.failed = Error(ErrorCode::kInvalid, "a key has at most 1,024 bytes: rename it there");
+      one.failed = Error(ErrorCode::kInvalid,
+                         "the key is longer than 1024 bytes; rename it in the source store");
       continue;
     }
     for (size_t i = 0; i < one.steps.size(); ++i) {

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "features/import/core/state_table.h"
 
@@ -57,7 +58,7 @@ Task<Status> ImportRun::run() {
     const Status done = co_await step();
     if (scope_.stop_requested()) break;
     if (!done && ledger_.state.error().empty())
-      log_warn("the import does not go on, and tries again: {}", to_string(done.error()));
+      log_warn("the import is stalled and will be retried: {}", to_string(done.error()));
     ledger_.note(ImportLedger::Part::kNames, done);
     (void)co_await term_.sleep(done ? Duration(0) : kStepRetryAfter);
   }
@@ -86,7 +87,7 @@ Task<void> ImportRun::keep_books() {
 
 Task<Status> ImportRun::enter(State::Phase phase) {
   ledger_.state.set_phase(phase);
-  log_info("the import is in the phase {}", State::Phase_Name(phase));
+  log_info("the import entered phase {}", State::Phase_Name(phase));
   return ledger_.save();
 }
 
@@ -146,8 +147,9 @@ Task<Status> ImportRun::carry_out(ImportRef request) {
     ledger_.state.set_cancelled(true);
     co_return co_await enter(State::ENDING);
   } else {
-    done =
-        co_await answer(*request, "the import has moved on meanwhile: see `covey import status`");
+    done = co_await answer(
+        *request,
+        "the import is no longer in a phase that allows this request; see `covey import status`");
   }
   if (done || !is_overdue() || ledger_.state.phase() != phase ||
       ledger_.state.answered() >= request->attempt() || scope_.stop_requested())
@@ -240,14 +242,15 @@ Task<Status> ImportRun::switch_over(ImportRef request) {
   if (!equal)
     co_return co_await answer(
         *request,
-        "the old store still takes writes, or does not say that it takes none. Stop the "
-        "applications that use it, or point them here, and switch again");
+        "could not confirm that writes to the source store have stopped. Stop the applications "
+        "that use it or point them to this cluster, then switch again");
   names_.report();
   if (ledger_.state.failed() > 0 && !request->force())
     co_return co_await answer(
-        *request, fmt::format("{} keys or buckets have not come. `covey import status` names them: "
-                              "mend them, or switch with --force",
-                              ledger_.state.failed()));
+        *request,
+        fmt::format("{} failed to import. Fix the errors listed by `covey import status`, or "
+                    "switch with --force",
+                    human_count(ledger_.state.failed(), "key or bucket", "keys or buckets")));
   CO_TRY_STATUS(co_await way_back_.prepare());
   ledger_.state.set_opened_ms(deps_.runtime.clock.wall_now().ms);
   ledger_.state.set_following(false);
@@ -296,8 +299,8 @@ Task<Status> ImportRun::go_back(ImportRef request) {
   if (!behind.empty() && !request->force()) {
     ledger_.state.set_phase(State::OPENING);
     co_return co_await answer(
-        *request, fmt::format("the old store lacks some writes, so the buckets open again: {}. Try "
-                              "again later, or go back with --force",
+        *request, fmt::format("the source store may be missing some writes, so the buckets are "
+                              "being reopened: {}. Try again later, or roll back with --force",
                               behind));
   }
   co_return co_await enter(State::CLOSED);
@@ -311,10 +314,10 @@ Task<Status> ImportRun::finish(ImportRef request) {
     if (far.versions() > 0) {
       bodies_.count_again();
       co_return co_await answer(
-          *request,
-          fmt::format("{} bodies are still in the old store. `covey import status --wait` "
-                      "waits for them. With --force their versions are removed here",
-                      far.versions()));
+          *request, fmt::format("the data of {} has not been copied from the source store yet. Run "
+                                "`covey import status --wait` to wait for it, or use --force to "
+                                "remove the affected versions from this cluster",
+                                human_count(far.versions(), "version")));
     }
     checked_for_ = request->attempt(), final_check_ = {};
   }
@@ -323,8 +326,8 @@ Task<Status> ImportRun::finish(ImportRef request) {
   const Status compared = co_await final_check_.step(std::move(import));
   if (!compared)
     co_return fail(compared.code(),
-                   fmt::format("the comparison with the old store fails: {}. Finish again when it "
-                               "works. With --force nothing is compared",
+                   fmt::format("the comparison with the source store failed: {}. Fix the error and "
+                               "finish again, or use --force to skip the comparison",
                                compared.error().message));
   attempt_began_ = term_.now();  // only a time without progress counts
   if (!final_check_.is_done()) co_return Status();

@@ -25,21 +25,25 @@ const char* why_not_now(rows::ImportRow::Action action, const ImportStatus& now)
   const bool closed = phase <= State::FOLLOWING;
   const bool gone_back = phase == State::CLOSING || phase == State::CLOSED;
   if (action == Row::CANCEL)
-    return closed || phase == State::CLOSED
-               ? ""
-               : "the buckets are open: `covey import back` returns to the old store first";
+    return closed || phase == State::CLOSED ? ""
+                                            : "the buckets are open; first roll back to the source "
+                                              "store with `covey import back`";
   if (action == Row::BACK)
-    return closed ? "the applications have not been switched: `covey import cancel` ends the import"
+    return closed ? "there is nothing to roll back before the switch; to end the import, run "
+                    "`covey import cancel`"
                   : "";
-  if (gone_back) return "the import has gone back to the old store: `covey import cancel` ends it";
+  if (gone_back) return "the import has been rolled back; to end it, run `covey import cancel`";
   if (action == Row::FINISH)
-    return closed ? "the buckets are closed: `covey import switch` first" : "";
-  if (!closed) return "the buckets are open already";
+    return closed ? "the buckets are not open yet; run `covey import switch` first" : "";
+  if (!closed) return "the buckets are already open";
   if (action == Row::COPY) return "";
   if (phase == State::NAMES)
-    return "not all names are here yet: `covey import status --wait` waits for them";
+    return "the metadata has not been fully copied yet; run `covey import status --wait` to wait "
+           "for it";
   const bool prepared = now.import->action() == Row::PREPARE || now.import->action() == Row::SWITCH;
-  return action == Row::PREPARE || prepared ? "" : "the switch is not prepared: switch again";
+  return action == Row::PREPARE || prepared
+             ? ""
+             : "the switch has not been prepared; run `covey import switch` again";
 }
 
 }  // namespace
@@ -116,7 +120,7 @@ Task<Status> ImportService::run() {
 Task<Result<std::vector<OldBucket>>> ImportService::ask_buckets(const rows::ImportRow& import,
                                                                 TimePoint deadline) {
   const std::shared_ptr<OldStore> old = make(import);
-  if (!old) co_return fail(ErrorCode::kUnavailable, "this node stops");
+  if (!old) co_return fail(ErrorCode::kUnavailable, "this node is shutting down");
   Clock& clock = deps_.runtime.clock;
   const TimerId late = clock.schedule(deadline, [&old] { old->interrupt(); });
   Result<std::vector<OldBucket>> theirs = co_await old->buckets();
@@ -124,21 +128,23 @@ Task<Result<std::vector<OldBucket>>> ImportService::ask_buckets(const rows::Impo
   co_await deps_.runtime.loop.yield();  // it may be in the middle of its interrupt()
   if (theirs) co_return theirs;
   if (theirs.is(ErrorCode::kCancelled))
-    co_return fail(ErrorCode::kInvalid, "the old store does not answer: check its address");
+    co_return fail(ErrorCode::kInvalid, "the source store is not responding; check its address");
   co_return fail(ErrorCode::kInvalid, theirs.error().message);
 }
 
 Task<Result<std::string>> ImportService::may_start(rows::ImportRow import, TimePoint deadline) {
   if (deps_.topology.layout()->level < kImportLevel)
-    co_return fail(ErrorCode::kNotImplemented,
-                   "Some nodes run a release that does not know imports: upgrade them.");
+    co_return fail(
+        ErrorCode::kNotImplemented,
+        "some nodes are running a release that does not support imports; upgrade them first");
   CO_TRY_STATUS(co_await deps_.table.confirm(deadline));
   if (current())
     co_return fail(ErrorCode::kAlreadyExists,
-                   "another import is under way: see `covey import status`");
+                   "another import is in progress; see `covey import status`");
   if (!import.no_way_back() && deps_.links.table().find(kImportName))
     co_return fail(ErrorCode::kAlreadyExists,
-                   "the way back needs the name of the link `import`: remove that link first");
+                   "a replication link named `import` already exists, and rollback requires that "
+                   "name; remove the link first");
   CO_TRY(std::string id, co_await next_import_id(deps_.registers, deps_.topology, deadline));
   CO_TRY(const std::vector<BucketRef> ours, co_await deps_.store.buckets().all(deadline));
   CO_TRY(const std::vector<OldBucket> theirs, co_await ask_buckets(import, deadline));
@@ -147,14 +153,18 @@ Task<Result<std::string>> ImportService::may_start(rows::ImportRow import, TimeP
     if (is_wanted(import, bucket.name)) wanted.insert(bucket.name);
   for (const std::string& name : import.buckets())
     if (!wanted.contains(name))
-      co_return fail(ErrorCode::kInvalid,
-                     fmt::format("the old store has no bucket {} that this key may see", name));
+      co_return fail(
+          ErrorCode::kInvalid,
+          fmt::format(
+              "bucket {} does not exist in the source store or is not visible to this access key",
+              name));
   for (const BucketRef& bucket : ours)
     if (wanted.contains(bucket->name) && bucket->import.id != id)
-      co_return fail(ErrorCode::kAlreadyExists,
-                     fmt::format("the bucket {} exists here, and an import fills new buckets only. "
-                                 "Delete it, or name the other buckets with --bucket",
-                                 bucket->name));
+      co_return fail(
+          ErrorCode::kAlreadyExists,
+          fmt::format("bucket {} already exists in this cluster, and an import can only create new "
+                      "buckets. Delete it, or select the other buckets with --bucket",
+                      bucket->name));
   co_return id;
 }
 
@@ -170,7 +180,8 @@ Task<Result<ImportStatus>> ImportService::status(TimePoint deadline) {
   CO_TRY_STATUS(co_await deps_.table.confirm(deadline));
   ImportStatus now{current(), {}};
   if (!now.import)
-    co_return fail(ErrorCode::kNotFound, "there is no import: `covey import minio` starts one");
+    co_return fail(ErrorCode::kNotFound,
+                   "no import is in progress; start one with `covey import minio`");
   CO_TRY(now.state, co_await read_import_state(deps_.registers,
                                                import_state_key(deps_.topology, now.import->id()),
                                                step(deps_.runtime.clock, deadline)));
@@ -207,7 +218,7 @@ Task<Result<ImportCheck>> ImportService::check(std::string cursor, ImportCheck::
                                                TimePoint deadline) {
   CO_TRY(ImportStatus now, co_await status(deadline));
   const std::shared_ptr<OldStore> old = shared_old_store();
-  if (!old) co_return fail(ErrorCode::kUnavailable, "this node stops");
+  if (!old) co_return fail(ErrorCode::kUnavailable, "this node is shutting down");
   const CheckedImport import{deps_.runtime, deps_.store, *old, std::move(now), &deps_.links, depth};
   Result<ImportCheck> result = co_await check_import(import, std::move(cursor));
   co_await deps_.runtime.loop.yield();

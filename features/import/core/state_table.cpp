@@ -11,7 +11,7 @@ namespace covey {
 Result<rows::ImportState> parse_import_state(std::string_view row) {
   rows::ImportState state;
   if (!state.ParseFromArray(row.data(), static_cast<int>(row.size())))
-    return fail(ErrorCode::kCorrupt, "the state of the import does not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode the import state");
   return state;
 }
 
@@ -41,7 +41,7 @@ Task<Result<std::string>> next_import_id(Registers& registers, const Topology& t
 
 Result<RegisterTable::Write> ImportStateTable::apply(const std::optional<std::string>& current,
                                                      const Mutation& mutation) const {
-  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "an empty mutation");
+  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "empty mutation");
   TRY(rows::ImportState now, parse_import_state(current.value_or("")));
   TRY(const rows::ImportState want, parse_import_state(std::string_view(mutation.body).substr(1)));
   Write write;
@@ -51,8 +51,9 @@ Result<RegisterTable::Write> ImportStateTable::apply(const std::optional<std::st
     return write;
   }
   if (want.term() != now.term())
-    return fail(ErrorCode::kPreconditionFailed, "another node has taken the import over");
-  if (want.serial() <= now.serial()) return fail(ErrorCode::kConflict, "a later state is saved");
+    return fail(ErrorCode::kPreconditionFailed, "another node has taken over the import");
+  if (want.serial() <= now.serial())
+    return fail(ErrorCode::kConflict, "a newer import state has already been saved");
   write.row = mutation.body.substr(1);
   return write;
 }

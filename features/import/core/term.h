@@ -31,7 +31,8 @@ struct ImportTerm {
   // Errors: kCancelled (the term is over).
   Task<Status> sleep(Duration time) const {
     const bool goes_on = co_await scope.sleep(runtime.clock, time);
-    if (!goes_on) co_return fail(ErrorCode::kCancelled, "this node stops running the import");
+    if (!goes_on)
+      co_return fail(ErrorCode::kCancelled, "this node is no longer running the import");
     co_return Status();
   }
 };

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "base/core/human.h"
+
 namespace covey {
 
 // The pace of the import does not hold for it: a way back that is behind is none.
@@ -52,13 +54,13 @@ Task<Status> WayBack::follow(std::string bucket) {
 
 Task<std::string> WayBack::why_behind() {
   const Links::Reports reports = co_await links_.reports(term_.soon());
-  if (!reports.silent.empty()) co_return "a node does not say what it has to send";
+  if (!reports.silent.empty()) co_return "a node did not report its pending changes";
   uint64_t waiting = 0, failed = 0;
   std::string error;
   std::set<std::string> unheard;
   for (const auto& [name, bucket] : claims_.all()) {
     if (Destination(link_rules(*bucket), kImportName).empty())
-      co_return fmt::format("somebody has removed the replication rule of the bucket {}", name);
+      co_return fmt::format("the replication rule of bucket {} has been removed", name);
     unheard.insert(name);
   }
   for (const rows::LinkReport& report : reports.all) {
@@ -68,8 +70,8 @@ Task<std::string> WayBack::why_behind() {
     if (!report.error().empty()) error = ": " + report.error();
   }
   if (waiting + failed + unheard.size() == 0) co_return "";
-  co_return fmt::format("{} changes wait and {} objects have failed{}", waiting + unheard.size(),
-                        failed, error);
+  co_return fmt::format("{} pending, {} failed{}", human_count(waiting + unheard.size(), "change"),
+                        human_count(failed, "object"), error);
 }
 
 Task<Status> WayBack::retry() { return links_.retry(kImportName, term_.soon()); }

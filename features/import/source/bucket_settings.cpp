@@ -30,14 +30,15 @@ struct LeftSetting {
 };
 constexpr LeftSetting kLeftSettings[] = {
     {"notification", "", true,
-     "Its notifications do not come. Add the targets with covey event target add, and set the "
-     "rules again after the switch."},
+     "Notification rules are not imported. Add the targets with `covey event target add` and "
+     "recreate the rules after the switch."},
     {"replication", "Rule", true,
-     "Its replication does not come. Set it up with covey link add after the switch."},
+     "Replication rules are not imported. Set up replication with `covey link add` after the "
+     "switch."},
     {"website", "", false,
-     "Its website configuration does not come. Set it again after the switch."},
+     "The website configuration is not imported. Set it again after the switch."},
     {"logging", "LoggingEnabled", false,
-     "Its access logging does not come. Set it again after the switch."},
+     "The access logging configuration is not imported. Set it again after the switch."},
 };
 
 class OldSettingsReader {
@@ -96,10 +97,12 @@ class OldSettingsReader {
     const S3Refusal refusal = refusal_of(reply.error());
     if (refusal.status == 403 && (refusal.code == "AccessDenied" || name == "quota")) {
       if (is_needed(name))
-        co_return fail(ErrorCode::kInvalid, "the key may not read the bucket's ?" + name +
-                                                ". Allow it in the old store");
+        co_return fail(ErrorCode::kInvalid,
+                       "the access key is not allowed to read the bucket's ?" + name +
+                           " subresource; grant that permission in the source store");
       unread_.insert(name);
-      note("The key may not read its " + name + " setting, so that does not come.");
+      note("The " + name +
+           " setting is not imported because the access key is not allowed to read it.");
       co_return std::string();
     }
     const bool unknown = refusal.status == 405 || refusal.status == 501 ||
@@ -127,8 +130,9 @@ class OldSettingsReader {
     // Some stores take a sub-resource that they do not know for a listing.
     if (document) co_return document->name == "ListBucketResult" ? XmlNode() : std::move(*document);
     if (is_needed(name))
-      co_return fail(ErrorCode::kInvalid, "the old store's answer to ?" + name + " is not XML");
-    note("Its " + name + " setting is not XML, so it does not come.");
+      co_return fail(ErrorCode::kInvalid,
+                     "the source store's response to ?" + name + " is not valid XML");
+    note("The " + name + " setting is not imported because it is not valid XML.");
     co_return XmlNode();
   }
 
@@ -137,8 +141,8 @@ class OldSettingsReader {
     const auto kept = parse_setting(name, put, document);
     if (kept && *kept) out_.settings[name] = **kept;
     if (!kept)
-      note("Its " + name +
-           " setting does not come. Covey refuses it: " + foreign_name(kept.error().message));
+      note("The " + name + " setting is not imported because Covey rejects it: " +
+           foreign_name(kept.error().message));
     return kept.has_value();
   }
 
@@ -156,9 +160,10 @@ class OldSettingsReader {
       if (child.name == "ExcludedPrefixes")
         excluded += (excluded.empty() ? "" : ", ") + foreign_name(child.value("Prefix"));
     if (!excluded.empty())
-      note("MinIO keeps no versions of " + excluded +
-           ". Here all keys have versions: add a lifecycle rule that removes their past versions.");
-    if (document.value("MfaDelete") == "Enabled") note("MFA delete does not come.");
+      note("MinIO excludes " + excluded +
+           " from versioning, but Covey versions all keys. Add a lifecycle rule to expire "
+           "noncurrent versions of the excluded keys.");
+    if (document.value("MfaDelete") == "Enabled") note("The MFA delete setting is not imported.");
   }
 
   void take_lock(XmlNode document) {
@@ -177,8 +182,8 @@ class OldSettingsReader {
       take("cors", *parse_xml(kEveryOrigin));
     } else if (minio_) {
       note(
-          "MinIO's list of origins for browsers does not come. If browsers use the bucket, set "
-          "CORS rules after the switch.");
+          "MinIO's list of allowed CORS origins is not imported. If browsers need access, set CORS "
+          "rules after the switch.");
     }
   }
 
@@ -191,10 +196,11 @@ class OldSettingsReader {
     const std::string key(key_name_of(encryption.key_name));
     auto usable = [&key](const auto& one) { return one.name == key && !one.disabled; };
     if (!key.empty() && !std::ranges::any_of(accounts_.encryption().list(), usable)) {
-      note("Its KMS key " + foreign_name(key) +
-           " is not here, so the cluster's own key encrypts it (SSE-S3), and requests that name "
-           "the key fail. To keep the name, run covey kms create " +
-           foreign_name(key) + " before the import.");
+      note("KMS key " + foreign_name(key) +
+           " is not available in this cluster, so objects will be encrypted with the cluster's own "
+           "key (SSE-S3) and requests that specify the KMS key will fail. To keep the key name, "
+           "run `covey kms create " +
+           foreign_name(key) + "` before the import.");
       encryption = {};
       encryption.kind = Encryption::Kind::kServer;
     }
@@ -227,7 +233,9 @@ class OldSettingsReader {
       if (const auto& bytes = foreign_field(given, field); bytes.is_number_unsigned() && bytes != 0)
         quota.bytes = bytes.get<uint64_t>();
     if (quota && json_text(given, "quotatype") == "fifo") {
-      note("Its quota deletes old objects. Covey has no such quota, so it does not come.");
+      note(
+          "The FIFO quota, which deletes old objects, is not imported because Covey does not "
+          "support it.");
     } else if (quota) {
       out_.settings["quota"] = to_string(quota);
     }
@@ -243,8 +251,8 @@ class OldSettingsReader {
     };
     if (std::ranges::any_of(grants->children, of_another))
       note(
-          "Its ACL gives rights to others, and does not come. Give rights with covey bucket "
-          "allow.");
+          "The ACL, which grants permissions to other users, is not imported. Grant those "
+          "permissions with `covey bucket allow`.");
   }
 
   S3Client& client_;

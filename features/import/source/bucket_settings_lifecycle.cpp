@@ -48,7 +48,7 @@ std::string plain_action(XmlNode& action) {
     if (action.child("Days") || action.child("Date"))
       erase_children(action, "ExpiredObjectDeleteMarker");
     if (all)
-      return "expires only the current version here, not all versions. Add a rule for past "
+      return "will expire only the current version, not all versions. Add a rule for noncurrent "
              "versions";
   }
   if (action.name == "NoncurrentVersionExpiration") {
@@ -57,7 +57,7 @@ std::string plain_action(XmlNode& action) {
     if (action.value("NoncurrentDays") == "0") erase_children(action, "NoncurrentDays");
     if (!action.child("NoncurrentDays") && action.child("NewerNoncurrentVersions")) {
       action.children.push_back({"NoncurrentDays", "1"});
-      return "removes surplus past versions after one day here, not at once";
+      return "will remove excess noncurrent versions after one day instead of immediately";
     }
   }
   return {};
@@ -68,14 +68,14 @@ std::optional<XmlNode> carry_rule(const XmlNode& given, const std::string& id, b
   XmlNode rule = xml_parent(
       "Rule", {{"ID", id}, {"Status", std::string(given.value("Status"))}, filter_of_rule(given)});
   const size_t without_actions = rule.children.size();
-  const std::string about = "The lifecycle rule " + foreign_name(id) + " ";
+  const std::string about = "Lifecycle rule " + foreign_name(id) + " ";
   for (XmlNode action : given.children) {
     if (rule.child(action.name) && !action.name.ends_with("Transition")) continue;
     if (action.name == "Prefix") continue;
     if (minio && action.name.ends_with("Transition")) {
-      notes.push_back(about + "moves objects to the tier " +
+      notes.push_back(about + "moves objects to tier " +
                       foreign_name(action.value("StorageClass")) +
-                      ". Tiers do not come: all objects are stored here.");
+                      ". Tiers are not imported; all objects will be stored in this cluster.");
       continue;
     }
     const std::string differs = plain_action(action);
@@ -83,8 +83,8 @@ std::optional<XmlNode> carry_rule(const XmlNode& given, const std::string& id, b
     rule.children.push_back(std::move(action));
     if (!parse_carried_rules({rule})) {
       rule.children.pop_back();
-      notes.push_back(about + "comes without its " + name +
-                      ", which Covey does not take in this form.");
+      notes.push_back(about + "is imported without its " + name +
+                      " element, which Covey does not accept in this form.");
     } else if (!differs.empty()) {
       notes.push_back(about + differs + ".");
     }
@@ -109,7 +109,7 @@ std::optional<std::string> carry_lifecycle(const XmlNode& document, bool minio,
   if (rules.empty()) return std::nullopt;
   auto kept = parse_carried_rules(std::move(rules));
   if (kept) return std::move(*kept);
-  notes.push_back("Its lifecycle rules do not come: " + foreign_name(kept.error().message));
+  notes.push_back("The lifecycle rules are not imported: " + foreign_name(kept.error().message));
   return std::nullopt;
 }
 

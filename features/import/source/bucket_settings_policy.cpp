@@ -45,7 +45,7 @@ class BucketPolicyCarrier {
   std::optional<std::string> run() {
     const nlohmann::json given = parse_foreign(old_.document);
     const nlohmann::json& listed = foreign_field(given, "Statement");
-    if (!given.is_object()) remarks.insert("it is not JSON, so it does not come");
+    if (!given.is_object()) remarks.insert("not imported because it is not valid JSON");
     // Only this version has variables.
     variables_ = old_.minio || json_text(given, "Version") == "2012-10-17";
     const nlohmann::json all = listed.is_object() ? nlohmann::json::array({listed}) : listed;
@@ -53,7 +53,9 @@ class BucketPolicyCarrier {
       for (const nlohmann::json& statement : all) carry(statement);
     if (const auto policy = Policy::read(document(carried_));
         policy && old_.restricted && policy->is_public()) {
-      remarks.insert("its public access block keeps everybody out, so no Allow comes");
+      remarks.insert(
+          "no Allow statements are imported because the bucket's public access block restricts "
+          "public policies");
       lost_denial_ = true;
     }
     nlohmann::json statements = nlohmann::json::array();
@@ -64,7 +66,7 @@ class BucketPolicyCarrier {
     if (!old_.minio && statements == all && fits(std::string(old_.document)))
       return std::string(old_.document);
     if (fits(document(statements))) return document(statements);
-    remarks.insert("it is larger than 20 KiB here, so it does not come");
+    remarks.insert("not imported because it would be larger than 20 KiB");
     return std::nullopt;
   }
 
@@ -85,8 +87,8 @@ class BucketPolicyCarrier {
 
   void lose_denial() {
     remarks.insert(
-        "a Deny cannot come, so no Allow comes either. The bucket's owner is not bound by that "
-        "Deny here");
+        "a Deny statement cannot be imported, so all Allow statements are omitted too. That Deny "
+        "statement will no longer apply to the bucket owner");
     lost_denial_ = true;
   }
 
@@ -95,10 +97,11 @@ class BucketPolicyCarrier {
     if (!names_everybody(foreign_field(given, "Principal"))) {
       if (old_.minio)
         return void(
-            remarks.insert("a statement that names users is left out. MinIO ignores it too"));
+            remarks.insert("a statement for specific users is omitted; MinIO also ignores it"));
       if (!allow) return lose_denial();
-      return void(remarks.insert(
-          "an Allow for users of the old store is left out. Give rights with covey bucket allow"));
+      return void(
+          remarks.insert("an Allow statement for users of the source store is omitted. Grant "
+                         "permissions with `covey bucket allow`"));
     }
     std::optional<nlohmann::json> statement = given;
     if (old_.minio) statement = carry_minio_statement(given, true, remarks);
@@ -111,16 +114,18 @@ class BucketPolicyCarrier {
     if (fits_alone(*statement)) return carried_.push_back(std::move(*statement));
     if (statement->contains("Action")) return carry_by_action(std::move(*statement), allow);
     if (!allow) return lose_denial();
-    remarks.insert("an Allow that Covey does not take is left out");
+    remarks.insert("an unsupported Allow statement is omitted");
   }
 
   void remark_on_denial(const nlohmann::json& statement) {
     if (old_.minio) {
       remarks.insert(
-          "its Deny also binds keys that did not come from MinIO. In MinIO it binds only unsigned "
-          "requests");
+          "a Deny statement will also apply to access keys that were not imported from MinIO. In "
+          "MinIO it applies only to unsigned requests");
     } else if (statement.contains("Condition")) {
-      remarks.insert("its Deny has conditions. Check that the applications meet them here");
+      remarks.insert(
+          "a Deny statement has conditions. Check that the applications still satisfy the policy "
+          "in this cluster");
     }
   }
 
@@ -134,14 +139,15 @@ class BucketPolicyCarrier {
       if (fits_alone(statement)) {
         as_given.push_back(action);
       } else if (fits_alone(plain)) {
-        remarks.insert("a condition cannot come for " + foreign_name(action) + ", so " +
-                       (allow ? "its Allow is left out" : "its Deny holds without conditions"));
+        remarks.insert("a condition on " + foreign_name(action) + " cannot be imported, so " +
+                       (allow ? "the Allow statement for that action is omitted"
+                              : "the Deny statement for that action applies unconditionally"));
         if (!allow) unconditional.push_back(action);
       } else if (!old_.minio && !allow) {
         lose_denial();
       } else if (!old_.minio) {
-        remarks.insert("an Allow of " + foreign_name(action) +
-                       " that Covey does not take is left out");
+        remarks.insert("an unsupported Allow statement for " + foreign_name(action) +
+                       " is omitted");
       }
     }
     statement["Action"] = as_given;
@@ -162,7 +168,8 @@ std::optional<std::string> carry_bucket_policy(const OldBucketPolicy& old,
                                                std::vector<std::string>& notes) {
   BucketPolicyCarrier carrier(old);
   std::optional<std::string> document = carrier.run();
-  for (const std::string& remark : carrier.remarks) notes.push_back("Its policy: " + remark + ".");
+  for (const std::string& remark : carrier.remarks)
+    notes.push_back("Bucket policy: " + remark + ".");
   return document;
 }
 

@@ -91,7 +91,8 @@ Result<OldEntry> read_entry(const XmlNode& list, const XmlNode& entry) {
   const std::optional<WallTime> modified = parse_exact_date(entry.value("LastModified"));
   const std::optional<uint64_t> size = parse_number(entry.value("Size"));
   if (listed.key.empty() || !modified || (!size && !version.deletion))
-    return fail(ErrorCode::kInvalid, "the old store lists an object without key, date or size");
+    return fail(ErrorCode::kInvalid,
+                "the source store listed an object without a key, date or size");
   version.modified = *modified;
   if (version.deletion) return listed;
   version.size = *size;
@@ -132,18 +133,21 @@ void read_key_marker(const XmlNode& list, std::string_view sent, ListedPage& pag
 
 std::string why_key_is_refused(const std::string& key, const std::vector<OldEntry>& entries) {
   if (key.size() > kObjectKeyBytesMax)
-    return fmt::format("the key has over {} bytes. Rename it in the old store", kObjectKeyBytesMax);
+    return fmt::format("the key is longer than {} bytes; rename it in the source store",
+                       kObjectKeyBytesMax);
   if (!is_utf8(key) || key.find('\0') != std::string::npos)
-    return "the key is not UTF-8 text. Rename it in the old store";
+    return "the key is not valid UTF-8 text; rename it in the source store";
   if (climbs_out(key))
-    return "the key's \"..\" climb above its first element. Rename it in the old store";
+    return "the key has \"..\" components that lead outside the bucket; rename it in the source "
+           "store";
   if (entries.size() > kOldVersionsMax)
-    return fmt::format("it has over {} versions. Remove some in the old store", kOldVersionsMax);
+    return fmt::format("the key has more than {} versions; delete some in the source store",
+                       kOldVersionsMax);
   for (const OldEntry& entry : entries) {
     if (entry.garbled)
-      return "the old store does not list this key as it is. Rename it in the old store";
+      return "the source store does not list this key correctly; rename it in the source store";
     if (entry.version.id.size() > kOldIdBytesMax || entry.version.etag.size() > kOldEtagBytesMax)
-      return "the id or the ETag of a version is too long";
+      return "a version ID or ETag is too long";
   }
   return {};
 }
@@ -186,14 +190,14 @@ Result<ListedPage> read_listed_page(std::string_view answer, bool versions,
   const std::string text =
       with_digests(with_digests(answer, "UserMetadata", keep_lock), "UserTags", keep_tags);
   if (text.size() > kXmlBodyBytesMax)
-    return fail(ErrorCode::kTooLarge, "a page of the old store's listing is too large");
+    return fail(ErrorCode::kTooLarge, "a page of the source store's listing is too large");
   const Result<XmlNode> list = parse_store_xml(trim_space(text));
   // Some stores have their own name for the root, but an error or a web page never has this.
   if (!list || !list->child("IsTruncated"))
     return fail(ErrorCode::kUnavailable,
-                "the old store's answer is no S3 listing: check the address and the port");
+                "the source store's response is not an S3 listing; check the address and port");
   if (versions && list->child("Contents"))
-    return fail(ErrorCode::kNotImplemented, "the old store does not list versions");
+    return fail(ErrorCode::kNotImplemented, "the source store does not support listing versions");
   ListedPage page;
   page.more = list->value("IsTruncated") == "true";
   page.next_version = list->value("NextVersionIdMarker");

@@ -48,10 +48,10 @@ Task<Status> MinioExpiries::ask_account(std::string name, MinioExport::ServiceAc
   if (!info || json_text(*info, "parentUser") != account.parent)
     co_return fail(
         ErrorCode::kInvalid,
-        fmt::format("MinIO does not tell when the service account {0} expires ({1}). Try "
-                    "again, check `mc admin user svcacct info ALIAS {0}`, or import with "
-                    "--no-users",
-                    foreign_name(name), info ? "its answer cannot be read" : info.error().message));
+        fmt::format(
+            "cannot get the expiration time of service account {0} from MinIO ({1}). Try again, "
+            "check `mc admin user svcacct info ALIAS {0}`, or import with --no-users",
+            foreign_name(name), info ? "invalid response" : info.error().message));
   // This answer has the field only if the account expires.
   const nlohmann::json& date = foreign_field(*info, "expiration");
   answers_[name] = {account.secret, date.is_null() ? WallTime{} : minio_expiry(date),

@@ -12,7 +12,7 @@ using ExportFiles = std::map<std::string, std::string>;
 
 tl::unexpected<Error> unreadable_export(const std::string& why) {
   return fail(ErrorCode::kInvalid,
-              "MinIO's export of its users cannot be read: " + why +
+              "cannot read MinIO's IAM export: " + why +
                   ". Check it with `mc admin cluster iam export`, or import with --no-users");
 }
 
@@ -20,7 +20,7 @@ Result<nlohmann::json> export_part(const ExportFiles& files, const std::string& 
   const auto file = files.find("iam-assets/" + name);
   if (file == files.end()) return unreadable_export(name + " is missing");
   nlohmann::json part = parse_foreign(file->second);
-  if (!part.is_object()) return unreadable_export(name + " is too large, or not a JSON object");
+  if (!part.is_object()) return unreadable_export(name + " is too large or is not a JSON object");
   return part;
 }
 
@@ -54,13 +54,14 @@ MinioExport::ServiceAccount exported_account(const nlohmann::json& json) {
   if (kind != "inherited-policy" && !blank && !none) account.policy = policy.dump();
 
   if (!status.is_string() || (account.policy && !policy.is_object())) {
-    account.refusal = "Service accounts whose status or policy the export lacks do not come";
+    account.refusal =
+        "Service accounts whose status or policy is missing from the export are not imported";
   } else if (!foreign_field(claims, "roleArn").is_null()) {
-    account.refusal = "Service accounts that have the rights of a role do not come";
+    account.refusal = "Service accounts that get their permissions from a role are not imported";
   } else if (account.policy && !has_version && account.lacks_expiry) {
     account.refusal =
-        "Service accounts whose policy has no Version do not come, because MinIO before 2024-02 "
-        "allows them nothing";
+        "Service accounts whose policy has no Version field are not imported, because MinIO "
+        "releases before 2024-02 deny them all access";
   }
   return account;
 }
@@ -72,7 +73,7 @@ Status check_mappings(const nlohmann::json& mappings) {
     const std::string names = json_text(mapping, "policy");
     mapped += 1 + std::count(names.begin(), names.end(), ',');
   }
-  if (mapped > kMappedMax) return unreadable_export("it attaches too many policies");
+  if (mapped > kMappedMax) return unreadable_export("too many policy attachments");
   return {};
 }
 

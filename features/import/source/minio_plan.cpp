@@ -48,7 +48,7 @@ void shorten_list(std::vector<std::string>& sentences) {
   if (sentences.size() <= kMinioSentencesMax) return;
   const size_t more = sentences.size() - kMinioSentencesMax;
   sentences.resize(kMinioSentencesMax);
-  sentences.push_back(fmt::format("And {} more of this kind.", more));
+  sentences.push_back(fmt::format("And {} more.", more));
 }
 
 class MinioPlanner {
@@ -71,19 +71,20 @@ class MinioPlanner {
     for (const auto& [name, group] : minio_.groups) plan_group(name, group);
     for (const auto& [name, account] : minio_.service_accounts) plan_account(name, account);
     for (const std::string& name : minio_.outsiders)
-      list("Users and groups of LDAP or OpenID do not come", name);
+      list("LDAP and OpenID users and groups are not imported", name);
     // Each row has a mark beside it, and the cluster needs room for its own users, too.
     if (plan_.wanted.size() > kMinioRowsMax)
-      return fail(ErrorCode::kInvalid,
-                  fmt::format("MinIO's users, keys and rights take {} rows, and at most {} can "
-                              "come. Remove unused ones there, or import with --no-users",
-                              plan_.wanted.size(), kMinioRowsMax));
+      return fail(
+          ErrorCode::kInvalid,
+          fmt::format("MinIO's users, keys and permissions require {} records, but at most {} can "
+                      "be imported. Remove unused ones from MinIO, or import with --no-users",
+                      plan_.wanted.size(), kMinioRowsMax));
     std::vector<std::string>& notes = plan_.survey.notes;
     for (const auto& [what, names] : lists_)
       notes.insert(notes.begin(), what + ": " + some_names(names) + ".");
     shorten_list(notes);
     shorten_list(plan_.survey.clashes);
-    notes.push_back("Temporary credentials (STS) and logins by LDAP or OpenID do not come.");
+    notes.push_back("Temporary credentials (STS) and LDAP or OpenID logins are not imported.");
     return std::move(plan_);
   }
 
@@ -166,9 +167,10 @@ class MinioPlanner {
   Holder want_root_user(const std::string& id, std::string name) {
     if (is_anothers_name(name, id)) {
       const std::string taken = std::exchange(name, other_name(name, id));
-      clash(fmt::format(
-          "A user here is called {} already. MinIO's root keeps its key and is called {}.",
-          foreign_name(taken), name));
+      clash(
+          fmt::format("A user named {} already exists in this cluster. MinIO's root user keeps its "
+                      "access key and is imported as {}.",
+                      foreign_name(taken), name));
     }
     want_user(id, name);
     want({kSyncedPolicies, id + "/minio-root"},
@@ -180,21 +182,20 @@ class MinioPlanner {
     const std::string &access_key = import_.old().access_key(),
                       &secret = import_.old().secret_key();
     if (minio_.users.contains(access_key) || minio_.service_accounts.contains(access_key))
-      return fail(
-          ErrorCode::kDenied,
-          "this key is not that of MinIO's root, whose secret no export holds. Give the key "
-          "of MINIO_ROOT_USER, or import with --no-users");
+      return fail(ErrorCode::kDenied,
+                  "this access key does not belong to MinIO's root user, whose secret is not "
+                  "included in the export. Use the MINIO_ROOT_USER key, or import with --no-users");
     const auto known = key_here(access_key);
     const bool before = key_was_here(access_key);
     if (before && (!known || known->secret_key != secret))
       return fail(
           ErrorCode::kConflict,
-          fmt::format("the access key {0} of MinIO's root is here already, with another secret. "
-                      "Delete it (covey key delete {0}), or import with --no-users",
+          fmt::format("the MinIO root key {0} already exists in this cluster with a different "
+                      "secret. Delete it with `covey key delete {0}`, or import with --no-users",
                       foreign_name(access_key)));
     if (Status good = check_access_key(access_key, secret); !good)
-      return fail(ErrorCode::kInvalid, "the key of MinIO's root cannot come: " +
-                                           good.error().message + ". Import with --no-users");
+      return fail(ErrorCode::kInvalid, "cannot import the MinIO root key: " + good.error().message +
+                                           ". Import with --no-users");
     plan_.root = !import_.owner().empty() ? import_.owner()
                  : known                  ? known->user_id
                                           : derived_id("", "root", access_key);
@@ -205,11 +206,11 @@ class MinioPlanner {
       root_ = want_root_user(plan_.root, access_key);
       want_key({access_key, secret, root_->id, root_->name}, {});
     } else if (!came_earlier(access_key, secret)) {
-      clash(before ? fmt::format("The root's key is here already, as a key of the user {}. That "
-                                 "user stays as it is and owns the buckets.",
+      clash(before ? fmt::format("The MinIO root key already exists in this cluster and belongs to "
+                                 "user {}. That user is left unchanged and will own the buckets.",
                                  foreign_name(known->display_name))
-                   : "The root's key does not come: its user is here from an earlier import, and "
-                     "stays as it is.");
+                   : "The MinIO root key is not imported, because its user already exists from an "
+                     "earlier import and is left unchanged.");
     }
     return {};
   }
@@ -234,8 +235,9 @@ class MinioPlanner {
     const bool renamed =
         here_.rows.contains({kSyncedIam, fmt::format("{} {}", kind, lower(other))});
     if (is_iam_name(name) && !taken && !renamed) return name;
-    clash(fmt::format("The name of the {} {} is {} here, so it comes as {}.", kind,
-                      foreign_name(name), is_iam_name(name) ? "taken" : "not possible", other));
+    clash(fmt::format("The {} name {} is {} in this cluster, so it is imported as {}.", kind,
+                      foreign_name(name), is_iam_name(name) ? "already in use" : "not valid",
+                      other));
     return other;
   }
 
@@ -243,8 +245,10 @@ class MinioPlanner {
     const CarriedPolicy carried = carry_minio_policy(document, account_of(plan_.root));
     remark("Policy", name, carried.remarks);
     if (carried.administers_minio && is_attached(name))
-      list("Of admin: and kms: actions only admin:ServerInfo comes. These policies have others",
-           name);
+      list(
+          "These policies contain admin: or kms: actions that are not imported (only "
+          "admin:ServerInfo is supported)",
+          name);
     if (carried.document.empty()) return;
     // A policy from an earlier import may have been changed since. Then it is another one.
     std::string id = derived_id(plan_.root, "policy", name);
@@ -300,7 +304,7 @@ class MinioPlanner {
     ++plan_.survey.groups;
     if (group.enabled) return;
     want({kSyncedPolicies, id + "/disabled-in-minio"}, std::string(kDenyAllOfS3));
-    list("As in MinIO since 2024-03, the members of a disabled group may do nothing at all", name);
+    list("Members of disabled groups are denied all access, as in MinIO since 2024-03", name);
   }
 
   // ---- users and their keys
@@ -309,15 +313,18 @@ class MinioPlanner {
   bool is_free_key(std::string_view kind, const std::string& name, const std::string& secret) {
     if (key_was_here(name)) {
       if (came_earlier(name, secret))
-        list("These keys are here from an earlier import, and keep the rights that they have here",
-             name);
+        list(
+            "These access keys already exist from an earlier import and keep their current "
+            "permissions",
+            name);
       else
-        clash(fmt::format("The {} {} does not come: its access key is here already.", kind,
-                          foreign_name(name)));
+        clash(fmt::format(
+            "The {} {} is not imported because its access key already exists in this cluster.",
+            kind, foreign_name(name)));
       return false;
     }
     const Status good = check_access_key(name, secret);
-    if (!good) list("These keys do not come, because " + good.error().message, name);
+    if (!good) list("These access keys are not imported (" + good.error().message + ")", name);
     return good.has_value();
   }
 
@@ -327,14 +334,16 @@ class MinioPlanner {
     if (users_before_.contains(id) && !user.enabled) return;
     // Under another name, ${aws:username} would stand for other objects.
     if (users_before_.contains(id) || is_anothers_name(name, id))
-      return clash(
-          fmt::format("The user {} does not come: a user here has that name.", foreign_name(name)));
+      return clash(fmt::format(
+          "User {} is not imported because a user with that name already exists in this cluster.",
+          foreign_name(name)));
     user_ids_[name] = id;
     want_user(id, name);
     attach(id, user.policies);
     ++plan_.survey.users;
     if (!user.enabled)
-      return list("Disabled users come without their keys and service accounts", name);
+      return list("Disabled users are imported without their access keys and service accounts",
+                  name);
     want_key({name, user.secret, id, name}, {});
   }
 
@@ -351,30 +360,35 @@ class MinioPlanner {
     const bool of_root = account.parent == import_.old().access_key();
     const auto parent = minio_.users.find(account.parent);
     if (!of_root && parent == minio_.users.end())
-      return list("Service accounts of users from LDAP or OpenID do not come", name);
+      return list("Service accounts of LDAP or OpenID users are not imported", name);
     if (!of_root && !parent->second.enabled) return;
     if (!account.refusal.empty()) return list(account.refusal, name);
     if (!account.enabled || (account.ends && account.ends->ms != 0 && account.ends->ms <= now_.ms))
-      return list("Disabled and expired service accounts do not come", name);
+      return list("Disabled and expired service accounts are not imported", name);
     if (!account.ends && !account.lacks_expiry)
-      return list("Service accounts whose expiry cannot be read do not come", name);
+      return list("Service accounts with an unreadable expiration time are not imported", name);
     if (!of_root && has_other_groups(account))
-      return list("Service accounts in groups that their user is not in do not come", name);
+      return list(
+          "Service accounts that are in a group their parent user does not belong to are not "
+          "imported",
+          name);
     if (!is_free_key("service account", name, account.secret)) return;
     if (!of_root && !user_ids_.contains(account.parent))
-      return clash(
-          fmt::format("The service account {} does not come, because its user {} does not.",
-                      foreign_name(name), foreign_name(account.parent)));
+      return clash(fmt::format(
+          "Service account {} is not imported because its parent user {} is not imported.",
+          foreign_name(name), foreign_name(account.parent)));
     ++plan_.survey.service_accounts;
     KeyTerms terms;
     if (account.policy) {
       const CarriedPolicy carried = carry_minio_policy(*account.policy, {});
-      remark("The policy of the service account", name, carried.remarks);
+      remark("Policy of service account", name, carried.remarks);
       terms.policy = carried.document.empty() ? std::string(kDenyAllOfS3) : carried.document;
     }
     if (account.lacks_expiry)
-      return list("These service accounts come at the switch, when MinIO has told their expiry",
-                  name);
+      return list(
+          "These service accounts are imported at the switch, once MinIO has reported their "
+          "expiration times",
+          name);
     terms.ends = *account.ends;
     const Holder holder =
         of_root ? root_of_accounts() : Holder{user_ids_[account.parent], account.parent};

@@ -83,20 +83,19 @@ bool carry_conditions(const PolicyJson& conditions, bool unsigned_only, PolicyJs
       for (std::string& value : values) value = with_minio_variables(value);
       const CarriedAs fate = judge_condition(test, key, values, unsigned_only);
       if (fate == CarriedAs::kNever) {
-        remarks.insert("a statement for users of LDAP or OpenID is left out");
+        remarks.insert("a statement for LDAP or OpenID users is omitted");
         return false;
       }
       if (fate == CarriedAs::kUnknown) {
-        remarks.insert("the condition " + foreign_name(test + " " + key) + " cannot come, so " +
-                       (allow ? "its Allow is left out" : "its Deny holds without it"));
+        remarks.insert(
+            "the condition " + foreign_name(test + " " + key) + " cannot be imported, so " +
+            (allow ? "the Allow statement is omitted" : "the Deny statement applies without it"));
         if (allow) return false;
       }
       if (fate != CarriedAs::kItIs) continue;
       carried["Condition"][test][key] = values;
       if (lower(key) == "aws:sourceip")
-        remarks.insert(
-            "aws:SourceIp is the address of the connection here, so X-Forwarded-For does not "
-            "count");
+        remarks.insert("Covey takes aws:SourceIp from the connection and ignores X-Forwarded-For");
     }
   }
   return true;
@@ -121,7 +120,7 @@ PolicyTexts carry_actions(const PolicyJson& given, PolicyRemarks& remarks) {
     if (is_s3_action_here(action)) {
       actions.push_back(std::move(action));
     } else {
-      remarks.insert("Covey has no action " + foreign_name(action));
+      remarks.insert("Covey does not support the action " + foreign_name(action));
     }
   }
   return actions;
@@ -141,8 +140,10 @@ bool carry_subjects(const PolicyJson& statement, PolicyJson& carried, PolicyRema
   const bool allow = carried["Effect"] == "Allow";
   auto has = [&statement](const char* name) { return !foreign_field(statement, name).empty(); };
   if ((has("Action") && has("NotAction")) || (has("Resource") && has("NotResource"))) {
-    remarks.insert(allow ? "an Allow that has both a list and its exceptions is left out"
-                         : "a Deny that has both a list and its exceptions holds without them");
+    remarks.insert(allow ? "an Allow statement that combines Action with NotAction or Resource "
+                           "with NotResource is omitted"
+                         : "a Deny statement that combines Action with NotAction or Resource with "
+                           "NotResource applies without the exceptions");
     if (allow) return false;
   }
   const char* of_actions = has("Action") ? "Action" : "NotAction";
@@ -214,8 +215,9 @@ std::optional<nlohmann::json> carry_minio_statement(const nlohmann::json& statem
   for (const auto& [name, value] : statement.items()) {
     if (has_word(kFields, name)) continue;
     const bool allow = carried["Effect"] == "Allow";
-    remarks.insert("the field " + foreign_name(name) + " is not known here, so " +
-                   (allow ? "its Allow is left out" : "its Deny holds without it"));
+    remarks.insert(
+        "the field " + foreign_name(name) + " is not supported, so " +
+        (allow ? "the Allow statement is omitted" : "the Deny statement applies without it"));
     if (allow) return std::nullopt;
   }
   if (!carry_subjects(statement, carried, remarks) ||
@@ -244,14 +246,16 @@ CarriedPolicy carry_minio_policy(std::string_view document, std::string_view acc
     bytes -= statements[i].dump().size() + 1;
     statements.erase(i);
     policy.remarks.insert(
-        "it is larger than 20 KiB, so its last Allow statements are left out. Split it in MinIO");
+        "the policy is larger than 20 KiB, so its last Allow statements are omitted. Split it in "
+        "MinIO");
   }
   const bool readable = given.is_object() && (listed.is_array() || listed.is_null());
   if (readable && statements.empty()) return policy;
   policy.document = policy_document(statements);
   if (!readable || !is_good_user_policy(policy.document)) {
     policy.document = kDenyAllOfS3;
-    policy.remarks.insert("it cannot be read here, so it denies everything");
+    policy.remarks.insert(
+        "the policy cannot be parsed, so it is replaced with one that denies all access");
   }
   return policy;
 }

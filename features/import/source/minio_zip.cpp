@@ -11,7 +11,7 @@ constexpr size_t kZipEndBytes = 22, kZipEntryBytes = 46, kZipFileBytes = 30;
 constexpr size_t kZipStored = 0, kZipDeflated = 8;
 
 tl::unexpected<Error> damaged_zip() {
-  return fail(ErrorCode::kInvalid, "it is not a complete zip archive");
+  return fail(ErrorCode::kInvalid, "the ZIP archive is damaged or incomplete");
 }
 
 // Little-endian. REQUIRES: the record has these bytes.
@@ -73,7 +73,8 @@ Result<std::map<std::string, std::string>> read_zip(std::string_view archive, si
   for (size_t left = zip_number(end, 10, 2); left > 0; --left) {
     TRY(const std::string_view entry, zip_record(archive, at, kZipEntry, kZipEntryBytes));
     bytes += zip_number(entry, 24, 4);
-    if (bytes > bytes_max) return fail(ErrorCode::kTooLarge, "its files are too large");
+    if (bytes > bytes_max)
+      return fail(ErrorCode::kTooLarge, "the files in the ZIP archive are too large");
     const size_t name_bytes = zip_number(entry, 28, 2);
     TRY(files[std::string(entry.substr(kZipEntryBytes, name_bytes))], zip_content(archive, entry));
     at += kZipEntryBytes + name_bytes + zip_number(entry, 30, 2) + zip_number(entry, 32, 2);

@@ -33,10 +33,11 @@ class MinioChanges final : public OldChanges {
       const Result<Blob> piece = co_await events_->next();
       if (!piece) co_return old_failure(piece.error());
       if (piece->empty())
-        co_return fail(ErrorCode::kUnavailable, "the old store has stopped telling its changes");
+        co_return fail(ErrorCode::kUnavailable, "the source store closed its event stream");
       backlog_bytes_ = piece->size() >= kLargePieceBytes ? backlog_bytes_ + piece->size() : 0;
       if (backlog_bytes_ > kEventBacklogBytesMax)
-        co_return fail(ErrorCode::kOverloaded, "the old store changes faster than it is followed");
+        co_return fail(ErrorCode::kOverloaded,
+                       "the source store is changing faster than its events can be processed");
       rest_ += piece->view();
       CO_TRY_STATUS(take_lines(changes));
     } while (changes.empty() && (!rest_.empty() || backlog_bytes_ > 0));
@@ -52,7 +53,7 @@ class MinioChanges final : public OldChanges {
     // An older MinIO sends spaces to show that it lives.
     rest_ = std::string(trim_space(text).empty() ? "" : text);
     if (rest_.size() > kEventLineBytesMax)
-      return fail(ErrorCode::kUnavailable, "an event of the old store does not end");
+      return fail(ErrorCode::kUnavailable, "an event from the source store is too long");
     return {};
   }
 
@@ -60,7 +61,7 @@ class MinioChanges final : public OldChanges {
     if (line.empty()) return {};
     const nlohmann::json event = parse_foreign(line);
     if (!event.is_object())
-      return fail(ErrorCode::kUnavailable, "an event of the old store cannot be read");
+      return fail(ErrorCode::kUnavailable, "cannot parse an event from the source store");
     for (const nlohmann::json& record : foreign_field(event, "Records")) {
       const nlohmann::json& s3 = foreign_field(record, "s3");
       Change change{json_text(foreign_field(s3, "bucket"), "name"),
@@ -118,7 +119,7 @@ Task<Result<std::unique_ptr<OldChanges>>> listen_to_minio(S3Client& client,
   }
   // Another store answers with its buckets.
   if (reply->header("content-type").find("xml") != std::string_view::npos)
-    co_return fail(ErrorCode::kNotImplemented, "the old store does not tell its changes");
+    co_return fail(ErrorCode::kNotImplemented, "the source store does not provide change events");
   const bool reliable = co_await is_one_server(client);
   co_return std::make_unique<MinioChanges>(std::move(reply->stream), std::move(buckets), reliable);
 }

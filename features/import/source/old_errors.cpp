@@ -36,10 +36,10 @@ ErrorCode old_code(const Error& error) {
 }  // namespace
 
 tl::unexpected<Error> old_failure(const Error& error) {
-  constexpr std::string_view kOtherSide = "the other side";
+  constexpr std::string_view kOtherSide = "the remote store";
   std::string message = error.message;
   if (const size_t at = message.find(kOtherSide); at != std::string::npos)
-    message.replace(at, kOtherSide.size(), "the old store");
+    message.replace(at, kOtherSide.size(), "the source store");
   return fail(old_code(error), std::move(message));
 }
 

@@ -63,7 +63,7 @@ Status add_old_lock(const S3Reply& reply, rows::HeadRow& row) {
                      (hold.empty() || hold == "on" || hold == "off");
   if (!known)
     return fail(ErrorCode::kInvalid,
-                "its retention or legal hold cannot be understood. Set it again in the old store");
+                "the retention or legal hold setting is invalid; set it again in the source store");
   if (!mode.empty()) {
     row.mutable_lock()->set_mode(mode == "governance" ? 1 : 2);
     row.mutable_lock()->set_until_ms(until->ms);

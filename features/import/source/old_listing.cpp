@@ -24,8 +24,8 @@ constexpr std::string_view kNewListing = "[minio_cache:v2,return:]";
 
 tl::unexpected<Error> listing_is_stuck() {
   return fail(ErrorCode::kInvalid,
-              "the old store's listing of this bucket does not go on. Copy the bucket with a tool "
-              "such as rclone, and leave it out of the import");
+              "the source store's listing of this bucket is not advancing. Copy the bucket with a "
+              "tool such as rclone and exclude it from the import");
 }
 
 // MinIO's continuation token is its marker in base64.
@@ -116,7 +116,7 @@ Task<Result<ListedPage>> OldListing::first_page_of(std::string key) {
   co_return fail(
       ErrorCode::kInvalid,
       fmt::format(
-          "the old store does not list the key {} among those that begin like it. Rename it there",
+          "the source store omits key {} when listing it by prefix; rename it in the source store",
           key));
 }
 
@@ -132,7 +132,8 @@ Task<Result<std::vector<OldEntry>>> OldListing::entries_of(std::string key) {
       if (entry.key != key) continue;
       // A store begins the key again when the version of the marker is gone.
       if (!ids.insert(entry.version.id).second && before > 0)
-        co_return fail(ErrorCode::kUnavailable, "a key changed in the old store as it was listed");
+        co_return fail(ErrorCode::kUnavailable,
+                       "a key changed in the source store while it was being listed");
       entries.push_back(std::move(entry));
     }
     const bool is_whole = !versions_ || !page.more || (has_others && !seaweed_);
@@ -230,8 +231,8 @@ Task<Result<OldKey>> OldListing::look_up(std::string key) {
     }
     OldKey hidden{key,
                   {},
-                  "MinIO has it, but does not list its versions. See \"Hidden objects\" in "
-                  "docs/guide/migration.md"};
+                  "the key exists in MinIO, but its versions are not listed; see \"Hidden "
+                  "objects\" in docs/guide/migration.md"};
     if (exists && entries.empty()) co_return hidden;
   }
   co_return old_key_of(std::move(key), std::move(entries), minio_);

@@ -22,7 +22,7 @@ constexpr uint32_t kPartsAskedAtOnce = 8;
 constexpr size_t kTaggingBytesMax = 256 * kKiB;
 
 tl::unexpected<Error> changed_there() {
-  return fail(ErrorCode::kStale, "it has changed in the old store");
+  return fail(ErrorCode::kStale, "the object has changed in the source store");
 }
 
 bool looks_like_md5(std::string_view etag) {
@@ -62,7 +62,8 @@ class OldBody final : public BodyReader {
     Result<Blob> piece = co_await body_->next();
     if (!piece) co_return old_failure(piece.error());
     if (piece->size() > left_ || (piece->empty() && left_ > 0))
-      co_return fail(ErrorCode::kInvalid, "the old store sends another size than it lists");
+      co_return fail(ErrorCode::kInvalid,
+                     "the size of the data sent by the source store differs from the listed size");
     left_ -= piece->size();
     co_return piece;
   }
@@ -79,7 +80,7 @@ Task<Result<std::string>> read_small_body(BodyReader& body) {
     if (piece->empty()) co_return all;
     all += piece->view();
     if (all.size() > kInlineBytesMax)
-      co_return fail(ErrorCode::kInvalid, "the old store sends more bytes than it lists");
+      co_return fail(ErrorCode::kInvalid, "the source store sent more data than the listed size");
   }
 }
 
@@ -130,8 +131,8 @@ Task<tl::unexpected<Error>> OldReads::explain(Reading reading, Error error) {
   if (refusal.code == "MethodNotAllowed") co_return changed_there();  // a delete marker
   if (refusal.status == 400 && lower(error.message).find("encrypt") != std::string::npos)
     co_return fail(ErrorCode::kInvalid,
-                   "it is encrypted with a key that only its client has (SSE-C). Copy it with "
-                   "that client");
+                   "the object is encrypted with a customer-provided key (SSE-C); copy it with a "
+                   "client that has the key");
   Error failure = old_failure(error).value();
   // One damaged object must not look like a store that is down, or the import would wait for ever.
   if (refusal.status == 500 || refusal.code == "SlowDownRead") {
@@ -184,13 +185,13 @@ Task<Status> OldReads::add_tags(OldName name, const S3Reply& head, rows::HeadRow
   }
   if (!reply && refusal_of(reply.error()).code == "AccessDenied")
     co_return fail(ErrorCode::kInvalid,
-                   "the key may not read its tags. Allow s3:GetObjectTagging and "
-                   "s3:GetObjectVersionTagging in the old store");
+                   "the access key is not allowed to read the object's tags; grant "
+                   "s3:GetObjectTagging and s3:GetObjectVersionTagging in the source store");
   if (!reply && !reply.is(ErrorCode::kTooLarge)) co_return old_failure(reply.error());
   const XmlNode document = parse_xml(reply ? trim_space(reply->body) : "").value_or(XmlNode());
   // A store that does not know the question sends the object.
   if (document.name != "Tagging" && count)
-    co_return fail(ErrorCode::kInvalid, "the old store does not tell its tags");
+    co_return fail(ErrorCode::kInvalid, "the source store did not return the object's tags");
   row.clear_tags();
   const XmlNode* tags = document.name == "Tagging" ? document.child("TagSet") : nullptr;
   for (size_t i = 0; tags && i < tags->children.size(); ++i) {
@@ -232,8 +233,8 @@ Task<Result<std::unique_ptr<BodyReader>>> OldReads::open(OldName name, uint64_t 
                           : first == 0 && sent_length(reply) == length;
   if (!fits)
     co_return fail(ErrorCode::kInvalid,
-                   "the old store sends other bytes than were asked for. It may unpack the object "
-                   "on the way, or list a wrong size");
+                   "the source store did not return the requested byte range; it may be "
+                   "decompressing the object or listing the wrong size");
   co_return std::make_unique<OldBody>(std::move(reply.stream), length);
 }
 

@@ -103,7 +103,7 @@ class S3OldStore final : public OldStore {
 
   Task<Result<std::unique_ptr<OldChanges>>> follow() override {
     if (!import_.minio())
-      co_return fail(ErrorCode::kNotImplemented, "only a MinIO tells its changes");
+      co_return fail(ErrorCode::kNotImplemented, "change events are available only from MinIO");
     std::set<std::string> named(import_.buckets().begin(), import_.buckets().end());
     co_return co_await listen_to_minio(listener_, std::move(named));
   }
@@ -132,7 +132,7 @@ class S3OldStore final : public OldStore {
       token = list->value("ContinuationToken");
       if (token.empty()) co_return all;
     }
-    co_return fail(ErrorCode::kUnavailable, "the old store's list of buckets does not end");
+    co_return fail(ErrorCode::kUnavailable, "the source store's bucket listing has too many pages");
   }
 
   Accounts& accounts_;

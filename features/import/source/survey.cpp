@@ -34,7 +34,7 @@ constexpr double kGentleSlowdown = 3;
 tl::unexpected<Error> survey_failure(const Error& error) {
   if (error.code == ErrorCode::kCancelled)
     return fail(ErrorCode::kInvalid,
-                fmt::format("the old store does not answer within {}: check its address",
+                fmt::format("the source store did not respond within {}; check its address",
                             human_span(ms_of(kSurveyEnds))));
   return fail(ErrorCode::kInvalid, old_failure(error).value().message);
 }
@@ -76,8 +76,9 @@ class Surveyor {
     if (!all) co_return survey_failure(all.error());
     for (const std::string& name : import_.buckets())
       if (std::ranges::count(*all, name, &OldBucket::name) == 0)
-        co_return fail(ErrorCode::kInvalid,
-                       fmt::format("the old store has no bucket {}: check its name", name));
+        co_return fail(
+            ErrorCode::kInvalid,
+            fmt::format("bucket {} was not found in the source store; check the name", name));
     for (const OldBucket& bucket : *all)
       if (import_.buckets().empty() || std::ranges::count(import_.buckets(), bucket.name) > 0)
         made_.buckets.emplace_back().name = bucket.name;
@@ -93,7 +94,7 @@ class Surveyor {
     runtime_.clock.cancel(late);
     if (found.is(ErrorCode::kCancelled))
       found = fail(ErrorCode::kInvalid,
-                   "the export of its users did not finish in time; try again, or add --no-users");
+                   "timed out exporting MinIO's users; try again or add --no-users");
     if (!found) {
       failure_ = found.error();
       co_return;
@@ -137,9 +138,9 @@ class Surveyor {
   void note_failure(size_t index, const Status& done) {
     if (done) return;
     if (done.is(ErrorCode::kCancelled)) {
-      note(index, "The time was too short to look at all of it.");
+      note(index, "The scan timed out before it was complete.");
     } else if (done.is(ErrorCode::kInvalid) || done.is(ErrorCode::kNoSuchBucket)) {
-      note(index, fmt::format("It cannot come: {}.", done.error().message));
+      note(index, fmt::format("Cannot be imported: {}.", done.error().message));
     } else if (!failure_) {
       failure_ = done.error();
     }
@@ -176,7 +177,8 @@ class Surveyor {
                                                kOldPageEntries));
     listed_keys_[index] += page.keys.size();
     for (const OldKey& key : page.keys) {
-      if (!key.refused.empty()) note(index, fmt::format("A key cannot come: {}.", key.refused));
+      if (!key.refused.empty())
+        note(index, fmt::format("A key cannot be imported: {}.", key.refused));
       for (const OldVersion& version : key.versions) count_version(index, version);
     }
     bucket.exact = page.next.empty();
@@ -191,13 +193,14 @@ class Surveyor {
     far_ += version.size > kInlineBytesMax;
     if (version.details.ends_with(kClientKeyDetail))
       note(index,
-           "Objects that are encrypted with their client's key (SSE-C) cannot come. They will be "
-           "listed as failed.");
+           "Objects encrypted with a customer-provided key (SSE-C) cannot be imported and will be "
+           "reported as failed.");
     const std::string& storage_class = version.storage_class;
     if (storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE") {
-      note(index, "Archived objects come only after they are restored in the old store.");
+      note(index,
+           "Archived objects must be restored in the source store before they can be imported.");
     } else if (!storage_class.empty() && !is_storage_class(storage_class)) {
-      note(index, fmt::format("The storage class {} becomes STANDARD.", storage_class));
+      note(index, fmt::format("Storage class {} will be changed to STANDARD.", storage_class));
     }
   }
 
@@ -211,9 +214,9 @@ class Surveyor {
             std::max({bucket.versions, keys, usage_number(usage_, bucket.name, "versionsCount")});
         bucket.bytes = std::max(bucket.bytes, usage_number(usage_, bucket.name, "size"));
       } else if (keys > listed_keys_[index]) {
-        note(index, fmt::format("MinIO counts {} keys, but lists only {}. Its listing hides some, "
-                                "or its count is out of date.",
-                                keys, listed_keys_[index]));
+        note(index, fmt::format("MinIO reports {} but lists only {}. Either its listing is "
+                                "incomplete or its count is out of date.",
+                                human_count(keys, "key"), listed_keys_[index]));
       }
       made_.versions += bucket.versions;
       made_.bytes += bucket.bytes;
@@ -234,27 +237,28 @@ class Surveyor {
     }
     const std::string there = import_.old().region().empty() ? "us-east-1" : import_.old().region();
     if (there != region)
-      notes.push_back(fmt::format(
-          "This cluster's region is {}, and the old store's is {}. Applications must sign for {} "
-          "after the switch.",
-          region, there, region));
+      notes.push_back(
+          fmt::format("This cluster's region is {}, but the source store's is {}. After the "
+                      "switch, applications must sign requests for {}.",
+                      region, there, region));
     if (!tells_changes_)
       notes.emplace_back(
-          "The old store does not tell its changes. Writes pause at the switch until it is listed "
-          "once more. A listing does not show changes of tags or locks alone.");
+          "The source store does not provide change events, so the switch pauses writes while the "
+          "store is listed again. A listing does not reveal changes that affect only tags or "
+          "locks.");
     if (may_drop_changes_)
       notes.emplace_back(
-          "This MinIO has several servers, or does not say how many. It may drop events of "
-          "changes, "
-          "so writes pause at the switch until it is listed once more.");
+          "This MinIO deployment has several servers or does not report how many. It may drop "
+          "change events, so the switch pauses writes while the store is listed again.");
     if (is_minio_)
       notes.emplace_back(
-          "MinIO does not list an object such as report/page1 while there is a key report, even a "
-          "deleted one with versions. Such objects do not come. \"Hidden objects\" in "
-          "docs/guide/migration.md says how to find them.");
+          "MinIO does not list an object such as report/page1 while the key report exists, even as "
+          "a deleted key with versions. Such objects are not imported. To find them, see \"Hidden "
+          "objects\" in docs/guide/migration.md.");
     if (made_.open_uploads > 0)
       notes.push_back(
-          fmt::format("Multipart uploads that are open at the switch do not come. It has {} now.",
+          fmt::format("Multipart uploads that are incomplete at the switch are not imported. The "
+                      "source store currently has {}.",
                       made_.open_uploads));
   }
 
