@@ -70,13 +70,13 @@ Task<Result<FileContents>> read_request(PartsRef parts, api::ClusterFile request
   CO_TRY_STATUS(check_level(parts->core.topology, kKeyLimitsLevel, "cluster files"));
   const bool prune = request.prune;
   const std::function<Result<FileContents>()> parse = [given = std::move(request)] {
-    return read_cluster_file(given.file, given.text,
-                             [&given](const std::string& name) -> Result<std::string> {
-                               const auto at = given.values.find(name);
-                               if (at == given.values.end())
-                                 return fail(ErrorCode::kInvalid, "the request lacks " + name);
-                               return at->second;
-                             });
+    return read_cluster_file(
+        given.file, given.text, [&given](const std::string& name) -> Result<std::string> {
+          const auto at = given.values.find(name);
+          if (at == given.values.end())
+            return fail(ErrorCode::kInvalid, "the request has no value for " + name);
+          return at->second;
+        });
   };
   CO_TRY(FileContents file, co_await parts->sources.cpu.run(parse));
   // A failed `covey export > FILE` leaves such a file.
@@ -84,7 +84,8 @@ Task<Result<FileContents>> read_request(PartsRef parts, api::ClusterFile request
   if (prune && !file.prune && std::ranges::all_of(file.sections, is_empty))
     co_return fail(
         ErrorCode::kInvalidArgument,
-        file.file + ":1: the file names nothing; to prune everything, write prune = true into it");
+        file.file +
+            ":1: the file defines no resources; to prune everything, add prune = true to the file");
   file.prune |= prune;
   co_return file;
 }
@@ -148,7 +149,7 @@ Task<Result<api::FileSteps>> apply_request(PartsRef parts, api::ClusterFile requ
   }
   const api::FileStep& last = taken.steps.back();
   taken.failure =
-      entry_title(last.kind, last.name) + " still differs from the file after it was set";
+      entry_title(last.kind, last.name) + " still differs from the file after being updated";
   co_return taken;
 }
 
@@ -156,7 +157,7 @@ Task<Result<api::ExportedFile>> export_file(PartsRef parts, api::ExportRequest r
   FileContents none;
   none.sections["user"], none.sections["key"];
   CO_TRY(Inventory inventory, co_await take_inventory(parts, none));
-  api::ExportedFile out{"# A cluster file of Covey, for: covey apply FILE\n"};
+  api::ExportedFile out{"# Covey cluster file. Apply it with: covey apply FILE\n"};
   std::map<std::string_view, LiveEntries> live;
   for (const FileField& section : file_sections())
     live[section.name] = section_named(section.name).read(inventory);

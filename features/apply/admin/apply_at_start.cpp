@@ -25,7 +25,7 @@ Task<Status> apply_path(std::string path, const AdminRegistry& admin, Pool& cpu,
       co_return fail(ErrorCode::kUnavailable, path + ": " + taken.failure);
   } while (taken.left > 0 && !scope.stop_requested());
   for (const std::string& note : taken.notes) log_info("{}: {}", path, note);
-  if (taken.left == 0) log_info("the cluster is as {} says", path);
+  if (taken.left == 0) log_info("the cluster matches {}", path);
   co_return Status();
 }
 
@@ -53,7 +53,7 @@ Task<Status> apply_at_start(std::string path, std::string meta_dir, bool has_fou
       co_return applied;
     }
   }
-  log_warn("{}; the node serves, and tries again", applied.error().message);
+  log_warn("{}; the node is serving requests and will retry", applied.error().message);
   const auto done = std::make_shared<bool>(false);
   auto pass = [path, &admin, &cpu, done](Scope& of_job) {
     return apply_again(apply_path(path, admin, cpu, of_job), done);

@@ -101,8 +101,8 @@ class Planner {
         fields.emplace_back(field.name);
     if (fields.empty()) return;
     plan_.notes.push_back(
-        fmt::format("{} is no longer in the file, and keeps its {}; its heading alone, with "
-                    "--prune, resets that",
+        fmt::format("{} is no longer in the file but keeps its settings ({}); to reset them, add "
+                    "an empty section for it and use --prune",
                     entry_title(section.name, name), joined(fields)));
   }
 
@@ -125,9 +125,9 @@ class Planner {
     if (file_.prune)
       value = preset;
     else
-      plan_.notes.push_back(
-          fmt::format("{} keeps its {}, which the file no longer names; --prune resets it",
-                      entry_title(step.section->name, step.change.name), field.name));
+      plan_.notes.push_back(fmt::format(
+          "{} keeps its {} setting, which is no longer in the file; use --prune to reset it",
+          entry_title(step.section->name, step.change.name), field.name));
   }
 
   bool exists(const FileField& field, std::string_view section, const std::string& name) const {
@@ -148,11 +148,12 @@ class Planner {
     if ((field.rules & kRequired) != 0 && change[field.name] == field.default_value())
       return wrong("is missing");
     if (!change.is_new && (field.rules & kFixed) != 0 && change.differs(field.name))
-      return wrong("cannot be changed: it is " + shown_value(field, change.before.at(field.name)));
+      return wrong("cannot be changed from " + shown_value(field, change.before.at(field.name)));
     if (!field.secret_of.empty() && change.differs(field.secret_of) && change[field.name] != "" &&
         !entry.fields.contains(field.name))
-      return wrong_field(field.secret_of, fmt::format("another {} needs its {} in the file, too",
-                                                      field.secret_of, field.name));
+      return wrong_field(field.secret_of,
+                         fmt::format("changing {} also requires {} to be set in the file",
+                                     field.secret_of, field.name));
     Status found;
     if (!change.differs(field.name)) return found;
     visit_references(
@@ -164,7 +165,7 @@ class Planner {
             for (const std::string_view ready : ready_made_policies()) known.emplace_back(ready);
           const std::string meant = nearest_name(name, known);
           found = wrong(fmt::format(
-              "names the {} {}, which is neither in the file nor in the cluster{}", section,
+              "refers to {} {}, which does not exist in the file or the cluster{}", section,
               toml_text(name), meant.empty() ? "" : "; did you mean " + meant + "?"));
         });
     return found;
@@ -198,21 +199,21 @@ class Planner {
             entry_fields(section), item.value(),
             [&](std::string_view kind, const std::string& name) {
               if (going.erase({kind, name}) > 0)
-                note_kept({kind, name}, entry_title(section.name, item.key()) + " needs it");
+                note_kept({kind, name}, entry_title(section.name, item.key()) + " depends on it");
             });
       }
     return going.size() < before;
   }
 
   void note_kept(const EntryName& entry, const std::string& why) {
-    plan_.notes.push_back(fmt::format("{} is no longer in the file, and stays as it is: {}",
+    plan_.notes.push_back(fmt::format("{} is no longer in the file but is left unchanged: {}",
                                       entry_title(entry.first, entry.second), why));
   }
 
   Task<Status> plan_removals() {
     std::set<EntryName> going;
     for (const EntryName& entry : unwanted_) {
-      std::string why = file_.prune ? "" : "--prune removes it";
+      std::string why = file_.prune ? "" : "use --prune to remove it";
       if (const auto why_kept = section_named(entry.first).why_kept; why_kept && file_.prune) {
         CO_TRY(why, co_await why_kept(inventory_, entry.second));
       }

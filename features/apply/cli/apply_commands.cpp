@@ -50,7 +50,8 @@ Result<api::FileSteps> take_steps(const Cli& cli, const api::ClusterFile& file, 
   do {
     // Somebody else may change back what it sets.
     if (all.steps.size() > 2 * planned + 100) {
-      all.failure = "the cluster still differs from the file after twice the planned steps";
+      all.failure =
+          "the cluster still differs from the file after twice the planned number of steps";
       break;
     }
     progress.show(fmt::format("{} of {}", all.steps.size(), human_count(planned, "step")));
@@ -75,7 +76,7 @@ Exit run_apply(const Cli& cli, const ApplyOptions& options) {
     if (cli.json)
       print_json(*plan);
     else
-      fmt::print("{} to take; nothing was changed\n", human_count(plan->steps.size(), "step"));
+      fmt::print("{} planned; nothing was changed\n", human_count(plan->steps.size(), "step"));
     return kExitOk;
   }
   const auto taken = take_steps(cli, *file, plan->steps.size());
@@ -84,13 +85,13 @@ Exit run_apply(const Cli& cli, const ApplyOptions& options) {
   if (cli.json) print_json(*taken);
   if (!taken->failure.empty()) {
     print_lines(
-        fmt::format("covey: {}\n{} taken, {} left: run the command again when that is put right",
+        fmt::format("covey: {}\n{} applied, {} remaining; fix the error and run the command again",
                     taken->failure, count, taken->left));
     return kExitFailed;
   }
   if (!cli.json)
-    fmt::print("{}: the cluster has all that the file says\n",
-               taken->steps.empty() ? "nothing to do" : count + " taken");
+    fmt::print("{}; the cluster matches the file\n",
+               taken->steps.empty() ? "nothing to do" : count + " applied");
   return kExitOk;
 }
 
@@ -100,12 +101,12 @@ Exit run_export(const Cli& cli, api::ExportRequest request) {
   TRY(api::ExportedFile exported, cli.ask(api::kExportFile, request));
   const std::string& folder = request.secrets_in;
   if (!folder.empty() && ::mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST)
-    return fail(ErrorCode::kIo, fmt::format("cannot make {}: {}", folder, std::strerror(errno)));
+    return fail(ErrorCode::kIo, fmt::format("cannot create {}: {}", folder, std::strerror(errno)));
   for (auto& [path, secret] : exported.files) {
     TRY_STATUS(replace_private(path, std::exchange(secret, "written") + "\n"));
   }
   cli.json ? print_json(exported) : fmt::print("{}", exported.text);
-  for (const std::string& what : exported.left_out) print_lines("covey: not in the file: " + what);
+  for (const std::string& what : exported.left_out) print_lines("covey: not exported: " + what);
   return kExitOk;
 }
 

@@ -25,8 +25,9 @@ Result<std::string> referred_value(const std::string& reference, const std::stri
   }
   std::erase(text, '\r');
   if (const std::string_view value = trim_blanks(text); !value.empty()) return std::string(value);
-  return fail(ErrorCode::kInvalid,
-              is_variable ? "the variable " + name + " is not set, or empty" : name + " is empty");
+  return fail(ErrorCode::kInvalid, is_variable
+                                       ? "environment variable " + name + " is unset or empty"
+                                       : name + " is empty");
 }
 
 }  // namespace

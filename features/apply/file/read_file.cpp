@@ -33,7 +33,7 @@ Result<std::string> chosen(const FileField& field, std::string text) {
     if (folded(all.back()) == folded(text)) return all.back();
   }
   return fail(ErrorCode::kInvalid,
-              fmt::format("is one of {}, not {}", joined(all), toml_text(text)));
+              fmt::format("must be one of {}, not {}", joined(all), toml_text(text)));
 }
 
 // A number or a date as the user could have written it in quotes. Helm writes 30 as 30.0.
@@ -61,22 +61,22 @@ Result<Doc> number_from(FieldType type, const std::string& text) {
     return Doc(static_cast<uint64_t>(*number));
   };
   if (type == FieldType::kSize)
-    return or_else(parse_size(text), R"(is a size such as "500MB" or "10GiB", or "none")");
+    return or_else(parse_size(text), R"(must be a size such as "500MB" or "10GiB", or "none")");
   if (type == FieldType::kTime) {
     const auto time = parse_time(text, true);
     return or_else(time ? std::optional(time->ms) : std::nullopt,
-                   R"(is a time such as 2027-01-31 or 2027-01-31T18:00:00Z, or "never")");
+                   R"(must be a time such as 2027-01-31 or 2027-01-31T18:00:00Z, or "never")");
   }
   if (type == FieldType::kDuration) {
     const auto span = parse_milliseconds(text);
     if (span && span->count() == 0) return Doc();
     return or_else(span ? std::optional(span->count()) : std::nullopt,
-                   R"(is a duration such as "10s" or "30d", or "none")");
+                   R"(must be a duration such as "10s" or "30d", or "none")");
   }
-  if (type == FieldType::kNumber) return or_else(parse_number(text), "is a whole number");
+  if (type == FieldType::kNumber) return or_else(parse_number(text), "must be a whole number");
   const auto bandwidth = parse_bandwidth(text);
   if (bandwidth == 0U) return Doc();
-  return or_else(bandwidth, R"(is a speed such as "20Mbit" or "2MB", or "unlimited")");
+  return or_else(bandwidth, R"(must be a bandwidth such as "20Mbit" or "2MB", or "unlimited")");
 }
 
 class FileReader {
@@ -116,7 +116,7 @@ class FileReader {
       } else if (field->name == "name") {
         contents.name = value(*field, node);
         if (!is_word(contents.name, "-_.", 64))
-          mistake(node, "name has 1 to 64 letters, digits and characters of -_.");
+          mistake(node, "name must consist of 1 to 64 letters, digits, '-', '_' or '.'");
       } else {
         read_section(*field, node, contents.sections[field->name]);
       }
@@ -136,10 +136,10 @@ class FileReader {
     std::vector<std::string> known;
     for (const FileField& field : table.fields) known.emplace_back(field.name);
     const std::string meant = nearest_name(name, known);
-    mistakes_.add(
-        key.source().begin.line,
-        fmt::format("there is no {} {}; {}", what, toml_text(std::string(key.str())),
-                    meant.empty() ? "there are " + joined(known) : "did you mean " + meant + "?"));
+    mistakes_.add(key.source().begin.line,
+                  fmt::format("unknown {} {}; {}", what, toml_text(std::string(key.str())),
+                              meant.empty() ? "expected one of " + joined(known)
+                                            : "did you mean " + meant + "?"));
     return nullptr;
   }
 
@@ -147,11 +147,11 @@ class FileReader {
                     std::map<std::string, FileEntry>& entries) {
     auto read_entry = [&](const std::string& name, const toml::node& entry) {
       if (!entry.is_table())
-        return mistake(entry,
-                       fmt::format("each {0} has a heading of its own: [{0}{1}]", section.name,
-                                   section.type == FieldType::kMap ? ".NAME" : ""));
+        return mistake(
+            entry, fmt::format("each {0} must have its own section header: [{0}{1}]", section.name,
+                               section.type == FieldType::kMap ? ".NAME" : ""));
       const auto [at, is_new] = entries.try_emplace(name);
-      if (!is_new) return mistake(entry, entry_title(section.name, name) + " is there twice");
+      if (!is_new) return mistake(entry, entry_title(section.name, name) + " is defined twice");
       at->second.line = entry.source().begin.line;
       read_fields(entry_fields(section), *entry.as_table(), at->second);
     };
@@ -159,9 +159,9 @@ class FileReader {
     for (const auto& [key, entry] : *node.as_table()) {
       const Result<std::string> name = chosen(section, std::string(key.str()));
       if (!name)
-        mistake(entry, fmt::format("a {} {}", section.name, name.error().message));
+        mistake(entry, fmt::format("{} name {}", section.name, name.error().message));
       else if (name->empty())
-        mistake(entry, fmt::format("a {} needs a name", section.name));
+        mistake(entry, fmt::format("{} name must not be empty", section.name));
       else if (!is_dotted(section, *name, entry))
         read_entry(*name, entry);
     }
@@ -176,7 +176,7 @@ class FileReader {
     if (!same_line || table->is_inline() || !first->second.is_table() ||
         entry_fields(section).find(folded(first->first.str())))
       return false;
-    mistake(entry, fmt::format("a name with a dot needs quotes: [{}.{}]", section.name,
+    mistake(entry, fmt::format("a name that contains a dot must be quoted: [{}.{}]", section.name,
                                toml_text(name + "." + std::string(first->first.str()))));
     return true;
   }
@@ -186,7 +186,7 @@ class FileReader {
       const FileField* field = field_named(table, key, "field");
       if (!field) continue;
       if (!entry.lines.emplace(field->name, key.source().begin.line).second)
-        mistake(node, fmt::format("{} is there twice", field->name));
+        mistake(node, fmt::format("{} is set twice", field->name));
       entry.fields[std::string(field->name)] = value(*field, node);
     }
   }
@@ -201,21 +201,22 @@ class FileReader {
   }
 
   Result<Doc> nested_table(const FileField& field, const toml::node& node) {
-    if (!node.is_table()) return fail(ErrorCode::kInvalid, "takes tables: { name = value }");
+    if (!node.is_table())
+      return fail(ErrorCode::kInvalid, "requires table syntax: { name = value }");
     FileEntry entry;
     read_fields(field, *node.as_table(), entry);
     if (field.type == FieldType::kTable && entry.fields.empty()) return entry.fields;
     for (const FileField& part : field.fields)
       if ((part.rules & kRequired) != 0 && (!entry.lines.contains(part.name) ||
                                             (entry.fields[part.name] == "" && mistakes_.empty())))
-        mistake(node, fmt::format("{} needs {}", field.name, part.name));
+        mistake(node, fmt::format("{} requires {}", field.name, part.name));
     return entry.fields;
   }
 
   Result<Doc> container(const FileField& field, const toml::node& node, std::string_view name) {
     if (field.type == FieldType::kTable) return nested_table(field, node);
     if (field.type == FieldType::kMap) {
-      if (!node.is_table()) return fail(ErrorCode::kInvalid, "is a table: { name = value }");
+      if (!node.is_table()) return fail(ErrorCode::kInvalid, "must be a table: { name = value }");
       Doc map = Doc::object();
       for (const auto& [key, part] : *node.as_table())
         map[std::string(key.str())] = value(field.fields[0], part, name);
@@ -231,9 +232,9 @@ class FileReader {
         TRY(list.emplace_back(), nested_table(field, *item));
       } else {
         if (!item->is_string())
-          return fail(ErrorCode::kInvalid, R"(is a list of texts: ["a", "b"])");
+          return fail(ErrorCode::kInvalid, R"(must be a list of strings: ["a", "b"])");
         if (!field.refers.empty() && item->as_string()->get().empty())
-          return fail(ErrorCode::kInvalid, "has an empty name");
+          return fail(ErrorCode::kInvalid, "contains an empty name");
         TRY(list.emplace_back(), chosen(field, item->as_string()->get()));
       }
     }
@@ -244,7 +245,8 @@ class FileReader {
     const auto first = reference.cbegin();
     const std::string kind = reference.size() == 1 ? lower(first->first.str()) : "";
     if (!has_word("env file", kind) || !first->second.is_string())
-      return fail(ErrorCode::kInvalid, R"(is text, { env = "NAME" } or { file = "PATH" })");
+      return fail(ErrorCode::kInvalid,
+                  R"(must be a string, { env = "NAME" } or { file = "PATH" })");
     auto text = resolve_(kind + ":" + first->second.as_string()->get());
     if (!text) return fail(ErrorCode::kInvalid, "has no value: " + text.error().message);
     return text;
@@ -255,27 +257,29 @@ class FileReader {
     if (field.type == FieldType::kFlag) {
       if (node.is_boolean()) return Doc(**node.as_boolean());
       if (text && has_word("true false", lower(*text))) return Doc(lower(*text) == "true");
-      return fail(ErrorCode::kInvalid, "is true or false");
+      return fail(ErrorCode::kInvalid, "must be true or false");
     }
     if (node.is_table()) {
       TRY(text, referred_text(*node.as_table()));
     } else if (field.type == FieldType::kSecret && text != "") {
-      return fail(ErrorCode::kInvalid,
-                  R"(does not stand in the file: write { env = "NAME" } or { file = "PATH" })");
+      return fail(
+          ErrorCode::kInvalid,
+          R"(must not be written directly in the file; use { env = "NAME" } or { file = "PATH" })");
     }
     if (node.is_boolean() && has_word(field.choices, "on"))
       text = **node.as_boolean() ? "on" : "off";
     if (field.type > FieldType::kFlag) return number_from(field.type, text.value_or(""));
-    if (!text) return fail(ErrorCode::kInvalid, "is text in quotes");
+    if (!text) return fail(ErrorCode::kInvalid, "must be a quoted string");
     if (field.type == FieldType::kHours) {
       const auto hours = parse_hours(lower(*text));
-      if (!hours) return fail(ErrorCode::kInvalid, R"(is "all", or such as "22:00-06:00")");
+      if (!hours)
+        return fail(ErrorCode::kInvalid, R"(must be "all" or a time range such as "22:00-06:00")");
       return Doc(hours_text(hours->from_minute, hours->until_minute));
     }
     if (field.type == FieldType::kDocument && text->find('{') != std::string::npos) {
       // Before it is made compact, which would hide a name that is there twice.
       if (const auto policy = Policy::read(*text); !policy)
-        return fail(ErrorCode::kInvalid, "is no policy: " + policy.error().message);
+        return fail(ErrorCode::kInvalid, "is not a valid policy: " + policy.error().message);
       return Doc(compact_document(*text));
     }
     TRY(std::string word, chosen(field, std::move(*text)));

@@ -89,7 +89,8 @@ void write_entry(const FileField& section, const std::string& name, const Doc& f
     const auto value = fields.find(field.name);
     if (value == fields.end()) continue;
     if (holds_secret(field, *value) && secrets_in.empty()) {
-      out.text += fmt::format("# {} is set: covey export --secrets FOLDER writes it\n", field.name);
+      out.text += fmt::format(
+          "# {} is set but omitted; to export it, run: covey export --secrets DIR\n", field.name);
     } else if (holds_secret(field, *value)) {
       std::string path = fmt::format("{}/{}.", secrets_in, section.name);
       for (const char c : name)

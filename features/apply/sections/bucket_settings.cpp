@@ -66,9 +66,12 @@ Result<std::optional<std::string>> xml_setting_kept(const EntryChange& change,
   if (kept) return kept;
   const bool says_nothing = kept.error().detail == "MalformedXML";
   return wrong_field(
-      one.field, fmt::format("{}: {}", one.field,
-                             says_nothing ? "S3 does not take these fields together, or lacks one"
-                                          : kept.error().message));
+      one.field,
+      fmt::format(
+          "{}: {}", one.field,
+          says_nothing
+              ? "a required field is missing, or S3 does not allow this combination of fields"
+              : kept.error().message));
 }
 
 std::string acl_kept(const Doc& grants, const std::string& owner, const UserLabels& users) {

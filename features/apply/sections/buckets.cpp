@@ -41,21 +41,25 @@ Result<rows::EventRules> event_rules_from(
     rule.set_id(one.value("id", ""));
     if (rule.id().empty()) rule.set_id(fmt::format("rule-{}", rules.rules_size()));
     if (!ids.insert(rule.id()).second)
-      return wrong_field("events", "two rules have the id " + rule.id());
+      return wrong_field("events", "duplicate rule ID " + rule.id());
     rule.set_target(target.name()), rule.set_arn(target_arn(target));
     rule.set_prefix(one.value("prefix", "")), rule.set_suffix(one.value("suffix", ""));
     if (one.at("events").empty() ||
         std::max(rule.prefix().size(), rule.suffix().size()) > kFilterBytesMax)
-      return wrong_field("events", "a rule has an event, and filters of at most 1024 bytes");
+      return wrong_field(
+          "events",
+          "each rule requires at least one event, and its filters must not exceed 1024 bytes");
     for (const std::string name : one.at("events")) {
       const auto changes = changes_named(name, target.format());
       if (!changes)
-        return wrong_field("events", "there is no event " + name + "; one is s3:ObjectCreated:*");
+        return wrong_field(
+            "events", "unknown event " + name + "; expected a name such as s3:ObjectCreated:*");
       rule.add_events(name), rule.set_names(rule.names() | *changes);
     }
   }
   if (given.size() > kEventRulesMax || rules.ByteSizeLong() > kEventRulesBytesMax)
-    return wrong_field("events", "a bucket has at most 100 rules for events, of 32 KiB together");
+    return wrong_field("events",
+                       "a bucket can have at most 100 event rules, totaling at most 32 KiB");
   return rules;
 }
 
@@ -75,7 +79,7 @@ LiveEntries read_buckets(Inventory& inventory) {
     }
     fields["allow"] = std::move(allow);
     if (fields["encryption"].contains("key"))
-      inventory.left_out.push_back(fmt::format("the encryption key {} of bucket {}: see covey kms",
+      inventory.left_out.push_back(fmt::format("encryption key {} of bucket {}; see `covey kms`",
                                                fields["encryption"].value("key", ""), name));
     all[name] = {std::move(fields), bucket->created.ms};
   }
@@ -110,24 +114,25 @@ BucketState bucket_to_change(const Inventory& inventory, const EntryChange& chan
 
 Status check_versions(const Inventory& inventory, EntryChange& change) {
   if (change.before.at("object_lock") == true && !change.flag("object_lock"))
-    return wrong_field("object_lock", "object lock cannot be switched off again");
+    return wrong_field("object_lock", "object lock cannot be disabled once it is enabled");
   if (!change["retention"].empty() && !change.given.value("object_lock", true))
-    return wrong_field("object_lock", "a retention needs object lock");
+    return wrong_field("object_lock", "retention requires object lock");
   if (!change["retention"].empty()) change.after["object_lock"] = true;
   if (change.flag("object_lock") && change["versioning"] == "off" &&
       !change.given.contains("versioning"))
     change.after["versioning"] = "on";
   if (change.flag("object_lock") && change["versioning"] != "on")
-    return wrong_field("versioning", "a bucket with object lock keeps its versions");
+    return wrong_field("versioning", "object lock requires versioning");
   if (!change.differs("versioning") || change["versioning"] == "on") return {};
   if (change["versioning"] == "off")
     return wrong_field("versioning",
-                       R"(versioning cannot be switched off again: write "suspended")");
+                       R"(versioning cannot be turned off once it is enabled; use "suspended")");
   if (change.is_new) return {};
   const rows::LinkRules rules = link_rules(*inventory.buckets.at(change.name));
   for (const rows::LinkRules::Rule& rule : rules.rules())
     if (const LinkRef link = inventory.sources.links.find(rule.link()); link && !link->plain())
-      return wrong_field("versioning", "link " + link->name() + " needs the bucket's versions");
+      return wrong_field(
+          "versioning", "replication link " + link->name() + " requires versioning on this bucket");
   return {};
 }
 
@@ -136,10 +141,11 @@ Status check_access(const Inventory& inventory, const Doc& cluster, const EntryC
   if (change.differs("acl") && !change["acl"].empty() &&
       (bucket.ownership == Ownership::kBucketOwnerEnforced ||
        (bucket.public_access.block_acls && is_public(bucket.acl))))
-    return wrong_field("acl", "the bucket's ownership or public_access_block refuses this ACL");
+    return wrong_field(
+        "acl", "this ACL is not allowed by the bucket's ownership or public_access_block setting");
   if (!change.differs("policy") || change["policy"] == "") return {};
   const auto policy = Policy::read(change.text("policy"));
-  if (!policy) return wrong_field("policy", R"(a bucket's policy is "public-read", or JSON)");
+  if (!policy) return wrong_field("policy", R"(policy must be "public-read" or a JSON document)");
   std::vector<AccessKey> known;
   for (const auto& [label, user] : cluster.at("user").items())
     known.push_back({.user_id = inventory.users.id_of(label),
@@ -151,7 +157,8 @@ Status check_access(const Inventory& inventory, const Doc& cluster, const EntryC
   if (good) good = check_principals(known, &inventory.core.accounts.iam(), *policy);
   if (!good) return wrong_field("policy", good.error().message);
   if (bucket.public_access.block_policy && policy->is_public())
-    return wrong_field("policy", "the bucket blocks public policies: add public_access_block = []");
+    return wrong_field(
+        "policy", "the bucket blocks public policies; add public_access_block = [] to allow them");
   return {};
 }
 
@@ -167,8 +174,9 @@ Status check_events(const Doc& cluster, EntryChange& change) {
   for (const rows::EventRules::Rule& rule : rules.rules()) {
     const Doc& target = cluster.at("target").at(rule.target());
     if (target.at("all_owners") == false && !has_item(target.at("owners"), change["owner"]))
-      return wrong_field("events", fmt::format("add {} to the owners of target {}",
-                                               change.text("owner"), rule.target()));
+      return wrong_field(
+          "events", fmt::format("the bucket owner {} must be listed in the owners of target {}",
+                                change.text("owner"), rule.target()));
   }
   return {};
 }
@@ -182,14 +190,13 @@ std::string usual_owner(const Doc& users) {
 Status check_bucket(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
   if (change.is_new && !valid_bucket_name(change.name))
     return wrong_field("",
-                       "the name has 3 to 63 of a-z, 0-9, '.' and '-', and begins and ends "
-                       "with a letter or digit");
+                       "the name must consist of 3 to 63 characters from a-z, 0-9, '.' and '-', "
+                       "and must begin and end with a letter or digit");
   auto owner_of = [&cluster](const Doc& bucket) {
     return bucket.at("owner") == "" ? usual_owner(cluster.at("user")) : bucket.value("owner", "");
   };
   change.after["owner"] = owner_of(change.after);
-  if (change["owner"] == "")
-    return wrong_field("owner", "it needs an owner, who is one of the users");
+  if (change["owner"] == "") return wrong_field("owner", "owner must be set to a user");
   Doc allow = Doc::object();
   for (const auto& [user, rights] : change["allow"].items())
     if (!rights.empty() && user != change.text("owner")) allow[user] = rights;
@@ -199,13 +206,13 @@ Status check_bucket(const Inventory& inventory, const Doc& cluster, EntryChange&
   TRY_STATUS(check_versions(inventory, change));
   for (const char* field : {"versioning", "stale_reads", "events"})
     if (change["consistency"] == "available" && change.differs(field))
-      return wrong_field(field, fmt::format("{} needs a strong bucket", field));
+      return wrong_field(field, fmt::format("{} requires a bucket with strong consistency", field));
   if (change.number("keep_removed") > kKeepRemovedMsMax)
-    return wrong_field("keep_removed", "keep_removed is at most 100 years");
+    return wrong_field("keep_removed", "keep_removed must not exceed 100 years");
   if (change.differs("logging") && !change["logging"].empty() &&
       owner_of(cluster.at("bucket").at(change["logging"].value("bucket", ""))) !=
           change.text("owner"))
-    return wrong_field("logging", "the bucket for the logs needs the same owner");
+    return wrong_field("logging", "the log bucket must have the same owner as this bucket");
   BucketState bucket = bucket_to_change(inventory, change);
   TRY_STATUS(change_settings_by(change, inventory.users, bucket));
   change.after.update(fields_of_settings(bucket, inventory.users));
@@ -274,7 +281,7 @@ Task<Result<std::string>> why_bucket_kept(const Inventory& inventory, std::strin
   ListVersionsRequest first{.bucket = inventory.buckets.at(name), .limit = 1};
   CO_TRY(const ListVersionsResult listed,
          co_await inventory.sources.store.list_versions(std::move(first), inventory.core.soon()));
-  co_return std::string(listed.versions.empty() ? "" : "it has objects");
+  co_return std::string(listed.versions.empty() ? "" : "the bucket is not empty");
 }
 
 }  // namespace

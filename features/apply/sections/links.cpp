@@ -58,8 +58,9 @@ LiveEntries read_links(Inventory& inventory) {
       const auto rules = rules_for(link_rules(*bucket), row->name());
       if (rules.empty()) continue;
       if (Doc simple = fields_of_rules(name, rules); simple.is_null()) {
-        inventory.left_out.push_back(fmt::format(
-            "the rules of bucket {} for link {}, which an S3 client has set", name, row->name()));
+        inventory.left_out.push_back(
+            fmt::format("the rules of bucket {} for link {}, which were set by an S3 client", name,
+                        row->name()));
       } else {
         buckets[name] = std::move(simple);
         owners.erase(inventory.users.label_of(bucket->owner));  // the bucket says so already
@@ -105,9 +106,9 @@ api::LinkChange rules_request(const std::string& link, const std::string& bucket
 
 Status check_link(const Inventory&, const Doc& cluster, EntryChange& change) {
   if (change.name == kImportName)
-    return wrong_field("", "covey import uses this name: choose another");
+    return wrong_field("", "this name is reserved for `covey import`; choose a different name");
   if (change.is_new && cluster.at("link").size() > kLinksMax)
-    return wrong_field("", "a cluster has at most 64 links");
+    return wrong_field("", "a cluster can have at most 64 replication links");
   const auto row = new_link_row(change);
   if (!row) return in_file_terms(row.error());
   change.after.update(fields_of_link(*row));
@@ -115,16 +116,17 @@ Status check_link(const Inventory&, const Doc& cluster, EntryChange& change) {
   for (const auto& [name, rules] : change.after["buckets"].items()) {
     const Doc& bucket = cluster.at("bucket").at(name);
     if (bucket.at("consistency") != "strong")
-      return wrong_field("buckets",
-                         "bucket " + name + " is available, and only a strong one can be linked");
+      return wrong_field(
+          "buckets",
+          "bucket " + name + " uses `available` consistency, but replication requires `strong`");
     if (!row->plain() && bucket.at("versioning") != "on")
-      return wrong_field("buckets", "bucket " + name + " needs versioning = true");
+      return wrong_field("buckets", "bucket " + name + " requires versioning = true");
     rules =
         linked_bucket(name, rules.value("to", ""), rules.value("prefixes", std::set<std::string>()),
                       rules.value("mirror", false), rules.value("only_new", false));
     const api::LinkChange request = rules_request(change.name, name, rules);
     if (!bucket_pairs(request.buckets))
-      return wrong_field("buckets", "`to` is the name of a bucket, without a path");
+      return wrong_field("buckets", "`to` must be a bucket name without a path");
     if (const auto good = link_prefixes(request.rules.prefixes, "prefixes"); !good)
       return wrong_field("buckets", good.error().message);
     owners.erase(bucket.at("owner").get<std::string>());
@@ -143,7 +145,7 @@ Task<Status> write_link_rights(const Inventory& inventory, const EntryChange& ch
     owners.insert(bucket->owner);
   }
   const LinkRef now = inventory.sources.links.find(change.name);
-  if (!now) co_return fail(ErrorCode::kConflict, "it was removed at the same time");
+  if (!now) co_return fail(ErrorCode::kConflict, "the link was removed concurrently");
   rows::LinkRow row = *now;
   row.set_paused(change.flag("paused")), row.set_all_owners(change.flag("all_owners"));
   row.mutable_owners()->Assign(owners.begin(), owners.end());

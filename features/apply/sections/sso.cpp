@@ -30,11 +30,12 @@ Status check_sso_entry(const Inventory&, const Doc& cluster, EntryChange& change
   row.set_claim(change.text("claim")), row.set_label(change.text("label"));
   for (const std::string scope : change["scopes"]) {
     if (scope.empty() || scope.find(' ') != std::string::npos)
-      return wrong_field("scopes", "each scope is one word");
+      return wrong_field("scopes", "each scope must be a single word");
     row.add_scopes(scope);
   }
   for (const auto& [name, policies] : change.after["groups"].items()) {
-    if (name.empty() || policies.empty()) return wrong_field("groups", "each group needs a policy");
+    if (name.empty() || policies.empty())
+      return wrong_field("groups", "each group requires a name and at least one policy");
     std::set<std::string> names;
     for (const std::string policy : policies) names.insert(short_policy_name(cluster, policy));
     policies = names;

@@ -68,15 +68,16 @@ LiveEntries read_targets(Inventory& inventory) {
 
 Status check_target(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
   if (change.is_new && cluster.at("target").size() > kTargetsMax)
-    return wrong_field("", "a cluster has at most 64 targets");
+    return wrong_field("", "a cluster can have at most 64 targets");
   const bool is_queue = change["kind"] == "queue";
   if (!is_queue && !change["readers"].empty())
-    return wrong_field("readers", "only a queue has readers");
+    return wrong_field("readers", "only a queue can have readers");
   if (is_queue == (change["address"] != ""))
-    return wrong_field("address", is_queue ? "a queue has no address" : "it needs an address");
+    return wrong_field("address",
+                       is_queue ? "a queue cannot have an address" : "address is required");
   const bool has_key = change["signing_key"] != "";
   if (!has_key && change.differs("signing_key"))
-    return wrong_field("signing_key", "a webhook always has a signing key");
+    return wrong_field("signing_key", "the signing key of a webhook cannot be removed");
   const auto row = row_of_target(change, inventory.users);
   if (!row) return in_file_terms(row.error());
   change.after = fields_of_target(*row, inventory.users);
@@ -97,7 +98,7 @@ Task<Status> remove_target(const Inventory& inventory, std::string name) {
          co_await inventory.admin.ask(api::kRemoveTarget, request));
   if (answer.removed) co_return Status();
   co_return fail(ErrorCode::kConflict,
-                 "these buckets have rules for it: " + joined(answer.buckets));
+                 "the target is used by event rules in these buckets: " + joined(answer.buckets));
 }
 
 }  // namespace

@@ -20,8 +20,8 @@ tl::unexpected<Error> unreadable_archive(const Error& error) {
 
 tl::unexpected<Error> archive_too_large() {
   return s3_error(S3Code::kEntityTooLarge,
-                  "An archive may have 200,000 entries and 5 GiB, packed or unpacked. Split it "
-                  "into smaller archives.");
+                  "An archive cannot exceed 200,000 entries or 5 GiB, compressed or uncompressed. "
+                  "Split it into smaller archives.");
 }
 
 EntryBatches::EntryBatches(const ArchiveSpool& spool, Pool& pool, Options options)

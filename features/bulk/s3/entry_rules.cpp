@@ -57,7 +57,7 @@ Status add_entry_headers(const TarEntry& entry, HttpRequest& http) {
   size_t bytes = 0;
   for (const auto& [record, value] : entry.records) {
     if (record == "minio.versionId")
-      return s3_error(S3Code::kNotImplemented, "An entry cannot choose its version ID.");
+      return s3_error(S3Code::kNotImplemented, "An archive entry cannot specify a version ID.");
     if (!record.starts_with(kPaxHeaderPrefix)) continue;
     const std::string name = lower(record.substr(kPaxHeaderPrefix.size()));
     if (controls_extraction(name)) continue;
@@ -65,13 +65,13 @@ Status add_entry_headers(const TarEntry& entry, HttpRequest& http) {
     if (bytes > kHttpHeaderBytesMax || http.headers.size() > kHttpHeadersMax)
       return s3_error(S3Code::kMetadataTooLarge);
     if (!is_header_name(name) || has_control(value))
-      return s3_error(S3Code::kInvalidArgument, "An entry has an invalid header.");
+      return s3_error(S3Code::kInvalidArgument, "An archive entry has an invalid header.");
     if (may_describe_entry(name)) {
       std::erase_if(http.headers, [&name](const auto& header) { return header.first == name; });
       http.headers.emplace_back(name, trim(value));
     } else if (name.starts_with("x-amz-")) {
-      return s3_error(S3Code::kNotImplemented,
-                      "An entry cannot have the header " + name + ". Set it on the request.");
+      return s3_error(S3Code::kNotImplemented, "An archive entry cannot specify the header " +
+                                                   name + ". Set it on the request instead.");
     }
   }
   return {};
@@ -88,8 +88,9 @@ Task<Result<EntryRules>> EntryRules::of(Call& call) {
   if (sender.anonymous) {
     CO_TRY_STATUS(co_await authorize(call));
   } else if (sender.signature.place != VerifiedSignature::Place::kHeader) {
-    co_return s3_error(S3Code::kAccessDenied,
-                       "A presigned URL is valid for one key, so it cannot extract an archive.");
+    co_return s3_error(
+        S3Code::kAccessDenied,
+        "A presigned URL is valid for only one key, so it cannot be used to extract an archive.");
   }
   auto option = [&call](const std::string& name) {
     return call.header_or_empty("x-amz-meta-minio-snowball-" + name);
@@ -115,9 +116,10 @@ std::string EntryRules::key_of(const TarEntry& entry) const {
 
 Task<Result<PutRequest>> EntryRules::authorize_entry(const TarEntry& entry, std::string key) const {
   PutRequest request = shared_;
-  if (key.empty()) co_return s3_error(S3Code::kInvalidArgument, "An entry has no name.");
+  if (key.empty()) co_return s3_error(S3Code::kInvalidArgument, "An archive entry has no name.");
   if (concat({"/", key, "/"}).find("/../") != std::string::npos)
-    co_return s3_error(S3Code::kInvalidArgument, "A name must not lead out of the archive.");
+    co_return s3_error(S3Code::kInvalidArgument,
+                       "An archive entry name must not contain a '..' component.");
   if (entry.records.empty()) {
     CO_TRY(request.bucket, co_await open_for_entry(*call_, key));
   } else {
@@ -134,11 +136,13 @@ Task<Result<PutRequest>> EntryRules::authorize_entry(const TarEntry& entry, std:
   const Status valid = check_key(*call_, key);
   call_->error_elements.clear();  // they would accumulate over skipped entries
   if (!valid && is(valid.error(), S3Code::kInvalidURI))
-    co_return s3_error(S3Code::kInvalidArgument, "A key must be UTF-8 without NUL characters.");
+    co_return s3_error(S3Code::kInvalidArgument,
+                       "A key must be valid UTF-8 and must not contain NUL characters.");
   CO_TRY_STATUS(valid);
   if (entry.kind == TarEntry::Kind::kHardLink)
-    co_return s3_error(S3Code::kInvalidArgument,
-                       "A hard link has no content. Use tar --hard-dereference.");
+    co_return s3_error(
+        S3Code::kInvalidArgument,
+        "Hard links are not supported. Create the archive with tar --hard-dereference.");
   if (const std::string_view type = content_type_of(key, ""); !type.empty())
     request.attributes.headers.emplace("content-type", type);  // unless it has one
   request.key = std::move(key);

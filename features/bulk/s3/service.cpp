@@ -54,9 +54,9 @@ Task<Status> ArchiveService::receive(BodySource& body, ArchiveSpool& spool, Extr
     spooled = co_await pool.run(append);
   }
   if (!spooled.is(ErrorCode::kNoSpace)) co_return spooled;
-  co_return s3_error(
-      answer_of(spooled.error(), false),
-      "The archive does not fit: " + spooled.error().message + ". Send smaller archives.");
+  co_return s3_error(answer_of(spooled.error(), false),
+                     "There is not enough space for the archive: " + spooled.error().message +
+                         ". Send smaller archives.");
 }
 
 }  // namespace covey

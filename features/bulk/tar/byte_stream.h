@@ -13,7 +13,7 @@ namespace covey {
 using ByteStream = std::function<Result<std::string_view>()>;
 
 inline tl::unexpected<Error> truncated_archive() {
-  return fail(ErrorCode::kIncompleteBody, "it ends unexpectedly");
+  return fail(ErrorCode::kIncompleteBody, "unexpected end of archive");
 }
 
 // Reads `piece` and the rest of `source`, which must all be zeros, and returns their number. tar
@@ -24,7 +24,7 @@ inline Result<uint64_t> read_padding(std::string_view piece, const ByteStream& s
   while (!piece.empty()) {
     bytes += piece.size();
     if (piece.find_first_not_of('\0') != std::string_view::npos || bytes > kPaddingBytesMax)
-      return fail(ErrorCode::kInvalid, "data follows its end marker");
+      return fail(ErrorCode::kInvalid, "unexpected data after the end-of-archive marker");
     TRY(piece, source());
   }
   return bytes;

@@ -34,7 +34,7 @@ struct GzipCodec {
     stream.avail_out = static_cast<uInt>(out.size());
     const int status = inflate(&stream, Z_NO_FLUSH);
     if (status != Z_OK && status != Z_STREAM_END && status != Z_BUF_ERROR)
-      return fail(ErrorCode::kInvalid, "its gzip data is damaged");
+      return fail(ErrorCode::kInvalid, "invalid gzip data");
     return CodecStep{in.size() - stream.avail_in, out.size() - stream.avail_out,
                      status == Z_STREAM_END};
   }
@@ -49,7 +49,7 @@ struct Bzip2Codec {
     stream.avail_in = static_cast<unsigned>(in.size());
     stream.avail_out = static_cast<unsigned>(out.size());
     const int status = BZ2_bzDecompress(&stream);
-    if (status < 0) return fail(ErrorCode::kInvalid, "its bzip2 data is damaged");
+    if (status < 0) return fail(ErrorCode::kInvalid, "invalid bzip2 data");
     return CodecStep{in.size() - stream.avail_in, out.size() - stream.avail_out,
                      status == BZ_STREAM_END};
   }
@@ -76,7 +76,7 @@ struct Lz4Codec {
   Result<CodecStep> step(std::string_view in, std::string& out) const {
     size_t read = in.size(), written = out.size();
     const size_t left = LZ4F_decompress(context, out.data(), &written, in.data(), &read, nullptr);
-    if (LZ4F_isError(left)) return fail(ErrorCode::kInvalid, "its LZ4 data is damaged");
+    if (LZ4F_isError(left)) return fail(ErrorCode::kInvalid, "invalid LZ4 data");
     return CodecStep{read, written, left == 0};
   }
   LZ4F_dctx* context = nullptr;

@@ -59,7 +59,7 @@ bool decode_s2_block(Reader& reader, std::string& out) {
 struct S2Chunks {
   Result<std::string_view> operator()() {
     enum : uint64_t { kCompressed = 0, kStored = 1, kFirstSkippable = 0x80 };
-    const auto damaged = fail(ErrorCode::kInvalid, "its Snappy or S2 data is damaged");
+    const auto damaged = fail(ErrorCode::kInvalid, "invalid Snappy or S2 data");
     while (true) {
       const Status began = fill(4);
       if (!began && !began.is(ErrorCode::kIncompleteBody)) return tl::unexpected(began.error());

@@ -49,7 +49,7 @@ Status ArchiveSpool::check_space(uint64_t more_bytes) const {
   struct statvfs disk {};
   if (::fstatvfs(fd_, &disk) != 0) return spool_error(errno);
   if (uint64_t{disk.f_bavail} * disk.f_frsize >= more_bytes + kSpoolLeavesFree) return {};
-  return fail(ErrorCode::kNoSpace, "it would leave less than 1 GiB free in this node's meta_dir");
+  return fail(ErrorCode::kNoSpace, "less than 1 GiB would remain free in this node's meta_dir");
 }
 
 Status ArchiveSpool::append(std::string_view piece) {
@@ -79,7 +79,7 @@ ByteStream ArchiveSpool::read() const {
     if (crypto_aead_chacha20poly1305_decrypt(buffer.data(), nullptr, nullptr, buffer.data(),
                                              buffer.size(), nullptr, 0, spool_nonce(offset).data(),
                                              key_.data()) != 0)
-      return fail(ErrorCode::kIo, "a temporary file in meta_dir failed its checksum");
+      return fail(ErrorCode::kIo, "checksum mismatch in a temporary file in meta_dir");
     offset += bytes;
     return std::string_view(reinterpret_cast<const char*>(buffer.data()), bytes);
   };

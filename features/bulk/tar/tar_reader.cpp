@@ -41,15 +41,16 @@ Status read_extensions(std::string_view headers, TarEntry& entry) {
     const char type = headers[kTypeAt];
     if (type == '\0' || type == 'S' || (type >= '0' && type <= '7')) return {};
     if (std::string_view("xgLK").find(type) == std::string_view::npos)
-      return fail(ErrorCode::kInvalid,
-                  "an entry has an unsupported type, as in incremental or multi-volume archives");
+      return fail(
+          ErrorCode::kInvalid,
+          "unsupported entry type (incremental and multi-volume archives are not supported)");
     const size_t size =
         std::strtoull(std::string(headers, kSizeAt, kSizeBytes).c_str(), nullptr, 8);
     headers.remove_prefix(kTarBlockBytes);
     if (type == 'x' && !read_pax_records(headers.substr(0, size), entry)) break;
     headers.remove_prefix(std::min(headers.size(), size + -size % kTarBlockBytes));
   }
-  return fail(ErrorCode::kInvalid, "a PAX header is damaged");
+  return fail(ErrorCode::kInvalid, "invalid PAX header");
 }
 
 TarEntry::Kind tar_kind(archive_entry* header) {
@@ -96,7 +97,7 @@ Result<std::string_view> TarReader::supply() {
 tl::unexpected<Error> TarReader::error() const {
   if (!supply_status_) return tl::unexpected(supply_status_.error());
   if (source_ended_) return truncated_archive();
-  return fail(ErrorCode::kInvalid, opened_ ? "a tar header is damaged" : "it is not in tar format");
+  return fail(ErrorCode::kInvalid, opened_ ? "invalid tar header" : "not a tar archive");
 }
 
 // Reading to the end also verifies the checksum of the compression.
@@ -138,7 +139,7 @@ Result<std::optional<TarEntry>> TarReader::next() {
                  static_cast<uint64_t>(archive_entry_size(header))};
   TRY_STATUS(read_extensions(supplied_since(start).substr(0, position() - start), entry));
   if (entry.kind == TarEntry::Kind::kDirectory && entry.size > 0)
-    return fail(ErrorCode::kInvalid, "an entry whose name ends with a slash has content");
+    return fail(ErrorCode::kInvalid, "an entry whose name ends with a slash must be empty");
   return entry;
 }
 

@@ -134,7 +134,7 @@ Task<Status> FindApi::scan_versions(BucketRef bucket, std::string prefix, Matche
 
 Task<Result<api::RawJson>> FindApi::find(api::FindRequest request) {
   if (std::max(request.prefix.size(), request.after_key.size()) > kObjectKeyBytesMax)
-    co_return fail(ErrorCode::kInvalid, "a prefix or key has at most 1024 bytes");
+    co_return fail(ErrorCode::kInvalid, "a prefix or key must not exceed 1024 bytes");
   const std::string& output = request.output;
   if (!output.empty() && output != "keys" && output != "objects" && output != "sums")
     co_return fail(ErrorCode::kInvalid, "output must be keys, objects or sums");

@@ -33,17 +33,21 @@ Result<std::vector<FindFilter::Field>> FindFilter::parse_fields(
     fields.push_back(
         {text.substr(0, equals), equals == std::string::npos ? "*" : text.substr(equals + 1)});
     if (fields.back().name.empty())
-      return fail(ErrorCode::kInvalid, "--meta and --tag take NAME=PATTERN or NAME");
+      return fail(ErrorCode::kInvalid,
+                  "invalid value for --meta or --tag: expected NAME=PATTERN or NAME");
   }
   return fields;
 }
 
 Result<FindFilter> FindFilter::of(const api::FindRequest& request) {
   if (!request.storage_class.empty() && !is_storage_class(request.storage_class))
-    return fail(ErrorCode::kInvalid,
-                "--class takes a storage class, such as STANDARD or STANDARD_IA");
+    return fail(
+        ErrorCode::kInvalid,
+        "invalid value for --class: expected a storage class such as STANDARD or STANDARD_IA");
   if (request.name.find('/') != std::string::npos)
-    return fail(ErrorCode::kInvalid, "--name matches only what follows the last slash: use --path");
+    return fail(ErrorCode::kInvalid,
+                "--name matches only the part of the key after the last slash; use --path to match "
+                "the whole key");
   FindFilter filter;
   filter.request_ = &request;
   TRY(filter.metadata_, parse_fields(request.metadata));

@@ -27,7 +27,8 @@ struct FindOptions {
 Result<std::optional<uint64_t>> size_filter(const std::string& option, const std::string& text) {
   const std::optional<uint64_t> size = parse_find_size(text);
   if (size || text.empty()) return size;
-  return usage_error(option + " takes a size, such as 4096, 100KiB or 1.5GB");
+  return usage_error("invalid value for " + option +
+                     ": expected a size such as 4096, 100KiB or 1.5GB");
 }
 
 Result<std::optional<int64_t>> time_filter(const std::string& option, const std::string& text,
@@ -36,7 +37,8 @@ Result<std::optional<int64_t>> time_filter(const std::string& option, const std:
   if (const auto time = parse_time(text)) return time->ms;
   if (const auto age = parse_find_age_ms(text)) return now.ms - *age;
   return usage_error(
-      option + " takes an age, such as 90m, 7d10h or 2w, or a time, such as \"2026-12-24 14:00\"");
+      "invalid value for " + option +
+      ": expected an age such as 90m, 7d10h or 2w, or a time such as \"2026-12-24 14:00\"");
 }
 
 Result<api::FindRequest> find_request(const FindOptions& given, bool json, WallTime now) {
@@ -52,7 +54,7 @@ Result<api::FindRequest> find_request(const FindOptions& given, bool json, WallT
   TRY(request.older_ms, time_filter("--older", given.older, now));
   const auto depth = parse_number(given.depth.empty() ? "1" : given.depth);
   if (!depth || (!given.sum && !given.depth.empty()))
-    return usage_error("--depth takes a number, and requires --sum");
+    return usage_error("--depth must be a number and requires --sum");
   request.depth = *depth;
   request.output = given.sum ? "sums" : json ? "objects" : "keys";
   return request;
@@ -110,7 +112,7 @@ Result<std::string> ask_find_page(const Config& config, const api::FindRequest& 
       continue;
     }
     reply.error().message +=
-        "\nThe output is incomplete: it ends at " + terminal_text(request.after_key);
+        "\nThe output is incomplete; the search stopped at " + terminal_text(request.after_key);
     return reply;
   }
 }
@@ -125,7 +127,7 @@ Exit run_find(const Cli& cli, const FindOptions& given) {
     TRY(const std::string reply, ask_find_page(config, request));
     // Each line has one element of the array, after a bracket or a comma.
     std::string_view lines = reply;
-    if (!lines.starts_with('[')) return fail(ErrorCode::kIo, "the node's answer cannot be read");
+    if (!lines.starts_with('[')) return fail(ErrorCode::kIo, "invalid response from the node");
     TRY(const api::FindPage page, read_answer<api::FindPage>(take_item(lines, '\n').substr(1)));
     std::string out;
     while (lines.starts_with(',')) out.append(take_item(lines, '\n').substr(1)).append("\n");
@@ -140,8 +142,8 @@ Exit run_find(const Cli& cli, const FindOptions& given) {
     if (page.next_key.empty()) return kExitOk;
     request.after_key = page.next_key, request.after_version = page.next_version;
     scanned += page.scanned, matched += page.matched;
-    progress.show(
-        fmt::format("{} scanned, {} found, at {}", scanned, matched, terminal_text(page.next_key)));
+    progress.show(fmt::format("{} scanned, {} found, now at {}", scanned, matched,
+                              terminal_text(page.next_key)));
   }
 }
 

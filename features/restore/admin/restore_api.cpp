@@ -25,12 +25,14 @@ std::vector<std::string> restore_warnings(const BucketState& bucket, const rows:
   auto removes = [](const LifecycleRule& rule) { return rule.enabled && rule.expire_past_days; };
   if (std::ranges::any_of(bucket.lifecycle.rules, removes))
     all.emplace_back(
-        "a lifecycle rule removes old versions, also during a restore. A key of which "
-        "it has left nothing cannot be counted");
+        "a lifecycle rule expires noncurrent versions, even during a restore. Keys with no "
+        "remaining versions are not included in the counts");
   if (bucket.quota.bytes && wish.into().empty())
-    all.emplace_back("restored versions count for the bucket's quota, although they take no room");
+    all.emplace_back(
+        "restored versions count toward the bucket's quota, although they use no additional space");
   if (bucket.replicates && wish.into().empty())
-    all.emplace_back("the bucket's links send the restored versions like other new ones");
+    all.emplace_back(
+        "restored versions will be replicated over the bucket's links like any other new version");
   return all;
 }
 
@@ -48,7 +50,8 @@ RestoreApi::RestoreApi(AdminRegistry& admin, const AdminCore& core, Runtime runt
 Task<Status> RestoreApi::check_other_bucket(rows::RestoreRow& wish) {
   if (!valid_bucket_name(wish.into()) || wish.into() == wish.bucket())
     co_return fail(ErrorCode::kInvalid,
-                   "--into names another bucket, by 3 to 63 of a-z, 0-9, '.' and '-'");
+                   "invalid value for --into: expected the name of a different bucket (3 to 63 "
+                   "characters from a-z, 0-9, '.' and '-')");
   auto found = co_await core_.buckets.find(wish.into(), core_.soon(), Freshness::kNow);
   if (found.is(ErrorCode::kNoSuchBucket)) co_return Status();
   CO_TRY(const BucketRef target, std::move(found));
@@ -62,8 +65,8 @@ Task<Status> RestoreApi::check_other_bucket(rows::RestoreRow& wish) {
   CO_TRY(const ListResult listed, co_await store_.list(std::move(first), core_.soon()));
   if (listed.objects.empty()) co_return Status();
   co_return fail(ErrorCode::kConflict,
-                 fmt::format("bucket {} has objects{}, which would mix with the restored ones: "
-                             "give --into a new name",
+                 fmt::format("bucket {} already contains objects{}, which would be mixed with the "
+                             "restored ones; specify a new bucket with --into",
                              wish.into(), wish.prefix().empty() ? "" : " with this prefix"));
 }
 
@@ -81,14 +84,16 @@ Task<Result<RestoreApi::Checked>> RestoreApi::check(api::RestoreRequest request)
   if (to.ms / 1000 == now.ms / 1000)
     to = std::min(to, now);  // the current second, as far as it has come
   if (to > now)
-    co_return fail(ErrorCode::kInvalid, "that time has not come: it is " + iso8601(now) + " now");
+    co_return fail(
+        ErrorCode::kInvalid,
+        "the requested time is in the future (the current time is " + iso8601(now) + ")");
   // Else a wrong year would delete every key.
   if (to < source.created)
     co_return fail(ErrorCode::kInvalid,
-                   fmt::format("bucket {} did not exist then: it was made at {}", source.name,
-                               iso8601(source.created)));
+                   fmt::format("bucket {} did not exist at that time; it was created at {}",
+                               source.name, iso8601(source.created)));
   if (request.prefix.size() > kObjectKeyBytesMax)
-    co_return fail(ErrorCode::kInvalid, "a prefix has at most 1024 bytes");
+    co_return fail(ErrorCode::kInvalid, "the prefix must not exceed 1024 bytes");
   rows::RestoreRow& wish = checked.wish;
   wish.set_bucket(source.name), wish.set_bucket_id(std::string(source.id.view()));
   wish.set_prefix(request.prefix), wish.set_into(request.into);
@@ -136,7 +141,7 @@ Task<Result<api::RestoreState>> RestoreApi::cancel(api::ByBucket request) {
 
 Result<api::RestoreState> RestoreApi::show(const api::ByBucket& request) const {
   const std::optional<Restore> restore = restorer_.find(request.bucket);
-  if (!restore) return fail(ErrorCode::kNotFound, "no restore has written to " + request.bucket);
+  if (!restore) return fail(ErrorCode::kNotFound, "no restore found for bucket " + request.bucket);
   const auto& [wish, progress] = *restore;
   const char* state = wish.cancelled() ? "cancelled" : "running";
   if (progress.ended_ms() != 0) state = progress.error().empty() ? "done" : "failed";

@@ -34,7 +34,7 @@ std::string local_time_text(int64_t ms) {
 
 std::string restore_title(const std::string& bucket, const std::string& prefix,
                           const std::string& into, int64_t to_ms) {
-  return fmt::format("{}{} as it was at {}{}", bucket,
+  return fmt::format("{}{} as of {}{}", bucket,
                      prefix.empty() ? "" : "/" + terminal_text(prefix) + "*",
                      local_time_text(to_ms), into.empty() ? "" : ", into " + into);
 }
@@ -44,16 +44,16 @@ void print_counts(const api::RestoreCounts& counts, bool planned, size_t names_m
     if (keys > 0) fmt::print("  {}: {}\n", what, human_count(keys, "key"));
   };
   line(counts.restored, planned ? "to restore" : "restored");
-  line(counts.deleted, planned ? "to delete, as they did not exist then" : "deleted");
-  line(counts.same, "unchanged since then");
+  line(counts.deleted, planned ? "to delete (did not exist at that time)" : "deleted");
+  line(counts.same, "unchanged");
   line(counts.lost, "cannot be restored");
-  line(counts.changed, "written meanwhile, and left so");
+  line(counts.changed, "skipped (modified during the restore)");
   line(counts.failed, "failed");
   const size_t shown = std::min(counts.left.size(), names_max);
   for (size_t i = 0; i < shown; ++i)
     fmt::print("    {}\n", terminal_text(counts.left[i].key + ": " + counts.left[i].why));
   if (const uint64_t more = counts.lost + counts.changed + counts.failed - shown; more > 0)
-    fmt::print("    and {} more; --dry-run names those that cannot be restored\n", more);
+    fmt::print("    and {} more; use --dry-run to list the keys that cannot be restored\n", more);
 }
 
 bool is_whole(const api::RestoreCounts& counts) {
@@ -83,16 +83,16 @@ Result<api::RestorePlan> plan_restore(const Cli& cli, api::RestoreRequest& reque
 void print_restore(const api::RestoreState& restore) {
   const std::string& target = restore.into.empty() ? restore.bucket : restore.into;
   const bool incomplete = restore.state == "done" && !is_whole(restore.counts);
-  fmt::print("{}: {}\n", incomplete ? "done in part" : restore.state,
+  fmt::print("{}: {}\n", incomplete ? "partially done" : restore.state,
              restore_title(restore.bucket, restore.prefix, restore.into, restore.to_ms));
   print_counts(restore.counts, false, kLeftShownMax);
   if (!restore.error.empty()) fmt::print("! {}\n", terminal_text(restore.error));
   if (restore.state == "running")
-    fmt::print("to follow it: covey bucket restore {} --status\n", target);
+    fmt::print("to follow the progress: covey bucket restore {} --status\n", target);
   else if (restore.into.empty())
-    fmt::print("to undo it: covey bucket restore {} --to {}{}\n", target,
+    fmt::print("to undo the restore: covey bucket restore {} --to {}{}\n", target,
                iso8601_ms({restore.began_ms}),
-               restore.prefix.empty() ? "" : " with the same --prefix");
+               restore.prefix.empty() ? "" : " (with the same --prefix)");
 }
 
 Exit follow_restore(const Cli& cli, const std::string& target, bool no_wait) {
@@ -100,14 +100,16 @@ Exit follow_restore(const Cli& cli, const std::string& target, bool no_wait) {
   UvLoop clock("covey");
   for (ProgressLine progress(clock); restore.state == "running" && !no_wait;) {
     progress.show(fmt::format(
-        "{}{} keys; the restore goes on without this command{}", restore.counts.keys,
+        "keys processed: {}{}; the restore continues if you interrupt this command{}",
+        restore.counts.keys,
         restore.planned > 0 ? fmt::format(" of {}", std::max(restore.planned, restore.counts.keys))
                             : "",
-        restore.error.empty() ? "" : "; it tries again after: " + terminal_text(restore.error)));
+        restore.error.empty() ? "" : "; retrying after error: " + terminal_text(restore.error)));
     ::usleep(kRestorePollMicros);
     auto now = cli.ask(api::kGetRestore, {target});
     if (!now)
-      now.error().message += "\non another node: covey bucket restore " + target + " --status";
+      now.error().message +=
+          "\nto follow the restore from another node: covey bucket restore " + target + " --status";
     TRY(restore, std::move(now));
   }
   cli.json ? print_json(restore) : print_restore(restore);
@@ -127,8 +129,9 @@ Exit run_restore(const Cli& cli, const RestoreOptions& options) {
     request.ago_ms = std::min<int64_t>(ago->count(), INT32_MAX) * 1000;
   else
     return usage_error(
-        "--to takes a time such as \"2026-12-24 14:00\" or \"2026-12-24 14:00:05 +01:00\", or how "
-        "long ago: 90m, 2d. If the name of a zone is not accepted, give its offset");
+        "invalid value for --to: expected a time such as \"2026-12-24 14:00\" or \"2026-12-24 "
+        "14:00:05 +01:00\", or an age such as 90m or 2d. If a time zone name is not accepted, use "
+        "its UTC offset");
   TRY(const api::RestorePlan plan, plan_restore(cli, request));
   const bool has_work = plan.counts.restored + plan.counts.deleted > 0;
   if (!cli.json) {
@@ -136,7 +139,7 @@ Exit run_restore(const Cli& cli, const RestoreOptions& options) {
                restore_title(request.bucket, request.prefix, request.into, plan.to_ms));
     print_counts(plan.counts, true, options.dry_run ? SIZE_MAX : kLeftShownMax);
     for (const std::string& warning : plan.warnings) fmt::print("! {}\n", warning);
-    fmt::print("{}\n", has_work ? "no version is destroyed" : "there is nothing to restore");
+    fmt::print("{}\n", has_work ? "no versions will be destroyed" : "there is nothing to restore");
     std::fflush(stdout);
   }
   if (options.dry_run || !has_work) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/quorum/replicas.h"
 
@@ -50,8 +51,8 @@ Task<Status> Restorer::start(rows::RestoreRow wish, TimePoint deadline) {
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (const auto last = find(restore.target()); last && last->is_running())
     co_return fail(ErrorCode::kConflict,
-                   fmt::format("a restore writes to {0} already: covey bucket restore {0} --status "
-                               "follows it, and --cancel ends it",
+                   fmt::format("a restore into bucket {0} is already running; follow it with "
+                               "`covey bucket restore {0} --status` or stop it with --cancel",
                                restore.target()));
   co_return co_await tables_.put(kRestoreTable, kRestoreWish + restore.target(),
                                  restore.wish.SerializeAsString(), deadline);
@@ -61,7 +62,7 @@ Task<Status> Restorer::cancel(std::string target, TimePoint deadline) {
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   std::optional<Restore> restore = find(target);
   if (!restore || !restore->is_running())
-    co_return fail(ErrorCode::kConflict, "no restore writes to " + target + " now");
+    co_return fail(ErrorCode::kConflict, "no restore is running for bucket " + target);
   restore->wish.set_cancelled(true);
   co_return co_await tables_.put(kRestoreTable, kRestoreWish + target,
                                  restore->wish.SerializeAsString(), deadline);
@@ -76,8 +77,8 @@ Job Restorer::job() {
   job.progress = [this] {
     JobProgress progress;
     for (const Restore& one : running())
-      progress.doing += fmt::format("{}{}: {} keys are done", progress.doing.empty() ? "" : "; ",
-                                    one.target(), one.progress.keys());
+      progress.doing += fmt::format("{}{}: {} processed", progress.doing.empty() ? "" : "; ",
+                                    one.target(), human_count(one.progress.keys(), "key"));
     return progress;
   };
   return job;
@@ -151,8 +152,8 @@ Task<Status> Restorer::work(Scope& scope, Restore& restore) {
     CO_TRY_STATUS(co_await save(restore));
   }
   const rows::RestoreProgressRow& done = restore.progress;
-  log_info("restore of {}: {} keys were restored and {} deleted; {} were left as they were",
-           restore.target(), done.restored(), done.deleted(),
+  log_info("restore of {}: {} restored, {} deleted, {} not restored", restore.target(),
+           human_count(done.restored(), "key"), done.deleted(),
            done.lost() + done.changed() + done.failed());
   co_return Status();
 }
