@@ -122,7 +122,8 @@ Status ClientConnection::set_up() {
   const auto loaded = load_functions<Curl>();
   if (!loaded) return fail(ErrorCode::kUnavailable, loaded.error().message);
   epoll_ = epoll_create1(EPOLL_CLOEXEC);
-  if (epoll_ < 0) return fail(ErrorCode::kUnavailable, "no connection: " + errno_text(errno));
+  if (epoll_ < 0)
+    return fail(ErrorCode::kUnavailable, "cannot set up a connection: " + errno_text(errno));
   curl_ = *loaded;
   easy_ = curl_->curl_easy_init();
   multi_ = curl_->curl_multi_init();
@@ -188,44 +189,46 @@ void ClientConnection::check_time() {
   if (transfer_.unsent_bytes < before) reset_stall();
   const Duration within = options_.answer_within;
   if (within.count() > 0 && Steady::now() - transfer_.sent >= within)
-    end_with(ErrorCode::kTimeout, "no answer within " + human_span(ms_of(within)));
+    end_with(ErrorCode::kTimeout, "no response within " + human_span(ms_of(within)));
   else if (Steady::now() - transfer_.moved >= options_.stall)
-    end_with(ErrorCode::kTimeout, "nothing has moved for " + human_span(ms_of(options_.stall)));
+    end_with(ErrorCode::kTimeout, "no data transferred for " + human_span(ms_of(options_.stall)));
 }
 
 // libcurl's own text is used for TLS alone: elsewhere it may repeat the password of a proxy.
 void ClientConnection::explain(int curl_code) {
   using enum ErrorCode;
   if (const long status = info(CURLINFO_HTTP_CONNECTCODE); status >= 300)
-    return end_with(kUnavailable, fmt::format("the proxy answers {} to CONNECT", status));
+    return end_with(kUnavailable, fmt::format("the proxy returned status {} for CONNECT", status));
   const int number = static_cast<int>(info(CURLINFO_OS_ERRNO));
   switch (curl_code) {
-    case CURLE_COULDNT_RESOLVE_HOST: return end_with(kUnavailable, "cannot look up the name");
+    case CURLE_COULDNT_RESOLVE_HOST: return end_with(kUnavailable, "cannot resolve the host name");
     case CURLE_OPERATION_TIMEDOUT: {
       const Duration limit = transfer_.connected ? options_.total_within : options_.connect_within;
-      return end_with(kTimeout, "no answer within " + human_span(ms_of(limit)));
+      return end_with(kTimeout, "no response within " + human_span(ms_of(limit)));
     }
     case CURLE_PEER_FAILED_VERIFICATION:
-      return end_with(kDenied, fmt::format("its certificate is not trusted ({}): {}",
+      return end_with(kDenied, fmt::format("the server certificate is not trusted ({}); {}",
                                            curl_error_.data(), options_.trust_advice));
     case CURLE_SSL_CONNECT_ERROR:
-      return end_with(kDenied,
-                      fmt::format("TLS failed ({}): check that it speaks https on this port",
-                                  curl_error_.data()));
+      return end_with(
+          kDenied,
+          fmt::format("TLS handshake failed ({}); check that the server uses HTTPS on this port",
+                      curl_error_.data()));
     case CURLE_SSL_CACERT_BADFILE:
-      return end_with(kInvalid, fmt::format("the trusted certificates cannot be read: {}",
-                                            options_.trust_advice));
+      return end_with(
+          kInvalid, fmt::format("cannot read the trusted certificates; {}", options_.trust_advice));
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
-      return end_with(kUnavailable, "its answer is not HTTP: check the scheme and the port");
+      return end_with(kUnavailable, "the response is not valid HTTP; check the scheme and port");
     case CURLE_WRITE_ERROR:
     case CURLE_OUT_OF_MEMORY:
-    case kCurlTooLarge: return end_with(kTooLarge, "the headers of its answer are too long");
+    case kCurlTooLarge: return end_with(kTooLarge, "the response headers are too long");
     case CURLE_OK:
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
     case CURLE_SEND_FAIL_REWIND:
-    case CURLE_ABORTED_BY_CALLBACK: return end_with(kUnavailable, "it closed the connection");
+    case CURLE_ABORTED_BY_CALLBACK:
+      return end_with(kUnavailable, "the server closed the connection");
     case CURLE_COULDNT_CONNECT: transfer_.connect_errno = number; [[fallthrough]];
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
@@ -238,9 +241,10 @@ void ClientConnection::explain(int curl_code) {
 void ClientConnection::end_with(ErrorCode code, const std::string& why) {
   std::string text = transfer_.connected
                          ? fmt::format("the connection to {} failed: {}", transfer_.server, why)
-                         : fmt::format("no connection to {}: {}", transfer_.server, why);
+                         : fmt::format("cannot connect to {}: {}", transfer_.server, why);
   if (transfer_.proxy && !transfer_.connected)
-    text += fmt::format(" ({} applies, unless no_proxy names the host)", transfer_.proxy);
+    text += fmt::format(" (the proxy in {} is used unless the host is listed in no_proxy)",
+                        transfer_.proxy);
   std::ranges::replace_if(text, is_control, '?');  // a certificate may have any name
   transfer_.result.emplace(fail(code, std::move(text)));
   curl_->curl_multi_remove_handle(multi_, easy_);
@@ -284,12 +288,13 @@ Result<HttpReply> ClientConnection::fetch(HttpCall call, size_t body_bytes_max) 
   while (!result()) {
     pollfd sockets{epoll_, POLLIN, 0};
     if (poll(&sockets, 1, wait_ms()) < 0 && options_.ends_on_signal)
-      end_with(ErrorCode::kCancelled, "a signal ended the wait");
+      end_with(ErrorCode::kCancelled, "interrupted by a signal");
     step();
     if (reply().body.size() > body_bytes_max)
-      end_with(ErrorCode::kTooLarge, fmt::format("its answer has over {} bytes", body_bytes_max));
+      end_with(ErrorCode::kTooLarge,
+               fmt::format("the response is larger than {} bytes", body_bytes_max));
     if (options_.status_only && !result() && reply().status != 0 && closes_after(reply()))
-      end_with(ErrorCode::kCancelled, "its body is not needed");
+      end_with(ErrorCode::kCancelled, "the response body is not needed");
   }
   if (!*result()) return tl::unexpected(result()->error());
   return std::move(reply());

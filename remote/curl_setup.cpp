@@ -85,10 +85,10 @@ void set_connection_options(const Curl& curl, CURL* easy, const HttpOptions& opt
 Status set_call_options(const Curl& curl, CURL* easy, const HttpCall& call, curl_slist*& headers) {
   const auto set = [&](CURLoption name, auto value) { curl.curl_easy_setopt(easy, name, value); };
   if (std::ranges::any_of(call.target, [](unsigned char c) { return c <= ' '; }))
-    return fail(ErrorCode::kInvalid, "the path has a space or a control character");
+    return fail(ErrorCode::kInvalid, "the path contains a space or a control character");
   for (const auto& [name, value] : call.headers) {
     if (!is_header_name(name) || std::ranges::any_of(value, is_control))
-      return fail(ErrorCode::kInvalid, "a header has a character that HTTP does not allow");
+      return fail(ErrorCode::kInvalid, "a header contains a character that is not allowed in HTTP");
     // To libcurl "name;" is an empty header, and "name:" takes its own one away.
     const bool blank = value.find_first_not_of(" \t") == std::string::npos;
     headers = curl.curl_slist_append(headers, (name + (blank ? ";" : ": " + value)).c_str());

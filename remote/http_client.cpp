@@ -35,7 +35,8 @@ class HttpClient::Exchange final : public BodyReader {
     }
     sent_all_ = connection_->sent_body_bytes() >= body_bytes;
     if (!sent_all_ && reply.status / 100 == 2)
-      co_return fail(ErrorCode::kUnavailable, "the other side answered before it had the body");
+      co_return fail(ErrorCode::kUnavailable,
+                     "the remote store responded before it had received the entire request body");
     HttpReply head{reply.status, std::move(reply.headers)};
     co_return head;
   }
@@ -73,7 +74,7 @@ class HttpClient::Exchange final : public BodyReader {
       co_await ready.wait_until(client_.clock_, client_.clock_.after(most));
       uv_poll_stop(poll_.get());
     }
-    if (client_.interrupted_) co_return fail(ErrorCode::kCancelled, "it was stopped");
+    if (client_.interrupted_) co_return fail(ErrorCode::kCancelled, "the request was cancelled");
     connection_->step();
     co_return Status();
   }

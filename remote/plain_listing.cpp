@@ -89,7 +89,7 @@ Task<Result<XmlNode>> ask_document(S3Client& client, S3Call call, const char* ro
   if (document && document->name == root) co_return document;
   if (document && document->name == "Error") co_return tl::unexpected(error_of_answer(reply));
   co_return fail(ErrorCode::kUnavailable,
-                 "the other side does not answer like an S3 store: check the address and the port");
+                 "the remote store did not return a valid S3 response; check the address and port");
 }
 
 std::string listed_key(const XmlNode& list, const XmlNode& entry) {
@@ -127,8 +127,8 @@ Task<Result<ListingThere>> list_there(S3Client& client, std::string bucket, std:
       std::string key = listed_key(list, entry);
       if (key <= (listing.objects.empty() ? after : listing.objects.back().key))
         co_return fail(ErrorCode::kNotImplemented,
-                       "the other side does not list objects in the order of their keys, so the "
-                       "two sides cannot be compared here. Use a tool such as rclone check");
+                       "the remote store does not list objects in key order, so Covey cannot "
+                       "compare the two stores; use a tool such as `rclone check`");
       listing.objects.push_back(
           {std::move(key), listed_number(entry, "Size"), std::string(entry.value("ETag"))});
     }
@@ -136,7 +136,7 @@ Task<Result<ListingThere>> list_there(S3Client& client, std::string bucket, std:
     token = next_token(list);
     if (token.empty()) break;
   }
-  co_return fail(ErrorCode::kUnavailable, "the listing of the other side does not go on");
+  co_return fail(ErrorCode::kUnavailable, "the remote store's listing is not advancing");
 }
 
 }  // namespace covey

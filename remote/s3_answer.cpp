@@ -21,24 +21,26 @@ struct KnownCode {
   std::string_view advice;
   bool of_token = false;  // stores answer so when a temporary key has expired
 };
-constexpr std::string_view kTokenAdvice = "A temporary key needs its own session token";
+constexpr std::string_view kTokenAdvice =
+    "Temporary credentials require the matching session token";
 constexpr KnownCode kKnownCodes[] = {
-    {"AccessDenied", ErrorCode::kDenied, "Check the rights of the key there"},
+    {"AccessDenied", ErrorCode::kDenied, "Check the permissions of the access key"},
     {"AuthorizationHeaderMalformed", ErrorCode::kInvalid, "Check --region and the access key"},
     {"BadDigest", ErrorCode::kBadDigest, ""},
     {"ExpiredToken", ErrorCode::kDenied, "", true},
     {"InternalError", ErrorCode::kUnavailable, ""},
     {"InvalidAccessKeyId", ErrorCode::kDenied, "Check the access key", true},
     {"InvalidStorageClass", ErrorCode::kInvalid,
-     "Let the bucket's rule name a class that the other side has, or none"},
+     "Change the bucket's rule to use a storage class that the remote store supports, or no class"},
     {"InvalidToken", ErrorCode::kDenied, kTokenAdvice, true},
     {"InvalidTokenId", ErrorCode::kDenied, kTokenAdvice, true},
-    {"NoSuchBucket", ErrorCode::kNoSuchBucket, "Make the bucket there, or check its name"},
+    {"NoSuchBucket", ErrorCode::kNoSuchBucket,
+     "Check the bucket name, or create the bucket in that store"},
     {"NoSuchKey", ErrorCode::kNoSuchKey, ""},
     {"NoSuchUpload", ErrorCode::kNoSuchUpload, ""},
     {"NoSuchVersion", ErrorCode::kNoSuchVersion, ""},
     {"NotImplemented", ErrorCode::kNotImplemented, ""},
-    {"RequestTimeTooSkewed", ErrorCode::kDenied, "Set the clocks of both sides"},
+    {"RequestTimeTooSkewed", ErrorCode::kDenied, "Synchronize the clocks of both systems"},
     {"RequestTimeout", ErrorCode::kUnavailable, ""},
     {"SignatureDoesNotMatch", ErrorCode::kDenied, "Check the secret key"},
     {"SlowDown", ErrorCode::kOverloaded, ""},
@@ -87,14 +89,14 @@ Error error_of_answer(const S3Reply& reply, std::string_view token_advice) {
   }
 
   const bool redirect = reply.status / 100 == 3 && reply.status != 304;
-  if (redirect) advice = "Redirects are not followed: give the address that serves the bucket";
+  if (redirect) advice = "Redirects are not followed; specify the address that serves the bucket";
   if (redirect || name == "AuthorizationHeaderMalformed") {
     std::string_view region = document.value("Region");
     if (region.empty()) region = reply.header("x-amz-bucket-region");
     if (!region.empty())
-      advice += fmt::format(". Its region is {}", harmless_words(region, kAnswerCodeMax));
+      advice += fmt::format(". The store's region is {}", harmless_words(region, kAnswerCodeMax));
   }
-  std::string message = fmt::format("the other side answers {}", reply.status);
+  std::string message = fmt::format("the remote store returned {}", reply.status);
   if (!name.empty()) message += " " + name;
   if (!words.empty()) message += ": " + words;
   if (!advice.empty()) message += ". " + advice;

@@ -23,7 +23,7 @@ class MeasuredStream {
     if (rest_.empty()) {
       CO_TRY(rest_, co_await reader_.next());
       if (rest_.empty() || rest_.size() > left_)
-        co_return fail(ErrorCode::kIncompleteBody, "the body does not have its declared length");
+        co_return fail(ErrorCode::kIncompleteBody, "the body does not match its declared length");
     }
     Blob piece = rest_.slice(0, most);
     rest_ = rest_.slice(piece.size());
@@ -83,8 +83,9 @@ Task<Result<std::string>> read_answer_body(BodyReader& body, size_t most) {
     CO_TRY(const Blob piece, co_await body.next());
     if (piece.empty()) co_return all;
     if (all.size() + piece.size() > most)
-      co_return fail(ErrorCode::kTooLarge,
-                     fmt::format("the answer of the other side has over {} bytes", most));
+      co_return fail(
+          ErrorCode::kTooLarge,
+          fmt::format("the response from the remote store is larger than {} bytes", most));
     all += piece.view();
   }
 }
@@ -103,8 +104,8 @@ S3Remote remote_of(const rows::LinkRow& link) {
   remote.session_token = link.session_token();
   if (!remote.session_token.empty())
     remote.token_advice =
-        "The key is temporary. If it has expired, give a new one with its session token; a running "
-        "import takes it with `covey import set --key KEY`";
+        "The credentials are temporary. If they have expired, provide a new key and session token; "
+        "for a running import, use `covey import set --key KEY`";
   return remote;
 }
 

@@ -91,7 +91,7 @@ RequestSigner::RequestSigner(const S3Remote& remote, WallTime now)
 Result<HttpCall> RequestSigner::head(const S3Call& call, std::string_view host,
                                      bool bucket_in_path) {
   if (std::ranges::any_of(access_key_ + scope_, is_control))
-    return fail(ErrorCode::kInvalid, "the access key or the region has a control character");
+    return fail(ErrorCode::kInvalid, "the access key or region contains a control character");
   S3Fields headers = call.headers;
   std::string payload = call.stream_sha256;
   if (payload.empty() && !call.stream) payload = sigv4::sha256_hex(call.body.view());
@@ -111,7 +111,7 @@ Result<HttpCall> RequestSigner::head(const S3Call& call, std::string_view host,
   std::string lines, names;
   for (const auto& [name, value] : headers) {
     if (!is_header_name(name) || std::ranges::any_of(value, is_control))
-      return fail(ErrorCode::kInvalid, "a header has a character that HTTP does not allow");
+      return fail(ErrorCode::kInvalid, "a header contains a character that is not allowed in HTTP");
     if (name == "accept-encoding") continue;  // proxies rewrite it, Cloudflare's among them
     lines += fmt::format("{}:{}\n", name, value_as_signed(value, call.folds_wide_spaces));
     names += (names.empty() ? "" : ";") + name;

@@ -19,7 +19,7 @@ Task<Result<std::string>> begin_there(S3Client& client, S3Call call) {
          co_await ask_document(client, std::move(call), "InitiateMultipartUploadResult"));
   std::string id(made.value("UploadId"));
   if (id.empty())
-    co_return fail(ErrorCode::kUnavailable, "the other side names no id for the upload");
+    co_return fail(ErrorCode::kUnavailable, "the remote store did not return an upload ID");
   co_return id;
 }
 

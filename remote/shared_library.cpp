@@ -12,12 +12,14 @@ SharedLibrary::SharedLibrary(const std::vector<std::string>& files) : first_file
 Status SharedLibrary::check(std::string_view package) const {
   if (!handle_)
     return fail(ErrorCode::kNotImplemented,
-                fmt::format("{} cannot be loaded: install the package {} on every box", first_file_,
+                fmt::format("cannot load {}; install the {} package on every machine", first_file_,
                             package));
   if (!lacking_.empty())
-    return fail(ErrorCode::kNotImplemented,
-                fmt::format("{} has no {}: install a newer package {} on every box", first_file_,
-                            lacking_, package));
+    return fail(
+        ErrorCode::kNotImplemented,
+        fmt::format(
+            "{} does not provide {}; install a newer version of the {} package on every machine",
+            first_file_, lacking_, package));
   return {};
 }
 

@@ -36,7 +36,8 @@ Result<std::string> TargetTrust::file() {
     if (made < 0 || write(made, ca_.data(), ca_.size()) != ssize_t(ca_.size())) {
       const std::string why = std::generic_category().message(errno);
       if (made >= 0) close(made);
-      return fail(ErrorCode::kIo, "no memory file for the certificates of --ca: " + why);
+      return fail(ErrorCode::kIo,
+                  "cannot create an in-memory file for the --ca certificates: " + why);
     }
     file_ = made;
   }
@@ -56,7 +57,7 @@ Status TargetTrust::apply(SSL_CTX* context, const std::string& host) {
                      X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), host.size()) == 1;
   ERR_clear_error();
   if (!loaded || !named)
-    return fail(ErrorCode::kInvalid, "the trusted certificates cannot be read: check --ca");
+    return fail(ErrorCode::kInvalid, "cannot read the trusted certificates; check --ca");
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   return {};
@@ -65,7 +66,7 @@ Status TargetTrust::apply(SSL_CTX* context, const std::string& host) {
 Result<SSL_CTX*> TargetTrust::context(const std::string& host) {
   if (context_) return context_;
   SSL_CTX* made = SSL_CTX_new(TLS_client_method());
-  if (!made) return fail(ErrorCode::kIo, "OpenSSL cannot be set up");
+  if (!made) return fail(ErrorCode::kIo, "cannot initialize OpenSSL");
   if (Status applied = apply(made, host); !applied) {
     SSL_CTX_free(made);
     return tl::unexpected(applied.error());

@@ -17,7 +17,7 @@ constexpr Duration kStepWithin = std::chrono::seconds(3);  // connecting, and ea
 Result<std::string> first_line(const std::string& path) {
   const std::string text = read_saved_text(path, kSecretFileBytesMax).value_or("");
   const std::string_view rest = trim_blanks(text);
-  if (rest.empty()) return fail(ErrorCode::kInvalid, path + " cannot be read, or is empty");
+  if (rest.empty()) return fail(ErrorCode::kInvalid, path + " is empty or cannot be read");
   return std::string(trim_blanks(rest.substr(0, rest.find('\n'))));
 }
 
@@ -27,7 +27,7 @@ std::string pem_of(const std::string& path) {
 
 // Certificates are read anew each time: they are renewed.
 Result<HttpOptions> options_for(const WebQuestion& question) {
-  HttpOptions options{.trust_advice = "check the host and the trusted authorities",
+  HttpOptions options{.trust_advice = "check the host name and the trusted CA certificates",
                       .connect_within = kStepWithin,
                       .stall = kStepWithin,
                       .total_within = kFetchWithin};
@@ -36,11 +36,11 @@ Result<HttpOptions> options_for(const WebQuestion& question) {
   if (!question.url.starts_with("https://")) return options;
   if (!question.ca.empty()) options.ca = pem_of(question.ca);
   if (!question.ca.empty() && options.ca.empty())
-    return fail(ErrorCode::kUnavailable, question.ca + " cannot be read, or is empty");
+    return fail(ErrorCode::kUnavailable, question.ca + " is empty or cannot be read");
   if (question.certificate.empty() || question.key.empty()) return options;
   if (!TlsContext::load(question.certificate, question.key))
     return fail(ErrorCode::kInvalid,
-                question.certificate + " and " + question.key + " cannot be read, or do not match");
+                question.certificate + " and " + question.key + " cannot be read or do not match");
   options.certificate = pem_of(question.certificate);
   options.key = pem_of(question.key);
   return options;
@@ -85,7 +85,8 @@ Task<Result<std::string>> WebFetch::get(std::string url, bool patient) {
   auto answer = co_await ask(std::move(question));
   if (!answer) co_return fail(ErrorCode::kUnavailable, url + ": " + answer.error().message);
   if (answer->status != 200)
-    co_return fail(ErrorCode::kUnavailable, fmt::format("{}: it answers {}", url, answer->status));
+    co_return fail(ErrorCode::kUnavailable,
+                   fmt::format("{}: the server returned status {}", url, answer->status));
   co_return std::move(answer->body);
 }
 

@@ -41,19 +41,23 @@ std::vector<Problem> ExternalKeys::problems() const {
   const auto trouble = keys_.trouble();
   const auto doubt = service_ ? service_->doubt(clock_.wall_now()) : std::nullopt;
   const std::string look =
-      fmt::format("see whether it runs, and on {}: curl -v {}", config_.name, config_.kms_url);
+      fmt::format("check that the service is running and reachable from {}: curl -v {}",
+                  config_.name, config_.kms_url);
   if (trouble) {
     const bool away = trouble->why.code == ErrorCode::kUnavailable;
     Problem problem;
     problem.kind = away ? "kms-away" : "kms-refuses", problem.node = config_.name;
     if (trouble->closed) problem.severity = Severity::kBroken;
     problem.what = fmt::format("node {}: {}", config_.name, trouble->why.message);
-    problem.over = fmt::format("node {}: external encryption keys open again", config_.name);
-    problem.means = trouble->closed
-                        ? fmt::format("objects under external encryption keys, as {}, are refused",
-                                      trouble->name)
-                        : fmt::format("external keys that are open serve for at most {} more",
-                                      human_span(ms_of(config_.kms_cache)));
+    problem.over =
+        fmt::format("node {}: external encryption keys are available again", config_.name);
+    problem.means =
+        trouble->closed
+            ? fmt::format(
+                  "requests for objects encrypted with external keys such as {} are rejected",
+                  trouble->name)
+            : fmt::format("cached external keys remain usable for at most another {}",
+                          human_span(ms_of(config_.kms_cache)));
     if (away) problem.next = {look};
     problems.push_back(std::move(problem));
   }
@@ -61,9 +65,11 @@ std::vector<Problem> ExternalKeys::problems() const {
   Problem problem;
   problem.kind = doubt->away ? "kms-away" : "kms-unknown", problem.node = config_.name;
   problem.what = fmt::format("node {}: {}", config_.name, doubt->what);
-  problem.over = fmt::format("node {}: the key management service knows it", config_.name);
-  problem.means = doubt->away ? "no key of it is in use" : "without it no external key opens";
-  problem.next = {doubt->away ? look : fmt::format("on {}: {}", config_.name, doubt->next)};
+  problem.over = fmt::format(
+      "node {}: the credentials for the key management service are valid again", config_.name);
+  problem.means = doubt->away ? "none of the service's keys are currently in use"
+                              : "external encryption keys cannot be used without valid credentials";
+  problem.next = {doubt->away ? look : fmt::format("on {}, {}", config_.name, doubt->next)};
   problems.push_back(std::move(problem));
   return problems;
 }

@@ -33,12 +33,15 @@ bool cannot_answer(int status) {
 Result<std::string> redirected(const std::string& url, const std::string& location) {
   const std::string path = url.substr(path_at(url));
   if (location.substr(path_at(location)) != path || location == url)
-    return fail(ErrorCode::kUnavailable,
-                fmt::format("{} sends us to \"{}\", where no node of it can be", url, location));
+    return fail(
+        ErrorCode::kUnavailable,
+        fmt::format(
+            "{} redirected to \"{}\", which is not a valid address for another node of the service",
+            url, location));
   if (!is_private_url(location))
     return fail(ErrorCode::kUnavailable,
-                fmt::format("{} sends us to {}, where others could read keys: give that node an "
-                            "https:// address (api_addr in Vault)",
+                fmt::format("{} redirected to {}, where keys would be sent in plain text; "
+                            "configure that node with an https:// address (api_addr in Vault)",
                             url, location));
   return location;
 }
@@ -60,16 +63,17 @@ Task<Result<WebAnswer>> KmsClient::send(WebQuestion question) {
     if (answer.is(ErrorCode::kInvalid)) co_return answer;
     if (!answer)
       co_return fail(ErrorCode::kUnavailable,
-                     fmt::format("the key management service {} does not answer: {}",
+                     fmt::format("the key management service {} is not responding: {}",
                                  redirects > 0 ? question.url.substr(0, path_at(question.url))
                                                : config_.kms_url,
                                  answer.error().message));
     if (!cannot_answer(answer->status)) co_return answer;
     if (answer->location.empty() || redirects == kRedirectsMax) {
       const std::string words = service_words(answer->body);
-      co_return fail(ErrorCode::kUnavailable,
-                     fmt::format("the key management service {} answers {}{}{}", config_.kms_url,
-                                 answer->status, words.empty() ? "" : ", ", words));
+      co_return fail(
+          ErrorCode::kUnavailable,
+          fmt::format("the key management service {} returned status {}{}{}", config_.kms_url,
+                      answer->status, words.empty() ? "" : ", ", words));
     }
     CO_TRY(question.url, redirected(question.url, answer->location));
   }
@@ -81,33 +85,34 @@ Error KmsClient::refusal(const WebAnswer& answer, const std::string& service_key
   const bool vault = is_vault(config_.kms_url);
   const std::string words = service_words(answer.body);
   const std::string said =
-      fmt::format("the key management service {} answers {}{}{}", config_.kms_url, answer.status,
-                  words.empty() ? "" : ", ", words);
+      fmt::format("the key management service {} returned status {}{}{}", config_.kms_url,
+                  answer.status, words.empty() ? "" : ", ", words);
   if (answer.status == 401 || answer.status == 403)
     return {
         ErrorCode::kDenied,
-        fmt::format("{}: let it allow {} to make and open data keys of {}, as "
-                    "docs/guide/encryption.md shows",
+        fmt::format("{}; grant the credentials in {} permission to generate and decrypt data keys "
+                    "with {} (see docs/guide/encryption.md)",
                     said, vault ? config_.kms_token_file : config_.kms_certificate, service_key),
         {}};
   // Without words it is nobody who knows of keys.
   if (words.find("no handler for route") != words.npos || words.empty() ||
       (answer.status != 400 && answer.status != 404))
     return {ErrorCode::kDenied,
-            fmt::format("{}: is kms_url the address of {}?", said,
-                        vault ? "the transit engine, with the path at which it is enabled" : "KES"),
+            fmt::format("{}; check that kms_url is the address of {}", said,
+                        vault ? "the transit engine, including its mount path" : "KES"),
             {}};
   const bool missing = answer.status == 404 || words.find("key not found") != words.npos;
   if (missing && !opens) {
     const std::string engine = config_.kms_url.substr(config_.kms_url.find("/v1/") + 4);
     return {
         ErrorCode::kNotFound,
-        fmt::format("{}: make the key there: {}{}", said,
+        fmt::format("{}; create the key in the service with `{}{}`", said,
                     vault ? "vault write -f " + engine + "/keys/" : "kes key create ", service_key),
         {}};
   }
   return {ErrorCode::kDenied,
-          fmt::format("{}: is {} still the key there that it was? If not, restore it from a backup",
+          fmt::format("{}; check whether key {} has been deleted or replaced in the service, and "
+                      "if so, restore it from a backup",
                       said, service_key),
           {}};
 }
@@ -135,7 +140,8 @@ Task<Result<KeyService::NewKey>> KmsClient::make(std::string service_key) {
   NewKey made{std::move(key).value_or(""), json_text(said, "ciphertext")};
   if (made.key.empty() || made.sealed.empty())
     co_return fail(ErrorCode::kUnavailable,
-                   config_.kms_url + " gives no key of 32 bytes: is it a key management service?");
+                   config_.kms_url +
+                       " did not return a 32-byte key; check that it is a key management service");
   co_return made;
 }
 
@@ -146,7 +152,8 @@ Task<Result<std::string>> KmsClient::open(ServiceSealed key) {
   auto opened = base64_decode(json_text(said, "plaintext"), kKeyBytes);
   if (!opened)
     co_return fail(ErrorCode::kUnavailable,
-                   config_.kms_url + " gives no key of 32 bytes: is it a key management service?");
+                   config_.kms_url +
+                       " did not return a 32-byte key; check that it is a key management service");
   co_return std::move(*opened);
 }
 
@@ -167,16 +174,16 @@ std::optional<KmsClient::Doubt> KmsClient::doubt(WallTime now) const {
     const VaultToken::Trouble& trouble = *token_->trouble();
     if (trouble.away) return Doubt{trouble.why, "", true};
     return Doubt{fmt::format("the token in {} {}", config_.kms_token_file, trouble.why),
-                 fmt::format("put a new one there, which can be renewed: vault token create "
+                 fmt::format("replace the token with a renewable one: vault token create "
                              "-period=72h -policy=POLICY")};
   }
   const int64_t left_ms = certificate_ends_ ? certificate_ends_->ms - now.ms : INT64_MAX;
   if (left_ms > kRenewWithin.count()) return std::nullopt;
-  return Doubt{fmt::format("the certificate {}, by which {} knows it, {}", config_.kms_certificate,
-                           config_.kms_url,
-                           left_ms > 0 ? "ends in " + human_span(left_ms)
-                                       : "ended " + human_span(-left_ms) + " ago"),
-               "renew it; the next question takes it"};
+  return Doubt{
+      fmt::format("the client certificate {} for {} {}", config_.kms_certificate, config_.kms_url,
+                  left_ms > 0 ? "expires in " + human_span(left_ms)
+                              : "expired " + human_span(-left_ms) + " ago"),
+      "renew the certificate; the next request will use the new one"};
 }
 
 }  // namespace covey

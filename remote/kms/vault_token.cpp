@@ -87,12 +87,12 @@ void VaultToken::judge(const Result<Lease>& lease) {
   // A token with a longest life is renewed up to that, and no further.
   const bool stays = ends_ && ends - *ends_ < (now - renewed_) / 2;
   const std::string why = !lease->stays.empty() ? lease->stays
-                          : stays               ? "it has reached its longest life"
+                          : stays               ? "it has reached its maximum TTL"
                                                 : "";
   if (!why.empty())
-    trouble_ = Trouble{
-        fmt::format("ends in {}, and cannot be renewed: {}", human_span(ms_of(*lease->left)), why),
-        false};
+    trouble_ = Trouble{fmt::format("expires in {} and cannot be renewed: {}",
+                                   human_span(ms_of(*lease->left)), why),
+                       false};
   ends_ = ends, renewed_ = now;
 }
 
@@ -121,7 +121,8 @@ Task<Result<VaultToken::Lease>> VaultToken::renew_now() {
       co_return Lease{left == Duration::zero() ? std::nullopt : left, std::move(why)};
     }
     if (refused.empty())
-      refused = fmt::format("is refused with {}: {}", shown.status, service_words(shown.body));
+      refused =
+          fmt::format("was rejected with status {}: {}", shown.status, service_words(shown.body));
   }
   co_return fail(ErrorCode::kDenied, std::move(refused));
 }
