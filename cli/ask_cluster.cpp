@@ -64,7 +64,7 @@ struct Door {
     char bytes[kExchangeDatagramBytesMax];
     const ssize_t n = ::recv(fd, bytes, sizeof bytes, 0);
     if (n < 0) return fail_with(errno), std::nullopt;
-    if (tcp && n == 0) return outcome = "it closed the connection without an answer", std::nullopt;
+    if (tcp && n == 0) return outcome = "connection closed without a response", std::nullopt;
     if (!tcp) return read(request, {bytes, static_cast<size_t>(n)});
     // A node that has this address as a seed may send gossip ahead of its answer.
     for (inbox.append(bytes, static_cast<size_t>(n)); outcome.empty();) {
@@ -83,8 +83,9 @@ struct Door {
   }
   void fail_with(int error) {
     if (error == EAGAIN || error == EINTR || error == EINPROGRESS) return;
-    outcome = error == ECONNREFUSED ? "refused: nothing listens there, or a firewall rejects it"
-                                    : std::string("cannot be reached: ") + std::strerror(error);
+    outcome = error == ECONNREFUSED
+                  ? "connection refused: nothing is listening there, or a firewall rejected it"
+                  : std::string("unreachable: ") + std::strerror(error);
   }
 };
 
@@ -111,30 +112,29 @@ struct Seed {
   }
   std::string outcome() const {
     if (const Door* door = answered()) return door->outcome;
-    if (lookup.valid()) return "the lookup of that name gets no answer";
-    if (doors.empty()) return "this box cannot resolve that name";
-    return has_hope() ? fmt::format("no answer within {} s", kAskWithinMs / 1000)
+    if (lookup.valid()) return "host name lookup timed out";
+    if (doors.empty()) return "cannot resolve host name";
+    return has_hope() ? fmt::format("no response within {} s", kAskWithinMs / 1000)
                       : doors.front().outcome;
   }
 };
 
 std::string story(const std::deque<Seed>& seeds, bool listened) {
-  std::string text = "no node accepted this box:";
+  std::string text = "no node accepted the request to join:";
   for (const Seed& seed : seeds)
     if (!seed.doors.empty() || !seed.text.empty())
-      text +=
-          fmt::format("\n  {}  {}", seed.text.empty() ? "a node that dialled this box" : seed.text,
-                      seed.outcome());
+      text += fmt::format("\n  {}  {}", seed.text.empty() ? "(incoming connection)" : seed.text,
+                          seed.outcome());
   if (std::ranges::any_of(seeds, &Seed::answered)) return text;  // the answers say what to do
   if (listened)
     return text +
-           "\nnext: no node has dialled this box. Does `covey invite --to` name this box, and does "
-           "a firewall here let in TCP port 3901?";
+           "\nnext: no node has connected. Check that `covey invite --to` was given this machine's "
+           "address and that the local firewall allows TCP port 3901";
   return text +
-         "\nnext: does covey run there (covey status)? Does a firewall there let in port 3901 and "
-         "TCP port 3902? ufw allow 3901:3902/tcp; ufw allow 3901/udp"
-         "\nnext: if that box is behind NAT and this one is not, run there: covey invite --to "
-         "THIS-BOX";
+         "\nnext: on the remote machine, check that Covey is running (`covey status`) and that the "
+         "firewall allows port 3901 and TCP port 3902: ufw allow 3901:3902/tcp; ufw allow "
+         "3901/udp\nnext: if that machine is behind NAT and this one is not, run this command "
+         "there: covey invite --to THIS-HOST";
 }
 
 // Asks through all doors, and waits a moment for answers.
@@ -168,7 +168,7 @@ std::string try_port(const Address& address) {
   pollfd wait{door.fd, POLLOUT, 0};
   if (!door.outcome.empty()) return door.outcome;
   if (::poll(&wait, 1, kAskWithinMs) != 1)
-    return fmt::format("no answer within {} s", kAskWithinMs / 1000);
+    return fmt::format("no response within {} s", kAskWithinMs / 1000);
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(door.fd, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -190,10 +190,9 @@ Result<LetIn> ask_cluster(const Invitation& invitation, const NameRequest& wish,
   if (listen) {
     const Result<int> fd = listen_on(*listen);
     if (!fd)
-      return fail(
-          fd.code(),
-          fmt::format("cannot listen on tcp {}: {}; stop a node that runs on this box first",
-                      listen->str(), fd.error().message));
+      return fail(fd.code(), fmt::format("cannot listen on TCP address {}: {}; if a node is "
+                                         "running on this machine, stop it first",
+                                         listen->str(), fd.error().message));
     listener.fd = *fd;
   }
   Seed& visits = seeds.emplace_back();
@@ -226,13 +225,14 @@ Status check_ports(const LetIn& let_in, bool advertised) {
     return fail(
         ErrorCode::kUnavailable,
         fmt::format(
-            "a node has accepted this box, but {} needs TCP port {} there, too. Nothing was "
-            "changed."
-            "\n  {}  {}\nnext: on that box: ufw allow {}/tcp; at its router: forward that port. "
-            "Then run this command again{}",
-            for_nat ? "a box behind NAT" : "the box", address.port, address.str(), outcome,
+            "the request to join was accepted, but {} must also be able to reach TCP port {} on "
+            "the remote node. Nothing was changed.\n  {}  {}\nnext: on the remote node, run `ufw "
+            "allow {}/tcp` and forward the port on its router, then run this command again{}",
+            for_nat ? "a node behind NAT" : "this node", address.port, address.str(), outcome,
             address.port,
-            for_nat ? "\nnext: or, if this box can be dialled, add --advertise ADDRESS" : ""));
+            for_nat ? "\nnext: alternatively, if this machine accepts incoming connections, add "
+                      "--advertise ADDRESS"
+                    : ""));
   }
   return {};
 }

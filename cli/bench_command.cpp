@@ -61,7 +61,7 @@ class Bench {
 Status Bench::run() {
   TRY(const api::ClusterStatus status, ask_node(config_, api::kGetStatus));
   if (!status.serves_all || !status.room)
-    return fail(ErrorCode::kUnavailable, "the cluster does not serve everything; see covey status");
+    return fail(ErrorCode::kUnavailable, "the cluster is not fully available; see `covey status`");
   for (const api::Node& node : status.nodes)
     if (node.member) members_.insert(node.name);
   TRY(const api::KeyPair key, ask_node(config_, api::kCreateKey, {.name = "covey bench"}));
@@ -70,19 +70,20 @@ Status Bench::run() {
   access_.now = WallTime{status.now_ms};
   report.node = config_.name;
   const std::string begins =
-      fmt::format("4 loads of {} s through node {}, in the temporary bucket {}\n", options_.seconds,
-                  terminal_text(config_.name), access_.bucket);
+      fmt::format("running 4 workloads of {} s each through node {}, using temporary bucket {}\n",
+                  options_.seconds, terminal_text(config_.name), access_.bucket);
   std::fputs(begins.c_str(), stderr);  // fmt::print would abort on a closed pipe
   const SessionReply made = S3Session(access_).make_bucket();
   const Status done = made.status == 200
                           ? run_loads(status.room->free_bytes)
                           : fail(ErrorCode::kUnavailable,
-                                 unexpected("making a bucket", made) + "; see covey doctor");
+                                 unexpected("CreateBucket", made) + "; run `covey doctor`");
   // After a 503 the bucket may be there.
   if (made.status == 200 || made.status == 503) remove_bucket(key.owner.user_id);
   // The key stays with a bucket that is left: only its owner can empty it.
   if (!report.left.empty() || !ask_node(config_, api::kDeleteKey, {key.access_key}))
-    report.left.push_back("a key: covey key delete " + key.access_key);
+    report.left.push_back("the temporary access key; delete it with: covey key delete " +
+                          key.access_key);
   progress_.clear();
   return done;
 }
@@ -103,7 +104,7 @@ Status Bench::run_loads(uint64_t room_bytes) {
       objects_max =
           std::min(objects_max, box.metadata_free_bytes / kBenchRoomShare / kBenchRowBytes);
   if (bytes_max < kBenchLargeBytes || objects_max == 0)
-    return fail(ErrorCode::kNoSpace, "the cluster has too little room; see covey status");
+    return fail(ErrorCode::kNoSpace, "not enough free space in the cluster; see `covey status`");
   for (const uint64_t bytes : {kBenchSmallBytes, kBenchLargeBytes}) {
     std::string body;  // that no disk or line can compress
     const uint64_t seed = OsRng().next();
@@ -156,21 +157,22 @@ void Bench::remove_bucket(const std::string& owner) {
   const std::string trouble = s3 ? s3->remove_bucket(show) : s3.error().message;
   if (!trouble.empty())
     report.left.push_back(
-        fmt::format("the bucket {0} ({1}): empty it with a key from `covey key create --user {2}`, "
-                    "then: covey bucket delete {0}",
+        fmt::format("bucket {0} ({1}); empty it using a key from `covey key create --user {2}`, "
+                    "then run: covey bucket delete {0}",
                     access_.bucket, trouble, owner));
 }
 
 void print_limits(const api::BenchResult& result) {
   fmt::print("{}\n", load_name(result.method, result.object_bytes));
   if (result.failures > 0)
-    fmt::print("  ! {} failed. The first: {}\n", human_count(result.failures, "request"),
+    fmt::print("  ! {} failed; first error: {}\n", human_count(result.failures, "request"),
                terminal_text(result.first_failure));
   const bool has_limit = !result.uses.empty() && result.uses.front().is_limit;
-  if (!has_limit) fmt::print("  no limit was seen; more --clients may be faster\n");
+  if (!has_limit)
+    fmt::print("  no bottleneck found; a higher --clients value may increase throughput\n");
   for (const api::BenchUse& use : result.uses)
     if (use.is_limit || !has_limit)
-      fmt::print("  {} of {}: {}\n", use.part, terminal_text(use.node), terminal_text(use.what));
+      fmt::print("  {} on {}: {}\n", use.part, terminal_text(use.node), terminal_text(use.what));
 }
 
 void print_bench(const api::BenchReport& report) {
@@ -185,12 +187,13 @@ void print_bench(const api::BenchReport& report) {
          fmt::format("{:.{}f}", rate, rate < 10 ? 2 : 0),
          human_size(static_cast<uint64_t>(rate * static_cast<double>(result.object_bytes))) + "/s",
          fmt::format("{:.1f} ms", result.median_ms), fmt::format("{:.1f} ms", result.p99_ms),
-         limits.empty() ? "none seen" : joined(limits, ", ")});
+         limits.empty() ? "none found" : joined(limits, ", ")});
   }
   fmt::print("{}\n", table.str());
   for (const api::BenchResult& result : report.results) print_limits(result);
   if (!report.silent.empty()) fmt::print("\nnot measured: {}\n", names_in(report.silent));
-  fmt::print("\nGET read what was just written, so mostly from memory.\n");
+  fmt::print(
+      "\nThe GET workloads read newly written objects, so most data was served from memory.\n");
 }
 
 Exit run_bench(const Cli& cli, const BenchOptions& options) {
@@ -200,7 +203,7 @@ Exit run_bench(const Cli& cli, const BenchOptions& options) {
   const api::BenchReport& report = bench.report;
   if (!report.results.empty()) cli.json ? print_json(report) : print_bench(report);
   for (const std::string& what : report.left)
-    fmt::print(stderr, "! left: {}\n", terminal_text(what));
+    fmt::print(stderr, "! could not remove {}\n", terminal_text(what));
   TRY_STATUS(Status(done));
   const auto has_failures = [](const api::BenchResult& result) { return result.failures > 0; };
   return report.left.empty() && std::ranges::none_of(report.results, has_failures) ? kExitOk

@@ -7,8 +7,8 @@ namespace covey {
 namespace {
 
 void print_buckets(const std::vector<api::Bucket>& buckets) {
-  TextTable table({"BUCKET", "OWNER", "CONSISTENCY", "OBJECTS", "SIZE", "UPLOADS", "MAY HOLD",
-                   "GRANTS", "MADE"});
+  TextTable table({"BUCKET", "OWNER", "CONSISTENCY", "OBJECTS", "SIZE", "UPLOADS", "QUOTA",
+                   "GRANTS", "CREATED"});
   std::string footnote;
   for (const api::Bucket& bucket : buckets) {
     const UsageCells held = usage_cells(bucket.usage, footnote);
@@ -20,7 +20,7 @@ void print_buckets(const std::vector<api::Bucket>& buckets) {
 }
 
 void print_conflicts(const std::vector<api::Conflict>& conflicts) {
-  TextTable table({"WHEN", "KEY", "VERSION", "WHAT", "CURRENT THEN"});
+  TextTable table({"TIME", "KEY", "VERSION", "OUTCOME", "SUPERSEDED BY"});
   for (const api::Conflict& one : conflicts)
     table.add({human_time(one.at_ms), one.key, one.version, one.what, one.winner});
   fmt::print("{}", table.str());
@@ -33,8 +33,9 @@ Exit run_bucket_give(const Cli& cli, const api::OwnerChange& request) {
   return cli.show(api::kGiveBucket, request, [&before](const api::Bucket& bucket) {
     print_bucket(bucket);
     if (!before.owner_name.empty() && before.owner != bucket.owner)
-      fmt::print("{} no longer has access; to grant it: covey bucket allow {} --user {} ...\n",
-                 before.owner_name, bucket.name, before.owner_name);
+      fmt::print(
+          "{} no longer has access; to restore it, run: covey bucket allow {} --user {} ...\n",
+          before.owner_name, bucket.name, before.owner_name);
   });
 }
 
@@ -50,17 +51,19 @@ Exit run_stale_reads(const Cli& cli, const std::string& bucket, const std::strin
 }  // namespace
 
 void print_bucket(const api::Bucket& bucket) {
-  fmt::print("{}: {}, owner {} ({}), made {}\n", bucket.name, bucket.consistency, bucket.owner_name,
-             bucket.owner, human_time(bucket.created_ms));
+  fmt::print("{}: {}, owner {} ({}), created {}\n", bucket.name, bucket.consistency,
+             bucket.owner_name, bucket.owner, human_time(bucket.created_ms));
   if (bucket.quota) print_held(bucket.quota, bucket.usage);
   for (const api::Grant& grant : bucket.grants)
-    fmt::print("  {} ({}) may{}{}{}\n", grant.name, grant.user_id, grant.read ? " read" : "",
-               grant.write ? " write" : "", grant.owner ? " own" : "");
+    fmt::print("  granted to {} ({}):{}{}{}\n", grant.name, grant.user_id,
+               grant.read ? " read" : "", grant.write ? " write" : "", grant.owner ? " owner" : "");
   if (!bucket.versions.empty()) fmt::print("  {}\n", bucket.versions);
   if (!bucket.storage_class.empty())
-    fmt::print("  new objects get the class {}\n", bucket.storage_class);
+    fmt::print("  default storage class: {}\n", bucket.storage_class);
   if (bucket.stale_reads)
-    fmt::print("  a site that is cut off reads its own copy, which may be old\n");
+    fmt::print(
+        "  stale reads are on: a disconnected site serves its own copy, which may be out of "
+        "date\n");
   if (!bucket.log.empty()) fmt::print("  requests are logged {}\n", bucket.log);
   for (const std::string& rule : bucket.rules) fmt::print("  rule {}\n", rule);
 }

@@ -16,7 +16,7 @@ struct ClassOptions {
 };
 
 void print_classes(const api::ClassList& all) {
-  TextTable table({"CLASS", "KEPT AS", "DISKS"});
+  TextTable table({"CLASS", "STORED AS", "DISKS"});
   bool any_coded = false;
   for (const api::StorageClass& one : all.classes) {
     any_coded = any_coded || one.coded;
@@ -24,33 +24,40 @@ void print_classes(const api::ClassList& all) {
   }
   fmt::print("{}", table.str());
   if (any_coded && all.copies < kCopiesMax)
-    fmt::print("\nCoding needs three nodes. Until then all objects are kept as copies.\n");
+    fmt::print(
+        "\nErasure coding requires three nodes. With fewer, all objects are stored as full "
+        "copies.\n");
   if (any_coded && all.has_arbiter)
-    fmt::print("\nA cluster with an arbiter codes nothing: all objects are kept in two copies.\n");
+    fmt::print(
+        "\nErasure coding is not used in a cluster with an arbiter. All objects are stored as two "
+        "copies.\n");
   if (all.paused)
-    fmt::print("\nThe work is paused: objects keep their form until covey class resume.\n");
+    fmt::print(
+        "\nErasure coding and tiering are paused. Run `covey class resume` to continue converting "
+        "objects.\n");
 }
 
 void print_changed_classes(const api::ClassList& all) {
   print_classes(all);
   if (!all.paused)
-    fmt::print("\nObjects follow in the background: covey status shows how far they are.\n");
+    fmt::print(
+        "\nExisting objects are converted in the background; `covey status` shows the progress.\n");
 }
 
 Exit run_class_set(const Cli& cli, const ClassOptions& wanted) {
-  if (wanted.coded && wanted.copies) return usage_error("give --coded or --copies, not both");
-  if (wanted.slow && wanted.fast) return usage_error("give --slow or --fast, not both");
+  if (wanted.coded && wanted.copies)
+    return usage_error("--coded and --copies cannot be used together");
+  if (wanted.slow && wanted.fast) return usage_error("--slow and --fast cannot be used together");
   api::ClassChange request{.name = wanted.name};
   if (wanted.coded || wanted.copies) request.coded = wanted.coded;
   if (wanted.slow || wanted.fast) request.slow = wanted.slow;
   if (!request.coded.has_value() && !request.slow.has_value())
-    return usage_error("--coded, --copies, --slow or --fast is missing");
+    return usage_error("one of --coded, --copies, --slow or --fast is required");
   if (wanted.coded && !cli.json)
-    fmt::print(
-        stderr,
-        "! Coded objects survive the loss of any one box. They are lost when a second box is lost\n"
-        "  for good before the first was refilled. Copies would survive that. To undo: "
-        "--copies\n\n");
+    fmt::print(stderr,
+               "! Erasure-coded objects survive the loss of any one node. Unlike objects stored as "
+               "copies, they\n  are lost if a second node fails permanently before the first has "
+               "been rebuilt.\n  To undo this change, use --copies.\n\n");
   TRY_STATUS(cli.show(api::kSetClass, request, print_changed_classes));
   if (!wanted.slow || cli.json) return kExitOk;
   const auto status = cli.ask(api::kGetStatus);
@@ -67,20 +74,20 @@ std::string coding_text(const api::Coding& coding) {
   std::string text;
   if (sums.coded_bytes > 0)
     text += fmt::format(
-        "coded: {} of objects, which has freed {}; the loss of two boxes would take up to {}\n",
+        "erasure-coded: {} of objects, saving {}; losing two nodes would destroy up to {}\n",
         human_size(sums.coded_bytes), human_size(sums.freed_bytes),
         human_size(coding.two_boxes_bytes));
   const std::pair<uint64_t, const char*> work[] = {
-      {sums.to_free_bytes, "coding is still to free"},
-      {sums.to_undo_bytes, "copies that are still to come back take"},
-      {sums.to_move_bytes, "still to move to slow disks:"}};
+      {sums.to_free_bytes, "space still to be freed by erasure coding:"},
+      {sums.to_undo_bytes, "space still needed to convert back to copies:"},
+      {sums.to_move_bytes, "data still to be moved to slow disks:"}};
   for (const auto& [bytes, words] : work)
     if (bytes > 0) text += fmt::format("{} {}\n", words, human_size(bytes));
   const uint64_t more = sums.codable_bytes - std::min(sums.codable_bytes, sums.to_free_bytes);
   if (more >= kWorthCodingBytes)
     text += fmt::format(
-        "coding all classes would free {}; the loss of two boxes would then take up to {}: covey "
-        "class --help\n",
+        "erasure-coding all classes would free {}, but losing two nodes would then destroy up to "
+        "{}; see `covey class --help`\n",
         human_size(more), human_size(coding.two_boxes_then_bytes));
   return text;
 }
@@ -117,7 +124,7 @@ void add_class_commands(Command root) {
       .option("class", set.name, kClassHelp)
       .required()
       .option("--coded", set.coded,
-              "use 2+1 erasure coding, which takes 1.5 times the object size and tolerates the "
+              "use 2+1 erasure coding, which requires 1.5 times the object size and tolerates the "
               "loss of one node")
       .option("--copies", set.copies, "store three copies (the initial setting)")
       .option("--slow", set.slow, "store objects on slow disks, on nodes that have them")
@@ -135,7 +142,8 @@ void add_class_commands(Command root) {
       "filling up",
       showing(api::kPauseClasses, print_changed_classes))
       .example("covey class pause");
-  add("resume", "resume after a pause", showing(api::kResumeClasses, print_changed_classes))
+  add("resume", "resume erasure coding and tiering",
+      showing(api::kResumeClasses, print_changed_classes))
       .example("covey class resume");
 }
 

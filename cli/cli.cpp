@@ -104,7 +104,8 @@ Command Command::required() {
 }
 
 Command Command::not_empty() {
-  last_->check([](const std::string& value) { return value.empty() ? "its value is empty" : ""; });
+  last_->check(
+      [](const std::string& value) { return value.empty() ? "the value must not be empty" : ""; });
   return *this;
 }
 
@@ -230,16 +231,16 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
       .option("shell", words, "the shell: bash, zsh or fish")
       .required()
       .one_of({"bash", "zsh", "fish"});
-  root.add("manual", "the man page of section 1 or 5", run_manual, app, words)
+  root.add("manual", "print the man page for section 1 or 5", run_manual, app, words)
       .hidden()
       .option("section", words, "")
       .required()
       .one_of({"1", "5", "settings"});
   // Last: every command begins with the footer that its parent has then.
   app.footer(
-      "Examples:\n  covey init --serve\n  covey key create --name backup\n"
-      "  covey status --watch\n\nExit codes: 0 success; 1 rejected, failed or unhealthy; 2 "
-      "invalid arguments, settings or names; 3 no node responds.");
+      "Examples:\n  covey init --serve\n  covey key create --name backup\n  covey status "
+      "--watch\n\nExit codes: 0 success; 1 rejected, failed or unhealthy; 2 invalid arguments, "
+      "settings or names; 3 node not responding.");
 }
 
 // Says what is wrong with the command line. The library would say "A subcommand is required"
@@ -257,7 +258,7 @@ int explain_usage(CLI::App& app, const CLI::ParseError& error) {
   const auto option = std::ranges::find_if(words, is_option);
   const auto name = std::ranges::find_if_not(words, is_option);
   if (known.empty() && option == words.end()) return app.exit(error);
-  std::string what = "a command is missing";
+  std::string what = "missing command";
   if (option != words.end()) what = no_such_option(command, *option);
   if (name != words.end() && !known.empty()) what = no_such_command(command, *name);
   fmt::print(stderr, "{}: {}\n{}For details: {} --help\n", path, what,
@@ -285,8 +286,8 @@ static void warn_of_unreached_nodes(const Cli& cli) {
   if (!unreached || unreached->nodes.empty()) return;
   std::fflush(stdout);
   fmt::print(stderr,
-             "! not reached yet: {}. The previous permissions may apply there until the change "
-             "arrives. It is sent again automatically; see covey status\n",
+             "! the change has not yet reached {}, where the previous permissions may still apply. "
+             "Delivery is retried automatically; see `covey status`\n",
              names_in(unreached->nodes));
 }
 

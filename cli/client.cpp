@@ -28,19 +28,20 @@ constexpr const char *kWrongUsage = "usage", *kWrongSettings = "settings", *kNoN
 
 std::string how_to_start(const Config& config) {
   if (!is_service(config.file))
-    return "; start it with `covey serve`, or name its settings with --config";
+    return "; start the node with `covey serve`, or specify its configuration file with --config";
   const Status disks = disks_mounted(config);
   const std::string error = disks ? last_error_of_service() : disks.error().message;
-  return fmt::format("; start it with `{}`{}", start_command(config.file),
-                     error.empty() ? "" : ". Its last error: " + error);
+  return fmt::format("; start the node with `{}`{}", start_command(config.file),
+                     error.empty() ? "" : ". Last error: " + error);
 }
 
 std::string why_no_node(const Config& config, int connect_errno) {
   if (connect_errno == EACCES)
-    return "no permission to talk to the node: run this as root or as the user that runs the node";
+    return "permission denied while connecting to the node; run this command as root or as the "
+           "user that runs the node";
   // A node that found damage and stopped has left a note that says why.
   if (auto why = read_private(config.damage_note())) return *why;
-  return fmt::format("no node answers on {} ({}){}", config.admin_socket(),
+  return fmt::format("cannot connect to the node at {} ({}){}", config.admin_socket(),
                      std::strerror(connect_errno), how_to_start(config));
 }
 
@@ -56,7 +57,7 @@ static std::string operator_name() {
 }
 
 static Error refusal_of(int status, std::string_view body) {
-  api::Failure failure{.message = fmt::format("the node answered with status {}", status)};
+  api::Failure failure{.message = fmt::format("the node returned HTTP status {}", status)};
   (void)api::read_json(body, failure);
   Error error{ErrorCode::kIo, failure.message, std::to_string(status)};
   for (uint8_t code = 1; error_name(ErrorCode{code}) != "unknown"; ++code)
@@ -80,7 +81,7 @@ static Result<std::string> send_call(const Config& config, HttpCall call, int wi
     return fail(ErrorCode::kUnavailable, why_no_node(config, node.connect_errno()), kNoNode);
   if (reply.is(ErrorCode::kTimeout))
     return fail(ErrorCode::kIo,
-                fmt::format("the node did not answer within {} s; see its log", within_s));
+                fmt::format("the node did not respond within {} s; check its log", within_s));
   return fail(ErrorCode::kIo, reply.error().message);
 }
 
@@ -97,7 +98,7 @@ Result<std::string> ask_admin(const Config& config, const api::Route& route,
   Json fields = parse_json(json);
   // Without this field the node would answer another call.
   if (const std::string when(route.when); !when.empty() && fields.value(when, Json("")) == "")
-    return usage_error("the " + when + " is empty");
+    return usage_error("the " + when + " must not be empty");
   std::string path(route.path);
   if (const std::string field = path_field(route); !field.empty()) {
     const std::string value = text_of(fields, field.c_str());

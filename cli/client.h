@@ -34,7 +34,7 @@ Result<Message> read_answer(std::string_view json) {
   Message answer;
   // Of a node of another release, the fields that can be read count.
   if (const Status read = api::read_json(json, answer); !read && read.error().detail.empty())
-    return fail(ErrorCode::kIo, "the node's answer cannot be read: " + read.error().message);
+    return fail(ErrorCode::kIo, "cannot parse the node's response: " + read.error().message);
   return answer;
 }
 

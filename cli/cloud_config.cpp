@@ -74,11 +74,12 @@ std::string users_section(const std::string& user, const std::vector<std::string
 
 Result<std::string> cloud_config(const CardOptions& wish) {
   if (!is_host_name(wish.name))
-    return fail(ErrorCode::kInvalid, "--name must be a host name: letters, digits and -");
+    return fail(ErrorCode::kInvalid,
+                "--name must be a valid host name (letters, digits and hyphens)");
   if (!wish.user.empty() && !is_login_name(wish.user))
     return fail(ErrorCode::kInvalid,
-                "--user must be a login name in lower case, other than root, covey and default");
-  std::string out = "#cloud-config\n# Covey: at its first start this box joins the cluster.\n";
+                "--user must be a lowercase login name other than root, covey or default");
+  std::string out = "#cloud-config\n# Covey: this machine joins the cluster on first boot.\n";
   // sudo complains about a host name that does not resolve.
   out += fmt::format("hostname: {}\nmanage_etc_hosts: localhost\n", yaml_quoted(wish.name));
   bool good = true;
@@ -88,8 +89,7 @@ Result<std::string> cloud_config(const CardOptions& wish) {
     keys.push_back(yaml_quoted(line));
   });
   if (!good)
-    return fail(ErrorCode::kInvalid,
-                "--ssh-key must name a file of public keys, such as id_ed25519.pub");
+    return fail(ErrorCode::kInvalid, "--ssh-key must be a public key file, such as id_ed25519.pub");
   out += users_section(wish.user, keys);
   out += fmt::format("bootcmd:\n{}{}write_files:\n{}", kSkipUserWizard,
                      keys.empty() ? "" : kSwitchOnSsh, kPersistentJournal);

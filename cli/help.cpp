@@ -152,7 +152,7 @@ std::string no_such_option(const CommandText& command, std::string word) {
   const auto begun = std::ranges::find_if(
       known, [&bare](const std::string& name) { return !bare.empty() && name.starts_with(bare); });
   const std::string meant = begun != known.end() ? *begun : nearest_name(bare, known);
-  return fmt::format("there is no option `{}`{}", terminal_text(word),
+  return fmt::format("unknown option `{}`{}", terminal_text(word),
                      meant.empty() ? "" : "; did you mean `--" + meant + "`?");
 }
 

@@ -73,8 +73,8 @@ Status Interruption::run(const std::string& command) {
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
   return fail(ErrorCode::kIo,
               WIFEXITED(status)
-                  ? fmt::format("the command of --run ended with {}", WEXITSTATUS(status))
-                  : fmt::format("the command of --run got signal {}", WTERMSIG(status)));
+                  ? fmt::format("the --run command exited with status {}", WEXITSTATUS(status))
+                  : fmt::format("the --run command was terminated by signal {}", WTERMSIG(status)));
 }
 
 }  // namespace covey

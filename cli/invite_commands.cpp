@@ -27,8 +27,8 @@ bool warn_if_loopback(const Cli& cli) {
                 rpc = *parse_listen(config->listen_rpc);
   if (!is_loopback(gossip.host) && !is_loopback(rpc.host)) return false;
   fmt::print(stderr,
-             "! other machines cannot join, because this node listens on a loopback address.\n"
-             "  next: set gossip_listen = \"0.0.0.0:{}\" and rpc_listen = \"0.0.0.0:{}\" in {}, "
+             "! other machines cannot join because this node is listening on a loopback address.\n "
+             " next: set gossip_listen = \"0.0.0.0:{}\" and rpc_listen = \"0.0.0.0:{}\" in {}, "
              "restart the node, and run this command again\n",
              gossip.port, rpc.port, config->file);
   return true;
@@ -36,22 +36,22 @@ bool warn_if_loopback(const Cli& cli) {
 
 Exit run_invite(const Cli& cli, const std::string& expires, const std::string& to) {
   const auto valid = parse_duration(expires);
-  if (!valid) return usage_error("--expires takes a time such as 10m, 1h or 7d");
+  if (!valid)
+    return usage_error("invalid value for --expires: expected a duration such as 10m, 1h or 7d");
   TRY(const auto invitation, cli.ask(api::kInvite, {static_cast<uint64_t>(valid->count()), to}));
   const bool is_local = warn_if_loopback(cli);
   if (cli.json) return print_json_line(invitation), kExitOk;
   if (!to.empty()) {
     fmt::print(
-        "this node dials {} for {}, an hour at most. Run this there; keep the token secret, since "
-        "anybody who has it can join:\n"
-        "  covey join {} --listen --serve\n",
+        "this node will try to connect to {} for {} (at most one hour). Run this command there. "
+        "Keep the token secret; anyone who has it can join:\n  covey join {} --listen --serve\n",
         to, expires, invitation.token);
     return kExitOk;
   }
   fmt::print(
-      "run this {} within {}; keep the token secret, since anybody who has it "
-      "can join:\n  covey join {} --serve\n",
-      is_local ? "for each further node on this machine" : "on each further box", expires,
+      "run this command {} within {}. Keep the token secret; anyone who has it can join:\n  covey "
+      "join {} --serve\n",
+      is_local ? "for each additional node on this machine" : "on each new machine", expires,
       invitation.token);
   return kExitOk;
 }
@@ -66,12 +66,13 @@ Result<std::string> card_file(const std::string& path) {
 
 Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   auto valid = parse_duration(options.expires);
-  if (!valid) return usage_error("--expires takes a time such as 1h or 7d");
+  if (!valid)
+    return usage_error("invalid value for --expires: expected a duration such as 1h or 7d");
   CardOptions card{.name = options.name, .zone = options.zone, .user = options.user};
   TRY_STATUS(options.role.settings());
   if (!options.role.cache.empty() && !options.role.cache[0].starts_with('/'))
     return usage_error(
-        "--cache takes the whole path of a folder on the new box, such as /var/lib/covey/cache");
+        "--cache requires an absolute path on the new machine, such as /var/lib/covey/cache");
   card.role = options.role.arguments();
   TRY(card.ssh_keys, card_file(options.ssh_key));
   // The new box gets the package from the apt source of this one.
@@ -85,12 +86,12 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   const std::string file = *cloud_config(card);
   cli.json ? print_json_object({{"user_data", file}}) : fmt::print("{}", file);
   fmt::print(stderr,
-             "save this as the file user-data on the first partition of the card; with it a box "
-             "can join for {}{}\n",
+             "save this output as `user-data` on the card's first partition; its invitation is "
+             "valid for {}{}\n",
              options.expires,
              card.sources.empty()
-                 ? ". The image must contain the package covey (see deploy/image), or name an apt "
-                   "source that has it: --sources covey.sources"
+                 ? ". The image must include the covey package (see deploy/image); otherwise, "
+                   "specify an apt source with --sources covey.sources"
                  : "");
   return kExitOk;
 }
@@ -130,7 +131,7 @@ void add_invite_commands(Command root) {
                   "an apt sources file for the package, as written by `deploy/package repo` "
                   "(default: this machine's apt source)")
           .option("--expires", card.expires,
-                  "how long from now the machine can join (default: 1d)");
+                  "how long the machine's invitation is valid (default: 1d)");
   add_role_options(user_data, card.role);
 }
 

@@ -38,19 +38,18 @@ std::vector<std::string> seeds_of(const Invitation& invitation, const LetIn& let
 Status tell_name(const GivenName& given, const NameRequest& request) {
   const std::string silent = human_span(int64_t{given.silent_s} * 1000);
   if (given.why == GivenName::Why::kHeir) {
-    fmt::print("this box takes the place of {}, which has been silent for {}\n", given.name,
-               silent);
+    fmt::print("this node replaces {}, which has been unreachable for {}\n", given.name, silent);
   } else if (given.why == GivenName::Why::kTaken && request.exact) {
-    std::string who = given.silent_s == 0 ? "another box of the cluster is called " + request.name
+    std::string who = given.silent_s == 0 ? "the cluster already has a node named " + request.name
                                           : fmt::format(
-                                                "{} is a box of the cluster that has been "
-                                                "silent for {} and may come back",
+                                                "the cluster already has a node named {}, which "
+                                                "has been unreachable for {} but may return",
                                                 request.name, silent);
     return fail(ErrorCode::kAlreadyExists,
-                fmt::format("{}; a free name: --name {}", who, given.name));
+                fmt::format("{}; choose another name, such as --name {}", who, given.name));
   } else if (given.why == GivenName::Why::kTaken) {
-    fmt::print("this box is called {} in the cluster, because another box is called {}\n",
-               given.name, request.name);
+    fmt::print("this node will be named {} because the name {} is already in use\n", given.name,
+               request.name);
   }
   return {};
 }
@@ -58,7 +57,7 @@ Status tell_name(const GivenName& given, const NameRequest& request) {
 Result<LetIn> get_in(const Invitation& invitation, const NameRequest& request,
                      const SetupOptions& options, const Config& config) {
   if (options.listen)
-    fmt::print(stderr, "waiting up to {} s for the cluster to dial this box\n",
+    fmt::print(stderr, "waiting up to {} s for a connection from the cluster\n",
                kVisitWithinMs / 1000);
   TRY(LetIn let_in,
       ask_cluster(invitation, request,
@@ -83,8 +82,8 @@ Exit serve_and_connect(const Places& places, ServeNode serve) {
     }
     ::usleep(kJoinPollMicros);
   }
-  return fail(ErrorCode::kTimeout, "the node runs, but has no connection to its cluster yet" +
-                                       failure + "; see covey status");
+  return fail(ErrorCode::kTimeout, "the node is running but has not connected to the cluster yet" +
+                                       failure + "; see `covey status`");
 }
 
 // The cluster keeps a name for the box that has asked for it. With this id a second try, perhaps
@@ -114,8 +113,8 @@ Exit join_new_box(const Places& places, SetupOptions options, const Invitation& 
   if (std::filesystem::exists(places.secret, error))
     return fail(ErrorCode::kAlreadyExists,
                 places.secret +
-                    " exists from an earlier setup: move it away and run this command again. Keep "
-                    "it, because data of that setup cannot be decrypted without it");
+                    " exists from an earlier setup; move it elsewhere and run this command again. "
+                    "Do not delete it: data from that setup cannot be decrypted without it");
   TRY(const LetIn let_in, get_in(invitation, request, options, *defaults));
   TRY_STATUS(tell_name(let_in.welcome.name, request));
   options.name = let_in.welcome.name.name;
@@ -168,19 +167,20 @@ Exit join_running_node(const OldBox& old, const Joining& joining) {
     if (!reply || box_from(*reply).cluster != joining.cluster) continue;
     if (old.box.alone && box_from(*reply).node == old.box.node)
       continue;  // a clone had both before
-    fmt::print("the node on this box has restarted and is in the cluster; see covey status\n");
+    fmt::print("the node has restarted and joined the cluster; see `covey status`\n");
     return kExitOk;
   }
-  return fail(
-      ErrorCode::kTimeout,
-      "the node on this box has restarted, but is not in the cluster yet; covey status says why");
+  return fail(ErrorCode::kTimeout,
+              "the node has restarted but has not joined the cluster yet; see `covey status` for "
+              "the reason");
 }
 
 Exit join_old_box(const Places& places, const SetupOptions& options, const Invitation& invitation,
                   ServeNode serve) {
   if (!options.data_dirs.empty())
-    return usage_error("this box was set up before: its folders are `data_dirs` in " +
-                       places.config);
+    return usage_error(
+        "this node is already set up; to change its data directories, edit `data_dirs` in " +
+        places.config);
   TRY(const OldBox old, look_at(places));
   NameRequest request;
   request.name = options.name.empty() ? old.config.name : options.name;
@@ -198,16 +198,16 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
     if (!role.role.empty() && (role.role != role_name(old.config.role) ||
                                (!role.cache_dir.empty() && role.cache_dir != old.config.cache_dir)))
       return fail(ErrorCode::kConflict,
-                  "this box is in that cluster already: to change its role or its cache, edit " +
-                      places.config + " and restart it (docs/operate/roles.md)");
-    fmt::print("nothing to do: this box is in that cluster already{}\n",
-               old.runs ? "" : "; " + first_start_command(places.config) + " starts it");
+                  "this node is already in the cluster; to change its role or cache, edit " +
+                      places.config + " and restart the node (see docs/operate/roles.md)");
+    fmt::print("nothing to do: this node is already in the cluster{}\n",
+               old.runs ? "" : "; start it with `" + first_start_command(places.config) + "`");
     return !old.runs && options.serve ? serve_from(places, serve) : kExitOk;
   }
   if (way == JoinWay::kDiscard)
-    fmt::print(stderr, "{}, which will be discarded with its access keys\n",
-               old.box.cluster == welcome.cluster ? "this node has a cloned store without buckets"
-                                                  : "this box has an empty cluster of its own");
+    fmt::print(stderr, "{}, which will be discarded along with its access keys\n",
+               old.box.cluster == welcome.cluster ? "this node has a cloned store with no buckets"
+                                                  : "this node has its own empty cluster");
   if (way == JoinWay::kDiscard && !options.yes && !confirmed()) return kExitFailed;
   TRY_STATUS(tell_name(welcome.name, request));
   Joining joining{welcome.secret,
@@ -222,8 +222,8 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
   if (old.runs) return join_running_node(old, joining);
   TRY_STATUS(join_stopped_box(old.config, joining));
   fmt::print("{}\n", way == JoinWay::kBack
-                         ? "this box has the cluster's new secret, and keeps its data and its id"
-                         : "this box has the cluster's secret");
+                         ? "installed the new cluster secret; this node keeps its data and ID"
+                         : "installed the cluster secret");
   if (options.serve) return serve_and_connect(places, serve);
   fmt::print("next:\n  {}\n", first_start_command(places.config));
   return kExitOk;

@@ -23,19 +23,21 @@ struct KeyOptions {
     request.create_buckets = !no_buckets;
     if (!user_id.empty()) request.user = request.new_user_id = user_id;
     if (key.name.empty() && key.user.empty())
-      return usage_error("--name is required for a new user; --user gives a user a further key");
+      return usage_error(
+          "specify --name to create a user, or --user to add a key to an existing user");
     if (const auto time = parse_time(expires))
       request.expires_ms = time->ms;
     else if (const auto valid = parse_duration(expires); valid && valid->count() > 0)
       request.valid_ms = std::min<int64_t>(valid->count(), UINT32_MAX) * 1000;
     else if (!expires.empty())
-      return usage_error("--expires takes a span such as 12h or 90d, or a date such as 2027-06-30");
+      return usage_error(
+          "invalid value for --expires: expected a duration such as 12h or 90d, or a date such as "
+          "2027-06-30");
     if (key.policy.empty() || !ready_made_policy(key.policy).empty()) return request;
     const Result<std::string> document = read_saved_text(key.policy, kKeyPolicyFileBytesMax);
     if (!document || trim_space(*document).empty())
-      return usage_error(
-          "--policy takes readonly, readwrite, writeonly, or a file with a policy: " +
-          (document ? key.policy + " is empty" : document.error().message));
+      return usage_error("--policy must be readonly, readwrite, writeonly or a policy file: " +
+                         (document ? key.policy + " is empty" : document.error().message));
     request.policy = *document;
     return request;
   }
@@ -62,18 +64,21 @@ Result<api::KeyPair> make_key(const Cli& cli, const api::NewKey& request) {
   if (!is_limited || !made.limits.state.empty()) return made;
   TRY_STATUS(cli.ask(api::kDeleteKey, {made.access_key, true}));
   return fail(ErrorCode::kNotImplemented,
-              "the node runs a release that knows no limits of keys: restart it with this one");
+              "the node is running an older release that does not support key restrictions; "
+              "restart it with this release");
 }
 
 Exit run_key_create(const Cli& cli, const KeyOptions& options) {
   TRY(const api::NewKey request, options.request());
   TRY(const api::KeyPair key, make_key(cli, request));
   if (request.user.empty() && request.buckets.empty() && !ready_made_policy(request.policy).empty())
-    fmt::print(stderr, "! {} holds in the buckets of all users; --bucket limits it\n",
+    fmt::print(stderr,
+               "! the {} policy applies to the buckets of all users; use --bucket to restrict it\n",
                request.policy);
   if (cli.json) return print_json(key), kExitOk;
   fmt::print(
-      "access key  {}\nsecret key  {}\nuser        {} ({})\n{}\nThe secret is not shown again.\n",
+      "access key  {}\nsecret key  {}\nuser        {} ({})\n{}\nThe secret key will not be shown "
+      "again.\n",
       key.access_key, key.secret_key, key.owner.name, key.owner.user_id, limits_text(key.limits));
   return kExitOk;
 }
@@ -91,10 +96,10 @@ Exit run_key_import(const Cli& cli, const KeyOptions& options) {
 }
 
 std::string limits_in_short(const api::KeyLimits& limits) {
-  std::vector<std::string> notes{limits.state == "active" ? "" : limits.state,
-                                 limits.expires_ms ? "until " + human_time(limits.expires_ms) : "",
-                                 limits.policy.empty() ? "" : "own policy", limits.label,
-                                 limits.description};
+  std::vector<std::string> notes{
+      limits.state == "active" ? "" : limits.state,
+      limits.expires_ms ? "expires " + human_time(limits.expires_ms) : "",
+      limits.policy.empty() ? "" : "key policy", limits.label, limits.description};
   std::erase(notes, "");
   return names_in(notes);
 }
@@ -103,7 +108,7 @@ void print_keys(const std::vector<api::Key>& keys) {
   const bool any_limits = std::ranges::any_of(
       keys, [](const api::Key& key) { return !limits_in_short(key.limits).empty(); });
   TextTable table(
-      {"ACCESS KEY", "NAME", "USER", "MAY CREATE BUCKETS", "MADE", any_limits ? "NOTES" : ""});
+      {"ACCESS KEY", "NAME", "USER", "MAY CREATE BUCKETS", "CREATED", any_limits ? "NOTES" : ""});
   for (const auto& [access_key, owner, limits] : keys)
     table.add({access_key, owner.name, owner.user_id, owner.create_buckets ? "yes" : "no",
                human_time(owner.created_ms), limits_in_short(limits)});
@@ -112,7 +117,7 @@ void print_keys(const std::vector<api::Key>& keys) {
 
 void print_key(const api::KeyDetails& details) {
   const auto& [access_key, owner, limits] = details.key;
-  fmt::print("access key  {}\nname        {}\nuser        {}\nbuckets     {}\nmade        {}\n",
+  fmt::print("access key  {}\nname        {}\nuser        {}\nbuckets     {}\ncreated     {}\n",
              access_key, owner.name, owner.user_id,
              owner.create_buckets ? "may create" : "may not create", human_time(owner.created_ms));
   fmt::print("{}", limits_text(limits));
@@ -120,7 +125,7 @@ void print_key(const api::KeyDetails& details) {
 
 Exit run_key_change(const Cli& cli, const std::string& access_key, bool disabled) {
   return cli.show(api::kChangeKey, {access_key, disabled}, [](const api::Key& key) {
-    fmt::print("{} of {}: {}\n", key.access_key, key.owner.name, key.limits.state);
+    fmt::print("key {} (user {}): {}\n", key.access_key, key.owner.name, key.limits.state);
   });
 }
 
@@ -128,13 +133,13 @@ Exit run_key_delete(const Cli& cli, api::KeyRequest request) {
   if (!request.accepted) {
     TRY(const api::KeyDetails details, cli.ask(api::kGetKey, request));
     for (const std::string& bucket : details.only_key_for)
-      fmt::print(stderr, "! {} belongs to {}, who has no other key\n", bucket,
+      fmt::print(stderr, "! bucket {} belongs to {}, who has no other access key\n", bucket,
                  details.key.owner.name);
     if (!details.only_key_for.empty() && !confirmed()) return kExitFailed;
     request.accepted = true;
   }
   return cli.show(api::kDeleteKey, request, [](const api::Key& key) {
-    fmt::print("deleted {} of {}\n", key.access_key, key.owner.name);
+    fmt::print("deleted key {} (user {})\n", key.access_key, key.owner.name);
   });
 }
 

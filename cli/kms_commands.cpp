@@ -22,8 +22,8 @@ Result<api::Count> count_encrypted(const Cli& cli, const std::string& name) {
     TRY(const api::Count more, cli.ask(api::kCountEncrypted, {name, all.next}));
     all = {all.objects + more.objects, all.bytes + more.bytes, more.done, more.next};
     if (all.next && watched)
-      fmt::print(stderr, "\rcounting the objects encrypted with {}: {} so far, at bucket {} ", name,
-                 all.objects, all.next->bucket);
+      fmt::print(stderr, "\rcounting objects encrypted with {}: {} so far, scanning bucket {} ",
+                 name, all.objects, all.next->bucket);
   }
   if (watched) fmt::print(stderr, "\r\033[K");
   return all;
@@ -33,24 +33,25 @@ Result<api::Count> count_encrypted(const Cli& cli, const std::string& name) {
 std::string older_of(const api::KmsKey& key) {
   if (key.versions < 2) return "";
   const api::Rewrap rewrap = key.rewrap.value_or(api::Rewrap{});
-  if (rewrap.running) return fmt::format("being replaced, {} objects so far", rewrap.done);
+  if (rewrap.running)
+    return fmt::format("being replaced, {} so far", human_count(rewrap.done, "object"));
   if (rewrap.unused_since) return "unused since " + human_time(rewrap.ended_ms);
   return "in use";
 }
 
 void print_kms_keys(const std::vector<api::KmsKey>& keys) {
   std::string left;
-  TextTable table({"KEY", "STATE", "VERSIONS", "MADE", "LAST ROTATED", "OLDER VERSIONS"});
+  TextTable table({"KEY", "STATE", "VERSIONS", "CREATED", "LAST ROTATED", "OLDER VERSIONS"});
   for (const api::KmsKey& key : keys) {
-    std::string state = key.own ? "the cluster's" : "enabled";
+    std::string state = key.own ? "cluster key" : "enabled";
     if (key.disabled) state = "disabled";
     if (!key.external.empty())
       state += key.external == key.name ? ", external" : ", external: " + key.external;
     table.add({key.name, state, std::to_string(key.versions), human_time(key.created_ms),
                key.versions > 1 ? human_time(key.rotated_ms) : "never", older_of(key)});
     if (key.rewrap && key.rewrap->left > 0) {
-      left += fmt::format("\n{} objects still need older versions of {}, such as\n",
-                          key.rewrap->left, key.name);
+      left += fmt::format("\nolder versions of {} are still needed by {}, including:\n", key.name,
+                          human_count(key.rewrap->left, "object"));
       for (const std::string& why : key.rewrap->why) left += "  " + why + "\n";
     }
   }
@@ -65,21 +66,24 @@ Exit run_kms_create(const Cli& cli, const std::string& name, const std::string& 
 
 Exit run_kms_import(const Cli& cli, const std::string& name) {
   const Result<std::string> key = secret_from_stdin("key");
-  if (!key) return usage_error(key.error().message + ": openssl rand -base64 32 makes one");
+  if (!key)
+    return usage_error(key.error().message + "; generate a key with `openssl rand -base64 32`");
   return change_key(cli, api::kCreateKmsKey, {.secret = *key, .name = name}, "imported");
 }
 
 Exit run_kms_rotate(const Cli& cli, const std::string& name, bool rewrap) {
   return cli.show(api::kRotateKmsKey, {rewrap, name}, [&](const auto&) {
-    fmt::print("new objects are encrypted with a new version of {}\n", name);
+    fmt::print("new objects will be encrypted with a new version of {}\n", name);
     if (rewrap)
-      fmt::print("existing objects follow in the background; covey kms list shows the progress\n");
+      fmt::print(
+          "existing objects are being rewrapped in the background; `covey kms list` shows the "
+          "progress\n");
   });
 }
 
 Exit run_kms_disable(const Cli& cli, const std::string& name) {
   return change_key(cli, api::kDisableKmsKey, {name},
-                    "reads and writes are now refused for objects under");
+                    "reads and writes are now rejected for objects encrypted with");
 }
 
 Exit run_kms_enable(const Cli& cli, const std::string& name) {
@@ -89,8 +93,8 @@ Exit run_kms_enable(const Cli& cli, const std::string& name) {
 Exit run_kms_delete(const Cli& cli, const std::string& name, bool yes) {
   TRY(const api::Count lost, count_encrypted(cli, name));
   if (lost.objects > 0) {
-    fmt::print(stderr, "! {} object{} ({}) can never be read again without {}\n", lost.objects,
-               lost.objects == 1 ? "" : "s", human_size(lost.bytes), name);
+    fmt::print(stderr, "! deleting key {} will make {} ({}) permanently unreadable\n", name,
+               human_count(lost.objects, "object"), human_size(lost.bytes));
     if (!yes && !confirmed()) return kExitFailed;
   }
   return change_key(cli, api::kDeleteKmsKey, {name}, "deleted");

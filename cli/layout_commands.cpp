@@ -39,7 +39,7 @@ Exit change_layout(const Cli& cli, LayoutOptions options,
   TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
   // The node accepts a plan during another change only if it restores lost copies.
   if (layout.next && !cli.ask(api::kPlanLayout, options.edit)) {
-    fmt::print(stderr, "waiting until another change has ended:\n");
+    fmt::print(stderr, "waiting for another layout change to finish:\n");
     TRY_STATUS(watch_change(cli));
   }
   TRY(const api::LayoutPlan plan, cli.ask(api::kPlanLayout, options.edit));
@@ -68,18 +68,18 @@ Exit report_members(const Cli& cli, const api::LayoutPlan& plan) {
     if ((is_member || is_gateway) == adds) {
       fmt::print("{} {}\n", node.name,
                  !adds       ? "was removed"
-                 : is_member ? "is a member now"
-                             : "is a gateway now");
+                 : is_member ? "is now a member"
+                             : "is now a gateway");
       continue;
     }
-    fmt::print(stderr, "covey: {}: the change was reverted; see covey status\n", node.name);
+    fmt::print(stderr, "covey: {}: the change was reverted; see `covey status`\n", node.name);
     code = kExitFailed;
   }
   const auto gives_up = [](const api::PlannedMoves& node) { return node.partitions_out > 0; };
   if (code == kExitOk && !adds && std::ranges::any_of(plan.nodes, gives_up))
     fmt::print(
-        "the other nodes have its data; switch it off when covey status no longer shows that it "
-        "hands over partitions\n");
+        "the data has been copied to the remaining nodes; before shutting down a removed node, "
+        "wait until `covey status` no longer shows it handing over partitions\n");
   return code;
 }
 
@@ -90,30 +90,32 @@ Exit run_node_list(const Cli& cli) {
 }
 
 void print_node_check(const api::NodeCheck& check) {
-  fmt::print("{}: {}\n", check.node, check.safe ? "may be unplugged" : "DO NOT unplug it now");
+  fmt::print("{}: {}\n", check.node,
+             check.safe ? "safe to shut down" : "DO NOT shut down this node now");
   for (const std::string& reason : check.reasons) fmt::print("  {}\n", reason);
   if (!check.member) return;
   const uint64_t held = check.member->partitions, unverified = check.member->unverified;
   if (held > 0)
     fmt::print(
-        "without it, {} partitions lack one copy, and {} of them cannot tolerate another failure\n",
-        held, check.member->no_further_failure);
+        "without this node, {} would be missing one copy, and {} could not tolerate another "
+        "failure\n",
+        human_count(held, "partition"), check.member->no_further_failure);
   if (const uint64_t alone = check.member->with_one_copy; alone > 0)
     fmt::print(
-        "older objects would have one copy in {} partitions; new ones go to the arbiter, too\n",
-        alone);
+        "existing objects in {} would have only one copy; new objects would also be stored on the "
+        "arbiter\n",
+        human_count(alone, "partition"));
   if (held > unverified)
-    fmt::print("the other copies of {} partitions were compared within the last {} s\n",
-               held - unverified, check.member->verified_within_s);
+    fmt::print("the other copies of {} were verified within the last {} s\n",
+               human_count(held - unverified, "partition"), check.member->verified_within_s);
   if (unverified > 0)
-    fmt::print("{} partitions have a copy elsewhere that was not compared since its node started\n",
-               unverified);
+    fmt::print("in {}, another node's copy has not been verified since that node started\n",
+               human_count(unverified, "partition"));
   // A sample misses single bad blocks, so the scrub's age is the rest of the evidence.
   for (const api::SampledNode& other : check.others) {
-    const std::string scrub =
-        other.scrubbed_ago_ms ? human_ago(*other.scrubbed_ago_ms) : "none known";
+    const std::string scrub = other.scrubbed_ago_ms ? human_ago(*other.scrubbed_ago_ms) : "unknown";
     fmt::print("{}: {}; last complete scrub: {}\n", other.name,
-               other.sampled ? "its disks passed a sample" : "its disks are not verified", scrub);
+               other.sampled ? "disks passed a spot check" : "disks not verified", scrub);
   }
 }
 
@@ -125,7 +127,7 @@ Exit run_node_check(const Cli& cli, const api::ByNode& request) {
 void print_layout(const char* which, const api::Layout& layout) {
   fmt::print("{} layout, version {}: {} of {} partitions\n", which, layout.version,
              copies_text(layout.copies, layout.object_copies), layout.partitions);
-  TextTable table({"NODE", "ID", "ZONE", "CAPACITY", "PARTITIONS", "FIRST IN"});
+  TextTable table({"NODE", "ID", "ZONE", "CAPACITY", "PARTITIONS", "FIRST REPLICA"});
   for (const api::Member& member : layout.members)
     table.add({member.name, member.id.substr(0, 8), member.zone,
                human_size(member.capacity_bytes) + (member.arbiter ? ", arbiter" : ""),
@@ -144,7 +146,8 @@ Exit run_layout_plan(const Cli& cli, const api::LayoutEdit& request) {
   TRY(const api::LayoutPlan plan, cli.ask(api::kPlanLayout, request));
   if (cli.json) return print_json(plan), kExitOk;
   for (const std::string& line : plan.what) fmt::print("{}\n", line);
-  fmt::print("{} copies of partitions move, about {}\n\n", plan.partition_copies_to_move,
+  fmt::print("{} to move, about {}\n\n",
+             human_count(plan.partition_copies_to_move, "partition copy", "partition copies"),
              human_size(plan.bytes_to_move));
   TextTable table({"NODE", "PARTITIONS IN", "OUT", "BYTES IN", "OUT"});
   for (const api::PlannedMoves& node : plan.nodes)
@@ -158,7 +161,7 @@ Exit run_layout_plan(const Cli& cli, const api::LayoutEdit& request) {
 
 Exit run_layout_revert(const Cli& cli) {
   TRY_STATUS(cli.ask(api::kRevertLayout));
-  fmt::print("the change is reverted\n");
+  fmt::print("reverted the layout change\n");
   return kExitOk;
 }
 
@@ -176,7 +179,8 @@ void add_change_options(Command command, LayoutOptions& options) {
 
 std::string change_progress(const api::LayoutChange& change) {
   if (!change.progress)
-    return "waits for the node that leads the change; covey status shows which nodes are up";
+    return "waiting for the node that coordinates the change; `covey status` shows which nodes are "
+           "up";
   const api::ChangeProgress& progress = *change.progress;
   const uint64_t left = progress.left_ms;
   std::string line =
@@ -188,13 +192,13 @@ std::string change_progress(const api::LayoutChange& change) {
   std::string nodes;
   for (const api::NodeProgress& node : progress.nodes) {
     const uint64_t copies = node.partitions - node.partitions_done;
-    const std::string why = node.away ? "does not answer" : node.error;
+    const std::string why = node.away ? "not responding" : node.error;
     if (copies == 0 && why.empty()) continue;
     nodes += fmt::format("{}{} ({}{}{})", nodes.empty() ? "" : ", ", node.name,
-                         copies > 0 ? fmt::format("{} copies to take", copies) : "",
+                         copies > 0 ? human_count(copies, "copy", "copies") + " to fetch" : "",
                          copies > 0 && !why.empty() ? "; " : "", why);
   }
-  if (!nodes.empty()) line += "; waits for " + nodes;
+  if (!nodes.empty()) line += "; waiting for " + nodes;
   if (!progress.waits.empty()) line += "; " + progress.waits;
   return line;
 }

@@ -1,4 +1,5 @@
 // local-reads: read leases for the cluster.
+#include "base/core/human.h"
 #include "cli/commands.h"
 #include "cli/print.h"
 
@@ -12,22 +13,22 @@ void print_local_reads(const api::LocalReads& reads) {
 
 void print_switched_on(const api::LocalReads& /*reads*/) {
   fmt::print(
-      "local reads are on\n"
-      "  A node that clients read from answers from its own disk, and writes wait for that node.\n"
-      "  If it dies, they wait up to 3 s. Do not pause a virtual machine together with its clock:\n"
-      "  it could answer with old data for 2 s afterwards.\n");
+      "local reads are on\n  A node that receives reads serves them from its own disk, and writes "
+      "wait for that node.\n  If it fails, writes are delayed by up to 3 s. Do not pause a virtual "
+      "machine with its clock\n  stopped: it could return stale data for 2 s after it resumes.\n");
 }
 
 }  // namespace
 
 std::string local_reads_text(const api::LocalReads& reads) {
   if (reads.on)
-    return fmt::format("local reads are on: {} of this node's {} reads needed no quorum\n",
-                       reads.leased_reads, reads.leased_reads + reads.quorum_reads);
+    return fmt::format("local reads are on: this node served {} of {} without a quorum\n",
+                       reads.leased_reads,
+                       human_count(reads.leased_reads + reads.quorum_reads, "read"));
   if (reads.majority_ms == 0) return {};
   return fmt::format(
-      "local reads are off: each read at {} waits {} ms for a majority. To save that: covey "
-      "local-reads on\n",
+      "local reads are off: each read on {} waits {} ms for a quorum. To avoid this delay, run: "
+      "covey local-reads on\n",
       reads.farthest, reads.majority_ms);
 }
 

@@ -19,11 +19,11 @@ void print_kept(const api::SnapshotList& kept) {
     table.add(
         {file.name, human_time(file.made_ms), human_ago(file.age_ms), human_size(file.bytes)});
   }
-  fmt::print("{}closed journals kept: {}\n", table.str(), human_size(kept.journal_bytes));
+  fmt::print("{}archived journals: {}\n", table.str(), human_size(kept.journal_bytes));
   if (kept.covered)
-    fmt::print("the metadata of this node can be rebuilt from its data directories\n");
+    fmt::print("this node's metadata can be rebuilt from its data directories\n");
   else
-    fmt::print("! the metadata of this node cannot be rebuilt yet: covey meta snapshot\n");
+    fmt::print("! this node's metadata cannot be rebuilt yet; run `covey meta snapshot`\n");
   if (!kept.trouble.empty()) fmt::print("! {}\n", kept.trouble);
 }
 
@@ -43,7 +43,7 @@ Exit run_meta_snapshot(const Cli& cli, bool only_list) {
 
 Exit run_meta_rebuild(const Cli& cli, const RebuildOptions& options) {
   if (options.node == options.cluster) {
-    fmt::print(stderr, "--node or --cluster is missing; see covey meta rebuild --help\n");
+    fmt::print(stderr, "either --node or --cluster is required; see `covey meta rebuild --help`\n");
     return kExitUsage;
   }
   TRY(const Config config, cli.config());

@@ -42,8 +42,8 @@ Status load_env_file(const std::string& path, Variables& variables) {
     const bool is_garbled =
         name.find('\0') != name.npos || (name.find("MINIO_") != name.npos && !is_word(name, "_.-"));
     if (!has_value || is_garbled)  // the line may hold a secret, so it is not shown
-      return usage_error(
-          fmt::format("MINIO_CONFIG_ENV_FILE: line {} of {} is not NAME=value", number, path));
+      return usage_error(fmt::format(
+          "MINIO_CONFIG_ENV_FILE: line {} of {} is not in the form NAME=value", number, path));
     if (line.size() >= 2 && line.front() == line.back() && (line[0] == '"' || line[0] == '\''))
       line = line.substr(1, line.size() - 2);
     variables.set(std::string(name), std::string(line));
@@ -118,8 +118,8 @@ bool is_minio_off(const std::string& value) {
 Status refuse_minio_restrictions(Variables& variables) {
   auto refuse = [](const char* name, const char* instead) {
     return usage_error(
-        fmt::format("Covey does not support {}, and ignoring it could make the store more open. "
-                    "Unset it, and {}",
+        fmt::format("Covey does not support {}, and ignoring it could weaken access restrictions. "
+                    "Unset it and {}",
                     name, instead));
   };
   if (is_minio_off(variables.get({"MINIO_API_ROOT_ACCESS"})))

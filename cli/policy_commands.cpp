@@ -15,19 +15,19 @@ namespace {
 // What the user's policies mean in the user's own buckets.
 void print_bound(const api::PolicyList& list) {
   if (list.bound)
-    fmt::print("{0} may do only what is granted to {0}, even in buckets that {0} owns\n",
+    fmt::print("{0} has only explicitly granted permissions, even in buckets owned by {0}\n",
                list.user);
   else
-    fmt::print("{0} may do everything in buckets that {0} owns{1}\n", list.user,
-               list.policies.empty() ? "" : ", except what a policy denies");
+    fmt::print("{0} has full access to buckets owned by {0}{1}\n", list.user,
+               list.policies.empty() ? "" : ", except where a policy denies it");
 }
 
 void print_policies(const api::PolicyList& list) {
   TextTable table({"POLICY", "STATEMENTS", ""});
   for (const api::Policy& policy : list.policies)
     table.add({policy.name, std::to_string(policy.statements),
-               !policy.readable    ? "cannot be read: denies everything"
-               : policy.ready_made ? "ready-made"
+               !policy.readable    ? "unreadable; denies all access"
+               : policy.ready_made ? "built-in"
                                    : ""});
   if (!list.policies.empty()) fmt::print("{}", table.str());
   print_bound(list);
@@ -40,7 +40,7 @@ void print_document(const api::PolicyDocument& policy) {
 Result<std::string> read_document(const std::string& policy, const std::string& path) {
   if (path.empty() && !ready_made_policy(policy).empty()) return std::string();
   if (path.empty()) {
-    if (::isatty(0)) fmt::print(stderr, "type the policy, then Ctrl-D:\n");
+    if (::isatty(0)) fmt::print(stderr, "enter the policy, then press Ctrl-D:\n");
     return decode_saved_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
   }
   std::ifstream file(path, std::ios::binary);
@@ -59,7 +59,8 @@ Exit run_access_explain(const Cli& cli, api::AccessQuestion request,
   for (const std::string& pair : with) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos)
-      return usage_error("--with takes KEY=VALUE: aws:SourceIp=192.0.2.7");
+      return usage_error(
+          "invalid value for --with: expected KEY=VALUE, such as aws:SourceIp=192.0.2.7");
     request.with[pair.substr(0, equals)] = pair.substr(equals + 1);
   }
   TRY(const api::AccessDecision answer, cli.ask(api::kExplainAccess, request));

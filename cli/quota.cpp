@@ -8,7 +8,8 @@ namespace {
 
 constexpr int64_t kOldMs = 10'000;
 constexpr const char* kNotExact =
-    "not exact: some nodes do not answer or still compare their rows; see covey status";
+    "approximate: some nodes are not responding or are still synchronizing metadata; see `covey "
+    "status`";
 
 uint64_t at_least_zero(int64_t figure) { return std::max<int64_t>(figure, 0); }
 
@@ -28,15 +29,17 @@ Result<api::Quota> requested_quota(const QuotaOptions& options) {
   if (options.none || options.objects == "none") quota.objects.emplace(std::nullopt);
   if (!options.bytes.empty() && options.bytes != "none") {
     const auto bytes = parse_size(options.bytes);
-    if (!bytes) return usage_error("--bytes takes a size: 500M, 10G, 2T");
+    if (!bytes)
+      return usage_error("invalid value for --bytes: expected a size such as 500M, 10G or 2T");
     quota.bytes = *bytes;
   }
   if (!options.objects.empty() && options.objects != "none") {
     const auto objects = parse_number(options.objects);
-    if (!objects) return usage_error("--objects takes a whole number");
+    if (!objects) return usage_error("invalid value for --objects: expected a whole number");
     quota.objects = *objects;
   }
-  if (!quota.bytes && !quota.objects) return usage_error("--bytes, --objects or --none is missing");
+  if (!quota.bytes && !quota.objects)
+    return usage_error("one of --bytes, --objects or --none is required");
   return quota;
 }
 
@@ -62,18 +65,18 @@ std::string quota_text(const std::optional<api::Quota>& quota,
 }
 
 void print_held(const std::optional<api::Quota>& quota, const std::optional<api::Usage>& usage) {
-  if (!usage) return fmt::print("  what it holds is not known: too few nodes answer\n");
-  std::string line = fmt::format("  holds {}{}, {}", usage->exact ? "" : "about ",
+  if (!usage) return fmt::print("  usage: unknown, because too few nodes are responding\n");
+  std::string line = fmt::format("  usage: {}{}, {}", usage->exact ? "" : "about ",
                                  human_count(at_least_zero(usage->objects), "object"),
                                  human_size(at_least_zero(usage->bytes)));
   if (usage->unfinished_uploads > 0)
-    line += ", " + human_count(usage->unfinished_uploads, "unfinished upload");
+    line += ", " + human_count(usage->unfinished_uploads, "incomplete upload");
   if (usage->age_ms > kOldMs)
-    line += fmt::format(" ({}: too few nodes answer now)", human_ago(usage->age_ms));
+    line += fmt::format(" (as of {}; too few nodes are responding)", human_ago(usage->age_ms));
   fmt::print("{}\n", line);
   if (!usage->exact) fmt::print("  {}\n", kNotExact);
   if (const std::string limits = quota_text(quota, usage); !limits.empty())
-    fmt::print("  may hold {}\n", limits);
+    fmt::print("  quota: {}\n", limits);
 }
 
 }  // namespace covey

@@ -15,9 +15,9 @@ struct RecoverOptions {
 };
 
 std::string answer_state(const api::RecoveryNode& node) {
-  if (node.answers) return node.rolled_back ? "rolled back" : "answers";
-  if (!node.silent_ms) return "not heard of since this node started";
-  return "silent; last heard of " + human_ago(*node.silent_ms);
+  if (node.answers) return node.rolled_back ? "rolled back" : "online";
+  if (!node.silent_ms) return "not seen since this node started";
+  return "unreachable; last seen " + human_ago(*node.silent_ms);
 }
 
 // The names of the nodes whose `flag` has this value, as arguments of a command.
@@ -36,7 +36,7 @@ void print_recovery_nodes(const api::RecoveryPlan& plan) {
   TextTable table({"NODE", "ID", "STATE", ""});
   for (const api::RecoveryNode& node : plan.nodes)
     table.add({node.name, node.id.substr(0, 8), answer_state(node),
-               node.lost                            ? "to be given up"
+               node.lost                            ? "to be abandoned"
                : node.newest && has_rollbacks(plan) ? "newest"
                                                     : ""});
   fmt::print("{}\n", table.str());
@@ -44,49 +44,51 @@ void print_recovery_nodes(const api::RecoveryPlan& plan) {
 
 void print_rollback_losses(const api::RecoveryPlan& plan) {
   fmt::print(
-      "Each partition continues from its newest data replica. What is lost:\n"
-      "- everything that was written after the backup or snapshot of that replica; objects that "
-      "were deleted since then return\n"
-      "- earlier writes that this replica had missed, for example while it was offline\n");
+      "Each partition will continue from its newest data replica. The following will be lost:\n- "
+      "everything written after that replica's backup or snapshot; objects deleted since then will "
+      "reappear\n- earlier writes that the replica had missed, for example while it was offline\n");
   if (plan.coded)
     fmt::print(
         "! objects that were written and erasure-coded between two backups, so that only one node "
-        "has a part of them; covey status then names them\n");
-  fmt::print("The older nodes keep their IDs and blocks, and fetch the newer metadata.\n\n");
+        "has a part of them; `covey status` will list them\n");
+  fmt::print(
+      "Nodes with older data will keep their IDs and blocks, and fetch the newer metadata.\n\n");
 }
 
 void print_recovery_losses(const api::RecoveryPlan& plan) {
   const std::string lost = names_of(plan, &api::RecoveryNode::lost, true);
   const uint64_t all = plan.remains.partitions, gone = plan.remains.partitions_gone;
-  fmt::print("What is lost if the cluster goes on without {}:\n", lost);
+  fmt::print("If the cluster continues without {}, the following will be lost:\n", lost);
   if (gone > 0)
     fmt::print(
-        "! everything in {} of {} partitions, about {} % of all objects: no other node has a "
-        "copy\n",
+        "! all data in {} of {} partitions (about {} % of all objects), because no other node has "
+        "a copy\n",
         gone, all, (gone * 100 + all - 1) / all);
   if (const uint64_t names = plan.remains.partitions_without_bodies; names > 0)
     fmt::print(
-        "! the objects above 4 KiB in {} of {} partitions: only the arbiter is left, which has "
-        "names without bodies\n",
+        "! objects larger than 4 KiB in {} of {} partitions, because only the arbiter remains and "
+        "it stores only their metadata\n",
         names, all);
   const uint64_t some = plan.remains.partitions_without_quorum;
   if (some > 0 && plan.coded)
-    fmt::print("! all coded objects in {} of {} partitions: one box has only half of each\n", some,
-               all);
+    fmt::print(
+        "! all erasure-coded objects in {} of {} partitions, because the remaining node has only "
+        "half of each object\n",
+        some, all);
   if (some > 0)
     fmt::print(
-        "- in {} of {} partitions: the writes that only the lost nodes had, normally those of "
-        "their last moments\n",
+        "- in {} of {} partitions, writes that reached only the lost nodes, usually those made "
+        "just before the failure\n",
         some, all);
   for (const api::RecoveryNode& node : plan.nodes)
     if (uint64_t behind = node.partitions_behind.value_or(0); behind > 0)
       fmt::print(
-          "- also older writes, where {} had not caught up: it has not compared {} partitions "
-          "since another node was away\n",
-          node.name, behind);
+          "- older writes that {} may have missed, because it has not synchronized {} since "
+          "another node was offline\n",
+          node.name, human_count(behind, "partition"));
   fmt::print(
-      "Everything else is served again. If a box that was given up comes back, it is refused and "
-      "keeps its data.\n\n");
+      "All other data will be available again. If an abandoned node returns, the cluster will "
+      "reject it, and its data will be left untouched.\n\n");
 }
 
 int print_plan(const api::RecoveryPlan& plan, const api::LostNodes& nodes) {
@@ -94,13 +96,14 @@ int print_plan(const api::RecoveryPlan& plan, const api::LostNodes& nodes) {
   if (nodes.lost.empty() && !has_rollbacks(plan)) {
     const std::string silent = names_of(plan, &api::RecoveryNode::answers, false);
     if (silent.empty()) {
-      fmt::print("every node answers: nothing has to be given up\n");
+      fmt::print("all nodes are responding; there is nothing to recover\n");
       return kExitOk;
     }
     fmt::print(
-        "Start the silent nodes first: a node that comes back brings all its data. Do they run "
-        "already? Then covey status says how they find this one.\n"
-        "What would be lost without them: covey recover {}\n",
+        "First try to start the unreachable nodes, because their data becomes available again when "
+        "they return. If they are already running, `covey status` explains how to reconnect "
+        "them.\nTo see "
+        "what would be lost without them, run: covey recover {}\n",
         silent);
     return kExitOk;
   }
@@ -115,9 +118,9 @@ int print_plan(const api::RecoveryPlan& plan, const api::LostNodes& nodes) {
 bool count_confirmed(size_t count) {
   if (::isatty(STDIN_FILENO) != 1) return true;
   fmt::print(
-      "A box that still runs, at another address perhaps, is not lost: covey status says what "
-      "brings it back.\n"
-      "Giving boxes up cannot be taken back. How many boxes are lost for good? ");
+      "A node that is still running, perhaps at another address, is not lost; `covey status` "
+      "explains how to reconnect it.\nAbandoning nodes cannot be undone. To confirm, enter the "
+      "number of permanently lost nodes: ");
   std::fflush(stdout);
   char line[32] = {};
   if (!std::fgets(line, sizeof line, stdin)) return false;
@@ -128,30 +131,33 @@ bool count_confirmed(size_t count) {
 
 void print_read_only(const api::Remains& begun) {
   fmt::print(
-      "this node answers reads from the remaining copies, and refuses writes, until enough other "
-      "nodes are back\n");
+      "this node will serve reads from the remaining copies and reject writes until enough other "
+      "nodes return\n");
   if (uint64_t gone = begun.partitions_gone; gone > 0)
-    fmt::print("! {} of {} partitions have no copy here or on a node that answers\n", gone,
+    fmt::print("! {} of {} partitions cannot be read, because no reachable node has a copy\n", gone,
                begun.partitions);
   if (uint64_t names = begun.partitions_without_bodies; names > 0)
     fmt::print(
-        "! in {} of {} partitions only the arbiter answers, which has names without bodies\n",
+        "! for {} of {} partitions, the only reachable replica is the arbiter, which stores only "
+        "their metadata\n",
         names, begun.partitions);
   fmt::print(
-      "the last writes before the other nodes fell silent may be missing\nnext: run this on every "
-      "other node that clients use, and start the silent nodes\n");
+      "writes made just before the other nodes became unreachable may be missing\nnext: run this "
+      "command on every other node that clients use, and start the unreachable nodes\n");
 }
 
 Exit continue_from_newest(const Cli& cli, bool accept_loss) {
   if (!accept_loss) {
     fmt::print(
-        "If a later state of the nodes still exists, restore that instead.\n"
-        "To continue from this one: covey recover --accept-loss\n");
+        "If a more recent backup or snapshot of the nodes exists, restore it instead.\nTo continue "
+        "from the current state, run: covey recover --accept-loss\n");
     return kExitOk;
   }
   TRY(const api::Recovered done, cli.ask(api::kRecover, api::LostNodes()));
-  fmt::print("the cluster continues as {}\nKeep the backups until covey status is healthy.\n",
-             done.cluster);
+  fmt::print(
+      "the cluster has been recovered; its ID is now {}\nKeep the backups until `covey status` "
+      "reports that the cluster is healthy.\n",
+      done.cluster);
   return kExitOk;
 }
 
@@ -170,9 +176,9 @@ Exit run_recover(const Cli& cli, const RecoverOptions& options) {
     std::string named;
     for (const std::string& name : nodes.lost) named += name + " ";
     fmt::print(
-        "Does any of these boxes still run, at another address perhaps? Then nothing has to be "
-        "lost: see `next` in covey status.\n"
-        "Only if they are gone for good: covey recover {}--accept-loss\n",
+        "If any of these nodes is still running, perhaps at another address, you may be able to "
+        "avoid this loss; see `next` in `covey status`.\nOnly if they are permanently lost, run: "
+        "covey recover {}--accept-loss\n",
         named);
     return kExitOk;
   }
@@ -180,8 +186,8 @@ Exit run_recover(const Cli& cli, const RecoverOptions& options) {
     return fail(ErrorCode::kCancelled, "nothing was changed");
   TRY(const api::Recovered done, cli.ask(api::kRecover, nodes));
   fmt::print(
-      "the cluster goes on without {}, as {}\n"
-      "next: covey status; then covey invite, to add boxes for new copies\n",
+      "the cluster has been recovered without {}; its ID is now {}\nnext: check `covey status`, "
+      "then add nodes with `covey invite` to restore redundancy\n",
       names_of(plan, &api::RecoveryNode::lost, true), done.cluster);
   return kExitOk;
 }

@@ -10,13 +10,13 @@ Exit run_reload(const Cli& cli) {
   TRY(const api::Reloaded done, cli.ask(api::kReload));
   if (cli.json) return print_json_line(done), kExitOk;
   const std::string taken = names_in(done.taken), restart = names_in(done.restart);
-  if (!taken.empty()) fmt::print("in use now: {}\n", taken);
+  if (!taken.empty()) fmt::print("applied: {}\n", taken);
   if (!restart.empty())
-    fmt::print("only after a restart: {}; {}\n", restart,
+    fmt::print("restart required for {}; {}\n", restart,
                is_service(find_config(cli.config_file))
-                   ? "systemctl restart covey"
-                   : "stop the node, and start it again with covey serve");
-  if (taken.empty() && restart.empty()) fmt::print("nothing has changed\n");
+                   ? "run `systemctl restart covey`"
+                   : "stop the node and start it again with `covey serve`");
+  if (taken.empty() && restart.empty()) fmt::print("no settings have changed\n");
   return kExitOk;
 }
 

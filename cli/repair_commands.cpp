@@ -6,21 +6,21 @@ namespace covey {
 namespace {
 
 void print_metadata_check(const api::MetadataCheck& check) {
-  fmt::print("metadata: every page verified {}{}\n",
+  fmt::print("metadata last fully verified: {}{}\n",
              check.verified_ms == 0 ? std::string("never") : human_time(check.verified_ms),
-             check.running ? ", and being checked now" : "");
+             check.running ? " (check in progress)" : "");
   if (!check.trouble.empty())
-    fmt::print("! the last check of the metadata did not complete: {}\n", check.trouble);
+    fmt::print("! the last metadata check did not complete: {}\n", check.trouble);
 }
 
 void print_losses(const api::Repair& repair) {
   const uint64_t count = repair.lost_objects, named = repair.lost.size();
   if (count == 0) return;
   fmt::print(
-      "\n! no node has a good copy of all data of these objects. Bring back a node or disk that "
-      "had them;\n  else restore them from a backup, or delete them: they leave this list by "
-      "themselves.\n");
-  TextTable table({"BUCKET", "KEY", "NOTICED"});
+      "\n! the following objects contain data for which no node has an intact copy. Bring back a "
+      "node or disk that stored them.\n  Otherwise, restore them from a backup or delete them; "
+      "they are then removed from this list automatically.\n");
+  TextTable table({"BUCKET", "KEY", "DETECTED"});
   for (const api::LostObject& one : repair.lost)
     table.add({one.bucket, one.key, human_time(one.since_ms)});
   fmt::print("{}", table.str());
@@ -33,19 +33,21 @@ void print_repair(const api::Repair& repair) {
     fmt::print("scrub: {} of about {} verified since {}{}\n", human_size(checked),
                human_size(total), human_time(repair.started_ms), repair.paused ? ", paused" : "");
   } else if (repair.finished_ms != 0) {
-    fmt::print("scrub: last pass ended {}: {} verified{}\n", human_time(repair.finished_ms),
+    fmt::print("scrub: last pass finished {}, {} verified{}\n", human_time(repair.finished_ms),
                human_size(checked), repair.paused ? "; paused" : "");
   } else {
-    fmt::print("scrub: no pass yet{}; begin one with: covey repair start\n",
+    fmt::print("scrub: never run{}; start it with `covey repair start`\n",
                repair.paused ? ", paused" : "");
   }
-  fmt::print("bad blocks in that pass: {}\nto repair: {}, repaired since start: {}\n",
-             repair.bad_blocks, repair.to_repair, repair.repaired);
-  fmt::print("copies owed to other nodes: {}\n", repair.copies_owed);
+  fmt::print(
+      "corrupt blocks found in this pass: {}\nawaiting repair: {}, repaired since startup: {}\n",
+      repair.bad_blocks, repair.to_repair, repair.repaired);
+  fmt::print("copies waiting to be sent to other nodes: {}\n", repair.copies_owed);
   if (repair.interval_ms > 0) fmt::print("scrub interval: {}\n", human_span(repair.interval_ms));
   print_metadata_check(repair.metadata);
   if (repair.catching_up.partitions != 0)
-    fmt::print("catching up: {} partitions, {} to fetch\n", repair.catching_up.partitions,
+    fmt::print("catching up: {}, {} to fetch\n",
+               human_count(repair.catching_up.partitions, "partition"),
                human_size(repair.catching_up.bytes_missing));
   print_losses(repair);
 }

@@ -12,10 +12,11 @@ Result<RoleSettings> RoleOptions::settings() const {
   if (arbiter || gateway)
     chosen.role = role_name(arbiter ? NodeRole::kArbiter : NodeRole::kGateway);
   if (cache.empty()) return chosen;
-  if (!gateway) return usage_error("only a gateway has a cache: add --gateway");
+  if (!gateway) return usage_error("--cache requires --gateway");
   if (cache.size() != 2 || cache[0].empty() || parse_size(cache[1]).value_or(0) < kCacheBytesMin)
     return usage_error(
-        "--cache takes a folder and a size of at least 16MiB: --cache /mnt/nvme/cache 200GB");
+        "--cache requires a directory and a size of at least 16MiB, as in --cache /mnt/nvme/cache "
+        "200GB");
   std::error_code error;
   chosen.cache_dir = std::filesystem::absolute(cache[0], error).lexically_normal();
   chosen.cache_size = cache[1];
@@ -39,7 +40,7 @@ void add_role_options(Command command, RoleOptions& options) {
   add_arbiter_option(command, options);
   command
       .option("--gateway", options.gateway,
-              "run as a gateway: a node that serves S3, holds no replicas and can be shut down at "
+              "run as a gateway: a node that serves S3, stores no replicas and can be shut down at "
               "any time")
       .excludes("--arbiter")
       .pair("--cache", options.cache, "DIR SIZE",

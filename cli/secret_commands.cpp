@@ -13,11 +13,11 @@ constexpr int kRotationPollMicros = 200'000;
 constexpr const char* kAfterTheft =
     R"(Rotation does not change the credentials that the old secret protected.
 If a node or the secret was stolen, replace them when the rotation is done:
-  all access keys, the root key too    covey key list; give each new key the limits of the old one
+  all access keys, including root      covey key list; give each new key the limits of the old one
   all sessions                         covey secret end-sessions
   encryption keys                      covey kms list; covey kms rotate NAME --rewrap
   keys for other stores                covey link status; covey import status
-  passwords of event targets           covey event target list
+  event target passwords               covey event target list
   the single sign-on client secret     covey sso show
   the node's TLS key, and its token or certificate for a key service
 See docs/operate/security.md.
@@ -25,12 +25,12 @@ See docs/operate/security.md.
 
 std::string rotation_line(const api::Rotation& state) {
   if (!state.rotating)
-    return fmt::format("no rotation is under way; the secret in use is {}", state.secret_id);
+    return fmt::format("no rotation is in progress; the current secret ID is {}", state.secret_id);
   std::string waits = names_in(state.waits);
   return fmt::format("secret rotation: {}{}",
                      state.phase == "staged"
-                         ? "nodes receive the next secret and still use the old one"
-                         : "nodes use the new secret and still accept the old one",
+                         ? "nodes are receiving the new secret and still using the old one"
+                         : "nodes are using the new secret and still accepting the old one",
                      waits.empty() ? "" : "; waiting for " + waits);
 }
 
@@ -61,18 +61,18 @@ bool shares_disk_with_secret(const std::string& path, const Config& config) {
 }
 
 void print_secret_confirmed(const api::Empty&) {
-  fmt::print("the copy is correct; make a new one after each rotation\n");
+  fmt::print("the backup matches the cluster secret; make a new backup after each rotation\n");
 }
 
 Exit run_secret_confirm(const Cli& cli, const std::string& path) {
   TRY(const Config config, cli.config());
   if (shares_disk_with_secret(path, config))
     return usage_error(
-        fmt::format("this copy is on the same file system as {}, and would be lost with it. Move "
+        fmt::format("this backup is on the same file system as {} and would be lost with it. Move "
                     "it to another disk, or run this command without a file and paste the secret",
                     config.secret_file));
   const Result<std::string> copy =
-      path.empty() ? secret_from_stdin("cluster secret") : secret_file("the copy", path);
+      path.empty() ? secret_from_stdin("cluster secret") : secret_file("the backup", path);
   if (!copy) return usage_error(copy.error().message);
   return cli.show(api::kConfirmSecret, {*copy}, print_secret_confirmed);
 }
@@ -81,15 +81,16 @@ Exit run_secret_rotate(const Cli& cli, const api::RotateRequest& request, bool n
   TRY(api::Rotation state, cli.ask(api::kRotateSecret, request));
   std::string others = names_in(state.not_members), said;
   if (!others.empty())
+    fmt::print(stderr,
+               "the following nodes are not members, so they will not receive the new secret and "
+               "must be invited again: {}\n",
+               others);
+  if (!state.gateways_off.empty())
     fmt::print(
         stderr,
-        "these nodes are not members, do not get the new secret and need a new invitation: {}\n",
-        others);
-  if (!state.gateways_off.empty())
-    fmt::print(stderr,
-               "these gateways are off, and get the new secret when they return: {}\n"
-               "if one is not yours any more: covey node remove NAME, and rotate again\n",
-               names_in(state.gateways_off));
+        "offline gateways will receive the new secret when they return: {}\nif you no longer "
+        "control a gateway, run `covey node remove NAME` and rotate the secret again\n",
+        names_in(state.gateways_off));
   fmt::print(stderr, "{}", kAfterTheft);
   // Until the rotation is done, or waits for a node that is down.
   while (!no_wait && state.rotating && !state.away) {
@@ -103,15 +104,16 @@ Exit run_secret_rotate(const Cli& cli, const api::RotateRequest& request, bool n
     const int code = print_rotation(cli, state);
     if (state.away)
       fmt::print(stderr,
-                 "the rotation continues when they are up; to finish without them: covey secret "
-                 "rotate --force\n");
+                 "the rotation will continue when all members are online; to finish without the "
+                 "offline members, run: covey secret rotate --force\n");
     return no_wait ? kExitOk : code;
   }
-  fmt::print("done: the old secret is no longer accepted; the one in use is {}\n", state.secret_id);
+  fmt::print("done: the old secret is no longer accepted; the current secret ID is {}\n",
+             state.secret_id);
   return kExitOk;
 }
 
-void print_sessions_ended(const api::Empty&) { fmt::print("all sessions have ended\n"); }
+void print_sessions_ended(const api::Empty&) { fmt::print("ended all sessions\n"); }
 
 }  // namespace
 
@@ -146,7 +148,7 @@ void add_secret_commands(Command root) {
   auto& copy = root.arguments<std::string>();
   secret
       .add("confirm",
-           "verify a backup of the secret, which ends a single node's reminder to make one",
+           "verify a backup of the secret; on a single node, this clears the backup reminder",
            run_secret_confirm, copy)
       .example("covey secret confirm /media/safe/covey.secret")
       .json()

@@ -45,9 +45,10 @@ Result<std::string> one_secret(std::string text, Blanks blanks, const std::strin
   const std::string_view trimmed = trim_blanks(text);
   // JSON would carry other characters to the node.
   if (!is_utf8(text) || text.find('\0') != std::string::npos)
-    return fail(ErrorCode::kInvalid, source + " is neither UTF-8 nor UTF-16: save it as UTF-8");
+    return fail(ErrorCode::kInvalid, source + " is not valid UTF-8 or UTF-16; save it as UTF-8");
   if (trimmed.find('\n') != std::string::npos)
-    return fail(ErrorCode::kInvalid, source + " has several lines: give only the secret");
+    return fail(ErrorCode::kInvalid,
+                source + " contains more than one line; provide only the secret");
   const bool is_one_line = text.find('\n') == std::string::npos;
   return blanks == Blanks::kKept && is_one_line ? text : std::string(trimmed);
 }
@@ -74,7 +75,7 @@ Result<std::string> secret_from_stdin(const std::string& what, Blanks blanks) {
                 fmt::format("{} is longer than {}", source, human_size(kOptionFileBytesMax)));
   TRY(std::string secret, one_secret(std::move(line), blanks, source));
   if (secret.empty())
-    return fail(ErrorCode::kInvalid, "the " + what + " is missing on standard input");
+    return fail(ErrorCode::kInvalid, "no " + what + " was provided on standard input");
   return secret;
 }
 
@@ -86,14 +87,16 @@ Result<std::string> secret_file(const char* option, const std::string& path, Bla
 
 void warn_of_blanks(const std::string& what, const std::string& secret) {
   if (trim_blanks(secret) == secret) return;
-  fmt::print(stderr, "! the {} begins or ends with a blank, which is kept as a part of it\n", what);
+  fmt::print(stderr, "! the {} begins or ends with whitespace, which is treated as part of it\n",
+             what);
 }
 
 Result<std::string> certificates_file(const std::string& path) {
   TRY(std::string pem, option_file("--ca", path));
   // Here, because the audit log keeps requests that the node refuses.
   if (pem.find("PRIVATE KEY") != std::string::npos)
-    return fail(ErrorCode::kInvalid, "--ca: the file holds a private key; give only certificates");
+    return fail(ErrorCode::kInvalid,
+                "--ca: the file contains a private key; provide only certificates");
   return pem.erase(0, pem.find(trim_blanks(pem)));
 }
 

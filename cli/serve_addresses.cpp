@@ -21,8 +21,9 @@ Result<Address> given_address(const char* option, std::string text, const std::s
   const bool only_port = text.starts_with(':');
   std::optional<Address> address = parse_listen(only_port ? "0.0.0.0" + text : text);
   if (!address)
-    return usage_error(
-        fmt::format("{} is like :9000 or 127.0.0.1:9000, not {}", option, toml_text(text)));
+    return usage_error(fmt::format(
+        "invalid value for {}: expected an address such as :9000 or 127.0.0.1:9000, got {}", option,
+        toml_text(text)));
   if (only_port) address->host = usual_host;
   return *address;
 }
@@ -37,7 +38,7 @@ Status check_asked_port(const char* option, const Address& address) {
   const Status free = try_listening(address);
   if (free) return {};
   return fail(ErrorCode::kUnavailable,
-              fmt::format("cannot listen on {} ({}): choose another with {}", address.str(),
+              fmt::format("cannot listen on {} ({}); choose another address with {}", address.str(),
                           free.error().message, option));
 }
 
@@ -76,7 +77,7 @@ Result<std::vector<SettingValue>> address_settings(const Config& config,
   } else if (!given.console.empty()) {
     TRY(const Address console, given_address("--console-address", given.console, s3.host));
     if (!ports.used.insert(console.port).second)
-      return usage_error("S3 and the console need different ports");
+      return usage_error("S3 and the console must use different ports");
     TRY_STATUS(check_asked_port("--console-address", console));
     settings.emplace_back("console_listen", toml_text(console.str()));
   } else if ((moves || given.is_new) && config.listen_console != "off") {

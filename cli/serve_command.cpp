@@ -55,16 +55,15 @@ bool is_empty_folder(const std::filesystem::path& path) {
 Status check_new_folder(const std::string& folder) {
   if (is_there(folder + "/.minio.sys"))
     return usage_error(folder +
-                       " holds MinIO's data, which Covey cannot read. Nothing was changed. Start "
-                       "Covey on an empty "
-                       "folder while MinIO runs, and bring the data over with `covey import` "
-                       "(docs/guide/migration.md)");
+                       " contains MinIO data, which Covey cannot read. Nothing was changed. Start "
+                       "Covey in an empty directory while MinIO is running, then migrate the data "
+                       "with `covey import` (see docs/guide/migration.md)");
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error)
     return fail(ErrorCode::kIo, fmt::format("cannot create {}: {}", folder, error.message()));
   if (::access(folder.c_str(), W_OK) != 0)
-    return fail(ErrorCode::kDenied, fmt::format("cannot write to {}; give it to the user {}:{}",
+    return fail(ErrorCode::kDenied, fmt::format("cannot write to {}; change its owner to {}:{}",
                                                 folder, ::geteuid(), ::getegid()));
   auto is_foreign = [](const std::filesystem::path& entry) {
     return !is_empty_folder(entry) && entry.filename() != "secret" &&
@@ -72,7 +71,8 @@ Status check_new_folder(const std::string& folder) {
   };
   if (std::ranges::any_of(entries_of(folder), is_foreign))
     fmt::print(stderr,
-               "! the files in {} stay, but are no objects; `covey import` copies a folder\n",
+               "! existing files in {} are left in place but are not served as objects; use `covey "
+               "import` to import a directory\n",
                folder);
   return {};
 }
@@ -84,8 +84,8 @@ Status copy_shared_secret(const std::string& shared, const std::string& copy) {
   TRY(const std::string text, read_settings(shared));
   if (is_secret_text(text)) return replace_private(copy, text);
   return usage_error(shared +
-                     " (COVEY_CLUSTER_SECRET) must hold 64 hexadecimal digits. Use the output of "
-                     "`covey secret show`, or for a new cluster: openssl rand -hex 32");
+                     " (COVEY_CLUSTER_SECRET) must contain 64 hexadecimal digits. Use the output "
+                     "of `covey secret show`, or of `openssl rand -hex 32` for a new cluster");
 }
 
 // Earlier releases copied an invalid secret, too. Such a node has never started.
@@ -100,7 +100,7 @@ Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
   const std::string& shared = from.bootstrap.shared_secret;
   if (from.bootstrap.joins && shared.empty())
     return usage_error(
-        "a node with COVEY_SEEDS needs COVEY_CLUSTER_SECRET, the file with its cluster's secret");
+        "COVEY_SEEDS requires COVEY_CLUSTER_SECRET, the path of the cluster secret file");
   // This fails on a read-only mount, where the secret is provided from outside.
   if (from.has_peers && !from.bootstrap.joins && !is_there(shared) && !is_there(places.secret))
     (void)save_secret(shared, ClusterSecret::random());
@@ -108,11 +108,11 @@ Status take_shared_secret(const ServeEnvironment& from, const Places& places) {
     if (!read_settings(shared).value_or("").empty())
       return copy_shared_secret(shared, places.secret);
     if (!from.bootstrap.joins && !from.has_peers) break;
-    if (waited == 0) fmt::print(stderr, "waiting for the cluster's secret in {}\n", shared);
+    if (waited == 0) fmt::print(stderr, "waiting for the cluster secret to appear in {}\n", shared);
     if (waited == kSharedSecretWaitS)
       return fail(ErrorCode::kTimeout,
-                  "no secret came to " + shared +
-                      "; does the first node run, with the same COVEY_CLUSTER_SECRET?");
+                  "timed out waiting for the cluster secret in " + shared +
+                      "; check that the first node is running with the same COVEY_CLUSTER_SECRET");
     ::sleep(1);
   }
   return {};
@@ -155,7 +155,7 @@ Status add_tls_settings(const ServeOptions& options, const Config& config,
   const std::filesystem::path certs = std::filesystem::absolute(folder);
   warn_of_unused_certificates(certs);
   if (!may_exist(certs / "public.crt")) {
-    fmt::print(stderr, "! {} has no public.crt, so TLS stays as it is\n", folder);
+    fmt::print(stderr, "! {} contains no public.crt; the TLS settings are unchanged\n", folder);
     return {};
   }
   for (const auto& [setting, name] :
@@ -163,8 +163,8 @@ Status add_tls_settings(const ServeOptions& options, const Config& config,
     const std::string file = certs / name;
     if (::access(file.c_str(), R_OK) != 0)
       return usage_error(
-          fmt::format("cannot read {}: {}. HTTPS needs it: make it readable for the user {}, or "
-                      "name another folder with --certs-dir",
+          fmt::format("cannot read {}: {}. HTTPS requires this file; make it readable by user {}, "
+                      "or specify another directory with --certs-dir",
                       file, std::strerror(errno), ::geteuid()));
     settings.emplace_back(setting, toml_text(file));
   }
@@ -242,7 +242,7 @@ Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
 Status update_folder(const ServeOptions& options, const ServeEnvironment& from, const Cli& cli) {
   TRY(const Config config, cli.config());
   if (is_there(find_admin_socket(config)) && ask_node(config, api::kGetBox))
-    return fail(ErrorCode::kAlreadyExists, fmt::format("a node serves {} already, on {}",
+    return fail(ErrorCode::kAlreadyExists, fmt::format("a node is already serving {} on {}",
                                                        options.folders.front(), config.listen_s3));
   if (from.settings_text) return {};
   TRY(const std::vector<SettingValue> settings, wanted_settings(options, from, config));
@@ -262,10 +262,11 @@ Status add_buckets(const ServeOptions& options, ServeEnvironment& from) {
   for (const std::string& name : buckets)
     if (!valid_bucket_name(name))
       return usage_error(toml_text(name) +
-                         " is no bucket's name: that has 3 to 63 of a-z, 0-9, '.' and "
-                         "'-', and begins and ends with a letter or digit");
+                         " is not a valid bucket name: use 3 to 63 characters from a-z, 0-9, '.' "
+                         "and '-', beginning and ending with a letter or digit");
   if (bootstrap.joins && !from.has_peers && !options.buckets.empty())
-    return usage_error("give --bucket to the cluster's first node, which has no COVEY_SEEDS");
+    return usage_error(
+        "--bucket cannot be used with COVEY_SEEDS; specify it on the first node of the cluster");
   if (!options.as_minio) return {};
   // Scripts for MinIO make a bucket with mkdir. In an existing store, other folders may be Covey's.
   const std::string& top = options.folders.front();
@@ -284,23 +285,22 @@ Exit serve_folder(const Cli& cli, ServeOptions options, ServeNode serve) {
       (options.folders.empty() || !may_exist(options.folders.front() + "/covey.toml")))
     options.folders = from.volumes;
   if (options.folders.empty())
-    return usage_error("give a folder, as in `covey server /data`, or set MINIO_VOLUMES");
+    return usage_error("specify a directory, as in `covey server /data`, or set MINIO_VOLUMES");
   const std::string& folder = options.folders.front();
   if (options.folders.size() > 1 || folder.empty() || folder.find("://") != std::string::npos ||
       (folder.find('{') != std::string::npos && folder.find("...") != std::string::npos))
     return usage_error(
-        "give one folder. Further disks go into data_dirs of its covey.toml, but add no "
-        "redundancy: "
-        "a single node loses the objects on a failed disk. For redundancy use RAID, or more nodes, "
-        "which "
-        "join with `covey invite` or COVEY_SEEDS");
-  if (!cli.config_file.empty()) return usage_error("give a folder or --config, not both");
+        "specify exactly one directory. You can list more disks under data_dirs in its covey.toml, "
+        "but they add no redundancy: a single node loses the objects on a failed disk. For "
+        "redundancy, use RAID or add nodes with `covey invite` or COVEY_SEEDS");
+  if (!cli.config_file.empty())
+    return usage_error("specify either a directory or --config, not both");
   from.bootstrap.as_minio = options.as_minio;
   from.bootstrap.minio_default = options.as_minio && from.bootstrap.secret_key.empty();
   if (from.bootstrap.minio_default && !options.config_dir.empty() &&
       may_exist(options.config_dir + "/config.json"))
     return usage_error(
-        "Covey does not read config.json in --config-dir, which may hold the root key: set "
+        "Covey does not read config.json in --config-dir, which may contain the root key; set "
         "MINIO_ROOT_USER and MINIO_ROOT_PASSWORD");
   TRY_STATUS(add_buckets(options, from));
   // Peers have one command line, and the first of them acts on it.
@@ -329,7 +329,8 @@ Exit run_serve(const Cli& cli, const ServeOptions& options, ServeNode serve) {
   if (options.as_minio || !options.folders.empty()) return serve_folder(cli, options, serve);
   if (!options.buckets.empty() || !options.address.empty() || !options.console_address.empty() ||
       !options.certs_dir.empty())
-    return usage_error("these options need a folder, as in: covey serve ./data --bucket photos");
+    return usage_error(
+        "these options require a directory, as in `covey serve ./data --bucket photos`");
   TRY(const Config config, cli.config());
   const Bootstrap given{.joins = true, .cluster_file = options.cluster_file, .json = cli.json};
   return serve(config, given.json || !given.cluster_file.empty() ? &given : nullptr);

@@ -20,17 +20,18 @@ Status read_root_key(Variables& variables, Bootstrap& root) {
   if (root.access_key.empty()) {
     if (!root.secret_key.empty())
       fmt::print(stderr,
-                 "! the secret key is not used without COVEY_ACCESS_KEY or MINIO_ROOT_USER\n");
+                 "! the secret key is ignored because neither COVEY_ACCESS_KEY nor MINIO_ROOT_USER "
+                 "is set\n");
     return {};
   }
   if (root.secret_key.empty())
     return usage_error(
-        "the access key needs its secret: set COVEY_SECRET_KEY or MINIO_ROOT_PASSWORD");
+        "the access key requires a secret key; set COVEY_SECRET_KEY or MINIO_ROOT_PASSWORD");
   if (root.access_key.size() < 3)
-    fmt::print(stderr, "! mc refuses an access key with fewer than 3 characters\n");
+    fmt::print(stderr, "! mc rejects access keys shorter than 3 characters\n");
   const Status good = check_access_key(root.access_key, root.secret_key);
   if (good || root.joins) return {};
-  return usage_error("the root key cannot be used: " + good.error().message);
+  return usage_error("invalid root key: " + good.error().message);
 }
 
 // COVEY_PEERS has the host names of all nodes, and is the same on each. The first one founds the
@@ -38,16 +39,16 @@ Status read_root_key(Variables& variables, Bootstrap& root) {
 Status take_peers(const std::vector<std::string>& hosts, ServeEnvironment& all) {
   if (all.bootstrap.joins || all.bootstrap.shared_secret.empty())
     return usage_error(
-        "COVEY_PEERS needs COVEY_CLUSTER_SECRET, and takes the place of COVEY_SEEDS");
+        "COVEY_PEERS requires COVEY_CLUSTER_SECRET and cannot be used with COVEY_SEEDS");
   SetupOptions& node = all.first_start;
   auto name_of = [](const std::string& host) { return host.substr(0, host.find('.')); };
   if (node.name.empty()) node.name = name_of(host_name());
   const auto own = std::ranges::find(hosts, node.name, name_of);
   if (own == hosts.end())
-    return usage_error(fmt::format(
-        "COVEY_PEERS does not list this node, {}. On Kubernetes, raise the chart's `replicas` "
-        "instead of scaling the StatefulSet",
-        node.name));
+    return usage_error(
+        fmt::format("COVEY_PEERS does not list this node ({}). On Kubernetes, increase the chart's "
+                    "`replicas` instead of scaling the StatefulSet",
+                    node.name));
   all.has_peers = true, all.bootstrap.joins = own != hosts.begin();
   for (const std::string& host : hosts) {
     if (host == *own) continue;
@@ -103,12 +104,12 @@ Result<ServeEnvironment> read_serve_environment(bool as_minio) {
   if (!region.empty()) all.settings.emplace_back("region", toml_text(region));
   const std::vector<std::string> domains = variables.list("MINIO_DOMAIN");
   if (!domains.empty()) all.settings.emplace_back("s3_domain", toml_text(domains.front()));
-  if (domains.size() > 1) fmt::print(stderr, "! only the first name of MINIO_DOMAIN is used\n");
+  if (domains.size() > 1) fmt::print(stderr, "! only the first domain in MINIO_DOMAIN is used\n");
   if (const auto origins = variables.list("MINIO_API_CORS_ALLOW_ORIGIN"); !origins.empty())
     all.settings.emplace_back("cors_origins", toml_list(origins));
   if (as_minio) all.volumes = variables.list("MINIO_VOLUMES");
   if (const auto unused = variables.unused("MINIO_"); !unused.empty())
-    fmt::print(stderr, "! Covey does not use {}\n", joined(unused));
+    fmt::print(stderr, "! Covey ignores {}\n", joined(unused));
   return all;
 }
 

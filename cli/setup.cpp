@@ -51,13 +51,13 @@ Exit wait_for_service(const Config& config) {
     ::usleep(kStartPollMicros);
     auto reply = ask_node(config, api::kGetBox);
     if (reply || refusal_status(reply.error()) != 0) {
-      fmt::print("covey runs as a service and starts with the box; see covey status\n");
+      fmt::print("Covey is running as a service and will start at boot; see `covey status`\n");
       return kExitOk;
     }
     if (!service_runs()) return fail(reply.code(), reply.error().message);
   }
   return fail(ErrorCode::kTimeout,
-              "the service was started, but does not answer yet; see covey status");
+              "the service was started but is not responding yet; see `covey status`");
 }
 
 Exit run_init(const Cli& cli, const SetupOptions& options, ServeNode serve) {
@@ -67,18 +67,18 @@ Exit run_init(const Cli& cli, const SetupOptions& options, ServeNode serve) {
     return fail(
         ErrorCode::kAlreadyExists,
         places.config +
-            " exists already: edit it, or choose another folder with --dir. To add this box "
-            "to an existing cluster: covey invite there, covey join TOKEN here");
+            " already exists; edit it, or choose another directory with --dir. To add this node to "
+            "an existing cluster, run `covey invite` on a member and then `covey join TOKEN` here");
   // A new secret would not be that of the cluster to which the seeds belong.
   if (!options.seeds.empty() && !std::filesystem::exists(places.secret, error))
     return usage_error(
-        "--seed needs the secret of the cluster to which the seeds belong: run covey invite on one "
-        "of them, then covey join TOKEN here");
+        "--seed requires the existing cluster's secret; run `covey invite` on one of the seed "
+        "nodes and then `covey join TOKEN` here");
   TRY_STATUS(write_setup(places, options, nullptr));
   if (options.seeds.empty())
     fmt::print(
-        "! keep a copy of the secret on another machine or disk: without it, no object can be "
-        "read\n");
+        "! back up the cluster secret to another machine or disk; objects cannot be read without "
+        "it\n");
   if (options.serve) return serve_from(places, serve);
   std::string with = config_argument(places);
   fmt::print("next:\n  {}\n  covey{} key create --name me\n", first_start_command(places.config),
@@ -91,12 +91,11 @@ Exit run_prepare(const Cli& cli) {
   auto config = load_config(file);
   if (!config) return usage_error(config.error().message);
   if (!is_service(file))
-    return usage_error(
-        fmt::format("no service of this box reads {}: there is nothing to do", file));
+    return usage_error(fmt::format("nothing to do: no service on this machine uses {}", file));
   if (::geteuid() != 0)
-    return fail(ErrorCode::kDenied, "only root can do that: sudo covey prepare");
+    return fail(ErrorCode::kDenied, "this command must be run as root: sudo covey prepare");
   TRY(const auto notes, prepare_folders(*config));
-  fmt::print("the service may use the folders of {}\n", file);
+  fmt::print("the service now has access to the directories listed in {}\n", file);
   warn_of_folders(*config, notes);
   return kExitOk;
 }
@@ -164,10 +163,11 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
   if (places.config == kServiceConfig) {
     TRY_STATUS(give_to_service({folder.string(), places.secret, places.config}));
   }
-  fmt::print("wrote {} and the cluster's secret {}\n", places.config, places.secret);
+  fmt::print("wrote {} and the cluster secret file {}\n", places.config, places.secret);
   if (options.role.arbiter)
     fmt::print(
-        "this box is an arbiter: its cluster keeps two copies of each object, on the data nodes\n");
+        "this node is an arbiter; the cluster stores two copies of each object, on the data "
+        "nodes\n");
   warn_of_folders(*checked, prepared);
   return {};
 }

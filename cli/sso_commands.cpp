@@ -14,12 +14,13 @@ struct SsoOptions {
 };
 
 void print_sso(const api::Sso& sso) {
-  if (!sso.on) return fmt::print("single sign-on is off; covey sso set --help says how to begin\n");
+  if (!sso.on)
+    return fmt::print("single sign-on is off; see `covey sso set --help` to set it up\n");
   fmt::print("issuer    {}\nclient    {}, {}\nscopes    {}\nclaim     {}\n", sso.issuer,
              sso.client_id, sso.has_secret ? "with a secret" : "public", sso.scopes, sso.claim);
   for (const api::SsoGroup& group : sso.groups)
     fmt::print("group     {}: {}\n", names_in({group.name}), names_in(group.policies));
-  fmt::print("the provider has to allow the redirect to https://CONSOLE/-/sso\n");
+  fmt::print("the provider must allow the redirect URI https://CONSOLE/-/sso\n");
 }
 
 Result<api::SsoChange> sso_change(const SsoOptions& options) {
@@ -32,7 +33,8 @@ Result<api::SsoChange> sso_change(const SsoOptions& options) {
   for (const std::string& pair : options.groups) {
     const size_t sign = pair.rfind('=');  // the names of LDAP's groups have some, too
     if (sign == std::string::npos)
-      return usage_error("--group takes GROUP=POLICY, such as admins=covey-admin");
+      return usage_error(
+          "invalid value for --group: expected GROUP=POLICY, such as admins=covey-admin");
     api::SsoGroup& group = change.groups.emplace_back(api::SsoGroup{pair.substr(0, sign)});
     for (std::string_view rest = std::string_view(pair).substr(sign + 1); !rest.empty();)
       group.policies.emplace_back(take_item(rest, ','));

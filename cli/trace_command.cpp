@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "base/core/human.h"
 #include "base/os/os_rng.h"
 #include "cli/commands.h"
 #include "cli/print.h"
@@ -32,7 +33,7 @@ std::string trace_line(const Json& record) {
   if (!bucket.empty()) what += " " + bucket + (key.empty() ? "" : "/" + key);
   if (std::string error = text_of(record, "error"); !error.empty()) what += "  ! " + error;
   if (std::string reason = text_of(record, "reason"); !reason.empty()) what += ": " + reason;
-  if (flag_of(record, "cut_off")) what += "  ! the client went away";
+  if (flag_of(record, "cut_off")) what += "  ! client disconnected";
   const std::string time = text_of(record, "time");
   return fmt::format("{:<12}  {:<{}}  {:>3}  {:>8}  {:>9}  {:<{}}  {}",
                      time.size() > 23 ? time.substr(11, 12) : time, text_of(record, "node"),
@@ -61,8 +62,8 @@ class Watch {
     bool silent = false;
     for (;;) {
       const auto reply = ask_node(config_, api::kTrace, request);
-      if (!reply && !silent) say(name, "does not answer: " + reply.error().message);
-      if (reply && silent) say(name, "answers again");
+      if (!reply && !silent) say(name, "is not responding: " + reply.error().message);
+      if (reply && silent) say(name, "is responding again");
       silent = !reply;
       if (reply)
         print(name, parse_json(reply->text));
@@ -78,7 +79,8 @@ class Watch {
 
   void print(const std::string& name, const Json& seen) {
     if (uint64_t dropped = number_of(seen, "dropped"); dropped > 0)
-      say(name, fmt::format("left out {} requests, which arrived too fast to be shown", dropped));
+      say(name, fmt::format("omitted {} because the request rate was too high",
+                            human_count(dropped, "request")));
     std::lock_guard lock(printing_);
     if (auto records = seen.find("records"); records != seen.end())
       for (const Json& record : *records)

@@ -9,16 +9,16 @@ namespace {
 void print_user(const api::User& user) {
   fmt::print("{} ({}): {}, {} create buckets\n", user.name, user.user_id,
              human_count(user.access_keys.size(), "key"), user.create_buckets ? "may" : "may not");
-  if (user.disabled) fmt::print("  disabled: no key and no session may do anything\n");
+  if (user.disabled) fmt::print("  disabled: all of this user's keys and sessions are rejected\n");
   if (!user.policies.empty()) fmt::print("  policies: {}\n", names_in(user.policies));
-  fmt::print("  in bucket policies: {}\n", user.arn);
+  fmt::print("  ARN for bucket policies: {}\n", user.arn);
   if (user.buckets) fmt::print("  owns {}\n", human_count(*user.buckets, "bucket"));
   print_held(user.quota, user.usage);
 }
 
 void print_users(const std::vector<api::User>& users) {
   TextTable table(
-      {"NAME", "USER", "KEYS", "MAY CREATE BUCKETS", "BUCKETS", "OBJECTS", "SIZE", "MAY HOLD"});
+      {"NAME", "USER", "KEYS", "MAY CREATE BUCKETS", "BUCKETS", "OBJECTS", "SIZE", "QUOTA"});
   std::string footnote;
   for (const api::User& user : users) {
     const UsageCells held = usage_cells(user.usage, footnote);
@@ -50,7 +50,7 @@ Exit run_user_disable(const Cli& cli, const std::string& name, bool disabled) {
 
 Exit run_user_end_sessions(const Cli& cli, const std::string& name) {
   return cli.show(api::kPutPolicy, {.user = name, .end_sessions = true}, [&name](const auto&) {
-    fmt::print("{}: all sessions that began before now have ended\n", name);
+    fmt::print("ended all existing sessions of {}\n", name);
   });
 }
 

@@ -3,6 +3,7 @@
 #include <future>
 #include <map>
 
+#include "base/core/human.h"
 #include "cli/commands.h"
 #include "cli/print.h"
 #include "cli/terminal_text.h"
@@ -32,7 +33,7 @@ std::string second_of(const Json& record, const char* name) {  // "2026-12-24 11
 std::string who_of(const Json& record) {
   if (text_of(record, "operation").starts_with("S3.")) return "(lifecycle rule)";
   const std::string user = text_of(record, "user");
-  return user.empty() ? text_of(record, "access_key", "(not signed)") : user;
+  return user.empty() ? text_of(record, "access_key", "(anonymous)") : user;
 }
 
 std::string deed_of(const Json& record) {
@@ -53,7 +54,7 @@ std::string deed_of(const Json& record) {
 }
 
 void print_records(const std::vector<api::RawJson>& records) {
-  TextTable table({"TIME (UTC)", "NODE", "WHO", "FROM", "WHAT"});
+  TextTable table({"TIME (UTC)", "NODE", "USER", "FROM", "ACTION"});
   for (const api::RawJson& line : records) {
     const Json record = parse_json(line.text);
     table.add({second_of(record, "time"), text_of(record, "node"), terminal_text(who_of(record)),
@@ -65,10 +66,10 @@ void print_records(const std::vector<api::RawJson>& records) {
 // Errors: why the node's records are missing.
 Result<api::ObjectRecords> ask_one(const Config& config, const api::TraceRequest& request) {
   const auto reply = ask_node(config, api::kTrace, request);
-  if (!reply) return fail(reply.code(), "does not answer: " + reply.error().message);
+  if (!reply) return fail(reply.code(), "is not responding: " + reply.error().message);
   api::ObjectRecords found;
   if (!api::read_json(reply->text, found) || !found.log.on.has_value())
-    return fail(ErrorCode::kNotImplemented, "runs an older release, which has no such log");
+    return fail(ErrorCode::kNotImplemented, "is running an older release that has no object log");
   return found;
 }
 
@@ -105,21 +106,22 @@ api::WhoReport ask_all(const Config& config, const std::vector<api::Node>& nodes
 // What may be missing from the answer.
 void print_gaps(const api::WhoReport& answer) {
   for (const api::MissingLog& node : answer.missing)
-    fmt::print(stderr, "! {} {}: requests through it are missing here\n", node.node, node.why);
+    fmt::print(stderr, "! {} {}; requests handled by that node are not shown\n", node.node,
+               node.why);
   int64_t changes = 0, reads = 0;  // since when the logs of all nodes are complete; 0: not known
   for (const api::ObjectLogState& log : answer.nodes) {
     changes = std::max(changes, log.changes_since_ms), reads = std::max(reads, log.reads_since_ms);
     if (log.on == false)
-      fmt::print(stderr, "! {} keeps no such log: audit_log = false\n", log.node);
+      fmt::print(stderr, "! {} does not log object access (audit_log = false)\n", log.node);
     if (log.dropped > 0)
-      fmt::print(stderr, "! {} has failed to log {} requests since it started\n", log.node,
-                 log.dropped);
+      fmt::print(stderr, "! {} has failed to log {} since it started\n", log.node,
+                 human_count(log.dropped, "request"));
   }
-  if (answer.more) fmt::print(stderr, "there are older records: --last shows more\n");
-  if (changes > 0) fmt::print(stderr, "changes are known since {}", human_time(changes));
+  if (answer.more) fmt::print(stderr, "older records exist; increase --last to show more\n");
+  if (changes > 0) fmt::print(stderr, "the logs cover changes since {}", human_time(changes));
   if (reads > 0)
-    fmt::print(stderr, "{}reads {}since {}", changes > 0 ? ", " : "",
-               changes > 0 ? "" : "are known ", human_time(reads));
+    fmt::print(stderr, "{} reads since {}", changes > 0 ? " and" : "the logs cover",
+               human_time(reads));
   if (changes + reads > 0) fmt::print(stderr, "\n");
 }
 
@@ -134,7 +136,7 @@ Exit run_who(const Cli& cli, const std::string& object, uint64_t last) {
   const int code = report.missing.empty() ? kExitOk : kExitFailed;
   if (cli.json) return print_json(report), code;
   if (report.records.empty())
-    fmt::print("nobody, as far as the logs reach back\n");
+    fmt::print("no matching records in the retained logs\n");
   else
     print_records(report.records);
   std::fflush(stdout);
