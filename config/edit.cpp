@@ -74,8 +74,8 @@ Status change_settings(const std::string& path, const std::vector<SettingValue>&
   if (!denied) return fail(ErrorCode::kIo, "cannot replace " + path + ": " + why);
   return fail(ErrorCode::kDenied,
               "cannot replace " + path + ": " + why +
-                  ": let the user that covey runs as own the settings and their folder (chown; in "
-                  "systemd also ReadWritePaths=)");
+                  "; the user that runs Covey must own the configuration file and its directory "
+                  "(use chown, and with systemd also set ReadWritePaths=)");
 }
 
 }  // namespace covey

@@ -21,7 +21,8 @@ Result<std::shared_ptr<TlsContext>> load_tls(const Config& config) {
 
 Result<Reloaded> LiveConfig::reload() {
   auto done = take();
-  if (!done) log_error("the settings were not reloaded, nothing changes: {}", done.error().message);
+  if (!done)
+    log_error("cannot reload the settings; keeping the current ones: {}", done.error().message);
   return done;
 }
 
@@ -43,7 +44,7 @@ Result<Reloaded> LiveConfig::take() {
   set_log_level(config_.log_level);
   on_change(before);
   log_info("reloaded {}{}{}", config_.file, done.taken.empty() ? "" : ": " + joined(done.taken),
-           done.restart.empty() ? "" : "; a restart is needed for " + joined(done.restart));
+           done.restart.empty() ? "" : "; restart required for " + joined(done.restart));
   return done;
 }
 
@@ -66,7 +67,8 @@ Task<Status> LiveConfig::look() {
   auto tls = load_tls(config_);
   if (!tls && wrong_.empty()) wrong_ = tls.error().message;
   if (tls && use_certificate(std::move(*tls)))
-    log_info("{} was renewed: new connections get it", config_.tls_certificate);
+    log_info("loaded the renewed certificate {}; new connections will use it",
+             config_.tls_certificate);
   co_return Status();
 }
 
@@ -76,10 +78,12 @@ std::vector<Problem> LiveConfig::problems() const {
   if (!wrong_.empty()) {
     Problem problem;
     problem.kind = "settings-wrong", problem.node = config_.name;
-    problem.what = fmt::format("node {}: its settings cannot be used: {}", config_.name, wrong_);
-    problem.over = "node " + config_.name + ": its settings can be used again";
-    problem.means = "it runs with its old settings, but would not start with the new ones";
-    problem.next = {"mend them, then " + there + "systemctl reload covey"};
+    problem.what = fmt::format("node {} has invalid settings: {}", config_.name, wrong_);
+    problem.over = "node " + config_.name + " has valid settings again";
+    problem.means =
+        "the node is still running with its previous settings, but would fail to start with the "
+        "new ones";
+    problem.next = {"fix the settings, then reload them " + there + "systemctl reload covey"};
     problems.push_back(std::move(problem));
   }
   for (const auto& [names, verb] :
@@ -88,10 +92,10 @@ std::vector<Problem> LiveConfig::problems() const {
     Problem problem;
     problem.kind = fmt::format("settings-want-{}", verb), problem.severity = Severity::kNote;
     problem.node = config_.name;
-    problem.what = fmt::format("node {} does not use these settings of {} yet: {}", config_.name,
+    problem.what = fmt::format("node {} has not yet applied changes in {}: {}", config_.name,
                                config_.file, joined(*names));
-    problem.over = "node " + config_.name + " uses the settings of its file";
-    problem.next = {fmt::format("{}systemctl {} covey", there, verb)};
+    problem.over = "node " + config_.name + " has applied its configuration file";
+    problem.next = {fmt::format("{0} Covey {1}systemctl {0} covey", verb, there)};
     problems.push_back(std::move(problem));
   }
   return problems;

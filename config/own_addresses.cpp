@@ -35,11 +35,12 @@ Result<std::vector<Address>> own_addresses(const Config& config) {
   }
   if (!own.empty()) return own;
   if (all)
-    return fail(ErrorCode::kNotFound,
-                "this box has no address that others reach: connect it to the network");
+    return fail(
+        ErrorCode::kNotFound,
+        "this machine has no address that other nodes can reach; connect it to the network");
   return fail(all.code(), all.error().message +
-                              ": set `advertise` in covey.toml to the one that others reach, and "
-                              "restart covey");
+                              "; set `advertise` in covey.toml to an address that other nodes can "
+                              "reach, and restart Covey");
 }
 
 std::optional<Address> relay_address(const Config& config) {

@@ -26,7 +26,7 @@ std::string suggestion(std::string_view name) {
   for (const Setting& s : settings()) known.emplace_back(s.name);
   if (std::string best = nearest_name(name, known); !best.empty())
     return fmt::format("did you mean `{}`?", best);
-  return "allowed are " + joined(known);
+  return "valid settings are " + joined(known);
 }
 
 struct Errors {
@@ -66,19 +66,20 @@ std::string explain(const Setting& setting, const Statement& written) {
     break;
   }
   if (!written.equals && !meant.empty())
-    return fmt::format("there is no `=` behind `{}`; {}", setting.name, meant);
+    return fmt::format("missing `=` after `{}`; {}", setting.name, meant);
   const bool text = meant.find('"') != meant.npos;
   if (text && !alone(setting.name, written.value))
-    return fmt::format("`{}`: a text stands between two \"; {}", setting.name, meant);
+    return fmt::format("`{}`: strings must be enclosed in double quotes; {}", setting.name, meant);
   std::string what = fmt::format("`{}` must be {}", setting.name, setting.allowed);
   if (std::string address = impossible_address(written.value); !address.empty())
-    return fmt::format("{}; {} is no address: its numbers go from 0 to 255", what, address);
+    return fmt::format("{}; {} is not a valid address: each number must be between 0 and 255", what,
+                       address);
   return meant.empty() ? what : what + "; " + meant;
 }
 
 std::string no_sections(std::string_view name) {
   return fmt::format(
-      "there are no sections here: remove `[{}]`, and write the whole name of each setting, like "
+      "sections are not supported; remove `[{}]` and use the full name of each setting, such as "
       "`s3_listen`",
       name);
 }
@@ -118,16 +119,16 @@ void explain_all(const std::vector<Statement>& written, Errors& errors) {
       continue;
     }
     if (!setting) {
-      errors.add(one.line,
-                 one.name.empty()
-                     ? "this is no setting: each is written as `name = value`"
-                     : fmt::format("unknown setting `{}`; {}", one.name, suggestion(one.name)));
+      errors.add(one.line, one.name.empty() ? "syntax error: expected `name = value`"
+                                            : fmt::format("unknown setting `{}`; {}", one.name,
+                                                          suggestion(one.name)));
       continue;
     }
     auto [first, fresh] = seen.emplace(one.name, one.line);
     if (!fresh)
-      errors.add(one.line, fmt::format("`{}` is set in line {}, too: remove one of them", one.name,
-                                       first->second));
+      errors.add(one.line,
+                 fmt::format("`{}` is already set on line {}; remove one of the two lines",
+                             one.name, first->second));
     else if (!one.equals || !fits(*setting, one.value))
       errors.add(one.line, explain(*setting, one));
   }
@@ -161,7 +162,8 @@ Mismatch half_of_pair(std::string_view one, const std::string& its, std::string_
                       const std::string& others) {
   if (its.empty() == others.empty()) return {};
   const std::string_view there = its.empty() ? other : one, missing = its.empty() ? one : other;
-  return {there, fmt::format("`{}` and `{}` go together: `{}` is missing", one, other, missing)};
+  return {there, fmt::format("`{}` and `{}` must be set together, but `{}` is missing", one, other,
+                             missing)};
 }
 
 Mismatch wrong_cache(const Config& config) {
@@ -170,7 +172,7 @@ Mismatch wrong_cache(const Config& config) {
   if (!half.what.empty() || config.cache_dir.empty()) return half;
   if (config.role != NodeRole::kGateway)
     return {"cache_dir",
-            "only a gateway has a cache: set role = \"gateway\", or remove `cache_dir` and "
+            "only a gateway can have a cache; set role = \"gateway\", or remove `cache_dir` and "
             "`cache_size`"};
   return {};
 }
@@ -182,14 +184,16 @@ Mismatch wrong_key_service(const Config& config) {
   if (config.kms_url.empty()) {
     if (config.kms_token_file.empty() && config.kms_key.empty()) return {};
     return {config.kms_key.empty() ? "kms_token_file" : "kms_certificate",
-            "`kms_token_file` and `kms_certificate` are for the service at `kms_url`: set it"};
+            "`kms_token_file` and `kms_certificate` require `kms_url`"};
   }
   if (is_vault(config.kms_url) && config.kms_token_file.empty())
-    return {"kms_url", "`kms_url` names Vault, since it has a path: `kms_token_file` is missing"};
+    return {
+        "kms_url",
+        "`kms_url` has a path, so it is treated as a Vault URL, which requires `kms_token_file`"};
   if (!is_vault(config.kms_url) && config.kms_certificate.empty())
     return {"kms_url",
-            "`kms_url` names KES, since it has no path: `kms_certificate` and `kms_key` are "
-            "missing; Vault's ends with /v1/transit"};
+            "`kms_url` has no path, so it is treated as a KES URL, which requires "
+            "`kms_certificate` and `kms_key`; a Vault URL ends with /v1/transit"};
   return {};
 }
 
@@ -209,8 +213,8 @@ Mismatch same_port(const Config& config, const toml::table& table) {
       if ((a->host.find(':') == a->host.npos) != (b->host.find(':') == b->host.npos)) continue;
       if (a->host != b->host && !unspecified(a->host) && !unspecified(b->host)) continue;
       return {table.contains(later) ? later : earlier,
-              fmt::format("`{}` and `{}` have the same port, {}: choose another one", earlier,
-                          later, a->port)};
+              fmt::format("`{}` and `{}` both use port {}; change one of them", earlier, later,
+                          a->port)};
     }
   return {};
 }
@@ -233,7 +237,7 @@ Mismatch shell_path(const Config& config) {
     std::error_code error;
     if (at == whole.npos || std::filesystem::exists(path, error)) continue;
     return {setting,
-            fmt::format("`{}`: `{}` means nothing here; write the whole path, from / on", setting,
+            fmt::format("`{}`: `{}` is not expanded in this file; use an absolute path", setting,
                         whole.substr(at + 1)),
             setting == "kms_token_file" || setting == "access_log_file"};
   }
@@ -306,11 +310,11 @@ Result<std::string> read_settings(const std::string& path) {
     return fail(ErrorCode::kDenied,
                 fmt::format("cannot read {}: {}; {}", path, std::strerror(error),
                             error == EACCES ? "run the command with sudo, or as the file's owner"
-                                            : "name another file with --config"));
+                                            : "specify another file with --config"));
   if (!in)
-    return fail(
-        ErrorCode::kNotFound,
-        "cannot read " + path + "; run `covey init` to write one, or name another with --config");
+    return fail(ErrorCode::kNotFound,
+                "cannot read " + path +
+                    "; run `covey init` to create it, or specify another file with --config");
   std::string text(kConfigBytesMax + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(in.gcount()));

@@ -26,7 +26,7 @@ Field field_of(T Config::*member, std::function<std::optional<T>(const toml::nod
 }
 
 constexpr const char* kHoursAllowed =
-    "two different times of the day, like \"08:00-22:00\", or \"all\"";
+    "a range between two different times of day, such as \"08:00-22:00\", or \"all\"";
 
 bool valid_name(std::string_view text) { return is_word(text, "-_.", 63); }
 
@@ -169,88 +169,88 @@ Setting::Value for_example(std::string_view toml) { return {toml, false}; }
 std::vector<Setting> node_settings() {
   return {
       {"name", for_example(R"("node1")"), kRestart, "The node name. Defaults to the host name.",
-       "a name of up to 63 letters, digits, '-', '_', '.', unique in the cluster",
+       "a name that is unique in the cluster, with up to 63 letters, digits, '-', '_' or '.'",
        text(&Config::name, valid_name)},
       {"zone", by_default(R"("default")"), kRestart,
-       "The node's location. Give each site, or each machine, its own zone.",
-       "a name of up to 63 letters, digits, '-', '_', '.': copies are spread over zones",
-       text(&Config::zone, valid_name)},
+       "The node's location. Copies are spread across zones, so give each site, or each machine, "
+       "its own zone.",
+       "a name with up to 63 letters, digits, '-', '_' or '.'", text(&Config::zone, valid_name)},
       {"role", by_default(R"("data")"), kRestart,
        "An arbiter votes, and stores objects only while a data node is down. A gateway only serves "
        "S3. See docs/operate/roles.md.",
        "\"data\", \"arbiter\" or \"gateway\"", parsed(&Config::role, parse_role)},
       {"secret_file", by_default(R"("secret")"), kRestart,
        "The secret shared by all nodes. Anyone who has it can join the cluster.",
-       "a file that holds the cluster secret", text(&Config::secret_file, any_path)},
+       "the path of the cluster secret file", text(&Config::secret_file, any_path)},
       {"secret_file_key", for_example(R"("credential:covey")"), kRestart,
        "Encrypts secret_file with a key that is not stored on this disk. See "
        "docs/operate/security.md.",
-       "where the key comes from that secret_file is sealed with: \"credential:NAME\" (of "
-       "systemd) or \"fd:3\"",
+       "the source of the key that encrypts secret_file: \"credential:NAME\" (a systemd "
+       "credential) or \"fd:3\"",
        text(&Config::secret_file_key, valid_key_source)},
       {"memory_cap", by_default(R"("256MiB")"), kReload,
        "New requests are throttled when memory use exceeds this limit. If unset, the limit is at "
        "most half the memory of the machine or cgroup.",
-       "a size of at least 64MiB, like \"256MiB\"",
+       "a size of at least 64MiB, such as \"256MiB\"",
        size(&Config::memory_cap_bytes, kMemoryCapBytesMin)},
       {"gateway_loops", for_example("0"), kRestart,
        "The number of additional threads that serve S3 connections. Defaults to none with fewer "
        "than 8 cores, otherwise one per 4 cores, up to 8.",
-       "a number from 0 to 64, like 4", count(&Config::gateway_loops, 0, 64)},
+       "a number from 0 to 64, such as 4", count(&Config::gateway_loops, 0, 64)},
   };
 }
 
 std::vector<Setting> disk_settings() {
   return {
       {"meta_dir", by_default(R"("meta")"), kRestart,
-       "The metadata directory. Put it on the fastest, most durable disk.", "a folder",
+       "The metadata directory. Put it on the fastest, most durable disk.", "a directory",
        text(&Config::meta_dir, any_path)},
       {"data_dirs",
        by_default(R"(["data"])"),
        kRestart,
        "The directories for object data. Specify a slow disk as { path = \"/mnt/usb\", tier = "
        "\"slow\" }; it cannot be the first entry.",
-       "a list of 1 to 16 folders, [\"/mnt/disk1\"]; any but the first may be "
+       "a list of 1 to 16 directories, such as [\"/mnt/disk1\"]; any entry except the first may be "
        "{ path = \"/mnt/usb\", tier = \"slow\" }",
        {take_data_dirs, same_data_dirs}},
       {"journal", by_default(R"("data")"), kRestart,
        "The location of the journal of acknowledged writes. With \"data\", everything can be "
        "recovered from data_dirs alone. Use \"meta\" if only meta_dir is on a fast disk.",
-       "\"data\" (in the first of data_dirs) or \"meta\" (in meta_dir)",
+       "\"data\" (in the first data directory) or \"meta\" (in meta_dir)",
        one_of(&Config::journal, {"data", "meta"})},
       {"capacity", for_example(R"("200GB")"), kRestart,
-       "How much disk space to use. Defaults to the total size of the file systems that hold "
+       "How much disk space to use. Defaults to the total size of the file systems that contain "
        "data_dirs.",
-       "a size of at least 100MB like \"200GB\" or \"1.5TiB\"",
+       "a size of at least 100MB, such as \"200GB\" or \"1.5TiB\"",
        size(&Config::capacity_bytes, 100'000'000)},
       {"cache_dir", for_example(R"("/mnt/nvme/covey-cache")"), kRestart,
-       "The directory for a gateway's read cache. If unset, there is no disk cache.", "a folder",
+       "The directory for a gateway's read cache. If unset, there is no disk cache.", "a directory",
        text(&Config::cache_dir, any_path)},
       {"cache_size", for_example(R"("200GB")"), kRestart, "The maximum size of cache_dir.",
-       "a size of at least 16MiB like \"200GB\" or \"1.5TiB\"",
+       "a size of at least 16MiB, such as \"200GB\" or \"1.5TiB\"",
        size(&Config::cache_bytes, kCacheBytesMin)},
       {"disk_warning", by_default("90"), kRestart,
        "Warn when disk usage reaches this percentage. With 100, warn only when a disk is full.",
-       "a number of percent from 10 to 100, like 90",
-       count(&Config::disk_warning_percent, 10, 100)},
+       "a percentage from 10 to 100, such as 90", count(&Config::disk_warning_percent, 10, 100)},
       {"reclaim_delay", by_default(R"("10m")"), kRestart,
        "How long replaced data is kept for reads in progress.",
-       "a time of at least one second, like \"10m\"", duration(&Config::reclaim_delay, 1s)},
+       "a duration of at least one second, such as \"10m\"", duration(&Config::reclaim_delay, 1s)},
       {"scrub_interval", for_example(R"("7d")"), kRestart,
        "How often every block is read and verified. Defaults to between 7 and 90 days, so that the "
        "scrub reads about 100 TB a year from the fullest disk.",
-       "a time of at least an hour, like \"7d\"", duration(&Config::scrub_interval, 1h)},
+       "a duration of at least one hour, such as \"7d\"", duration(&Config::scrub_interval, 1h)},
       {"scrub_hours", by_default(R"("all")"), kReload,
        "The hours during which the scrub may run, in the node's time zone. An unfinished pass "
        "continues the next day.",
        kHoursAllowed, parsed(&Config::scrub_hours, parse_hours)},
       {"metadata_check_interval", by_default(R"("1h")"), kRestart,
        "How often all metadata is read and verified.",
-       "a time of at least ten seconds, like \"1h\"",
+       "a duration of at least ten seconds, such as \"1h\"",
        duration(&Config::metadata_check_interval, 10s)},
       {"snapshot_interval", by_default(R"("24h")"), kRestart,
        "How often the metadata is copied to the first data directory, if it has changed.",
-       "a time of at least a minute, like \"24h\"", duration(&Config::snapshot_interval, 1min)},
+       "a duration of at least one minute, such as \"24h\"",
+       duration(&Config::snapshot_interval, 1min)},
   };
 }
 
@@ -259,7 +259,7 @@ std::vector<Setting> network_settings() {
       {"seeds", for_example(R"(["192.168.1.7:3901"])"), kReload,
        "The gossip addresses of any other nodes. Host names are re-resolved. The first node of a "
        "cluster has no seeds.",
-       "a list of up to 64 gossip addresses, [\"192.168.1.7:3901\"]",
+       "a list of up to 64 gossip addresses, such as [\"192.168.1.7:3901\"]",
        texts(&Config::seeds, 0, kSeedsMax, [](const std::string& s) { return may_resolve(s); }),
        texts(&Config::seeds, 0, kSeedsMax, tolerated_seed)},
       {"broadcast", by_default("true"), kReload,
@@ -272,8 +272,8 @@ std::vector<Setting> network_settings() {
       {"advertise", for_example(R"("192.168.1.8")"), kRestart,
        "The host names or addresses at which other nodes can reach this node. If unset, they are "
        "detected automatically.",
-       "an address or a name of up to 58 characters, without a port, or a list of up to 4: "
-       "[\"covey.example.net\", \"192.168.1.7\"]",
+       "an address or host name of up to 58 characters without a port, or a list of up to 4, such "
+       "as [\"covey.example.net\", \"192.168.1.7\"]",
        hosts(&Config::advertise)},
       {"auto_layout", by_default("true"), kRestart,
        "Expand the cluster automatically when a node joins. If false, an operator must apply the "
@@ -285,7 +285,8 @@ std::vector<Setting> network_settings() {
       {"repair_bandwidth", by_default(R"("unlimited")"), kReload,
        "The bandwidth limit for repairs and third copies on this node's network link, in each "
        "direction. See docs/operate/multi-site.md.",
-       "bits or bytes a second, at least 256kbit, like \"5Mbit\" or \"2MB\", or \"unlimited\"",
+       "a rate of at least 256kbit in bits or bytes per second, such as \"5Mbit\" or \"2MB\", or "
+       "\"unlimited\"",
        parsed(&Config::repair_bandwidth, parse_repair_bandwidth)},
       {"repair_bandwidth_hours", by_default(R"("all")"), kReload,
        "The hours during which repair_bandwidth applies, in the node's time zone. At other times "
@@ -293,22 +294,23 @@ std::vector<Setting> network_settings() {
        kHoursAllowed, parsed(&Config::repair_bandwidth_hours, parse_hours)},
       {"s3_listen", by_default(R"("0.0.0.0:3900")"), kRestart,
        "The listen address for S3. 0.0.0.0 also accepts IPv6 connections.",
-       "address:port, like \"0.0.0.0:3900\" or \"[::]:3900\"",
+       "an address and port, such as \"0.0.0.0:3900\" or \"[::]:3900\"",
        text(&Config::listen_s3, listen_address)},
       {"gossip_listen", by_default(R"("0.0.0.0:3901")"), kRestart,
        "The listen address for gossip (UDP) and for connections from nodes behind NAT (TCP).",
-       "address:port, like \"0.0.0.0:3901\"", text(&Config::listen_gossip, listen_address)},
+       "an address and port, such as \"0.0.0.0:3901\"",
+       text(&Config::listen_gossip, listen_address)},
       {"rpc_listen", by_default(R"("0.0.0.0:3902")"), kRestart,
-       "The listen address for RPCs from other nodes (TCP).", "address:port, like \"0.0.0.0:3902\"",
-       text(&Config::listen_rpc, listen_address)},
+       "The listen address for RPCs from other nodes (TCP).",
+       "an address and port, such as \"0.0.0.0:3902\"", text(&Config::listen_rpc, listen_address)},
       {"console_listen", for_example(R"("0.0.0.0:3903")"), kRestart,
        "The listen address for the console. Defaults to port 3903 on the address of s3_listen.",
-       "address:port, like \"0.0.0.0:3903\", or \"off\"",
+       "an address and port, such as \"0.0.0.0:3903\", or \"off\"",
        text(&Config::listen_console, listen_address_or_off)},
       {"admin_listen", for_example(R"("127.0.0.1:3909")"), kRestart,
        "The listen address for /metrics and /health. Commands use a Unix socket in meta_dir "
        "instead.",
-       "address:port, like \"127.0.0.1:3909\"; serves /metrics and /health",
+       "an address and port for /metrics and /health, such as \"127.0.0.1:3909\"",
        text(&Config::listen_admin, listen_address)},
   };
 }
@@ -316,10 +318,10 @@ std::vector<Setting> network_settings() {
 std::vector<Setting> s3_settings() {
   return {
       {"region", by_default(R"("us-east-1")"), kRestart,
-       "The region that clients sign requests for.", "a region's name, like \"us-east-1\"",
+       "The region that clients sign requests for.", "a region name, such as \"us-east-1\"",
        text(&Config::region, valid_name)},
       {"any_region", by_default("false"), kRestart,
-       "Accept requests for any region, as MinIO does. `covey serve FOLDER` sets this for a new "
+       "Accept requests for any region, as MinIO does. `covey serve DIR` sets this for a new "
        "store.",
        "true or false", boolean(&Config::any_region)},
       {"ignore_acls", by_default("false"), kRestart,
@@ -333,12 +335,12 @@ std::vector<Setting> s3_settings() {
       {"cors_origins", by_default("[]"), kRestart,
        "Web origins that may use buckets without CORS rules. Each may contain one `*`. `covey "
        "server` allows all origins for a new store.",
-       "a list of up to 256 origins, like [\"https://app.example.net\"]",
+       "a list of up to 256 origins, such as [\"https://app.example.net\"]",
        texts(&Config::cors_origins, 0, 256, any_path)},
       {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
        "The domain for virtual-hosted-style requests. If unset, only path-style requests are "
        "supported.",
-       "a domain, like \"s3.example.net\", for bucket.s3.example.net",
+       "a domain, such as \"s3.example.net\" for bucket.s3.example.net",
        text(&Config::s3_domain, valid_name)},
       {"tls_certificate", for_example(R"("cert.pem")"), kReload,
        "The certificate for HTTPS. Enabling or disabling HTTPS requires a restart.", "a PEM file",
@@ -348,18 +350,19 @@ std::vector<Setting> s3_settings() {
       {"new_buckets", by_default(R"("open")"), kRestart,
        "The initial access settings of new buckets. With \"closed\", as on AWS, public access is "
        "blocked until the owner allows it.",
-       "\"open\" (ACLs can be used) or \"closed\" (no ACL counts, all public access is blocked)",
+       "\"open\" (ACLs can be used) or \"closed\" (ACLs are ignored and all public access is "
+       "blocked)",
        one_of(&Config::new_buckets, {"open", "closed"})},
       {"upload_expiry", by_default(R"("7d")"), kRestart,
        "Incomplete multipart uploads are aborted after this time.",
-       "a time of at least an hour, like \"7d\"", duration(&Config::upload_expiry, 1h)},
+       "a duration of at least one hour, such as \"7d\"", duration(&Config::upload_expiry, 1h)},
       {"event_backlog", by_default(R"("1GiB")"), kReload,
        "The maximum metadata space for undelivered events. Above this limit, the oldest events are "
        "lost.",
-       "a size of at least 1MiB, like \"1GiB\"", size(&Config::event_backlog_bytes, 1ull << 20)},
+       "a size of at least 1MiB, such as \"1GiB\"", size(&Config::event_backlog_bytes, 1ull << 20)},
       {"lifecycle_day", by_default(R"("24h")"), kRestart,
        "The length of a day in lifecycle rules. Intended for tests.",
-       "a time of at least a second and at most a day, like \"10s\"",
+       "a duration between one second and one day, such as \"10s\"",
        duration(&Config::lifecycle_day, 1s, 24h)},
   };
 }
@@ -369,8 +372,8 @@ std::vector<Setting> encryption_settings() {
       {"encryption", by_default(R"("auto")"), kRestart,
        "The cipher for objects at rest. \"auto\" uses AES unless a node in the cluster lacks "
        "hardware support for it.",
-       "\"auto\", \"aes-256-gcm\", \"xchacha20-poly1305\", or \"off\" (only where a client or a "
-       "bucket asks for it)",
+       "\"auto\", \"aes-256-gcm\", \"xchacha20-poly1305\" or \"off\" (encrypt only if a client or "
+       "bucket requests it)",
        one_of(&Config::encryption, {"auto", "aes-256-gcm", "xchacha20-poly1305", "off"})},
       {"encrypt_folders", by_default("false"), kRestart,
        "Have the kernel encrypt meta_dir and data_dirs, including names. Set this before the first "
@@ -379,13 +382,13 @@ std::vector<Setting> encryption_settings() {
       {"kms_url", for_example(R"("https://vault.example.net:8200/v1/transit")"), kRestart,
        "The key management service that decrypts keys created with `covey kms create --external`. "
        "See docs/guide/encryption.md.",
-       "\"https://host:8200/v1/transit\" for the transit engine of Vault or OpenBao, or "
-       "\"https://host:7373\" for KES; http:// only where it runs on this box",
+       "a URL such as \"https://host:8200/v1/transit\" for the transit engine of Vault or OpenBao, "
+       "or \"https://host:7373\" for KES; http:// is allowed only for a service on this machine",
        text(&Config::kms_url,
             [](const std::string& s) { return kms_address(s) && impossible_address(s).empty(); }),
        text(&Config::kms_url, kms_address)},
       {"kms_token_file", for_example(R"("kms-token")"), kRestart, "The token for Vault or OpenBao.",
-       "a file that holds a token of Vault or OpenBao", text(&Config::kms_token_file, any_path)},
+       "a file containing a Vault or OpenBao token", text(&Config::kms_token_file, any_path)},
       {"kms_certificate", for_example(R"("kms.crt")"), kRestart, "The client certificate for KES.",
        "a PEM file", text(&Config::kms_certificate, any_path)},
       {"kms_key", for_example(R"("kms.key")"), kRestart, "The private key for kms_certificate.",
@@ -395,7 +398,7 @@ std::vector<Setting> encryption_settings() {
        "a PEM file", text(&Config::kms_ca, any_path)},
       {"kms_cache", by_default(R"("5m")"), kRestart,
        "How long a decrypted key remains usable while the service is unreachable.",
-       "a time of at least a second and at most a day, like \"5m\"",
+       "a duration between one second and one day, such as \"5m\"",
        duration(&Config::kms_cache, 1s, 24h)},
   };
 }
@@ -412,19 +415,21 @@ std::vector<Setting> log_settings() {
       {"access_log_file", for_example(R"("stderr")"), kReload,
        "The destination of the access log. Defaults to logs/access.log in the first data "
        "directory.",
-       "a file, or \"stderr\" for the journal", text(&Config::access_log_file, any_path)},
+       "a file path, or \"stderr\" for the systemd journal",
+       text(&Config::access_log_file, any_path)},
       {"access_log_size", by_default(R"("64MiB")"), kReload,
-       "The size at which the access log is rotated.", "a size of at least 1MiB, like \"64MiB\"",
+       "The size at which the access log is rotated.", "a size of at least 1MiB, such as \"64MiB\"",
        size(&Config::access_log_size_bytes, 1ull << 20)},
       {"access_log_old_files", by_default("4"), kReload,
-       "The number of rotated access log files to keep.", "how many old files are kept, 0 to 1000",
+       "The number of rotated access log files to keep.", "a number from 0 to 1000",
        count(&Config::access_log_old_files, 0, 1000)},
       {"audit_log", by_default("true"), kReload,
        "Record administrative actions in logs/audit.log in the first data directory.",
        "true or false", boolean(&Config::audit_log)},
       {"bucket_log_interval", by_default(R"("5m")"), kRestart,
        "How often new log records are delivered for buckets with server access logging (?logging).",
-       "a time of at least a second, like \"5m\"", duration(&Config::bucket_log_interval, 1s)},
+       "a duration of at least one second, such as \"5m\"",
+       duration(&Config::bucket_log_interval, 1s)},
   };
 }
 

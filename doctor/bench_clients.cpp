@@ -38,7 +38,7 @@ std::string BenchClients::ask(ClientConnection& connection, uint64_t number) con
                     .payload_hash = "UNSIGNED-PAYLOAD"};
   const SessionReply reply = session_.send_on(connection, request, writes ? objects_.body : Blob());
   if (reply.status != 200) return unexpected(request.method, reply);
-  return writes || reply.body == objects_.body.view() ? "" : "GET brought other bytes";
+  return writes || reply.body == objects_.body.view() ? "" : "GET returned incorrect data";
 }
 
 void BenchClients::run() {

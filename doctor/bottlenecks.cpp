@@ -80,8 +80,8 @@ bool add_processors(const api::BoxLoad& was, const api::BoxLoad& now, Busiest& u
   const double main_thread = (now.main_thread_cpu_s - was.main_thread_cpu_s) / seconds;
   const bool all = uses.add_busy(
       "processor", now.node, std::max(own, box),
-      fmt::format("the node took {:.0f} % of its processors, and they were", 100 * own));
-  return uses.add_busy("processor", now.node, main_thread, "its main thread was") || all;
+      fmt::format("the node used {:.0f} % of the CPU capacity; overall, the CPUs were", 100 * own));
+  return uses.add_busy("processor", now.node, main_thread, "the main thread was") || all;
 }
 
 void add_devices(const api::BoxLoad& was, const api::BoxLoad& now, Busiest& uses) {
@@ -109,7 +109,7 @@ std::vector<api::BenchUse> bottlenecks(const std::string& gateway, const api::Be
     // Pieces are late on a busy box, too, and then every line looks slow.
     if (!now.slow_line_nodes.empty() && !lacks_cpu)
       uses.add_busy("network", now.node, now.slow_line_busy_s / seconds,
-                    fmt::format("its line to {} carried {}, and was", now.slow_line_nodes,
+                    fmt::format("the link to {} carried {} and was", now.slow_line_nodes,
                                 bandwidth_text(now.slow_line_bytes_per_second)));
     // TLS between nodes has a cipher of about the same speed.
     double bytes = traffic_of(now.node, before.network, after.network);
@@ -118,17 +118,17 @@ std::vector<api::BenchUse> bottlenecks(const std::string& gateway, const api::Be
     const double cipher_s = bytes / static_cast<double>(now.cipher_bytes_per_second);
     const double share = cipher_s / seconds / static_cast<double>(now.processors);
     uses.add("cipher", now.node, share, lacks_cpu && share >= kLargePartFrom,
-             fmt::format("{} does {}/s, and took about", now.cipher,
+             fmt::format("{} runs at {}/s and used about", now.cipher,
                          human_size(now.cipher_bytes_per_second)),
-             "of its processors' time");
+             "of the CPU time");
   }
   // A request that is faster than the round trip does not wait for it.
   const double round_trip_ms = majority_round_trip_ms(gateway, before);
   if (round_trip_ms > 0 && result.median_ms >= round_trip_ms * kBusyFrom) {
     const double share = round_trip_ms / result.median_ms;
     uses.add("network", gateway, share, share >= kLargePartFrom,
-             fmt::format("a round trip to a majority takes {:.1f} ms, which is", round_trip_ms),
-             "of a request");
+             fmt::format("a round trip to a quorum takes {:.1f} ms, which is", round_trip_ms),
+             "of the request latency");
   }
   return uses.sorted();
 }

@@ -14,6 +14,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "base/core/human.h"
 #include "base/core/limits.h"
 #include "base/os/address.h"
 #include "base/os/descriptors.h"
@@ -29,7 +30,7 @@ constexpr rlim_t kOpenFilesMin = 4096;
 constexpr int kCertificateDaysMin = 14;
 
 std::string restart(const Config& config) {
-  return fmt::format("in {}, then restart covey", config.file.empty() ? "covey.toml" : config.file);
+  return fmt::format("in {}, then restart Covey", config.file.empty() ? "covey.toml" : config.file);
 }
 
 // The call itself: glibc's makes another one, which containers refuse more often.
@@ -40,7 +41,7 @@ void clock(const Config&, Notes& notes) {
 
 void addresses(const Config& config, Notes& notes) {
   auto own = own_addresses(config);
-  if (!own) return notes.bad("this box cannot tell others where it is", own.error().message);
+  if (!own) return notes.bad("cannot determine an address to advertise", own.error().message);
   std::string seen;
   for (const Address& one : *own) seen += (seen.empty() ? "" : ", ") + one.host;
   notes.fine(std::move(seen));
@@ -55,29 +56,30 @@ void processors(const Config&, Notes& notes) {
 
 void open_files(const Config&, Notes& notes) {
   const uint64_t limit = descriptor_limit();
-  std::string seen =
-      limit == RLIM_INFINITY ? "as many as it likes" : fmt::format("up to {}", limit);
+  std::string seen = limit == RLIM_INFINITY ? "unlimited" : fmt::format("limited to {}", limit);
   if (limit >= kOpenFilesMin) return notes.fine(std::move(seen));
-  notes.warning(seen + ": busy clients and many disks need more",
-                "LimitNOFILE=65536 in the systemd unit, or `ulimit -n 65536` before covey serve");
+  notes.warning(
+      seen + ", which is too low for many clients or disks",
+      "set LimitNOFILE=65536 in the systemd unit, or run `ulimit -n 65536` before `covey serve`");
 }
 
 void secret(const Config& config, Notes& notes) {
   struct stat file {};
   const char* path = config.secret_file.c_str();
   if (::stat(path, &file) != 0)
-    return notes.bad("there is no " + config.secret_file,
-                     "covey invite on another node, then here: covey join TOKEN. Or put back what "
-                     "covey secret show printed");
-  if ((file.st_mode & 077) == 0) return notes.fine("only its owner can read it");
-  notes.bad(
-      config.secret_file + " can be read by others: whoever has it can join the cluster",
-      "chmod 600 " + config.secret_file + "; if somebody may have read it: covey secret rotate");
+    return notes.bad(config.secret_file + " is missing",
+                     "run `covey invite` on another node and then `covey join TOKEN` on this one, "
+                     "or restore the file from the saved output of `covey secret show`");
+  if ((file.st_mode & 077) == 0) return notes.fine("readable only by its owner");
+  notes.bad(config.secret_file +
+                " is accessible to other users; anyone who has the secret can join the cluster",
+            "run `chmod 600 " + config.secret_file +
+                "`; if the secret may have been exposed, also run `covey secret rotate`");
 }
 
 void certificate(const Config& config, Notes& notes) {
   if (config.tls_certificate.empty()) return;
-  std::string how = "renew it, then: systemctl reload covey";
+  std::string how = "renew the certificate, then run: systemctl reload covey";
   std::unique_ptr<FILE, int (*)(FILE*)> file(::fopen(config.tls_certificate.c_str(), "re"),
                                              ::fclose);
   std::unique_ptr<X509, void (*)(X509*)> read(
@@ -86,8 +88,10 @@ void certificate(const Config& config, Notes& notes) {
   if (!read || ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(read.get())) != 1)
     return notes.bad("cannot read " + config.tls_certificate, std::move(how));
   if (days < 0 || seconds < 0)
-    return notes.bad(fmt::format("ended {} days ago: clients refuse it", -days), std::move(how));
-  std::string left = fmt::format("valid for {} more days", days);
+    return notes.bad(fmt::format("expired {} ago; clients will reject it",
+                                 days == 0 ? "less than a day" : human_count(-days, "day")),
+                     std::move(how));
+  std::string left = "valid for " + human_count(days, "more day");
   if (days >= kCertificateDaysMin) return notes.fine(std::move(left));
   notes.warning(std::move(left), std::move(how));
 }
@@ -113,8 +117,9 @@ void ports(const Config& config, Notes& notes) {
     ::close(fd);
     if (bound) continue;
     free = false;
-    notes.bad(fmt::format("covey cannot listen on {} ({})", port.listen, port.what),
-              fmt::format("ss -lnp 'sport = :{}' shows who does; stop that, or set another port {}",
+    notes.bad(fmt::format("cannot listen on {} ({})", port.listen, port.what),
+              fmt::format("find the process using the port with `ss -lnp 'sport = :{}'` and stop "
+                          "it, or set another port {}",
                           listen->port, restart(config)));
   }
   if (free) notes.fine("free");
@@ -141,26 +146,27 @@ constexpr BoxCheck kBoxChecks[] = {
 
 void judge_clock(int state, Notes& notes) {
   if (state < 0)
-    return notes.warning(
-        "not known: covey cannot ask this system whether a time service sets the clock",
-        "timedatectl    # on the host; or: chronyc tracking");
-  if (state != TIME_ERROR) return notes.fine("set by a time service");
-  notes.warning("no time service sets it: it will go wrong, and S3 refuses clients 15 minutes off",
-                "timedatectl set-ntp true    # or: apt-get install chrony");
+    return notes.warning("cannot determine whether the clock is synchronized",
+                         "run `timedatectl` or `chronyc tracking` on the host");
+  if (state != TIME_ERROR) return notes.fine("synchronized");
+  notes.warning(
+      "not synchronized; the clock will drift, and S3 requests are rejected if it differs from the "
+      "client's by 15 minutes",
+      "timedatectl set-ntp true    # or: apt-get install chrony");
 }
 
 void judge_memory(const Resources& own, const Config& config, Notes& notes) {
   std::string seen = fmt::format(
-      "{} MiB{}, of which covey may take {} MiB beside the page cache", own.memory_bytes / kMiB,
-      own.cgroup_limits_memory ? " in its cgroup" : "", config.memory_cap_bytes / kMiB);
+      "{} MiB{}, of which Covey may use {} MiB, excluding the page cache", own.memory_bytes / kMiB,
+      own.cgroup_limits_memory ? " (cgroup limit)" : "", config.memory_cap_bytes / kMiB);
   if (own.address_bytes != Resources::kUnlimited)
-    seen += fmt::format("; `ulimit -v` allows {} MiB of addresses", own.address_bytes / kMiB);
+    seen += fmt::format("; `ulimit -v` allows {} MiB of address space", own.address_bytes / kMiB);
   const uint64_t half = std::min(own.memory_bytes, own.address_bytes) / 2;
   if (config.memory_cap_bytes <= half) return notes.fine(std::move(seen));
   if (half >= kMemoryCapBytesMin)
     return notes.warning(std::move(seen), "lower `memory_cap` " + restart(config));
-  notes.warning(std::move(seen),
-                fmt::format("give covey at least {} MiB", 2 * kMemoryCapBytesMin / kMiB));
+  notes.warning(std::move(seen), fmt::format("provide at least {} MiB of memory for Covey",
+                                             2 * kMemoryCapBytesMin / kMiB));
 }
 
 Findings examine_box(const Config& config, bool runs) {

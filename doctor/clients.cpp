@@ -24,7 +24,7 @@ std::string store_and_read(const S3Session& s3) {
   if (put.status != 200) return unexpected("PUT", put);
   SessionReply got = s3.send(s3_request("GET", key));
   if (got.status != 200) return unexpected("GET", got);
-  return got.body == body ? "" : "something else came back";
+  return got.body == body ? "" : "GET returned incorrect data";
 }
 
 std::string conditions(const S3Session& s3) {
@@ -37,7 +37,7 @@ std::string conditions(const S3Session& s3) {
   replace.headers["if-match"] = first.headers["etag"];
   SessionReply good = s3.send(replace), late = s3.send(replace);
   if (good.status != 200) return unexpected("PUT with If-Match", good);
-  return late.status == 412 ? "" : unexpected("PUT with an old If-Match", late);
+  return late.status == 412 ? "" : unexpected("PUT with a stale If-Match", late);
 }
 
 std::string ranges(const S3Session& s3) {
@@ -49,7 +49,7 @@ std::string ranges(const S3Session& s3) {
     SessionReply got = s3.send(part);
     if (got.status != 206) return unexpected(fmt::format("GET of {}", range), got);
     if (got.body != wanted || got.headers["content-range"].empty())
-      return fmt::format("GET of {} brought other bytes", range);
+      return fmt::format("GET of {} returned incorrect data", range);
   }
   return {};
 }
@@ -67,11 +67,11 @@ std::string trailing_checksum(const S3Session& s3) {
     return put;
   };
   SessionReply good = s3.send(chunked("y/Q5Jg=="));  // CRC-32 of "123456789" is cbf43926
-  if (good.status != 200) return unexpected("a PUT in chunks", good);
+  if (good.status != 200) return unexpected("a chunked PUT", good);
   SessionReply bad = s3.send(chunked("AAAAAA=="));
-  if (bad.status != 400) return unexpected("a PUT with a wrong checksum", bad);
+  if (bad.status != 400) return unexpected("a PUT with an incorrect checksum", bad);
   SessionReply got = s3.send(s3_request("GET", "chunked"));
-  return got.body == "123456789" ? "" : "something else came back";
+  return got.body == "123456789" ? "" : "GET returned incorrect data";
 }
 
 std::string listing(const S3Session& s3) {
@@ -85,13 +85,13 @@ std::string listing(const S3Session& s3) {
     list.query = {{"list-type", "2"}, {"prefix", "list/"}, {"max-keys", "2"}};
     if (!seen.empty()) list.query["start-after"] = seen.back();
     SessionReply got = s3.send(list);
-    if (got.status != 200) return unexpected("a listing", got);
+    if (got.status != 200) return unexpected("a list request", got);
     size_t before = seen.size();
     for (size_t at = 0; (at = got.body.find("<Key>", at)) != std::string::npos; ++at)
       seen.push_back(got.body.substr(at + 5, got.body.find('<', at + 5) - at - 5));
     if (seen.size() == before) break;
   }
-  return seen == keys ? "" : "keys come in another order, or not all";
+  return seen == keys ? "" : "the listing is incomplete or out of order";
 }
 
 std::string multipart(const S3Session& s3) {
@@ -99,7 +99,8 @@ std::string multipart(const S3Session& s3) {
   begin.query["uploads"] = "";
   SessionReply begun = s3.send(begin);
   size_t at = begun.body.find("<UploadId>");
-  if (begun.status != 200 || at == std::string::npos) return unexpected("its begin", begun);
+  if (begun.status != 200 || at == std::string::npos)
+    return unexpected("CreateMultipartUpload", begun);
   std::string upload = begun.body.substr(at + 10, begun.body.find('<', at + 10) - at - 10);
   std::string parts, trouble;
   for (int number : {1, 2}) {
@@ -107,7 +108,7 @@ std::string multipart(const S3Session& s3) {
         s3_request("PUT", "large", std::string(number == 1 ? kTrialPartBytes : 1, 'x'));
     part.query = {{"partNumber", std::to_string(number)}, {"uploadId", upload}};
     SessionReply put = s3.send(part);
-    if (put.status != 200) trouble = unexpected(fmt::format("part {}", number), put);
+    if (put.status != 200) trouble = unexpected(fmt::format("the upload of part {}", number), put);
     parts += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", number,
                          put.headers["etag"]);
   }
@@ -117,18 +118,18 @@ std::string multipart(const S3Session& s3) {
     end.body = "<CompleteMultipartUpload>" + parts + "</CompleteMultipartUpload>";
   SessionReply ended = s3.send(end);
   if (!trouble.empty()) return trouble;
-  if (ended.status != 200) return unexpected("its end", ended);
+  if (ended.status != 200) return unexpected("CompleteMultipartUpload", ended);
   SessionReply head = s3.send(s3_request("HEAD", "large"));
   return head.headers["content-length"] == std::to_string(kTrialPartBytes + 1)
              ? ""
-             : "it has another size than its parts";
+             : "the object size does not match the total size of its parts";
 }
 
 std::string presigned(const S3Session& s3) {
   SessionReply put = s3.send(s3_request("PUT", "shared", "x"));
   if (put.status != 200) return unexpected("PUT", put);
   SessionReply got = s3.get_presigned("shared");
-  return got.status == 200 && got.body == "x" ? "" : unexpected("the URL", got);
+  return got.status == 200 && got.body == "x" ? "" : unexpected("GET of a presigned URL", got);
 }
 
 std::string host_style(const S3Session& s3) {
@@ -137,7 +138,7 @@ std::string host_style(const S3Session& s3) {
   SessionReply done = s3.send(put);
   if (done.status != 200) return unexpected("PUT", done);
   SessionReply got = s3.send(s3_request("GET", "by-host"));
-  return got.body == "x" ? "" : unexpected("GET by path", got);
+  return got.body == "x" ? "" : unexpected("a path-style GET", got);
 }
 
 struct ClientCheck {
@@ -146,23 +147,24 @@ struct ClientCheck {
   std::string (*attempt)(const S3Session&);
 };
 constexpr ClientCheck kClientChecks[] = {
-    {"store and read", "every client", store_and_read},
+    {"store and read", "all clients", store_and_read},
     {"conditions", "Delta Lake, Iceberg, LanceDB, Terraform", conditions},
     {"ranges", "Parquet readers: DuckDB, Spark, Trino, Polars", ranges},
-    {"trailing checksums", "AWS's SDKs of 2025 and later", trailing_checksum},
+    {"trailing checksums", "AWS SDKs from 2025 onward", trailing_checksum},
     {"listings", "rclone, restic, s3fs", listing},
-    {"multipart", "all clients, for objects above some MB", multipart},
+    {"multipart", "all clients, for objects larger than a few MB", multipart},
     {"presigned URLs", "browsers, downloads from web applications", presigned},
-    {"bucket as host", "clients without path style", host_style},
+    {"bucket as host", "clients that do not use path-style requests", host_style},
 };
 
 std::string advice(const std::string& trouble) {
   if (trouble.find(" 503") != std::string::npos || trouble.find(" 507") != std::string::npos)
-    return "covey status says what the cluster lacks";
+    return "run `covey status` to find the cause";
   if (trouble.starts_with(kNoS3Answer))
-    return "check that the address is reached from here; covey status says whether a line is slow";
-  return "what stands before the nodes (a proxy, a balancer) must pass on Host, Range, If-* and "
-         "x-amz-* as they are; docs/guide/clients.md";
+    return "check that the address is reachable from this machine; `covey status` reports slow "
+           "network links";
+  return "make sure that any proxy or load balancer forwards the Host, Range, If-* and x-amz-* "
+         "headers unchanged (see docs/guide/clients.md)";
 }
 
 }  // namespace
@@ -171,7 +173,7 @@ Findings try_clients(const S3Session& session) {
   Findings findings;
   SessionReply made = session.make_bucket();
   if (made.status != 200) {
-    std::string trouble = unexpected("making a bucket", made);
+    std::string trouble = unexpected("CreateBucket", made);
     Notes("S3", findings).bad(trouble, advice(trouble));
     return findings;
   }
@@ -192,9 +194,8 @@ Findings try_clients(const S3Session& session) {
   }
   if (std::string trouble = session.remove_bucket(); !trouble.empty())
     Notes("S3", findings)
-        .warning(
-            fmt::format("the bucket {} could not be deleted: {}", session.access().bucket, trouble),
-            "covey bucket delete " + session.access().bucket);
+        .warning(fmt::format("cannot delete bucket {}: {}", session.access().bucket, trouble),
+                 "covey bucket delete " + session.access().bucket);
   return findings;
 }
 

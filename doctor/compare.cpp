@@ -6,6 +6,8 @@
 #include <cstdlib>
 #include <map>
 
+#include "base/core/human.h"
+
 namespace covey {
 namespace {
 
@@ -16,14 +18,18 @@ void answers(const std::vector<BoxReport>& reports, const std::string& when_alon
   for (const BoxReport& one : reports) {
     if (one.answered) continue;
     ++silent;
-    notes.bad(fmt::format("{} does not answer ({})", one.node, one.state),
-              fmt::format("on {}: covey doctor; gone for good: covey node remove {}", one.node,
-                          one.node));
+    notes.bad(fmt::format("{} is not responding ({})", one.node, one.state),
+              fmt::format("run `covey doctor` on {}; if the node is permanently lost, remove it: "
+                          "covey node remove {}",
+                          one.node, one.node));
   }
   if (2 * silent >= reports.size() && silent > 0)
-    notes.bad(fmt::format("only {} of {} answer", reports.size() - silent, reports.size()),
-              when_alone.empty() ? "start the others, and check their network" : when_alone);
-  if (silent == 0) notes.fine(reports.size() == 1 ? "it answers" : "all answer");
+    notes.bad(fmt::format("only {} of {} responded", reports.size() - silent,
+                          human_count(reports.size(), "node")),
+              when_alone.empty() ? "start the other nodes and check their network connections"
+                                 : when_alone);
+  if (silent == 0)
+    notes.fine(reports.size() == 1 ? "the node is responding" : "all nodes are responding");
 }
 
 void names(const std::vector<BoxReport>& reports, Notes& notes) {
@@ -33,10 +39,10 @@ void names(const std::vector<BoxReport>& reports, Notes& notes) {
   for (const auto& [name, boxes] : count) {
     if (boxes == 1) continue;
     clash = true;
-    notes.bad(fmt::format("{} boxes are called {}", boxes, name),
-              "give each a `name` of its own in covey.toml, then restart covey there");
+    notes.bad(fmt::format("{} nodes are named {}", boxes, name),
+              "give each node a unique `name` in covey.toml, then restart it");
   }
-  if (!clash) notes.fine("each has its own");
+  if (!clash) notes.fine("all names are unique");
 }
 
 // The median is right: of three clocks the one that is alone is wrong.
@@ -45,21 +51,24 @@ void clocks(const std::vector<BoxReport>& reports, Notes& notes) {
   for (const BoxReport& one : reports) {
     if (one.answered && one.clock_is_set) ahead.push_back(one.ahead_ms);
     if (!one.clock_is_set)
-      notes.bad(one.node + " shows an impossible date",
-                fmt::format("on {}: timedatectl set-ntp true", one.node));
+      notes.bad(
+          one.node + " reports an implausible date",
+          fmt::format("enable time synchronization on {}: timedatectl set-ntp true", one.node));
   }
   if (ahead.size() < 2) return;
   std::sort(ahead.begin(), ahead.end());
   const int64_t right = ahead[ahead.size() / 2];
   if (ahead.back() - ahead.front() < kClocksApartMs &&
       std::ranges::all_of(reports, &BoxReport::clock_is_set))
-    return notes.fine(fmt::format("they agree within {} ms", ahead.back() - ahead.front() + 1));
+    return notes.fine(
+        fmt::format("all clocks agree to within {} ms", ahead.back() - ahead.front() + 1));
   for (const BoxReport& one : reports) {
     const int64_t off = one.ahead_ms - right;
     if (!one.answered || !one.clock_is_set || std::abs(off) < kClocksApartMs) continue;
-    std::string seen = fmt::format("{} is {} s {} the others", one.node, std::abs(off) / 1000,
+    std::string seen = fmt::format("{} is {} s {} the other nodes", one.node, std::abs(off) / 1000,
                                    off > 0 ? "ahead of" : "behind");
-    std::string how = fmt::format("on {}: timedatectl set-ntp true", one.node);
+    std::string how =
+        fmt::format("enable time synchronization on {}: timedatectl set-ntp true", one.node);
     std::abs(off) >= kClocksFarApartMs ? notes.bad(seen, how) : notes.warning(seen, how);
   }
 }
@@ -75,7 +84,8 @@ void versions(const std::vector<BoxReport>& reports, Notes& notes) {
   std::string seen;
   for (const auto& [version, names] : who)
     seen += fmt::format("{}{} on {}", seen.empty() ? "" : "; ", version, names);
-  notes.warning(std::move(seen), "end the upgrade: one box at a time (docs/operate/upgrade.md)");
+  notes.warning(std::move(seen),
+                "finish the upgrade, one node at a time (see docs/operate/upgrade.md)");
 }
 
 struct BoxesCheck {

@@ -35,17 +35,18 @@ struct Unfit {
   const char* why;
 };
 constexpr Unfit kUnfit[] = {
-    {"tmpfs", true, "is memory: all is gone when the box restarts"},
-    {"ramfs", true, "is memory: all is gone when the box restarts"},
-    {"nfs", true, "is on the network: syncs and locks may not hold"},
-    {"nfs4", true, "is on the network: syncs and locks may not hold"},
-    {"cifs", true, "is on the network: syncs and locks may not hold"},
-    {"smb3", true, "is on the network: syncs and locks may not hold"},
-    {"fuse.sshfs", true, "is on the network: syncs and locks may not hold"},
-    {"vfat", true, "loses files when the power fails, and takes no large ones"},
-    {"exfat", true, "loses files when the power fails"},
-    {"fuseblk", false, "is slow, and may lose files when the power fails"},
-    {"overlay", false, "is a container's own: all is gone with the container"},
+    {"tmpfs", true, "is a RAM disk; its data is lost on reboot"},
+    {"ramfs", true, "is a RAM disk; its data is lost on reboot"},
+    {"nfs", true, "is a network file system; syncs and locks may be unreliable"},
+    {"nfs4", true, "is a network file system; syncs and locks may be unreliable"},
+    {"cifs", true, "is a network file system; syncs and locks may be unreliable"},
+    {"smb3", true, "is a network file system; syncs and locks may be unreliable"},
+    {"fuse.sshfs", true, "is a network file system; syncs and locks may be unreliable"},
+    {"vfat", true, "can lose files in a power failure and does not support large files"},
+    {"exfat", true, "can lose files in a power failure"},
+    {"fuseblk", false, "is slow and may lose files in a power failure"},
+    {"overlay", false,
+     "is a container file system; its data is lost when the container is removed"},
 };
 
 // The median of a few small synced writes, in ms. Negative: errno of what failed.
@@ -73,16 +74,19 @@ void file_system(const Mount& mount, const std::string& label, Notes& notes) {
   for (const Unfit& unfit : kUnfit) {
     if (mount.type != unfit.type) continue;
     std::string seen = fmt::format("{}: {} {}", label, mount.type, unfit.why);
-    std::string how = "move the folder to an ext4 or xfs disk of its own (docs/operate/disks.md)";
+    std::string how =
+        "move the directory to a dedicated ext4 or XFS disk (see docs/operate/disks.md)";
     unfit.bad ? notes.bad(seen, how) : notes.warning(seen, how);
   }
   if (mount.own_options.find(",ro,") != std::string::npos)
-    notes.bad(label + ": it is mounted read-only, perhaps after a fault",
-              "dmesg | tail; then: mount -o remount,rw " + mount.point);
+    notes.bad(label + ": mounted read-only, possibly after a disk error",
+              "check `dmesg | tail`, then run: mount -o remount,rw " + mount.point);
   for (const char* off : {",nobarrier,", ",barrier=0,"})
     if (mount.own_options.find(off) != std::string::npos)
-      notes.bad(label + ": without write barriers a power cut loses what was acknowledged",
-                "mount -o remount,barrier=1 " + mount.point + ", and in /etc/fstab");
+      notes.bad(label +
+                    ": write barriers are disabled, so acknowledged writes can be lost in a power "
+                    "failure",
+                "run `mount -o remount,barrier=1 " + mount.point + "` and update /etc/fstab");
 }
 
 // The first of these files or folders whose changes need free space. On btrfs the node exempts them
@@ -116,28 +120,32 @@ void disk(const Mount& mount, const std::string& folder, Notes& notes) {
   double all = static_cast<double>(space.f_blocks) * static_cast<double>(space.f_frsize);
   std::string left = fmt::format("{:.1f} of {:.1f} GiB free", free / kGiB, all / kGiB);
   if (free < all / 20)
-    notes.bad(label + ": " + left, "delete objects, add a node (covey invite) or a larger disk");
+    notes.bad(label + ": " + left,
+              "delete objects, add a node (`covey invite`) or install a larger disk");
   else if (free < all / 10)
-    notes.warning(label + ": " + left, "add a node (covey invite) or a larger disk soon");
+    notes.warning(label + ": " + left, "add a node (`covey invite`) or install a larger disk soon");
   double ms = sync_ms(folder);
   if (ms < 0)
     return notes.bad(
-        fmt::format("{}: cannot write there: {}", label, std::strerror(static_cast<int>(-ms))),
-        "chown covey " + folder + "    # or whoever covey runs as");
-  std::string seen = fmt::format("{}: {}, a sync takes {:.1f} ms", label, left, ms);
+        fmt::format("{}: not writable: {}", label, std::strerror(static_cast<int>(-ms))),
+        "chown covey " + folder + "    # or the user that runs Covey");
+  std::string seen = fmt::format("{}: {}, sync latency {:.1f} ms", label, left, ms);
   const std::vector<std::string> unflushed = unflushed_usb_disks(sysfs_device(mount, folder));
   for (const std::string& name : unflushed)
     notes.warning(
-        fmt::format("{}, but Linux sends no flushes to the USB disk {}, which reports \"write "
-                    "through\". If it has a write cache, a power cut loses acknowledged writes",
-                    seen, name),
-        fmt::format("echo 'temporary write back' | sudo tee /sys/block/{}/device/scsi_disk/*/"
-                    "cache_type    # docs/operate/disks.md makes this permanent",
-                    name));
+        fmt::format(
+            "{}, but Linux does not send flushes to USB disk {}, which reports \"write through\". "
+            "If the disk has a write cache, acknowledged writes can be lost in a power failure",
+            seen, name),
+        fmt::format(
+            "echo 'temporary write back' | sudo tee /sys/block/{}/device/scsi_disk/*/cache_type    "
+            "# to make this permanent, see docs/operate/disks.md",
+            name));
   if (ms < kSlowSyncMs && unflushed.empty()) notes.fine(seen);
   if (ms < kSlowSyncMs) return;
-  notes.warning(std::move(seen),
-                "every write waits for that: an SSD for `meta_dir`, and journal = \"meta\"");
+  notes.warning(
+      std::move(seen),
+      "every write waits for a sync; put `meta_dir` on an SSD and set journal = \"meta\"");
 }
 
 }  // namespace
@@ -150,14 +158,13 @@ bool full_disk_ends_node(const Config& config, Notes& notes) {
   if (path.empty()) return false;
   const Mount mount = mount_of(standing(path));
   const bool always = copy_on_write_at(standing(path)) == CopyOnWrite::kAlways;
-  notes.warning(
-      fmt::format("{} stands on {}, which writes each change to a new place: when that disk is "
-                  "full this node ends, and cannot start until there is space",
-                  path, mount.type),
-      always
-          ? "let `meta_dir` and the first of `data_dirs` stand on ext4 or xfs, or keep space free "
-            "there: delete snapshots, set `disk_warning` lower"
-          : "with as much space free as that file has, restart covey: it is written anew then");
+  notes.warning(fmt::format("{} is stored copy-on-write on {}; if the disk fills up, the node "
+                            "exits and cannot start until space is freed",
+                            path, mount.type),
+                always ? "put `meta_dir` and the first data directory on ext4 or XFS, or keep "
+                         "space free by deleting snapshots and lowering `disk_warning`"
+                       : "make sure there is enough free space for a copy of the file, then "
+                         "restart Covey to rewrite it");
   return true;
 }
 

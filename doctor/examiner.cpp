@@ -40,7 +40,7 @@ Task<Result<PeerMessage>> Examiner::report() {
   };
   Findings findings = co_await thread.run(std::move(work));
   if (const std::string cipher = sources_.cipher(); !cipher.empty())
-    Notes("cipher", findings).fine("new objects get " + cipher);
+    Notes("cipher", findings).fine("new objects use " + cipher);
   const api::BoxReport own{
       .version = kCoveyVersion, .now_ms = sources_.own_clock().ms, .findings = to_api(findings)};
   co_return co_await peer_answer(api::write_json(own));

@@ -75,7 +75,8 @@ void reach(const std::vector<Neighbour>& neighbours, Notes& notes) {
   std::vector<Port> ports;
   for (const Neighbour& one : neighbours) {
     if (!one.tunnel.empty()) {
-      notes.fine(fmt::format("cannot dial {}, and reaches it {}", one.name, one.tunnel));
+      notes.fine(
+          fmt::format("cannot connect directly to {}, but can reach it {}", one.name, one.tunnel));
       continue;
     }
     ports.push_back({&one, true});
@@ -86,24 +87,25 @@ void reach(const std::vector<Neighbour>& neighbours, Notes& notes) {
   std::string reached;
   for (size_t i = 0; i < ports.size(); i += 2)
     if (ports[i].answers && ports[i + 1].answers)
-      reached += (reached.empty() ? "reaches " : ", ") + ports[i].neighbour->name;
+      reached += (reached.empty() ? "can reach " : ", ") + ports[i].neighbour->name;
   if (!reached.empty()) notes.fine(std::move(reached));
   for (size_t i = 0; i < ports.size(); ++i) {
     const Port& port = ports[i];
     if (port.answers) continue;
     if (port.udp && ports[i + 1].answers) {
       notes.warning(
-          fmt::format("reaches {} over TCP, but not at {} (UDP): gossip is slower",
+          fmt::format("can reach {} over TCP but not at {} (UDP), which slows down gossip",
                       port.neighbour->name, port.address().str()),
-          fmt::format("on {}: ufw allow {}/udp", port.neighbour->name, port.address().port));
+          fmt::format("open the port on {}: ufw allow {}/udp", port.neighbour->name,
+                      port.address().port));
       continue;
     }
     const char* kind = port.udp ? "UDP" : "TCP";
-    notes.bad(fmt::format("does not reach {} at {} ({})", port.neighbour->name,
-                          port.address().str(), kind),
-              fmt::format("on {}: does covey run, is `advertise` right, and does a firewall let it "
-                          "in? ufw allow {}/{}",
-                          port.neighbour->name, port.address().port, port.udp ? "udp" : "tcp"));
+    notes.bad(
+        fmt::format("cannot reach {} at {} ({})", port.neighbour->name, port.address().str(), kind),
+        fmt::format("on {}, check that Covey is running, that `advertise` is correct and that the "
+                    "firewall allows the port: ufw allow {}/{}",
+                    port.neighbour->name, port.address().port, port.udp ? "udp" : "tcp"));
   }
 }
 

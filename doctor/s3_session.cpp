@@ -40,7 +40,7 @@ SessionReply ask_endpoint(ClientConnection& connection, const std::string& endpo
 
 std::string unexpected(const std::string& what, const SessionReply& reply) {
   if (reply.status == 0) return reply.code;
-  return fmt::format("{} answered {}{}", what, reply.status,
+  return fmt::format("{} returned {}{}", what, reply.status,
                      reply.code.empty() ? "" : " " + reply.code);
 }
 
@@ -106,20 +106,20 @@ std::string S3Session::remove_bucket(const std::function<void(size_t)>& on_page)
   for (size_t removed = 0;; on_page(removed)) {
     const SessionReply listed = insist({.method = "GET"}, {});
     if (listed.code == "NoSuchBucket") return "";
-    if (listed.status != 200) return unexpected("its listing", listed);
+    if (listed.status != 200) return unexpected("a list request", listed);
     std::string objects;  // the keys stay escaped
     for (size_t at = 0; (at = listed.body.find("<Key>", at)) != std::string::npos; ++at, ++removed)
       objects += "<Object>" + listed.body.substr(at, listed.body.find("</Key>", at) - at) +
                  "</Key></Object>";
     if (objects.empty()) break;
-    if (std::exchange(last_page, objects) == objects) return "its objects are still listed";
+    if (std::exchange(last_page, objects) == objects) return "the deleted objects are still listed";
     const SessionReply done =
         insist({.method = "POST", .query = {{"delete", ""}}},
                Blob::own("<Delete><Quiet>true</Quiet>" + objects + "</Delete>"));
-    if (done.status != 200) return unexpected("the removal of its objects", done);
+    if (done.status != 200) return unexpected("DeleteObjects", done);
   }
   const SessionReply gone = insist({.method = "DELETE"}, {});
-  return gone.status == 204 ? "" : unexpected("its removal", gone);
+  return gone.status == 204 ? "" : unexpected("DeleteBucket", gone);
 }
 
 }  // namespace covey

@@ -13,7 +13,7 @@ namespace covey {
 
 inline constexpr int kS3AnswerWithinS = 10;
 inline constexpr int kS3AnswerSecondsPerMiB = 10;  // more, for a body: an uplink of 1 Mbit/s
-inline constexpr const char* kNoS3Answer = "no answer from ";  // begins the `code` of no answer
+inline constexpr const char* kNoS3Answer = "no response from ";  // begins the `code` of no answer
 
 struct S3Request {
   std::string method, key;                            // without a key: of the bucket
