@@ -58,14 +58,15 @@ std::string policy_for(const AcceptedSender& accepted) {
 // The key of an earlier accept(), or a new one that is not stored yet and has its secret.
 Result<AccessKey> sender_key(const std::string& name, const LinksApi::Sources& sources) {
   if (!is_row_name(name))
-    return fail(ErrorCode::kInvalid, "a link's name has 1 to 64 letters, digits, '-' and '_'");
+    return fail(ErrorCode::kInvalid,
+                "a link name must consist of 1 to 64 letters, digits, '-' or '_'");
   const std::string user = "link-" + name;
   std::optional<AccessKey> newest;
   for (const AccessKey& key : sources.names.everybody()) {
     if (key.display_name != user) continue;
     if (!sources.accounts.policies().document(key.user_id, kLinkPolicy))
       return fail(ErrorCode::kAlreadyExists,
-                  "there is a user " + user + " who is not a link's: choose another name");
+                  "user " + user + " already exists and is not a link user; choose another name");
     if (!newest || newest->created < key.created) newest = key;
   }
   if (newest) return newest->secret_key.clear(), *newest;
@@ -82,16 +83,17 @@ Result<std::vector<std::string>> accepted_now(const api::LinkAcceptRequest& requ
   for (const NamedBucket& pair : pairs) {
     if (!pair.there.empty())
       return fail(ErrorCode::kInvalid,
-                  "--bucket takes only the name here; HERE=THERE is for covey link add");
+                  "--bucket accepts only a bucket name here; HERE=THERE is for `covey link add`");
     names.push_back(pair.here);
   }
   if (names.empty()) names.assign(accepted.buckets.begin(), accepted.buckets.end());
   accepted.buckets.insert(names.begin(), names.end());
   accepted.users = request.users.value_or(accepted.users);
   if (accepted.buckets.empty() && !accepted.users)
-    return fail(ErrorCode::kInvalid, "say which bucket the other cluster may fill: --bucket NAME");
+    return fail(ErrorCode::kInvalid,
+                "specify the bucket that the source cluster may replicate to with --bucket NAME");
   if (request.keep_removed_ms.value_or(0) > kKeepRemovedMsMax)
-    return fail(ErrorCode::kInvalid, "--keep-removed takes at most 3650d");
+    return fail(ErrorCode::kInvalid, "--keep-removed must be at most 3650d");
   return names;
 }
 
@@ -102,16 +104,16 @@ Task<Result<std::string>> LinksApi::owner_for_new_buckets(std::string named) {
   if (!named.empty()) {
     CO_TRY(std::string id, co_await sources_.names.find(named, sources_.soon()));
     if (!sources_.accounts.policies().document(id, kLinkPolicy)) co_return id;
-    co_return fail(ErrorCode::kInvalid, named + " is the user of a link: name another --owner");
+    co_return fail(ErrorCode::kInvalid, named + " is a link user; specify a different --owner");
   }
   std::set<std::string> ids;
   for (const AccessKey& key : sources_.names.everybody())
     if (!sources_.accounts.policies().document(key.user_id, kLinkPolicy)) ids.insert(key.user_id);
   if (ids.size() == 1) co_return *ids.begin();
-  co_return fail(ErrorCode::kInvalid,
-                 ids.empty()
-                     ? "a new bucket needs an owner: make one with covey key create --name NAME"
-                     : "say who owns the new bucket: --owner USER; covey user list shows them");
+  co_return fail(
+      ErrorCode::kInvalid,
+      ids.empty() ? "a new bucket needs an owner; create one with `covey key create --name NAME`"
+                  : "specify the owner of the new bucket with --owner USER; see `covey user list`");
 }
 
 // Null `bucket`: it is missing.
@@ -169,13 +171,14 @@ Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request)
     }
     if (bucket && (*bucket)->consistency != Consistency::kStrong)
       co_return fail(ErrorCode::kInvalid, "bucket " + name +
-                                              " has the consistency `available`, and only a "
-                                              "strong bucket can be linked");
+                                              " cannot be replicated: its consistency is "
+                                              "`available`, but replication requires `strong`");
     if (bucket && (*bucket)->versioning != Versioning::kEnabled) unversioned.push_back(name);
     buckets[name] = bucket ? *bucket : nullptr;
   }
   if (accepted.buckets.empty() && !accepted.users)
-    co_return fail(ErrorCode::kInvalid, "the link's buckets are gone: name one with --bucket");
+    co_return fail(ErrorCode::kInvalid,
+                   "the link's buckets no longer exist; specify one with --bucket");
   api::LinkAccepted answer{request.name};
   if (!unversioned.empty() && !request.versions) {
     answer.needs_versions = std::move(unversioned);

@@ -13,7 +13,8 @@ bool lacks_versions(const rows::LinkRow& link, const BucketState& bucket) {
 }
 
 tl::unexpected<Error> out_of_time() {
-  return fail(ErrorCode::kTimeout, "the other side answers slowly: give fewer buckets at once");
+  return fail(ErrorCode::kTimeout,
+              "the destination is responding slowly; specify fewer buckets at a time");
 }
 
 }  // namespace
@@ -27,7 +28,7 @@ Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(const api::LinkChange& 
   const bool changes_rules =
       rules.mirror.has_value() || rules.existing.has_value() || !rules.prefixes.empty();
   if (adds && pairs.empty() && changes_rules)
-    co_return fail(ErrorCode::kInvalid, "--prefix, --mirror and --only-new need a --bucket");
+    co_return fail(ErrorCode::kInvalid, "--prefix, --mirror and --only-new require --bucket");
   const bool none_named = pairs.empty();
   const size_t named = none_named ? SIZE_MAX : pairs.size();  // the first so many get `rules`
   if (all_buckets || (none_named && changes_rules)) {
@@ -42,8 +43,8 @@ Task<Result<std::vector<LinksApi::Plan>>> LinksApi::plan(const api::LinkChange& 
     CO_TRY(one.bucket, co_await find_bucket(pair.here));
     if (one.bucket->consistency != Consistency::kStrong)
       co_return fail(ErrorCode::kInvalid, "bucket " + pair.here +
-                                              " has the consistency `available`, and only a "
-                                              "strong bucket can be linked");
+                                              " cannot be replicated: its consistency is "
+                                              "`available`, but replication requires `strong`");
     const auto before = rules_for(link_rules(*one.bucket), link);
     std::string there = pair.there;
     if (there.empty()) there = before.empty() ? pair.here : before.front().bucket();
@@ -148,7 +149,7 @@ Task<Status> LinksApi::store_all(LinkRef link, std::vector<Plan>& plans, bool mo
     if (!all_undone)
       co_return fail(ErrorCode::kUnknownOutcome,
                      of_bucket(bucket->name, done.error()).message +
-                         "; some buckets may have their rules: run the command again");
+                         "; some buckets may already have the new rules. Run the command again");
     co_return tl::unexpected(of_bucket(bucket->name, done.error()));
   }
   co_return Status();
@@ -168,8 +169,8 @@ Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange reque
   const bool moves = old && old->address() != row.address();
   if (adds && moves)
     co_return fail(ErrorCode::kAlreadyExists,
-                   fmt::format("there is a link {0} to {1} already: choose another name, or give "
-                               "it the new address: covey link set {0} {2}",
+                   fmt::format("link {0} already exists with the address {1}; choose another name, "
+                               "or change the address with `covey link set {0} {2}`",
                                name, old->address(), row.address()));
   const bool new_way = old && !same_way(*old, row);
   CO_TRY(std::vector<Plan> plans, co_await plan(request, adds, new_way));
@@ -203,7 +204,7 @@ Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange reque
     std::optional<rows::LinkRow> before;
     if (old) before = *old;
     const Status undone = co_await table.replace(stored, std::move(before), sources_.soon());
-    if (!undone) done.error().message += "; the link is stored without these rules";
+    if (!undone) done.error().message += "; the link was saved without these rules";
   }
   CO_TRY_STATUS(std::move(done));
 

@@ -44,7 +44,7 @@ Problem link_problem(const char* kind, const std::string& link, std::string_view
   problem.kind = kind, problem.link = link;
   problem.what = fmt::format("link {} {}", link, what);
   problem.over = fmt::format("link {} {}", link, over);
-  problem.next = {"see more: covey link status " + link};
+  problem.next = {"show the details: covey link status " + link};
   return problem;
 }
 
@@ -54,32 +54,36 @@ Problem failing_link(const std::string& node, const LinkFigures::Link& link) {
   std::replace_if(error.begin(), error.end(), is_control, ' ');
   Problem problem =
       link_problem("link-failing", name, fmt::format("cannot send from node {}: {}", node, error),
-                   "no longer fails");
+                   "is no longer failing");
   problem.since.ms = link.report.failing_since_ms();
-  problem.means = "its changes wait, and are sent when the other side is back";
-  problem.next.push_back("when the cause is gone: covey link retry " + name);
+  problem.means = "changes are queued and will be sent when the link recovers";
+  problem.next.push_back("fix the error, then retry: covey link retry " + name);
   if (link.removed)
-    problem.next = {"take the rule out of its bucket, or: covey link add " + name + " ..."};
+    problem.next = {"remove the rule from the bucket, or add the link again: covey link add " +
+                    name + " ..."};
   return problem;
 }
 
 Problem link_behind(const LinkReport& report) {
   Problem problem =
-      link_problem("link-behind", report.link(), "is far behind: its oldest change still waits",
-                   "is not far behind");
+      link_problem("link-behind", report.link(), "is far behind", "is no longer far behind");
   problem.since.ms = report.oldest_ms();
-  problem.means = "the other side lacks these changes; they come faster than the link sends them";
-  problem.next.push_back("give it more: covey link set " + report.link() +
+  problem.means =
+      "the pending changes are missing from the destination; they are being made faster than the "
+      "link can send them";
+  problem.next.push_back("increase the link's bandwidth or hours: covey link set " + report.link() +
                          " --bandwidth ... --hours ...");
   return problem;
 }
 
 Problem link_failed_objects(const std::string& name) {
-  Problem problem =
-      link_problem("link-objects-failed", name, "has objects that failed", "has no failed objects");
-  problem.means = "the other side lacks them; they are tried again, and other objects go on";
-  problem.next.push_back("try them now: covey link retry " + name);
-  problem.next.push_back("or leave them out: covey link forget " + name);
+  Problem problem = link_problem("link-objects-failed", name, "failed to replicate some objects",
+                                 "has no failed objects");
+  problem.means =
+      "these objects are missing from the destination and will be retried; other objects are not "
+      "affected";
+  problem.next.push_back("retry them now: covey link retry " + name);
+  problem.next.push_back("or skip them: covey link forget " + name);
   return problem;
 }
 
@@ -140,24 +144,27 @@ void tell_links(MetricText& out, const LinkFigures& figures) {
   };
   family("covey_link_waiting", "Changes that this node has yet to send over a link.",
          [](const Link& link) { return link.report.waiting(); });
-  family("covey_link_waiting_bytes", "The bodies of these changes, about.",
+  family("covey_link_waiting_bytes",
+         "Approximate size of the object data that this node has yet to send over a link.",
          [](const Link& link) { return link.report.waiting_bytes(); });
-  family("covey_link_oldest_age_seconds", "The age of the oldest change that waits; 0: none.",
+  family("covey_link_oldest_age_seconds",
+         "Age of the oldest pending change, or 0 if there is none.",
          [&](const Link& link) { return seconds_since(link.report.oldest_ms(), figures.now); });
   family(
-      "covey_link_failing_seconds", "For how long this node cannot send over a link; 0: it can.",
+      "covey_link_failing_seconds",
+      "How long this node has been unable to send over a link, or 0 if the link is working.",
       [&](const Link& link) { return seconds_since(link.report.failing_since_ms(), figures.now); });
-  family("covey_link_walking", "Partitions in which a link still looks at the existing objects.",
+  family("covey_link_walking", "Partitions in which a link is still scanning existing objects.",
          [](const Link& link) { return link.report.walking(); });
-  family("covey_link_failed_objects", "Objects that a link could not send, and tries again.",
+  family("covey_link_failed_objects", "Objects that a link failed to send and will retry.",
          [](const Link& link) { return link.report.failed(); });
-  family("covey_link_resting", "1: a link is paused, or outside its hours.",
+  family("covey_link_resting", "1 if a link is paused or outside its scheduled hours.",
          [](const Link& link) { return link.resting; });
-  family("covey_link_sent_total", "Versions and removals that the other side has confirmed.",
+  family("covey_link_sent_total", "Versions and deletions acknowledged by the destination.",
          [](const Link& link) { return link.report.sent(); });
-  family("covey_link_sent_bytes_total", "The bytes of bodies that this node has sent over a link.",
+  family("covey_link_sent_bytes_total", "Bytes of object data that this node has sent over a link.",
          [](const Link& link) { return link.report.sent_bytes(); });
-  family("covey_link_failures_total", "Tries of this node to send over a link that failed.",
+  family("covey_link_failures_total", "Failed attempts by this node to send over a link.",
          [](const Link& link) { return link.report.failures(); });
 }
 

@@ -29,10 +29,10 @@ struct WayWords {
   bool takes_password = false;  // the root of a MinIO may have one with spaces and umlauts
 };
 constexpr WayWords kLinkWords{"https://core.example.net:3900",
-                              "--bucket HERE=THERE names the other bucket",
-                              "covey link pause stops a link"};
-constexpr WayWords kImportWords{"http://old.example.net:9000", "--bucket names a bucket",
-                                "covey import pause stops an import", true};
+                              "use --bucket HERE=THERE to specify the destination bucket",
+                              "to stop a link, use `covey link pause`"};
+constexpr WayWords kImportWords{"http://old.example.net:9000", "use --bucket to specify a bucket",
+                                "to stop an import, use `covey import pause`", true};
 
 tl::unexpected<Error> bad_link(std::string why) {
   return fail(ErrorCode::kInvalid, std::move(why));
@@ -47,22 +47,22 @@ bool is_link_word(std::string_view text, size_t bytes_max = kLinkWordBytesMax) {
 // No message repeats the address: it may hold a password.
 Result<std::string> link_address(std::string text, const WayWords& words) {
   auto wrong = [&words](std::string_view why) {
-    return bad_link(fmt::format("{}. Write it like {}", why, words.example));
+    return bad_link(fmt::format("{}. Example: {}", why, words.example));
   };
   if (!text.starts_with("http://") && !text.starts_with("https://"))
-    return wrong("the address begins with https:// or http://");
+    return wrong("the address must begin with https:// or http://");
   const size_t host_at = text.find("//") + 2;
   if (text.size() > host_at && text.ends_with('/')) text.pop_back();
   const std::string_view server = std::string_view(text).substr(host_at);
   if (server.find('@') != std::string_view::npos)
     return bad_link(
-        "the address holds a user or a password. Take them out: --key names the access key, and "
-        "the command asks for the secret");
+        "the address must not contain a user name or password; pass the access key with --key, and "
+        "the command will prompt for the secret key");
   if (server.find_first_of("/?#") != std::string_view::npos)
-    return wrong(fmt::format("the address takes no path; {}", words.bucket_option));
+    return wrong(fmt::format("the address must not contain a path; {}", words.bucket_option));
   const auto parsed = parse_address(server, 1);
   if (!is_link_word(server) || !parsed || parsed->port == 0)
-    return wrong("the host or the port of the address is wrong");
+    return wrong("the address has an invalid host or port");
   return text;
 }
 
@@ -79,23 +79,25 @@ Status change_way(rows::LinkRow& link, const api::RemoteChange& request, const W
     return is_link_word(text) && text.find_first_of("/,") == std::string::npos;
   };
   if (!fits_scope(link.access_key()))
-    return bad_link("--key takes the access key that the other side has made");
+    return bad_link("invalid value for --key: expected an access key issued by the remote store");
   const std::string& secret = link.secret_key();
   const bool is_password = words.takes_password && !secret.empty() &&
                            secret.size() <= kLinkWordBytesMax &&
                            std::ranges::none_of(secret, is_control);
   if (!is_link_word(secret) && !is_password)
     return bad_link(secret.empty() ? "the secret key is missing"
-                                   : "the secret key is too long, or has a space or a character "
-                                     "that such a key cannot have: give only the secret");
-  if (!fits_scope(link.region())) return bad_link("--region takes a name such as eu-central-1");
+                                   : "the secret key is too long or contains a space or another "
+                                     "invalid character; enter only the secret key");
+  if (!fits_scope(link.region()))
+    return bad_link("invalid value for --region: expected a name such as eu-central-1");
 
   link.set_ca(request.ca.value_or(link.ca()));
   if (link.ca().empty()) return {};
   if (!link.address().starts_with("https://"))
-    return bad_link("--ca needs an address with https://; `--ca system` drops a link's own");
+    return bad_link(
+        "--ca requires an https:// address; use `--ca system` to remove the link's custom CA");
   if (link.ca().size() > kLinkCaBytesMax || !holds_certificates(link.ca()))
-    return bad_link(fmt::format("--ca takes a file with certificates as PEM, of at most {} KiB",
+    return bad_link(fmt::format("--ca requires a PEM certificate file of at most {} KiB",
                                 kLinkCaBytesMax >> 10));
   return {};
 }
@@ -103,11 +105,11 @@ Status change_way(rows::LinkRow& link, const api::RemoteChange& request, const W
 Status change_pace(rows::LinkRow& link, const api::RemoteChange& request, const WayWords& words) {
   link.set_bytes_per_second(request.bytes_per_second.value_or(link.bytes_per_second()));
   if (link.bytes_per_second() > 0 && link.bytes_per_second() < kLinkBytesPerSecondMin)
-    return bad_link(fmt::format("--bandwidth is at least 64kbit; {}", words.pause));
+    return bad_link(fmt::format("--bandwidth must be at least 64kbit; {}", words.pause));
   const uint64_t from = request.from_minute.value_or(link.from_minute());
   const uint64_t until = request.until_minute.value_or(link.until_minute());
   if (from >= kMinutesOfDay || until >= kMinutesOfDay)
-    return bad_link("--hours takes two times of the day, such as 22:00-06:00");
+    return bad_link("invalid value for --hours: expected a time range such as 22:00-06:00");
   link.set_from_minute(static_cast<uint32_t>(from));
   link.set_until_minute(static_cast<uint32_t>(until));
   if (!request.priority) return {};
@@ -135,14 +137,15 @@ void name_new_rule(LinkRule& rule, const rows::LinkRules& all) {
 
 Result<rows::LinkRow> changed_link(rows::LinkRow link, const api::LinkChange& request) {
   if (!is_row_name(link.name()))
-    return bad_link("a link's name has 1 to 64 letters, digits, '-' and '_'");
+    return bad_link("a link name must consist of 1 to 64 letters, digits, '-' or '_'");
   const bool is_new = link.address().empty(), plain = request.plain.value_or(link.plain());
   if (!is_new && plain != link.plain())
-    return bad_link("--plain cannot be changed: remove the link, and add it again");
+    return bad_link("--plain cannot be changed; remove the link and add it again");
   link.set_plain(plain);
   link.set_users(request.users.value_or(link.users()));
   if (link.plain() && link.users())
-    return bad_link("--users needs another Covey cluster: leave out --plain or --users");
+    return bad_link(
+        "--users requires a Covey cluster as the destination and cannot be used with --plain");
   TRY_STATUS(change_way(link, request.remote, kLinkWords));
   TRY_STATUS(change_pace(link, request.remote, kLinkWords));
   return link;
@@ -152,9 +155,9 @@ Result<rows::LinkRow> changed_old_store(rows::LinkRow old, const api::RemoteChan
   if (request.key.value_or(old.access_key()) != old.access_key()) old.clear_session_token();
   old.set_session_token(request.secrets.session_token.value_or(old.session_token()));
   if (!old.session_token().empty() && !is_link_word(old.session_token(), kSessionTokenBytesMax))
-    return bad_link(
-        fmt::format("a session token is one word of at most {} KiB: give only the token",
-                    kSessionTokenBytesMax >> 10));
+    return bad_link(fmt::format(
+        "a session token must be at most {} KiB and contain no spaces; enter only the token",
+        kSessionTokenBytesMax >> 10));
   TRY_STATUS(change_way(old, request, kImportWords));
   TRY_STATUS(change_pace(old, request, kImportWords));
   return old;
@@ -181,13 +184,15 @@ Result<std::vector<NamedBucket>> bucket_pairs(const std::vector<std::string>& gi
                                 pair.there.find_first_of("/?#%=:@") == std::string::npos);
     if (!valid_bucket_name(pair.here) || !fits)
       return bad_link("--bucket " + text +
-                      ": a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-', and no path");
+                      ": a bucket name must consist of 3 to 63 lowercase letters, digits, '.' or "
+                      "'-', without a path");
     if (std::ranges::find(all, pair.here, &NamedBucket::here) != all.end())
-      return bad_link("--bucket " + pair.here + " is given twice");
+      return bad_link("--bucket " + pair.here + " is specified more than once");
     all.push_back(std::move(pair));
     if (all.size() > kLinkBucketsMax)
       return bad_link(fmt::format(
-          "give at most {} buckets at once, and run the command again for more", kLinkBucketsMax));
+          "at most {} buckets can be specified at a time; run the command again for the rest",
+          kLinkBucketsMax));
   }
   return all;
 }
@@ -197,10 +202,12 @@ Result<std::vector<std::string>> link_prefixes(const std::vector<std::string>& g
   std::vector<std::string> all;
   for (const std::string& one : given) {
     if (one.size() > kLinkPrefixBytesMax)
-      return bad_link(fmt::format("{} takes at most {} bytes", option, kLinkPrefixBytesMax));
+      return bad_link(fmt::format("the value of {} must be at most {} bytes long", option,
+                                  kLinkPrefixBytesMax));
     if (std::ranges::find(all, one) == all.end()) all.push_back(one);
     if (all.size() > kLinkPrefixesMax)
-      return bad_link(fmt::format("give {} at most {} times", option, kLinkPrefixesMax));
+      return bad_link(
+          fmt::format("{} can be specified at most {} times", option, kLinkPrefixesMax));
   }
   return all;
 }

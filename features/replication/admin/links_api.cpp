@@ -24,8 +24,9 @@ LinksApi::LinksApi(AdminRegistry& admin, Sources sources) : sources_(std::move(s
 Status check_not_way_back(bool is_importing, const std::string& link) {
   if (link != kImportName || !is_importing) return {};
   return fail(ErrorCode::kConflict,
-              "the link import is the import's way back: without it the old store would miss what "
-              "is written here. covey import finish ends it, and covey import set changes its key");
+              "the link `import` is the import's rollback link; without it, new writes would not "
+              "reach the source store. Use `covey import finish` to remove it, or `covey import "
+              "set` to change its key");
 }
 
 Task<Result<LinkRef>> LinksApi::find(std::string name) {
@@ -35,8 +36,8 @@ Task<Result<LinkRef>> LinksApi::find(std::string name) {
   std::vector<std::string> known;
   for (const LinkRef& one : table.list()) known.push_back(one->name());
   const std::string meant = nearest_name(name, known);
-  co_return fail(ErrorCode::kNotFound, "no link is called " + name +
-                                           (meant.empty() ? "; covey link status shows them"
+  co_return fail(ErrorCode::kNotFound, "no such link: " + name +
+                                           (meant.empty() ? "; see `covey link status`"
                                                           : "; did you mean " + meant + "?"));
 }
 
@@ -44,7 +45,7 @@ Task<Result<BucketRef>> LinksApi::find_bucket(std::string name) {
   auto bucket = co_await sources_.buckets.find(name, sources_.soon(), Freshness::kNow);
   if (bucket.is(ErrorCode::kNoSuchBucket))
     co_return fail(ErrorCode::kNoSuchBucket,
-                   "there is no bucket " + name + "; covey bucket list shows them");
+                   "no such bucket: " + name + "; see `covey bucket list`");
   co_return bucket;
 }
 
@@ -60,10 +61,9 @@ Task<Result<std::vector<BucketRef>>> LinksApi::buckets_of(std::string link, std:
     return !bucket->replicates || rules_for(link_rules(*bucket), link).empty();
   });
   if (only.empty() || !found.empty()) co_return found;
-  co_return fail(ErrorCode::kNotFound,
-                 fmt::format("bucket {} has no rule for the link {}; covey link status {} shows "
-                             "its buckets",
-                             only, link, link));
+  co_return fail(ErrorCode::kNotFound, fmt::format("bucket {} has no rule for link {}; run `covey "
+                                                   "link status {}` to list the link's buckets",
+                                                   only, link, link));
 }
 
 std::string LinksApi::rules_setting_of(const BucketState& bucket) {
@@ -86,7 +86,7 @@ Task<Status> LinksApi::store_rules(std::string bucket, std::string expected, std
   return edit_rules(std::move(bucket), [=](std::string& current) -> Status {
     if (current != expected && current != setting)
       return fail(ErrorCode::kPreconditionFailed,
-                  "its replication rules were changed at the same time; try again");
+                  "the replication rules were modified concurrently; try again");
     current = setting;
     return {};
   });
@@ -124,8 +124,9 @@ Task<Result<api::LinkBuckets>> LinksApi::resync(api::LinkRequest request) {
   api::LinkBuckets answer{describe(*link)};
   for (const BucketRef& listed : buckets) {
     if (sources_.clock.now() >= until)
-      co_return fail(ErrorCode::kTimeout, "the time ran out before bucket " + listed->name +
-                                              ": name it and the later ones with --bucket");
+      co_return fail(ErrorCode::kTimeout,
+                     "timed out before reaching bucket " + listed->name +
+                         "; specify this bucket and the remaining ones with --bucket");
     CO_TRY(const BucketRef bucket, co_await find_bucket(listed->name));
     const auto setting = co_await sources_.links.prepare(bucket, link_rules(*bucket), link->name(),
                                                          sources_.clock.after(kGreetedWithin));
@@ -143,7 +144,7 @@ Task<Status> LinksApi::take_rules_out(std::string bucket, std::string link) {
   return edit_rules(std::move(bucket), [link](std::string& setting) -> Status {
     rows::LinkRules all;
     if (!all.ParseFromString(setting))
-      return fail(ErrorCode::kCorrupt, "its replication rules cannot be decoded");
+      return fail(ErrorCode::kCorrupt, "cannot decode the replication rules");
     const rows::LinkRules others = rules_without(all, link);
     setting = others.rules().empty() ? std::string() : others.SerializeAsString();
     return {};
@@ -157,11 +158,11 @@ Task<Result<api::LinkBuckets>> LinksApi::remove(api::LinkRequest request) {
   const TimePoint until = sources_.clock.after(kLinkRequestWithin);
   api::LinkBuckets answer{describe(*link)};
   for (const BucketRef& bucket : buckets) {
-    Status done = fail(ErrorCode::kTimeout, "the time ran out");
+    Status done = fail(ErrorCode::kTimeout, "timed out");
     if (sources_.clock.now() < until) done = co_await take_rules_out(bucket->name, link->name());
     if (!done && !done.is(ErrorCode::kNoSuchBucket))
       co_return fail(done.code(), of_bucket(bucket->name, done.error()).message +
-                                      "; the link is still there: run the command again");
+                                      "; the link was not removed. Run the command again");
     answer.buckets.push_back(bucket->name);
   }
   if (request.bucket.empty()) {

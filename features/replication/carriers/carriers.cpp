@@ -36,10 +36,12 @@ class HttpLine final : public LinkLine {
     Result<S3Reply> reply = co_await client_.call(std::move(call));
     if (reply) co_return std::move(reply->body);
     if (!knows_no_links(reply.error())) co_return fail(reply.code(), reply.error().message);
-    co_return fail(ErrorCode::kNotImplemented,
-                   fmt::format("the other side is no Covey, or one that takes no links yet. "
-                               "Upgrade it, or use --plain, which works with any S3 store ({})",
-                               reply.error().message));
+    co_return fail(
+        ErrorCode::kNotImplemented,
+        fmt::format(
+            "the destination is not a Covey cluster, or its release does not support replication "
+            "links. Upgrade it, or use --plain, which works with any S3 store ({})",
+            reply.error().message));
   }
 
   void interrupt() override { client_.interrupt(); }

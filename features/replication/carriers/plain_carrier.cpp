@@ -45,7 +45,7 @@ Task<Result<bool>> make_tags_equal(const PlainEnds& ends, ObjectInfo object) {
     const bool unreadable = has->body.empty() && object.size > 0;
     // A store that does not know the question sends the object, and would take the tags for a body.
     if (document.name != "Tagging" && !unreadable)
-      co_return fail(ErrorCode::kUnavailable, "the other side does not tell the object's tags");
+      co_return fail(ErrorCode::kUnavailable, "the destination did not return the object's tags");
     std::map<std::string, std::string> tags;
     const XmlNode* set = document.child("TagSet");
     for (const XmlNode& tag : (set ? *set : none).children)
@@ -102,7 +102,7 @@ class PlainCarrier final : public Carrier {
     const Status listed = co_await list_one(bucket);
     if (!listed) co_return fail(listed.code(), listed.error().message);
     Greeting greeting;
-    greeting.said = "an S3 store";
+    greeting.said = "generic S3 store";
     if (!path.empty()) co_return greeting;
     Result<StoreTrial> trial = co_await try_store(client_, std::move(bucket), kTrialKey);
     if (trial) {
@@ -111,7 +111,7 @@ class PlainCarrier final : public Carrier {
     } else {
       // The key may be good for some prefixes only.
       greeting.warning =
-          fmt::format("a test upload of the key {} failed: {}", kTrialKey, trial.error().message);
+          fmt::format("test upload to {} failed: {}", kTrialKey, trial.error().message);
     }
     co_return greeting;
   }
@@ -191,7 +191,7 @@ class PlainCarrier final : public Carrier {
     }
     if (!ends.bucket->import.id.empty()) {
       CO_TRY(const bool fetched, co_await deps_.store.far().save_null(ends.bucket, thing.key));
-      if (fetched) co_return fail(ErrorCode::kStale, "it changed while it was sent");
+      if (fetched) co_return fail(ErrorCode::kStale, "the object changed while it was being sent");
     }
     // First, because a past version that is sent becomes the current one there.
     Result<bool> past = false;
@@ -232,7 +232,7 @@ class PlainCarrier final : public Carrier {
     // Also after a PUT with the locks, since a store may ignore their headers.
     CO_TRY(const LockedCopies copies, co_await make_locks_equal(ends, desired));
     if (!copies.found)
-      co_return fail(kLockDeclined, "the old store does not show the version that is to be locked");
+      co_return fail(kLockDeclined, "cannot find the version to lock in the source store");
     co_return changed || copies.changed;
   }
 
@@ -284,8 +284,8 @@ class PlainCarrier final : public Carrier {
     for (const auto& [name, value] : bare)
       if (std::ranges::any_of(value, is_control))
         co_return fail(kNeverSendable,
-                       "its metadata has a control character, which no header can carry. Write it "
-                       "again without that");
+                       "the object's metadata contains a control character, which cannot be sent "
+                       "in an HTTP header; rewrite the object without that character");
     S3Fields locked = lock_headers(object.lock, deps_.runtime.clock.wall_now());
     if (!locked.empty()) {
       locked.insert(locked.end(), bare.begin(), bare.end());
@@ -361,8 +361,8 @@ SendOutcome plain_outcome(const Error& error, bool store_works) {
   }
   if (store_works && is_bad_signature(error))
     return {Kind::kRefused,
-            "the other side answers 403 SignatureDoesNotMatch for this object, and accepts the "
-            "signature of other requests. Look for unusual characters in its name and its headers"};
+            "the destination returns 403 SignatureDoesNotMatch for this object but accepts other "
+            "requests; check the object's key and headers for unusual characters"};
   // A policy may deny one prefix, or all.
   if (refusal.code == "AccessDenied" || refusal.status == 500) return as(Kind::kFault);
   switch (error.code) {

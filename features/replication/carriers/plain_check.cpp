@@ -32,21 +32,22 @@ Task<Result<Finding>> look_closer(const PlainEnds& ends, const Destination& to, 
   thing.why = Changed::Why::kExists;
   CO_TRY(const DesiredState desired, co_await desired_state(ends, to, std::move(thing)));
   if (desired.kind != DesiredState::Kind::kObject) {
-    if (listed_there && desired.kind == DesiredState::Kind::kAbsent) found.what = "only there";
+    if (listed_there && desired.kind == DesiredState::Kind::kAbsent)
+      found.what = "exists only at the destination";
     found.only_there = listed_there && found.what.empty();
     co_return found;
   }
   if (!listed_there) {
-    found.what = "missing there";
+    found.what = "missing at the destination";
     co_return found;
   }
   const Result<S3Reply> there = co_await ends.client.call(ends.head(key, desired.object));
   if (!there && refusal_of(there.error()).status != 404) co_return tl::unexpected(there.error());
   if (!there) {
-    found.what = "missing there";
+    found.what = "missing at the destination";
   } else if (!is_same_object(desired.object, *there)) {
     const bool same_size = there->header("content-length") == std::to_string(desired.object.size);
-    found.what = same_size ? "its ETag differs" : "its size differs";
+    found.what = same_size ? "ETag differs" : "size differs";
   }
   co_return found;
 }
@@ -66,7 +67,7 @@ Task<Status> note_findings(std::vector<Task<Result<Finding>>> looks, CheckPage& 
 Task<Result<CheckPage>> plain_check(const PlainEnds& ends, const Destination& to,
                                     std::string from) {
   const std::optional<std::string> after = hex_decode(from);
-  if (!after) co_return fail(ErrorCode::kInvalid, "the position is not one that a check has given");
+  if (!after) co_return fail(ErrorCode::kInvalid, "invalid position for resuming the check");
   CO_TRY(const ListingThere there,
          co_await list_there(ends.client, ends.there, *after, kCheckedPerPage));
   ListRequest request;

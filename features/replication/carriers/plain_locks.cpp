@@ -26,7 +26,7 @@ bool is_retained(const ObjectLock& lock, WallTime now) {
 tl::unexpected<Error> lock_failure(std::string_view what, const Error& error) {
   if (!is_declined(error)) return tl::unexpected(error);
   return fail(kLockDeclined,
-              fmt::format("the old store does not take its {}: {}", what, error.message));
+              fmt::format("the source store rejected the object's {}: {}", what, error.message));
 }
 
 // Adds the version with this id, or else the current one, if it is a copy of `version`.
@@ -161,9 +161,9 @@ Task<Status> check_takes_locks(const PlainEnds& ends, const char* what) {
       co_await ask_document(ends.client, std::move(call), "ObjectLockConfiguration");
   if (!lock) co_return lock_failure(what, lock.error());
   if (lock->value("ObjectLockEnabled") == "Enabled") co_return Status();
-  co_return fail(
-      kLockDeclined,
-      fmt::format("the old store does not take its {}: the bucket there has no object lock", what));
+  co_return fail(kLockDeclined, fmt::format("cannot set the object's {} in the source store: "
+                                            "object lock is not enabled on that bucket",
+                                            what));
 }
 
 }  // namespace covey

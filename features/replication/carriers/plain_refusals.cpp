@@ -15,8 +15,10 @@ Task<Status> try_upload(S3Client& client, UploadThere upload, S3Fields headers, 
   CO_TRY(upload.id, co_await begin_there(client, std::move(call)));
   const Result<S3Reply> aborted = co_await client.call(upload_call("DELETE", upload));
   if (aborted.is(ErrorCode::kDenied))
-    trial.warning = "the key may not abort uploads, so unfinished ones will stay there: " +
-                    aborted.error().message;
+    trial.warning =
+        "the access key is not allowed to abort multipart uploads, so incomplete uploads will "
+        "remain at the destination: " +
+        aborted.error().message;
   co_return Status();
 }
 
@@ -46,8 +48,8 @@ Task<Result<StoreTrial>> try_store(S3Client& client, std::string bucket, std::st
       if (is_unsupported(taken.error()))
         trial.refused.emplace_back(header.name);
       else
-        trial.warning =
-            fmt::format("objects with {} will fail: {}", header.what, taken.error().message);
+        trial.warning = fmt::format("objects with {} will fail to replicate: {}", header.what,
+                                    taken.error().message);
     }
   }
   if (refuses(trial.refused, kTaggingHeader)) co_return trial;

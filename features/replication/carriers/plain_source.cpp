@@ -93,7 +93,7 @@ Task<Result<std::unique_ptr<BodyReader>>> open_source(const PlainEnds& ends, Obj
   if (!got) co_return source_failure(got.error());
   // Without an id of its own, a version can be replaced between two reads.
   if (got->info.version != object.version)
-    co_return fail(ErrorCode::kStale, "it changed while it was sent");
+    co_return fail(ErrorCode::kStale, "the object changed while it was being sent");
   if (got->refused) co_return source_failure(*got->refused);
   co_return std::make_unique<SourceReader>(std::move(got->body));
 }
@@ -118,16 +118,19 @@ tl::unexpected<Error> source_failure(const Error& error) {
   switch (error.code) {
     case ErrorCode::kNoSuchKey:
     case ErrorCode::kNoSuchVersion:
-    case ErrorCode::kDeleteMarker: return fail(ErrorCode::kStale, "it changed while it was sent");
+    case ErrorCode::kDeleteMarker:
+      return fail(ErrorCode::kStale, "the object changed while it was being sent");
     case ErrorCode::kCorrupt:
     case ErrorCode::kDenied:
     case ErrorCode::kInvalid:
     case ErrorCode::kNotFound:
-      return fail(ErrorCode::kCorrupt, "it cannot be read here: " + error.message);
+      return fail(ErrorCode::kCorrupt,
+                  "cannot read the object from the local cluster: " + error.message);
     case ErrorCode::kCancelled:
     case ErrorCode::kOverloaded:
-    case ErrorCode::kTimeout: return fail(ErrorCode::kOverloaded, "this cluster: " + error.message);
-    default: return fail(ErrorCode::kIo, "this cluster: " + error.message);
+    case ErrorCode::kTimeout:
+      return fail(ErrorCode::kOverloaded, "local cluster: " + error.message);
+    default: return fail(ErrorCode::kIo, "local cluster: " + error.message);
   }
 }
 
@@ -251,7 +254,8 @@ Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInf
     if (!parts) co_return source_failure(parts.error());
     uint64_t total = 0;
     for (const PartInfo& part : *parts) total += sizes.emplace_back(part.size);
-    if (total != object.size) co_return fail(ErrorCode::kStale, "it changed while it was sent");
+    if (total != object.size)
+      co_return fail(ErrorCode::kStale, "the object changed while it was being sent");
     // An imported object may have parts that are too small for other stores.
     const bool too_small = std::any_of(sizes.begin(), sizes.end() - 1,
                                        [](uint64_t one) { return one < kPartBytesMin; });

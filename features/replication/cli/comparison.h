@@ -21,7 +21,7 @@ class Comparison {
   template <class Call, class Count>
   int compare(Call call, typename Call::Request request, const std::string& bucket, Count count) {
     for (int failures = 0;;) {
-      progress_.show(fmt::format("{}{} compared, {} differ", bucket.empty() ? "" : bucket + ": ",
+      progress_.show(fmt::format("{}{} compared, {} different", bucket.empty() ? "" : bucket + ": ",
                                  report_.compared, report_.differing));
       auto step = cli_.ask(call, request);
       progress_.clear();
@@ -29,7 +29,7 @@ class Comparison {
         // A check may take hours, so one broken connection does not end it once it has begun.
         const int code = report_error(step.error());
         if (code != kExitFailed || report_.compared == 0 || ++failures == kStepTries) return code;
-        fmt::print(stderr, "trying again in {} s\n", kPauseSeconds);
+        fmt::print(stderr, "retrying in {} s\n", kPauseSeconds);
         ::sleep(kPauseSeconds);
         continue;
       }
@@ -47,7 +47,7 @@ class Comparison {
     if (differing > kPrinted)
       fmt::print("and {} more; --json lists up to {}\n", differing - kPrinted, kKept);
     return fmt::format("{} compared, {}", report_.compared,
-                       differing == 0 ? "nothing differs" : human_count(differing, "difference"));
+                       differing == 0 ? "no differences" : human_count(differing, "difference"));
   }
   int exit_code() const { return report_.differing == 0 ? kExitOk : kExitFailed; }
 

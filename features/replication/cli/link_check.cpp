@@ -1,6 +1,7 @@
 // link check: compares both sides, one step of the node after the other.
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "features/replication/cli/comparison.h"
 #include "features/replication/cli/link_commands.h"
 #include "features/replication/cli/link_text.h"
@@ -13,11 +14,12 @@ Exit run_link_check(const Cli& cli, const api::LinkRequest& request) {
   const std::string& name = request.name;
   // A check of nothing must not look like a good one.
   if (std::ranges::none_of(status.buckets, has_enabled_rule))
-    return fail(ErrorCode::kInvalid, "nothing to compare: " + name + ": " + link_text(status));
+    return fail(ErrorCode::kInvalid,
+                "nothing to compare for link " + name + ": " + link_text(status));
   const api::LinkProgress total = link_total(status.buckets);
   api::LinkCheckReport report{.name = name, .changes_wait = total.waiting + total.walking > 0};
   if (report.changes_wait)
-    fmt::print(stderr, "! changes still wait, and will show as differences: {}\n",
+    fmt::print(stderr, "! some changes are still pending and will appear as differences: {}\n",
                link_text(status));
   Comparison check(cli, report);
   auto count = [&report](const api::LinkCheckStep& step) { report.only_there += step.only_there; };
@@ -29,10 +31,13 @@ Exit run_link_check(const Cli& cli, const api::LinkRequest& request) {
   if (cli.json) return print_json(report), check.exit_code();
   fmt::print("{}: {}\n", name, check.conclude());
   if (report.only_there > 0)
-    fmt::print("{} more only there, which is no fault: removed versions stay on that side\n",
-               report.only_there);
+    fmt::print(
+        "Ignored {} found only at the destination. This is not an error: the destination keeps "
+        "deleted "
+        "versions.\n",
+        human_count(report.only_there, "version"));
   if (report.differing > 0 && !report.changes_wait)
-    fmt::print("To send what the other side lacks: covey link resync {}\n", name);
+    fmt::print("To send the missing objects, run: covey link resync {}\n", name);
   return check.exit_code();
 }
 

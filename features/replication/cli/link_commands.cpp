@@ -1,6 +1,7 @@
 // link: pause, resume, retry, forget, resync and remove.
 #include "features/replication/cli/link_commands.h"
 
+#include "base/core/human.h"
 #include "cli/print.h"
 #include "features/replication/cli/link_text.h"
 
@@ -18,14 +19,17 @@ void print_link_action(const api::Link& link, const std::string& done,
 
 void warn_if_resting(const api::Link& link) {
   if (link.paused)
-    fmt::print(stderr, "! the link is paused: covey link resume {}\n", link.name);
+    fmt::print(stderr, "! the link is paused; to resume it, run `covey link resume {}`\n",
+               link.name);
   else if (link.outside_hours)
-    fmt::print(stderr, "! the link sends only at {}\n", hours_text(link.pace));
+    fmt::print(stderr, "! the link sends only during its scheduled hours ({})\n",
+               hours_text(link.pace));
 }
 
 Exit run_link_pause(const Cli& cli, const LinkAction& given) {
   return cli.show(api::kPauseLink, {given.name}, [](const api::Link& link) {
-    print_link_action(link, "paused; its changes wait for covey link resume " + link.name);
+    print_link_action(
+        link, "paused; changes are queued until you run `covey link resume " + link.name + "`");
   });
 }
 
@@ -38,14 +42,14 @@ Exit run_link_resume(const Cli& cli, const LinkAction& given) {
 
 Exit run_link_retry(const Cli& cli, const LinkAction& given) {
   return cli.show(api::kRetryLink, {given.name}, [](const api::Link& link) {
-    print_link_action(link, "the line and the objects that failed are tried again");
+    print_link_action(link, "retrying the connection and any failed objects");
     warn_if_resting(link);
   });
 }
 
 Exit run_link_resync(const Cli& cli, const LinkAction& given) {
   return cli.show(api::kResyncLink, given, [](const api::LinkBuckets& done) {
-    print_link_action(done.link, "looks at all objects again", done.buckets);
+    print_link_action(done.link, "rescanning all objects", done.buckets);
     warn_if_resting(done.link);
   });
 }
@@ -53,12 +57,14 @@ Exit run_link_resync(const Cli& cli, const LinkAction& given) {
 Exit run_link_forget(const Cli& cli, const LinkAction& given) {
   if (!given.yes) {
     TRY(const api::LinkStatus status, ask_link(cli, given));
-    fmt::print(stderr, "! {} will not send the objects that failed until they change; now: {}\n",
-               given.name, link_total(status.buckets).failed);
+    fmt::print(stderr,
+               "! link {} has {}. If you continue, failed objects will not be replicated until "
+               "they change again.\n",
+               given.name, human_count(link_total(status.buckets).failed, "failed object"));
     if (!confirmed()) return kExitFailed;
   }
   return cli.show(api::kForgetLinkFailures, {given.name}, [](const api::Link& link) {
-    print_link_action(link, "the objects that failed are forgotten");
+    print_link_action(link, "cleared the list of failed objects");
   });
 }
 
@@ -67,13 +73,14 @@ Exit run_link_remove(const Cli& cli, const LinkAction& given) {
     TRY(const api::LinkStatus status, ask_link(cli, given));
     const api::LinkProgress total = link_total(status.buckets);
     if (total.waiting + total.walking + total.failed > 0 || !status.silent.empty()) {
-      fmt::print(stderr, "! the other side will never get what still waits. {}: {}\n", given.name,
-                 link_text(status));
+      fmt::print(stderr,
+                 "! pending changes will never reach the destination. Status of link {}: {}\n",
+                 given.name, link_text(status));
       if (!confirmed()) return kExitFailed;
     }
   }
   const char* text =
-      given.bucket.empty() ? "removed, with its rules" : "the bucket's rules are removed";
+      given.bucket.empty() ? "removed the link and its rules" : "removed the bucket's rules";
   return cli.show(api::kRemoveLink, given, [text](const api::LinkBuckets& done) {
     print_link_action(done.link, text, done.buckets);
   });
@@ -82,15 +89,15 @@ Exit run_link_remove(const Cli& cli, const LinkAction& given) {
 }  // namespace
 
 Result<api::LinkStatus> ask_link(const Cli& cli, const api::LinkRequest& request) {
-  if (request.name.empty()) return usage_error("the link's name is missing");
+  if (request.name.empty()) return usage_error("a link name is required");
   TRY(auto links, cli.ask(api::kListLinks, {request.name}));
-  if (links.empty()) return usage_error("no link is called " + request.name);
+  if (links.empty()) return usage_error("no such link: " + request.name);
   api::LinkStatus& status = links.front();
   if (request.bucket.empty()) return status;
   std::erase_if(status.buckets, [&](const auto& one) { return one.bucket != request.bucket; });
   if (!status.buckets.empty()) return status;
   return usage_error(fmt::format(
-      "bucket {0} has no rule for the link {1}; covey link status {1} shows its buckets",
+      "bucket {0} has no rule for link {1}; run `covey link status {1}` to list the link's buckets",
       request.bucket, request.name));
 }
 

@@ -28,7 +28,7 @@ Result<api::LinkChange> link_change_of(const LinkChangeOptions& given) {
   api::LinkChange request = given.request;
   if (given.plain) request.plain = true;
   if (request.revoke && request.owners.empty() && !request.all_owners)
-    return usage_error("--revoke needs --owner USER or --all-owners");
+    return usage_error("--revoke requires --owner USER or --all-owners");
   TRY(request.rules.mirror, given.mirror.value("--mirror and --no-mirror"));
   TRY(request.rules.existing, given.existing.value("--existing and --only-new"));
   TRY(request.users, given.users.value("--users and --no-users"));
@@ -46,11 +46,11 @@ template <class Request, class Answer>
 Result<Answer> ask_with_versions(const Cli& cli, api::Call<Request, Answer> call, Request request) {
   TRY(Answer answer, cli.ask(call, request));
   if (answer.needs_versions.empty()) return answer;
-  fmt::print(stderr,
-             "! A link between clusters needs versions, which will be switched on in: {}\n"
-             "  What is overwritten or deleted there then takes space until a lifecycle rule "
-             "removes it.\n",
-             names_in(answer.needs_versions));
+  fmt::print(
+      stderr,
+      "! Replication between clusters requires versioning, which will be enabled on: {}\n  "
+      "Overwritten and deleted objects will then use space until a lifecycle rule removes them.\n",
+      names_in(answer.needs_versions));
   if (!confirmed()) return answer;
   request.versions = true;
   return cli.ask(call, request);
@@ -67,7 +67,7 @@ std::string endpoint_for_others(const Cli& cli) {
 }
 
 void print_versions_enabled(const std::vector<std::string>& buckets) {
-  if (!buckets.empty()) fmt::print("versions are now on in: {}\n", names_in(buckets));
+  if (!buckets.empty()) fmt::print("enabled versioning on: {}\n", names_in(buckets));
 }
 
 void print_accepted(const api::LinkGrant& accepted, const std::string& address) {
@@ -75,20 +75,22 @@ void print_accepted(const api::LinkGrant& accepted, const std::string& address) 
   for (const auto& bucket : accepted.buckets) {
     const int64_t keep_ms = bucket.keep_removed_ms;
     backup |= keep_ms > 0;
-    fmt::print("{} {} of {}, with versions{}{}\n",
-               bucket.made ? "made the bucket" : "accepts into the bucket", bucket.bucket,
-               terminal_text(bucket.owner), bucket.lock ? " and object lock" : "",
-               keep_ms > 0 ? "; what the link removes stays for " + human_span(keep_ms) : "");
+    fmt::print(
+        "{} {}, owned by {}, with versioning{}{}\n",
+        bucket.made ? "created bucket" : "using existing bucket", bucket.bucket,
+        terminal_text(bucket.owner), bucket.lock ? " and object lock" : "",
+        keep_ms > 0 ? "; data deleted at the source is kept for " + human_span(keep_ms) : "");
   }
   print_versions_enabled(accepted.versions_enabled);
   const std::string user = accepted.user, secret = accepted.secret_key;
   fmt::print("\nuser        {}\naccess key  {}\n", user, accepted.access_key);
   if (secret.empty())
     fmt::print(
-        "\nThe key is the same as before. For a new one: covey key create --name {0} --user {0}\n",
+        "\nThe key is unchanged. To create a new one, run: covey key create --name {0} --user "
+        "{0}\n",
         user);
   else
-    fmt::print("secret key  {}\n\nThe secret is not shown again.\n", secret);
+    fmt::print("secret key  {}\n\nThe secret key will not be shown again.\n", secret);
 
   std::string options;
   for (const auto& bucket : accepted.buckets) options += " --bucket " + bucket.bucket;
@@ -96,14 +98,13 @@ void print_accepted(const api::LinkGrant& accepted, const std::string& address) 
   if (backup) options += " --mirror";
   if (accepted.users) options += " --users";
   fmt::print(
-      "\nNext, on the sending cluster, with a name for this one and an address that reaches it:\n"
-      "  covey link add NAME {} --key {}{}\n",
+      "\nNext, run this on the source cluster. Choose a NAME for the link, and use an address that "
+      "the source can reach:\n  covey link add NAME {} --key {}{}\n",
       address, accepted.access_key, options);
 }
 
 void print_link_changed(const api::Link& link, const api::LinkStored& stored) {
-  fmt::print("{} the link {} to {}\n", stored.existed ? "changed" : "added", link.name,
-             link.address);
+  fmt::print("{} link {} to {}\n", stored.existed ? "updated" : "added", link.name, link.address);
   for (const api::LinkGreeting& bucket : stored.buckets) {
     const std::string said = terminal_text(bucket.said);
     fmt::print("  {} -> {}{}\n", bucket.bucket, terminal_text(bucket.there),
@@ -111,17 +112,16 @@ void print_link_changed(const api::Link& link, const api::LinkStored& stored) {
     if (!bucket.warning.empty()) fmt::print("  ! {}\n", terminal_text(bucket.warning));
   }
   if (const std::string left_out = names_in(link.left_out); !left_out.empty())
-    fmt::print("! the other side does not take these, so objects go without them: {}\n", left_out);
+    fmt::print("! the destination does not support {}, so objects are replicated without them\n",
+               left_out);
   print_versions_enabled(stored.versions_enabled);
   if (stored.existed) return;
   if (link.address.starts_with("http://"))
-    fmt::print(
-        stderr,
-        "! http:// sends the objects unencrypted: use it only in a network that you trust\n");
+    fmt::print(stderr, "! http:// sends objects unencrypted; use it only on a trusted network\n");
   if (stored.buckets.empty())
     fmt::print(
-        "The other side is first asked when a bucket gets a rule. Who may give one: {}.\n"
-        "Next: covey link set {} --bucket BUCKET\n",
+        "The destination will not be contacted until a bucket has a rule for this link. Users who "
+        "may add rules: {}.\nNext: covey link set {} --bucket BUCKET\n",
         owners_of(link.all_owners, link.owners), link.name);
   else
     fmt::print("Next: covey link status {}\n", link.name);
@@ -132,7 +132,9 @@ Exit run_link_change(const Cli& cli, decltype(api::kAddLink) call, const LinkCha
   TRY(const api::LinkChanged answer, ask_with_versions(cli, call, request));
   if (!answer.stored) return kExitFailed;
   if (request.revoke && !request.owners.empty() && answer.link.all_owners)
-    fmt::print(stderr, "! all users may still use it: --all-owners --revoke ends that\n");
+    fmt::print(stderr,
+               "! all users may still use this link; to revoke that permission, use --all-owners "
+               "--revoke\n");
   cli.json ? print_json(answer) : print_link_changed(answer.link, *answer.stored);
   return kExitOk;
 }
@@ -142,7 +144,9 @@ Exit run_link_accept(const Cli& cli, const LinkAcceptOptions& given) {
   TRY(request.users, given.users.value("--users and --no-users"));
   if (!given.keep_removed.empty()) {
     const auto kept = parse_duration(given.keep_removed == "0" ? "0s" : given.keep_removed);
-    if (!kept) return usage_error("--keep-removed takes a time such as 30d or 12h, or 0");
+    if (!kept)
+      return usage_error(
+          "invalid value for --keep-removed: expected a duration such as 30d or 12h, or 0");
     request.keep_removed_ms = 1000 * std::min<int64_t>(kept->count(), kKeepSecondsMax);
   }
   TRY(api::LinkAccepted answer, ask_with_versions(cli, api::kAcceptLink, request));

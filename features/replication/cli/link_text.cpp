@@ -30,7 +30,7 @@ std::string failed_text(const api::LinkProgress& total) {
 std::string failing_text(const api::LinkProgress& total, int64_t now_ms) {
   if (total.error.empty()) return {};
   if (total.failing_since_ms == 0) return "cannot send: " + total.error;
-  return "cannot send for " + human_span(now_ms - total.failing_since_ms) + ": " + total.error;
+  return "unable to send for " + human_span(now_ms - total.failing_since_ms) + ": " + total.error;
 }
 
 }  // namespace
@@ -70,21 +70,21 @@ std::string progress_text(const api::LinkStatus& status,
   const api::LinkProgress total = link_total(buckets);
   add("", behind_text(total, status.now_ms));
   if (total.walking > 0)
-    add(", ", fmt::format("still looking at the existing objects ({} so far)", total.walked));
+    add(", ", fmt::format("scanning existing objects ({} so far)", total.walked));
   add(", ", failed_text(total));
   add("; ", failing_text(total, status.now_ms));
   if (!text.empty()) return terminal_text(std::move(text));
-  if (!status.buckets_known) return "not known: too few nodes answer";
-  if (buckets.empty()) return "no bucket has a rule for it";
-  if (std::ranges::none_of(buckets, has_enabled_rule)) return "its rules are disabled";
-  return status.silent.empty() ? "up to date" : "up to date on the nodes that answer";
+  if (!status.buckets_known) return "unknown (too few nodes are responding)";
+  if (buckets.empty()) return "no bucket has a rule for this link";
+  if (std::ranges::none_of(buckets, has_enabled_rule)) return "all rules are disabled";
+  return status.silent.empty() ? "up to date" : "up to date on the nodes that responded";
 }
 
 std::string link_text(const api::LinkStatus& status) {
   const std::string progress = progress_text(status, status.buckets);
   if (status.link.paused) return "paused, " + progress;
   if (!status.link.outside_hours) return progress;
-  return fmt::format("outside its hours ({}), {}", hours_text(status.link.pace), progress);
+  return fmt::format("outside scheduled hours ({}), {}", hours_text(status.link.pace), progress);
 }
 
 }  // namespace covey

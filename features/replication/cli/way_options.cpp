@@ -6,7 +6,7 @@
 namespace covey {
 
 Result<std::optional<bool>> FlagPair::value(const std::string& names) const {
-  if (on && off) return usage_error("give only one of " + names);
+  if (on && off) return usage_error(names + " cannot be used together");
   return on || off ? std::optional(on) : std::nullopt;
 }
 
@@ -15,14 +15,16 @@ Status put_pace(api::RemoteChange& request, const WayOptions& way) {
     const auto rate = parse_bandwidth(way.bandwidth);
     if (!rate)
       return fail(ErrorCode::kInvalid,
-                  "--bandwidth takes bits or bytes a second, such as 20Mbit or 2MB, or unlimited");
+                  "invalid value for --bandwidth: expected a rate per second such as 20Mbit or "
+                  "2MB, or `unlimited`");
     request.bytes_per_second = *rate;
   }
   if (!way.hours.empty()) {
     const auto hours = parse_hours(way.hours);
     if (!hours)
-      return fail(ErrorCode::kInvalid,
-                  "--hours takes two different times of the day, such as 22:00-06:00, or all");
+      return fail(
+          ErrorCode::kInvalid,
+          "invalid value for --hours: expected two different times such as 22:00-06:00, or `all`");
     request.from_minute = hours->from_minute, request.until_minute = hours->until_minute;
   }
   return {};

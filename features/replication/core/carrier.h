@@ -45,7 +45,7 @@ inline bool needs_client_key(const rows::HeadRow& version) {
   return version.encryption().kind() == static_cast<uint32_t>(Encryption::Kind::kClient);
 }
 inline constexpr std::string_view kUnderClientKey =
-    "it is under SSE-C, and a link does not have the client's key";
+    "objects encrypted with SSE-C cannot be replicated without the client's key";
 
 // What the other side says of a bucket.
 struct Greeting {

@@ -24,7 +24,8 @@ Task<Result<rows::LinkAnswer>> ClusterCalls::call(std::string bucket, rows::Link
          co_await line_->post(std::move(bucket), std::move(body), request.bytes));
   rows::LinkAnswer answer;
   if (!answer.ParseFromString(bytes) || answer.verdicts_size() != items)
-    co_return fail(ErrorCode::kNotImplemented, "the other side does not answer as Covey does");
+    co_return fail(ErrorCode::kNotImplemented,
+                   "the destination's response is not a valid Covey response");
   co_return answer;
 }
 
@@ -48,11 +49,11 @@ SendOutcome outcome_of_read(const Error& error) {
     case ErrorCode::kNoSuchBucket: return {Kind::kTaken, {}};
     case ErrorCode::kCancelled:
     case ErrorCode::kOverloaded:
-    case ErrorCode::kTimeout: return {Kind::kAway, "this cluster: " + said_of(error)};
+    case ErrorCode::kTimeout: return {Kind::kAway, "local cluster: " + said_of(error)};
     // One key may be unreadable, or all of them.
     case ErrorCode::kStale:
-    case ErrorCode::kUnavailable: return {Kind::kFault, "this cluster: " + said_of(error)};
-    default: return {Kind::kRefused, "it cannot be read: " + said_of(error)};
+    case ErrorCode::kUnavailable: return {Kind::kFault, "local cluster: " + said_of(error)};
+    default: return {Kind::kRefused, "cannot read the object: " + said_of(error)};
   }
 }
 
@@ -60,7 +61,7 @@ SendOutcome outcome_of_verdict(const rows::LinkVerdict& verdict) {
   using Kind = SendOutcome::Kind;
   if (verdict.kind() == rows::LinkVerdict::SAME) return {Kind::kTaken, {}};
   return {verdict.kind() == rows::LinkVerdict::REFUSED ? Kind::kRefused : Kind::kFault,
-          "the other side: " + verdict.why().substr(0, kSaidBytesMax)};
+          "remote cluster: " + verdict.why().substr(0, kSaidBytesMax)};
 }
 
 void note_outcome(Carried& result, SendOutcome outcome) {

@@ -133,11 +133,12 @@ Task<Result<Greeting>> ClusterCarrier::greet(std::string bucket, std::vector<std
   Greeting greeting;
   CO_TRY(greeting.hello, co_await calls_.call(std::move(bucket), std::move(call)));
   if (greeting.hello.bucket_id().size() != BucketId::kSize)
-    co_return fail(ErrorCode::kNotImplemented,
-                   "the other side does not answer as Covey does: for another store use --plain");
-  greeting.said = greeting.hello.lock()       ? "Covey, the bucket has versions and object lock"
-                  : greeting.hello.versions() ? "Covey, the bucket has versions"
-                                              : "Covey, the bucket has no versions";
+    co_return fail(
+        ErrorCode::kNotImplemented,
+        "the destination does not appear to be a Covey cluster; use --plain for other S3 stores");
+  greeting.said = greeting.hello.lock()       ? "Covey, versioning and object lock enabled"
+                  : greeting.hello.versions() ? "Covey, versioning enabled"
+                                              : "Covey, versioning not enabled";
   co_return greeting;
 }
 

@@ -8,7 +8,7 @@ namespace covey {
 namespace {
 
 constexpr std::string_view kDeletedThere =
-    "deleted there, but not here: remove this delete marker there";
+    "deleted only at the destination; remove this delete marker there";
 
 // Where a check goes on.
 struct CheckMark {
@@ -70,10 +70,10 @@ Task<Status> compare_there(CheckStep& step, NamedVersions names) {
     const rows::LinkVerdict& verdict = answer.verdicts(static_cast<int>(n));
     const auto& [key, id] = names[asked[n]];
     if (verdict.kind() == rows::LinkVerdict::FAILED)
-      co_return fail(ErrorCode::kUnavailable, "the other side: " + verdict.why());
+      co_return fail(ErrorCode::kUnavailable, "remote cluster: " + verdict.why());
     ++step.page.compared;
     if (verdict.kind() == rows::LinkVerdict::SAME) continue;
-    const std::string why = needs_client_key(*found[asked[n]]) ? ": it is under SSE-C" : "";
+    const std::string why = needs_client_key(*found[asked[n]]) ? " (encrypted with SSE-C)" : "";
     step.page.differences.push_back({key, id, verdict.why() + why});
   }
   co_return Status();
@@ -111,7 +111,7 @@ Task<Status> check_there(CheckStep& step, CheckMark mark) {
   call.set_after_key(std::move(mark.key)), call.set_after_version(std::move(mark.version));
   CO_TRY(rows::LinkAnswer answer, co_await step.calls.call(step.to.bucket(), std::move(call)));
   if (static_cast<size_t>(answer.listed_size()) > kLinkListedMax)
-    co_return fail(ErrorCode::kInvalid, "the other side's list is too long");
+    co_return fail(ErrorCode::kInvalid, "the destination returned a listing that is too long");
   NamedVersions names;
   std::vector<const rows::LinkAnswer::Listed*> covered;
   for (const rows::LinkAnswer::Listed& one : answer.listed()) {
@@ -126,7 +126,7 @@ Task<Status> check_there(CheckStep& step, CheckMark mark) {
     if (found[i]) continue;
     const auto& [key, id] = names[i];
     if (answer.keep_ms() == 0 && !covered[i]->kept() && step.to.of_removal(key)) {
-      step.page.differences.push_back({key, id, "only there"});
+      step.page.differences.push_back({key, id, "exists only at the destination"});
     } else if (covered[i]->hides()) {
       markers.push_back(i), looks.push_back(is_readable_here(step, key));
     } else {
@@ -147,7 +147,7 @@ Task<Status> check_there(CheckStep& step, CheckMark mark) {
 Task<Result<CheckPage>> check_cluster(ClusterCalls& calls, CarrierDeps deps, BucketRef bucket,
                                       Destination to, std::string from) {
   std::optional<CheckMark> mark = CheckMark::parse(from);
-  if (!mark) co_return fail(ErrorCode::kInvalid, "no check goes on at this place");
+  if (!mark) co_return fail(ErrorCode::kInvalid, "invalid position for resuming the check");
   CheckStep step{calls, deps, std::move(bucket), std::move(to), {}};
   if (mark->there) {
     CO_TRY_STATUS(co_await check_there(step, std::move(*mark)));

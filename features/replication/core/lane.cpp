@@ -120,7 +120,8 @@ Task<void> Lane::fetch(Load::From from, LinkRef link) {
     if (!fetched) walk_after_ = deps_.runtime.clock.after(kWalkAfterFailure);
     walk_busy_ = false;
   }
-  if (!fetched) log_debug("the link {} waits: {}", link->name(), to_string(fetched.error()));
+  if (!fetched)
+    log_debug("link {} cannot fetch changes: {}", link->name(), to_string(fetched.error()));
 }
 
 // The stream row counts such things before the cursor or the walk passes them.

@@ -37,11 +37,12 @@ rows::LinkVerdict verdict_of(const Error& error) {
 Status check_item(const rows::LinkItem& item, const LinkRights& may) {
   if (item.key().empty() || item.key().size() > kObjectKeyBytesMax || !is_utf8(item.key()) ||
       item.key().find('\0') != std::string::npos || !rows::LinkItem::Kind_IsValid(item.kind()))
-    return fail(ErrorCode::kInvalid, "this is no version of an object");
+    return fail(ErrorCode::kInvalid, "the item is not a valid object version");
   const bool deletes = item.kind() == rows::LinkItem::REMOVED || item.version().deletion();
   if (may(deletes ? LinkRight::kDelete : LinkRight::kWrite, item.key())) return {};
-  return fail(ErrorCode::kDenied, std::string("the link's key lacks the right ") +
-                                      (deletes ? "s3:ReplicateDelete" : "s3:ReplicateObject"));
+  return fail(ErrorCode::kDenied,
+              std::string("the link's access key does not have the permission ") +
+                  (deletes ? "s3:ReplicateDelete" : "s3:ReplicateObject"));
 }
 
 bool has_same_metadata(const rows::HeadRow& a, const rows::HeadRow& b) {
@@ -52,10 +53,10 @@ bool has_same_metadata(const rows::HeadRow& a, const rows::HeadRow& b) {
 
 const char* aspect_name(Aspect aspect) {
   switch (aspect) {
-    case Aspect::kTags: return "its tags differ";
-    case Aspect::kAcl: return "its ACL differs";
-    case Aspect::kRetention: return "its retention differs";
-    default: return "its legal hold differs";
+    case Aspect::kTags: return "tags differ";
+    case Aspect::kAcl: return "ACL differs";
+    case Aspect::kRetention: return "retention differs";
+    default: return "legal hold differs";
   }
 }
 
@@ -64,12 +65,15 @@ const char* aspect_name(Aspect aspect) {
 Task<Result<std::string>> Receiver::serve(OpenBucket bucket, BodySource& body, LinkRights may,
                                           TimePoint deadline) {
   if (!may(LinkRight::kWrite, ""))
-    co_return fail(ErrorCode::kDenied, "The key lacks the right s3:ReplicateObject.");
+    co_return fail(ErrorCode::kDenied,
+                   "The access key does not have the s3:ReplicateObject permission.");
   ReceivedRequest request(body, room_);
   Asked asked{std::move(bucket), {}, std::move(may), deadline, {}};
   CO_TRY(asked.call, co_await request.read_call());
   if (!rows::LinkCall::Verb_IsValid(asked.call.verb()))
-    co_return fail(ErrorCode::kNotImplemented, "This cluster's release is older: upgrade it.");
+    co_return fail(ErrorCode::kNotImplemented,
+                   "The destination cluster's release does not support this request. Upgrade the "
+                   "destination.");
   if (asked.call.verb() == rows::LinkCall::HELLO) {
     CO_TRY_STATUS(co_await hello(asked));
   } else if (asked.call.verb() == rows::LinkCall::LIST) {
@@ -118,7 +122,7 @@ Task<Status> Receiver::make_linked(Asked& asked) {
   CO_TRY_STATUS(asked.at.renew(std::move(now)));
   if (!has_versions())
     co_return fail(ErrorCode::kInvalid,
-                   "The bucket " + asked.at->name + " needs versions: switch them on there.");
+                   "Versioning must be enabled on the destination bucket " + asked.at->name + ".");
   if (!unmarked()) co_return Status();
   std::optional<std::string> yes = "1";
   CO_TRY(now, co_await store_.buckets().set(asked.at->name, kLinkedSetting, std::move(yes),
@@ -128,7 +132,8 @@ Task<Status> Receiver::make_linked(Asked& asked) {
 
 Task<Status> Receiver::list(Asked& asked) {
   if (!asked.may(LinkRight::kList, asked.call.prefix()))
-    co_return fail(ErrorCode::kDenied, "The key lacks the right s3:ListBucketVersions.");
+    co_return fail(ErrorCode::kDenied,
+                   "The access key does not have the s3:ListBucketVersions permission.");
   ListVersionsRequest request;
   request.bucket = asked.at, request.prefix = asked.call.prefix(), request.limit = kLinkListedMax;
   request.key_marker = asked.call.after_key(), request.version_marker = asked.call.after_version();
@@ -147,7 +152,7 @@ Task<Status> Receiver::judge_items(Asked& asked, BodySource& piece) {
   const bool many =
       asked.call.verb() == rows::LinkCall::TELL || asked.call.verb() == rows::LinkCall::COMPARE;
   if (!many && asked.call.items_size() != 1)
-    co_return fail(ErrorCode::kInvalid, "A transfer is of one version.");
+    co_return fail(ErrorCode::kInvalid, "A transfer must contain exactly one version.");
   for (int i = 0; i < asked.call.items_size(); ++i) asked.answer.add_verdicts();
   for (int next = 0; next < asked.call.items_size();) {
     std::vector<Task<Status>> some;
@@ -178,7 +183,7 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
   } else if (asked.call.verb() == rows::LinkCall::COMPARE) {
     verdict = co_await compare(asked, item, std::move(*theirs));
   } else if (item.kind() == rows::LinkItem::REMOVED || item.version().deletion()) {
-    verdict = fail(ErrorCode::kInvalid, "this has no body");
+    verdict = fail(ErrorCode::kInvalid, "a deletion has no object data to transfer");
   } else {
     Status done = co_await transfer(asked, item.key(), std::move(*theirs), piece);
     if (!done) verdict = tl::unexpected<Error>(std::move(done).error());
@@ -211,16 +216,17 @@ Task<Result<rows::LinkVerdict>> Receiver::compare(Asked& asked, const rows::Link
          co_await store_.linked().find(asked.at, item.key(), theirs.order(), asked.deadline));
   if (!here.version || id_of(*here.version) != id_of(theirs)) {
     const bool removed = here.grave && id_of(*here.grave) == id_of(theirs);
-    co_return verdict_of(rows::LinkVerdict::WANTED, removed ? "removed there" : "missing there");
+    co_return verdict_of(rows::LinkVerdict::WANTED,
+                         removed ? "deleted at the destination" : "missing at the destination");
   }
   const rows::HeadRow& mine = *here.version;
   // Twins keep their own dates and metadata.
   const bool same_date = is_null(mine) || mine.modified_ms() == theirs.modified_ms();
   if (mine.etag() != theirs.etag() || mine.size() != theirs.size() || !same_date ||
       mine.deletion() != theirs.deletion())
-    co_return verdict_of(rows::LinkVerdict::DIFFERS, "its size, ETag or date differs");
+    co_return verdict_of(rows::LinkVerdict::DIFFERS, "size, ETag or date differs");
   if (item.kind() == rows::LinkItem::WHOLE && !has_same_metadata(mine, theirs))
-    co_return verdict_of(rows::LinkVerdict::DIFFERS, "its metadata differs");
+    co_return verdict_of(rows::LinkVerdict::DIFFERS, "metadata differs");
   for (Aspect aspect : kMergedAspects) {
     rows::HeadRow own = mine;
     if (merge_aspect(own, theirs, aspect) || merge_aspect(theirs, mine, aspect))
@@ -255,7 +261,7 @@ Task<Status> Receiver::transfer(Asked& asked, std::string key, rows::HeadRow the
   // Another sender was faster, or the version was removed meanwhile.
   CO_TRY(bool known, co_await store_.linked().offer(asked.at, std::move(key), std::move(theirs),
                                                     asked.deadline));
-  if (!known) co_return fail(ErrorCode::kConflict, "the transfer has ended");
+  if (!known) co_return fail(ErrorCode::kConflict, "the transfer is no longer in progress");
   co_return Status();
 }
 

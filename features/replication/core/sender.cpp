@@ -144,7 +144,9 @@ Task<void> Sender::send(StreamName stream, std::shared_ptr<Lane> lane, Load load
     if (failures == bucket.breaker.failures() && carrier == carrier_ && open_) {
       if (works) bucket.breaker.worked();
       if (!works) bucket.breaker.failed(worst->outcome.said);
-      if (!works) log_debug("the link {} sent nothing of {}: {}", name_, name, worst->outcome.said);
+      if (!works)
+        log_debug("link {} failed to send changes from bucket {}: {}", name_, name,
+                  worst->outcome.said);
     }
   }
   co_await runtime_.loop.yield();  // a load that ends at once must not hold up the loop
@@ -163,7 +165,7 @@ Task<Result<BucketRef>> Sender::bucket_of(StreamName stream, const Load& load) {
   CO_TRY(BucketRef now, co_await buckets.find(load.bucket, deadline, Freshness::kNow));
   if (now->id != stream.bucket) co_return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted");
   if (now->generation < load.generation)
-    co_return fail(ErrorCode::kUnavailable, "the bucket's newest settings cannot be read");
+    co_return fail(ErrorCode::kUnavailable, "cannot read the bucket's latest settings");
   co_return now;
 }
 
@@ -173,7 +175,7 @@ Task<std::vector<Carried>> Sender::carry(StreamName stream, std::shared_ptr<Carr
   const Result<BucketRef> bucket = co_await bucket_of(stream, load);
   if (!bucket && !bucket.is(ErrorCode::kNoSuchBucket))
     results.assign(results.size(),
-                   {{SendOutcome::Kind::kAway, "this cluster: " + bucket.error().message}});
+                   {{SendOutcome::Kind::kAway, "local cluster: " + bucket.error().message}});
   if (!bucket) co_return results;
   Destination to(link_rules(**bucket), name_);
   if (to.empty()) co_return results;

@@ -159,8 +159,9 @@ Task<Result<CheckPage>> LinkService::check(BucketRef bucket, std::string link, s
 Task<Result<std::string>> LinkService::serve(OpenBucket bucket, BodySource& body, LinkRights may,
                                              TimePoint deadline) {
   if (deps_.topology.layout()->level < kLinkLevel)
-    co_return fail(ErrorCode::kNotImplemented,
-                   "Some nodes run a release that does not know links: upgrade them.");
+    co_return fail(
+        ErrorCode::kNotImplemented,
+        "Some nodes are running a release that does not support replication links. Upgrade them.");
   co_return co_await parts_->receiver.serve(std::move(bucket), body, std::move(may), deadline);
 }
 
@@ -224,7 +225,7 @@ std::vector<rows::LinkReport> LinkService::own_reports() {
       sender(name).report(report, stream, backlog == kept.end() ? 0 : backlog->second.positions);
       const LinkRef link = deps_.links.find(name);
       if (link && may_link(*link, row.owner())) continue;
-      report.set_error(link ? "the owner of the bucket may not use this link"
+      report.set_error(link ? "the bucket owner is not allowed to use this link"
                             : "the bucket has rules for a link that was removed");
       report.set_failing_since_ms(report.oldest_ms());
     }
@@ -272,7 +273,7 @@ Task<Result<rows::LinkNodeAnswer>> LinkService::ask(NodeId node, std::string cal
          co_await deps_.peers.call(node, PeerService::kLink, std::move(request), deadline));
   rows::LinkNodeAnswer answer;
   if (!answer.ParseFromString(reply.head))
-    co_return fail(ErrorCode::kUnavailable, "a node's answer about its links does not decode");
+    co_return fail(ErrorCode::kUnavailable, "cannot decode a node's link status response");
   co_return answer;
 }
 
@@ -296,15 +297,15 @@ Task<Status> LinkService::tell_all(rows::LinkNodeCall::Verb verb, std::string li
                                    TimePoint deadline) {
   const std::vector<Answer> answers = co_await ask_all(verb, std::move(link), deadline);
   for (const Answer& one : answers)
-    if (!one.answer) co_return fail(ErrorCode::kUnavailable, "a node does not answer: try again");
+    if (!one.answer) co_return fail(ErrorCode::kUnavailable, "a node is not responding; try again");
   co_return Status();
 }
 
 Task<Result<PeerMessage>> LinkService::serve(NodeId, PeerMessage request) {
   rows::LinkNodeCall call;
   if (!call.ParseFromString(request.head) || !rows::LinkNodeCall::Verb_IsValid(call.verb()))
-    co_return fail(ErrorCode::kInvalid, "an unknown question about links: upgrade this node");
-  if (!running_) co_return fail(ErrorCode::kUnavailable, "this node starts or stops");
+    co_return fail(ErrorCode::kInvalid, "unknown replication request; upgrade this node");
+  if (!running_) co_return fail(ErrorCode::kUnavailable, "this node is starting or shutting down");
   rows::LinkNodeAnswer answer;
   const auto named = senders_.find(call.link());
   Sender* one = named == senders_.end() ? nullptr : named->second.get();

@@ -165,7 +165,9 @@ Task<Status> Tidier::remove_version(BucketRef bucket, Dated version) {
   const TimePoint deadline = deps_.runtime.clock.after(4 * kStepTimeout);
   DeleteRequest request;
   request.bucket = OpenBucket(bucket, [kept = bucket->keep_removed](const BucketState& now) {
-    return now.keep_removed == kept ? Status() : fail(ErrorCode::kDenied, "the backup has changed");
+    return now.keep_removed == kept
+               ? Status()
+               : fail(ErrorCode::kDenied, "the bucket's --keep-removed setting has changed");
   });
   request.bucket.set_cause(Cause::kLifecycle);
   request.key = version.head.key.substr(kShardPrefixBytes);

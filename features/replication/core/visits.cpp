@@ -63,15 +63,18 @@ void date_rules(rows::LinkRules& rules, const rows::LinkRules& before, const Buc
 
 Status check_rules(const rows::LinkRules& rules) {
   if (static_cast<size_t>(rules.rules_size()) > kLinkRulesMax)
-    return fail(ErrorCode::kTooLarge, fmt::format("a bucket has at most {} rules", kLinkRulesMax));
+    return fail(ErrorCode::kTooLarge,
+                fmt::format("a bucket can have at most {} replication rules", kLinkRulesMax));
   std::map<std::string, std::string> there;
   for (const Rule& rule : rules.rules()) {
-    if (rule.bucket().empty()) return bad_link("a rule names no bucket on the other side");
+    if (rule.bucket().empty()) return bad_link("a rule does not specify a destination bucket");
     if (there.emplace(rule.link(), rule.bucket()).first->second != rule.bucket())
-      return bad_link("the rules name two buckets over the link {}: add a second link for one",
-                      rule.link());
+      return bad_link(
+          "the rules specify two destination buckets for link {}; add a second link for one of "
+          "them",
+          rule.link());
     if (!rule.storage_class().empty() && !is_storage_class(rule.storage_class()))
-      return bad_link("there is no storage class {}", rule.storage_class());
+      return bad_link("no such storage class: {}", rule.storage_class());
   }
   return {};
 }
@@ -81,21 +84,21 @@ Status check_marks(const BucketState& bucket, const std::string& link, const std
   const std::string_view own = bucket.id.view();
   if (hello.bucket_id() == own)
     return bad_link(
-        "{} over the link {} is this bucket itself, or a copy of its disks: link to a "
-        "new bucket",
+        "destination bucket {} on link {} is the source bucket itself, or a disk copy of it; "
+        "replicate to a new bucket",
         there, link);
   std::vector<rows::LinkedBucket> all(hello.reached().begin(), hello.reached().end());
   all.emplace_back().set_id(hello.bucket_id());
   for (const rows::LinkedBucket& one : all) {
     if (one.id() == own)
       return bad_link(
-          "the link {} would close a ring: {} there already leads back to {} through "
-          "another bucket. Remove one of those links first",
+          "link {} would create a replication loop: destination bucket {} already replicates back "
+          "to {} through another bucket. Remove one of those links first",
           link, there, bucket.name);
     if (mark_of(BucketId::from_bytes(one.id()).value_or(BucketId{})) == mark_of(bucket.id))
       return bad_link(
-          "{} and a bucket behind the link {} happen to have the same mark in their "
-          "version ids: delete the empty one, and make it again",
+          "bucket {} and a bucket reached through link {} happen to use the same tag in their "
+          "version IDs; delete and recreate whichever bucket is empty",
           bucket.name, link);
   }
   return {};
@@ -126,7 +129,7 @@ class Visits::Visit {
   template <class T>
   Result<T> explained(Result<T> result) const {
     if (result || !timed_out_) return result;
-    return fail(ErrorCode::kUnavailable, "the other side did not answer in time");
+    return fail(ErrorCode::kUnavailable, "timed out waiting for the destination");
   }
 
  private:
@@ -144,9 +147,9 @@ void Visits::stop() {
 }
 
 Status Visits::admit() const {
-  if (stopping_) return fail(ErrorCode::kUnavailable, "this node stops");
+  if (stopping_) return fail(ErrorCode::kUnavailable, "this node is shutting down");
   if (under_way_.size() < kVisitsMax) return {};
-  return fail(ErrorCode::kOverloaded, "too many questions to other stores are under way");
+  return fail(ErrorCode::kOverloaded, "too many requests to remote stores are in progress");
 }
 
 Task<Result<Greeting>> Visits::greet(LinkRef link, std::string bucket,
@@ -165,7 +168,7 @@ Task<Result<CheckPage>> Visits::check(BucketRef bucket, std::string link, std::s
   LinkRef known = links_.find(link);
   if (!known || to.empty())
     co_return fail(ErrorCode::kNotFound,
-                   fmt::format("the bucket {} does not go over a link {}", bucket->name, link));
+                   fmt::format("bucket {} is not replicated over link {}", bucket->name, link));
   Visit visit(*this, std::move(known), deadline);
   Result<CheckPage> page = co_await visit->check(std::move(bucket), std::move(to), std::move(from));
   co_await runtime_.loop.yield();
@@ -184,8 +187,10 @@ Task<Result<LinkRef>> Visits::usable_link(BucketRef bucket, std::string name, Ti
   }
   // One answer for both, so that users do not learn the names of other users' links.
   if (!usable())
-    co_return bad_link("there is no link {} that the bucket's owner may use: see `covey link add`",
-                       name);
+    co_return bad_link(
+        "link {} does not exist, or the bucket owner is not allowed to use it; see `covey link "
+        "add`",
+        name);
   co_return usable();
 }
 
@@ -195,24 +200,29 @@ Task<Status> Visits::check_other_side(BucketRef bucket, LinkRef link, std::strin
   path.emplace_back(bucket->id.view());
   const Result<Greeting> greeting = co_await greet(link, there, std::move(path), deadline);
   if (!greeting)
-    co_return bad_link("{} over the link {}: {}", there, link->name(), greeting.error().message);
+    co_return bad_link("destination bucket {} on link {}: {}", there, link->name(),
+                       greeting.error().message);
   if (link->plain()) co_return Status();
   if (!greeting->hello.versions())
-    co_return bad_link("{} over the link {} has no versions: switch them on there", there,
+    co_return bad_link("destination bucket {} on link {} must have versioning enabled", there,
                        link->name());
   if (bucket->lock.enabled && !greeting->hello.lock())
-    co_return bad_link("{} has object lock, and {} over the link {} has none: switch it on there",
-                       bucket->name, there, link->name());
+    co_return bad_link(
+        "bucket {} uses object lock, so destination bucket {} on link {} must also have object "
+        "lock enabled",
+        bucket->name, there, link->name());
   co_return check_marks(*bucket, link->name(), there, greeting->hello);
 }
 
 Task<Result<std::string>> Visits::prepare(BucketRef bucket, rows::LinkRules rules, std::string walk,
                                           TimePoint deadline) {
   if (topology_.layout()->level < kLinkLevel)
-    co_return fail(ErrorCode::kNotImplemented,
-                   "Some nodes run a release that does not know links: upgrade them.");
+    co_return fail(
+        ErrorCode::kNotImplemented,
+        "Some nodes are running a release that does not support replication links. Upgrade them.");
   if (bucket->space.available)
-    co_return fail(ErrorCode::kNotImplemented, "An available bucket cannot be linked.");
+    co_return fail(ErrorCode::kNotImplemented,
+                   "A bucket with `available` consistency cannot be replicated.");
   CO_TRY_STATUS(check_rules(rules));
   const rows::LinkRules before = link_rules(*bucket);
   const std::map<std::string, std::string> known = destinations_of(before);
@@ -222,14 +232,15 @@ Task<Result<std::string>> Visits::prepare(BucketRef bucket, rows::LinkRules rule
     if (const auto old = known.find(name); old != known.end() && old->second == there) continue;
     CO_TRY(LinkRef link, co_await usable_link(bucket, name, deadline));
     if (!link->plain() && bucket->versioning != Versioning::kEnabled)
-      co_return bad_link("the bucket {} has no versions: switch them on first", bucket->name);
+      co_return bad_link("versioning must first be enabled on bucket {}", bucket->name);
     CO_TRY_STATUS(co_await check_other_side(bucket, std::move(link), there, deadline));
   }
   date_rules(rules, before, *bucket, walk, runtime_.clock.wall_now());
   std::string stored = rules.SerializeAsString();
   if (stored.size() > kLinkRulesBytesMax)
     co_return fail(ErrorCode::kTooLarge,
-                   fmt::format("the rules take more than {} bytes: use fewer", kLinkRulesBytesMax));
+                   fmt::format("the rules exceed the size limit of {} bytes; use fewer rules",
+                               kLinkRulesBytesMax));
   co_return stored;
 }
 

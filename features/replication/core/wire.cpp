@@ -24,7 +24,7 @@ class RequestReader final : public BodyReader {
 };
 
 tl::unexpected<Error> not_a_call() {
-  return fail(ErrorCode::kInvalid, "The body is no request of a link.");
+  return fail(ErrorCode::kInvalid, "The request body is not a valid replication request.");
 }
 
 }  // namespace

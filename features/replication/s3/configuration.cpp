@@ -26,12 +26,13 @@ Result<std::string> link_meant(Call& call, const LinkTable& table, std::string_v
   if (usable.size() == 1) return usable.front();
   if (usable.empty())
     return s3_error(S3Code::kInvalidRequest,
-                    "The bucket's owner may use no link to another store. An operator can add one: "
-                    "covey link add NAME URL --key ACCESS_KEY --owner USER");
-  return s3_error(S3Code::kInvalidRequest,
-                  fmt::format("The bucket's owner may use several links: {}. End the Role in the "
-                              "name of one, or name the destination as {}.",
-                              fmt::join(usable, ", "), destination_arn("LINK", "BUCKET")));
+                    "No replication link is available to the bucket owner. An operator can add "
+                    "one: covey link add NAME URL --key ACCESS_KEY --owner USER");
+  return s3_error(
+      S3Code::kInvalidRequest,
+      fmt::format("Several replication links are available to the bucket owner: {}. Use a Role "
+                  "that ends with the name of one of them, or specify the destination as {}.",
+                  fmt::join(usable, ", "), destination_arn("LINK", "BUCKET")));
 }
 
 // The way back of an import has the key of the old store's root, and has to carry every write. So
@@ -39,9 +40,10 @@ Result<std::string> link_meant(Call& call, const LinkTable& table, std::string_v
 Status check_no_way_back(const rows::LinkRules& rules) {
   for (const auto& rule : rules.rules())
     if (rule.link() == kImportName)
-      return s3_error(S3Code::kInvalidBucketState,
-                      "The link import is the way back to the old store, and only the import "
-                      "changes its rules. Wait for `covey import finish`.");
+      return s3_error(
+          S3Code::kInvalidBucketState,
+          "The link `import` is the rollback link to the source store, and only the import can "
+          "change its rules. Wait until `covey import finish` has been run.");
   return {};
 }
 
@@ -65,8 +67,8 @@ Status check_priorities(const rows::LinkRules& rules) {
       if (a.priority() == b.priority() && a.link() == b.link() && !a.disabled() && !b.disabled() &&
           may_share_objects(a, b) && effect(a) != effect(b))
         return s3_error(S3Code::kInvalidRequest,
-                        fmt::format("The rules {} and {} overlap and differ. Give one of them a "
-                                    "higher Priority.",
+                        fmt::format("Rules {} and {} overlap and have different settings. Give one "
+                                    "of them a higher Priority.",
                                     a.id(), b.id()));
     }
   return {};

@@ -33,7 +33,8 @@ Status check_no_twins(const XmlNode& parent) {
   for (const XmlNode& child : parent.children) {
     const bool many = child.name == "Rule" || (child.name == "Tag" && parent.name == "And");
     if (!many && !seen.insert(child.name).second)
-      return malformed_xml(fmt::format("{} has one {} at most.", parent.name, child.name));
+      return malformed_xml(
+          fmt::format("{} can contain at most one {} element.", parent.name, child.name));
     TRY_STATUS(check_no_twins(child));
   }
   return {};
@@ -59,7 +60,7 @@ std::string exact_text(const XmlNode& parent, std::string_view name) {
 Result<bool> read_enabled(const XmlNode& node) {
   const std::string_view status = node.value("Status");
   if (status != "Enabled" && status != "Disabled")
-    return malformed_xml(node.name + " needs a Status: Enabled or Disabled.");
+    return malformed_xml(node.name + " must have a Status of Enabled or Disabled.");
   return status == "Enabled";
 }
 
@@ -74,7 +75,7 @@ Result<std::optional<bool>> read_switch(const XmlNode* parent, std::string_view 
 Result<int32_t> read_whole_number(const XmlNode& node) {
   const auto number = parse_number<int32_t>(trim_space(node.text));
   if (number && *number >= 0) return *number;
-  return malformed_xml(node.name + " must be a whole number from 0 to 2147483647.");
+  return malformed_xml(node.name + " must be an integer between 0 and 2147483647.");
 }
 
 Status read_rule_tags(const XmlNode& parent, LinkRule& rule) {
@@ -93,12 +94,13 @@ Status read_rule_tags(const XmlNode& parent, LinkRule& rule) {
 Status read_rule_filter(const XmlNode& node, LinkRule& rule, rows::ShownRule& shown) {
   const XmlNode* filter = node.child("Filter");
   if (filter && node.child("Prefix"))
-    return malformed_xml("A Rule has a Filter or a Prefix. Put the Prefix into the Filter.");
+    return malformed_xml(
+        "A Rule cannot contain both a Filter and a Prefix. Move the Prefix into the Filter.");
   const XmlNode* all = said(filter, "And");
   const XmlNode& holder = all ? *all : filter ? *filter : node;
   rule.set_prefix(exact_text(holder, "Prefix"));
   if (rule.prefix().size() > kRulePrefixBytesMax)
-    return s3_error(S3Code::kInvalidArgument, "A Prefix has at most 1024 bytes.");
+    return s3_error(S3Code::kInvalidArgument, "Prefix must be at most 1024 bytes long.");
   TRY_STATUS(read_rule_tags(holder, rule));
   if (!filter) {
     shown.set_filter(rows::ShownRule::NO_FILTER);
@@ -107,7 +109,8 @@ Status read_rule_filter(const XmlNode& node, LinkRule& rule, rows::ShownRule& sh
   const int parts =
       !exact_text(*filter, "Prefix").empty() + (said(filter, "Tag") != nullptr) + (all != nullptr);
   if (parts > 1)
-    return malformed_xml("A Filter has one of Prefix, Tag and And. Put several into an And.");
+    return malformed_xml(
+        "A Filter can contain only one of Prefix, Tag or And. Use And to combine conditions.");
   if (filter->children.empty()) shown.set_filter(rows::ShownRule::EMPTY);
   if (all && rule.tags_size() + !rule.prefix().empty() < 2) shown.set_filter(rows::ShownRule::AND);
   return {};
@@ -128,7 +131,7 @@ Status read_timed(const XmlNode& node, std::string_view minutes_in, rows::ShownR
 Status read_destination_notes(const XmlNode& node, rows::ShownRule& shown) {
   shown.set_account(std::string(node.value("Account")));
   if (shown.account().size() > kAccountBytesMax)
-    return s3_error(S3Code::kInvalidArgument, "An Account has at most 128 bytes.");
+    return s3_error(S3Code::kInvalidArgument, "Account must be at most 128 bytes long.");
   if (const XmlNode* owner = said(&node, "AccessControlTranslation")) {
     if (owner->value("Owner") != "Destination")
       return malformed_xml("The Owner of an AccessControlTranslation must be Destination.");
@@ -142,12 +145,13 @@ Status read_destination_notes(const XmlNode& node, rows::ShownRule& shown) {
 }
 
 Status read_destination(Call& call, const XmlNode* node, LinkRule& rule, rows::ShownRule& shown) {
-  if (!said(node, "Bucket")) return malformed_xml("A Rule needs a Destination with a Bucket.");
+  if (!said(node, "Bucket"))
+    return malformed_xml("A Rule must contain a Destination with a Bucket.");
   const std::string arn(node->value("Bucket"));
   const auto named = parse_destination(arn);
   if (!named)
     return call.bad_argument(
-        "Invalid ARN. Name a destination as arn:covey:s3::LINK:BUCKET or as arn:aws:s3:::BUCKET.",
+        "Invalid ARN. Specify the destination as arn:covey:s3::LINK:BUCKET or arn:aws:s3:::BUCKET.",
         "Bucket", arn);
   rule.set_link(named->link);
   rule.set_bucket(named->bucket);
@@ -155,9 +159,10 @@ Status read_destination(Call& call, const XmlNode* node, LinkRule& rule, rows::S
   rule.set_storage_class(std::string(node->value("StorageClass")));
   TRY_STATUS(check_storage_class(rule.storage_class()));
   if (said(node, "EncryptionConfiguration"))
-    return s3_error(S3Code::kNotImplemented,
-                    "A rule cannot choose the key of a replica. Leave EncryptionConfiguration out, "
-                    "and give the destination bucket a default encryption with that key.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "A rule cannot specify the encryption key for replicas. Omit EncryptionConfiguration, and "
+        "use that key for the destination bucket's default encryption instead.");
   return read_destination_notes(*node, shown);
 }
 
@@ -184,9 +189,10 @@ Status read_selection(const XmlNode& node, LinkRule& rule, rows::ShownRule& show
   shown.set_no_replicas(!replicas);
   TRY(const auto kms_objects, read_switch(criteria, "SseKmsEncryptedObjects"));
   if (kms_objects == false)
-    return s3_error(S3Code::kNotImplemented,
-                    "A link always sends objects under SSE-KMS. Leave SseKmsEncryptedObjects out, "
-                    "and keep such objects out of the rule by a prefix or a tag.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "Objects encrypted with SSE-KMS are always replicated. Omit SseKmsEncryptedObjects, and "
+        "use a prefix or tag filter to exclude such objects.");
   shown.set_kms_objects(kms_objects.has_value());
   return {};
 }
@@ -237,20 +243,23 @@ Result<rows::LinkRules> read_link_rules(Call& call, const XmlNode& document,
   rows::LinkRules rules;
   rules.set_role(std::string(document.value("Role")));
   if (rules.role().size() > kRoleBytesMax)
-    return s3_error(S3Code::kInvalidArgument, "A Role has at most 2048 bytes.");
+    return s3_error(S3Code::kInvalidArgument, "Role must be at most 2048 bytes long.");
   std::set<std::string> ids;
   for (const XmlNode& node : document.children) {
     if (node.name != "Rule") continue;
     if (ids.size() == kLinkRulesMax)
-      return s3_error(S3Code::kInvalidRequest,
-                      fmt::format("A bucket has at most {} rules for replication.", kLinkRulesMax));
+      return s3_error(
+          S3Code::kInvalidRequest,
+          fmt::format("A bucket can have at most {} replication rules.", kLinkRulesMax));
     LinkRule& rule = *rules.add_rules();
     TRY_STATUS(read_link_rule(call, node, before, rule));
     if (!ids.insert(rule.id()).second)
       return call.bad_argument("Rule Id must be unique", "ID", rule.id());
   }
   if (ids.empty())
-    return malformed_xml("The configuration needs a Rule. DeleteBucketReplication removes all.");
+    return malformed_xml(
+        "The configuration must contain at least one Rule. Use DeleteBucketReplication to remove "
+        "all rules.");
   return rules;
 }
 

@@ -30,7 +30,7 @@ class SenderRights {
   Status renew(const BucketState& now) {
     if (now.generation <= bucket_->generation) return {};
     if (allowed_.size() > kRememberedRightsMax)
-      return fail(ErrorCode::kUnavailable, "the bucket has changed during the request");
+      return fail(ErrorCode::kUnavailable, "the bucket was modified during the request");
     for (const auto& [right, key] : allowed_) {
       TRY_STATUS(outcome(decide_in(now, right, key)));
     }
@@ -58,16 +58,18 @@ class SenderRights {
 // The body says what is done. If nothing protects it, anybody on the way could say something else.
 Status check_protected(const Call& call) {
   if (call.who.identity.anonymous)
-    return s3_error(S3Code::kAccessDenied, "This operation needs a signed request.");
+    return s3_error(S3Code::kAccessDenied, "This operation requires a signed request.");
   const VerifiedSignature& signature = call.who.identity.signature;
   if (signature.place != VerifiedSignature::Place::kHeader)
     return s3_error(S3Code::kAccessDenied,
-                    "This operation takes no presigned URL. Sign its Authorization header.");
+                    "This operation does not support presigned URLs. Sign the request with the "
+                    "Authorization header.");
   const Payload payload = call.who.payload;
   if (call.http.tls || (payload != Payload::kUnsigned && payload != Payload::kUnsignedTrailer))
     return {};
-  return s3_error(S3Code::kAccessDenied,
-                  "This operation needs a signed payload or TLS. Sign the payload, or use https.");
+  return s3_error(
+      S3Code::kAccessDenied,
+      "This operation requires a signed payload or TLS. Sign the payload, or use HTTPS.");
 }
 
 // The store names no code of S3. Without one the sender would not hear the reason.
@@ -132,8 +134,8 @@ ReplyTask serve_user_sync_call(Call& call, UserSyncDoor& users) {
   std::optional<AccessKey> key = call.gateway.users().find(call.who.identity.access_key);
   if (!key || call.who.identity.session)
     co_return s3_error(S3Code::kAccessDenied,
-                       "This operation takes no temporary credentials. Use the key that covey link "
-                       "accept --users has made.");
+                       "This operation does not accept temporary credentials. Use the access key "
+                       "created by `covey link accept --users`.");
   UserSyncDoor::Request request;
   request.key = std::move(*key);
   request.may_replicate = [asker = call.asker](const BucketState& bucket) {
