@@ -29,52 +29,58 @@ Problem target_problem(const char* kind, const std::string& target, std::string_
 Problem failing_target(const std::string& node, const TargetReport& report) {
   std::string error = report.error();  // the target wrote it, and it goes to terminals and logs
   std::replace_if(error.begin(), error.end(), is_control, ' ');
-  Problem problem = target_problem("target-failing", report.name(),
-                                   fmt::format("takes no events from node {}: {}", node, error),
-                                   "takes events again");
+  Problem problem =
+      target_problem("target-failing", report.name(),
+                     fmt::format("is not accepting events from node {}: {}", node, error),
+                     "is accepting events again");
   problem.since.ms = report.failing_since_ms();
-  problem.means = "its events wait, and are sent when it is back";
-  problem.next = {fmt::format("on {}: covey event target test {}", node, report.name())};
+  problem.means = "events are queued and will be sent when the target recovers";
+  problem.next = {
+      fmt::format("test the target from {}: covey event target test {}", node, report.name())};
   return problem;
 }
 
 Problem target_behind(const TargetReport& report, bool queue) {
-  Problem problem = target_problem("target-behind", report.name(),
-                                   "is behind: its oldest event still waits", "has caught up");
+  Problem problem =
+      target_problem("target-behind", report.name(), "is falling behind", "has caught up");
   problem.since.ms = report.oldest_ms();
-  problem.means = queue ? "no reader takes the messages of this queue, or too few do"
-                        : "it takes events more slowly than they come";
-  problem.next = {"see how many wait: covey event list " + report.name()};
+  problem.means = queue ? "the queue has no readers, or too few to keep up"
+                        : "events are being generated faster than the target accepts them";
+  problem.next = {"show the number of pending events: covey event list " + report.name()};
   return problem;
 }
 
 void add_losses(const TargetReport& report, std::vector<Problem>& problems) {
   const std::string& name = report.name();
-  const std::string see = "see which: covey event list " + name;
-  const std::string retry = "send them again: covey event retry " + name;
+  const std::string see = "list the events: covey event list " + name;
+  const std::string retry = "resend them: covey event retry " + name;
   if (report.refused() > 0) {
-    Problem problem =
-        target_problem("events-refused", name, "has refused events", "has no refused events");
-    problem.means = fmt::format("they are tried again for {} days; other events go on",
-                                kGiveUpAfter.count() / 24);
+    Problem problem = target_problem("events-refused", name, "has rejected some events",
+                                     "has no rejected events");
+    problem.means =
+        fmt::format("rejected events are retried for {} days; other events are not affected",
+                    kGiveUpAfter.count() / 24);
     problem.next = {see, retry};
     problems.push_back(std::move(problem));
   }
   if (report.given_up() > 0) {
-    Problem problem = target_problem("events-given-up", name, "has events that were given up",
-                                     "has no events that were given up");
-    problem.means = "they are not tried again unless you say so";
+    Problem problem =
+        target_problem("events-given-up", name, "has abandoned events", "has no abandoned events");
+    problem.means = "these events are no longer retried automatically";
     problem.next = {see, retry, "or delete them: covey event forget " + name};
     problems.push_back(std::move(problem));
   }
   if (report.dropped() > 0) {
-    Problem problem = target_problem(
-        "events-dropped", name, "has LOST EVENTS: they were dropped, because the backlog was full",
-        "counts its dropped events from 0 again");
+    Problem problem =
+        target_problem("events-dropped", name, "has LOST EVENTS because the backlog was full",
+                       "no longer reports dropped events");
     problem.since.ms = report.dropped_ms();
-    problem.means = "the objects are safe, but the receiver never hears of these changes";
-    problem.next = {"see how many, and of which buckets: covey event list " + name,
-                    "let the receiver list these buckets, then: covey event forget " + name};
+    problem.means =
+        "the objects are safe, but the receiver will never be notified of these changes";
+    problem.next = {
+        "show the number of lost events and the affected buckets: covey event list " + name,
+        "have the receiver list these buckets, then clear this warning: covey event forget " +
+            name};
     problems.push_back(std::move(problem));
   }
 }
@@ -83,13 +89,15 @@ Problem backlog_problem(const std::string& node, const EventFigures& figures) {
   Problem problem;
   problem.kind = "event-backlog", problem.node = node;
   problem.what =
-      fmt::format("node {}: events that wait use {} of its event_backlog of {}", node,
+      fmt::format("pending events on node {} are using {} of the {} allowed by event_backlog", node,
                   human_size(figures.backlog_bytes), human_size(figures.backlog_limit_bytes));
-  problem.over = "node " + node + " has room for events again";
-  problem.means = "when it is full, the buckets with the most changes lose their oldest events";
-  problem.next = {"see which target is behind: covey event target list",
-                  "or which link: covey link status",
-                  "or raise event_backlog in covey.toml on every box, then: covey reload"};
+  problem.over = "node " + node + " has enough space for events again";
+  problem.means =
+      "if the backlog fills up, the buckets with the most changes will lose their oldest events";
+  problem.next = {
+      "check whether a target is behind: covey event target list",
+      "check whether a replication link is behind: covey link status",
+      "or increase event_backlog in covey.toml on every node, then reload: covey reload"};
   return problem;
 }
 
@@ -129,8 +137,9 @@ std::vector<Problem> event_problems(const std::string& node, const EventFigures&
   for (const TargetReport& report : figures.removed) {
     if (!longer(report.failing_since_ms(), kFailingAfterMs)) continue;
     problems.push_back(failing_target(node, report));
-    problems.back().next = {"take the rule out of that bucket, or: covey event target add " +
-                            report.name()};
+    problems.back().next = {
+        "remove the rule from the bucket, or add the target again: covey event target add " +
+        report.name()};
   }
   if (figures.backlog_bytes > figures.backlog_limit_bytes / 100 * kBacklogWarningPercent)
     problems.push_back(backlog_problem(node, figures));
@@ -145,17 +154,19 @@ void tell_events(MetricText& out, const EventFigures& figures, WallTime now) {
   static constexpr Figure kFigures[] = {
       {"covey_events_waiting", "Changes that this node has yet to send to a target.",
        &TargetReport::waiting},
-      {"covey_events_in_flight", "Events that are being sent, or held by a reader of a queue.",
+      {"covey_events_in_flight",
+       "Events that are being sent, or that a queue reader has received but not yet deleted.",
        &TargetReport::in_flight},
-      {"covey_events_refused", "Events that a target has refused, and that are tried again.",
+      {"covey_events_refused", "Events that a target rejected and that will be retried.",
        &TargetReport::refused},
-      {"covey_events_given_up", "Events that are not tried again.", &TargetReport::given_up},
+      {"covey_events_given_up", "Abandoned events, which are no longer retried.",
+       &TargetReport::given_up},
       {"covey_events_dropped",
-       "Changes that were lost because the backlog was full, since `covey event forget`.",
+       "Changes lost to a full backlog since the last `covey event forget`.",
        &TargetReport::dropped},
-      {"covey_events_sent_total", "Events that a target has taken from this node.",
+      {"covey_events_sent_total", "Events that a target has accepted from this node.",
        &TargetReport::sent},
-      {"covey_events_failures_total", "Tries of this node that a target did not take.",
+      {"covey_events_failures_total", "Failed attempts by this node to deliver events to a target.",
        &TargetReport::failures},
   };
   for (const Figure& figure : kFigures) {
@@ -163,14 +174,16 @@ void tell_events(MetricText& out, const EventFigures& figures, WallTime now) {
     for (const auto& [report, queue] : figures.targets)
       out.line({{"target", report.name()}}, (report.*figure.value)());
   }
-  out.family("covey_events_oldest_age_seconds", "The age of the oldest event that waits; 0: none.");
+  out.family("covey_events_oldest_age_seconds",
+             "Age of the oldest pending event, or 0 if there is none.");
   for (const auto& [report, queue] : figures.targets) {
     const int64_t ms = report.oldest_ms() > 0 ? now.ms - report.oldest_ms() : 0;
     out.line({{"target", report.name()}}, static_cast<double>(std::max<int64_t>(ms, 0)) / 1000);
   }
-  out.add("covey_event_backlog_bytes", "Changes that this node keeps for targets and watchers.",
+  out.add("covey_event_backlog_bytes",
+          "Size of the changes that this node stores for targets and watchers.",
           figures.backlog_bytes);
-  out.add("covey_event_backlog_limit_bytes", "The setting event_backlog.",
+  out.add("covey_event_backlog_limit_bytes", "Value of the event_backlog setting.",
           figures.backlog_limit_bytes);
 }
 

@@ -56,14 +56,16 @@ api::WatchEvent shown_event(const WatchedEvent& watched) {
 
 Error watch_error(const std::string& bucket, Error error) {
   if (error.code == ErrorCode::kStale)
-    return {ErrorCode::kConflict,
-            fmt::format("the events after this position are no longer kept: a watcher can be away "
-                        "for {} minutes. List the bucket, and watch without --from",
-                        kWatchKept.count()),
-            {}};
-  if (error.code == ErrorCode::kCancelled) return {ErrorCode::kUnavailable, "the node stops", {}};
+    return {
+        ErrorCode::kConflict,
+        fmt::format("the events after this position are no longer available; a watch can be "
+                    "resumed only within {} minutes. List the bucket, then watch without --from",
+                    kWatchKept.count()),
+        {}};
+  if (error.code == ErrorCode::kCancelled)
+    return {ErrorCode::kUnavailable, "the node is shutting down", {}};
   if (error.code == ErrorCode::kNoSuchBucket)
-    error.message = "there is no bucket " + bucket + "; covey bucket list shows them";
+    error.message = "no such bucket: " + bucket + "; see `covey bucket list`";
   return error;
 }
 
@@ -124,14 +126,16 @@ Task<Result<api::WatchPage>> EventsApi::next_page(api::WatchRequest request) {
   if (!request.from.empty()) {
     from = WatchPosition::parse(request.from);
     if (!from)
-      co_return fail(ErrorCode::kInvalid, "--from takes a position that covey watch has printed");
+      co_return fail(ErrorCode::kInvalid,
+                     "invalid value for --from: expected a position printed by `covey watch`");
   }
   const Freshness freshness = request.wait ? Freshness::kCached : Freshness::kNow;
   CO_TRY(BucketRef bucket, co_await core_.buckets.find(request.bucket, core_.soon(), freshness));
   if (bucket->consistency != Consistency::kStrong)
-    co_return fail(ErrorCode::kInvalid, "bucket " + bucket->name +
-                                            " has the consistency `available`, and so no events; "
-                                            "covey trace --bucket shows its requests");
+    co_return fail(ErrorCode::kInvalid,
+                   "bucket " + bucket->name +
+                       " does not generate events because its consistency is `available`; use "
+                       "`covey trace --bucket` to see its requests");
   CO_TRY(Watched one, co_await events_.watch(std::move(bucket), std::move(from), core_.soon()));
   std::vector<Watched> watched;
   watched.push_back(std::move(one));

@@ -26,10 +26,10 @@ constexpr Duration kRulesRemovedWithin = std::chrono::seconds(3);
 
 Status check_readers(const TargetRow& target, const api::TargetUsers& users) {
   if (target.kind() == TargetRow::QUEUE || users.readers.empty()) return {};
-  return fail(ErrorCode::kInvalid,
-              "--reader is only for a queue; --owner says whose buckets may "
-              "send to " +
-                  target.name());
+  return fail(
+      ErrorCode::kInvalid,
+      "--reader applies only to queues; use --owner to allow a user's buckets to send events to " +
+          target.name());
 }
 
 Result<std::string> signing_key_from(std::string_view text) {
@@ -37,8 +37,8 @@ Result<std::string> signing_key_from(std::string_view text) {
   for (size_t bytes = kSigningKeyBytesMin; bytes <= kSigningKeyBytesMax; ++bytes)
     if (auto key = base64_decode(text, bytes)) return std::move(*key);
   return fail(ErrorCode::kInvalid,
-              "--signing-key-file: a key is whsec_ and 24 to 64 bytes in base64; leave the option "
-              "out to get a new one");
+              "--signing-key-file: expected whsec_ followed by 24 to 64 bytes in base64; omit the "
+              "option to generate a new key");
 }
 
 // A number that is too large stays too large, so that complete_target() refuses it.
@@ -71,21 +71,20 @@ Result<TargetRow> target_from(const api::NewTarget& request) {
   target.set_name(request.name);
   if (!is_target_name(target.name()))
     return fail(ErrorCode::kInvalid,
-                fmt::format("a target's name has 1 to {} letters, digits, '-' and '_'",
+                fmt::format("a target name must consist of 1 to {} letters, digits, '-' or '_'",
                             kTargetNameBytesMax));
   const TargetKind* kind = find_kind(request.kind);
-  if (!kind)
-    return fail(ErrorCode::kInvalid, "the kind of the target is missing, such as --webhook URL");
+  if (!kind) return fail(ErrorCode::kInvalid, "specify the kind of target, such as --webhook URL");
   target.set_kind(kind->number);
   const std::string& format = request.format;
   if (!format.empty() && format != "aws" && format != "minio")
-    return fail(ErrorCode::kInvalid, "--format is aws or minio");
+    return fail(ErrorCode::kInvalid, "--format must be aws or minio");
   target.set_format(format == "minio" ? TargetRow::MINIO : TargetRow::AWS);
   target.set_address(request.secrets.address);
   target.set_password(request.secrets.password);
   if (request.secrets.signing_key) {
     if (target.kind() != TargetRow::WEBHOOK)
-      return fail(ErrorCode::kInvalid, "--signing-key-file is only for a webhook");
+      return fail(ErrorCode::kInvalid, "--signing-key-file applies only to webhooks");
     TRY(*target.mutable_signing_key(), signing_key_from(*request.secrets.signing_key));
   }
   target.set_topic(request.topic);
@@ -115,8 +114,8 @@ Task<Result<TargetRef>> find_target(EventTargets& targets, std::string name, Tim
   std::vector<std::string> known;
   for (const TargetRef& one : targets.list()) known.push_back(one->name());
   const std::string meant = nearest_name(name, known);
-  co_return fail(ErrorCode::kNotFound, "no target is called " + name +
-                                           (meant.empty() ? "; covey event target list shows them"
+  co_return fail(ErrorCode::kNotFound, "no such target: " + name +
+                                           (meant.empty() ? "; see `covey event target list`"
                                                           : "; did you mean " + meant + "?"));
 }
 
@@ -182,8 +181,8 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   const TargetRef old = targets.find(target.name());
   if (old && !request.replace)
     co_return fail(ErrorCode::kAlreadyExists,
-                   "there is a target " + target.name() +
-                       " already: add --replace to change it, which loses no events");
+                   "target " + target.name() +
+                       " already exists; use --replace to change it without losing events");
   if (old) keep_from(*old, request.users, target);
   const bool new_key = target.kind() == TargetRow::WEBHOOK && target.signing_key().empty();
   CO_TRY_STATUS(complete_target(target));
@@ -192,9 +191,10 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   api::AddedTarget added{.target = shown_target(target, core_.names), .replaced = old != nullptr};
   if (new_key) added.signing_key = signing_key_text(target);
   if (const Status library = check_library(target.kind()); !library)
-    added.warnings.push_back(library.error().message + "; every box needs this library");
+    added.warnings.push_back(library.error().message + "; every node needs this library");
   if (old && !old->password().empty() && target.password().empty())
-    added.warnings.push_back("the target has no password any more; --password-stdin gives one");
+    added.warnings.push_back(
+        "the target no longer has a password; use --password-stdin to set one");
   co_return added;
 }
 
@@ -223,7 +223,7 @@ Task<Status> TargetsApi::remove_rules(std::string bucket, std::string target) {
   const Buckets::SettingsChange change = [&target](auto& settings) -> Status {
     rows::EventRules all, others;
     if (!all.ParseFromString(settings[kNotificationSetting]))
-      return fail(ErrorCode::kCorrupt, "its notification rules cannot be decoded");
+      return fail(ErrorCode::kCorrupt, "cannot decode the notification rules");
     for (const auto& rule : all.rules())
       if (rule.target() != target) *others.add_rules() = rule;
     settings[kNotificationSetting] = others.SerializeAsString();
@@ -250,8 +250,9 @@ Task<Result<api::RemovedTarget>> TargetsApi::remove(api::TargetRemoval request) 
     }
     const Status done = co_await remove_rules(bucket->name, name);
     if (!done && !done.is(ErrorCode::kNoSuchBucket))
-      co_return fail(done.code(), fmt::format("bucket {}: {}; the target is still there: try again",
-                                              bucket->name, to_string(done.error())));
+      co_return fail(done.code(),
+                     fmt::format("bucket {}: {}; the target was not removed. Try again",
+                                 bucket->name, to_string(done.error())));
   }
   answer.removed = answer.buckets.empty();
   if (answer.removed) {

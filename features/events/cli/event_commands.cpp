@@ -20,7 +20,7 @@ std::string last_error_of(const api::TargetState& state) {
 std::string troubles_of(const api::TargetState& state) {
   std::string all;
   for (const auto& [count, word] :
-       {std::pair(state.refused, "refused"), std::pair(state.given_up, "given up"),
+       {std::pair(state.refused, "rejected"), std::pair(state.given_up, "abandoned"),
         std::pair(state.dropped, "dropped")})
     if (count > 0) all += fmt::format("{}{} {}", all.empty() ? "" : ", ", count, word);
   return all;
@@ -28,16 +28,18 @@ std::string troubles_of(const api::TargetState& state) {
 
 void print_aside(const api::TargetState& state, const std::vector<api::AsideEvent>& aside) {
   if (aside.empty()) return;
-  TextTable table({"  STATE", "TIME", "EVENT", "OBJECT", "TRIES", "ERROR"});
+  TextTable table({"  STATE", "TIME", "EVENT", "OBJECT", "ATTEMPTS", "ERROR"});
   for (const api::AsideEvent& one : aside)
-    table.add({one.given_up ? "  given up" : "  refused", human_time(one.time_ms), one.event,
+    table.add({one.given_up ? "  abandoned" : "  rejected", human_time(one.time_ms), one.event,
                terminal_text(one.bucket + "/" + one.key), std::to_string(one.tries),
                terminal_text(one.error)});
   fmt::print("\n{}", table.str());
   const uint64_t all = state.refused + state.given_up;
   if (all > aside.size()) fmt::print("  and {} more\n", all - aside.size());
-  fmt::print("  Send them again: covey event retry {0}. Delete them: covey event forget {0}\n",
-             state.target.name);
+  fmt::print(
+      "  Run `covey event retry {0}` to resend these events, or `covey event forget {0}` to delete "
+      "them.\n",
+      state.target.name);
 }
 
 void print_target(const api::TargetState& state) {
@@ -53,19 +55,20 @@ void print_target(const api::TargetState& state) {
   line("readers", names_in(state.target.readers));
   const api::TargetDetails details = state.details.value_or(api::TargetDetails{});
   const std::string buckets =
-      details.buckets ? names_in(*details.buckets) : "not known: too few nodes answer";
+      details.buckets ? names_in(*details.buckets) : "unknown (too few nodes are responding)";
   line("buckets", buckets.empty() ? "none" : buckets);
   std::string waiting = std::to_string(state.waiting);
   if (state.oldest_ms > 0)
-    waiting += ", the oldest for " + human_span(state.now_ms - state.oldest_ms);
+    waiting += ", oldest pending for " + human_span(state.now_ms - state.oldest_ms);
   line("waiting", waiting);
   line("in flight", std::to_string(state.in_flight));
   line("sent", fmt::format("{} since the nodes started, with {}", state.sent,
                            human_count(state.failures, "failure")));
   line("last error", last_error_of(state));
-  line("not taken", troubles_of(state));
+  line("undelivered", troubles_of(state));
   if (state.dropped > 0)
-    line("dropped", "because the backlog was full, last at " + human_time(state.dropped_ms));
+    line("dropped",
+         "because the backlog was full, most recently at " + human_time(state.dropped_ms));
   print_aside(state, details.aside);
 }
 
@@ -81,14 +84,14 @@ void print_target_table(const std::vector<api::TargetState>& targets) {
     if (const std::string error = last_error_of(state); !error.empty())
       notes += fmt::format("! {}: {}\n", name, error);
     if (const std::string troubles = troubles_of(state); !troubles.empty())
-      notes += fmt::format("! {0}: {1}; see covey event list {0}\n", name, troubles);
+      notes += fmt::format("! {0}: {1}; see `covey event list {0}`\n", name, troubles);
   }
   fmt::print("{}{}", table.str(), notes);
 }
 
 Exit run_event_retry(const Cli& cli, const api::ByName& request) {
   return cli.show(api::kRetryEvents, request, [](const api::ByName& target) {
-    fmt::print("{}: the events that were refused or given up are being sent again\n", target.name);
+    fmt::print("{}: resending rejected and abandoned events\n", target.name);
   });
 }
 
@@ -96,12 +99,14 @@ Exit run_event_forget(const Cli& cli, const api::ByName& request, bool yes) {
   if (!yes) {
     TRY(const auto targets, cli.ask(api::kListTargets, {request.name}));
     const std::string troubles = targets.empty() ? "" : troubles_of(targets[0]);
-    fmt::print(stderr, "! {} will never get the events that were refused or given up; now: {}\n",
+    fmt::print(stderr,
+               "! rejected and abandoned events will be deleted and never delivered to {} "
+               "(currently: {})\n",
                request.name, troubles.empty() ? "none" : troubles);
     if (!confirmed()) return kExitFailed;
   }
   return cli.show(api::kForgetEvents, request, [](const api::ByName& target) {
-    fmt::print("{}: the events that were refused, given up or dropped are forgotten\n",
+    fmt::print("{}: deleted rejected and abandoned events, and reset the count of dropped events\n",
                target.name);
   });
 }
@@ -112,14 +117,15 @@ Exit run_target_list(const Cli& cli, const api::TargetQuery& request) {
   return cli.show(api::kListTargets, request, [&request](const auto& targets) {
     if (targets.empty())
       return fmt::print(
-          "there are no targets; add one: covey event target add NAME --webhook URL\n");
+          "no event targets are defined; add one with `covey event target add NAME --webhook "
+          "URL`\n");
     if (!request.details) print_target_table(targets);
     for (size_t i = 0; request.details && i < targets.size(); ++i) {
       if (i > 0) fmt::print("\n");
       print_target(targets[i]);
     }
     if (const std::string silent = names_in(targets[0].silent); !silent.empty())
-      fmt::print("! the figures lack these nodes, which do not answer: {}\n", silent);
+      fmt::print("! these figures exclude nodes that are not responding: {}\n", silent);
   });
 }
 

@@ -22,12 +22,12 @@ Status read_target_input(const TargetInput& input, api::NewTarget& request) {
   if (input.queue) request.kind = "queue";
   for (const auto& [kind, address] : input.addresses)
     if (!address.empty()) ++kinds, request.kind = kind, request.secrets.address = address;
-  if (kinds != 1)
-    return fail(ErrorCode::kInvalid, "a target needs exactly one of " + kind_options());
+  if (kinds != 1) return fail(ErrorCode::kInvalid, "specify exactly one of " + kind_options());
   if (!input.timeout.empty()) {
     const auto timeout = parse_milliseconds(input.timeout);
     if (!timeout || timeout->count() <= 0)
-      return fail(ErrorCode::kInvalid, "--timeout takes a time such as 500ms or 10s");
+      return fail(ErrorCode::kInvalid,
+                  "invalid value for --timeout: expected a duration such as 500ms or 10s");
     request.timeout_ms = std::min(static_cast<uint64_t>(timeout->count()), kTimeoutMsAskedMax);
   }
   if (!input.ca_file.empty()) {
@@ -49,19 +49,20 @@ void print_new_target(const api::AddedTarget& added) {
   fmt::print("{} {}\nARN          {}\n", added.replaced ? "replaced" : "added", name, target.arn);
   if (!url.empty()) fmt::print("queue URL    {}\n", url);
   fmt::print("owners       {}\n", owners_of(target.all_owners, target.owners));
-  if (!key.empty()) fmt::print("signing key  {}\n\nThe signing key is not shown again.\n", key);
+  if (!key.empty())
+    fmt::print("signing key  {}\n\nThe signing key will not be shown again.\n", key);
   fmt::print("\nNext:\n");
   if (!target.all_owners && target.owners.empty())
-    fmt::print("  let a user's buckets use it:  covey event target allow {} --owner USER\n", name);
+    fmt::print("  allow a user's buckets:       covey event target allow {} --owner USER\n", name);
   if (url.empty())
-    fmt::print("  try it:                       covey event target test {}\n", name);
+    fmt::print("  send a test event:            covey event target test {}\n", name);
   else if (target.readers.empty())
-    fmt::print("  let a user read it:           covey event target allow {} --reader USER\n", name);
+    fmt::print("  allow a reader:               covey event target allow {} --reader USER\n", name);
   if (!url.empty())
-    fmt::print("  read it:                      aws sqs receive-message --queue-url {}\n", url);
+    fmt::print("  read the queue:               aws sqs receive-message --queue-url {}\n", url);
   if (added.replaced) return;
   fmt::print(
-      "  give a bucket a rule, as its owner:\n"
+      "  add a notification rule as the bucket owner:\n"
       "    mc event add ALIAS/BUCKET {0} --event put,delete\n"
       "    aws s3api put-bucket-notification-configuration --bucket BUCKET "
       "--notification-configuration \\\n"
@@ -82,23 +83,25 @@ Exit run_target_add(const Cli& cli, api::NewTarget request, const TargetInput& i
 
 Exit run_target_allow(const Cli& cli, const api::TargetGrant& request) {
   if (request.users.owners.empty() && request.users.readers.empty() && !request.users.all_owners)
-    return usage_error("say who: --owner USER, --all-owners or --reader USER");
+    return usage_error("specify --owner USER, --all-owners or --reader USER");
   TRY(const api::Target target, cli.ask(api::kAllowTarget, request));
   if (request.revoke && !request.users.owners.empty() && target.all_owners)
-    fmt::print(stderr, "! all users may still use it: --all-owners --revoke ends that\n");
+    fmt::print(stderr,
+               "! all users may still use this target; to revoke that permission, use --all-owners "
+               "--revoke\n");
   if (cli.json) return print_json(target), kExitOk;
-  fmt::print("{} takes events from the buckets of {}\n", request.name,
+  fmt::print("{} accepts events from buckets owned by {}\n", request.name,
              owners_of(target.all_owners, target.owners));
   if (const std::string readers = names_in(target.readers); !readers.empty())
-    fmt::print("it may be read by {}\n", readers);
+    fmt::print("the queue can be read by {}\n", readers);
   return kExitOk;
 }
 
 Exit run_target_test(const Cli& cli, const api::ByName& request) {
   TRY(const api::TargetTest test, cli.ask(api::kTestTarget, request));
-  std::string what = "did not take the test event";
-  if (test.outcome == "refused") what = "refused the test event";
-  if (test.outcome == "taken") what = "took the test event in " + human_span(test.took_ms);
+  std::string what = "did not accept the test event";
+  if (test.outcome == "refused") what = "rejected the test event";
+  if (test.outcome == "taken") what = "accepted the test event in " + human_span(test.took_ms);
   if (!test.said.empty()) what += ": " + terminal_text(test.said);
   cli.json ? print_json(test) : fmt::print("{} {}\n", request.name, what);
   return test.outcome == "taken" ? kExitOk : kExitFailed;
@@ -114,8 +117,8 @@ Exit run_target_remove(const Cli& cli, const api::TargetRemoval& request) {
     const size_t left = done.buckets.size();
     if (request.rules && left < std::exchange(left_before, left)) continue;
     fmt::print(stderr,
-               "covey: these buckets have rules for {}: {}\nWith --yes the rules are taken out, "
-               "and the events that wait are lost.\n",
+               "covey: target {} is still used by bucket rules in: {}\nUse --yes to remove these "
+               "rules as well. Pending events will be lost.\n",
                request.name, names_in(done.buckets));
     return kExitFailed;
   }

@@ -51,7 +51,7 @@ Result<uint32_t> event_bits(std::string_view words) {
     }
     if (found == 0)
       return usage_error(
-          fmt::format("--events: there is no event `{}`; there are {}", word, known));
+          fmt::format("--events: unknown event `{}`; valid events are {}", word, known));
     bits |= found;
   }
   return bits;
@@ -77,7 +77,7 @@ void print_way_on(const Cli& cli, const WatchOptions& options, const std::string
   if (!options.suffix.empty()) command += " --suffix=" + shell_word(options.suffix);
   if (!options.events.empty()) command += " --events " + options.events;
   if (cli.json) command += " --json";
-  fmt::print(stderr, "\nTo go on from here:\n  {} --from={}\n", command, from);
+  fmt::print(stderr, "\nTo resume from this position, run:\n  {} --from={}\n", command, from);
 }
 
 // Moves request.from past what was printed.
@@ -94,7 +94,7 @@ Exit follow_bucket(const Config& config, api::WatchRequest& request) {
       ::sleep(kWatchAgainSeconds);
       continue;
     }
-    if (std::exchange(silent, false)) fmt::print(stderr, "! the node answers again\n");
+    if (std::exchange(silent, false)) fmt::print(stderr, "! the node is responding again\n");
     for (const api::WatchEvent& event : page->events)
       fmt::print("{}\n", watch_line(event, request.records));
     if (std::fflush(stdout) != 0) return kExitFailed;  // nobody reads any more
@@ -111,7 +111,7 @@ Exit run_watch(const Cli& cli, const WatchOptions& options) {
   const std::string place = options.place.substr(options.place.starts_with("s3://") ? 5 : 0);
   const size_t slash = place.find('/');
   request.bucket = place.substr(0, slash);
-  if (!is_bare_name(request.bucket)) return usage_error(place + " is not a valid name");
+  if (!is_bare_name(request.bucket)) return usage_error(place + " is not a valid bucket name");
   if (slash != std::string::npos) request.prefix = place.substr(slash + 1);
   TRY(const api::WatchPage first, ask_node(*config, api::kWatchBucket, request));
   request.from = first.position, request.wait = true;
@@ -121,7 +121,7 @@ Exit run_watch(const Cli& cli, const WatchOptions& options) {
   ending.sa_handler = [](int) { watch_ends = 1; };
   ending.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &ending, nullptr);
-  fmt::print(stderr, "watching {}; Ctrl-C ends it\n", place);
+  fmt::print(stderr, "watching {}; press Ctrl-C to stop\n", place);
   TRY(const int code, follow_bucket(*config, request));
   if (code == kExitOk) print_way_on(cli, options, request.from);
   return code;

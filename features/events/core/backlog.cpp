@@ -54,7 +54,7 @@ Job Backlog::job() {
   job.progress = [this] {
     JobProgress progress;
     if (const uint64_t kept = bytes(); kept > 0)
-      progress.doing = fmt::format("keeps {} of changes for subscribers", human_size(kept));
+      progress.doing = fmt::format("storing {} of changes for subscribers", human_size(kept));
     return progress;
   };
   return job;
@@ -356,15 +356,14 @@ Task<Result<uint64_t>> Backlog::drop_oldest(StreamName name, uint64_t bytes) {
   if (!done) co_return tl::unexpected<Error>(std::move(done).error());
   for (const rows::Subscriber& one : named.subscribers())
     if (one.dropped() > 0 && is_link(one.name()))
-      log_warn(
-          "the link {} will look at all versions of the bucket {} again: event_backlog ({}) is "
-          "full",
-          one.name().substr(1), stream.bucket(), human_size(limit_bytes_));
+      log_warn("link {} will rescan all versions in bucket {} because event_backlog ({}) is full",
+               one.name().substr(1), stream.bucket(), human_size(limit_bytes_));
     else if (one.dropped() > 0 && one.name() != kWatchers)
       log_error(
-          "the event target {} will never hear of {} changes in the bucket {}: event_backlog ({}) "
-          "is full. See `covey event target list`",
-          one.name(), one.dropped(), stream.bucket(), human_size(limit_bytes_));
+          "event target {} will never be notified of {} in bucket {} because event_backlog ({}) is "
+          "full; see `covey event target list`",
+          one.name(), human_count(one.dropped(), "change"), stream.bucket(),
+          human_size(limit_bytes_));
   co_return freed;
 }
 

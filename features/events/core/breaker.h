@@ -26,7 +26,7 @@ class Breaker {
     const auto early = runtime_.rng.below(static_cast<uint64_t>(pause.count() / 4));
     not_before_ = runtime_.clock.after(pause - Duration(static_cast<int64_t>(early)));
     ++in_a_row_, ++failures_;
-    error_ = why.empty() ? "no answer" : why;
+    error_ = why.empty() ? "no response" : why;
   }
 
   uint64_t failures() const { return failures_; }  // since the start

@@ -39,7 +39,7 @@ Task<Result<rows::EventAnswer>> EventCalls::send(NodeId node, std::string head,
          co_await peers_.call(node, PeerService::kEvents, std::move(request), deadline));
   rows::EventAnswer answer;
   if (!answer.ParseFromString(reply.head))
-    co_return fail(ErrorCode::kUnavailable, "a node's answer about its feeds does not decode");
+    co_return fail(ErrorCode::kUnavailable, "cannot decode a node's event stream response");
   co_return answer;
 }
 

@@ -90,7 +90,8 @@ Task<Result<std::vector<PlacedEvent>>> events_of(RegisterService& registers, Par
     rows::ChangeRow& change = *placed.event.mutable_change();
     const std::optional<Thing> thing = thing_of(one.key);
     if (!thing || !change.ParseFromString(one.row)) {
-      log_error("partition {}: a change row does not decode, and is not told", partition);
+      log_error("partition {}: cannot decode a change record; no event will be sent for it",
+                partition);
       continue;
     }
     if (thing->aspect == Aspect::kLink) continue;

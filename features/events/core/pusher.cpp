@@ -82,7 +82,8 @@ Task<void> Pusher::send(std::shared_ptr<EventSink> sink, std::vector<Ticket> tic
   if (failures == breaker_.failures() && sink == sink_ && !stopping_) {
     if (!trouble) breaker_.worked();
     if (trouble) breaker_.failed(trouble->said);
-    if (trouble) log_debug("the event target {} took nothing: {}", name_, breaker_.error());
+    if (trouble)
+      log_debug("event target {} did not accept any events: {}", name_, breaker_.error());
   }
   --under_way_;
   wake();

@@ -83,7 +83,7 @@ Task<SendOutcome> EventService::test(TargetRef target, rows::Event event, TimePo
   if (target->kind() == rows::TargetRow::QUEUE)
     co_return co_await test_queue(target->name(), std::move(event), deadline);
   if (tests_ == kTestsMax)
-    co_return SendOutcome{SendOutcome::Kind::kAway, "too many tests are under way: try again"};
+    co_return SendOutcome{SendOutcome::Kind::kAway, "too many tests are in progress; try again"};
   ++tests_;
   const std::unique_ptr<EventSink> sink = make_sink_(*target);
   Clock& clock = deps_.runtime.clock;
@@ -113,8 +113,9 @@ Task<SendOutcome> EventService::test_queue(std::string queue, rows::Event event,
     }
     const bool go_on = co_await calls_.pause(looks, until);
     if (!go_on)
-      co_return SendOutcome{SendOutcome::Kind::kAway,
-                            "a queue takes messages only while a bucket has a rule for it"};
+      co_return SendOutcome{
+          SendOutcome::Kind::kAway,
+          "a queue accepts messages only while at least one bucket has a rule for it"};
   }
 }
 
@@ -158,14 +159,15 @@ void EventService::hand_out(const rows::EventCall& call, rows::EventAnswer& answ
 Task<Result<bool>> EventService::finish(std::string queue, std::string receipt,
                                         std::optional<Duration> hidden, TimePoint deadline) {
   const std::optional<Receipt> parsed = Receipt::parse(receipt);
-  if (!parsed) co_return fail(ErrorCode::kInvalid, "this is no receipt of a message");
+  if (!parsed) co_return fail(ErrorCode::kInvalid, "invalid receipt handle");
   rows::EventCall call;
   call.set_verb(rows::EventCall::FINISH), call.set_target(queue), call.set_receipt(receipt);
   call.set_hidden_ms(hidden ? ms_of(*hidden) : -1);
   for (const NodeId& node : calls_.members()) {
     if (node_tag(node) != parsed->node) continue;
     auto answer = co_await calls_.ask(node, call, deadline);
-    if (!answer) co_return fail(ErrorCode::kUnavailable, "the message's node does not answer");
+    if (!answer)
+      co_return fail(ErrorCode::kUnavailable, "the node that stores the message is not responding");
     co_return answer->done();
   }
   co_return false;
@@ -224,7 +226,7 @@ Task<Status> EventService::tell_all(rows::EventCall::Verb verb, std::string targ
   const std::vector<EventCalls::Answer> answers =
       co_await calls_.ask_all(calls_.members(), std::move(call), deadline);
   for (const EventCalls::Answer& one : answers)
-    if (!one.answer) co_return fail(ErrorCode::kUnavailable, "a node does not answer: try again");
+    if (!one.answer) co_return fail(ErrorCode::kUnavailable, "a node is not responding; try again");
   co_return Status();
 }
 
@@ -233,7 +235,7 @@ Task<Status> EventService::tell_all(rows::EventCall::Verb verb, std::string targ
 Task<Result<PeerMessage>> EventService::serve(NodeId, PeerMessage request) {
   rows::EventCall call;
   if (!call.ParseFromString(request.head))
-    co_return fail(ErrorCode::kInvalid, "a question about feeds does not decode");
+    co_return fail(ErrorCode::kInvalid, "cannot decode an event stream request");
   rows::EventAnswer answer;
   switch (call.verb()) {
     case rows::EventCall::RECEIVE: hand_out(call, answer); break;
@@ -255,8 +257,7 @@ Task<Result<PeerMessage>> EventService::serve(NodeId, PeerMessage request) {
     case rows::EventCall::WATCH:
       answer = co_await answer_watch(deps_.registers, deps_.runtime, std::move(call));
       break;
-    default:
-      co_return fail(ErrorCode::kInvalid, "an unknown question about feeds: upgrade this node");
+    default: co_return fail(ErrorCode::kInvalid, "unknown event stream request; upgrade this node");
   }
   PeerMessage reply;
   reply.head = answer.SerializeAsString();

@@ -43,7 +43,7 @@ Subscription& StreamState::subscription(const std::string& target, const Rank& c
 }
 
 Status StreamState::follow_row(bool taken_over) {
-  if (!holds()) return fail(ErrorCode::kStale, "the ballot was lost");
+  if (!holds()) return fail(ErrorCode::kStale, "this node no longer owns the event stream");
   const std::string_view bytes = registers_.streams().row(name_);
   if (bytes != row_bytes_) {
     TRY(row_, parse_stream(bytes));

@@ -43,7 +43,7 @@ Task<void> StreamWorker::run() {
     const Status done = co_await step();
     idle_ = false;
     if (!done)
-      log_debug("a feed of partition {} waits: {}", state_.name().partition,
+      log_debug("an event stream in partition {} is stalled: {}", state_.name().partition,
                 to_string(done.error()));
     if (!ended_ && !stopping_) co_await wait(!done);
   }
@@ -236,8 +236,9 @@ void StreamWorker::report(std::map<std::string, rows::TargetReport>& reports, ui
     const TargetRef target = deps_.targets.find(subscriber.name());
     if (box->empty() || (target && may_send(*target, state_.row().owner()))) continue;
     report.set_error(
-        target ? "the owner of the bucket " + state_.row().bucket() + " may not use this target"
-               : "the bucket " + state_.row().bucket() + " names a target that was removed");
+        target
+            ? "the owner of bucket " + state_.row().bucket() + " is not allowed to use this target"
+            : "bucket " + state_.row().bucket() + " has a rule for a target that was removed");
     report.set_failing_since_ms(report.oldest_ms());
   }
 }

@@ -12,13 +12,13 @@ template <class Message>
 Result<Message> parse_stream_message(std::string_view bytes) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return fail(ErrorCode::kCorrupt, "a row of a feed does not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode an event stream row");
   return message;
 }
 
 template <class Message>
 Result<Message> parse_stream_body(const Mutation& mutation) {
-  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "an empty mutation");
+  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "empty mutation");
   return parse_stream_message<Message>(std::string_view(mutation.body).substr(1));
 }
 
@@ -125,13 +125,13 @@ Result<RegisterTable::Write> EventStreamTable::apply(const std::optional<std::st
   TRY(rows::StreamMutation want, parse_stream_body<rows::StreamMutation>(mutation));
   TRY(rows::EventStreamRow stream, parse_stream(current.value_or("")));
   if (!rows::StreamMutation::Kind_IsValid(want.kind()))
-    return fail(ErrorCode::kInvalid, "an unknown change of a feed: upgrade this node");
+    return fail(ErrorCode::kInvalid, "unknown event stream mutation; upgrade this node");
   const std::string& floor = want.row().floor();
   if (!floor.empty() && floor != stream.floor())
-    return fail(ErrorCode::kPreconditionFailed, "the feed's floor has moved");
+    return fail(ErrorCode::kPreconditionFailed, "the event stream's start position has changed");
   if (want.kind() == rows::StreamMutation::FOLLOW) {
     if (want.row().generation() < stream.generation())
-      return fail(ErrorCode::kPreconditionFailed, "the feed follows later settings");
+      return fail(ErrorCode::kPreconditionFailed, "the event stream already uses newer settings");
     stream = followed(stream, want.row());
   } else {
     auto& all = *stream.mutable_subscribers();
@@ -154,7 +154,8 @@ Result<RegisterTable::Write> WaitingTable::apply(const std::optional<std::string
   TRY(rows::WaitingMutation want, parse_stream_body<rows::WaitingMutation>(mutation));
   TRY(rows::WaitingRow now, parse_stream_message<rows::WaitingRow>(current.value_or("")));
   if (want.row().event().change().sequencer() < now.event().change().sequencer())
-    return fail(ErrorCode::kPreconditionFailed, "a later event of the thing waits");
+    return fail(ErrorCode::kPreconditionFailed,
+                "a newer event for the same item is already pending");
   Write write;
   write.tombstone = want.remove();
   if (!want.remove()) write.row = want.row().SerializeAsString();

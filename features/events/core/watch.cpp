@@ -47,7 +47,7 @@ Status take_answers(StreamsAnswered& streams, Watched& one, std::vector<WatchedE
   for (PartitionId partition : partitions) {
     auto stream = streams.find({partition, one.bucket->id});
     if (stream != streams.end() && stream->second.forgotten())
-      return fail(ErrorCode::kStale, "the changes after this position are no longer kept");
+      return fail(ErrorCode::kStale, "the changes after this position are no longer available");
   }
   for (PartitionId partition : partitions) {
     auto known = streams.find({partition, one.bucket->id});
@@ -133,7 +133,7 @@ Task<Result<Watched>> begin_watch(EventCalls& calls, Subscriptions& subscription
                        [&](PartitionId one) { return position.ranks.contains(one); });
   };
   if (from && (from->bucket != bucket->id || !has_all(*from)))
-    co_return fail(ErrorCode::kInvalid, "the position is incomplete, or of another bucket");
+    co_return fail(ErrorCode::kInvalid, "the position is incomplete or belongs to another bucket");
   std::vector<Watched> one(1);
   CO_TRY(one[0].bucket, co_await subscriptions.keep_watched(bucket, deadline));
   CO_TRY_STATUS(co_await subscriptions.follow(one[0].bucket, deadline));
@@ -144,7 +144,9 @@ Task<Result<Watched>> begin_watch(EventCalls& calls, Subscriptions& subscription
       if (!stream.forgotten()) one[0].position.ranks.emplace(name.partition, stream.position());
     if (has_all(one[0].position)) break;
     const bool go_on = co_await calls.pause(looks, deadline);
-    if (!go_on) co_return fail(ErrorCode::kUnavailable, "no node holds a part of the bucket");
+    if (!go_on)
+      co_return fail(ErrorCode::kUnavailable,
+                     "no node is serving events for some of the bucket's partitions");
   }
   co_return std::move(one[0]);
 }
@@ -170,7 +172,7 @@ Task<Result<std::vector<WatchedEvent>>> next_watched(EventCalls& calls,
                     [](const auto& one) { return one.second.more(); }))
       looks = 0;
     const bool go_on = co_await calls.pause(looks, until);
-    if (calls.stopping()) co_return fail(ErrorCode::kCancelled, "this node stops");
+    if (calls.stopping()) co_return fail(ErrorCode::kCancelled, "this node is shutting down");
     if (!go_on) co_return events;
   }
 }

@@ -16,16 +16,16 @@ inline Status check_events_level(const Call& call) {
   const auto& level = call.gateway.settings().level;
   if (!level || level() >= kEventsLevel) return {};
   return s3_error(S3Code::kNotImplemented,
-                  "Some nodes run a release that knows no events: try again when all have been "
-                  "upgraded.");
+                  "Some nodes are running a release that does not support events. Try again after "
+                  "all nodes have been upgraded.");
 }
 
 // Whether the addressed bucket can have events. Errors: kNotImplemented.
 inline Status check_has_streams(const Call& call) {
   if (call.bucket->consistency == Consistency::kStrong) return check_events_level(call);
   return s3_error(S3Code::kNotImplemented,
-                  "Events need a strong bucket, and this one is available. Create a bucket with "
-                  "the default consistency.");
+                  "Events require a bucket with `strong` consistency, but this bucket's "
+                  "consistency is `available`. Create a bucket with the default consistency.");
 }
 
 }  // namespace covey

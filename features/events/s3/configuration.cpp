@@ -42,20 +42,23 @@ Result<TargetRef> target_of_rule(Call& call, Events& events, const rows::EventRu
   if (!target)
     return bad_destination(
         call, rule.arn(),
-        fmt::format("There is no target {0}. An operator can add it: covey event target add {0}",
-                    name));
+        fmt::format(
+            "The target {0} does not exist. An operator can add it: covey event target add {0}",
+            name));
   if (!may_send(*target, call.bucket->owner)) {
     OwnerWriter names(call.gateway.users());
     const std::string& owner = names.display_name(call.bucket->owner);
-    return bad_destination(call, rule.arn(),
-                           fmt::format("The bucket's owner may not use this target. An operator "
-                                       "can allow it: covey event target allow {} --owner {}",
-                                       name, owner.empty() ? call.bucket->owner : owner));
+    return bad_destination(
+        call, rule.arn(),
+        fmt::format("The bucket owner is not allowed to use this target. An operator can grant "
+                    "access: covey event target allow {} --owner {}",
+                    name, owner.empty() ? call.bucket->owner : owner));
   }
   const std::string_view kind = parse_target_arn(rule.arn())->kind;
   if (!kind.empty() && kind != kind_name(target->kind()))
-    return bad_destination(call, rule.arn(),
-                           "The target is of another kind. Its ARN is " + target_arn(*target));
+    return bad_destination(
+        call, rule.arn(),
+        "The ARN specifies the wrong kind of target. The correct ARN is " + target_arn(*target));
   return target;
 }
 
@@ -95,7 +98,7 @@ Task<void> send_test_event(Call& call, Events& events, RuleDestination& to) {
   const SendOutcome sent = co_await events.test(to.target, std::move(event), deadline);
   to.failed = sent.kind != SendOutcome::Kind::kTaken;
   if (to.failed)
-    log_info("bucket {}: target {} did not take the test event: {}", call.bucket_name,
+    log_info("bucket {}: target {} did not accept the test event: {}", call.bucket_name,
              to.target->name(), sent.said);
 }
 
@@ -127,7 +130,7 @@ ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
     stored = rules.SerializeAsString();
     if (stored->size() > kEventRulesBytesMax)
       co_return s3_error(S3Code::kInvalidArgument,
-                         fmt::format("The rules take {} bytes, and a bucket has room for {}. Use "
+                         fmt::format("The rules use {} bytes, but the limit per bucket is {}. Use "
                                      "fewer rules or shorter filters.",
                                      stored->size(), kEventRulesBytesMax));
   }
@@ -136,8 +139,8 @@ ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
   for (const RuleDestination& to : untested)
     if (to.failed)
       co_return bad_destination(call, to.arn,
-                                "The target did not take the test event. An operator can see why: "
-                                "covey event target test " +
+                                "The target did not accept the test event. An operator can find "
+                                "out why: covey event target test " +
                                     to.target->name());
   CO_TRY_STATUS(co_await keep_rules(call, events, kNotificationSetting, std::move(stored)));
   // A queue takes messages only once a rule names it. The rules hold by now, whatever comes of

@@ -28,7 +28,8 @@ struct ListenQuery {
 
 tl::unexpected<Error> bad_position(Call& call, std::string_view why) {
   return call.bad_argument(
-      fmt::format("The position {}. Listen without one, and list the bucket to catch up.", why),
+      fmt::format("The position {}. Listen without a position, and list the bucket to catch up.",
+                  why),
       "position", call.param_or_empty("position"));
 }
 
@@ -38,8 +39,8 @@ Status read_listen_filter(Call& call, const std::string& name, std::string& valu
   if (std::count_if(call.query.begin(), call.query.end(), named) > 1)
     return call.bad_argument("Cannot specify more than one " + name + ".", name, value);
   if (value.size() > kFilterBytesMax)
-    return call.bad_argument(fmt::format("A {} has at most {} bytes.", name, kFilterBytesMax), name,
-                             value);
+    return call.bad_argument(
+        fmt::format("The {} must be at most {} bytes long.", name, kFilterBytesMax), name, value);
   return {};
 }
 
@@ -50,7 +51,8 @@ Result<ListenQuery> read_listen_query(Call& call) {
     const auto changes = changes_named(value, rows::TargetRow::MINIO);
     if (!changes)
       return call.bad_argument(
-          "The event is not supported for notifications. Ask for one like s3:ObjectCreated:*.",
+          "The event is not supported for notifications. Specify an event such as "
+          "s3:ObjectCreated:*.",
           name, value);
     query.wanted.set_names(query.wanted.names() | *changes);
   }
@@ -59,15 +61,17 @@ Result<ListenQuery> read_listen_query(Call& call) {
   if (const std::string ping = call.param_or_empty("ping"); !ping.empty()) {
     const uint64_t seconds = parse_number(ping).value_or(0);
     if (seconds == 0)
-      return call.bad_argument("ping is a number of seconds, 1 or more.", "ping", ping);
+      return call.bad_argument("The ping parameter must be a positive number of seconds.", "ping",
+                               ping);
     query.keep_alive = std::chrono::seconds(std::min<uint64_t>(seconds, kKeepAliveEvery.count()));
   }
   if (const std::string position = call.param_or_empty("position"); !position.empty()) {
     if (call.bucket_name.empty())
-      return call.bad_argument("A position belongs to one bucket: name the bucket in the path.",
-                               "position", position);
+      return call.bad_argument(
+          "A position applies to a single bucket. Specify the bucket in the path.", "position",
+          position);
     query.from = WatchPosition::parse(position);
-    if (!query.from) return bad_position(call, "is not one that Covey gave");
+    if (!query.from) return bad_position(call, "is not valid");
   }
   return query;
 }
@@ -169,8 +173,8 @@ Task<Status> Listener::watch_all() {
   });
   if (watched_.size() + all.size() > kListenedBucketsMax)
     co_return s3_error(S3Code::kInvalidRequest,
-                       fmt::format("One request listens to at most {} buckets, and you may listen "
-                                   "to more. Name a bucket in the path.",
+                       fmt::format("A request can listen to at most {} buckets, but you have "
+                                   "access to more. Specify a bucket in the path.",
                                    kListenedBucketsMax));
   Status result;
   Scope scope;
@@ -187,8 +191,9 @@ Task<Status> Listener::read_events(TimePoint until) {
   }
   auto heard = co_await events_.next(watched_, until);
   if (heard.is(ErrorCode::kStale))
-    co_return bad_position(
-        call_, fmt::format("is too old: changes are kept for {} minutes", kWatchKept.count()));
+    co_return bad_position(call_,
+                           fmt::format("has expired because changes are kept for only {} minutes",
+                                       kWatchKept.count()));
   CO_TRY(std::vector<WatchedEvent> all, std::move(heard));
   for (WatchedEvent& one : all) {
     if (!wants(query_.wanted, one.event.key(), one.event.change().name())) continue;
@@ -222,7 +227,7 @@ Task<Status> Listener::begin() {
   } else {
     auto begun = co_await events_.watch(call_.bucket.state(), query_.from, call_.soon());
     if (query_.from && begun.is(ErrorCode::kInvalid))
-      co_return bad_position(call_, "is cut off, or of another bucket");
+      co_return bad_position(call_, "is incomplete or belongs to another bucket");
     CO_TRY(Watched one, std::move(begun));
     watched_.push_back(std::move(one));
   }
@@ -266,8 +271,8 @@ ReplyTask begin_listening(Call& call, Events& events, size_t& listeners) {
   CO_TRY(ListenQuery query, read_listen_query(call));
   if (listeners >= kListenersMax)
     co_return s3_error(S3Code::kSlowDown,
-                       fmt::format("This node has {} listeners, which is its limit. Try another "
-                                   "node, or have the events sent to a target.",
+                       fmt::format("This node has reached its limit of {} listeners. Try another "
+                                   "node, or send the events to a target instead.",
                                    kListenersMax));
   auto listener = std::make_unique<Listener>(call, events, std::move(query), listeners);
   CO_TRY_STATUS(co_await listener->begin());

@@ -35,7 +35,8 @@ constexpr std::string_view kRulesShape =
 Status check_single(const XmlNode& parent, std::string_view name) {
   const auto named = [name](const XmlNode& child) { return child.name == name; };
   if (std::count_if(parent.children.begin(), parent.children.end(), named) <= 1) return {};
-  return s3_error(S3Code::kMalformedXML, fmt::format("{} has one {} at most.", parent.name, name));
+  return s3_error(S3Code::kMalformedXML,
+                  fmt::format("{} can contain at most one {} element.", parent.name, name));
 }
 
 Status read_key_filter(Call& call, const XmlNode& filter, EventRule& rule) {
@@ -52,7 +53,7 @@ Status read_key_filter(Call& call, const XmlNode& filter, EventRule& rule) {
       return call.bad_argument("Cannot specify more than one " + name + " rule in a filter.",
                                "FilterRule.Name", name);
     const XmlNode* value = one.child("Value");
-    if (!value) return s3_error(S3Code::kMalformedXML, "A FilterRule needs a Value.");
+    if (!value) return s3_error(S3Code::kMalformedXML, "A FilterRule must contain a Value.");
     if (value->text.size() > kFilterBytesMax)
       return call.bad_argument(
           "Size of filter rule value cannot exceed 1024 bytes in UTF-8 representation",
@@ -72,7 +73,7 @@ Status read_rule_events(Call& call, const XmlNode& node, EventRule& rule) {
   }
   if (!rule.events().empty()) return {};
   return s3_error(S3Code::kMalformedXML,
-                  node.name + " needs an Event, for example s3:ObjectCreated:*.");
+                  node.name + " must contain an Event, such as s3:ObjectCreated:*.");
 }
 
 Status read_event_rule(Call& call, const XmlNode& node, EventRule& rule) {
@@ -93,7 +94,7 @@ Status read_event_rule(Call& call, const XmlNode& node, EventRule& rule) {
   const auto target = parse_target_arn(rule.arn());
   if (!target)
     return call.bad_argument(
-        "The ARN is not well formed. Name a target as arn:covey:sqs::NAME:KIND or as "
+        "The ARN is not well formed. Specify the target as arn:covey:sqs::NAME:KIND or "
         "arn:aws:sqs:REGION:ACCOUNT:NAME.",
         std::string(arn_name), rule.arn());
   rule.set_target(std::string(target->name));
@@ -115,12 +116,14 @@ void write_filter_rule(XmlWriter& xml, std::string_view name, const std::string&
 
 Result<rows::EventRules> read_event_rules(Call& call, const XmlNode& document) {
   if (document.child("EventBridgeConfiguration"))
-    return s3_error(S3Code::kNotImplemented,
-                    "Covey has no EventBridge. Name a target in a QueueConfiguration instead.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "EventBridge is not supported. Specify a target in a QueueConfiguration instead.");
   TRY_STATUS(check_shape(document, kRulesShape));
   if (document.children.size() > kEventRulesMax)
-    return s3_error(S3Code::kInvalidArgument,
-                    fmt::format("A bucket has at most {} rules for events.", kEventRulesMax));
+    return s3_error(
+        S3Code::kInvalidArgument,
+        fmt::format("A bucket can have at most {} notification rules.", kEventRulesMax));
   rows::EventRules rules;
   std::set<std::string> ids;
   for (const XmlNode& node : document.children) {

@@ -38,7 +38,7 @@ Status identify_reader(Call& call, const std::string& body_sha256) {
   TRY(call.who, authenticate(call.http, call.gateway.users(), settings, call.wall_now()));
   if (call.who.identity.anonymous) return s3_error(S3Code::kMissingAuthenticationToken);
   if (call.who.identity.signature.version == 4) return {};
-  return s3_error(S3Code::kAccessDenied, "Sign requests to queues with Signature Version 4.");
+  return s3_error(S3Code::kAccessDenied, "Queue requests must be signed with Signature Version 4.");
 }
 
 Task<Status> identify_reader_surely(Call& call, std::string body_sha256) {
@@ -76,8 +76,8 @@ Result<TargetRef> find_queue(Call& call, Events& events, const std::string& name
                     "target add NAME --queue");
   if (!reads_queue(call, *queue))
     return s3_error(S3Code::kAccessDenied,
-                    fmt::format("{0} may not read the queue {1}. An operator can allow it: covey "
-                                "event target allow {1} --reader {0}",
+                    fmt::format("{0} is not allowed to read the queue {1}. An operator can grant "
+                                "access: covey event target allow {1} --reader {0}",
                                 reader_name(call.who.identity), name));
   call.asker = asker_of(call);
   TRY_STATUS(check_reader_policies(call, right, name));
@@ -181,8 +181,9 @@ Task<Status> get_queue_attributes(SqsCall& sqs) {
     const auto named = [&name](const auto& one) { return one.first == name; };
     if (name != "All" && std::none_of(attributes.begin(), attributes.end(), named) &&
         std::count(std::begin(kUnsetAttributes), std::end(kUnsetAttributes), name) == 0)
-      co_return s3_error(S3Code::kInvalidAttributeName,
-                         "Unknown Attribute " + name + ". Ask for All to see the others.");
+      co_return s3_error(
+          S3Code::kInvalidAttributeName,
+          "Unknown Attribute " + name + ". Request All to list the supported attributes.");
   }
   std::erase_if(attributes, [&](const auto& one) { return !all && !is_asked(one.first); });
   sqs.answer.attributes(attributes);
@@ -211,11 +212,12 @@ constexpr SqsAction kSqsActions[] = {
 Result<const SqsAction*> find_sqs_action(const std::string& name) {
   for (const SqsAction& action : kSqsActions)
     if (action.name == name) return &action;
-  if (name.empty()) return s3_error(S3Code::kInvalidAction, "The request names no Action.");
+  if (name.empty())
+    return s3_error(S3Code::kInvalidAction, "The request does not specify an Action.");
   return s3_error(S3Code::kUnsupportedOperation,
-                  "Covey's queues have no action " + name +
-                      ". They hold the events of buckets, which readers receive and delete. An "
-                      "operator manages them with: covey event target");
+                  "Covey queues do not support the action " + name +
+                      ". They contain only bucket events, which readers can receive and delete. An "
+                      "operator can manage queues with `covey event target`.");
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ void take_array(SqsValues& values, const std::string& item_name, const nlohmann:
 Result<SqsValues> read_json_values(const std::string& action, std::string_view body) {
   const auto document = nlohmann::json::parse(body.empty() ? "{}" : body, nullptr, false);
   if (!document.is_object())
-    return s3_error(S3Code::kInvalidParameterValue, "The body is not a JSON object.");
+    return s3_error(S3Code::kInvalidParameterValue, "The request body is not a JSON object.");
   SqsValues values;
   for (const auto& member : document.items()) {
     const std::string& name = member.key();
@@ -95,7 +95,8 @@ Result<SqsRequest> SqsRequest::read(const Call& call, std::string_view body) {
     return request;
   }
   auto form = parse_query(body);
-  if (!form) return s3_error(S3Code::kInvalidParameterValue, "The body is not a URL-encoded form.");
+  if (!form)
+    return s3_error(S3Code::kInvalidParameterValue, "The request body is not a URL-encoded form.");
   request.values_.insert(form->begin(), form->end());
   request.values_.insert(call.query.begin(), call.query.end());
   request.action_ = request.text("Action").substr(0, kSqsNameBytesMax);
@@ -119,8 +120,9 @@ Result<uint64_t> SqsRequest::number(const std::string& name, uint64_t least, uin
   TRY(const std::string value, needed(name));
   const auto parsed = parse_number(value);
   if (parsed && *parsed >= least && *parsed <= most) return *parsed;
-  return s3_error(S3Code::kInvalidParameterValue,
-                  fmt::format("The parameter {} is a number from {} to {}.", name, least, most));
+  return s3_error(
+      S3Code::kInvalidParameterValue,
+      fmt::format("The parameter {} must be an integer between {} and {}.", name, least, most));
 }
 
 std::vector<std::string> SqsRequest::list(const std::string& name) const {

@@ -70,7 +70,8 @@ Status check_not_closing(const amqp_method_t& method) {
     why = static_cast<amqp_channel_close_t*>(method.decoded)->reply_text;
   else
     return {};
-  return fail(ErrorCode::kUnavailable, fmt::format("it answers: {}", amqp_text(why)));
+  return fail(ErrorCode::kUnavailable,
+              fmt::format("the broker returned an error: {}", amqp_text(why)));
 }
 
 class AmqpConnection final : public TargetConnection {
@@ -107,7 +108,7 @@ class AmqpConnection final : public TargetConnection {
       if (!deadline.passed()) {
         TRY_STATUS(TargetWire::open(server, dial.address.tls ? &dial.trust : nullptr, deadline));
       }
-      return fail(ErrorCode::kUnavailable, fmt::format("no connection to {}: {}", server.str(),
+      return fail(ErrorCode::kUnavailable, fmt::format("cannot connect to {}: {}", server.str(),
                                                        amqp_.amqp_error_string2(opened)));
     }
     // The library writes without a limit of time, and a broker short of memory stops reading.
@@ -129,7 +130,8 @@ class AmqpConnection final : public TargetConnection {
       amqp_frame_t frame;
       timeval left = amqp_span(deadline.left_ms());
       const int got = amqp_.amqp_simple_wait_frame_noblock(state_, &frame, &left);
-      if (got == AMQP_STATUS_TIMEOUT || deadline.passed()) return deadline.missed("no confirm");
+      if (got == AMQP_STATUS_TIMEOUT || deadline.passed())
+        return deadline.missed("no publisher confirmation");
       TRY_STATUS(check(got));
       if (frame.frame_type != AMQP_FRAME_METHOD) continue;
       TRY_STATUS(on_method(frame.payload.method, messages, first_tag));
@@ -179,12 +181,13 @@ class AmqpConnection final : public TargetConnection {
     } else if (method.id == AMQP_BASIC_NACK_METHOD) {
       const auto& nack = *static_cast<amqp_basic_nack_t*>(method.decoded);
       settle(nack.delivery_tag, nack.multiple,
-             {SendOutcome::Kind::kAway, "the broker does not take it: the queue is full or down"});
+             {SendOutcome::Kind::kAway,
+              "the broker rejected the message; the queue may be full or down"});
     } else if (method.id == AMQP_BASIC_RETURN_METHOD) {
       // All messages go the same way, so no later confirm of this send counts.
-      return fail(
-          ErrorCode::kNotFound,
-          fmt::format("no queue takes the routing key '{}': declare or bind one", target_.topic()));
+      return fail(ErrorCode::kNotFound,
+                  fmt::format("no queue matches the routing key '{}'; declare or bind one",
+                              target_.topic()));
     }
     return check_not_closing(method);
   }
@@ -219,13 +222,13 @@ Result<std::string> parse_virtual_host(std::string_view path) {
   const auto name = percent_decode(path);
   if (!name || name->size() > kVirtualHostBytesMax ||
       std::ranges::any_of(*name, [](unsigned char c) { return c < ' '; }))
-    return wrong_option("the path is not the name of a virtual host");
+    return wrong_option("the path is not a valid virtual host name");
   return name->empty() ? "/" : *name;
 }
 
 Status complete_amqp(rows::TargetRow& target) {
   if (target.exchange().empty()) {
-    TRY_STATUS(require_topic(target, "the queue, or the routing key if there is an --exchange"));
+    TRY_STATUS(require_topic(target, "the queue, or the routing key if --exchange is used"));
   }
   return require_user_and_password_together(target);
 }

@@ -74,7 +74,7 @@ std::vector<SendOutcome> Courier::post_in_turn(std::span<const rows::Event> even
       outcomes.resize(first + count, outcome);
     }
   }
-  outcomes.resize(events.size(), {SendOutcome::Kind::kAway, "it answers too slowly"});
+  outcomes.resize(events.size(), {SendOutcome::Kind::kAway, "the target is responding too slowly"});
   return outcomes;
 }
 
@@ -94,7 +94,7 @@ void Courier::exchange(std::span<TargetMessage> messages, const std::atomic<bool
     sent = try_once(messages, stop);
   for (TargetMessage& message : messages) {
     if (!message.outcome)
-      message.outcome = {SendOutcome::Kind::kAway, sent ? "no answer" : sent.error().message};
+      message.outcome = {SendOutcome::Kind::kAway, sent ? "no response" : sent.error().message};
     make_showable(message.outcome->said, target_.password());
   }
 }
@@ -105,7 +105,7 @@ Status Courier::try_once(std::span<TargetMessage> messages, const std::atomic<bo
     const SendDeadline deadline(target_.timeout_ms());
     TRY(connection_, find_kind(target_.kind())->dial({target_, *address_, trust_}, deadline));
   }
-  if (stop) return fail(ErrorCode::kCancelled, "it was not tried");
+  if (stop) return fail(ErrorCode::kCancelled, "cancelled before delivery was attempted");
   Status sent = connection_->send(messages, SendDeadline(target_.timeout_ms()));
   if (!sent || !connection_->reusable()) connection_.reset();
   return sent;

@@ -101,7 +101,7 @@ class KafkaConnection final : public TargetConnection {
     if (set) producer_ = kafka_.rd_kafka_new(RD_KAFKA_PRODUCER, conf, why, sizeof why);
     if (producer_) return {};
     kafka_.rd_kafka_conf_destroy(conf);
-    return fail(ErrorCode::kInvalid, fmt::format("librdkafka does not start: {}", why));
+    return fail(ErrorCode::kInvalid, fmt::format("cannot initialize librdkafka: {}", why));
   }
 
   Status send(std::span<TargetMessage> messages, const SendDeadline& deadline) override {
@@ -116,7 +116,7 @@ class KafkaConnection final : public TargetConnection {
       kafka_.rd_kafka_poll(producer_, deadline.left_ms());
     messages_ = {};
     if (open_ == 0 || !failure_) return failure_;
-    if (last_error_.empty()) return deadline.missed("no confirmation");
+    if (last_error_.empty()) return deadline.missed("no delivery confirmation");
     return fail(ErrorCode::kTimeout, last_error_);
   }
 
@@ -158,7 +158,8 @@ class KafkaConnection final : public TargetConnection {
     if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION)
       failure_ = fail(ErrorCode::kDenied, login_advice() + last_error_);
     else if (error == RD_KAFKA_RESP_ERR__SSL && last_error_.find("verify") != std::string::npos)
-      failure_ = fail(ErrorCode::kDenied, "its certificate is not trusted: " + last_error_);
+      failure_ =
+          fail(ErrorCode::kDenied, "the broker's certificate is not trusted: " + last_error_);
     else if (error == RD_KAFKA_RESP_ERR__FATAL)
       failure_ = fail(ErrorCode::kUnavailable, last_error_);
   }
@@ -166,9 +167,9 @@ class KafkaConnection final : public TargetConnection {
   std::string login_advice() const {
     const bool old = kafka_.rd_kafka_version() < kRightScramSince;
     if (old && last_error_.find("SCRAM") != std::string::npos)
-      return "check the user and the password. With Kafka 4, SCRAM needs librdkafka 2.6.1 or "
-             "later, and this box has an older one: ";
-    return "check the user, the password and --sasl: ";
+      return "authentication failed (check the user name and password; with Kafka 4, SCRAM "
+             "requires librdkafka 2.6.1 or later, but this machine has an older version): ";
+    return "authentication failed (check the user name, password and --sasl): ";
   }
 
   const KafkaFunctions& kafka_;
@@ -196,18 +197,19 @@ Status complete_kafka(rows::TargetRow& target) {
     return std::isalnum(c) || c == '.' || c == '_' || c == '-';
   };
   if (!std::ranges::all_of(topic, legal) || topic == "." || topic == "..")
-    return wrong_option("--topic: a Kafka topic has letters, digits, '.', '_' and '-'");
+    return wrong_option(
+        "--topic: a Kafka topic may contain only letters, digits, '.', '_' and '-'");
   if (target.timeout_ms() != 0 && target.timeout_ms() < kKafkaTimeoutMsMin)
     return wrong_option(
-        fmt::format("--timeout is at least {}s for Kafka", kKafkaTimeoutMsMin / 1000));
+        fmt::format("--timeout must be at least {}s for Kafka", kKafkaTimeoutMsMin / 1000));
   TRY_STATUS(require_user_and_password_together(target));
   const bool user = !target.user().empty();
   if (!user && !target.sasl().empty())
-    return wrong_option("--sasl needs --user and --password-stdin");
+    return wrong_option("--sasl requires --user and --password-stdin");
   if (user && target.sasl().empty()) target.set_sasl("plain");
   const std::string& sasl = target.sasl();
   if (user && sasl != "plain" && sasl != "scram-sha-256" && sasl != "scram-sha-512")
-    return wrong_option("--sasl is plain, scram-sha-256 or scram-sha-512");
+    return wrong_option("--sasl must be plain, scram-sha-256 or scram-sha-512");
   return {};
 }
 

@@ -85,7 +85,10 @@ class MqttConnection final : public TargetConnection {
     if (connack_.value_or(0) == 0) return going;
     const char* why = *connack_ < MQTT_RC_UNSPECIFIED ? mqtt_.mosquitto_connack_string(*connack_)
                                                       : mqtt_.mosquitto_reason_string(*connack_);
-    return fail(ErrorCode::kDenied, fmt::format("check the user and the password: {}", why));
+    return fail(
+        ErrorCode::kDenied,
+        fmt::format("the broker refused the connection (check the user name and password): {}",
+                    why));
   }
 
   Status send(std::span<TargetMessage> messages, const SendDeadline& deadline) override {
@@ -96,7 +99,8 @@ class MqttConnection final : public TargetConnection {
           mqtt_.mosquitto_publish(client_, &packet, target_.topic().c_str(),
                                   int(message.body.size()), message.body.data(), 1, false);
       if (code == MOSQ_ERR_OVERSIZE_PACKET) {
-        message.outcome = {SendOutcome::Kind::kRefused, "the broker takes no message so large"};
+        message.outcome = {SendOutcome::Kind::kRefused,
+                           "the message exceeds the broker's size limit"};
         reusable_ = false;  // the library keeps the message among those in flight
         continue;
       }
@@ -113,7 +117,7 @@ class MqttConnection final : public TargetConnection {
  private:
   // Instead of mosquitto_loop, whose select() fails in a process with over 1024 open files.
   Status turn(const SendDeadline& deadline) {
-    if (deadline.passed()) return deadline.missed("no answer");
+    if (deadline.passed()) return deadline.missed("no response");
     const auto* tls = static_cast<SSL*>(mqtt_.mosquitto_ssl_get(client_));
     const bool buffered = tls && SSL_pending(tls) > 0;
     pollfd socket{mqtt_.mosquitto_socket(client_), POLLIN, 0};
@@ -176,7 +180,8 @@ Dialed dial_mqtt(const TargetDial& dial, const SendDeadline& deadline) {
 Status complete_mqtt(rows::TargetRow& target) {
   TRY_STATUS(require_topic(target, "the MQTT topic"));
   if (target.topic().find_first_of("+#") != std::string::npos)
-    return wrong_option("--topic: '+' and '#' are for subscribers. Name one topic");
+    return wrong_option(
+        "--topic must not contain the wildcards '+' or '#'; specify a single topic");
   return require_user_for_password(target);
 }
 

@@ -28,7 +28,7 @@ std::vector<std::string> nats_files() {
 }
 
 struct NatsFunctions {
-  static constexpr std::string_view kPackage = "libnats3.4, or a later libnats3.N,";
+  static constexpr std::string_view kPackage = "libnats3.4 (or a later libnats3.N)";
   SharedLibrary library{nats_files()};
   COVEY_LOADED(natsOptions_Create);
   COVEY_LOADED(natsOptions_Destroy);
@@ -70,10 +70,12 @@ SendOutcome outcome_of_ack(std::string_view text) {
     const bool too_large = code != error->end() && *code == kNatsMessageTooLarge;
     const bool has_words = words != error->end() && words->is_string();
     return {too_large ? SendOutcome::Kind::kRefused : SendOutcome::Kind::kAway,
-            "the stream answers: " + (has_words ? words->get<std::string>() : "an error")};
+            "the stream returned an error: " +
+                (has_words ? words->get<std::string>() : "no description")};
   }
   if (ack.contains("stream") && ack.contains("seq")) return {SendOutcome::Kind::kTaken, ""};
-  return {SendOutcome::Kind::kAway, "something other than a stream answers on the subject"};
+  return {SendOutcome::Kind::kAway,
+          "the response on this subject did not come from a JetStream stream"};
 }
 
 class NatsConnection final : public TargetConnection {
@@ -91,15 +93,16 @@ class NatsConnection final : public TargetConnection {
     TRY_STATUS(set_options(dial, deadline));
     const natsStatus connected = nats_.natsConnection_Connect(&connection_, options_);
     if (connected == NATS_CONNECTION_AUTH_FAILED)
-      return fail(ErrorCode::kDenied, "it refuses the user, the password or the token");
+      return fail(ErrorCode::kDenied, "the server rejected the user name, password or token");
     if (connected != NATS_OK) {
       const char* detail = nats_.nats_GetLastError(nullptr);
       std::string why = detail ? detail : nats_.natsStatus_GetText(connected);
       // The library begins with the place in its source: "(conn.c:123): ".
       if (const size_t end = why.find("): "); end != why.npos) why.erase(0, end + 3);
-      if (connected == NATS_SSL_ERROR) why += ": check its certificate, the host and --ca";
+      if (connected == NATS_SSL_ERROR)
+        why += "; check the server's certificate, the host name and --ca";
       return fail(ErrorCode::kUnavailable,
-                  fmt::format("no connection to {}: {}", server_list(dial.address), why));
+                  fmt::format("cannot connect to {}: {}", server_list(dial.address), why));
     }
     natsInbox* inbox = nullptr;
     TRY_STATUS(check(nats_.natsInbox_Create(&inbox)));
@@ -115,7 +118,8 @@ class NatsConnection final : public TargetConnection {
     for (TargetMessage& message : messages) {
       const uint64_t number = published_++;
       if (bytes_max != 0 && message.body.size() + kNatsHeaderBytesMax > bytes_max) {
-        message.outcome = {SendOutcome::Kind::kRefused, "it is larger than the max_payload"};
+        message.outcome = {SendOutcome::Kind::kRefused,
+                           "the message exceeds the server's max_payload"};
         continue;
       }
       TRY_STATUS(publish(message, number));
@@ -182,8 +186,9 @@ class NatsConnection final : public TargetConnection {
           nats_.natsSubscription_NextMsg(&ack, acks_, std::min(left, kNatsSliceMs));
       if (status == NATS_OK) return ack;
       if (status == NATS_NO_RESPONDERS)
-        return fail(ErrorCode::kNotFound,
-                    fmt::format("no JetStream stream takes the subject {}: add one", subject_));
+        return fail(
+            ErrorCode::kNotFound,
+            fmt::format("no JetStream stream matches the subject {}; create one", subject_));
       if (status != NATS_TIMEOUT) return tl::unexpected(check(status).error());
       const char* text = nullptr;
       if (nats_.natsConnection_GetLastError(connection_, &text) == NATS_NOT_PERMITTED)
@@ -225,10 +230,11 @@ Dialed dial_nats(const TargetDial& dial, const SendDeadline& deadline) {
 }
 
 Status complete_nats(rows::TargetRow& target) {
-  TRY_STATUS(require_topic(target, "the subject, which a JetStream stream must take"));
+  TRY_STATUS(require_topic(target, "the subject, which must belong to a JetStream stream"));
   if (target.topic().find_first_of("*> ") != std::string::npos ||
       ("." + target.topic() + ".").find("..") != std::string::npos)
-    return wrong_option("--topic: a subject is words with dots between, without '*' and '>'");
+    return wrong_option(
+        "--topic: a subject must consist of dot-separated words, without '*' or '>'");
   return {};
 }
 

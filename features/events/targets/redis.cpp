@@ -48,7 +48,7 @@ class RedisConnection final : public TargetConnection {
                                         : ask({"AUTH", user, password}, deadline);
       // The rest of the reply may repeat a part of the password.
       if (known.is(ErrorCode::kDenied))
-        return fail(ErrorCode::kDenied, "it refuses the user or the password");
+        return fail(ErrorCode::kDenied, "the server rejected the user name or password");
       TRY_STATUS(known);
     }
     return database.empty() ? Status() : ask({"SELECT", database}, deadline);
@@ -92,13 +92,15 @@ class RedisConnection final : public TargetConnection {
         const auto& reply = *static_cast<redisReply*>(made);
         if (reply.type == wanted_type) return {};
         if (reply.type != REDIS_REPLY_ERROR) break;
-        return fail(ErrorCode::kDenied, "it answers: " + std::string(reply.str, reply.len));
+        return fail(ErrorCode::kDenied,
+                    "the server returned an error: " + std::string(reply.str, reply.len));
       }
       TRY(const size_t got, wire_->read(buffer, deadline));
       redisReaderFeed(reader_.get(), buffer, got);
       total += got;
     }
-    return fail(ErrorCode::kInvalid, "it does not answer as Redis does: check the scheme and port");
+    return fail(ErrorCode::kInvalid,
+                "the server's response is not valid Redis protocol; check the scheme and port");
   }
 
   const rows::TargetRow& target_;
@@ -117,14 +119,14 @@ Dialed dial_redis(const TargetDial& dial, const SendDeadline& deadline) {
 
 Result<std::string> parse_database(std::string_view path) {
   if (path.size() > kDatabaseDigitsMax || path.find_first_not_of("0123456789") != path.npos)
-    return wrong_option("the path is not the number of a database");
+    return wrong_option("the path is not a valid database number");
   return std::string(path);
 }
 
 Status complete_redis(rows::TargetRow& target) {
   if (target.max_length() > kStreamLengthMax)
-    return wrong_option("--max-length is at most " + std::to_string(kStreamLengthMax));
-  return require_topic(target, "the key of the stream");
+    return wrong_option("--max-length must be at most " + std::to_string(kStreamLengthMax));
+  return require_topic(target, "the stream key");
 }
 
 }  // namespace

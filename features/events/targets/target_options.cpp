@@ -41,26 +41,27 @@ Status check_kind_takes(const TargetKind& kind, const TargetOptions& target) {
   };
   for (const auto& [option, given] : options)
     if (given && !takes_option(kind, option))
-      return wrong_option(
-          fmt::format("{} is only for {}. Leave it out", option, kind_options(option)));
+      return wrong_option(fmt::format("{} applies only to {}", option, kind_options(option)));
   return {};
 }
 
 Status check_text(std::string_view option, std::string_view text, size_t most) {
   if (text.size() <= most && !has_control(text)) return {};
-  return wrong_option(
-      fmt::format("{} takes at most {} bytes, and no control characters", option, most));
+  return wrong_option(fmt::format(
+      "{} must be at most {} bytes long and contain no control characters", option, most));
 }
 
 Status check_ca(const std::string& ca, const TargetAddress& address) {
   if (ca.empty()) return {};
-  if (!address.tls) return wrong_option("--ca needs an address whose scheme asks for TLS");
+  if (!address.tls) return wrong_option("--ca requires an address with a TLS scheme");
   if (ca.size() > kCaBytesMax)
     return wrong_option(fmt::format(
-        "--ca takes at most {} KiB. Give only the authority of this target", kCaBytesMax >> 10));
+        "the --ca file must be at most {} KiB; include only this target's CA certificate",
+        kCaBytesMax >> 10));
   if (ca.find("PRIVATE KEY") != std::string::npos)
-    return wrong_option("--ca: the file holds a private key. Give the certificate alone");
-  if (!holds_certificates(ca)) return wrong_option("--ca: the file holds no certificate as PEM");
+    return wrong_option("--ca: the file contains a private key; provide only the certificate");
+  if (!holds_certificates(ca))
+    return wrong_option("--ca: the file does not contain a PEM certificate");
   return {};
 }
 
@@ -69,10 +70,11 @@ Status complete_numbers(TargetOptions& target) {
   if (target.timeout_ms() == 0) target.set_timeout_ms(kTimeoutMs);
   if (target.batch() == 0) target.set_batch(1);
   if (target.connections() > kTargetConnectionsMax)
-    return wrong_option(fmt::format("--connections is from 1 to {}", kTargetConnectionsMax));
+    return wrong_option(
+        fmt::format("--connections must be between 1 and {}", kTargetConnectionsMax));
   if (target.timeout_ms() < kTimeoutMsMin || target.timeout_ms() > kTimeoutMsMax)
     return wrong_option(
-        fmt::format("--timeout is from {}ms to {}s", kTimeoutMsMin, kTimeoutMsMax / 1000));
+        fmt::format("--timeout must be between {}ms and {}s", kTimeoutMsMin, kTimeoutMsMax / 1000));
   return {};
 }
 
@@ -84,25 +86,25 @@ tl::unexpected<Error> wrong_option(std::string text) {
 
 Status require_topic(const rows::TargetRow& target, std::string_view meaning) {
   if (!target.topic().empty()) return {};
-  return wrong_option(fmt::format("--topic is missing. It names {}", meaning));
+  return wrong_option(fmt::format("--topic is required; it specifies {}", meaning));
 }
 
 Status require_user_for_password(const rows::TargetRow& target) {
   if (target.password().empty() || !target.user().empty()) return {};
-  return wrong_option("--user is missing: this kind of target takes no password without one");
+  return wrong_option("--user is required when a password is used with this kind of target");
 }
 
 Status require_user_and_password_together(const rows::TargetRow& target) {
   if (!target.user().empty() && target.password().empty())
-    return wrong_option("--user needs --password-stdin");
+    return wrong_option("--user requires --password-stdin");
   return require_user_for_password(target);
 }
 
 Status complete_target(rows::TargetRow& target) {
   const TargetKind* kind = find_kind(target.kind());
-  if (!kind) return wrong_option("this release does not know that kind of target");
+  if (!kind) return wrong_option("this release does not support this kind of target");
   if (!TargetOptions::Format_IsValid(target.format()))
-    return wrong_option("--format is aws or minio");
+    return wrong_option("--format must be aws or minio");
   TRY_STATUS(check_kind_takes(*kind, target));
   if (!kind->dial) return {};
   TRY(const TargetAddress address, parse_target_address(target));
@@ -110,8 +112,8 @@ Status complete_target(rows::TargetRow& target) {
   TRY_STATUS(check_text("--exchange", target.exchange(), kTopicBytesMax));
   TRY_STATUS(check_text("--user", target.user(), kUserBytesMax));
   if (target.password().size() > kPasswordBytesMax || has_control(target.password()))
-    return wrong_option(
-        fmt::format("--password-stdin takes one line of at most {} bytes", kPasswordBytesMax));
+    return wrong_option(fmt::format("--password-stdin expects a single line of at most {} bytes",
+                                    kPasswordBytesMax));
   TRY_STATUS(kind->complete(target));
   TRY_STATUS(check_ca(target.ca(), address));
   return complete_numbers(target);

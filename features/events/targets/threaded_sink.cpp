@@ -203,8 +203,8 @@ class ThreadedSink final : public EventSink {
   }
 
  private:
-  static constexpr const char* kInterrupted = "the node stopped sending to it";
-  static constexpr const char* kStuck = "no answer: the name lookup or the connection hangs";
+  static constexpr const char* kInterrupted = "the node stopped sending to the target";
+  static constexpr const char* kStuck = "no response: the DNS lookup or the connection is hanging";
 
   size_t records() const { return std::max(1u, target_.batch()); }
 

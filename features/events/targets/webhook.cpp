@@ -55,7 +55,8 @@ class WebhookConnection final : public TargetConnection {
       // Not kUnavailable: the client has tried a new connection already.
       if (status == 0) return fail(ErrorCode::kIo, reply.error().message);
       // Some servers say this to a connection that was idle, as they close it.
-      if (status == 408 && used_) return fail(ErrorCode::kUnavailable, "it answers 408");
+      if (status == 408 && used_)
+        return fail(ErrorCode::kUnavailable, "the server returned HTTP 408");
       message.outcome = webhook_outcome(status);
       used_ = true;
     }
@@ -76,9 +77,9 @@ Dialed dial_webhook(const TargetDial& dial, const SendDeadline& deadline) {
 
 Status complete_webhook(rows::TargetRow& target) {
   if (target.user().find(':') != std::string::npos)
-    return wrong_option("--user: HTTP takes no ':' in the name of a user");
+    return wrong_option("--user: an HTTP user name must not contain ':'");
   if (target.batch() > kRecordsMax)
-    return wrong_option(fmt::format("--batch is from 1 to {}", kRecordsMax));
+    return wrong_option(fmt::format("--batch must be between 1 and {}", kRecordsMax));
   if (target.connections() == 0) target.set_connections(kWebhookConnections);
   std::string& key = *target.mutable_signing_key();
   if (key.empty()) {
@@ -86,8 +87,9 @@ Status complete_webhook(rows::TargetRow& target) {
     randombytes_buf(key.data(), key.size());
   }
   if (key.size() < kSigningKeyBytesMin || key.size() > kSigningKeyBytesMax)
-    return wrong_option(fmt::format("--signing-key-file: a key has {} to {} bytes, not {}",
-                                    kSigningKeyBytesMin, kSigningKeyBytesMax, key.size()));
+    return wrong_option(
+        fmt::format("--signing-key-file: the key must be {} to {} bytes long, not {}",
+                    kSigningKeyBytesMin, kSigningKeyBytesMax, key.size()));
   return {};
 }
 
@@ -101,13 +103,13 @@ std::string webhook_signature(std::string_view key, std::string_view id, int64_t
 SendOutcome webhook_outcome(int status) {
   using Kind = SendOutcome::Kind;
   if (status / 100 == 2) return {Kind::kTaken, ""};
-  const std::string said = fmt::format("it answers {}", status);
-  if (status / 100 == 3) return {Kind::kAway, said + ", a redirect: give the final URL"};
+  const std::string said = fmt::format("the server returned HTTP {}", status);
+  if (status / 100 == 3) return {Kind::kAway, said + " (a redirect); specify the final URL"};
   switch (status) {
     case 401:
-    case 403: return {Kind::kAway, said + ": check the password or token, and the signing key"};
+    case 403: return {Kind::kAway, said + "; check the password or token, and the signing key"};
     case 404:
-    case 405: return {Kind::kAway, said + ": check the path of the URL"};
+    case 405: return {Kind::kAway, said + "; check the URL path"};
     case 402:
     case 407:
     case 408:

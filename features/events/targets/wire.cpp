@@ -34,7 +34,7 @@ Result<std::unique_ptr<TargetWire>> TargetWire::open(const Address& server, Targ
   const std::string port = std::to_string(server.port);
   if (const int failed = getaddrinfo(server.host.c_str(), port.c_str(), &hints, &found))
     return fail(ErrorCode::kUnavailable,
-                fmt::format("cannot look up '{}': {}", server.host, gai_strerror(failed)));
+                fmt::format("cannot resolve '{}': {}", server.host, gai_strerror(failed)));
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
 
   Status last;
@@ -56,7 +56,7 @@ Result<std::unique_ptr<TargetWire>> TargetWire::open(const Address& server, Targ
     return wire;
   }
   return fail(last.code(),
-              fmt::format("no connection to {}: {}", server.str(), last.error().message));
+              fmt::format("cannot connect to {}: {}", server.str(), last.error().message));
 }
 
 TargetWire::~TargetWire() {
@@ -91,11 +91,12 @@ Status TargetWire::shake_hands(SSL_CTX* context, const Address& server,
     const Status ready = wait_for_tls(returned, deadline);
     if (ready) continue;
     if (const long verdict = SSL_get_verify_result(tls_); verdict != X509_V_OK)
-      return fail(ErrorCode::kDenied,
-                  fmt::format("the certificate of {} is not trusted ({}): check the host and --ca",
-                              server.str(), X509_verify_cert_error_string(verdict)));
-    return fail(ErrorCode::kDenied,
-                fmt::format("no TLS connection to {}: {}", server.str(), ready.error().message));
+      return fail(
+          ErrorCode::kDenied,
+          fmt::format("the certificate of {} is not trusted ({}); check the host name and --ca",
+                      server.str(), X509_verify_cert_error_string(verdict)));
+    return fail(ErrorCode::kDenied, fmt::format("TLS handshake with {} failed: {}", server.str(),
+                                                ready.error().message));
   }
 }
 
@@ -106,7 +107,7 @@ Status TargetWire::wait_for(short events, const SendDeadline& deadline) {
     if (ready > 0) return {};
     if (ready < 0 && errno != EINTR) return socket_failure(errno);
   }
-  return deadline.missed("no answer");
+  return deadline.missed("no response");
 }
 
 Status TargetWire::wait_for_tls(int returned, const SendDeadline& deadline) {
@@ -115,7 +116,7 @@ Status TargetWire::wait_for_tls(int returned, const SendDeadline& deadline) {
     case SSL_ERROR_WANT_WRITE: return wait_for(POLLOUT, deadline);
     case SSL_ERROR_SSL: {
       const char* reason = ERR_reason_error_string(ERR_peek_last_error());
-      return fail(ErrorCode::kUnavailable, reason ? reason : "TLS failed");
+      return fail(ErrorCode::kUnavailable, reason ? reason : "TLS error");
     }
     default: return closed_by_server();
   }
