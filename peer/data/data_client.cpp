@@ -34,10 +34,11 @@ Task<void> DataClient::run(Address address) {
   }
   if (!ended && resets == resets_) connect_from_ = clock_.after(kDataReconnect.pause(failures_++));
   if (ended.is(ErrorCode::kCorrupt))
-    log_warn("the data connection to node {} is closed: {}. Blocks take TLS meanwhile",
+    log_warn("closed the data connection to node {}: {}; sending blocks over TLS for now",
              node_name(peer_), ended.error().message);
   else if (!ended)
-    log_debug("no data connection to node {}: {}", node_name(peer_), ended.error().message);
+    log_debug("cannot open a data connection to node {}: {}", node_name(peer_),
+              ended.error().message);
   end_calls();
   running_ = false;
 }
@@ -46,7 +47,7 @@ Task<Result<std::shared_ptr<DataConnection>>> DataClient::connect(Address addres
   const TimePoint deadline = clock_.after(kDataConnectsWithin);
   CO_TRY(const std::string answer, co_await ask_(deadline));
   const std::optional<DataGrant> grant = DataGrant::decode(answer);
-  if (!grant) co_return fail(ErrorCode::kInvalid, "its ticket cannot be read");
+  if (!grant) co_return fail(ErrorCode::kInvalid, "cannot decode the node's connection ticket");
   CO_TRY(SocketRef socket, co_await sockets_.connect(std::move(address), deadline));
   path_ = socket->path();
   const std::string greeting = kDataMark + grant->ticket;
@@ -84,9 +85,9 @@ Task<Result<BulkMessage>> DataClient::call(BulkMessage request, TimePoint deadli
   calls_.erase(id);
   if (call.reply) co_return std::move(*call.reply);
   connection->withdraw(id);
-  const char* why = ended ? "the data connection ended" : "the time is over";
+  const char* why = ended ? "the data connection was closed" : "timed out";
   co_return fail(ErrorCode::kTimeout,
-                 fmt::format("no answer from node {}: {}", node_name(peer_), why));
+                 fmt::format("no response from node {}: {}", node_name(peer_), why));
 }
 
 void DataClient::end_calls() {

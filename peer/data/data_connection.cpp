@@ -75,7 +75,7 @@ Task<Result<BulkMessage>> DataConnection::receive(TimePoint begins_by) {
   Reader reader(sizes);
   const size_t body_bytes = reader.u32(), entry_bytes = reader.u32();
   if (body_bytes > kBlockBytesMax || entry_bytes > kDataEntryBytesMax)
-    co_return fail(ErrorCode::kCorrupt, "a frame is too large");
+    co_return fail(ErrorCode::kCorrupt, "received a frame that is too large");
   const size_t all = body_bytes + entry_bytes + kFrameTagBytes;
   auto buffer = std::make_shared_for_overwrite<char[]>(all);
   const std::span<char> bytes(buffer.get(), all), entry = bytes.subspan(body_bytes);
@@ -85,7 +85,7 @@ Task<Result<BulkMessage>> DataConnection::receive(TimePoint begins_by) {
   message.body = Blob(std::move(buffer), {bytes.data(), body_bytes});
   if (!in_.open(sizes, message.body.view(), entry) ||
       !message.entry.ParseFromArray(entry.data(), static_cast<int>(entry_bytes)))
-    co_return fail(ErrorCode::kCorrupt, "a frame changed on its way");
+    co_return fail(ErrorCode::kCorrupt, "a frame was altered in transit");
   co_return message;
 }
 

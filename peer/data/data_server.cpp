@@ -18,7 +18,7 @@ Result<std::string> DataServer::grant(NodeId from, bool aes, std::function<bool(
   const std::lock_guard lock(mutex_);
   std::erase_if(granted_, [this](const auto& one) { return one.second.until < loop_.now(); });
   if (granted_.size() + connections_ >= kDataConnectionsMax)
-    return fail(ErrorCode::kOverloaded, "it has too many data connections");
+    return fail(ErrorCode::kOverloaded, "the node has too many data connections");
   const DataGrant keys = DataGrant::random(aes);
   granted_[keys.ticket] = {from, keys, std::move(is_trusted), loop_.after(kDataTicketLasts)};
   return keys.encode();
@@ -46,7 +46,7 @@ Task<void> DataServer::run(Granted granted, SocketRef socket) {
     co_await connection->await_room();
     auto request = co_await connection->receive(loop_.after(kDataAbandonedAfter));
     if (request.is(ErrorCode::kCorrupt))
-      log_warn("the data connection from node {} is closed: {}. Blocks take TLS meanwhile",
+      log_warn("closed the data connection from node {}: {}; blocks will be sent over TLS for now",
                node_name(granted.from), request.error().message);
     if (!request || !granted.is_trusted()) break;
     auto reply = [connection, id = request->entry.id()](BulkMessage message) {

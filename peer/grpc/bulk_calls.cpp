@@ -50,7 +50,7 @@ Task<Result<BulkMessage>> BulkCalls::call_in_tls(PeerChannels& channels, BulkMes
   co_await done.wait();
   in_tls_.erase(call.get());
   if (in_time || *reply) co_return std::move(*reply);
-  co_return fail(ErrorCode::kTimeout, "node " + node_name(peer_) + " did not answer in time");
+  co_return fail(ErrorCode::kTimeout, "node " + node_name(peer_) + " did not respond in time");
 }
 
 void BulkCalls::end() {

@@ -32,9 +32,10 @@ std::string target_of(const Address& address) {
 
 // gRPC wraps the reason of a failed connection in several layers of its own.
 std::string plain_reason(const std::string& why) {
-  if (why.find("is not in peer certificate") != why.npos) return "another node answers there";
+  if (why.find("is not in peer certificate") != why.npos)
+    return "a different node responded at this address";
   if (why.find("handshaker shutdown") != why.npos || why.find("FD Shutdown") != why.npos)
-    return "no answer";
+    return "no response";
   if (!why.starts_with("failed to connect") || why.find("Ssl") != why.npos) return why;
   return why.substr(why.rfind(": ") + 2);
 }
@@ -75,7 +76,7 @@ class ClientStream final : public Stream {
  private:
   void received(std::vector<wire::Entry> entries) override {
     if (!up_) {
-      if (!peer_.answers(call_.get())) return cancel("another node answers at its address");
+      if (!peer_.answers(call_.get())) return cancel("a different node responded at this address");
       up_ = true;
       loop_.post([this, self = shared_from_this()] { events_.up(); });
     }
@@ -83,7 +84,7 @@ class ClientStream final : public Stream {
       events_.frame(std::move(entries));
     });
   }
-  void garbled() override { cancel("it sent a frame that cannot be read"); }
+  void garbled() override { cancel("the node sent a malformed frame"); }
   void ended() override {
     if (--ends_awaited_ > 0) return;
     if (why_.empty()) why_ = "the connection was closed";
@@ -122,13 +123,13 @@ class ClientCall final : public BulkCall, public std::enable_shared_from_this<Cl
   Result<BulkMessage> outcome(Batch& batch) const {
     // Even a refused connection may hide a request that went out, so no error here says "not sent".
     if (batch.status() != GRPC_STATUS_OK)
-      return fail(ErrorCode::kTimeout, fmt::format("no answer from node {}: {}",
+      return fail(ErrorCode::kTimeout, fmt::format("no response from node {}: {}",
                                                    node_name(peer_.id), batch.status_text()));
     if (!peer_.answers(call_.get()))
-      return fail(ErrorCode::kTimeout, "another node answered at the peer's address");
+      return fail(ErrorCode::kTimeout, "a different node responded at the peer's address");
     const GrpcBuffer reply = batch.take_message();
     auto message = reply ? decode_bulk(*reply) : std::nullopt;
-    if (!message) return fail(ErrorCode::kTimeout, "the peer sent a reply that cannot be read");
+    if (!message) return fail(ErrorCode::kTimeout, "the peer sent a malformed reply");
     return std::move(*message);
   }
 

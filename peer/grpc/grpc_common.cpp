@@ -70,7 +70,8 @@ std::optional<std::string> other_protocol(const std::string& path, uint32_t mine
   if (!path.starts_with(kPeerPath)) return std::nullopt;
   size_t end = path.find('/', kPeerPath.size());
   return fmt::format(
-      "its release of covey speaks protocol {}, this one's {}: run the same release on all nodes",
+      "the remote node uses protocol version {}, but this node uses version {}; run the same Covey "
+      "release on all nodes",
       mine, path.substr(kPeerPath.size(), end - kPeerPath.size()));
 }
 
@@ -157,9 +158,9 @@ void on_grpc_log(gpr_log_func_args* args) {
   int64_t until = quiet_until.load();
   if (now.tv_sec < until || !quiet_until.compare_exchange_strong(until, now.tv_sec + 10)) return;
   log_warn(
-      "a node was refused in the TLS handshake: it does not hold this cluster's secret "
-      "(compare the secret files of both nodes; one that was away while the secret was rotated "
-      "needs a copy of the new file) ({})",
+      "rejected a node during the TLS handshake because it does not have this cluster's secret. "
+      "Compare the secret files of both nodes; a node that was offline during a secret rotation "
+      "needs a copy of the new file ({})",
       text);
 }
 

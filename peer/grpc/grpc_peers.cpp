@@ -64,8 +64,8 @@ class GrpcPeersImpl final : public GrpcPeers {
     const Result<int> listener = listen_on(options_.listen);
     if (!listener)
       return fail(ErrorCode::kUnavailable,
-                  fmt::format("cannot listen for other nodes on {} ({}): is the port taken? Change "
-                              "`rpc_listen` in covey.toml",
+                  fmt::format("cannot listen for other nodes on {} ({}); if the port is already in "
+                              "use, change `rpc_listen` in covey.toml",
                               options_.listen.str(), listener.error().message));
     port_ = local_port(*listener);
     server_ = transport_.serve(*tls_, options_.protocol, std::move(events));
@@ -76,12 +76,14 @@ class GrpcPeersImpl final : public GrpcPeers {
     if (const Result<int> local = listen_on(routes_.local_server()))
       routes_.port().accept(*local, greeter);
     else
-      log_warn("cannot open a Unix socket: nodes that cannot dial this one do not reach it");
+      log_warn(
+          "cannot open a Unix socket; nodes that cannot connect to this node directly will be "
+          "unable to reach it");
     const Status relays =
         options_.relay_listen ? routes_.port().listen(*options_.relay_listen) : Status();
     if (!relays)
       log_warn(
-          "cannot listen on tcp {}: {}. Nodes behind NAT cannot connect through this one; see "
+          "cannot listen on TCP {}: {}. This node cannot relay for nodes behind NAT; check "
           "gossip_listen",
           options_.relay_listen->str(), relays.error().message);
     return {};
@@ -128,7 +130,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     auto it = links_.find(to);
     if (it == links_.end())
       co_return fail(ErrorCode::kUnavailable,
-                     "the address of node " + node_name(to) + " is not known");
+                     "the address of node " + node_name(to) + " is unknown");
     co_return co_await it->second->call(service, std::move(request), deadline);
   }
 
@@ -176,7 +178,8 @@ class GrpcPeersImpl final : public GrpcPeers {
 
   Result<PeerMessage> grant_data(std::weak_ptr<FrameStream> stream, NodeId from,
                                  std::string_view request) {
-    if (!options_.data_connections) return fail(ErrorCode::kUnavailable, "it has tls_for_blocks");
+    if (!options_.data_connections)
+      return fail(ErrorCode::kUnavailable, "the node has tls_for_blocks enabled");
     auto is_open = [stream = std::move(stream)] {
       const auto alive = stream.lock();
       return alive && alive->is_open();
@@ -305,7 +308,7 @@ class GrpcPeersImpl final : public GrpcPeers {
     PeerHandler* handler = index < kPeerServicesMax ? handlers_[index] : nullptr;
     if (!handler)
       co_return fail(ErrorCode::kUnavailable,
-                     "this node does not answer peer service " + std::to_string(index));
+                     "this node does not provide peer service " + std::to_string(index));
     co_return co_await handler->serve(from, std::move(request));
   }
   Task<void> hear(PeerService service, NodeId from, PeerMessage request) {
@@ -324,7 +327,7 @@ class GrpcPeersImpl final : public GrpcPeers {
         Result<PeerMessage> grant = grant_data(stream, from, entry.head());
         send(*stream, reply_entry(entry.id(), grant));
       } else if (running_[from] >= kPeerRequestsMax) {
-        Result<PeerMessage> refused = fail(ErrorCode::kOverloaded, "this node has too much to do");
+        Result<PeerMessage> refused = fail(ErrorCode::kOverloaded, "this node is overloaded");
         send(*stream, reply_entry(entry.id(), refused));
       } else {
         scope_.spawn(answer(stream, service, from, entry.id(), message_of(entry)));
@@ -350,7 +353,7 @@ class GrpcPeersImpl final : public GrpcPeers {
 
   void on_bulk(NodeId from, BulkMessage request, std::function<void(BulkMessage)> reply) {
     if (stopping_ || bulk_running_ >= kBulkRequestsMax) {
-      Result<PeerMessage> refused = fail(ErrorCode::kOverloaded, "this node has too much to do");
+      Result<PeerMessage> refused = fail(ErrorCode::kOverloaded, "this node is overloaded");
       BulkMessage message;
       message.entry = reply_entry(0, refused);
       reply(std::move(message));

@@ -22,7 +22,7 @@ GrpcLibrary::GrpcLibrary() { grpc_init(); }
 GrpcLibrary::~GrpcLibrary() {
   grpc_shutdown_blocking();
   for (int i = 0; grpc_is_initialized() && i < kPausesMax; ++i) std::this_thread::sleep_for(kPause);
-  if (grpc_is_initialized()) log_debug("gRPC is still in use as the process ends");
+  if (grpc_is_initialized()) log_debug("gRPC is still in use at process exit");
 }
 
 }  // namespace covey

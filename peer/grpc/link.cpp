@@ -105,10 +105,10 @@ void Link::on_failure() {
   const std::string why = path().failure;
   const Duration quiet = why == logged_failure_ ? kLogSameEvery : kLogEvery;
   if (on_change && clock_.now() - last_logged_ >= quiet) {
-    log_warn("no connection to node {}: {}{}", node_name(peer_),
+    log_warn("cannot connect to node {}: {}{}", node_name(peer_),
              of_another_secret(why)
-                 ? "it does not hold this cluster's secret (compare the secret files; one that was "
-                   "away while the secret was rotated needs a copy of the new one): "
+                 ? "the node does not have this cluster's secret (compare the secret files; a node "
+                   "that was offline during a secret rotation needs a copy of the new file): "
                  : "",
              why);
     last_logged_ = clock_.now();
@@ -140,7 +140,7 @@ void Link::look_at_silence(bool pinged, TimePoint due) {
     return;
   }
   // If this loop stood still, the answer may wait behind this timer.
-  if (pinged && clock_.now() - due < kTimerLate) return dialer_.drop("it does not answer a ping");
+  if (pinged && clock_.now() - due < kTimerLate) return dialer_.drop("no response to a ping");
   ping();
 }
 
@@ -157,11 +157,11 @@ Task<Status> Link::ready(TimePoint deadline) {
   const TimePoint until = std::min(deadline, dialling_since_ + kFirstConnectWait);
   if (clock_.now() < until) co_await settled_.wait_until(clock_, until);
   if (up()) co_return Status{};
-  if (stopped_) co_return fail(ErrorCode::kUnavailable, "this node is stopping");
+  if (stopped_) co_return fail(ErrorCode::kUnavailable, "this node is shutting down");
   const std::string why = path().failure;
   co_return fail(ErrorCode::kUnavailable,
                  fmt::format("no connection to node {}: {}", node_name(peer_),
-                             why.empty() ? "connecting" : why));
+                             why.empty() ? "still connecting" : why));
 }
 
 Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, TimePoint deadline) {
@@ -176,7 +176,7 @@ Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, T
     result = tl::unexpected<Error>(usable.error());
   } else if (in_flight() >= kPeerCallsInFlightMax) {
     result = fail(ErrorCode::kOverloaded,
-                  fmt::format("too many calls to node {} are under way", node_name(peer_)));
+                  fmt::format("too many requests to node {} are in progress", node_name(peer_)));
   } else if (!request.express && (request.body_back || !request.body.empty())) {
     result = co_await bulk_call(service, std::move(request), deadline);
   } else {
@@ -199,7 +199,7 @@ Task<Result<PeerMessage>> Link::stream_call(PeerService service, PeerMessage req
   if (!answered) {
     pending_.erase(id);
     co_return fail(ErrorCode::kTimeout,
-                   fmt::format("node {} did not answer in time", node_name(peer_)));
+                   fmt::format("node {} did not respond in time", node_name(peer_)));
   }
   co_return std::move(*pending.result);
 }
@@ -207,7 +207,7 @@ Task<Result<PeerMessage>> Link::stream_call(PeerService service, PeerMessage req
 Task<Result<PeerMessage>> Link::bulk_call(PeerService service, PeerMessage request,
                                           TimePoint deadline) {
   if (deadline <= clock_.now())
-    co_return fail(ErrorCode::kUnavailable, "the deadline had passed before the call");
+    co_return fail(ErrorCode::kUnavailable, "the deadline expired before the request was sent");
   BulkMessage message;
   message.entry = make_entry(wire::Entry::REQUEST, 0, service, std::move(request.head));
   message.body = std::move(request.body);
@@ -242,7 +242,7 @@ void Link::stop() {
   dialer_.stop();
   if (on_change) on_change();
   bulk_.end();
-  fail_calls("this node is stopping", ~0ull);
+  fail_calls("this node is shutting down", ~0ull);
   settled_.set();
 }
 

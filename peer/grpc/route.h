@@ -23,7 +23,7 @@ struct PeerRoute {
   NodeId relay = {};
   bool is_tunnel() const { return kind >= Kind::kReverse; }
   std::string text() const {
-    if (kind == Kind::kReverse) return "over a connection that it dials";
+    if (kind == Kind::kReverse) return "over a reverse connection";
     return is_tunnel() ? "through " + node_name(relay) : "at " + address.str();
   }
   auto operator<=>(const PeerRoute&) const = default;

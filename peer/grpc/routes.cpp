@@ -123,7 +123,7 @@ Task<Result<PeerMessage>> Routes::serve(NodeId from, PeerMessage request) {
   Reader reader(request.head);
   const auto id = NodeId::from_bytes(reader.raw(NodeId::kSize));
   const Ticket ticket(reader.raw(kTicketBytes));
-  if (!id || !reader.ok()) co_return fail(ErrorCode::kInvalid, "malformed request for a tunnel");
+  if (!id || !reader.ok()) co_return fail(ErrorCode::kInvalid, "malformed tunnel request");
   const NodeId node{*id};
   if (port_.port() == 0 || copy_of(node).open_incoming(false).empty())
     co_return fail(ErrorCode::kUnavailable, "this node cannot relay to " + node_name(node));
@@ -137,13 +137,16 @@ Task<Result<PeerMessage>> Routes::serve(NodeId from, PeerMessage request) {
 void Routes::note_failure(const NodeId& node, const PeerRoute& route, const std::string& why) {
   std::string text;
   if (route.kind == PeerRoute::Kind::kReverse)
-    text = fmt::format("it was asked to dial TCP port {} of this node, and did not arrive",
-                       port_.port());
+    text = fmt::format(
+        "the node was asked to connect to TCP port {} on this node, but no connection arrived",
+        port_.port());
   else if (why.empty())
-    text = fmt::format("it was asked to dial the gossip port (TCP) of {}, and did not arrive",
-                       node_name(route.relay));
+    text = fmt::format(
+        "the node was asked to connect to the gossip port (TCP) of {}, but no connection arrived",
+        node_name(route.relay));
   else
-    text = fmt::format("the gossip port (TCP) of the relay {}: {}", node_name(route.relay), why);
+    text = fmt::format("cannot connect to the gossip port (TCP) of relay {}: {}",
+                       node_name(route.relay), why);
   const std::lock_guard lock(mutex_);
   nodes_[node].tunnel_failure = std::move(text);
 }

@@ -107,7 +107,7 @@ class ServerStream final : public Stream {
     });
   }
   void garbled() override {
-    log_warn("node {} sent a frame that cannot be read; closing its stream", short_name(from_.id));
+    log_warn("node {} sent a malformed frame; closing the stream", short_name(from_.id));
   }
   void ended() override { close(); }
 
@@ -208,7 +208,7 @@ class Server final : public PeerServer {
     const auto from = trust_.identify(call.get());
     if (!from)
       return refuse(std::move(call), GRPC_STATUS_UNAUTHENTICATED,
-                    "the certificate is not of a node of this cluster");
+                    "the certificate does not belong to a node of this cluster");
     if (method == methods_.frames) return take_stream(std::move(call), *from);
     if (method == methods_.call) return take_bulk(std::move(call), from->id);
     if (auto why = other_protocol(method, protocol_))

@@ -17,9 +17,9 @@ constexpr auto kFrameWaitMax = std::chrono::microseconds(500);
 Status FrameQueue::append(const wire::Entry& entry) {
   const size_t size = entry.ByteSizeLong();
   std::lock_guard lock(mutex_);
-  if (closed_) return fail(ErrorCode::kUnavailable, "the connection to the peer ended");
+  if (closed_) return fail(ErrorCode::kUnavailable, "the connection to the peer was closed");
   if (queued_bytes_ + size > kStreamQueueBytesMax)
-    return fail(ErrorCode::kOverloaded, "too much waits for this peer");
+    return fail(ErrorCode::kOverloaded, "the send queue for this peer is full");
   if (chunks_.empty() || chunks_.back().bytes.size() + size > kFrameBytes)
     chunks_.emplace_back().bytes.reserve(last_frame_bytes_);  // growing would copy it several times
   Chunk& chunk = chunks_.back();

@@ -39,7 +39,7 @@ Result<std::string> read_private(const std::string& path) {
   if ((info.st_mode & 067) == 060 && ::fchmod(fd.value, 0600) == 0) (void)::fstat(fd.value, &info);
   if ((info.st_mode & 077) != 0)
     return fail(ErrorCode::kDenied,
-                fmt::format("{} may be read by others; run: chmod 600 {}", path, path));
+                fmt::format("{} is accessible by other users; run `chmod 600 {}`", path, path));
   std::string text(kKeyFileBytesMax, '\0');
   ssize_t n = ::read(fd.value, text.data(), text.size());
   if (n < 0) return fail(ErrorCode::kIo, fmt::format("cannot read {}: {}", path, errno_text()));
@@ -168,8 +168,8 @@ Result<NodeIdentity> load_or_create_identity(const std::string& path) {
     return fail(
         ErrorCode::kInvalid,
         path +
-            " must hold this node's key as 64 hexadecimal digits; restore it from a "
-            "backup, or move it aside and run `covey meta rebuild` (docs/operate/recovery.md)");
+            " must contain this node's key as 64 hexadecimal digits; restore it from a backup, or "
+            "move it aside and run `covey meta rebuild` (see docs/operate/recovery.md)");
   return identity_from_seed(seed->bytes);
 }
 

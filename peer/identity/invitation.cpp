@@ -105,14 +105,15 @@ std::string refusal(std::string_view number, Refusal reason) {
 std::string_view text_of(Refusal reason) {
   switch (reason) {
     case Refusal::kExpired:
-      return "this invitation has expired; make a new one with `covey invite`";
+      return "this invitation has expired; create a new one with `covey invite`";
     case Refusal::kOtherSecret:
-      return "it has another secret than this invitation: the cluster's has been rotated since, or "
-             "that node is of another cluster; make a new one with `covey invite`";
+      return "the node's cluster secret does not match this invitation: either the secret has "
+             "since been rotated, or the node belongs to another cluster. Create a new invitation "
+             "with `covey invite`";
     case Refusal::kRotating:
-      return "the cluster's secret is being rotated; try again with a new invitation when `covey "
-             "status` there no longer mentions it";
-    default: return "the node did not make this invitation; copy the whole token again";
+      return "the cluster secret is being rotated; wait until `covey status` on that cluster no "
+             "longer shows the rotation, then try again with a new invitation";
+    default: return "the node did not issue this invitation; copy the entire token again";
   }
 }
 
@@ -139,8 +140,8 @@ std::string make_invitation(const ClusterSecret& secret, WallTime expires,
 
 Result<Invitation> read_invitation(std::string_view token) {
   auto wrong = fail(ErrorCode::kInvalid,
-                    "this is not a whole invitation; copy the token that `covey invite` prints on "
-                    "a node of the cluster");
+                    "the invitation is incomplete or invalid; copy the entire token printed by "
+                    "`covey invite` on a node of the cluster");
   if (!token.starts_with(kPrefix) || token.size() > kTokenBytesMax) return wrong;
   token.remove_prefix(kPrefix.size());
   std::string bytes(token.size(), '\0');

@@ -110,7 +110,7 @@ Result<NameRequest> decode_name_request(std::string_view bytes) {
   wish.box = std::string(reader.bytes());
   wish.host = std::string(reader.bytes());
   if (!reader.done() || wish.name.empty())
-    return fail(ErrorCode::kInvalid, "a wish for a name does not decode");
+    return fail(ErrorCode::kInvalid, "cannot decode a node name request");
   return wish;
 }
 
@@ -121,7 +121,7 @@ Result<GivenName> decode_given_name(std::string_view bytes) {
   const uint8_t why = reader.u8();
   name.silent_s = reader.u32();
   if (!reader.done() || name.name.empty() || why > static_cast<uint8_t>(GivenName::Why::kTaken))
-    return fail(ErrorCode::kInvalid, "a given name does not decode");
+    return fail(ErrorCode::kInvalid, "cannot decode a node name response");
   name.why = static_cast<GivenName::Why>(why);
   return name;
 }

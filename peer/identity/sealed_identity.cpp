@@ -51,7 +51,7 @@ Result<IdentityCopy> open_identity(std::string_view bytes, const ClusterSecret& 
   std::string_view before = bytes.substr(0, bytes.size() - r.rest().size());
   std::string_view sealed = r.raw(copy.identity.seed.size() + kTagBytes);
   if (magic == kMagic && format != kFormat)
-    return fail(ErrorCode::kInvalid, "has a format of a newer version: use that one");
+    return fail(ErrorCode::kInvalid, "was written by a newer release; use that release");
   if (!r.done() || magic != kMagic || copy.name.size() > kNameBytesMax)
     return fail(ErrorCode::kCorrupt, "is damaged");
   std::string key = derive_key(secret, SecretUse::kSealing);
@@ -61,7 +61,8 @@ Result<IdentityCopy> open_identity(std::string_view bytes, const ClusterSecret& 
   sodium_memzero(key.data(), key.size());
   if (rc != 0)
     return fail(ErrorCode::kCorrupt,
-                "cannot be opened: it is damaged, or secret_file holds another cluster's secret");
+                "cannot be decrypted: either it is damaged, or secret_file contains another "
+                "cluster's secret");
   return copy;
 }
 

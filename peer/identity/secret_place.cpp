@@ -46,8 +46,8 @@ Result<std::string> read_fd(int fd) {
   if (::lseek(fd, 0, SEEK_SET) == 0) return read_up_to(fd, kKeyBytesMax);
   if (errno != ESPIPE)
     return fail(ErrorCode::kDenied,
-                fmt::format("secret_file_key says fd:{}, but nothing is open there: covey serve "
-                            "{}< <(what prints the key)",
+                fmt::format("secret_file_key is set to fd:{}, but that file descriptor is not "
+                            "open; run `covey serve {}< <(COMMAND)`, where COMMAND prints the key",
                             fd, fd));
   const std::string text = read_up_to(fd, kKeyBytesMax);
   const int kept = ::memfd_create("covey secret_file_key", MFD_CLOEXEC);
@@ -56,7 +56,7 @@ Result<std::string> read_fd(int fd) {
                     ::dup3(kept, fd, O_CLOEXEC) == fd;
   const std::string why = good ? "" : std::strerror(errno);
   if (kept >= 0) ::close(kept);
-  if (!good) return fail(ErrorCode::kIo, "the key of secret_file cannot be kept in memory: " + why);
+  if (!good) return fail(ErrorCode::kIo, "cannot keep the key for secret_file in memory: " + why);
   return text;
 }
 
@@ -65,13 +65,14 @@ Result<std::string> read_credential(std::string_view name) {
   const std::string path = fmt::format("{}/{}", folder ? folder : "", name);
   const int fd = folder ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
   if (fd < 0)
-    return fail(ErrorCode::kDenied,
-                fmt::format("secret_file is sealed by the credential {0}, which systemd has not "
-                            "given to this process. It has to be in /etc/credstore.encrypted, and "
-                            "the service needs a line LoadCredentialEncrypted={0} (systemctl edit "
-                            "covey). Run a command with: systemd-run -P -p User=covey -p "
-                            "LoadCredentialEncrypted={0} covey ...",
-                            name));
+    return fail(
+        ErrorCode::kDenied,
+        fmt::format("secret_file is encrypted with the credential {0}, which systemd did not pass "
+                    "to this process. The credential must be in /etc/credstore.encrypted, and the "
+                    "service must have the line LoadCredentialEncrypted={0} (add it with "
+                    "`systemctl edit covey`). To run a command, use: systemd-run -P -p User=covey "
+                    "-p LoadCredentialEncrypted={0} covey ...",
+                    name));
   std::string text = read_up_to(fd, kKeyBytesMax);
   ::close(fd);
   return text;
@@ -85,9 +86,9 @@ Result<Key> key_of(const SecretPlace& place) {
       credential ? read_credential(credential_in(place.key_from)) : read_fd(fd_in(place.key_from)));
   while (!text.empty() && text.back() == '\n') text.pop_back();
   if (text.size() < kKeyBytesMin)
-    return fail(ErrorCode::kInvalid,
-                fmt::format("{} has to give at least {} bytes: openssl rand -hex 32 makes some",
-                            place.key_from, kKeyBytesMin));
+    return fail(ErrorCode::kInvalid, fmt::format("the key from {} must be at least {} bytes long; "
+                                                 "generate one with `openssl rand -hex 32`",
+                                                 place.key_from, kKeyBytesMin));
   CHECK(sodium_init() >= 0);
   Key key;
   CHECK(crypto_generichash(key.data(), key.size(),
@@ -128,10 +129,11 @@ Result<std::string> seal_secrets(const SecretPlace& place, std::string_view text
 Result<std::string> open_secrets(const SecretPlace& place, std::string text) {
   if (!is_sealed(text)) return text;
   if (place.key_from.empty())
-    return fail(ErrorCode::kInvalid,
-                place.file +
-                    " is sealed: set secret_file_key as it was, or take the secret from another "
-                    "node (there: covey invite, here: covey join TOKEN)");
+    return fail(
+        ErrorCode::kInvalid,
+        place.file +
+            " is encrypted; restore the previous secret_file_key setting, or fetch the secret from "
+            "another node (run `covey invite` on that node, then `covey join TOKEN` on this one)");
   TRY(Key key, key_of(place));
   while (!text.empty() && text.back() == '\n') text.pop_back();
   std::string sealed = hex_decode(std::string_view(text).substr(kSealed.size())).value_or("");
@@ -145,9 +147,9 @@ Result<std::string> open_secrets(const SecretPlace& place, std::string text) {
   sodium_memzero(key.data(), key.size());
   if (opened) return plain;
   return fail(ErrorCode::kInvalid,
-              fmt::format("{} was sealed by another key than {} gives now: put that one back, or "
-                          "take the secret from another node (there: covey invite, here: covey "
-                          "join TOKEN)",
+              fmt::format("{} cannot be decrypted with the key from {}; restore the original key, "
+                          "or fetch the secret from another node (run `covey invite` on that node, "
+                          "then `covey join TOKEN` on this one)",
                           place.file, place.key_from));
 }
 

@@ -54,10 +54,10 @@ std::string secrets_text(std::string_view bytes) {
 
 std::string no_secret(const std::string& file) {
   return fmt::format(
-      "there is no {}, the cluster's secret. Another node has it: `covey invite` there, `covey "
-      "join "
-      "TOKEN` here, and this box keeps its data. Or put a copy back that `covey secret show` "
-      "printed, readable for the user that covey runs as alone",
+      "the cluster secret file {} does not exist. To fetch the secret from another node, run "
+      "`covey invite` on that node, then `covey join TOKEN` on this one; this node keeps its data. "
+      "Alternatively, restore a copy saved from `covey secret show`, and make it readable only by "
+      "the user that covey runs as",
       file);
 }
 
@@ -114,7 +114,7 @@ Result<SecretRing> load_secrets(const SecretPlace& place) {
   if (!ring)
     return fail(ErrorCode::kInvalid,
                 place.file +
-                    " must hold the cluster secret as 64 hexadecimal digits; copy it from "
+                    " must contain the cluster secret as 64 hexadecimal digits; copy it from "
                     "another node or run `covey join TOKEN`");
   return *ring;
 }
@@ -125,8 +125,8 @@ Status replace_secrets(const SecretPlace& place, const SecretRing& ring) {
   if (!done.is(ErrorCode::kDenied)) return done;
   return fail(ErrorCode::kDenied,
               done.error().message +
-                  ": let the user that covey runs as own the secret and its folder (chown; in "
-                  "systemd also ReadWritePaths=)");
+                  "; the user that covey runs as must own the secret file and its directory (use "
+                  "chown, and under systemd also set ReadWritePaths=)");
 }
 
 Result<bool> seal_if_plain(const SecretPlace& place) {

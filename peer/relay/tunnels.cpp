@@ -55,7 +55,8 @@ Task<void> Tunnels::take_callers(SocketRef listener, NodeId node, EntranceEvents
 }
 
 Status Tunnels::expect(Ticket ticket, NodeId asker) {
-  if (!reserve(asker)) return fail(ErrorCode::kOverloaded, "it relays too many connections");
+  if (!reserve(asker))
+    return fail(ErrorCode::kOverloaded, "the node is relaying too many connections");
   loop_.post([this, ticket, asker] { scope_.spawn(run(ticket, asker, true, nullptr)); });
   return {};
 }
