@@ -1,13 +1,11 @@
 """Runs s3_bench against a LocalCluster, and compares clusters in turn, so that a change of the machine's speed hits all alike."""
 import json
 import os
-import pathlib
 import statistics
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-from local import TREE  # noqa: E402
+import pythonpath  # noqa: F401
+from local import TREE
 
 BENCH = os.environ.get("S3_BENCH", os.path.join(TREE, "build", "release", "tests", "bench", "s3_bench"))
 # For OpenSSL and for Go. Garage does not use AES.

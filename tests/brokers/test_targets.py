@@ -154,18 +154,15 @@ def test_an_event_that_is_too_large_is_set_aside(cluster, servers, name, kind, l
         assert servers[kind].keys[name][-1] == f"{name}/small"
 
 
-def test_scram_with_a_recent_librdkafka(servers, tmp_path, monkeypatch):
+def test_scram_with_a_recent_librdkafka(servers, tmp_path, monkeypatch, new_cluster):
     """Debian 12's library cannot do SCRAM with Kafka 4. The Python client brings one that can."""
     libraries = pathlib.Path(confluent_kafka.__file__).parent.with_name("confluent_kafka.libs")
     (tmp_path / "librdkafka.so.1").symlink_to(next(libraries.glob("librdkafka*")))
     monkeypatch.setenv("LD_LIBRARY_PATH", f"{tmp_path}:{libraries}")
-    box = LocalCluster("scram", nodes=1)
-    try:
-        servers["kafka"].prepare("scram")
-        add_target(box.up(), servers["kafka"], "scram", "--sasl", "scram-sha-512")
-        assert complaint(box, "scram") == ""
-    finally:
-        box.down()
+    box = new_cluster("scram", nodes=1)
+    servers["kafka"].prepare("scram")
+    add_target(box.up(), servers["kafka"], "scram", "--sasl", "scram-sha-512")
+    assert complaint(box, "scram") == ""
 
 
 def test_redis_with_a_database_a_password_alone_and_a_length(cluster, servers, name):

@@ -2,14 +2,11 @@
 import itertools
 import os
 import subprocess
-import sys
 
 import pytest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "cluster"))
-import local  # noqa: E402
-from rig import BIG_BYTES, MIB, TOOL_TIMEOUT_S, TREE, MemoryWatch, Nodes, run, tool  # noqa: E402
+import local
+from rig import BIG_BYTES, MIB, TOOL_TIMEOUT_S, TREE, MemoryWatch, Nodes, run, tool
 
 FIRST_PORT, LAST_PORT = 31000, 32600
 numbers = itertools.count(1)
@@ -128,11 +125,3 @@ def big_file(tmp_path_factory):
             f.write(os.urandom(MIB))
     yield path
     path.unlink()
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
-    report = (yield).get_result()
-    made = item.funcargs.get("cluster") if hasattr(item, "funcargs") else None
-    if report.failed and made:
-        report.sections.append(("the ends of the nodes' logs", made.log_tail()))

@@ -1,12 +1,9 @@
-"""One cluster of three per test file, healthy at the start of every test; the ends of its logs with every failure."""
+"""One cluster of three per test file, healthy at the start of every test."""
 import itertools
-import os
-import sys
 
 import pytest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from local import NO_DISK_WARNING, LocalCluster, local_netns, running, wait_until  # noqa: E402
+from local import NO_DISK_WARNING, LocalCluster, local_netns, running, wait_until
 
 numbers = itertools.count(1)
 NETNS = ("test_partition", "test_history")  # they share the names and addresses of the namespaces
@@ -46,11 +43,3 @@ def pytest_collection_modifyitems(items):
     """With several workers (pytest-xdist): a file's tests stay together, those of network namespaces one after the other."""
     for item in items:
         item.add_marker(pytest.mark.xdist_group("netns" if item.module.__name__ in NETNS else item.module.__name__))
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
-    report = (yield).get_result()
-    made = getattr(item.module, "running_cluster", None)
-    if report.failed and made:
-        report.sections.append(("the ends of the nodes' logs", made.log_tail()))

@@ -13,6 +13,7 @@ import sys
 import tempfile
 import threading
 
+import pythonpath  # noqa: F401
 from hook import Hook
 from local import served, wait_until
 from process import BINARY, OwnNode, certificate, covey

@@ -17,11 +17,10 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-TREE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.append(os.path.join(TREE, "deploy"))
-import local_netns  # noqa: E402
-import local_process  # noqa: E402
+import local_netns
+import local_process
 
+TREE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LONG = max(1, int(os.environ.get("COVEY_LONG", "1")))  # multiplies the rounds
 FIRST_PORT = int(os.environ.get("COVEY_PORTS", "26000"))
 PORTS = range(FIRST_PORT, max(30000, FIRST_PORT + 800))
@@ -89,7 +88,7 @@ def served(call, **arguments):
 
 
 def running(request, made, covey=None):
-    """The rest of a fixture: yields the cluster while it runs; a failure of its tests shows its logs (conftest.py)."""
+    """The rest of a fixture: yields the cluster while it runs; a failure of its tests shows its logs (tests/conftest.py)."""
     request.module.running_cluster = made
     try:
         yield made.up(covey)

@@ -1,14 +1,11 @@
 """A small S3 client that tells what became of a request as exactly as one can, never retries, and costs little."""
 import hashlib
 import http.client
-import os
 import socket
-import sys
 import urllib.parse
 import xml.etree.ElementTree as tree
 
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "s3"))
-from wire import EMPTY_SHA256, Wire  # noqa: E402
+from wire import EMPTY_SHA256, Wire
 
 NOT_SENT = "not sent"  # it did nothing: no connection was made
 

@@ -12,6 +12,7 @@ import pytest
 
 from load import Load
 from local import LONG, wait_until
+from process import BINARY
 
 pytestmark = pytest.mark.long
 FORGOT = "forgot writes it had acknowledged"
@@ -254,10 +255,9 @@ def test_a_second_copy_of_a_node_is_told_off(cluster, bucket):
         config = config.replace(f":{cluster.port(2, what)}\"\n", f":{cluster.port(7, what)}\"\n")
     with open(os.path.join(clone, "covey.toml"), "w") as f:
         f.write(config)
-    binary = os.environ.get("COVEY", os.path.join(os.path.dirname(__file__), "..", "..", "build/release/node/covey"))
     log = os.path.join(clone, "log")
     with open(log, "wb") as out:
-        process = subprocess.Popen([binary, "--config", os.path.join(clone, "covey.toml"), "serve"], stdout=out, stderr=out)
+        process = subprocess.Popen([BINARY, "--config", os.path.join(clone, "covey.toml"), "serve"], stdout=out, stderr=out)
     try:
         def told_off():
             with open(log) as f:

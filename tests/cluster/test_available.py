@@ -4,7 +4,7 @@ import json
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LocalCluster, running, served, status_of, wait_until
+from local import served, status_of, wait_until
 from test_layout import wait_settled
 
 pytestmark = pytest.mark.extended
@@ -136,12 +136,12 @@ def test_a_wiped_node_gets_the_rows_back(cluster, box):
         assert wait_until("it is read", lambda n=n: read(client, box, f"k-{n:02}")) == body
 
 
-def test_a_disconnected_site_makes_the_first_encrypted_write(request):
-    for cluster in running(request, LocalCluster("first-write")):
-        client = cluster.client(1)
-        served(make_available, client=client, name="cameras")
-        cluster.kill(2, 3)
-        for encryption in ({}, {"ServerSideEncryption": "aws:kms"}):
-            served(client.put_object, Bucket="cameras", Key="k", Body=b"v", **encryption)
-            got = client.get_object(Bucket="cameras", Key="k")
-            assert got["Body"].read() == b"v" and got["ServerSideEncryption"]
+def test_a_disconnected_site_makes_the_first_encrypted_write(new_cluster):
+    cluster = new_cluster("first-write").up()
+    client = cluster.client(1)
+    served(make_available, client=client, name="cameras")
+    cluster.kill(2, 3)
+    for encryption in ({}, {"ServerSideEncryption": "aws:kms"}):
+        served(client.put_object, Bucket="cameras", Key="k", Body=b"v", **encryption)
+        got = client.get_object(Bucket="cameras", Key="k")
+        assert got["Body"].read() == b"v" and got["ServerSideEncryption"]

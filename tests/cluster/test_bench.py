@@ -5,7 +5,8 @@ import signal
 import subprocess
 
 import pytest
-from local import TREE, wait_until
+from local import wait_until
+from process import BINARY
 
 pytestmark = pytest.mark.extended
 
@@ -39,9 +40,8 @@ def test_a_node_that_is_down_is_named(cluster):
 
 def test_an_interrupted_run_cleans_up(cluster):
     before = names(cluster)
-    program = os.environ.get("COVEY", os.path.join(TREE, "build", "release", "node", "covey"))
     config = os.path.join(cluster.dir, "node1", "covey.toml")
-    with subprocess.Popen([program, "--config", config, "bench", "--seconds", "100", "--clients", "1"], stderr=subprocess.PIPE, text=True) as bench:
+    with subprocess.Popen([BINARY, "--config", config, "bench", "--seconds", "100", "--clients", "1"], stderr=subprocess.PIPE, text=True) as bench:
         wait_until("it has its bucket", lambda: names(cluster)["bucket"] != before["bucket"])
         bench.send_signal(signal.SIGTERM)
         assert "interrupted" in bench.communicate(timeout=120)[1]

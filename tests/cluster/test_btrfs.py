@@ -3,7 +3,7 @@ import os
 import subprocess
 
 import pytest
-from local import LocalCluster, served, wait_until
+from local import served, wait_until
 from test_full_metadata import check, fill, put_until_refused
 
 pytestmark = pytest.mark.long
@@ -48,45 +48,41 @@ def forget_exemption(folder, prefix):
             os.rename(path + ".old", path)
 
 
-def test_a_full_btrfs(request):
-    made = LocalCluster("btrfs", nodes=1, capacity="400MB")
-    request.module.running_cluster = made
-    try:
-        if not mounted(made):
-            pytest.skip("no btrfs can be mounted here")
-        made.up()
-        client = made.client(1, timeout=60)
-        served(client.create_bucket, Bucket="full")
-        node = os.path.join(made.dir, "node1")
-        meta, journal = os.path.join(node, "meta"), os.path.join(node, "data", "metadata", "journal")
-        for n in range(50):
-            served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * SIZE)
-        made.kill(1)
-        forget_exemption(meta, "meta.mdb")
-        forget_exemption(journal, "journal-")
-        assert not any(exempt(journal).values())
-        warning = "stands on btrfs, which writes each change to a new place"
-        said = made.covey(1, "doctor").stdout
-        assert warning in said and "restart covey: it is written anew" in said, said
-        made.start(1)
-        made.wait_healthy()
-        assert all(exempt(journal).values()) and exempt(meta)["meta.mdb"], (exempt(journal), exempt(meta))
-        assert warning not in made.covey(1, "doctor").stdout
+def test_a_full_btrfs(new_cluster):
+    made = new_cluster("btrfs", nodes=1, capacity="400MB")
+    if not mounted(made):
+        pytest.skip("no btrfs can be mounted here")
+    made.up()
+    client = made.client(1, timeout=60)
+    served(client.create_bucket, Bucket="full")
+    node = os.path.join(made.dir, "node1")
+    meta, journal = os.path.join(node, "meta"), os.path.join(node, "data", "metadata", "journal")
+    for n in range(50):
+        served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * SIZE)
+    made.kill(1)
+    forget_exemption(meta, "meta.mdb")
+    forget_exemption(journal, "journal-")
+    assert not any(exempt(journal).values())
+    warning = "stands on btrfs, which writes each change to a new place"
+    said = made.covey(1, "doctor").stdout
+    assert warning in said and "restart covey: it is written anew" in said, said
+    made.start(1)
+    made.wait_healthy()
+    assert all(exempt(journal).values()) and exempt(meta)["meta.mdb"], (exempt(journal), exempt(meta))
+    assert warning not in made.covey(1, "doctor").stdout
 
-        other = fill(os.path.join(made.dir, "disk"), 1_000_000)
-        kept, messages = put_until_refused(client, "full", "late-", SIZE)
-        print(f"{len(kept)} objects, then {messages}")
-        kept.update({f"early-{n}": bytes([n]) * SIZE for n in range(50)})
-        gone = set(sorted(kept)[::2])
-        for key in sorted(gone):
-            served(client.delete_object, Bucket="full", Key=key)
-            del kept[key]
-        check(made, "full", kept, gone)
-        for _ in range(3):
-            made.kill_all()
-            made.start_together([1])
-        check(made, "full", kept, gone)
-        os.remove(other)
-        wait_until("puts are taken again", lambda: client.put_object(Bucket="full", Key="after", Body=b"after" * 200))
-    finally:
-        made.down()
+    other = fill(os.path.join(made.dir, "disk"), 1_000_000)
+    kept, messages = put_until_refused(client, "full", "late-", SIZE)
+    print(f"{len(kept)} objects, then {messages}")
+    kept.update({f"early-{n}": bytes([n]) * SIZE for n in range(50)})
+    gone = set(sorted(kept)[::2])
+    for key in sorted(gone):
+        served(client.delete_object, Bucket="full", Key=key)
+        del kept[key]
+    check(made, "full", kept, gone)
+    for _ in range(3):
+        made.kill_all()
+        made.start_together([1])
+    check(made, "full", kept, gone)
+    os.remove(other)
+    wait_until("puts are taken again", lambda: client.put_object(Bucket="full", Key="after", Body=b"after" * 200))

@@ -11,7 +11,8 @@ import time
 
 import pytest
 
-from local import LONG, TREE, wait_until
+from local import LONG, wait_until
+from process import BINARY
 from test_amnesia import check, folder, ids, node_id, replaced, stop, write
 
 pytestmark = pytest.mark.long
@@ -76,9 +77,8 @@ def set_aside(cluster, k):
 
 def launch(cluster, k):
     """Without waiting until it serves."""
-    binary = os.environ.get("COVEY", os.path.join(TREE, "build", "release", "node", "covey"))
     with open(folder(cluster, k, "log"), "ab") as log:
-        process = subprocess.Popen([binary, "--config", folder(cluster, k, "covey.toml"), "serve"],
+        process = subprocess.Popen([BINARY, "--config", folder(cluster, k, "covey.toml"), "serve"],
                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
     with open(folder(cluster, k, "pid"), "w") as f:
         f.write(f"{process.pid}\n")

@@ -159,24 +159,21 @@ def test_no_box_may_go_while_another_lacks_its_share_of_coded_objects(three):
 
 
 @pytest.mark.long
-def test_a_full_box_beside_one_that_is_away_refuses_uploads_in_the_headline(request):
-    cluster = request.module.running_cluster = LocalCluster("disks-full", capacity="200MiB")
-    try:
-        if not cluster.mount_small_disk("node3/data", 288):
-            pytest.skip("only root can mount a small disk")
-        s3 = cluster.up().client(1, timeout=120)
-        served(s3.create_bucket, Bucket="full")
-        for n in range(20):
-            served(s3.put_object, Bucket="full", Key=str(n), Body=bytes(10 * MIB))
-        wait_until("node 3 is full", lambda: "disk-full" in cluster.problems(1))
-        told = json.loads(cluster.covey(1, "node", "check", "node2", "--json").stdout)
-        assert not told["safe"] and told["without_uploads"] == 256
-        cluster.kill(2)
-        shown = wait_until("node 2 is missed", lambda: (now := cluster.status(1))["summary"].startswith("degraded") and now)
-        assert shown["summary"].endswith("; uploads of more than 4 KiB are refused for all keys")
-        assert cluster.refusal(1)
-    finally:
-        cluster.down()
+def test_a_full_box_beside_one_that_is_away_refuses_uploads_in_the_headline(new_cluster):
+    cluster = new_cluster("disks-full", capacity="200MiB")
+    if not cluster.mount_small_disk("node3/data", 288):
+        pytest.skip("only root can mount a small disk")
+    s3 = cluster.up().client(1, timeout=120)
+    served(s3.create_bucket, Bucket="full")
+    for n in range(20):
+        served(s3.put_object, Bucket="full", Key=str(n), Body=bytes(10 * MIB))
+    wait_until("node 3 is full", lambda: "disk-full" in cluster.problems(1))
+    told = json.loads(cluster.covey(1, "node", "check", "node2", "--json").stdout)
+    assert not told["safe"] and told["without_uploads"] == 256
+    cluster.kill(2)
+    shown = wait_until("node 2 is missed", lambda: (now := cluster.status(1))["summary"].startswith("degraded") and now)
+    assert shown["summary"].endswith("; uploads of more than 4 KiB are refused for all keys")
+    assert cluster.refusal(1)
 
 
 def refusal_to_start(cluster):
@@ -210,32 +207,29 @@ def test_a_node_does_not_start_on_an_empty_mount_point_of_another_disk(earlier, 
     cluster.wait_healthy()
 
 
-def test_the_journals_disk_is_missed_before_anything_is_written_and_a_new_slow_disk_is_taken(request):
-    cluster = request.module.running_cluster = LocalCluster("disks-journal", nodes=1, capacity="200MiB")
-    try:
-        if not cluster.mount_small_disk("node1", 600) or not cluster.mount_small_disk("node1/data", 400):
-            pytest.skip("only root can mount a small disk")
-        cluster.mount_small_disk("node1/usb", 200)
-        cluster.mounts.reverse()
-        shelf = Shelf(cluster.up())
-        served(cluster.client(1).put_object, Bucket="shelf", Key="last", Body=b"only in the journal")
-        cluster.kill(1)
-        data, aside = shelf.path(1, "data"), os.path.join(cluster.dir, "aside")
-        os.mkdir(aside)
-        subprocess.run(["mount", "--bind", data, aside], check=True)
-        cluster.mounts.append(aside)
-        subprocess.run(["umount", data], check=True)
-        assert f"its disk is not mounted at {data}" in refusal_to_start(cluster)
-        assert not os.listdir(data)
+def test_the_journals_disk_is_missed_before_anything_is_written_and_a_new_slow_disk_is_taken(new_cluster):
+    cluster = new_cluster("disks-journal", nodes=1, capacity="200MiB")
+    if not cluster.mount_small_disk("node1", 600) or not cluster.mount_small_disk("node1/data", 400):
+        pytest.skip("only root can mount a small disk")
+    cluster.mount_small_disk("node1/usb", 200)
+    cluster.mounts.reverse()
+    shelf = Shelf(cluster.up())
+    served(cluster.client(1).put_object, Bucket="shelf", Key="last", Body=b"only in the journal")
+    cluster.kill(1)
+    data, aside = shelf.path(1, "data"), os.path.join(cluster.dir, "aside")
+    os.mkdir(aside)
+    subprocess.run(["mount", "--bind", data, aside], check=True)
+    cluster.mounts.append(aside)
+    subprocess.run(["umount", data], check=True)
+    assert f"its disk is not mounted at {data}" in refusal_to_start(cluster)
+    assert not os.listdir(data)
 
-        subprocess.run(["mount", "--bind", aside, data], check=True)
-        unmount(cluster, shelf.path(1, "usb"))
-        cluster.mount_small_disk("node1/usb", 200)
-        cluster.mounts.sort(key=len, reverse=True)
-        cluster.start(1)
-        assert served(cluster.client(1).get_object, Bucket="shelf", Key="last")["Body"].read() == b"only in the journal"
-    finally:
-        cluster.down()
+    subprocess.run(["mount", "--bind", aside, data], check=True)
+    unmount(cluster, shelf.path(1, "usb"))
+    cluster.mount_small_disk("node1/usb", 200)
+    cluster.mounts.sort(key=len, reverse=True)
+    cluster.start(1)
+    assert served(cluster.client(1).get_object, Bucket="shelf", Key="last")["Body"].read() == b"only in the journal"
 
 
 @pytest.mark.long

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from load import Load
-from local import LocalCluster, served, wait_until
+from local import served, wait_until
 from process import OwnNode, set_lines
 
 pytestmark = pytest.mark.extended
@@ -64,13 +64,9 @@ class Coded:
 
 
 @pytest.fixture
-def coded(request):
-    made = LocalCluster("forms", capacity="70GiB", settings=['reclaim_delay = "10s"'])
-    request.module.running_cluster = made
-    try:
-        yield Coded(made.up())
-    finally:
-        made.down()
+def coded(new_cluster):
+    made = new_cluster("forms", capacity="70GiB", settings=['reclaim_delay = "10s"'])
+    return Coded(made.up())
 
 
 def test_a_class_is_coded_and_becomes_copies_again(coded):
@@ -246,24 +242,21 @@ def test_a_slow_class_moves_to_the_slow_folder(tmp_path):
 
 
 @pytest.mark.long
-def test_a_full_fast_disk_is_no_full_box(request):
-    cluster = request.module.running_cluster = LocalCluster("tiers", nodes=1)
-    try:
-        if not cluster.mount_small_disk("node1", 600):
-            pytest.skip("only root can mount a small disk")
-        cluster.up().kill(1)
-        folder = os.path.join(cluster.dir, "node1")
-        set_lines(os.path.join(folder, "covey.toml"), data_dirs=f'["{folder}/data", {{ path = "{cluster.dir}/usb", tier = "slow" }}]')
-        cluster.start(1)
-        coded = Coded(cluster)
-        for n in range(45):
-            coded.put(f"object{n}", 20 * MIB)
-            coded.put(f"small{n}", 100)
-        wait_until("a fifth of the fast disk is free", lambda: (space := os.statvfs(folder)).f_bavail >= space.f_blocks // 5)
-        wait_until("nothing is wrong with it", lambda: not [one for one in cluster.problems(1).values() if folder in one["what"]])
-        assert cluster.status(1)["healthy"]
-        cluster.kill(1)
-        cluster.start(1)
-        coded.reads_all(1)
-    finally:
-        cluster.down()
+def test_a_full_fast_disk_is_no_full_box(new_cluster):
+    cluster = new_cluster("tiers", nodes=1)
+    if not cluster.mount_small_disk("node1", 600):
+        pytest.skip("only root can mount a small disk")
+    cluster.up().kill(1)
+    folder = os.path.join(cluster.dir, "node1")
+    set_lines(os.path.join(folder, "covey.toml"), data_dirs=f'["{folder}/data", {{ path = "{cluster.dir}/usb", tier = "slow" }}]')
+    cluster.start(1)
+    coded = Coded(cluster)
+    for n in range(45):
+        coded.put(f"object{n}", 20 * MIB)
+        coded.put(f"small{n}", 100)
+    wait_until("a fifth of the fast disk is free", lambda: (space := os.statvfs(folder)).f_bavail >= space.f_blocks // 5)
+    wait_until("nothing is wrong with it", lambda: not [one for one in cluster.problems(1).values() if folder in one["what"]])
+    assert cluster.status(1)["healthy"]
+    cluster.kill(1)
+    cluster.start(1)
+    coded.reads_all(1)

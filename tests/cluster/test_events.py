@@ -15,8 +15,8 @@ from concurrent.futures import ThreadPoolExecutor
 import boto3
 import pytest
 from hook import Hook, is_signed
-from local import TREE, served, wait_until
-from process import set_lines
+from local import served, wait_until
+from process import BINARY, set_lines
 
 numbers = itertools.count(1)
 
@@ -212,9 +212,8 @@ class Watcher:
     def __init__(self, cluster, *args):
         self.folder = tempfile.TemporaryDirectory()
         self.out, self.err = (pathlib.Path(self.folder.name, name) for name in ("out", "err"))
-        program = os.environ.get("COVEY", os.path.join(TREE, "build", "release", "node", "covey"))
         with self.out.open("w") as out, self.err.open("w") as err:
-            self.process = subprocess.Popen([program, *args], stdout=out, stderr=err,
+            self.process = subprocess.Popen([BINARY, *args], stdout=out, stderr=err,
                                             env={**os.environ, "COVEY_CONFIG": os.path.join(cluster.dir, "node2", "covey.toml")})
 
     def __enter__(self):

@@ -6,24 +6,14 @@ import threading
 import pytest
 from botocore.exceptions import ClientError
 
-from local import UNKNOWN_ERRORS, LocalCluster, status_of, wait_until
+from local import UNKNOWN_ERRORS, status_of, wait_until
 
 pytestmark = pytest.mark.long
 
 
 @pytest.fixture
-def started(request):
-    """Starts a cluster of a test of its own and removes it."""
-    made = []
-
-    def start(nodes, name):
-        made.append(LocalCluster(name, nodes=nodes))
-        request.module.running_cluster = made[-1]
-        return made[-1].up()
-
-    yield start
-    for cluster in made:
-        cluster.down()
+def started(new_cluster):
+    return lambda nodes, name: new_cluster(name, nodes=nodes).up()
 
 
 class Hammer:

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, LocalCluster, served, status_of, wait_until
+from local import LONG, served, status_of, wait_until
 
 pytestmark = pytest.mark.long
 DISK_MIB = 110
@@ -66,72 +66,65 @@ def check(made, bucket, kept, gone):
 
 # Rows with their bodies; rows that name blocks, of which the disk holds very many.
 @pytest.mark.parametrize("size", [4000, pytest.param(20_000, marks=pytest.mark.slow)])
-def test_a_full_metadata_disk(request, size):
-    made = LocalCluster("full-meta")
-    request.module.running_cluster = made
-    try:
-        if not all(made.mount_small_disk(f"node{k}/meta", DISK_MIB) for k in made.nodes):
-            pytest.skip("a small file system cannot be mounted here")
-        made.up()
-        client = made.client(1, timeout=60)
-        served(client.create_bucket, Bucket="full")
-        kept = {}
-        for n in range(100):
-            served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * size)
-            kept[f"early-{n}"] = bytes([n]) * size
-        pids = made.pids()
-        # Something else takes the rest of the disks, but for a little.
-        others = [fill(os.path.join(made.dir, f"node{k}", "meta"), 300_000) for k in made.nodes]
-        more, messages = put_until_refused(client, "full", "late-", size)
-        kept.update(more)
-        print(f"{len(kept)} objects of {size}, then {messages}")
-        assert not [text for _, _, text in messages if "/" in text or "journal" in text or "LMDB" in text], messages
-        check(made, "full", kept, set())
-        told = made.check_told()
-        assert all(told.values()), f"the disks are full, and some take uploads: {told}"
-        full = wait_until("the full disk is named", lambda: made.problems(2).get("disk-full"))
-        assert full["refuses_writes"] and full["disk"].endswith("/meta"), full
-        # Deletes go on, as many as a busy user makes, also where reads through the others show them.
-        gone = set(list(kept)[::2][: 300 * LONG])
-        for key in sorted(gone):
-            served(client.delete_object, Bucket="full", Key=key)
-            del kept[key]
-        check(made, "full", kept, gone)
-        assert made.pids() == pids, f"a node ended\n{made.log_tail()}"
-        # Killed and started again and again on the full disks.
-        for _ in range(4):
-            made.kill_all()
-            made.start_together(list(made.nodes))
-        check(made, "full", kept, gone)
-        victim = sorted(kept)[0]
-        wait_until("a delete works after the restarts", lambda: made.client(2).delete_object(Bucket="full", Key=victim))
-        gone.add(victim)
-        del kept[victim]
-        # Room again.
-        for name in others:
-            os.remove(name)
-        wait_until("puts are taken again", lambda: client.put_object(Bucket="full", Key="after", Body=b"after" * 200))
-        kept["after"] = b"after" * 200
-        made.wait_healthy()
-        made.check_told()
-        check(made, "full", kept, gone)
-    finally:
-        made.down()
+def test_a_full_metadata_disk(size, new_cluster):
+    made = new_cluster("full-meta")
+    if not all(made.mount_small_disk(f"node{k}/meta", DISK_MIB) for k in made.nodes):
+        pytest.skip("a small file system cannot be mounted here")
+    made.up()
+    client = made.client(1, timeout=60)
+    served(client.create_bucket, Bucket="full")
+    kept = {}
+    for n in range(100):
+        served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * size)
+        kept[f"early-{n}"] = bytes([n]) * size
+    pids = made.pids()
+    # Something else takes the rest of the disks, but for a little.
+    others = [fill(os.path.join(made.dir, f"node{k}", "meta"), 300_000) for k in made.nodes]
+    more, messages = put_until_refused(client, "full", "late-", size)
+    kept.update(more)
+    print(f"{len(kept)} objects of {size}, then {messages}")
+    assert not [text for _, _, text in messages if "/" in text or "journal" in text or "LMDB" in text], messages
+    check(made, "full", kept, set())
+    told = made.check_told()
+    assert all(told.values()), f"the disks are full, and some take uploads: {told}"
+    full = wait_until("the full disk is named", lambda: made.problems(2).get("disk-full"))
+    assert full["refuses_writes"] and full["disk"].endswith("/meta"), full
+    # Deletes go on, as many as a busy user makes, also where reads through the others show them.
+    gone = set(list(kept)[::2][: 300 * LONG])
+    for key in sorted(gone):
+        served(client.delete_object, Bucket="full", Key=key)
+        del kept[key]
+    check(made, "full", kept, gone)
+    assert made.pids() == pids, f"a node ended\n{made.log_tail()}"
+    # Killed and started again and again on the full disks.
+    for _ in range(4):
+        made.kill_all()
+        made.start_together(list(made.nodes))
+    check(made, "full", kept, gone)
+    victim = sorted(kept)[0]
+    wait_until("a delete works after the restarts", lambda: made.client(2).delete_object(Bucket="full", Key=victim))
+    gone.add(victim)
+    del kept[victim]
+    # Room again.
+    for name in others:
+        os.remove(name)
+    wait_until("puts are taken again", lambda: client.put_object(Bucket="full", Key="after", Body=b"after" * 200))
+    kept["after"] = b"after" * 200
+    made.wait_healthy()
+    made.check_told()
+    check(made, "full", kept, gone)
 
 
-def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(request):
-    made = request.module.running_cluster = LocalCluster("tight-meta", nodes=1, settings=["disk_warning = 99"])
-    try:
-        if not made.mount_small_disk("node1/meta", 300):
-            pytest.skip("a small file system cannot be mounted here")
-        client = made.up().client(1, timeout=60)
-        served(client.create_bucket, Bucket="tight")
-        with ThreadPoolExecutor(8) as pool:
-            list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=bytes(4096)), range(8000)))
-        assert made.covey(1, "meta", "snapshot").returncode == 0  # folds the rows
-        assert "disk-nearly-full" not in made.problems(1)
-        fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used
-        warning = wait_until("the disk is reported", lambda: made.problems(1).get("disk-nearly-full"))
-        assert "cannot grow by another half" in warning["means"]
-    finally:
-        made.down()
+def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(new_cluster):
+    made = new_cluster("tight-meta", nodes=1, settings=["disk_warning = 99"])
+    if not made.mount_small_disk("node1/meta", 300):
+        pytest.skip("a small file system cannot be mounted here")
+    client = made.up().client(1, timeout=60)
+    served(client.create_bucket, Bucket="tight")
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=bytes(4096)), range(8000)))
+    assert made.covey(1, "meta", "snapshot").returncode == 0  # folds the rows
+    assert "disk-nearly-full" not in made.problems(1)
+    fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used
+    warning = wait_until("the disk is reported", lambda: made.problems(1).get("disk-nearly-full"))
+    assert "cannot grow by another half" in warning["means"]

@@ -2,23 +2,23 @@
 import os
 
 import pytest
-from local import NO_DISK_WARNING, LocalCluster, running, served, wait_until
+from local import NO_DISK_WARNING, served, wait_until
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
 
 
 @pytest.fixture
-def three(request):
+def three(new_cluster):
     """It holds 150 MiB in two zones, so a node in a third zone would get all of that. Node 4 has a disk of its own."""
-    for cluster in running(request, LocalCluster("join-space", zones=2, capacity="600MiB", settings=[NO_DISK_WARNING])):
-        if not cluster.mount_small_disk("node4/data", 600):
-            pytest.skip("only root can mount a small disk")
-        s3 = cluster.client(1, timeout=120)
-        served(s3.create_bucket, Bucket="data")
-        for n in range(30):
-            served(s3.put_object, Bucket="data", Key=str(n), Body=bytes(5 * MIB))
-        yield cluster
+    cluster = new_cluster("join-space", zones=2, capacity="600MiB", settings=[NO_DISK_WARNING]).up()
+    if not cluster.mount_small_disk("node4/data", 600):
+        pytest.skip("only root can mount a small disk")
+    s3 = cluster.client(1, timeout=120)
+    served(s3.create_bucket, Bucket="data")
+    for n in range(30):
+        served(s3.put_object, Bucket="data", Key=str(n), Body=bytes(5 * MIB))
+    return cluster
 
 
 def fill_disk_of_node4(cluster, left_bytes):

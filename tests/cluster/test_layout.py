@@ -5,30 +5,23 @@ import time
 import pytest
 
 from load import Load
-from local import LONG, LocalCluster, wait_until
+from local import LONG, wait_until
 
 pytestmark = pytest.mark.long
 BODIES = {f"kept/{n:03}": bytes([n]) * (100 + n * n * 40) for n in range(60 * LONG)}
 
 
 @pytest.fixture
-def grown(request):
+def grown(new_cluster):
     """Starts clusters of a test of its own size and removes them."""
-    made = []
-
     def start(nodes, name):
-        cluster = LocalCluster(name, nodes=nodes)
-        request.module.running_cluster = cluster
-        made.append(cluster)
-        cluster.up()
+        cluster = new_cluster(name, nodes=nodes).up()
         wait_until("a bucket can be made", lambda: cluster.client(1).create_bucket(Bucket="layout"))
         for key, body in BODIES.items():
             cluster.client(1).put_object(Bucket="layout", Key=key, Body=body)
         return cluster
 
-    yield start
-    for cluster in made:
-        cluster.down()
+    return start
 
 
 def settled(cluster, names):

@@ -14,7 +14,7 @@ import botocore.config
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, UNKNOWN_ERRORS, LocalCluster, status_of, wait_until
+from local import LONG, UNKNOWN_ERRORS, status_of, wait_until
 from process import OwnNode
 
 pytestmark = pytest.mark.long
@@ -318,44 +318,41 @@ def stored_right(client, bucket, key, body):
     return at == PARTS * len(body)
 
 
-def test_sixty_four_multipart_uploads_on_three_nodes():
+def test_sixty_four_multipart_uploads_on_three_nodes(new_cluster):
     """All are stored, at the default cap. With COVEY_LONG=5: 64 of 200 MiB at once, among 10,000 connections."""
-    cluster = LocalCluster("memory")
+    cluster = new_cluster("memory")
+    cluster.up()
+    clients = {k: sdk_client(cluster, k) for k in cluster.nodes}
+    clients[1].create_bucket(Bucket="many")
+    body = os.urandom(PART_MIB << 20)
+    watches = {k: Watch(cluster.pid(k)) for k in cluster.nodes}
+    crowds = [Crowd(NodeOf(cluster, k), min(10_000, 2000 * LONG) // 3) for k in cluster.nodes] if LONG > 1 else []
+    levels = LevelWatch(cluster)
+    for helper in [*watches.values(), *crowds, levels]:
+        helper.__enter__()
     try:
-        cluster.up()
-        clients = {k: sdk_client(cluster, k) for k in cluster.nodes}
-        clients[1].create_bucket(Bucket="many")
-        body = os.urandom(PART_MIB << 20)
-        watches = {k: Watch(cluster.pid(k)) for k in cluster.nodes}
-        crowds = [Crowd(NodeOf(cluster, k), min(10_000, 2000 * LONG) // 3) for k in cluster.nodes] if LONG > 1 else []
-        levels = LevelWatch(cluster)
-        for helper in [*watches.values(), *crowds, levels]:
-            helper.__enter__()
-        try:
-            began = time.monotonic()
-            with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
-                done = [pool.submit(upload_in_parts, clients[n % 3 + 1], "many", f"m-{n}", body) for n in range(PARALLEL)]
-                failures = Counter(repr(f.exception()) for f in done if f.exception())
-            took = time.monotonic() - began
-            with concurrent.futures.ThreadPoolExecutor(8) as pool:  # through another node
-                good = list(pool.map(lambda n: stored_right(clients[(n + 1) % 3 + 1], "many", f"m-{n}", body), range(PARALLEL)))
-            for k in cluster.nodes:
-                wait_until(f"node {k} gives back what it held for bodies", lambda k=k: not any(
-                    used for name, (used, _) in cluster.levels(k).items() if name.startswith('{of="memory_')))
-        finally:
-            for helper in [*watches.values(), *crowds, levels]:
-                helper.__exit__()
-        assert not levels.above, levels.above
-        assert levels.most['{of="memory_copies_bytes"}'] > 0
-        peaks = {k: round(watch.peak) for k, watch in watches.items()}
-        print(f"{PARALLEL} multipart uploads of {PARTS * PART_MIB} MiB at once in {took:.0f} s, "
-              f"{sum(len(crowd.crowd) for crowd in crowds)} slow connections: peaks {peaks} MiB of {CAP_MIB_DEFAULT}, "
-              f"{len(failures)} failed")
-        assert not failures, failures
-        assert all(good)
-        assert max(peaks.values()) <= CAP_MIB_DEFAULT, "a node grew beyond the cap"
+        began = time.monotonic()
+        with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
+            done = [pool.submit(upload_in_parts, clients[n % 3 + 1], "many", f"m-{n}", body) for n in range(PARALLEL)]
+            failures = Counter(repr(f.exception()) for f in done if f.exception())
+        took = time.monotonic() - began
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:  # through another node
+            good = list(pool.map(lambda n: stored_right(clients[(n + 1) % 3 + 1], "many", f"m-{n}", body), range(PARALLEL)))
+        for k in cluster.nodes:
+            wait_until(f"node {k} gives back what it held for bodies", lambda k=k: not any(
+                used for name, (used, _) in cluster.levels(k).items() if name.startswith('{of="memory_')))
     finally:
-        cluster.down()
+        for helper in [*watches.values(), *crowds, levels]:
+            helper.__exit__()
+    assert not levels.above, levels.above
+    assert levels.most['{of="memory_copies_bytes"}'] > 0
+    peaks = {k: round(watch.peak) for k, watch in watches.items()}
+    print(f"{PARALLEL} multipart uploads of {PARTS * PART_MIB} MiB at once in {took:.0f} s, "
+          f"{sum(len(crowd.crowd) for crowd in crowds)} slow connections: peaks {peaks} MiB of {CAP_MIB_DEFAULT}, "
+          f"{len(failures)} failed")
+    assert not failures, failures
+    assert all(good)
+    assert max(peaks.values()) <= CAP_MIB_DEFAULT, "a node grew beyond the cap"
 
 
 class LevelWatch:

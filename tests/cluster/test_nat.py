@@ -2,10 +2,8 @@
 import contextlib
 import json
 import os
-import pathlib
 import random
 import shutil
-import sys
 import time
 
 import pytest
@@ -15,10 +13,9 @@ from local import local_netns
 from process import set_lines
 from release import built, named
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
-import trials  # noqa: E402
-from lab import ACCESS_KEY, COVEY, SECRET  # noqa: E402
-from nat_lab import FirstBox, NatLab  # noqa: E402
+import trials
+from lab import ACCESS_KEY, COVEY, SECRET
+from nat_lab import FirstBox, NatLab
 
 pytestmark = pytest.mark.skipif(bool(local_netns.missing()), reason="there are no network namespaces")
 RELAY_WARNING = "box1 and box2 reach each other only through node box0"

@@ -2,22 +2,20 @@
 import contextlib
 import json
 import os
-import sys
 import types
 
 import botocore.exceptions
 import pytest
 
 from hook import Hook, is_signed
-from local import TREE, running, served, wait_until
+from local import running, served, wait_until
 from process import set_lines
 from release import TRIED, built, name_of
 from whole_state import answer, changes, state_of
 
-sys.path += [os.path.join(TREE, "tests", folder) for folder in ("links", "imports")]
-from importer import Importer  # noqa: E402
-from line import Line  # noqa: E402
-from sites import MIB, Site, become_equal, has, put_in_parts, set_tags, versions  # noqa: E402
+from importer import Importer
+from line import Line
+from sites import MIB, Site, become_equal, has, put_in_parts, set_tags, versions
 
 pytestmark = pytest.mark.long  # the program of the old release has to be built
 

@@ -6,7 +6,8 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LocalCluster, served, status_of, wait_until
+from local import served, status_of, wait_until
+from process import BINARY
 
 REFUSALS = ("ServiceUnavailable", "SlowDown")
 
@@ -62,11 +63,10 @@ def test_a_node_with_another_secret_is_refused(cluster, bucket):
                 f'data_dirs = ["{folder}/data"]\nsecret_file = "{folder}/secret"\nseeds = [{seeds}]\n'
                 f's3_listen = "127.0.0.1:{cluster.port(4)}"\ngossip_listen = "127.0.0.1:{cluster.port(4, "gossip")}"\n'
                 f'rpc_listen = "127.0.0.1:{cluster.port(4, "rpc")}"\n')
-    binary = os.environ.get("COVEY", os.path.join(os.path.dirname(__file__), "../../build/release/node/covey"))
     before = {k: len(cluster.log(k)) for k in cluster.nodes}
     stranger_log = os.path.join(folder, "log")
     with open(stranger_log, "wb") as log:
-        process = subprocess.Popen([binary, "--config", os.path.join(folder, "covey.toml"), "serve"],
+        process = subprocess.Popen([BINARY, "--config", os.path.join(folder, "covey.toml"), "serve"],
                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def ours():
@@ -92,16 +92,12 @@ def test_a_node_with_another_secret_is_refused(cluster, bucket):
 
 @pytest.mark.parametrize("part, mebibytes, size", [("data", 288, 1_000_000)])  # a good third of it is the journal; metadata: test_full_metadata.py
 @pytest.mark.extended
-def test_a_full_disk_refuses_writes_only(part, mebibytes, size, request):
-    made = LocalCluster(f"full-{part}", settings=['reclaim_delay = "2s"'], capacity="200MiB")
-    request.module.running_cluster = made
-    try:
-        if not all(made.mount_small_disk(f"node{k}/{part}", mebibytes) for k in made.nodes):
-            pytest.skip("a small file system cannot be mounted here")
-        made.up()
-        fill_up(made, size)
-    finally:
-        made.down()
+def test_a_full_disk_refuses_writes_only(part, mebibytes, size, new_cluster):
+    made = new_cluster(f"full-{part}", settings=['reclaim_delay = "2s"'], capacity="200MiB")
+    if not all(made.mount_small_disk(f"node{k}/{part}", mebibytes) for k in made.nodes):
+        pytest.skip("a small file system cannot be mounted here")
+    made.up()
+    fill_up(made, size)
 
 
 def fill_up(made, size):

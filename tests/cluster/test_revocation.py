@@ -1,17 +1,14 @@
 """Revoked access ends on every node, and for every session that derives from it."""
 import json
-import os
-import sys
 import time
 
 import pytest
 from botocore.exceptions import ClientError
 from folder_node import FolderNode
-from local import TREE, local_netns, status_of, wait_until
+from local import local_netns, status_of, wait_until
 from process import covey
 
-sys.path.append(os.path.join(TREE, "tests", "lab"))
-from lab import ACCESS_KEY, Lab  # noqa: E402
+from lab import ACCESS_KEY, Lab
 
 
 def works(s3):

@@ -4,7 +4,6 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import time
 import urllib.error
 import urllib.request
@@ -14,10 +13,9 @@ import pytest
 from local import local_netns
 from release import built, named
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
-import shared_links  # noqa: E402
-import trials  # noqa: E402
-from lab import COVEY, Lab  # noqa: E402
+import shared_links
+import trials
+from lab import COVEY, Lab
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(local_netns.missing()), reason="there are no network namespaces")]
 BUCKET_CACHED_S = 2.5

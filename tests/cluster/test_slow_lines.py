@@ -1,9 +1,7 @@
 """Three sites on home lines (tests/lab). These tests judge bytes and answers; tests/bench/lines shows the speeds."""
 import json
 import os
-import pathlib
 import statistics
-import sys
 import time
 
 import pytest
@@ -11,10 +9,9 @@ import pytest
 from local import local_netns
 from release import built, named
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
-import latencies  # noqa: E402
-import trials  # noqa: E402
-from lab import COVEY, Lab  # noqa: E402
+import latencies
+import trials
+from lab import COVEY, Lab
 
 pytestmark = pytest.mark.long
 

@@ -9,7 +9,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from load import Load
-from local import LONG, LocalCluster, wait_until
+from local import LONG, wait_until
 from process import OwnNode
 from test_hostile import signed_for
 
@@ -86,32 +86,28 @@ def test_an_upload_that_stalls_is_cut_off(tmp_path):
         assert node.stop() == 0
 
 
-def test_sigterm_again_and_again_under_load(request):
+def test_sigterm_again_and_again_under_load(new_cluster):
     """Each node in turn; its clients go on through the others, nothing acknowledged is lost."""
-    cluster = LocalCluster("stop")
-    request.module.running_cluster = cluster
+    cluster = new_cluster("stop")
     stops, starts = [], []
-    try:
-        cluster.up()
-        bucket = "stopped"
-        wait_until("a bucket can be made", lambda: cluster.client(1).create_bucket(Bucket=bucket))
-        with Load(cluster, bucket, writers=8) as load:
-            for turn in range(ROUNDS):
-                for k in cluster.nodes:
-                    load.wait_for(5, k)
-                    pid = cluster.pid(k)
-                    began = time.monotonic()
-                    os.kill(pid, signal.SIGTERM)
-                    wait_until(f"node {k} ends", lambda k=k: not cluster.pid(k), pause=0.02)
-                    stops.append(time.monotonic() - began)
-                    assert cluster.log(k).rstrip().endswith("stopped"), cluster.log_tail()
-                    began = time.monotonic()
-                    cluster.start(k)
-                    starts.append(time.monotonic() - began)
-        for what, times in (("stop", stops), ("start", starts)):
-            print(f"{len(times)} times {what}: median {statistics.median(times):.2f} s, longest {max(times):.2f} s")
-        cluster.wait_healthy()
-        load.check()
-    finally:
-        cluster.down()
+    cluster.up()
+    bucket = "stopped"
+    wait_until("a bucket can be made", lambda: cluster.client(1).create_bucket(Bucket=bucket))
+    with Load(cluster, bucket, writers=8) as load:
+        for turn in range(ROUNDS):
+            for k in cluster.nodes:
+                load.wait_for(5, k)
+                pid = cluster.pid(k)
+                began = time.monotonic()
+                os.kill(pid, signal.SIGTERM)
+                wait_until(f"node {k} ends", lambda k=k: not cluster.pid(k), pause=0.02)
+                stops.append(time.monotonic() - began)
+                assert cluster.log(k).rstrip().endswith("stopped"), cluster.log_tail()
+                began = time.monotonic()
+                cluster.start(k)
+                starts.append(time.monotonic() - began)
+    for what, times in (("stop", stops), ("start", starts)):
+        print(f"{len(times)} times {what}: median {statistics.median(times):.2f} s, longest {max(times):.2f} s")
+    cluster.wait_healthy()
+    load.check()
 

@@ -2,9 +2,7 @@
 import itertools
 import json
 import os
-import pathlib
 import shutil
-import sys
 import urllib.parse
 
 import boto3
@@ -15,7 +13,6 @@ import requests
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 
 HOST = "box.test"  # unlike localhost no secure context, as on a home network
 PATIENCE_MS = int(os.environ.get("COVEY_PATIENCE_S", "120")) * 1000  # ends a test that would wait for ever

@@ -1,11 +1,6 @@
-"""A cluster and an old store of its own for each test, since a cluster has one import at a time. A failure shows the ends of the logs."""
-import os
-import sys
-
+"""A cluster and an old store of its own for each test, since a cluster has one import at a time."""
 import pytest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, *(os.path.join(os.path.dirname(HERE), folder) for folder in ("links", "cluster"))]
 pytest.register_assert_rewrite("applications", "holdings", "importer", "moving")
 from importer import Importer  # noqa: E402
 from line import Line  # noqa: E402
@@ -61,12 +56,3 @@ def line(minio):
     made = Line(minio.s3_ports)
     yield made
     made.close()
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
-    report = (yield).get_result()
-    if report.failed:
-        for name, made in getattr(item, "funcargs", {}).items():
-            if hasattr(made, "log_tail") and os.path.isdir(made.dir):
-                report.sections.append((f"the ends of the logs of {name}", made.log_tail()))

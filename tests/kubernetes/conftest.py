@@ -1,9 +1,5 @@
-import os
-import sys
-
 import pytest
 
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "cluster"))
 from control_plane import ControlPlane, Release
 from pod_runner import PodRunner
 

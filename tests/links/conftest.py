@@ -1,11 +1,6 @@
-"""Two sites for all tests of a worker, lines between them, and the ends of the logs with every failure."""
-import os
-import sys
-
+"""Two sites for all tests of a worker, and lines between them."""
 import pytest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, *(os.path.join(os.path.dirname(HERE), folder) for folder in ("cluster", "imports"))]
 pytest.register_assert_rewrite("sites")
 from line import Line  # noqa: E402
 from sites import Site  # noqa: E402
@@ -63,12 +58,3 @@ def line_to():
     yield make
     for line in lines:
         line.close()
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
-    report = (yield).get_result()
-    if report.failed:
-        for name, made in getattr(item, "funcargs", {}).items():
-            if name in ("edge", "core", "third"):
-                report.sections.append((f"the ends of the logs of {name}", made.log_tail()))

@@ -2,17 +2,15 @@
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 
 import machines
 from terminal import LOG, Terminal
 
+import local_netns
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 TREE = os.path.dirname(os.path.dirname(HERE))
-sys.path.append(os.path.join(TREE, "deploy"))
-import local_netns  # noqa: E402
-
 BINARY = os.environ.get("COVEY", os.path.join(TREE, "build", "release", "node", "covey"))
 NETWORK = "192.168.1"  # of each scenario: nobody else is on it
 

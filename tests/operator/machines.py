@@ -2,15 +2,13 @@
 import glob
 import os
 import pathlib
-import sys
 
 from terminal import LOG, Terminal
 
+import local_machines
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 TREE = os.path.dirname(os.path.dirname(HERE))
-sys.path.append(os.path.join(TREE, "deploy"))
-import local_machines  # noqa: E402
-
 CACHE = os.path.join(TREE, "build", "machines")
 BUILT = os.path.join(TREE, "build", "package", "built", "covey_*.deb")
 MADE_OF = os.path.join(CACHE, "package-of")

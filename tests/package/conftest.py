@@ -2,13 +2,11 @@
 import functools
 import os
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 TREE = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TREE / "tests/cluster"))
 
 
 @functools.cache

@@ -1,20 +1,13 @@
-import os
-import sys
-
 import pytest
 
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "cluster"))
-from local import NO_DISK_WARNING, LocalCluster  # noqa: E402, I001 (it also makes deploy/ importable)
-from guest import Guest  # noqa: E402
+from local import NO_DISK_WARNING
+from guest import Guest
 
 
 @pytest.fixture
-def cluster():
-    made = LocalCluster("vm", nodes=2, netns=True, settings=[NO_DISK_WARNING, 'reclaim_delay = "2s"'])
-    try:
-        yield made.up()
-    finally:
-        made.down()
+def cluster(new_cluster):
+    made = new_cluster("vm", nodes=2, netns=True, settings=[NO_DISK_WARNING, 'reclaim_delay = "2s"'])
+    return made.up()
 
 
 @pytest.fixture

@@ -12,7 +12,6 @@ import pytest
 from botocore.config import Config
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(__file__))
 from machines import SSH_OPTIONS, TREE, Machines, run  # noqa: E402
 
 COLLECTION = os.path.join(TREE, "deploy", "ansible")

@@ -9,15 +9,13 @@ import argparse
 import os
 import shutil
 import subprocess
-import sys
 import time
 
+import local_machines
+from local_machines import BOOTS_WITHIN_S
+from local_netns import Netns, ip
+
 TREE = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(TREE, "deploy"))
-import local_machines  # noqa: E402
-from local_machines import BOOTS_WITHIN_S  # noqa: E402
-from local_netns import Netns, ip  # noqa: E402
 
 # What a fresh Debian or Raspberry Pi OS has, and what the machines, which reach no mirror, could not install: keepalived, and what the
 # package of the tests depends on.

@@ -3,13 +3,11 @@ import glob
 import json
 import os
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-from conftest import COLLECTION, TREE
+from conftest import COLLECTION
 
-sys.path.append(os.path.join(TREE, "tests", "cluster"))
 from folder_node import FolderNode
 from process import BINARY
 
