@@ -46,7 +46,7 @@ WITHHELD = "--bounding-set=-sys_time,-sys_module,-sys_boot,-sys_rawio"
 def run(*command: str) -> str:
     done = subprocess.run(command, text=True, stdin=subprocess.DEVNULL, capture_output=True, check=False)
     if done.returncode != 0:
-        raise RuntimeError(f"{' '.join(command)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+        raise RuntimeError(f"{' '.join(command)} exited with status {done.returncode}:\n{done.stdout}{done.stderr}")
     return done.stdout
 
 
@@ -77,7 +77,7 @@ def make_root(cache: str, packages: list[str], services: list[str] | None = None
     root = os.path.join(cache, f"root-{tag}")
     with alone(os.path.join(cache, "lock")):
         if not os.path.exists(root):
-            print("making the machines' root file system; once, one or two minutes", flush=True)
+            print("creating the machines' root file system (first run only, one or two minutes)", flush=True)
             shutil.rmtree(root + ".new", ignore_errors=True)
             # In memory: dpkg syncs each step, which takes longer than the step.
             run(*MOUNTS_OF_ITS_OWN, "sh", "-c",

@@ -59,7 +59,7 @@ def missing():
         ip("-n", name, "link", "add", "try", "type", "bridge")
         ip("-n", name, "link", "add", "try0", "type", "veth", "peer", "name", "try1")
     except NetnsError as e:
-        return f"network namespaces cannot be made here ({e}): a container needs CAP_SYS_ADMIN and CAP_NET_ADMIN"
+        return f"network namespaces cannot be created here ({e}): a container needs CAP_SYS_ADMIN and CAP_NET_ADMIN"
     finally:
         ip("netns", "del", name, check=False)
     return ""
@@ -155,7 +155,7 @@ class Netns:
             return
         for tool in ("dpipe", "wirefilter", "vde_plug"):
             if not shutil.which(tool):
-                raise NetnsError(f"long links need the command {tool}: apt-get install vde2")
+                raise NetnsError(f"lengthen requires the command {tool}: apt-get install vde2")
         for k in nodes:
             near, ends = f"near{k}", (f"in{k}", f"out{k}")
             ip("-n", self.hub, "link", "add", near, "type", "bridge")
@@ -170,7 +170,7 @@ class Netns:
             until = time.monotonic() + FILTER_BEGINS_WITHIN_S
             while any("NO-CARRIER" in ip("-n", self.hub, "link", "show", tap) for tap in ends):
                 if time.monotonic() > until:
-                    raise NetnsError(f"the wire filter of node {k} does not begin")
+                    raise NetnsError(f"wirefilter did not start for node {k}")
                 time.sleep(0.05)
             ip("-n", self.hub, "link", "set", f"node{k}", "master", near)
 

@@ -80,8 +80,8 @@ export default {
     "Für TLS setzen Sie tls_certificate und tls_key in covey.toml und starten die Box neu.",
   "no limit": "unbegrenzt",
   "Current usage: {size} in {n} file.|Current usage: {size} in {n} files.": "Jetzt: {size} in {n} Datei.|Jetzt: {size} in {n} Dateien.",
-  "GiB at most": "GiB höchstens",
-  "files at most": "Dateien höchstens",
+  "GiB maximum": "GiB höchstens",
+  "files maximum": "Dateien höchstens",
 
   "The user has access to this bucket, but not for this action.": "Der Benutzer ist für diesen Bucket zugelassen, aber nicht hierfür.",
   "The user has not been granted access to this bucket.": "Niemand hat den Benutzer für diesen Bucket zugelassen.",
@@ -289,7 +289,7 @@ export default {
   "Change settings": "Ändern",
   "Retain until": "Behalten bis",
   "Not even administrators can delete it": "Auch Administratoren können sie nicht löschen",
-  "Lock it": "Sperren",
+  "Lock this version": "Sperren",
   "Release legal hold": "Aufbewahrung aufheben",
   "Place legal hold": "Unbefristet aufbewahren",
   "Settings": "Einstellungen",
@@ -566,7 +566,7 @@ export default {
   "None.": "Keine.",
   "Add": "Hinzufügen",
   "Applications that use a temporary key will have to request a new one.": "Programme mit einem befristeten Schlüssel müssen einen neuen anfordern.",
-  "End them": "Ja, beenden",
+  "End the sessions": "Ja, beenden",
   "All sessions have ended.": "Alle Sitzungen sind beendet.",
   "Sessions": "Sitzungen",
   "Temporary keys are not stored, so they cannot be listed. You can end all sessions issued so far.":

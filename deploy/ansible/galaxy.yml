@@ -4,7 +4,7 @@ version: 1.1.0
 readme: README.md
 authors:
   - The Covey project
-description: From bare boxes to a healthy Covey cluster, and through its life
+description: Install, upgrade and operate a Covey cluster
 license:
   - Apache-2.0
 tags:

@@ -1,5 +1,5 @@
 # Three nodes on one machine: docker compose -f deploy/compose/three.yml up
-# S3 is on the ports 3900, 3901 and 3902, the console on 3903; any one node may die. On three machines use the package.
+# S3 is on the ports 3900, 3901 and 3902, the console on 3903; any one node can fail. For three separate machines, use the package.
 x-node: &node
   image: covey
   restart: unless-stopped

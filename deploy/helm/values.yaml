@@ -1,19 +1,19 @@
 # The manual: docs/operate/kubernetes.md
 
-# With three or more, any one node may die. A lower number is refused until `covey node remove` has moved the data.
+# With three or more, any one node can fail. Reducing the number is refused until `covey node remove` has moved the data.
 replicas: 3
 
-# `deploy/package image` builds it. Push it to a registry that your cluster reads.
+# `deploy/package image` builds the image. Push it to a registry that your cluster can pull from.
 image:
   repository: covey
   tag: latest
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The start of all names, of at most 24 characters. Default: from the release's name.
+# The prefix of all resource names, at most 24 characters. By default, it is derived from the release name.
 fullnameOverride: ""
 
-# The first key, of an administrator. Without existingSecret the chart makes a Secret, and keeps its values at an upgrade.
+# The initial administrator key. Without existingSecret, the chart creates a Secret and preserves its values across upgrades.
 rootKey:
   accessKey: admin
   existingSecret: ""
@@ -30,13 +30,13 @@ settings: ""
 
 # Buckets, users, keys and more (docs/guide/cluster-file.md), as TOML text or as the same tables in YAML.
 clusterFile:
-# The Secrets that it refers to as { file = "/etc/covey/secrets/NAME/FIELD" }.
+# The Secrets that the cluster file refers to as { file = "/etc/covey/secrets/NAME/FIELD" }.
 clusterFileSecrets: []
 
 persistence:
   # It also sets each node's `capacity`, unless `settings` does. The manual explains how to grow it.
   size: 20Gi
-  # Empty: the default class. Covey keeps its own copies, so a class of local disks fits best.
+  # If empty, the default class is used. Covey replicates data itself, so local disks work best.
   storageClass: ""
 
 resources:
@@ -44,9 +44,9 @@ resources:
   limits: {memory: 512Mi}
 
 spread:
-  # required: no two pods share a host. preferred: they may, and that host's death may then lose data.
+  # required: no two pods share a host. preferred: pods may share a host, whose failure can then cause data loss.
   hosts: required
-  # Pods are spread over this label of the hosts. A node takes its zone from its pod's label of this name.
+  # Pods are spread across the values of this host label. Each node reads its zone from the pod label of the same name.
   zoneLabel: topology.kubernetes.io/zone
 
 service:
@@ -74,13 +74,13 @@ serviceMonitor:
   labels: {}
   interval: 30s
 
-# How long a pod is ready before a rolling update goes on to the next one.
+# How long a pod must be ready before a rolling update proceeds to the next one.
 minReadySeconds: 10
 
 # If a pod is not ready, a Job replaces that pod first, and the others only while all are ready. It needs a Role.
 upgradeGuard:
   enabled: true
-  # How long it waits for a pod before the upgrade fails.
+  # How long the Job waits for a pod before the upgrade fails.
   waitSeconds: 180
 
 podSecurityContext:

@@ -14,7 +14,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, severity: critical}
             exp_annotations:
-              summary: Too few nodes answer. Some objects can be neither read nor written.
+              summary: Too few nodes are responding. Some objects cannot be read or written.
               run: "covey status, then start the nodes that are down"
   - name: CoveyAllDown
     interval: 1m
@@ -28,8 +28,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, severity: critical}
             exp_annotations:
-              summary: No node answers.
-              run: "on each box: systemctl restart covey; journalctl -u covey"
+              summary: No nodes are responding.
+              run: "on each node: systemctl restart covey; journalctl -u covey"
   - name: CoveyUploadsRefused
     interval: 1m
     input_series:
@@ -41,7 +41,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, severity: critical}
             exp_annotations:
-              summary: "Uploads are refused, since too many disks are full. Reads and deletes work."
+              summary: "Uploads are being rejected because too many disks are full. Reads and deletes still work."
               run: "delete objects, add disks to data_dirs, or add a node: covey invite"
   - name: CoveyDataLost
     interval: 1m
@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: {bucket: photos, severity: critical}
             exp_annotations:
-              summary: No node has all data of some objects in bucket photos.
+              summary: Data is missing on every node for some objects in bucket photos.
               run: covey repair status
   - name: CoveyErrors
     interval: 1m
@@ -69,7 +69,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "pi1:3903", severity: critical}
             exp_annotations:
-              summary: "pi1:3903 answers 10% of the requests with a 5xx."
+              summary: "pi1:3903 is failing 10% of requests with a 5xx status."
               run: covey trace --errors
   - name: CoveySlow
     interval: 1m
@@ -84,7 +84,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "pi1:3903", severity: warning}
             exp_annotations:
-              summary: "pi1:3903: one request in 20 waits for 2.35s or longer."
+              summary: "pi1:3903: 5% of requests take 2.35s or longer."
               run: covey doctor
   - name: CoveyNodeDown
     interval: 1m
@@ -97,8 +97,8 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: critical}
             exp_annotations:
-              summary: Node pi2 does not answer.
-              run: "on pi2: systemctl restart covey. If it is lost for ever: covey node remove pi2"
+              summary: Node pi2 is not responding.
+              run: "on pi2: systemctl restart covey. If the node is permanently lost: covey node remove pi2"
   - name: CoveyNotBack
     interval: 1m
     input_series:
@@ -110,7 +110,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: critical}
             exp_annotations:
-              summary: "Node pi2 runs, but its copies do not count yet."
+              summary: "Node pi2 is running, but does not count toward redundancy yet."
               run: covey status
   - name: CoveyLeftOut
     interval: 1m
@@ -123,7 +123,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: critical}
             exp_annotations:
-              summary: "Node pi2 runs, but cannot take part again by itself."
+              summary: "Node pi2 is running, but cannot rejoin the cluster automatically."
               run: "on pi2: covey status"
   - name: CoveyNotWatched
     interval: 1m
@@ -137,8 +137,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, instance: "pi2:3903", severity: warning}
             exp_annotations:
-              summary: "pi2:3903 does not answer Prometheus, though the other nodes hear it."
-              run: "on that box: is admin_listen set to an address that Prometheus reaches? covey doctor"
+              summary: "pi2:3903 is not responding to Prometheus, although the other nodes can reach it."
+              run: "on that node, check that Prometheus can reach the admin_listen address: covey doctor"
   - name: CoveyRestarts
     interval: 1m
     input_series:
@@ -150,8 +150,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, instance: "pi1:3903", severity: warning}
             exp_annotations:
-              summary: "pi1:3903 started 4 times within an hour."
-              run: "on that box: journalctl -u covey"
+              summary: "pi1:3903 started 4 times in the last hour."
+              run: "on that node: journalctl -u covey"
   - name: CoveyClock
     interval: 1m
     input_series:
@@ -189,8 +189,8 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: warning}
             exp_annotations:
-              summary: The TLS certificate of node pi2 ends soon.
-              run: "renew it, then on pi2: systemctl reload covey"
+              summary: The TLS certificate of node pi2 expires soon.
+              run: "renew the certificate, then on pi2: systemctl reload covey"
   - name: CoveyCertificate
     interval: 1m
     input_series:
@@ -202,8 +202,8 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: critical}
             exp_annotations:
-              summary: The TLS certificate of node pi2 has ended.
-              run: "renew it, then on pi2: systemctl reload covey"
+              summary: The TLS certificate of node pi2 has expired.
+              run: "renew the certificate, then on pi2: systemctl reload covey"
   - name: CoveyDiskFull
     interval: 1m
     input_series:
@@ -215,8 +215,8 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, disk: /mnt/a, severity: critical}
             exp_annotations:
-              summary: "Node pi2: the disk of /mnt/a is full."
-              run: "delete objects, make room there, or add a node: covey invite"
+              summary: "Node pi2: the disk containing /mnt/a is full."
+              run: "delete objects, free up space on that disk, or add a node: covey invite"
   - name: CoveyDiskNearlyFull
     interval: 1m
     input_series:
@@ -228,8 +228,8 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, disk: /mnt/a, severity: warning}
             exp_annotations:
-              summary: "Node pi2: the disk of /mnt/a is nearly full."
-              run: "delete objects, make room there, or add a node: covey invite"
+              summary: "Node pi2: the disk containing /mnt/a is nearly full."
+              run: "delete objects, free up space on that disk, or add a node: covey invite"
   - name: CoveyDiskFillsUp
     interval: 1m
     input_series:
@@ -242,7 +242,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, instance: "pi1:3903", disk: /mnt/a, severity: warning}
             exp_annotations:
-              summary: "pi1:3903: if it goes on as in the last 6 hours, the disk of /mnt/a is full within 2 days."
+              summary: "pi1:3903: at the rate of the last 6 hours, the disk containing /mnt/a will be full within 2 days."
               run: covey bucket list
   - name: CoveyBadRecords
     interval: 1m
@@ -255,7 +255,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: warning}
             exp_annotations:
-              summary: Data on the disks of node pi2 went bad. It is fetched again from other nodes. The disk may be dying.
+              summary: Corrupt data was found on node pi2 and is being restored from other nodes. A disk may be failing.
               run: "on pi2: dmesg | grep -i error; smartctl -a /dev/DISK; covey repair status"
   - name: CoveyCopiesMissing
     interval: 1m
@@ -268,7 +268,7 @@ tests:
         exp_alerts:
           - exp_labels: {kind: copies-owed, severity: warning}
             exp_annotations:
-              summary: Some data has had too few copies for hours.
+              summary: Some data has had reduced redundancy for at least 6 hours.
               run: covey status --jobs
   - name: CoveyLayoutWaits
     interval: 1m
@@ -281,7 +281,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: Data cannot move to its new places.
+              summary: A layout change is blocked, so data cannot be moved between nodes.
               run: covey status
   - name: CoveyJobFails
     interval: 1m
@@ -294,8 +294,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, instance: "pi1:3903", name: scrub, severity: warning}
             exp_annotations:
-              summary: "pi1:3903: the background job scrub has failed for hours."
-              run: "on that box: covey status --jobs"
+              summary: "pi1:3903: the background job scrub has been failing for at least 6 hours."
+              run: "on that node: covey status --jobs"
   - name: CoveyNotRebuildable
     interval: 1m
     input_series:
@@ -307,7 +307,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: warning}
             exp_annotations:
-              summary: The metadata of node pi2 is not kept for a rebuild.
+              summary: The metadata of node pi2 has no up-to-date copy to rebuild from.
               run: "on pi2: covey meta snapshot"
   - name: CoveySnapshotOld
     interval: 1m
@@ -320,8 +320,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: covey, instance: "pi1:3903", severity: warning}
             exp_annotations:
-              summary: "pi1:3903: the last snapshot of the metadata is 3d 1h 1m 0s old."
-              run: "on that box: covey meta snapshot"
+              summary: "pi1:3903: the latest metadata snapshot is 3d 1h 1m 0s old."
+              run: "on that node: covey meta snapshot"
   - name: CoveyEventsDropped
     interval: 1m
     input_series:
@@ -333,7 +333,7 @@ tests:
         exp_alerts:
           - exp_labels: {target: kitchen, severity: warning}
             exp_annotations:
-              summary: "Events for target kitchen are lost, because the backlog was full."
+              summary: "Events for target kitchen were dropped because the backlog was full."
               run: covey event list kitchen
   - name: CoveyEventTarget
     interval: 1m
@@ -347,7 +347,7 @@ tests:
         exp_alerts:
           - exp_labels: {target: kitchen, severity: warning}
             exp_annotations:
-              summary: "Events wait for target kitchen: it is away, or too slow."
+              summary: "Events are queued for target kitchen, which is failing or too slow."
               run: covey event list kitchen
   - name: CoveyEventsRefused
     interval: 1m
@@ -361,7 +361,7 @@ tests:
         exp_alerts:
           - exp_labels: {target: kitchen, severity: warning}
             exp_annotations:
-              summary: "Target kitchen has not taken some events."
+              summary: "Target kitchen did not accept some events."
               run: covey event list kitchen
   - name: CoveyEventBacklog
     interval: 1m
@@ -374,7 +374,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: warning}
             exp_annotations:
-              summary: "Node pi2 has little room left for events that wait. Then the oldest are lost."
+              summary: "Node pi2 has a nearly full event backlog. When it is full, the oldest events will be dropped."
               run: covey event target list
   - name: CoveyLink
     interval: 1m
@@ -388,7 +388,7 @@ tests:
         exp_alerts:
           - exp_labels: {link: core, severity: warning}
             exp_annotations:
-              summary: "Changes wait for link core: the other side is away, or the line is too slow."
+              summary: "Changes are queued for replication link core, which is failing or too slow."
               run: covey link status core
       - {eval_time: 60m, alertname: CoveyProblem}
   - name: CoveyLinkObjects
@@ -402,7 +402,7 @@ tests:
         exp_alerts:
           - exp_labels: {link: core, severity: warning}
             exp_annotations:
-              summary: "Link core could not send some objects."
+              summary: "Link core failed to replicate some objects."
               run: covey link status core
       - {eval_time: 60m, alertname: CoveyProblem}
   - name: CoveyImport
@@ -417,7 +417,7 @@ tests:
         exp_alerts:
           - exp_labels: {kind: import-failing, severity: warning}
             exp_annotations:
-              summary: "The import from another store needs you: import-failing."
+              summary: "The import from another store needs attention: import-failing."
               run: covey import status
       - {eval_time: 60m, alertname: CoveyProblem}
   - name: CoveyQuota
@@ -431,7 +431,7 @@ tests:
         exp_alerts:
           - exp_labels: {bucket: photos, severity: warning}
             exp_annotations:
-              summary: The quota of bucket photos is nearly used.
+              summary: The quota of bucket photos is nearly exhausted.
               run: covey bucket quota photos
   - name: CoveyQuota
     interval: 1m
@@ -444,7 +444,7 @@ tests:
         exp_alerts:
           - exp_labels: {user: alice, severity: warning}
             exp_annotations:
-              summary: The quota of user alice is nearly used.
+              summary: The quota of user alice is nearly exhausted.
               run: covey user quota alice
   - name: CoveyProblem
     interval: 1m

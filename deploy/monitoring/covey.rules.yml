@@ -1,7 +1,7 @@
-# Alerts of a Covey cluster. Most repeat what `covey status` lists (covey_problem; docs/reference/problems.md), so the two agree: what is broken
-# there is critical here. `run` is the command to begin with. covey.rules.test.yml has an example of each.
+# Alerts for a Covey cluster. Most mirror the problems that `covey status` lists (covey_problem; docs/reference/problems.md). The severity
+# "broken" becomes "critical". `run` is the first command to try. covey.rules.test.yml has an example of each.
 #
-# Every node tells the problems of all nodes: `max by` makes one alert of them.
+# Every node reports the problems of all nodes, so `max by` merges them into one alert.
 groups:
   - name: covey
     rules:
@@ -11,28 +11,28 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Too few nodes answer. Some objects can be neither read nor written.
+          summary: Too few nodes are responding. Some objects cannot be read or written.
           run: covey status, then start the nodes that are down
       - alert: CoveyAllDown
         expr: max by (job) (up{job="covey"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No node answers.
-          run: "on each box: systemctl restart covey; journalctl -u covey"
+          summary: No nodes are responding.
+          run: "on each node: systemctl restart covey; journalctl -u covey"
       - alert: CoveyUploadsRefused
         expr: max by (job) (covey_problem{kind="uploads-refused"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Uploads are refused, since too many disks are full. Reads and deletes work.
+          summary: Uploads are being rejected because too many disks are full. Reads and deletes still work.
           run: "delete objects, add disks to data_dirs, or add a node: covey invite"
       - alert: CoveyDataLost
         expr: max by (bucket) (covey_problem{kind="data-lost"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No node has all data of some objects{{ with $labels.bucket }} in bucket {{ . }}{{ end }}.
+          summary: Data is missing on every node for some objects{{ with $labels.bucket }} in bucket {{ . }}{{ end }}.
           run: covey repair status
       - alert: CoveyErrors
         expr: |
@@ -41,7 +41,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of the requests with a 5xx."
+          summary: "{{ $labels.instance }} is failing {{ $value | humanizePercentage }} of requests with a 5xx status."
           run: covey trace --errors
       - alert: CoveySlow
         expr: |
@@ -50,7 +50,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: one request in 20 waits for {{ $value | humanizeDuration }} or longer."
+          summary: "{{ $labels.instance }}: 5% of requests take {{ $value | humanizeDuration }} or longer."
           run: covey doctor
 
       # ---- nodes
@@ -59,21 +59,21 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Node {{ $labels.node }} does not answer.
-          run: "on {{ $labels.node }}: systemctl restart covey. If it is lost for ever: covey node remove {{ $labels.node }}"
+          summary: Node {{ $labels.node }} is not responding.
+          run: "on {{ $labels.node }}: systemctl restart covey. If the node is permanently lost: covey node remove {{ $labels.node }}"
       - alert: CoveyNotBack
         expr: max by (node) (covey_problem{kind=~"catching-up|does-not-vote|not-joined"}) > 0
         for: 1h
         labels: {severity: critical}
         annotations:
-          summary: "{{ with $labels.node }}Node {{ . }}{{ else }}A node{{ end }} runs, but its copies do not count yet."
+          summary: "{{ with $labels.node }}Node {{ . }}{{ else }}A node{{ end }} is running, but does not count toward redundancy yet."
           run: covey status
       - alert: CoveyLeftOut
         expr: max by (node) (covey_problem{kind=~"outdated-secret|metadata-damaged|given-up"}) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Node {{ $labels.node }} runs, but cannot take part again by itself.
+          summary: Node {{ $labels.node }} is running, but cannot rejoin the cluster automatically.
           run: "on {{ $labels.node }}: covey status"
       - alert: CoveyNotWatched
         expr: |
@@ -82,14 +82,14 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus, though the other nodes hear it."
-          run: "on that box: is admin_listen set to an address that Prometheus reaches? covey doctor"
+          summary: "{{ $labels.instance }} is not responding to Prometheus, although the other nodes can reach it."
+          run: "on that node, check that Prometheus can reach the admin_listen address: covey doctor"
       - alert: CoveyRestarts
         expr: changes(process_start_time_seconds{job="covey"}[1h]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} started {{ $value }} times within an hour."
-          run: "on that box: journalctl -u covey"
+          summary: "{{ $labels.instance }} started {{ $value }} times in the last hour."
+          run: "on that node: journalctl -u covey"
       - alert: CoveyClock
         expr: max by (node, severity) (covey_problem{kind=~"clock-wrong|clocks-differ"}) > 0
         for: 15m
@@ -102,8 +102,8 @@ groups:
         for: 5m
         labels: {severity: '{{ if eq $labels.severity "broken" }}critical{{ else }}warning{{ end }}'}
         annotations:
-          summary: The TLS certificate of node {{ $labels.node }} {{ if eq $labels.severity "broken" }}has ended{{ else }}ends soon{{ end }}.
-          run: "renew it, then on {{ $labels.node }}: systemctl reload covey"
+          summary: The TLS certificate of node {{ $labels.node }} {{ if eq $labels.severity "broken" }}has expired{{ else }}expires soon{{ end }}.
+          run: "renew the certificate, then on {{ $labels.node }}: systemctl reload covey"
 
       # ---- disks
       - alert: CoveyDiskFull
@@ -111,15 +111,15 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Node {{ $labels.node }}: the disk of {{ $labels.disk }} is full."
-          run: "delete objects, make room there, or add a node: covey invite"
+          summary: "Node {{ $labels.node }}: the disk containing {{ $labels.disk }} is full."
+          run: "delete objects, free up space on that disk, or add a node: covey invite"
       - alert: CoveyDiskNearlyFull
         expr: max by (node, disk) (covey_problem{kind="disk-nearly-full"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.node }}: the disk of {{ $labels.disk }} is nearly full."
-          run: "delete objects, make room there, or add a node: covey invite"
+          summary: "Node {{ $labels.node }}: the disk containing {{ $labels.disk }} is nearly full."
+          run: "delete objects, free up space on that disk, or add a node: covey invite"
       - alert: CoveyDiskFillsUp
         expr: |
           predict_linear(covey_disk_free_bytes[6h], 2 * 24 * 3600) < 0
@@ -128,54 +128,54 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: if it goes on as in the last 6 hours, the disk of {{ $labels.disk }} is full within 2 days."
+          summary: "{{ $labels.instance }}: at the rate of the last 6 hours, the disk containing {{ $labels.disk }} will be full within 2 days."
           run: covey bucket list
       - alert: CoveyBadRecords
         expr: max by (node) (covey_problem{kind="bad-records"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Data on the disks of node {{ $labels.node }} went bad. It is fetched again from other nodes. The disk may be dying.
+          summary: Corrupt data was found on node {{ $labels.node }} and is being restored from other nodes. A disk may be failing.
           run: "on {{ $labels.node }}: dmesg | grep -i error; smartctl -a /dev/DISK; covey repair status"
 
-      # ---- what should have passed by itself
+      # ---- conditions that should have cleared automatically
       - alert: CoveyCopiesMissing
         expr: max by (kind) (covey_problem{kind=~"copies-owed|blocks-to-repair|rows-wait"}) > 0
         for: 6h
         labels: {severity: warning}
         annotations:
-          summary: Some data has had too few copies for hours.
+          summary: Some data has had reduced redundancy for at least 6 hours.
           run: covey status --jobs
       - alert: CoveyLayoutWaits
         expr: max by (severity) (covey_problem{kind="layout-change", severity!="note"}) > 0
         for: 1h
         labels: {severity: '{{ if eq $labels.severity "broken" }}critical{{ else }}warning{{ end }}'}
         annotations:
-          summary: Data cannot move to its new places.
+          summary: A layout change is blocked, so data cannot be moved between nodes.
           run: covey status
       - alert: CoveyJobFails
         expr: covey_job_failing > 0
         for: 6h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: the background job {{ $labels.name }} has failed for hours."
-          run: "on that box: covey status --jobs"
+          summary: "{{ $labels.instance }}: the background job {{ $labels.name }} has been failing for at least 6 hours."
+          run: "on that node: covey status --jobs"
 
-      # ---- metadata could not be rebuilt from the data folders
+      # ---- metadata could not be rebuilt from the data directories
       - alert: CoveyNotRebuildable
         expr: max by (node) (covey_problem{kind="no-metadata-copy"}) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The metadata of node {{ $labels.node }} is not kept for a rebuild.
+          summary: The metadata of node {{ $labels.node }} has no up-to-date copy to rebuild from.
           run: "on {{ $labels.node }}: covey meta snapshot"
       - alert: CoveySnapshotOld  # three times the default of snapshot_interval
         expr: time() - covey_metadata_snapshot_timestamp_seconds > 3 * 24 * 3600
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: the last snapshot of the metadata is {{ $value | humanizeDuration }} old."
-          run: "on that box: covey meta snapshot"
+          summary: "{{ $labels.instance }}: the latest metadata snapshot is {{ $value | humanizeDuration }} old."
+          run: "on that node: covey meta snapshot"
 
       # ---- events
       - alert: CoveyEventsDropped
@@ -183,28 +183,28 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Events for target {{ $labels.target }} are lost, because the backlog was full."
+          summary: "Events for target {{ $labels.target }} were dropped because the backlog was full."
           run: covey event list {{ $labels.target }}
       - alert: CoveyEventTarget
         expr: max by (target) (covey_problem{kind=~"target-failing|target-behind"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Events wait for target {{ $labels.target }}: it is away, or too slow."
+          summary: "Events are queued for target {{ $labels.target }}, which is failing or too slow."
           run: covey event list {{ $labels.target }}
       - alert: CoveyEventsRefused
         expr: max by (target) (covey_problem{kind=~"events-refused|events-given-up"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Target {{ $labels.target }} has not taken some events."
+          summary: "Target {{ $labels.target }} did not accept some events."
           run: covey event list {{ $labels.target }}
       - alert: CoveyEventBacklog
         expr: max by (node) (covey_problem{kind="event-backlog"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.node }} has little room left for events that wait. Then the oldest are lost."
+          summary: "Node {{ $labels.node }} has a nearly full event backlog. When it is full, the oldest events will be dropped."
           run: covey event target list
 
       # ---- links
@@ -213,14 +213,14 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Changes wait for link {{ $labels.link }}: the other side is away, or the line is too slow."
+          summary: "Changes are queued for replication link {{ $labels.link }}, which is failing or too slow."
           run: covey link status {{ $labels.link }}
       - alert: CoveyLinkObjects
         expr: max by (link) (covey_problem{kind="link-objects-failed"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Link {{ $labels.link }} could not send some objects."
+          summary: "Link {{ $labels.link }} failed to replicate some objects."
           run: covey link status {{ $labels.link }}
       # ---- the import from another store
       - alert: CoveyImport
@@ -228,7 +228,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The import from another store needs you: {{ $labels.kind }}."
+          summary: "The import from another store needs attention: {{ $labels.kind }}."
           run: covey import status
 
       # ---- decisions
@@ -237,7 +237,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The quota of {{ with $labels.bucket }}bucket {{ . }}{{ else }}user {{ $labels.user }}{{ end }} is nearly used."
+          summary: "The quota of {{ with $labels.bucket }}bucket {{ . }}{{ else }}user {{ $labels.user }}{{ end }} is nearly exhausted."
           run: covey {{ with $labels.bucket }}bucket quota {{ . }}{{ else }}user quota {{ $labels.user }}{{ end }}
       - alert: CoveyProblem  # every other kind
         expr: |

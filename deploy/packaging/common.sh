@@ -43,7 +43,7 @@ emulate() { # arch
 package_for() { # arch
   local found
   found=$(find "$out" -maxdepth 1 -name "covey_*_$1.deb" -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2-)
-  [[ $found ]] || fail "there is no package for $1 yet: deploy/package $1"
+  [[ $found ]] || fail "no package found for $1; run 'deploy/package $1' first"
   echo "$found"
 }
 

@@ -23,7 +23,7 @@ static char* bundled(const char* directory, const char* name) {
   char* path = NULL;
   if (asprintf(&path, "%s/lib/%s", directory, name) < 0) err(kCannotRun, "cannot start");
   if (!is_readable(path))
-    err(kCannotRun, "keep this program beside the archive's lib directory, and link to it: %s",
+    err(kCannotRun, "keep this program next to the archive's lib directory and use a symlink; cannot read %s",
         path);
   return path;
 }
@@ -94,7 +94,7 @@ static void drop_unusable_preload(char* const* trial) {
 
 int main(int argc, char** argv) {
   char* self = realpath("/proc/self/exe", NULL);
-  if (!self) err(kCannotRun, "/proc must be mounted: /proc/self/exe");
+  if (!self) err(kCannotRun, "cannot resolve /proc/self/exe (is /proc mounted?)");
   const char* directory = dirname(self);
   select_system_certificates();
   select_utf8_locale(directory);

@@ -198,7 +198,7 @@ def test_what_the_tool_cuts_is_silent(five):
     lost = [(1, 2)] + [pair for k in (1, 2, 3, 4) for pair in ((k, 5), (5, k))]
     assert sorted(lost) == five.links.cuts(five.nodes)
     for sender, receiver in lost:
-        assert f"what node {sender} sends to node {receiver} is lost" in shown
+        assert f"packets from node {sender} to node {receiver} are dropped" in shown
     with ThreadPoolExecutor(4) as pool:
         # No connection is made over a link of which one direction is dead.
         found = list(pool.map(lambda pair: probe(*pair), [(1, 2), (2, 1), (5, 3), (3, 4)]))

@@ -35,7 +35,7 @@ def test_the_nodes_run_the_program_of_the_package(tmp_path):
         done = quickstart(tmp_path, "--package", package(tmp_path), port=port)
         assert done.returncode == 0, done.stderr
         assert done.stdout.startswith("This takes about")
-        assert "the same bytes" in done.stdout
+        assert "the contents match" in done.stdout
         pid = (tmp_path / "cluster/node1/pid").read_text().split()[0]
         assert pathlib.Path(f"/proc/{pid}/exe").resolve() == tmp_path / "cluster/package/usr/bin/covey"
     finally:
@@ -44,9 +44,9 @@ def test_the_nodes_run_the_program_of_the_package(tmp_path):
 
 
 @pytest.mark.parametrize(("words", "said"), [
-    (lambda folder: ["--package", "none.deb"], "there is no file 'none.deb'"),
-    (lambda folder: ["--package", QUICKSTART], "is no Debian package of Covey"),
-    (lambda folder: ["--package", package(folder, name="other")], "is no Debian package of Covey"),
+    (lambda folder: ["--package", "none.deb"], "file 'none.deb' not found"),
+    (lambda folder: ["--package", QUICKSTART], "is not a Debian package of Covey"),
+    (lambda folder: ["--package", package(folder, name="other")], "is not a Debian package of Covey"),
     (lambda folder: ["--package", package(folder, architecture="s390x")], "is for s390x"),
     (lambda folder: ["--package"], "the only option is --package FILE"),
 ])

@@ -243,7 +243,7 @@ def test_tags_and_locks_of_a_file(tab, carol):
     tab.shows("Release legal hold")
     tab.page.get_by_label("Retain until").fill("2090-01-01T13:00")
     tab.page.get_by_label("Not even administrators").check()
-    tab.click("Lock it")
+    tab.click("Lock this version")
     tab.check_looks("files-lock")
     tab.click("Lock irreversibly")
     tab.shows("Locked until")

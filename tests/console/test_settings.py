@@ -55,7 +55,7 @@ def test_each_form_is_stored(cluster, tab, bucket):
     save(tab)
     [rule] = bucket.call("get_bucket_cors")["CORSRules"]
     assert (rule["AllowedOrigins"], set(rule["AllowedMethods"])) == (["https://app.example.org"], {"GET", "HEAD", "PUT"})
-    label("GiB at most").press_sequentially("1.5", delay=50)
+    label("GiB maximum").press_sequentially("1.5", delay=50)
     save(tab)
     assert json.loads(cluster.covey(1, "bucket", "show", bucket.name, "--json").stdout)["quota"] == {"bytes": 3 << 29, "objects": None}
     label("With a named key").check()

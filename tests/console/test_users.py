@@ -54,7 +54,7 @@ def test_a_user_from_the_first_key_to_the_removal(cluster, tab, bucket):
         tab.shows(reason)
     erik = cluster.client_of(*key, 1)
     erik.put_object(Bucket=bucket.name, Key="mine", Body=b"x")
-    tab.page.get_by_label("files at most").fill("7")
+    tab.page.get_by_label("files maximum").fill("7")
     tab.click("Change the quota")
     tab.shows("Saved.")
     assert json.loads(cluster.covey(1, "user", "show", "erik", "--json").stdout)["quota"]["objects"] == 7
@@ -116,7 +116,7 @@ def test_sessions_end_and_keys_are_deleted(cluster, tab):
     given = user.aws("sts").get_session_token()["Credentials"]
     temporary = [given[name] for name in ("AccessKeyId", "SecretAccessKey", "SessionToken")]
     assert signed(url, temporary).status_code == 200
-    tab.click("Users", user.name, "End all sessions", "End them")
+    tab.click("Users", user.name, "End all sessions", "End the sessions")
     tab.shows("All sessions have ended")
     assert (signed(url, temporary).status_code, signed(url, user.key).status_code) == (403, 200)
     tab.click("Delete", "Delete the key")
@@ -140,5 +140,5 @@ def test_a_role_shows_whom_it_trusts(carol, tab):
     carol.aws("iam").create_role(RoleName="nightly", AssumeRolePolicyDocument=policy({"Effect": "Allow", "Principal": {"AWS": arn}, "Action": "sts:AssumeRole"}))
     tab.click("Users", "nightly")
     tab.shows(arn)
-    tab.click("End all sessions", "End them")
+    tab.click("End all sessions", "End the sessions")
     tab.shows("AWSRevokeOlderSessions")

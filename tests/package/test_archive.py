@@ -98,7 +98,7 @@ def test_find_matches_characters_without_a_system_locale(root):
 def test_the_launcher_alone_says_what_is_missing(bundle, tmp_path):
     done = subprocess.run([shutil.copy(bundle / "covey", tmp_path), "version"], capture_output=True, text=True, check=False)
     assert done.returncode == 127
-    assert "beside the archive's lib directory" in done.stderr
+    assert "next to the archive's lib directory" in done.stderr
 
 
 def test_each_kind_of_library_is_in_the_sbom_and_has_its_licence(bundle):

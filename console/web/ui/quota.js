@@ -14,6 +14,6 @@ export function quotaFields(quota, held) {
     held.bytes !== undefined && h("p.soft", t("Current usage: {size} in {n} file.|Current usage: {size} in {n} files.", { size: size(held.bytes), n: held.objects }),
       held.quota_used_percent !== undefined && ` ${number(held.quota_used_percent)} %`),
     held.quota_used_percent !== undefined && gauge(held.quota_used_percent / 100),
-    h("div.line", limit("bytes", GIB, t("GiB at most"), "any"), limit("objects", 1, t("files at most"), 1)),
+    h("div.line", limit("bytes", GIB, t("GiB maximum"), "any"), limit("objects", 1, t("files maximum"), 1)),
   ];
 }

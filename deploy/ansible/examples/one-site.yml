@@ -1,4 +1,4 @@
-# Three boxes at home. `ansible-playbook -i hosts.yml covey.cluster.site`
+# Three nodes at home. `ansible-playbook -i hosts.yml covey.cluster.site`
 all:
   children:
     covey:
@@ -9,10 +9,10 @@ all:
       vars:
         ansible_user: pi
         covey_package: "{{ inventory_dir }}/covey_0.2.0_{{ covey_architecture }}.deb"
-        # Data on a USB disk of each box. It is formatted only if it is blank and no disk is called so.
+        # Each node stores its data on a USB disk. The device is formatted only if it is blank and no disk has this label.
         covey_disks:
           - {label: covey-data, path: /srv/covey, format: /dev/sda}
         covey_users:
           - {name: me, buckets: [photos]}
-        # Clients use this address; whichever box serves has it. Leave it out of what your router gives to others.
+        # Clients use this address, which moves to a healthy node. Exclude it from your router's DHCP range.
         vip_address: 192.168.1.50/24

@@ -1,8 +1,8 @@
-# Five boxes at three sites, each behind a router with one public address. Copies are spread over the sites, so any one of them may burn down.
+# Five nodes at three sites, each behind a router with one public address. Copies are spread across the sites, so any one site can be lost.
 #
-# Each router passes on to each of its boxes, with the numbers unchanged: covey_gossip_port (UDP and TCP) and covey_rpc_port (TCP). So boxes
-# behind the same address have ports of their own. One site may do without these: its boxes then dial out.
-# covey_address may be a name. S3 is not passed on: clients use the address of their own site.
+# Each router forwards covey_gossip_port (UDP and TCP) and covey_rpc_port (TCP) to its nodes without changing the port numbers, so nodes
+# behind the same address need different ports. One site can omit port forwarding; its nodes then use outgoing connections.
+# covey_address can be a host name. S3 is not forwarded, because clients use the address of their own site.
 all:
   children:
     covey:
@@ -35,7 +35,7 @@ all:
       vars:
         ansible_user: pi
         covey_package: "{{ inventory_dir }}/covey_0.2.0_{{ covey_architecture }}.deb"
-        # Of any boxes that are always there; by default of all.
+        # Any nodes that are always online. The default is the other nodes of the group.
         covey_seeds: ["192.0.2.10:3901", "198.51.100.20:3901", "203.0.113.30:3901"]
         covey_settings: {gossip_profile: wan}
         covey_users:

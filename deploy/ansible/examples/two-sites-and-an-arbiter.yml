@@ -1,10 +1,10 @@
-# Two homes behind NAT keep a copy of everything each. The smallest rented server votes as their arbiter, and relays between them.
-# A gateway beside a GPU caches the training data, and may be off: leave it out of a run with --limit '!gpu'.
+# Two homes behind NAT each store a full copy. A small rented server is their arbiter, and relays traffic between them.
+# A gateway on a GPU machine caches the training data. While it is offline, exclude it from a run with --limit '!gpu'.
 all:
   children:
     covey:
       hosts:
-        rented:  # first, since it founds the cluster and the others dial it
+        rented:  # listed first, because it creates the cluster and the other nodes connect to it
           ansible_host: covey.example.net
           covey_address: covey.example.net
           covey_zone: rented

@@ -1,8 +1,8 @@
-# New boxes for the cluster: put them into the inventory, then `-e box=node4` (several: node4,node5).
-- name: Look at the choice
+# Adds nodes to the cluster. List them in the inventory, then pass `-e box=node4` or `-e box=node4,node5`.
+- name: Check the arguments
   ansible.builtin.import_playbook: chosen.yml
 
-- name: New boxes
+- name: Set up the new nodes
   hosts: "{{ box | default('nobody') }}"
   become: true
   gather_subset: ['!all', network, virtual]

@@ -1,13 +1,13 @@
-# What cannot be made again, into `backup` beside the inventory (-e folder=...): the cluster's secret, settings, lists of users, buckets and
-# nodes. With `-e buckets=photos,mail` also what is in these buckets, copied by rclone, which this machine needs then.
-- name: Settings of each box
+# Saves the cluster secret, the settings and lists of users, buckets and nodes in `backup` next to the inventory (or -e folder=...).
+# `-e buckets=photos,mail` also copies the objects in these buckets, which requires rclone on the control node.
+- name: Back up the settings of each node
   hosts: covey
   become: true
   gather_facts: false
   vars: &target
     target: "{{ folder | default(inventory_dir ~ '/backup') }}"
   tasks:
-    - name: Make a folder that only you can read
+    - name: Create a private backup directory
       ansible.builtin.file:
         path: "{{ target }}"
         state: directory
@@ -16,26 +16,26 @@
       become: false
       run_once: true
 
-    - name: Fetch them
+    - name: Fetch covey.toml
       ansible.builtin.fetch:
         src: /etc/covey/covey.toml
         dest: "{{ target }}/{{ inventory_hostname }}.toml"
         flat: true
 
-- name: What the boxes share
+- name: Back up the cluster secret and the lists
   hosts: covey[0]
   become: true
   gather_facts: false
   vars: *target
   tasks:
-    - name: Fetch the secret, without which data folders cannot be read again
+    - name: Fetch the cluster secret, which is needed to read the data directories
       ansible.builtin.fetch:
         src: /etc/covey/secret
         dest: "{{ target }}/secret"
         flat: true
       no_log: true
 
-    - name: Keep others from reading it, wherever the folder is copied
+    - name: Restrict the permissions of the secret
       ansible.builtin.file:
         path: "{{ target }}/secret"
         mode: "0600"

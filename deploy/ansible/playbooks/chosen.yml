@@ -1,10 +1,10 @@
-# Begins add.yml, remove.yml and replace.yml: they need to be told a box.
-- name: The choice
+# Checks that add.yml, remove.yml or replace.yml was given a node.
+- name: Check the arguments
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Look whether a box was named
+    - name: Check that a node was specified
       ansible.builtin.assert:
         that: box is defined
-        fail_msg: "Say which box, as the inventory calls it: -e box=node4"
+        fail_msg: "Specify the node by its inventory name, for example: -e box=node4"
         quiet: true

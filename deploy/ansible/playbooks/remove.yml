@@ -1,13 +1,13 @@
-# Takes boxes out of the cluster, dead or alive: -e box=node4. Their data moves to the others first.
-- name: Look at the choice
+# Removes nodes from the cluster, whether online or not: -e box=node4. Their data is first moved to the remaining nodes.
+- name: Check the arguments
   ansible.builtin.import_playbook: chosen.yml
 
-- name: Hand their data over
+- name: Move the data to the remaining nodes
   hosts: covey:!{{ box | default('nobody') }}
   become: true
   gather_facts: false
   tasks:
-    - name: Take the box out
+    - name: Remove the node from the cluster
       ansible.builtin.include_role:
         name: covey
         tasks_from: remove
@@ -16,13 +16,13 @@
         loop_var: covey_leaver
       run_once: true
 
-- name: Stop them
+- name: Stop the removed nodes
   hosts: "{{ box | default('nobody') }}"
   become: true
   gather_facts: false
   ignore_unreachable: true
   tasks:
-    - name: Stop Covey, and the address that follows it
+    - name: Stop Covey and release the virtual IP address
       ansible.builtin.systemd_service:
         name: covey.service
         state: stopped

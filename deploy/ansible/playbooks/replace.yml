@@ -1,25 +1,25 @@
-# An empty box in the place of one that is lost, under the same name and with the same settings: -e box=node2.
-- name: Look at the choice
+# Replaces a lost node with an empty one that has the same name and settings: -e box=node2.
+- name: Check the arguments
   ansible.builtin.import_playbook: chosen.yml
 
-- name: The new box
+- name: Check the replacement node
   hosts: "{{ box | default('nobody') }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look whether the box is empty
+    - name: Check for an existing cluster secret
       ansible.builtin.stat:
         path: /etc/covey/secret
       register: covey_old
 
-    - name: Stop where it is not
+    - name: Fail if the node is already set up
       ansible.builtin.assert:
         that: not covey_old.stat.exists
         fail_msg: >-
-          {{ inventory_hostname }} is set up already, so it is not the empty box that takes the place of a lost one. Does it only
-          have to be started? See `systemctl status covey` there.
+          {{ inventory_hostname }} is already set up, and only an empty node can replace a lost one. It may only need to be started;
+          run `systemctl status covey` on it.
         quiet: true
 
-- name: Put it in the place of the old one
+- name: Replace the lost node
   ansible.builtin.import_playbook: add.yml

@@ -1,25 +1,25 @@
-# A new secret for the cluster, while it serves; for when the old one may have leaked. Take a stolen box out first: remove.yml.
-- name: Any box
+# Replaces the cluster secret without downtime, for example after a leak. If a node was stolen, run remove.yml first.
+- name: Rotate the cluster secret
   hosts: covey[0]
   become: true
   gather_facts: false
   tasks:
-    - name: Hand out a new secret and forget the old one
+    - name: Distribute a new secret and retire the old one
       ansible.builtin.command: covey secret rotate{{ ' --force' if force | default(false) | bool else '' }}
       register: rotation
       changed_when: true
       timeout: "{{ covey_patience | default(600) }}" # it goes on by itself
 
-    - name: Show how it went
+    - name: Show the result
       ansible.builtin.debug:
         msg: "{{ rotation.stdout_lines | last }}"
 
-- name: All boxes
+- name: Update the saved directory keys
   hosts: covey
   become: true
   gather_facts: false
   tasks:
-    - name: Keep the keys of encrypted folders, which the new secret seals
+    - name: Save the directory keys, now encrypted with the new secret
       ansible.builtin.include_role:
         name: covey
         tasks_from: keep-folder-key

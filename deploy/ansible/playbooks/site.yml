@@ -1,5 +1,5 @@
-# From bare boxes to a healthy cluster with its first users and buckets. A second run changes nothing.
-- name: Boxes
+# Sets up a cluster on new machines, and creates its first users and buckets. A second run changes nothing.
+- name: Set up the nodes
   hosts: covey
   become: true
   gather_subset: ['!all', network, virtual]
@@ -9,12 +9,12 @@
     - role: vip
       when: vip_address is defined
 
-- name: Users and buckets
+- name: Set up users and buckets
   hosts: covey[0]
   become: true
   gather_facts: false
   tasks:
-    - name: Make them
+    - name: Create users and buckets
       ansible.builtin.import_role:
         name: covey
         tasks_from: users

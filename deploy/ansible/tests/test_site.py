@@ -194,7 +194,7 @@ def test_a_new_release_under_load(site, tmp_path):
     load.check()
     assert all(version.endswith(".1") for version in versions(site))
     # Each box is asked for, changed and looked at before the next.
-    steps = ["Ask whether this box may stop", "Install it", "Say what is wrong"]
+    steps = ["Wait until this node can be stopped safely", "Install the package", "Report the cluster's health"]
     done = re.findall(rf"^TASK \[covey : ({'|'.join(steps)})\] \**\n(?:FAILED - RETRYING.*\n)*(?:ok|changed): \[(\w+)\]", site.said, re.MULTILINE)
     assert done[-9:] == [(step, box) for box in ("node1", "node2", "node3") for step in steps]
 
@@ -206,7 +206,7 @@ def test_a_bad_release_is_taken_back_and_goes_no_further(site, tmp_path):
             f.write("#!/bin/sh\nexit 1\n")
 
     site.play("upgrade", "-e", "covey_patience=60", package=repack(tmp_path, "{}.2", spoil), fails=True)
-    assert "node1 has Covey" in site.said and "The boxes after it were not touched" in site.said
+    assert "node1 was rolled back to Covey" in site.said and "the remaining nodes were not upgraded" in site.said
     assert all(version.endswith(".1") for version in versions(site))
     site.wait_until_healthy()
     site.play("status")
@@ -215,7 +215,7 @@ def test_a_bad_release_is_taken_back_and_goes_no_further(site, tmp_path):
 @pytest.mark.long
 def test_an_older_release_is_refused(site):
     site.play("site", package=PACKAGE, fails=True)
-    assert "An older release may not read what a" in site.said
+    assert "an older release may be unable to read" in site.said
 
 
 @pytest.mark.long

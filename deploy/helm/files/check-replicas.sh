@@ -12,7 +12,7 @@ done
 if [ -z "$members" ]; then
   # An upgrade may be what mends the cluster, so it is refused only if it takes a pod away.
   getent hosts "$NAME-$replicas.$NAME-nodes" >/dev/null || exit 0
-  echo "No node can say whether $NAME-$replicas still holds data. Keep the number of replicas until covey status is healthy."
+  echo "Cannot determine whether $NAME-$replicas still holds data. Do not reduce the replicas until covey status reports a healthy cluster."
   exit 1
 fi
 
@@ -23,7 +23,7 @@ for member in $members; do
   [ "$number" -lt "$replicas" ] || leaving="$leaving $member"
 done
 [ -n "$leaving" ] || exit 0
-echo "These nodes still hold data:$leaving. Move it to the others first:"
+echo "These nodes still hold data:$leaving. Move the data to the remaining nodes first:"
 echo "  kubectl exec -it $NAME-0 -- covey node remove$leaving"
-echo "Then wait until covey status no longer shows that they hand data over."
+echo "Then wait until covey status shows that the transfer has finished."
 exit 1

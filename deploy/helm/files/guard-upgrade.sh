@@ -24,7 +24,7 @@ api() {
     esac
     sleep 2
   done
-  printf '%s\n' "$method $path failed: $answer" "Let this Job reach the API server, or set upgradeGuard.enabled=false."
+  printf '%s\n' "$method $path failed: $answer" "Allow this Job to reach the API server, or set upgradeGuard.enabled=false."
   exit 1
 }
 
@@ -90,7 +90,7 @@ elif [ -n "$(field metadata '    covey\/rollout')" ]; then
     step
     sleep 2
   done
-  echo "Still not ready:$unready. No further pod is replaced, to keep the majority."
+  echo "Still not ready:$unready. No more pods will be replaced, to preserve the quorum."
   echo "Find the cause with kubectl describe and kubectl logs. Then run helm upgrade again."
   exit 1
 fi

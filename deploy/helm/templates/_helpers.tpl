@@ -2,7 +2,7 @@
 {{- define "covey.name" -}}
 {{- $name := .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-covey" .Release.Name) (contains "covey" .Release.Name)) -}}
 {{- if or (gt (len $name) 24) (contains "." $name) -}}
-{{- fail (printf "the name %s has a dot or more than 24 characters: set fullnameOverride" $name) -}}
+{{- fail (printf "the name %s contains a dot or is longer than 24 characters; set fullnameOverride" $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end -}}
@@ -61,7 +61,7 @@ tolerations: {{ toJson .Values.tolerations }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
 {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage -}}
 {{- if ne (include "covey.bytes" $size) $bytes -}}
-{{- fail (printf "persistence.size is %s in the StatefulSet, and cannot change there. Resize each claim, run `kubectl delete statefulset %s --cascade=orphan`, and upgrade again (docs/operate/kubernetes.md)" $size $name) -}}
+{{- fail (printf "persistence.size is %s in the StatefulSet and cannot be changed in place. Resize each claim, run `kubectl delete statefulset %s --cascade=orphan`, and upgrade again (docs/operate/kubernetes.md)" $size $name) -}}
 {{- end -}}
 {{- /* The nodes of an earlier chart may hold far more than they have claimed. */ -}}
 {{- if not (dig "metadata" "annotations" "covey/capacity" "" .) }}{{ $capacity = 0 }}{{ end -}}

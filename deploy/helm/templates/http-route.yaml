@@ -1,8 +1,8 @@
 {{- if .Values.httpRoute.enabled }}
 {{- $name := include "covey.name" . }}
 {{- $route := .Values.httpRoute }}
-{{- if not $route.parentRefs }}{{ fail "httpRoute.parentRefs is missing: name your Gateway" }}{{ end }}
-{{- range $port, $host := dict "s3" (required "httpRoute.s3Host is missing" $route.s3Host) "console" $route.consoleHost }}
+{{- if not $route.parentRefs }}{{ fail "httpRoute.parentRefs is required; specify your Gateway" }}{{ end }}
+{{- range $port, $host := dict "s3" (required "httpRoute.s3Host is required" $route.s3Host) "console" $route.consoleHost }}
 {{- if $host }}
 ---
 apiVersion: gateway.networking.k8s.io/v1

@@ -1,6 +1,6 @@
 {{- if .Values.ingress.enabled }}
 {{- $name := include "covey.name" . }}
-{{- $hosts := dict "s3" (required "ingress.s3Host is missing" .Values.ingress.s3Host) "console" .Values.ingress.consoleHost }}
+{{- $hosts := dict "s3" (required "ingress.s3Host is required" .Values.ingress.s3Host) "console" .Values.ingress.consoleHost }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

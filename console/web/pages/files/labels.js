@@ -49,6 +49,6 @@ export function lockForm(file, changed, headers) {
     const hold = () => act.run(() => sendDocument("PUT", shown(), "legal-hold", toXml("LegalHold", { Status: held ? "OFF" : "ON" })));
     return h("form.stack", { onsubmit: lock }, field(t("Retain until"), input(form, "until", { type: "datetime-local", required: true })),
       choice(t("Not even administrators can delete it"), null, form.strict, (on) => (form.strict = on)), outcome(act),
-      h("p.line", submit(t("Lock it"), act), button(held ? t("Release legal hold") : t("Place legal hold"), hold)));
+      h("p.line", submit(t("Lock this version"), act), button(held ? t("Release legal hold") : t("Place legal hold"), hold)));
   };
 }

@@ -26,7 +26,7 @@ export function memberships(holder, candidates, changed) {
 
 export function sessionSection(user, changed) {
   const act = action(changed);
-  const ask = () => act.ask(t("Applications that use a temporary key will have to request a new one."), t("End them"),
+  const ask = () => act.ask(t("Applications that use a temporary key will have to request a new one."), t("End the sessions"),
     () => api("end-sessions", { user, end_sessions: true }).then(() => say(t("All sessions have ended."))));
   return () => section(t("Sessions"), h("p.soft", t("Temporary keys are not stored, so they cannot be listed. You can end all sessions issued so far.")),
     outcome(act), may("ManageUsers") && button(t("End all sessions"), ask));

@@ -1,4 +1,4 @@
-# What each means is told in meta/argument_specs.yml.
+# These variables are documented in meta/argument_specs.yml.
 covey_group: covey
 
 covey_package: ""

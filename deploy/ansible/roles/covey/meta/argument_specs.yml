@@ -1,141 +1,143 @@
 argument_specs:
   main: &main
-    short_description: A node of a Covey cluster, from the package to a healthy cluster
+    short_description: Install and configure a node of a Covey cluster
     options:
       covey_group:
         type: str
         default: covey
-        description: The inventory's group of all boxes of the cluster.
+        description: The inventory group that contains all nodes of the cluster.
       covey_package:
         type: path
         default: ""
         description: >-
-          The package, a file covey_VERSION_ARCHITECTURE.deb on the machine that runs Ansible. For boxes of both kinds write
-          {{ covey_architecture }} in its name.
+          The package file on the control node, named covey_VERSION_ARCHITECTURE.deb. If the nodes have different architectures, use {{
+          covey_architecture }} in the name.
       covey_repository:
         type: path
         default: ""
-        description: Or the file covey.sources of an apt repository that has it (deploy/package repo), on the machine that runs Ansible.
+        description: The covey.sources file of an apt repository (see deploy/package repo), on the control node. An alternative to covey_package.
       covey_version:
         type: str
         default: ""
-        description: The release to take from the repository. By default the newest.
+        description: The version to install from the repository. Defaults to the latest.
       covey_name:
         type: str
-        description: The box's name in the cluster. By default as in the inventory.
+        description: The name of the node in the cluster. Defaults to its inventory name.
       covey_zone:
         type: str
         default: default
-        description: Where the box stands. Copies are spread over zones, so give each site its own.
+        description: The location of the node. Copies are spread across zones, so use one zone per site.
       covey_role:
         type: str
         default: data
         choices: [data, arbiter, gateway]
         description: >-
-          An arbiter is a small box that votes beside two data nodes. A gateway only serves S3, and cannot be the first box of a new cluster.
+          An arbiter is a small node that provides the third vote for two data nodes. A gateway only serves S3, and cannot be the first node
+          of a new cluster.
       covey_cache_size:
         type: str
         default: ""
-        description: How much a gateway keeps of what it has read, such as 200GB. By default nothing.
+        description: The size of a gateway's read cache, such as 200GB. The cache is disabled by default.
       covey_cache_dir:
         type: str
         default: /var/lib/covey/cache
-        description: Where it keeps that.
+        description: The directory for a gateway's read cache.
       covey_address:
         type: str
         description: >-
-          The name or address at which the other boxes reach this one. By default ansible_host, else the address of its default route.
-          Behind NAT the default works, if another box can be dialled.
-          Or name the router, which then passes covey_gossip_port and covey_rpc_port on without changing them.
+          The host name or address at which other nodes reach this node. Defaults to ansible_host if that is an IP address, and otherwise to
+          the address of the default route's interface. Behind NAT, the default works if another node accepts incoming connections.
+          Alternatively, specify the router's address, and forward covey_gossip_port and covey_rpc_port without changing the port numbers.
       covey_s3_port:
         type: int
         default: 3900
-        description: Where this box serves clients.
+        description: The port for S3 clients.
       covey_gossip_port:
         type: int
         default: 3901
-        description: Where it listens to the others, by UDP and TCP. Boxes behind one address need ports of their own.
+        description: The UDP and TCP port for gossip between nodes. Nodes that share an address need different ports.
       covey_rpc_port:
         type: int
         default: 3902
-        description: Where others bring and fetch data. Boxes behind one address need ports of their own.
+        description: The port for data transfers between nodes. Nodes that share an address need different ports.
       covey_seeds:
         type: list
         elements: str
-        description: Gossip addresses of other boxes. By default those of the group.
+        description: The gossip addresses of other nodes. Defaults to the other nodes in the group.
       covey_settings:
         type: dict
         default: {}
-        description: "More settings for covey.toml, for example memory_cap: 512MiB."
+        description: >-
+          Additional settings for covey.toml, for example memory_cap: 512MiB.
       covey_tls_certificate:
         type: path
         default: ""
         description: >-
-          A PEM file on the machine that runs Ansible, with its chain: S3 is served by HTTPS then. It has to name what clients call, such as
-          vip_address. Each box may have its own. Where a program on the box renews it, set tls_certificate and tls_key in covey_settings instead.
+          A PEM file on the control node with the certificate and its chain. Enables HTTPS for S3. The certificate must cover the name or
+          address that clients use, such as vip_address. Each node can have its own. If a program on the node renews the certificate, set
+          tls_certificate and tls_key in covey_settings instead.
       covey_tls_key:
         type: path
         default: ""
-        description: The key of this certificate, a PEM file on the machine that runs Ansible.
+        description: A PEM file on the control node with the certificate's private key.
       covey_tls_ca:
         type: path
         default: ""
         description: >-
-          The certificate of the CA that signed it, on the machine that runs Ansible, where its system does not trust that CA. The files in
-          covey_credentials name it, too.
+          The certificate of the issuing CA, on the control node. Required if the control node does not already trust that CA. The files in
+          covey_credentials also refer to it.
       covey_endpoint:
         type: str
         default: ""
-        description: >-
-          Where clients find S3, such as https://s3.example.net:3900. By default vip_address, or the first box.
+        description: The S3 URL for clients, such as https://s3.example.net:3900. Defaults to vip_address, or to the first node.
       covey_disks:
         type: list
         default: []
         elements: dict
-        description: Data disks. By default data stands in /var/lib/covey.
+        description: The data disks. By default, data is stored in /var/lib/covey.
         options:
           label:
             type: str
-            description: The label of its file system.
+            description: The label of the file system.
           uuid:
             type: str
-            description: Or its UUID.
+            description: The UUID of the file system. An alternative to label.
           path:
             type: path
             required: true
-            description: Where it is mounted.
+            description: The mount point.
           tier:
             type: str
             choices: [fast, slow]
-            description: A slow disk takes what is cold. The first disk is always fast.
+            description: Slow disks store cold data. The first disk is always fast.
           format:
             type: path
-            description: The device that may be formatted when no disk has the label. It must be blank.
+            description: The device to format if no disk has the label. It must be blank.
       covey_meta_dir:
         type: path
         default: /var/lib/covey/meta
-        description: The folder for metadata. Use the fastest disk.
+        description: The metadata directory. Use the fastest disk.
       covey_time_sync:
         type: bool
         default: true
-        description: Sees to it that a service sets the clock.
+        description: Whether to install and enable a time synchronization service if none is active.
       covey_firewall:
         type: bool
         default: true
-        description: Opens the ports in ufw or firewalld, where one of them is active.
+        description: Whether to open Covey's ports in ufw or firewalld, if either is active.
       covey_journal_size:
         type: str
         default: 200M
-        description: The size limit of systemd's journal, which is also made persistent. Empty leaves the journal alone.
+        description: The size limit of the systemd journal, which is also made persistent. If empty, the journal is not configured.
       covey_watchdog:
         type: str
         default: 15s
-        description: After how long the hardware restarts a box that hangs. Empty leaves it alone.
+        description: The timeout after which the hardware watchdog reboots a hung machine. If empty, the watchdog is not configured.
       covey_users: &users
         type: list
         default: []
         elements: dict
-        description: S3 users to be made.
+        description: The S3 users to create.
         options:
           name:
             type: str
@@ -144,28 +146,28 @@ argument_specs:
           buckets:
             type: list
             elements: str
-            description: Buckets that are made for this user.
+            description: The buckets to create for this user.
       covey_cluster_file:
         type: str
         default: ""
-        description: A file for `covey apply`, on the machine that runs Ansible.
+        description: A file for `covey apply`, on the control node.
       covey_cluster_secrets:
         type: dict
         default: {}
-        description: The secrets that this file refers to as { file = "NAME" }, by NAME.
+        description: The secrets that the cluster file refers to as { file = "NAME" }, keyed by NAME.
       covey_credentials:
         type: path
-        description: The folder on the machine that runs Ansible which gets a file of access keys for each user.
+        description: The directory on the control node in which each user's access key is saved.
       covey_patience:
         type: int
         default: 600
-        description: How many seconds the cluster may take to be healthy.
+        description: How many seconds to wait for the cluster to become healthy.
       covey_moving:
         type: int
         default: 86400
-        description: How many seconds remove.yml waits for the data of a box to reach the others. The cluster goes on moving it after that.
+        description: How many seconds remove.yml waits for a node's data to be moved. The cluster continues moving it after a timeout.
       covey_fewer_copies:
         type: bool
         default: false
-        description: Whether remove.yml may take out a box although fewer copies remain then, or a disk gets nearly full.
+        description: Whether remove.yml may remove a node even if that reduces the number of copies or nearly fills a disk.
   users: *main

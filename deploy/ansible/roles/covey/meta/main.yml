@@ -1,6 +1,6 @@
 galaxy_info:
   author: The Covey project
-  description: A node of a Covey cluster, from the package to a healthy cluster
+  description: Install and configure a node of a Covey cluster
   license: Apache-2.0
   min_ansible_version: "2.15"
   platforms:

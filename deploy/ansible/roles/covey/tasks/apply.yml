@@ -5,7 +5,7 @@
     covey_apply_reference: (?i)\{\s*file\s*=\s*["']([^"']+)["']
     covey_apply_given: "{{ covey_cluster_secrets | list }}"
   block:
-    - name: Make a private folder for the cluster file
+    - name: Create a private directory for the cluster file
       ansible.builtin.tempfile:
         state: directory
         path: /run
@@ -23,7 +23,7 @@
       check_mode: false
       diff: false
 
-    - name: Copy its secrets
+    - name: Copy the secrets for the cluster file
       ansible.builtin.copy:
         content: "{{ item.value }}"
         dest: "{{ covey_apply_folder.path }}/{{ item.key | replace('/', '%2F') }}"
@@ -33,14 +33,14 @@
       check_mode: false
       no_log: true
 
-    - name: Find out which of the files that it refers to are on the node
+    - name: Check which referenced files exist on the node
       ansible.builtin.stat:
         path: "{{ [covey_apply_folder.path, item] | path_join }}"
         get_checksum: false
       loop: "{{ lookup('ansible.builtin.file', covey_apply_source) | regex_findall(covey_apply_reference) | difference(covey_apply_given) }}"
       register: covey_apply_found
 
-    - name: Copy the others from beside the cluster file
+    - name: Copy the missing files from the control node
       vars:
         covey_apply_local: "{{ [covey_apply_source | dirname, item] | path_join }}"
       ansible.builtin.copy:
@@ -66,7 +66,7 @@
       diff: false
 
     # A check of bare boxes finds no node to ask. Only a mistake in the file fails it.
-    - name: Bring the cluster to what the file says
+    - name: Run covey apply
       ansible.builtin.command:
         argv: "{{ ['covey', 'apply', '--json', './' ~ covey_cluster_file | basename] + ['--check'] * ansible_check_mode }}"
         chdir: "{{ covey_apply_folder.path }}"
@@ -75,7 +75,7 @@
       failed_when: covey_applied.rc != 0 and (not ansible_check_mode or 'nothing was changed' in covey_applied.stderr | default(''))
       check_mode: false
   always:
-    - name: Remove the cluster file's folder
+    - name: Remove the private directory
       ansible.builtin.file:
         path: "{{ covey_apply_folder.path }}"
         state: absent

@@ -1,5 +1,5 @@
 # Covey ran already. It is asked, not the task that wrote the settings: an earlier run may have ended between the two.
-- name: Let it take over what it can while it runs
+- name: Reload the settings
   ansible.builtin.command: covey reload --json
   register: covey_reloaded
   until: covey_reloaded.rc != 3 # no answer: it is starting
@@ -8,7 +8,7 @@
   changed_when: covey_reloaded.rc == 0 and (covey_reloaded.stdout | from_json).taken | length > 0
   failed_when: covey_reloaded.rc not in [0, 3] and not covey_cannot_reload
 
-- name: Look whether it began before its unit was changed
+- name: Check whether the unit has changed since Covey started
   ansible.builtin.shell:
     cmd: find "$UNIT" -newermt "$(systemctl show --timestamp=unix --property=ExecMainStartTimestamp --value covey.service)"
   environment:
@@ -17,7 +17,7 @@
   changed_when: false
   when: covey_own_folders | length > 0
 
-- name: Restart one box after the other
+- name: Restart one node at a time
   ansible.builtin.include_tasks: restart.yml
   loop: "{{ ansible_play_hosts }}"
   loop_control:

@@ -4,7 +4,7 @@
   register: covey_layout
   changed_when: false
 
-- name: Ask whether this box may stop
+- name: Wait until this node can be stopped safely
   ansible.builtin.command: covey node check {{ covey_name }}
   register: covey_check
   until: covey_check.rc == 0

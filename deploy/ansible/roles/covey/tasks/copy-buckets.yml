@@ -1,21 +1,21 @@
 # Copies covey_buckets into covey_folder, with a key that may only read them and is gone afterwards.
-- name: Make a key
+- name: Create a temporary access key
   ansible.builtin.command: covey key create --name backup --no-create-buckets --json
   register: covey_made
   changed_when: false
   no_log: true
 
-- name: Copy, and take the key back
+- name: Copy the buckets and delete the temporary key
   vars:
     covey_reader: "{{ covey_made.stdout | from_json }}"
   block:
-    - name: Let it read
+    - name: Grant the key read access
       ansible.builtin.command: covey bucket allow {{ item }} --key {{ covey_reader.access_key }} --read
       loop: "{{ covey_buckets }}"
       changed_when: false
 
     # A server that is silent, or that the certificate does not name, ends it within a minute; a copy may take as long as it moves.
-    - name: Copy what is new; nothing is deleted in the copy
+    - name: Copy new and changed objects without deleting any from the backup
       ansible.builtin.command:
         argv: [rclone, copy, --contimeout, 5s, --timeout, 30s, --low-level-retries, "2", --retries, "2",
                "covey:{{ item }}", "{{ covey_folder }}/buckets/{{ item }}"]
@@ -33,11 +33,11 @@
       delegate_to: localhost
       become: false
   always:
-    - name: Forbid it everything again
+    - name: Revoke the key's permissions
       ansible.builtin.command: covey bucket allow {{ item }} --key {{ covey_reader.access_key }}
       loop: "{{ covey_buckets }}"
       changed_when: false
 
-    - name: Delete it
+    - name: Delete the temporary key
       ansible.builtin.command: covey key delete {{ covey_reader.access_key }} --yes
       changed_when: false

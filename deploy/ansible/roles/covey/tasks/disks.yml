@@ -12,12 +12,12 @@
   failed_when: covey_blkid.stdout_lines | default([]) | length > 1
   check_mode: false
 
-- name: Make those that are to be made
+- name: Format the disks that were not found
   ansible.builtin.include_tasks: format.yml
   loop: "{{ covey_blkid.results | rejectattr('stdout') | map(attribute='covey_disk') }}"
   loop_control: *disk
 
-- name: Mount them at every start
+- name: Add the data disks to /etc/fstab
   ansible.builtin.lineinfile:
     path: /etc/fstab
     regexp: '^\S+\s+{{ covey_disk.path | regex_escape }}\s'
@@ -28,7 +28,7 @@
   loop_control: *disk
   register: covey_fstab
 
-- name: Make the folders for them
+- name: Create the mount points
   ansible.builtin.file:
     path: "{{ covey_disk.path }}"
     state: directory
@@ -36,7 +36,7 @@
   loop: "{{ covey_disks }}"
   loop_control: *disk
 
-- name: Mount them now
+- name: Mount the data disks
   ansible.builtin.shell:
     cmd: mountpoint --quiet "$DISK" || { mount "$DISK" && echo mounted; }
   environment:
@@ -47,7 +47,7 @@
   changed_when: "'mounted' in covey_mount.stdout"
 
 # While a disk is not mounted this folder is missing, and nothing is written beside the disk.
-- name: Make a folder for Covey on each
+- name: Create Covey's directories
   ansible.builtin.file:
     path: "{{ item }}"
     state: directory
@@ -57,7 +57,7 @@
   loop: "{{ covey_own_folders }}"
   when: not ansible_check_mode
 
-- name: Let the file systems encrypt folders
+- name: Enable encryption support on the file systems
   ansible.builtin.shell:
     cmd: |
       [ "$(findmnt --noheadings --output FSTYPE --target "$FOLDER")" = ext4 ] || exit 0

@@ -1,10 +1,10 @@
 # Finds out whether this box is set up: has its settings and the cluster's secret. Where no box is, the first one founds the cluster.
-- name: Look whether this box is set up
+- name: Check whether this node is set up
   ansible.builtin.stat:
     path: /etc/covey/secret
   register: covey_secret_here
 
-- name: Look at all boxes of the group, where none of this play is
+- name: Check whether any other node in the group is set up
   ansible.builtin.stat:
     path: /etc/covey/secret
   delegate_to: "{{ item }}"
@@ -13,25 +13,25 @@
   register: covey_secret_anywhere
   when: covey_founder == inventory_hostname
 
-- name: Stop where none is, and some do not answer
+- name: Fail if a cluster may exist on unreachable nodes
   ansible.builtin.assert:
     that: covey_cluster_exists or covey_silent | length == 0
     fail_msg: >-
-      No box that answers is set up, and these do not answer: {{ covey_silent | join(', ') }}. Is the cluster there?
-      So that no second one begins, nothing is founded: start them, or take them out of the inventory.
+      No reachable node is set up, but a cluster may already exist on {{ covey_silent | join(', ') }}, which could not be reached.
+      No cluster was created. Start the unreachable nodes, or remove them from the inventory.
     quiet: true
   vars:
     covey_silent: "{{ covey_secret_anywhere.results | selectattr('unreachable', 'defined') | map(attribute='item') }}"
   when: covey_founder == inventory_hostname
 
-- name: Stop where a gateway would have to found the cluster
+- name: Fail if the first node of a new cluster is a gateway
   ansible.builtin.assert:
     that: covey_role != 'gateway'
-    fail_msg: The first box of the play founds the cluster, and a gateway cannot. Put another box before {{ inventory_hostname }} in the inventory.
+    fail_msg: A gateway cannot create a cluster. List a data node or an arbiter before {{ inventory_hostname }} in the inventory.
     quiet: true
   when: covey_founder == inventory_hostname and not covey_cluster_exists
 
-- name: Found the cluster, where there is none
+- name: Create the cluster if none exists
   ansible.builtin.command: covey init
   args:
     creates: /etc/covey/secret

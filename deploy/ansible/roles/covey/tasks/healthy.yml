@@ -2,8 +2,8 @@
 - name: Wait for a healthy cluster
   ansible.builtin.include_tasks: wait.yml
 
-- name: Say what is wrong
+- name: Report the cluster's health
   ansible.builtin.assert:
     that: covey_healthy
-    fail_msg: "After {{ covey_wait }} s: {{ covey_summary }}. On {{ inventory_hostname }}, `covey status` says more."
+    fail_msg: "Timed out after {{ covey_wait }} s: {{ covey_summary }}. For details, run `covey status` on {{ inventory_hostname }}."
     success_msg: "{{ covey_summary }}"

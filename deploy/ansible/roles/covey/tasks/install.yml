@@ -8,7 +8,7 @@
 - name: Install Covey from a file
   when: covey_repository | length == 0
   block:
-    - name: Make a folder for packages
+    - name: Create the package directory
       ansible.builtin.file:
         path: /var/cache/covey
         state: directory
@@ -21,7 +21,7 @@
         dest: /var/cache/covey/
         mode: "0644"
 
-    - name: Install it
+    - name: Install the package
       ansible.builtin.apt:
         deb: /var/cache/covey/{{ covey_package | basename }}
         install_recommends: false

@@ -1,5 +1,5 @@
 # Brings an empty box into the cluster.
-- name: Look which boxes could invite
+- name: Find a node that can issue an invitation
   ansible.builtin.command: covey status --json
   delegate_to: "{{ item }}"
   loop: "{{ groups[covey_group] | difference([inventory_hostname]) }}"
@@ -8,12 +8,12 @@
   changed_when: false
   failed_when: false
 
-- name: Stop where there is none
+- name: Fail if no cluster is running
   ansible.builtin.assert:
     that: covey_host | length > 0
     fail_msg: >-
-      The boxes of the group {{ covey_group }} are set up, but none serves a cluster that {{ inventory_hostname }} could join.
-      See `covey status` and `systemctl status covey` there.
+      {{ inventory_hostname }} cannot join because no node in the group {{ covey_group }} is serving a cluster.
+      Run `covey status` and `systemctl status covey` on those nodes.
     quiet: true
 
 - name: Get an invitation
@@ -23,14 +23,14 @@
   changed_when: false
   no_log: true
 
-- name: Take the cluster's secret
+- name: Join the cluster with the invitation
   ansible.builtin.command:
     cmd: covey join {{ (covey_invitation.stdout | from_json).token }}
     creates: /etc/covey/secret
   no_log: true
 
 # The disk of a lost box is readable with the key that it had.
-- name: Give it the key of its folders, where one was kept
+- name: Restore the directory key if one was saved
   ansible.builtin.copy:
     src: "{{ covey_folder_key }}"
     dest: /etc/covey/secret.folders
@@ -40,5 +40,5 @@
   no_log: true
   when: covey_encrypts and covey_folder_key is file
 
-- name: Serve
+- name: Configure and start Covey
   ansible.builtin.include_tasks: serve.yml

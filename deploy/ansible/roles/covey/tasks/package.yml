@@ -1,24 +1,24 @@
 # Finds out which release is installed and which is offered, and has the package at hand. Installs nothing.
-- name: Look which release is installed
+- name: Get the installed version
   ansible.builtin.command: dpkg-query --show --showformat=${db:Status-Status}/${Version} covey
   register: covey_dpkg
   changed_when: false
   failed_when: false
   check_mode: false
 
-- name: Look what the repository offers
+- name: Check the repository
   ansible.builtin.include_tasks: repository.yml
   when: covey_repository | length > 0
 
-- name: Look at the package
+- name: Check the package
   ansible.builtin.assert:
     that: covey_package is match('(.*/)?covey_[^_/]+_[^_/]+\\.deb$')
     fail_msg: >-
-      covey_package must name a file covey_VERSION_ARCHITECTURE.deb, not "{{ covey_package }}"; or set covey_repository.
+      covey_package must be a file named covey_VERSION_ARCHITECTURE.deb, not "{{ covey_package }}". Alternatively, set covey_repository.
     quiet: true
   when: covey_repository | length == 0
 
-- name: Compare them
+- name: Compare the installed and available versions
   ansible.builtin.command: dpkg --compare-versions {{ covey_offered }} ge {{ covey_installed }}
   register: covey_newer
   changed_when: false
@@ -26,10 +26,10 @@
   check_mode: false
   when: covey_installed | length > 0 and covey_offered != covey_installed
 
-- name: Refuse to go back to an older release
+- name: Refuse to downgrade
   ansible.builtin.assert:
     that: covey_newer.rc | default(0) == 0
     fail_msg: >-
-      Covey {{ covey_installed }} is installed and {{ covey_offered }} is offered. An older release may not read what a
-      newer one has written: offer {{ covey_installed }} or a newer one.
+      Cannot downgrade Covey from {{ covey_installed }} to {{ covey_offered }}, because an older release may be unable to read
+      the stored data. Use {{ covey_installed }} or later.
     quiet: true

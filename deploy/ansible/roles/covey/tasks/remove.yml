@@ -1,11 +1,11 @@
 # Takes the node covey_leaver out of the cluster. Runs on another one.
-- name: Look at the nodes
+- name: Get the cluster layout
   ansible.builtin.command: covey layout show --json
   register: covey_layout
   changed_when: false
   check_mode: false
 
-- name: Move its data to the others
+- name: Move the node's data to the remaining nodes
   ansible.builtin.command: covey node remove {{ covey_leaver }}{{ ' --yes' if covey_fewer_copies | bool else '' }}
   when: >-
     covey_leaver in ((covey_layout.stdout | from_json).current.members + (covey_layout.stdout | from_json).gateways | default([]))
@@ -13,7 +13,7 @@
   changed_when: true
   timeout: "{{ covey_moving }}" # it goes on by itself
 
-- name: Wait until it has handed everything over
+- name: Wait until the node has transferred all its data
   ansible.builtin.command: covey node list --json
   register: covey_nodes
   until: >-

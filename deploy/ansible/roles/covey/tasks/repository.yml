@@ -5,13 +5,13 @@
     mode: "0644"
   register: covey_sources
 
-- name: Read its list of packages
+- name: Update the package index
   ansible.builtin.apt:
     update_cache: true
     cache_valid_time: "{{ 0 if covey_sources is changed else 3600 }}"
   changed_when: false
 
-- name: Look which release it offers
+- name: Get the available version
   ansible.builtin.command: apt-cache show --no-all-versions covey{{ '=' if covey_version }}{{ covey_version }}
   register: covey_shown
   changed_when: false

@@ -1,5 +1,5 @@
 # Restarts Covey on this box when the others can do without it, and waits until it is back.
-- name: Ask whether the others can do without this box
+- name: Check that this node can be stopped safely
   ansible.builtin.include_tasks: check.yml
 
 - name: Restart Covey

@@ -4,7 +4,7 @@
   vars:
     covey_with_seeds: true
 
-- name: Take them over
+- name: Reload Covey
   ansible.builtin.systemd_service:
     name: covey.service
     state: reloaded

@@ -6,7 +6,7 @@
 - name: Write the settings
   ansible.builtin.include_tasks: settings.yml
 
-- name: Let the service wait for its disks and write to them
+- name: Configure the service for its disks
   ansible.builtin.shell:
     cmd: |
       units() { cat /etc/systemd/system/covey.service.d/* /etc/systemd/system/covey-disk-return.service 2>/dev/null || true; }
@@ -18,7 +18,7 @@
   when: not ansible_check_mode
 
 # The disk of a box that is lost, in its heir: what is on it does not have to come from the others.
-- name: Take over the data that is there already
+- name: Rebuild the metadata from existing data
   ansible.builtin.command:
     cmd: runuser --user covey -- covey meta rebuild --node
     removes: "{{ covey_data_dirs | first }}/*"
@@ -36,11 +36,11 @@
   register: covey_started
   when: not ansible_check_mode
 
-- name: Let it take over what changed
+- name: Apply the changed settings
   ansible.builtin.include_tasks: changed.yml
   when: covey_started is not changed and not ansible_check_mode
 
-- name: Wait until it is in a cluster
+- name: Wait until the node has joined a cluster
   ansible.builtin.command: covey status --json
   register: covey_status
   until: covey_status.rc in [0, 1] and 'cluster' in covey_status.stdout | from_json
@@ -50,18 +50,18 @@
   failed_when: false
   when: not ansible_check_mode
 
-- name: Keep the key of its folders
+- name: Save the directory key
   ansible.builtin.include_tasks: keep-folder-key.yml
   when: covey_encrypts and not ansible_check_mode
 
-- name: Say why it is not
+- name: Report why Covey is not running
   when: not ansible_check_mode and covey_status.rc not in [0, 1]
   block:
-    - name: Read what it said last
+    - name: Read the last log lines
       ansible.builtin.command: journalctl --identifier=covey --lines=5 --output=cat --no-pager
       register: covey_log
       changed_when: false
 
-    - name: Stop here
+    - name: Report the failure
       ansible.builtin.fail:
-        msg: "Covey does not run on {{ inventory_hostname }}. It said last: {{ covey_log.stdout }}"
+        msg: "Covey is not running on {{ inventory_hostname }}. Last log lines: {{ covey_log.stdout }}"

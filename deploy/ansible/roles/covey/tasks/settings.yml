@@ -1,4 +1,4 @@
-- name: Read the settings as they are
+- name: Read the current settings
   ansible.builtin.command: cat /etc/covey/covey.toml
   register: covey_before
   changed_when: false

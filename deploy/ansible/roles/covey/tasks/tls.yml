@@ -1,5 +1,5 @@
 # The certificate and its key, from the machine that runs Ansible. The node takes a renewed pair by itself.
-- name: Copy the key of the certificate
+- name: Copy the TLS private key
   ansible.builtin.copy:
     src: "{{ covey_tls_key }}"
     dest: /etc/covey/tls.key

@@ -1,28 +1,28 @@
 # Another release on this box, and back to the old one if the cluster is not healthy with it.
-- name: Look at the package
+- name: Check the package
   ansible.builtin.include_tasks: package.yml
 
-- name: Change the release
+- name: Upgrade Covey
   when: covey_offered != covey_installed and not ansible_check_mode
   block:
-    - name: Look whether there is a way back
+    - name: Check that a rollback is possible
       ansible.builtin.command: "{{ covey_way_back }} --simulate"
       register: covey_back
       changed_when: false
       failed_when: false
 
-    - name: Stop where there is none
+    - name: Fail if a rollback is not possible
       ansible.builtin.assert:
         that: covey_back.rc == 0
         fail_msg: >-
-          {{ inventory_hostname }} could not get Covey {{ covey_installed }} back, should the new release fail. Put its package into
-          {{ 'the repository' if covey_repository else '/var/cache/covey there' }}. apt says: {{ covey_back.stderr }}
+          {{ inventory_hostname }} could not roll back to Covey {{ covey_installed }} if the upgrade failed. Add that package to
+          {{ 'the repository' if covey_repository else '/var/cache/covey on that node' }}. apt reported: {{ covey_back.stderr }}
         quiet: true
 
-    - name: Ask whether the others can do without this box
+    - name: Check that this node can be stopped safely
       ansible.builtin.include_tasks: check.yml
 
-    - name: Install and look
+    - name: Install and verify the new release
       block:
         - name: Install the new release
           ansible.builtin.include_tasks: install.yml
@@ -33,21 +33,21 @@
           vars:
             covey_wait: "{{ [covey_patience | int, 300] | min }}"
 
-        - name: Forget the packages before
+        - name: Delete the old packages
           ansible.builtin.command:
             argv: [find, /var/cache/covey, -name, covey_*.deb, "!", -name, "covey_{{ covey_offered }}_*", -delete]
           changed_when: true
           when: covey_repository | length == 0
       rescue:
-        - name: Go back to the old release
+        - name: Roll back to the previous release
           ansible.builtin.command: "{{ covey_way_back }}"
           changed_when: true
 
-        - name: Wait until the cluster is healthy with it
+        - name: Wait until the cluster is healthy after the rollback
           ansible.builtin.include_tasks: wait.yml
 
-        - name: Stop here
+        - name: Report the failure
           ansible.builtin.fail:
             msg: >-
-              {{ inventory_hostname }} has Covey {{ covey_installed }} again, and the cluster says: {{ covey_summary }}. With
-              {{ covey_offered }}: {{ ansible_failed_result.msg | default('see above') }} The boxes after it were not touched.
+              {{ inventory_hostname }} was rolled back to Covey {{ covey_installed }}, and the remaining nodes were not upgraded.
+              Cluster status: {{ covey_summary }}. Error with {{ covey_offered }}: {{ ansible_failed_result.msg | default('see above') }}

@@ -1,5 +1,5 @@
 # The secret key is told once: it goes into a file on the machine that runs Ansible, and nowhere else.
-- name: Make a folder for the keys of users
+- name: Create the credentials directory
   ansible.builtin.file:
     path: "{{ covey_credentials }}"
     state: directory
@@ -7,13 +7,13 @@
   delegate_to: localhost
   become: false
 
-- name: Make an access key for {{ covey_user.name }}
+- name: Create an access key for {{ covey_user.name }}
   ansible.builtin.command: covey key create --json --name {{ covey_user.name }}
   register: covey_key
   changed_when: true
   no_log: true
 
-- name: Keep it where only you can read it
+- name: Save the access key in a private file
   ansible.builtin.copy:
     dest: "{{ covey_credentials }}/{{ covey_user.name }}.env"
     content: |

@@ -6,7 +6,7 @@
   check_mode: false
   failed_when: covey_known.rc != 0 and not ansible_check_mode
 
-- name: Make users
+- name: Create users
   ansible.builtin.include_tasks: user.yml
   loop: "{{ covey_users | rejectattr('name', 'in', covey_known.stdout | default('[]', true) | from_json | map(attribute='name')) }}"
   loop_control:
@@ -15,7 +15,7 @@
   when: not ansible_check_mode
 
 # The address, TLS and the region may have changed since. A name that somebody wrote there stays.
-- name: Tell the users where S3 is
+- name: Update the endpoint in the credentials files
   ansible.builtin.lineinfile:
     path: "{{ item.0 }}"
     regexp: "^{{ item.1.split('=') | first }}="
@@ -45,7 +45,7 @@
   changed_when: false
   when: not ansible_check_mode
 
-- name: Make buckets
+- name: Create buckets
   ansible.builtin.command: covey bucket create {{ item.1 }} --key {{ covey_keys[item.0.name] }}
   loop: "{{ covey_users | subelements('buckets', skip_missing=true) }}"
   loop_control:

@@ -102,7 +102,7 @@ covey_healthy: >-
      (covey_status.stdout | from_json).nodes | selectattr('self') | map(attribute='role') | first in ['member', 'gateway'] }}
 covey_summary: >-
   {{ (covey_status.stdout | from_json).summary if covey_status.stdout else
-     covey_status.stderr | default('`covey status` ended with ' ~ covey_status.rc, true) }}
+     covey_status.stderr | default('`covey status` exited with status ' ~ covey_status.rc, true) }}
 # A member that has the name of this box is another one, or this box was taken out. An arbiter or a gateway may wait for a yes.
 covey_wants_place: >-
   {{ not ansible_check_mode and

@@ -1,17 +1,19 @@
 argument_specs:
   main:
-    short_description: One address for the S3 clients of a site, which follows a box that serves
+    short_description: Provide a virtual IP address that fails over between the nodes of a site
     options:
       vip_address:
         type: str
         required: true
-        description: A free address of the site's network with its prefix, such as 192.168.1.50/24. The same on each box of the site.
+        description: >-
+          An unused address in the site's network, with its prefix length, such as 192.168.1.50/24. It must be the same on every node of the
+          site.
       vip_interface:
         type: str
-        description: The interface that gets it. By default the one of the default route.
+        description: The interface to assign the address to. Defaults to the interface of the default route.
       vip_router_id:
         type: int
-        description: 1 to 255, different from that of everybody else who uses VRRP on this network. By default the address's last number.
+        description: The VRRP router ID, from 1 to 255. It must be unique on the network. Defaults to the last octet of the address.
       vip_url:
         type: str
-        description: What is asked to learn whether this box serves.
+        description: The URL of the health check that determines whether this node is serving requests.

@@ -1,6 +1,6 @@
 galaxy_info:
   author: The Covey project
-  description: One address for the S3 clients of a site
+  description: Provide a virtual IP address for the S3 clients of a site
   license: Apache-2.0
   min_ansible_version: "2.15"
   platforms:

@@ -4,34 +4,34 @@
     install_recommends: false
 
 # Boxes that do not hear each other would all take the address. The role covey found out which firewall there is.
-- name: Let the boxes hear each other through ufw
+- name: Allow VRRP in ufw
   ansible.builtin.command: ufw allow proto vrrp from any comment covey
   register: vip_ufw
   changed_when: "'Skipping' not in vip_ufw.stdout"
   when: "'ufw' in covey_guard.stdout | default('')"
 
-- name: Let the boxes hear each other through firewalld, now and for good
+- name: Allow VRRP in firewalld (runtime and permanent)
   ansible.builtin.command: firewall-cmd {{ item }} --add-protocol=vrrp
   loop: ["", --permanent]
   register: vip_firewalld
   changed_when: "'ALREADY_ENABLED' not in vip_firewalld.stderr"
   when: "'firewalld' in covey_guard.stdout | default('')"
 
-- name: Write its settings
+- name: Write the keepalived configuration
   ansible.builtin.template:
     src: keepalived.conf.j2
     dest: /etc/keepalived/keepalived.conf
     mode: "0644"
   notify: Reload keepalived
 
-- name: Make folders for settings of the units
+- name: Create the systemd drop-in directories
   ansible.builtin.file:
     path: /etc/systemd/system/{{ item }}.service.d
     state: directory
     mode: "0755"
   loop: [covey, keepalived]
 
-- name: Hand the address over before Covey stops, and offer to take it when it has started
+- name: Start keepalived after Covey and stop it before Covey
   ansible.builtin.copy:
     dest: /etc/systemd/system/{{ item.unit }}.service.d/vip.conf
     content: |
@@ -55,6 +55,6 @@
   when: not ansible_check_mode
 
 # Ansible does not sync what it writes. Whoever pulls the plug after the playbook would find these files empty.
-- name: Write the settings to the disk
+- name: Flush the settings to disk
   ansible.builtin.command: sync --file-system /etc
   changed_when: false
