@@ -96,15 +96,16 @@ Task<Result<std::string>> Admin::dispatch(const HttpRequest& request, Result<std
   const api::Route* route = match_route(request.method, request.target, fields);
   if (!route)
     co_return fail(ErrorCode::kNotFound,
-                   fmt::format("the admin API has no {} {}", request.method, request.target));
+                   fmt::format("unknown admin API request: {} {}", request.method, request.target));
   co_return co_await registry_.answer(*route, dump(fields));
 }
 
 Task<HttpResponse> Admin::Public::handle(HttpRequest& request) {
   auto response = co_await admin_.public_answer(request);
   if (response) co_return std::move(*response);
-  co_return error_reply(ErrorCode::kNotFound,
-                        "only /metrics and /health answer here; use the covey command");
+  co_return error_reply(
+      ErrorCode::kNotFound,
+      "this port serves only /metrics and /health; use the covey command for administration");
 }
 
 }  // namespace covey

@@ -70,7 +70,7 @@ Task<Result<std::string>> BucketsApi::find_user(api::UserChoice choice) {
   std::string user = choice.user.empty() ? choice.user_id : choice.user;
   if (user.empty())
     co_return fail(ErrorCode::kNotFound,
-                   "there is no access key " + choice.key + ": covey key list shows them");
+                   "access key " + choice.key + " does not exist; see `covey key list`");
   co_return co_await core_.names.find(std::move(user), core_.soon());
 }
 
@@ -108,12 +108,12 @@ Task<Result<api::Bucket>> BucketsApi::create(api::NewBucket request) {
   CO_TRY(wanted.owner, co_await find_user(request.owner));
   if (!valid_bucket_name(request.name))
     co_return fail(ErrorCode::kInvalid,
-                   "a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-', and begins and "
-                   "ends with a letter or digit");
+                   "invalid bucket name: use 3 to 63 characters from a-z, 0-9, '.' and '-', "
+                   "starting and ending with a letter or digit");
   const auto consistency =
       request.consistency.empty() ? Consistency::kStrong : consistency_named(request.consistency);
   if (!consistency)
-    co_return fail(ErrorCode::kInvalid, "a bucket's consistency is strong or available");
+    co_return fail(ErrorCode::kInvalid, "invalid consistency: expected strong or available");
   wanted.name = request.name, wanted.region = core_.config.region,
   wanted.consistency = *consistency;
   if (core_.config.new_buckets == "closed") close_settings(wanted.settings);
@@ -168,8 +168,9 @@ Task<Result<api::Bucket>> BucketsApi::set_stale_reads(api::StaleReads request) {
   CO_TRY_STATUS(check_level(core_.topology, kLocalReadsLevel, "stale reads"));
   CO_TRY(const BucketRef before, co_await find(name));
   if (before->space.available)
-    co_return fail(ErrorCode::kInvalid,
-                   "bucket " + name + " is available: a site that is cut off reads it already");
+    co_return fail(
+        ErrorCode::kInvalid,
+        "bucket " + name + " is an available bucket, so a disconnected site can already read it");
   std::optional<std::string> kept;
   if (request.on) kept = "1";
   auto bucket = co_await core_.buckets.set(name, kStaleReadsSetting, kept, core_.soon());

@@ -12,7 +12,7 @@ Result<std::string> storage_class_named(std::string name) {
   for (char& c : name)
     c = c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   if (is_storage_class(name)) return name;
-  return fail(ErrorCode::kInvalid, fmt::format("there is no such storage class; there are {}",
+  return fail(ErrorCode::kInvalid, fmt::format("unknown storage class; valid classes are {}",
                                                fmt::join(kStorageClasses, ", ")));
 }
 
@@ -20,7 +20,8 @@ Status check_erasure_level(const Topology& topology) {
   const auto layout = topology.layout();
   if (layout && layout->level >= kErasureLevel) return {};
   return fail(ErrorCode::kInvalid,
-              "this needs every node to have run this release for 10 minutes: see covey status");
+              "this feature requires all nodes to have been running this release for 10 minutes; "
+              "see `covey status`");
 }
 
 ClassesApi::ClassesApi(AdminRegistry& admin, const AdminCore& core, StorageClasses& classes)

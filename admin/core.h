@@ -27,8 +27,9 @@ struct AdminCore {
 // Errors: kNotImplemented (a node runs a release that does not know `feature`).
 inline Status check_level(const Topology& topology, uint32_t level, const std::string& feature) {
   if (const auto layout = topology.layout(); layout && layout->level >= level) return {};
-  return fail(ErrorCode::kNotImplemented, "some nodes run a release that does not know " + feature +
-                                              ": upgrade them, then wait ten minutes");
+  return fail(ErrorCode::kNotImplemented,
+              "some nodes are running a release that does not support " + feature +
+                  "; upgrade them, then wait 10 minutes");
 }
 
 inline Error of_bucket(const std::string& bucket, const Error& error) {

@@ -38,14 +38,15 @@ std::vector<Problem> probe_problems(const std::string& node, const DiskProbe& pr
   Problem problem;
   problem.kind = "disk-unverified", problem.severity = Severity::kBroken, problem.node = node;
   problem.what = fmt::format("node {}: {}", node, doubt);
-  problem.over = "node " + node + ": its disks are verified again";
-  problem.means = "its copies do not count until they are verified; do not stop another node";
-  problem.next = {fmt::format("check its disks. On {}: dmesg | tail", node)};
+  problem.over = "node " + node + ": the disks passed verification";
+  problem.means =
+      "the copies on this node do not count until they are verified; do not stop another node";
+  problem.next = {fmt::format("check the disks on {}: dmesg | tail", node)};
   if (scrub.follows_damage())
     problem.next.push_back(
         scrub.progress().paused
-            ? fmt::format("the scrub is paused. On {}: covey repair resume", node)
-            : fmt::format("follow the scrub. On {}: covey repair status", node));
+            ? fmt::format("resume the paused scrub on {}: covey repair resume", node)
+            : fmt::format("monitor the scrub on {}: covey repair status", node));
   return {problem};
 }
 
@@ -56,7 +57,7 @@ Task<Status> sample_metadata(Disk& disk, const Config& config) {
   if (page.is(ErrorCode::kNotFound)) co_return fail(ErrorCode::kIo, page.error().message);
   if (!page) co_return tl::unexpected(std::move(page).error());
   if (page->view().find_first_not_of('\0') == std::string_view::npos)
-    co_return fail(ErrorCode::kCorrupt, rows + " has lost its header");
+    co_return fail(ErrorCode::kCorrupt, rows + " has no valid header");
   const std::string journals = kv_options(config).journal_dir;
   const Result<std::vector<std::string>> names = co_await disk.list(journals);
   if (names.is(ErrorCode::kNotFound)) co_return fail(ErrorCode::kIo, names.error().message);

@@ -73,10 +73,9 @@ Task<Result<api::Count>> EncryptionApi::count(api::CountRequest asked) {
 
 Task<Status> EncryptionApi::create_external(std::string name, std::string service_key) {
   if (!is_service_key(service_key))
-    co_return fail(ErrorCode::kInvalid,
-                   "'" + service_key +
-                       "' is no name for a key of the key management service: it has up to 128 "
-                       "letters, digits, '-', '_' and '.'; give it with --external=NAME");
+    co_return fail(ErrorCode::kInvalid, "'" + service_key +
+                                            "' is not a valid KMS key name; use --external=NAME "
+                                            "with up to 128 letters, digits, '-', '_' and '.'");
   CO_TRY_STATUS(check_level(core_.topology, kExternalKeyLevel, "external keys"));
   co_return co_await keys_.create_external(std::move(name), std::move(service_key), core_.soon());
 }
@@ -87,7 +86,9 @@ Task<Result<EncryptionApi::Keys>> EncryptionApi::create(api::NewKmsKey request) 
     co_return co_await keys_after(create_external(name, *request.external), name);
   const std::string key = base64_decode(request.secret, kKeyBytes).value_or("");
   if (!request.secret.empty() && key.empty())
-    co_return fail(ErrorCode::kInvalid, "a key is 32 bytes in base64: openssl rand -base64 32");
+    co_return fail(
+        ErrorCode::kInvalid,
+        "the key must be 32 bytes, base64-encoded; generate one with `openssl rand -base64 32`");
   co_return co_await keys_after(keys_.create(name, key, core_.soon()), name);
 }
 

@@ -17,12 +17,13 @@ api::ErasureFigures to_api(const ErasureFigures& figures) {
 }
 
 void tell_erasure(MetricText& out, const ErasureFigures& figures) {
-  out.add("covey_coding_freed_bytes", "Space that coding has freed on this node.",
+  out.add("covey_coding_freed_bytes", "Space freed by erasure coding on this node.",
           figures.freed_bytes);
-  out.add("covey_coding_left_bytes", "Space that coding is still to free on this node.",
+  out.add("covey_coding_left_bytes", "Space that erasure coding has yet to free on this node.",
           figures.to_free_bytes);
   out.add("covey_coded_at_risk_bytes",
-          "Coded objects that are lost if this node is, because another node is down.",
+          "Size of the erasure-coded objects that would be lost with this node, because another "
+          "node is down.",
           figures.at_risk_bytes);
 }
 
@@ -46,11 +47,12 @@ std::optional<Problem> coded_at_risk(const std::vector<NodeView>& nodes) {
   if (bytes == 0) return std::nullopt;
   Problem problem;
   problem.kind = "coded-at-risk", problem.severity = Severity::kWarning;
-  problem.what =
-      fmt::format("up to {} of coded objects would be lost with one more box", human_size(bytes));
-  problem.over = "coded objects survive the loss of a box again";
-  problem.means = "they are served; what the box that is down kept of them is computed";
-  problem.next = {"start the node that is down, or replace its box"};
+  problem.what = fmt::format(
+      "up to {} of erasure-coded objects would be lost if another node failed", human_size(bytes));
+  problem.over = "erasure-coded objects can survive a node failure again";
+  problem.means =
+      "the objects remain readable; the data on the offline node is reconstructed on demand";
+  problem.next = {"start the offline node, or replace its machine"};
   return problem;
 }
 

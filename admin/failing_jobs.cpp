@@ -44,16 +44,16 @@ std::vector<Problem> FailingJobs::problems(const std::string& node) const {
   std::vector<std::string> parts;
   parts.reserve(errors_.size());
   for (const auto& [job, error] : errors_)
-    parts.push_back(fmt::format("the job {} keeps failing: {}", job, error));
+    parts.push_back(fmt::format("job {} keeps failing: {}", job, error));
   Problem problem;
   problem.kind = "job-failing";
   problem.node = node;
   problem.what = fmt::format("node {}: {}", node, fmt::join(parts, "; "));
   // Other servers write some of these errors, and the text goes to terminals.
   std::replace_if(problem.what.begin(), problem.what.end(), is_control, ' ');
-  problem.over = "node " + node + ": its jobs work again";
-  problem.means = "it is tried again, and its work waits until then";
-  problem.next = {fmt::format("on {}: covey status --jobs", node)};
+  problem.over = "node " + node + ": background jobs are working again";
+  problem.means = "the work is delayed until a retry succeeds";
+  problem.next = {fmt::format("check the jobs on {}: covey status --jobs", node)};
   return {problem};
 }
 

@@ -33,21 +33,23 @@ void UpkeepApi::tell_jobs(MetricText& out) const {
     for (const Jobs::View& job : jobs) out.line({{"name", job.name}}, value(job));
   };
   using View = Jobs::View;
-  series("covey_job_running", "1: the background job is at work.",
+  series("covey_job_running", "1 if the background job is running.",
          [](const View& job) { return job.running; });
-  series("covey_job_paused", "1: an operator paused it.",
+  series("covey_job_paused", "1 if an operator has paused the job.",
          [](const View& job) { return job.progress.paused; });
-  series("covey_job_failing", "1: its last pass failed; covey status --jobs says why.",
+  series("covey_job_failing",
+         "1 if the last pass of the job failed; covey status --jobs shows the error.",
          [](const View& job) { return !job.error.empty(); });
-  series("covey_job_passes_total", "Passes that have ended.",
+  series("covey_job_passes_total", "Number of finished passes.",
          [](const View& job) { return job.passes; });
-  series("covey_job_failures_total", "Passes that failed.",
+  series("covey_job_failures_total", "Number of failed passes.",
          [](const View& job) { return job.failures; });
-  series("covey_job_ended_timestamp_seconds", "When the last pass ended; 0: none has.",
+  series("covey_job_ended_timestamp_seconds",
+         "Time when the last pass finished, or 0 if none has finished.",
          [](const View& job) { return static_cast<double>(job.ended.ms) / 1000; });
-  series("covey_job_done_bytes", "Bytes that the current pass has done.",
+  series("covey_job_done_bytes", "Bytes processed in the current pass.",
          [](const View& job) { return job.progress.done; });
-  series("covey_job_size_bytes", "Bytes that the current pass has to do in total; 0: not known.",
+  series("covey_job_size_bytes", "Total bytes to process in the current pass, or 0 if unknown.",
          [](const View& job) { return job.progress.total; });
 }
 

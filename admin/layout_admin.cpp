@@ -52,7 +52,7 @@ Result<PartitionHealth> decode_health(std::string_view bytes) {
   uint64_t count = r.varint();
   for (uint64_t i = 0; i < count && i < kHealthPartitionsMax && r.ok(); ++i)
     health.verified_ago.push_back(r.varint());
-  if (!r.done()) return fail(ErrorCode::kInvalid, "a malformed answer about partitions");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed partition health response");
   return health;
 }
 
@@ -195,7 +195,7 @@ std::string LayoutAdmin::change_line() const {
                       view->moves_done(), view->moves(), human_size(view->bytes_done()),
                       human_size(view->bytes()), view->settled, view->to_settle);
   const auto ms_left = static_cast<int64_t>(view->left_ms);
-  if (ms_left > 0) line += ", about " + human_span(ms_left) + " left";
+  if (ms_left > 0) line += ", about " + human_span(ms_left) + " remaining";
   if (!view->waits.empty()) line += "; " + view->waits;
   for (const ChangeView::Node& node : view->nodes) {
     const Member* member = state->next->find(node.id);
@@ -209,7 +209,7 @@ std::vector<Problem> LayoutAdmin::change_problems() const {
   problem.what = change_line();
   if (problem.what.empty()) return {};
   problem.kind = "layout-change", problem.severity = Severity::kNote;
-  problem.over = "the change of the layout has ended";
+  problem.over = "the layout change ended";
   const ChangeView* view = cluster_.mover().view();
   if (!view) return {problem};
   problem.since.ms = runtime_.clock.wall_now().ms - static_cast<int64_t>(view->elapsed_ms);
@@ -222,10 +222,9 @@ std::vector<Problem> LayoutAdmin::change_problems() const {
   }
   if (full.empty()) return {problem};
   problem.severity = Severity::kBroken;
-  problem.what =
-      fmt::format("the change of the layout waits for room on {}: {}", full, problem.what);
-  problem.means = "nothing is lost; it goes on when there is room";
-  problem.next = {"free or add space there, or revert the change: covey layout revert"};
+  problem.what = fmt::format("waiting for free space on {}: {}", full, problem.what);
+  problem.means = "no data is lost; the change resumes when space is available";
+  problem.next = {"free up or add space there, or revert the change: covey layout revert"};
   return {problem};
 }
 
@@ -301,9 +300,10 @@ Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
   if (member && state.joint()) reasons.push_back(change_line());
   api::NodeCheck shown{.node = node.name, .safe = reasons.empty(), .reasons = reasons};
   if (!member && shown.safe)
-    shown.reasons.push_back(node.name + (state.gateway(node.id)
-                                             ? " is a gateway: only its own clients need it"
-                                             : " is no member and holds no data that counts"));
+    shown.reasons.push_back(node.name +
+                            (state.gateway(node.id)
+                                 ? " is a gateway, so only its own clients depend on it"
+                                 : " is not a member and stores no data that the cluster needs"));
   if (!member) co_return shown;
   shown.others = std::move(departure.others);
   api::WithoutMember& left = shown.member.emplace(without(state, member->id, up));

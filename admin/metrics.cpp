@@ -7,7 +7,7 @@
 namespace covey {
 
 void tell_release(MetricText& out) {
-  out.family("covey_build_info", "The release that runs.");
+  out.family("covey_build_info", "Release that this node is running.");
   out.line({{"version", kCoveyVersion}}, 1);
 }
 
@@ -17,16 +17,16 @@ void tell_members(MetricText& out, const Topology& topology) {
   const std::vector<Member>& members = layout->current.members;
   const auto alive = std::count_if(members.begin(), members.end(),
                                    [&](const Member& member) { return topology.alive(member.id); });
-  out.add("covey_layout_version", "The version of the layout: rises with each change of it.",
+  out.add("covey_layout_version", "Layout version, which increases with every layout change.",
           layout->current.version);
-  out.add("covey_members", "Nodes that hold data.", members.size());
-  out.add("covey_members_alive", "Members that answer gossip.", alive);
+  out.add("covey_members", "Number of members in the layout.", members.size());
+  out.add("covey_members_alive", "Number of members that respond to gossip.", alive);
 }
 
 void tell_levels(MetricText& out, const Levels& levels) {
-  out.family("covey_level", "Memory and queues whose size grows with the load: what is in use.");
+  out.family("covey_level", "Current usage of memory pools and queues that grow with the load.");
   for (const Level& one : levels) out.line({{"of", one.name}}, one.used);
-  out.family("covey_level_limit", "The limit of each covey_level.");
+  out.family("covey_level_limit", "Limit of each covey_level series.");
   for (const Level& one : levels) out.line({{"of", one.name}}, one.limit);
 }
 

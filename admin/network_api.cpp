@@ -217,14 +217,15 @@ Task<Result<api::Network>> NetworkApi::show() {
 void NetworkApi::tell(MetricText& out) {
   const Gossip::Members members = sources_.gossip.members();
   out.family("covey_peer_path",
-             "How this node reaches another one: direct, reverse, relayed or none. Always 1.");
+             "Network path from this node to a peer: direct, reverse, relayed or none. Always 1.");
   for (const MemberView& member : *members)
     if (member.id != sources_.links.self() && member.state <= MemberState::kSuspect)
       out.line({{"peer", member.meta.name}, {"way", way_of(sources_.links.path(member.id))}}, 1);
-  out.add("covey_relayed_bytes_total", "Bytes that this node has passed on between other nodes.",
+  out.add("covey_relayed_bytes_total", "Bytes that this node has relayed between other nodes.",
           sources_.links.relay_port().tunnels().relayed_bytes());
   out.add("covey_data_connection_bytes_total",
-          "Bytes of encrypted blocks that this node has written or read at others without TLS.",
+          "Bytes of encrypted blocks that this node has written to or read from other nodes "
+          "without TLS.",
           sources_.links.data_bytes());
 }
 

@@ -39,7 +39,7 @@ void MetricText::under_old_name(std::string_view name, double value) {
 }
 
 void MetricText::old(std::string_view name, std::string_view now, double value) {
-  family(name, fmt::format("Old: use {}.", now));
+  family(name, fmt::format("Deprecated: use {}.", now));
   line({}, value);
 }
 

@@ -27,12 +27,12 @@ Problem stuck_line(const std::string& node, const std::vector<NodeId>& others) {
   Problem problem;
   problem.kind = "line-stuck", problem.severity = Severity::kBroken, problem.node = node;
   problem.what =
-      fmt::format("node {}: blocks do not get through to or from {}", node, names_of(others));
-  problem.over = "node " + node + ": blocks get through again";
-  problem.means = "uploads need another node, and copies are late";
+      fmt::format("node {}: block transfers to or from {} have stalled", node, names_of(others));
+  problem.over = "node " + node + ": block transfers resumed";
+  problem.means = "uploads must use another node, and replication is delayed";
   problem.next = {
-      fmt::format("on {}, see whether large packets pass: ping -M do -s 1400 ADDRESS", node),
-      "on the other node, see whether its disk answers: covey doctor"};
+      fmt::format("check on {} that large packets get through: ping -M do -s 1400 ADDRESS", node),
+      "check the disks on the other node: covey doctor"};
   return problem;
 }
 
@@ -41,14 +41,16 @@ Problem slow_line(const std::string& node, const LineLoad& load, bool uploads) {
   problem.kind = "slow-line", problem.node = node;
   problem.severity = load.longest_wait < kLineWaitMax ? Severity::kNote : Severity::kWarning;
   problem.what =
-      fmt::format("node {}: {} {}, which carries {:.1f} Mbit/s", node,
-                  uploads ? "uploads wait for the line to" : "downloads wait for the line from",
+      fmt::format("node {}: {} {} ({:.1f} Mbit/s)", node,
+                  uploads ? "uploads are limited by the network link to"
+                          : "downloads are limited by the network link from",
                   names_of(load.nodes), static_cast<double>(load.bytes_per_second) * 8 / 1e6);
-  problem.over = "node " + node + ": no request waits for a slow line";
+  problem.over = "node " + node + ": the network link is no longer saturated";
   if (problem.severity == Severity::kNote) return problem;
-  problem.means = fmt::format("a block has waited for {}; clients may give up after 60 s",
+  problem.means = fmt::format("a block has been waiting for {}; clients may time out after 60 s",
                               human_span(ms_of(load.longest_wait)));
-  problem.next = {"send fewer requests at once: aws configure set s3.max_concurrent_requests 2"};
+  problem.next = {
+      "reduce the number of concurrent requests: aws configure set s3.max_concurrent_requests 2"};
   return problem;
 }
 
@@ -75,13 +77,15 @@ std::vector<Problem> slow_disk_problems(const std::string& node, const DiskWaits
     problem.severity = lasts ? Severity::kWarning : Severity::kNote;
     const bool hangs = lasts && wait.took >= kDiskPatience;
     if (hangs) problem.severity = Severity::kBroken;
-    problem.what =
-        fmt::format("node {}: the disk of {} {} {}", node, folder,
-                    lasts ? "has not answered for" : "lately took", human_span(ms_of(wait.took)));
-    problem.over = fmt::format("node {}: the disk of {} is quick again", node, folder);
-    problem.means = hangs ? "requests that need this disk fail"
-                          : "requests that need this disk wait for it, for up to a minute";
-    problem.next = {fmt::format("if it was not asleep, look for its errors: on {}: dmesg", node)};
+    problem.what = fmt::format("node {}: the disk containing {} {} {}", node, folder,
+                               lasts ? "has not responded for" : "recently stalled for",
+                               human_span(ms_of(wait.took)));
+    problem.over =
+        fmt::format("node {}: the disk containing {} is responding normally again", node, folder);
+    problem.means = hangs ? "requests that need this disk are failing"
+                          : "requests that need this disk are delayed by up to a minute";
+    problem.next = {
+        fmt::format("unless the disk was in standby, check for disk errors on {}: dmesg", node)};
   }
   return problems;
 }
@@ -91,14 +95,15 @@ std::vector<Problem> scrub_problems(const std::string& node,
   if (!shortfall) return {};
   Problem problem;
   problem.kind = "scrub-hours-too-few", problem.node = node;
-  problem.what =
-      fmt::format("node {}: the scrub needs about {} for {}, and scrub_hours give it {} in {}",
-                  node, human_span(ms_of(shortfall->needed)), human_size(shortfall->bytes),
-                  human_span(ms_of(shortfall->allowed)), human_span(ms_of(shortfall->interval)));
-  problem.over = fmt::format("node {}: scrub_hours are enough for its data", node);
-  problem.means = "a damaged block is found later than scrub_interval says";
-  problem.next = {fmt::format("on {}, widen scrub_hours in covey.toml, then: covey reload", node),
-                  "or raise scrub_interval there, and restart the node"};
+  problem.what = fmt::format(
+      "node {}: the scrub needs about {} to verify {}, but scrub_hours allows only {} every {}",
+      node, human_span(ms_of(shortfall->needed)), human_size(shortfall->bytes),
+      human_span(ms_of(shortfall->allowed)), human_span(ms_of(shortfall->interval)));
+  problem.over = fmt::format("node {}: scrub_hours is sufficient again", node);
+  problem.means = "detecting a damaged block can take longer than scrub_interval";
+  problem.next = {
+      fmt::format("extend scrub_hours in covey.toml on {}, then reload: covey reload", node),
+      "or increase scrub_interval and restart the node"};
   return {problem};
 }
 
@@ -107,17 +112,17 @@ std::vector<Problem> vote_problems(const std::string& node, const std::string& w
   if (waits.empty()) return {};
   Problem problem;
   problem.kind = "does-not-vote", problem.severity = Severity::kBroken, problem.node = node;
-  problem.what = "node " + node + " does not vote: " + waits;
-  problem.over = "node " + node + " votes again";
-  problem.means = "its copies do not count until then";
+  problem.what = "node " + node + " is not voting: " + waits;
+  problem.over = "node " + node + " is voting again";
+  problem.means = "its copies do not count until it votes again";
   if (recover_on.empty()) return {problem};
   problem.means = fmt::format(
-      "the cluster can continue from {}, which has the newest state; everything written after the "
-      "latest backup or snapshot of a data node is then lost",
+      "the cluster can be recovered from {}, which has the newest state, but everything written "
+      "after the latest backup or snapshot of a data node will be lost",
       recover_on);
   problem.next = {
-      fmt::format("to continue from {0}, run there: covey recover --accept-loss (without the "
-                  "option, it only shows what would be lost)",
+      fmt::format("recover the cluster on {0}: covey recover --accept-loss (omit the option to "
+                  "preview what would be lost)",
                   recover_on)};
   return {problem};
 }
@@ -126,10 +131,12 @@ std::vector<Problem> rebirth_problems(const std::string& node, const std::option
   if (!last || last->aside.empty()) return {};
   Problem problem;
   problem.kind = "new-id", problem.severity = Severity::kNote, problem.node = node;
-  problem.what = fmt::format("node {} took a new id, since {}; its old metadata is kept in {}",
+  problem.what = fmt::format("node {} has a new ID because {}; its old metadata is preserved in {}",
                              node, last->why, last->aside);
-  problem.next = {fmt::format(
-      "when the cluster is healthy and no object is missing: on {}: rm -r {}", node, last->aside)};
+  problem.next = {
+      fmt::format("once the cluster is healthy and no objects are missing, delete the old metadata "
+                  "on {}: rm -r {}",
+                  node, last->aside)};
   return {problem};
 }
 
@@ -139,7 +146,7 @@ std::vector<Problem> member_problems(const std::string& node, const Cluster& clu
     Problem problem;
     problem.kind = "not-joined", problem.severity = Severity::kBroken, problem.node = node;
     problem.what = "node " + node + ": " + why;
-    problem.over = "node " + node + " has joined its cluster";
+    problem.over = "node " + node + " joined the cluster";
     problems.push_back(std::move(problem));
   }
   if (const std::string& why = cluster.standing().retired(); !why.empty()) {
@@ -154,7 +161,8 @@ std::vector<Problem> member_problems(const std::string& node, const Cluster& clu
     Problem problem;
     problem.kind = "given-up-back", problem.node = other.name;
     problem.what = fmt::format(
-        "node {} is back, but was given up as lost: the other nodes ignore it", other.name);
+        "node {} is back online, but the other nodes ignore it because it was abandoned as lost",
+        other.name);
     problem.next = {std::move(other.way_back)};
     problems.push_back(std::move(problem));
   }
@@ -168,15 +176,15 @@ std::vector<Problem> clone_problems(const std::vector<MemberView>& members) {
     Problem& problem = problems.emplace_back();
     problem.kind = "cloned-node", problem.severity = Severity::kBroken;
     problem.node = member.meta.name;
-    problem.what = fmt::format("node {} has the same id as {}: one is a clone of the other",
+    problem.what = fmt::format("node {} has the same ID as {}, so one is a clone of the other",
                                problem.node, member.clone);
-    problem.over = "node " + problem.node + " no longer hears its clone";
+    problem.over = "node " + problem.node + " no longer detects a clone";
     problem.means =
-        "they do not replicate to each other, and each may hold objects that the other lacks";
-    problem.next = {
-        "choose the node to keep, and copy what it lacks from the other with an S3 client",
-        "then stop the other, move its meta_dir and data_dirs aside, and run there: covey join "
-        "TOKEN"};
+        "the two nodes do not replicate to each other, so each may have objects that are missing "
+        "on the other";
+    problem.next = {"choose the node to keep, and copy any missing objects to it with an S3 client",
+                    "then stop the other node, move its meta_dir and data_dirs aside, and join it "
+                    "again: covey join TOKEN"};
   }
   return problems;
 }
@@ -203,10 +211,12 @@ std::vector<Problem> release_problems(const Cluster& cluster) {
   if (behind.empty()) return {};
   Problem problem;
   problem.kind = "mixed-releases", problem.severity = Severity::kNote;
-  problem.what = fmt::format("{} run covey {}, and {} older releases", ahead, newest, behind);
-  problem.over = "all nodes run the same release";
-  problem.means = "everything works; new features begin when all nodes run the new release";
-  problem.next = {fmt::format("upgrade one after the other: {}", behind)};
+  problem.what = fmt::format("covey {1} is running on {0}, and an older release on {2}", ahead,
+                             newest, behind);
+  problem.over = "all nodes are running the same release";
+  problem.means =
+      "the cluster works normally; new features become available once all nodes are upgraded";
+  problem.next = {fmt::format("upgrade {}, one node at a time", behind)};
   return {problem};
 }
 
@@ -217,15 +227,17 @@ std::vector<Problem> candidate_problems(Cluster& cluster) {
     Problem problem;
     problem.kind = "no-member", problem.severity = Severity::kNote, problem.node = name;
     const bool is_gateway = candidate.gossip.meta.role == NodeRole::kGateway;
-    problem.what = fmt::format("node {} is no {}: {}", name,
-                               is_gateway ? "gateway of the layout" : "member", candidate.waits);
-    problem.means =
-        is_gateway ? "it serves S3, but would not get a new secret" : "it keeps no data";
+    problem.what =
+        fmt::format("node {} is not {}: {}", name,
+                    is_gateway ? "registered as a gateway" : "a member", candidate.waits);
+    problem.means = is_gateway
+                        ? "it serves S3 requests, but would miss a rotation of the cluster secret"
+                        : "it stores no data";
     if (candidate.lacks_space) {
       problem.kind = "no-space-to-join", problem.severity = Severity::kWarning;
       problem.what = fmt::format("node {} cannot join: {}", name, candidate.waits);
-      problem.next = {
-          fmt::format("on {}, free space, add a disk to data_dirs or correct `capacity`", name)};
+      problem.next = {fmt::format(
+          "on {}, free up space, add a disk to data_dirs, or correct `capacity`", name)};
     }
     problems.push_back(std::move(problem));
   }
@@ -237,20 +249,23 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
   if (clock.behind != Duration::zero() || clock.unset) {
     Problem problem;
     problem.kind = "clock-wrong", problem.node = node;
-    problem.what = fmt::format("node {}: its clock is {} {} the others'", node,
+    problem.what = fmt::format("node {}: the clock is {} {} the other nodes", node,
                                human_span(std::abs(ms_of(clock.behind))),
                                clock.behind > Duration::zero() ? "behind" : "ahead of");
-    problem.over = "node " + node + ": its clock is right";
+    problem.over = "node " + node + ": the clock is correct again";
     problem.means =
-        "it answers S3 requests by their time; its logs and all else on that box are wrong";
-    problem.next = {"on " + node + ": timedatectl set-ntp true"};
+        "the node uses the cluster's time for S3 requests, but its logs and other programs on the "
+        "machine have the wrong time";
+    problem.next = {"enable time synchronization on " + node + ": timedatectl set-ntp true"};
     // Machines without a battery may resume together from the time of their shutdown.
     if (clock.behind < -kSignedWithin)
-      problem.next.push_back("if that clock is correct, on the others: timedatectl set-ntp true");
+      problem.next.push_back(
+          "if that clock is correct, enable time synchronization on the other nodes: timedatectl "
+          "set-ntp true");
     if (clock.unset) {
       problem.severity = Severity::kBroken, problem.refuses_reads = problem.refuses_writes = true;
-      problem.what = fmt::format("node {}: its clock shows an impossible date", node);
-      problem.means = "no other node can supply the time, so signed requests are refused";
+      problem.what = fmt::format("node {}: the clock is set to an implausible date", node);
+      problem.means = "no other node can supply the time, so signed requests are rejected";
     }
     problems.push_back(std::move(problem));
   }
@@ -264,13 +279,13 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
   Problem problem;  // about no single node: none is known to be wrong
   problem.kind = "clocks-differ";
   problem.what =
-      fmt::format("the clocks of {} are up to {} apart, and no majority says which is right", names,
+      fmt::format("the clocks of {} differ by up to {}, and no majority agrees on the time", names,
                   human_span(ms_of(most)));
-  problem.over = "the clocks agree";
-  problem.next = {"on each of them: timedatectl set-ntp true"};
+  problem.over = "the clocks are synchronized again";
+  problem.next = {"enable time synchronization on each of these nodes: timedatectl set-ntp true"};
   if (most > kSignedWithin) {
     problem.severity = Severity::kBroken;
-    problem.means = "one of them refuses requests as signed at the wrong time";
+    problem.means = "at least one of these nodes rejects signed requests because of the clock skew";
     problem.refuses_reads = problem.refuses_writes = true;
   }
   problems.push_back(std::move(problem));
@@ -284,13 +299,14 @@ std::vector<Problem> folder_problems(const std::string& node,
     Problem problem;
     problem.kind = kDiskMissing, problem.severity = Severity::kBroken;
     problem.node = node, problem.disk = dir;
-    problem.what = fmt::format("node {}: the data folder {} cannot be read: {}", node, dir, error);
-    problem.over = fmt::format("node {}: the data folder {} is back", node, dir);
-    problem.means = "the blocks in it count as missing until it is back; none of them is deleted";
+    problem.what = fmt::format("node {}: cannot read data directory {}: {}", node, dir, error);
+    problem.over = fmt::format("node {}: data directory {} is readable again", node, dir);
+    problem.means =
+        "its blocks count as missing until the directory is readable again; no blocks are deleted";
     problem.next = {
-        fmt::format("see whether its disk is there, and mount it. On {}: dmesg | tail", node),
-        fmt::format("if it is lost, mount a new one or take it out of data_dirs. Then, on {}: "
-                    "systemctl restart covey",
+        fmt::format("check on {} that the disk is connected, and mount it: dmesg | tail", node),
+        fmt::format("if the disk is lost, mount a new one or remove the directory from data_dirs, "
+                    "then restart {}: systemctl restart covey",
                     node)};
     problems.push_back(std::move(problem));
   }
@@ -302,13 +318,13 @@ Problem failed_disk_problem(const std::string& node, const std::string& dir,
   Problem problem;
   problem.kind = kDiskFailed, problem.severity = Severity::kBroken;
   problem.node = node, problem.disk = dir;
-  problem.what = fmt::format("node {}: a write to the data folder {} failed: {}", node, dir, error);
-  problem.means = "the node runs without it, and restores the copies on its other disks";
-  problem.next = {
-      fmt::format("check the disk. On {}: dmesg | tail", node),
-      fmt::format("repair it, replace it or take it out of data_dirs. Then, on {}: systemctl "
-                  "restart covey",
-                  node)};
+  problem.what = fmt::format("node {}: a write to data directory {} failed: {}", node, dir, error);
+  problem.means =
+      "the node is running without this directory and restores the copies on its other disks";
+  problem.next = {fmt::format("check the disk on {}: dmesg | tail", node),
+                  fmt::format("repair or replace the disk, or remove the directory from data_dirs, "
+                              "then restart {}: systemctl restart covey",
+                              node)};
   return problem;
 }
 
@@ -317,12 +333,12 @@ std::vector<Problem> unreadable_file_problems(const std::string& node,
   if (errors.empty()) return {};
   Problem problem;
   problem.kind = "files-unreadable", problem.node = node;
-  problem.what = fmt::format("node {}: {} cannot be read: {}", node,
+  problem.what = fmt::format("node {}: cannot read {}: {}", node,
                              human_count(errors.size(), "segment file"), errors.begin()->second);
-  problem.over = "node " + node + " has no unreadable segment files";
-  problem.means = "their blocks count as missing, and are restored from other nodes";
-  problem.next = {fmt::format("on {}, check the file's owner and the disk: dmesg | tail", node),
-                  "then try the files again: covey repair start"};
+  problem.over = "node " + node + " can read all segment files again";
+  problem.means = "the affected blocks count as missing and are restored from other nodes";
+  problem.next = {fmt::format("check the file ownership and the disk on {}: dmesg | tail", node),
+                  "then retry the files: covey repair start"};
   return {problem};
 }
 
@@ -330,12 +346,13 @@ Problem descriptor_problem(const std::string& node, uint64_t limit) {
   Problem problem;
   // No `refuses_reads`: /health/read would take all nodes out of a load balancer because of one.
   problem.kind = kTooManyOpenFiles, problem.severity = Severity::kBroken, problem.node = node;
-  problem.what = fmt::format("node {} is short of file descriptors (its limit is {})", node, limit);
+  problem.what =
+      fmt::format("node {} is running out of file descriptors (the limit is {})", node, limit);
   problem.over = "node " + node + " has enough file descriptors again";
-  problem.means = "it refuses some connections and requests; stored data is not affected";
+  problem.means = "some connections and requests are rejected; stored data is not affected";
   problem.next = {
-      fmt::format("raise the limit on {} and restart the node: LimitNOFILE=65536 in the systemd "
-                  "unit, `--ulimit nofile=65536` for a container, or `ulimit -n 65536`",
+      fmt::format("raise the limit on {} and restart the node; use LimitNOFILE=65536 in the "
+                  "systemd unit, `--ulimit nofile=65536` for a container, or `ulimit -n 65536`",
                   node)};
   return problem;
 }
@@ -345,12 +362,12 @@ std::vector<Problem> cache_problems(const std::string& node, const std::string& 
   if (!cache || cache->error.empty()) return {};
   Problem problem;
   problem.kind = "cache-failing", problem.node = node, problem.disk = dir;
-  problem.what =
-      fmt::format("node {}: the cache in {} keeps no blocks: {}", node, dir, cache->error);
-  problem.over = "node " + node + ": the cache keeps blocks again";
-  problem.means = "reads work, and go to the data nodes";
+  problem.what = fmt::format("node {}: cannot store blocks in the cache directory {}: {}", node,
+                             dir, cache->error);
+  problem.over = "node " + node + ": the cache is working again";
+  problem.means = "reads still work and are served by the data nodes";
   problem.next = {
-      fmt::format("on {}, see whether that disk is there and has room: df -h {}", node, dir)};
+      fmt::format("check on {} that the disk is mounted and has free space: df -h {}", node, dir)};
   return {problem};
 }
 
@@ -358,9 +375,9 @@ std::vector<Problem> row_problems(const std::string& node, const MergedRows::Pro
   if (available.hints == 0) return {};
   Problem problem;
   problem.kind = "rows-wait", problem.severity = Severity::kNote, problem.node = node;
-  problem.what =
-      fmt::format("node {}: {} rows of available buckets wait there for their replicas to return",
-                  node, available.hints);
+  problem.what = fmt::format(
+      "node {} is holding {} of available buckets until the replicas are reachable again", node,
+      human_count(available.hints, "row"));
   return {problem};
 }
 

@@ -41,10 +41,10 @@ bool has_path(const std::vector<NodeView>& nodes, const NodeView& from, const No
 // What gives two boxes a path that needs no third one.
 std::vector<std::string> path_cures(const std::string& boxes) {
   return {
-      fmt::format("let TCP and UDP port 3901 and TCP port 3902 in to {}; behind a router, forward "
-                  "them and set `advertise` to its name or address",
+      fmt::format("allow inbound TCP and UDP port 3901 and TCP port 3902 on {}; behind a router, "
+                  "forward these ports and set `advertise` to the router's name or address",
                   boxes),
-      "or give the boxes IPv6 or a VPN, or add a box that all can dial: see "
+      "or connect the machines with IPv6 or a VPN, or add a node that all nodes can reach; see "
       "docs/operate/multi-site.md"};
 }
 
@@ -52,10 +52,11 @@ Problem no_path(const NodeView& from, const NodeView& to, const api::Path& path)
   Problem problem;
   problem.kind = "no-path", problem.node = to.name;
   problem.severity = from.member && to.member ? Severity::kBroken : Severity::kWarning;
-  problem.what = fmt::format("node {} runs, but {} cannot connect to it{}", to.name, from.name,
-                             path.failure.empty() ? "" : " (" + path.failure + ")");
-  problem.over = fmt::format("node {} connects to {} again", from.name, to.name);
-  problem.means = "one of the two, or a third node that both can dial, has to take connections";
+  problem.what = fmt::format("node {} is running, but {} cannot connect to it{}", to.name,
+                             from.name, path.failure.empty() ? "" : " (" + path.failure + ")");
+  problem.over = fmt::format("node {} can connect to {} again", from.name, to.name);
+  problem.means =
+      "one of the two nodes, or a third node that both can reach, must accept incoming connections";
   problem.next = path_cures(from.name + " or " + to.name);
   return problem;
 }
@@ -63,29 +64,29 @@ Problem no_path(const NodeView& from, const NodeView& to, const api::Path& path)
 Problem only_relay(const NodeView& relay, const std::string& who) {
   Problem problem;
   problem.kind = "only-relay", problem.node = relay.name;
-  problem.what = fmt::format("{} reach each other only through node {}", who, relay.name);
-  problem.over = "the nodes that answer now need no relay by " + relay.name;
+  problem.what = fmt::format("{} can reach each other only through node {}", who, relay.name);
+  problem.over = "the online nodes no longer depend on relay " + relay.name;
   problem.means = fmt::format(
-      "without {} they lose each other: a node that then has no majority answers 503, and nothing "
-      "is lost",
+      "if {} fails, these nodes are disconnected from each other; a node without a majority then "
+      "returns 503, but no data is lost",
       relay.name);
-  problem.next = path_cures("one of them");
+  problem.next = path_cures("one of these nodes");
   return problem;
 }
 
 Problem relay_down(const NodeView& relay, const NodeView& node) {
   Problem problem;
   problem.kind = "relay-down", problem.severity = Severity::kBroken, problem.node = node.name;
-  problem.what =
-      fmt::format("node {} was reached through {}, which does not answer", node.name, relay.name);
-  problem.over = "node " + node.name + " is reached again";
-  problem.next = path_cures(node.name + " or this box");
+  problem.what = fmt::format("node {} is unreachable because its relay {} is not responding",
+                             node.name, relay.name);
+  problem.over = "node " + node.name + " is reachable again";
+  problem.next = path_cures(node.name + " or this node");
   problem.next.front().insert(0, "or ");
   problem.next.insert(
       problem.next.begin(),
-      {"bring " + relay.name + " back",
-       fmt::format("if {} has a new address or a replacement, put that address into `seeds` on the "
-                   "other nodes: see \"Replace the relay\" in docs/operate/multi-site.md",
+      {"bring " + relay.name + " back online",
+       fmt::format("if {} has a new address or was replaced, add the new address to `seeds` on the "
+                   "other nodes; see \"Replace the relay\" in docs/operate/multi-site.md",
                    relay.name)});
   return problem;
 }

@@ -58,15 +58,16 @@ void tell_process(MetricText& out) {
   const ProcessStat stat = process_stat();
   const auto ticks = static_cast<double>(::sysconf(_SC_CLK_TCK));
   const auto cpu_ticks = static_cast<double>(stat.user_ticks + stat.system_ticks);
-  out.add("process_cpu_seconds_total", "Processor time of this process.", cpu_ticks / ticks);
-  out.add("process_resident_memory_bytes", "Memory of this process, with what it maps of files.",
+  out.add("process_cpu_seconds_total", "CPU time used by this process.", cpu_ticks / ticks);
+  out.add("process_resident_memory_bytes",
+          "Resident memory of this process, including mapped files.",
           static_cast<double>(stat.resident_pages) * static_cast<double>(::sysconf(_SC_PAGESIZE)));
   static const uint64_t boot = boot_seconds();  // or it would seem to start again
   if (boot > 0)
-    out.add("process_start_time_seconds", "When this process started.",
+    out.add("process_start_time_seconds", "Start time of this process.",
             static_cast<double>(boot) + static_cast<double>(stat.start_ticks) / ticks);
-  out.add("process_open_fds", "Open files and connections.", open_files());
-  out.add("process_max_fds", "How many there may be.", descriptor_limit());
+  out.add("process_open_fds", "Number of open file descriptors.", open_files());
+  out.add("process_max_fds", "Maximum number of open file descriptors.", descriptor_limit());
 }
 
 }  // namespace covey

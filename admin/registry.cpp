@@ -23,7 +23,8 @@ Task<Result<std::string>> AdminRegistry::refuse(Error error) {
 Task<Result<std::string>> AdminRegistry::answer(const api::Route& route,
                                                 std::string_view json) const {
   if (const auto found = calls_.find(route.call); found != calls_.end()) return found->second(json);
-  return refuse({ErrorCode::kUnavailable, "S3 has not started yet; try again in a moment"});
+  return refuse(
+      {ErrorCode::kUnavailable, "the S3 service has not started yet; try again in a moment"});
 }
 
 Task<Result<PeerMessage>> AdminRegistry::serve(NodeId, PeerMessage request) {

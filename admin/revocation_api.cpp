@@ -37,8 +37,10 @@ std::vector<Problem> RevocationApi::problems() const {
   for (const std::string& node : unreached().nodes) {
     Problem& problem = problems.emplace_back();
     problem.kind = "access-change-pending", problem.severity = Severity::kNote, problem.node = node;
-    problem.what = "node " + node + " has not confirmed a change of keys or permissions";
-    problem.means = "it may grant revoked access until it is reached; the change is sent again";
+    problem.what = "node " + node + " has not confirmed a change to access keys or permissions";
+    problem.means =
+        "the node may still grant revoked access until it receives the change, which is resent "
+        "automatically";
   }
   return problems;
 }

@@ -21,12 +21,13 @@ const NodeView* answering_view(const std::vector<NodeView>& nodes, const NodeId&
 Problem one_copy(const Layout& layout, const std::vector<NodeView>& nodes, size_t partitions) {
   Problem problem;
   problem.kind = "one-copy";
-  problem.what = fmt::format("a data node is down, so older objects have one copy in {} of {}",
-                             partitions, human_count(layout.partitions(), "partition"));
-  problem.over = "two data nodes of each partition answer again";
+  problem.what =
+      fmt::format("a data node is down, so existing objects have only one copy in {} of {}",
+                  partitions, human_count(layout.partitions(), "partition"));
+  problem.over = "every partition has two data nodes online again";
   for (const api::Arbiter& arbiter : arbiters_of(layout, nodes))
     problem.means += fmt::format(
-        "{}arbiter {} takes the second copy of new ones, and has room for {} more",
+        "{}arbiter {} stores the second copy of new objects and has {} of free space",
         problem.means.empty() ? "" : "; ", arbiter.name, human_size(arbiter.room_bytes));
   return problem;
 }
@@ -36,19 +37,20 @@ Problem shared_zone(const Member& arbiter) {
   problem.kind = "arbiter-zone", problem.node = arbiter.name;
   problem.what =
       fmt::format("arbiter {} shares zone {} with a data node", arbiter.name, arbiter.zone);
-  problem.over = fmt::format("arbiter {} has a zone of its own", arbiter.name);
-  problem.means = "without that zone the other data node has no majority";
-  problem.next = {fmt::format(
-      "put {} at a third site, and set `zone` in its covey.toml. Then: systemctl restart covey",
-      arbiter.name)};
+  problem.over = fmt::format("arbiter {} now has its own zone", arbiter.name);
+  problem.means = "if that zone fails, the other data node has no majority";
+  problem.next = {
+      fmt::format("move {} to a third site, set `zone` in its covey.toml, and restart it: "
+                  "systemctl restart covey",
+                  arbiter.name)};
   return problem;
 }
 
 Problem keeps_everything(const Member& arbiter) {
   Problem problem;
   problem.kind = "few-data-nodes", problem.severity = Severity::kNote, problem.node = arbiter.name;
-  problem.what =
-      fmt::format("arbiter {} keeps all objects until there are two data nodes", arbiter.name);
+  problem.what = fmt::format("arbiter {} stores all objects until the cluster has two data nodes",
+                             arbiter.name);
   problem.next = {"add a data node: covey invite"};
   return problem;
 }
@@ -57,14 +59,16 @@ Problem role_waits(const LayoutState& layout, const NodeView& node) {
   Problem problem;
   problem.kind = "role-waits", problem.severity = Severity::kNote, problem.node = node.name;
   problem.what =
-      fmt::format("node {} has role = \"{}\" in its settings, and is still {}", node.name,
+      fmt::format("node {} is configured with role = \"{}\", but is still {}", node.name,
                   role_name(node.wanted_role), node.arbiter ? "an arbiter" : "a data node");
   if (layout.level < kRolesLevel)
-    problem.next = {"upgrade all nodes; roles begin 10 minutes later"};
+    problem.next = {"upgrade all nodes; roles take effect 10 minutes later"};
   else if (node.wanted_role == NodeRole::kGateway)
-    problem.next = {fmt::format("covey node remove {0}, then: covey node add {0}", node.name)};
+    problem.next = {fmt::format(
+        "run `covey node remove {0}`, then add the node again: covey node add {0}", node.name)};
   else
-    problem.next = {"see what would move: covey layout plan", "to agree: covey layout apply"};
+    problem.next = {"preview the data movement: covey layout plan",
+                    "apply the change: covey layout apply"};
   return problem;
 }
 

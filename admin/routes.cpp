@@ -40,7 +40,7 @@ Result<Json> request_fields(std::string_view body) {
   };
   Json given = body.empty() ? Json() : Json::parse(body, shallow, false);
   if (deep || !(given.is_object() || given.is_null()))
-    return fail(ErrorCode::kInvalid, "the body is no flat JSON object");
+    return fail(ErrorCode::kInvalid, "the request body must be a flat JSON object");
   return given.is_null() ? Json::object() : std::move(given);
 }
 

@@ -41,10 +41,10 @@ Status check_sso(const rows::SsoRow& row) {
   if (const Status good = check_issuer_url(row.issuer()); !good)
     return fail(ErrorCode::kInvalid, good.error().message, "issuer");
   if (row.issuer().ends_with("/.well-known/openid-configuration"))
-    return fail(ErrorCode::kInvalid, "give the issuer without /.well-known/openid-configuration",
+    return fail(ErrorCode::kInvalid, "specify the issuer without /.well-known/openid-configuration",
                 "issuer");
   if (row.client_id().empty())
-    return fail(ErrorCode::kInvalid, "the client id is missing", "client_id");
+    return fail(ErrorCode::kInvalid, "the client ID is missing", "client_id");
   const std::pair<const char*, std::string> texts[] = {{"client_id", row.client_id()},
                                                        {"client_secret", row.client_secret()},
                                                        {"claim", row.claim()},
@@ -52,8 +52,8 @@ Status check_sso(const rows::SsoRow& row) {
                                                        {"label", row.label()}};
   for (const auto& [name, text] : texts)
     if (!is_sso_text(text))
-      return fail(ErrorCode::kInvalid, fmt::format("{} is one line of at most 512 bytes", name),
-                  name);
+      return fail(ErrorCode::kInvalid,
+                  fmt::format("{} must be a single line of at most 512 bytes", name), name);
   return {};
 }
 
@@ -93,18 +93,20 @@ Status SsoApi::set_groups(rows::SsoRow& row, const std::vector<api::SsoGroup>& g
   std::set<std::string> all;
   for (const api::SsoGroup& group : groups) {
     if (group.name.empty() || !is_sso_text(group.name) || group.policies.empty())
-      return fail(ErrorCode::kInvalid, "a group needs a name and a policy, as admins=covey-admin");
+      return fail(ErrorCode::kInvalid,
+                  "a group requires a name and a policy, for example admins=covey-admin");
     for (const std::string& name : group.policies) {
       const std::string arn = policy_arn(core_.accounts.iam(), name);
       if (arn.empty())
         return fail(ErrorCode::kNotFound,
-                    "no policy is called " + name +
-                        ": ready-made are readonly, readwrite, writeonly, admin and covey-admin");
+                    "policy " + name +
+                        " does not exist; the built-in policies are readonly, readwrite, "
+                        "writeonly, admin and covey-admin");
       arns_by_group[group.name].insert(arn), all.insert(arn);
     }
   }
   if (arns_by_group.size() > kSsoGroupsMax || all.size() > kSsoPoliciesMax)
-    return fail(ErrorCode::kInvalid, "give at most 100 groups, and 20 different policies");
+    return fail(ErrorCode::kInvalid, "at most 100 groups and 20 distinct policies are allowed");
   row.clear_groups();
   for (const auto& [name, arns] : arns_by_group) {
     rows::SsoRow::Group& group = *row.add_groups();
@@ -121,7 +123,8 @@ Task<Status> SsoApi::make_role() {
   role.set_name(kSsoRole), role.set_path("/"), role.set_account(account_of(role.id()));
   role.set_created_ms(now.ms), role.set_session_max_s(kSsoRoleSeconds);
   role.set_document(kTrustNobody);
-  role.set_description("Of everybody who signs in to the console through the provider: covey sso");
+  role.set_description(
+      "Role for users who sign in to the console with single sign-on; see covey sso");
   co_return co_await core_.accounts.iam().put(IamKind::kRole, std::move(role), core_.soon());
 }
 
@@ -157,7 +160,8 @@ Task<Result<api::Sso>> SsoApi::set(api::SsoChange request) {
   }
   if (row.groups().empty())
     co_return fail(ErrorCode::kInvalid,
-                   "say which group of the provider may sign in: --group admins=covey-admin");
+                   "specify which of the provider's groups may sign in, for example --group "
+                   "admins=covey-admin");
   CO_TRY_STATUS(co_await make_role());
   // First: a second try would no longer see that rights were taken away.
   const bool revokes = before && !keeps_rights(*before, row);

@@ -68,18 +68,18 @@ std::string report_refusal(const Jwt& token, const std::string& claim) {
   };
   if (const auto groups = token.claims.find(claim); groups != token.claims.end()) {
     log_warn(
-        "single sign-on refused {}: the claim `{}` has {}. To admit one of these groups, add it to "
-        "`covey sso set --group`",
+        "single sign-on denied for {}: claim `{}` contains {}. To allow one of these groups, add "
+        "it with `covey sso set --group`",
         user, claim, listed(groups->second));
-    return user + " is in no group that may use this cluster";
+    return user + " is not in any group that has access to this cluster";
   }
   Json names = Json::array();
   for (const auto& one : token.claims) names.push_back(one.first);
   log_warn(
-      "single sign-on refused {}: the claim `{}` is missing or empty; the provider sent {}. Check "
-      "--claim and --scope of `covey sso set`",
+      "single sign-on denied for {}: claim `{}` is missing or empty; the provider sent {}. Check "
+      "the --claim and --scope options of `covey sso set`",
       user, claim, listed(names));
-  return fmt::format("the provider names no group of {} in the claim `{}`", user, claim);
+  return fmt::format("the provider returned no groups for {} in claim `{}`", user, claim);
 }
 
 }  // namespace
@@ -92,14 +92,16 @@ SsoLogin::SsoLogin(AdminRegistry& admin, const AdminCore& core, WebFetch& web, O
 
 Task<Result<SsoLogin::Provider>> SsoLogin::find_provider() {
   const SsoTable::Ref row = core_.accounts.sso().provider();
-  if (!row) co_return fail(ErrorCode::kNotFound, "single sign-on is off: see covey sso --help");
+  if (!row)
+    co_return fail(ErrorCode::kNotFound, "single sign-on is disabled; see `covey sso --help`");
   auto endpoints = co_await oidc_.endpoints(row->issuer());
   if (!endpoints)
     co_return fail(ErrorCode::kUnavailable,
-                   "this box cannot use the provider: " + endpoints.error().message);
+                   "this node cannot use the identity provider: " + endpoints.error().message);
   if (endpoints->authorization.empty() || endpoints->token.empty())
     co_return fail(ErrorCode::kUnavailable,
-                   "the provider names no authorization endpoint or no token endpoint with https");
+                   "the provider must publish both an authorization endpoint and a token endpoint "
+                   "that use HTTPS");
   co_return Provider{row, std::move(*endpoints)};
 }
 
@@ -114,17 +116,18 @@ Task<Status> SsoLogin::check_token(SsoTable::Ref row, Jwt token, std::string non
     return fail(ErrorCode::kInvalid, "the provider's ID token " + what);
   };
   const std::string party = token.claim("azp"), subject = token.claim("sub");
-  if (token.claim("iss") != row->issuer()) co_return wrong("is of another issuer");
+  if (token.claim("iss") != row->issuer()) co_return wrong("has the wrong issuer");
   if (std::ranges::count(token.claims["aud"], row->client_id()) == 0 ||
       (!party.empty() && party != row->client_id()))
-    co_return wrong("is for another client");
-  if (token.claim("nonce") != nonce) co_return wrong("is of another sign-in");
-  if (subject.empty() || subject.size() > kSubjectBytesMax) co_return wrong("names no subject");
+    co_return wrong("was issued for a different client");
+  if (token.claim("nonce") != nonce) co_return wrong("belongs to a different sign-in attempt");
+  if (subject.empty() || subject.size() > kSubjectBytesMax) co_return wrong("has no valid subject");
   if (const Status holds = check_token_times(token, core_.clock.wall_now()); !holds)
-    co_return wrong("is refused: " + holds.error().message);
+    co_return wrong("was rejected: " + holds.error().message);
   CO_TRY(const bool is_signed, co_await oidc_.has_signed(row->issuer(), token));
   if (!is_signed)
-    co_return wrong(std::string("is not signed by one of its keys, with ") + kJwtAlgorithms);
+    co_return wrong(std::string("is not signed with one of the provider's keys using ") +
+                    kJwtAlgorithms);
   co_return Status();
 }
 
@@ -136,10 +139,11 @@ Task<Status> SsoLogin::add_userinfo(std::string url, std::string access_token, J
   CO_TRY(const WebAnswer answer, co_await web_.ask(std::move(question)));
   const Json info = parse_json(answer.body);
   if (answer.status != 200 || text_of(info, "sub") != token.claim("sub"))
-    co_return fail(ErrorCode::kUnavailable,
-                   fmt::format("the provider's userinfo endpoint answers {} without this user as "
-                               "JSON",
-                               answer.status));
+    co_return fail(
+        ErrorCode::kUnavailable,
+        fmt::format(
+            "the provider's userinfo endpoint did not return JSON for this user (HTTP status {})",
+            answer.status));
   Jwt more;
   more.claims = read_claims(answer.body);
   for (const auto& [name, values] : more.claims)
@@ -155,13 +159,15 @@ Task<Result<Jwt>> SsoLogin::redeem(Provider provider, api::SsoCode request) {
   const Json said = parse_json(answer.body);
   if (answer.status != 200) {
     const std::string words = text_of(said, "error") + " " + text_of(said, "error_description");
-    co_return fail(ErrorCode::kInvalid,
-                   fmt::format("the provider refuses the code with {}: {}", answer.status,
-                               trim(words).substr(0, kProviderWordsBytesMax)));
+    co_return fail(
+        ErrorCode::kInvalid,
+        fmt::format("the provider rejected the authorization code with HTTP status {}: {}",
+                    answer.status, trim(words).substr(0, kProviderWordsBytesMax)));
   }
   Result<Jwt> token = read_jwt(text_of(said, "id_token"));
   if (!token)
-    co_return fail(ErrorCode::kInvalid, "the provider gave no ID token: " + token.error().message);
+    co_return fail(ErrorCode::kInvalid,
+                   "the provider did not return a valid ID token: " + token.error().message);
   // This binds the token to the browser, also if the provider ignores PKCE.
   const std::string nonce = sigv4::sha256_hex("nonce " + request.verifier);
   CO_TRY_STATUS(co_await check_token(provider.row, *token, nonce));
@@ -177,27 +183,29 @@ Task<Result<api::SsoSession>> SsoLogin::finish(api::SsoCode request) {
   if (request.code.empty() || request.code.size() > kSsoCodeBytesMax ||
       request.verifier.size() < kVerifierBytesMin ||
       !is_word(request.verifier, "-._~", kVerifierBytesMax))
-    co_return fail(ErrorCode::kInvalid, "the code or the verifier is missing or malformed");
+    co_return fail(ErrorCode::kInvalid,
+                   "the authorization code or code verifier is missing or malformed");
   CO_TRY(const Provider provider, co_await find_provider());
   if (redeeming_ >= kSignInsMax)
-    co_return fail(ErrorCode::kOverloaded, "too many people sign in at once: try again");
+    co_return fail(ErrorCode::kOverloaded, "too many concurrent sign-ins; try again");
   ++redeeming_;
   auto redeemed = co_await redeem(provider, std::move(request));
   --redeeming_;
   CO_TRY(const Jwt token, std::move(redeemed));
   if (const std::string claim = sso_claim(*provider.row); token.is_unverified(claim))
-    co_return fail(
-        ErrorCode::kDenied,
-        fmt::format(
-            "the provider has not verified the {} of {}: verify it there, and sign in again", claim,
-            session_name_of(token)));
+    co_return fail(ErrorCode::kDenied, fmt::format("the provider has not verified the {} of {}; "
+                                                   "verify it with the provider and sign in again",
+                                                   claim, session_name_of(token)));
   // A node that was away may not know that a group has lost its policies.
   CO_TRY_STATUS(co_await core_.accounts.sso().confirm(core_.soon()));
   CO_TRY(const SessionKey key, co_await core_.accounts.session_keys().to_seal(core_.soon()));
   const IamRef role = core_.accounts.iam().find(IamKind::kRole, kSsoRole);
-  if (!role) co_return fail(ErrorCode::kNotFound, "the role covey-sso was deleted: covey sso set");
+  if (!role)
+    co_return fail(ErrorCode::kNotFound,
+                   "role covey-sso has been deleted; run `covey sso set` to recreate it");
   if (core_.accounts.sso().provider() != provider.row)
-    co_return fail(ErrorCode::kConflict, "single sign-on was changed just now: try again");
+    co_return fail(ErrorCode::kConflict,
+                   "the single sign-on settings changed during sign-in; try again");
   Session session{role->id(), role->path().substr(1) + role->name(), session_name_of(token)};
   session.granted_arns = granted_to(token, *provider.row);
   if (session.granted_arns.empty())

@@ -47,7 +47,7 @@ TraceApi::TraceApi(AdminRegistry& admin, const Clock& clock, Peers& peers, const
 
 Task<Result<api::RawJson>> TraceApi::trace(api::TraceRequest request) {
   const auto id = NodeId::from_hex(request.node);
-  if (!id) co_return fail(ErrorCode::kInvalid, "trace wants the id of a node");
+  if (!id) co_return fail(ErrorCode::kInvalid, "a trace request requires a valid node ID");
   const Duration within = request.who ? kFoundWithin : kAnswersWithin;
   co_return co_await ask(*id, kTraceAsked + api::write_json(request), within);
 }

@@ -53,27 +53,28 @@ Unserved unserved_of(const Layout& layout, const std::vector<PartitionId>& lost,
 std::string Unserved::keys() const {
   if (partitions == of_partitions) return "all keys";
   if (known && buckets.empty())
-    return fmt::format("{} of the keys of new buckets", share(partitions, of_partitions));
+    return fmt::format("{} of the keys in new buckets", share(partitions, of_partitions));
   if (!known) return fmt::format("about {} of all keys", share(partitions, of_partitions));
   std::string text;
   const size_t named = std::min(buckets.size(), kNamedInText);
   for (size_t i = 0; i < named; ++i) {
     if (i > 0) text += i + 1 == buckets.size() ? " and " : ", ";
     text += fmt::format("{} of {}{}", share(buckets[i].shares, buckets[i].of),
-                        i == 0 ? "the keys of bucket " : "", buckets[i].name);
+                        i == 0 ? "the keys in bucket " : "", buckets[i].name);
   }
   if (buckets.size() > named)
-    text += fmt::format(", and some of {} more bucket{}", buckets.size() - named,
+    text += fmt::format(", and some keys in {} more bucket{}", buckets.size() - named,
                         buckets.size() == named + 1 ? "" : "s");
   return text;
 }
 
 std::string Unserved::what() const {
-  std::string text = no_requests ? fmt::format("no bucket{} can be read, written or listed",
-                                               some_available ? " except the available ones" : "")
-                                 : keys() + " can be neither read nor written";
-  if (stale.size() == 1) text += ", apart from stale reads of bucket " + stale[0];
-  if (stale.size() > 1) text += fmt::format(", apart from stale reads of {} buckets", stale.size());
+  std::string text = no_requests
+                         ? fmt::format("no bucket{} can be read, written or listed",
+                                       some_available ? " other than available buckets" : "")
+                         : keys() + " cannot be read or written";
+  if (stale.size() == 1) text += ", except for stale reads of bucket " + stale[0];
+  if (stale.size() > 1) text += fmt::format(", except for stale reads of {} buckets", stale.size());
   return text;
 }
 

@@ -77,16 +77,17 @@ void UpkeepApi::tell_metadata(MetricText& out) const {
     out.old(old_age, name, static_cast<double>(now - ms) / 1000);
   };
   add_time("covey_metadata_verified_timestamp_seconds",
-           "When the last complete check of this node's metadata began.",
+           "Start time of the last complete check of this node's metadata.",
            sources_.verifier.progress().verified.ms, "covey_metadata_verified_age_seconds");
   const Snapshots::Progress kept = sources_.snapshots.progress();
   out.add("covey_metadata_rebuildable",
-          "1: this node's metadata can be rebuilt from its snapshots and journals.", kept.covered);
-  out.add("covey_metadata_snapshots", "Snapshots of the metadata that are kept.", kept.kept.size());
-  out.add("covey_metadata_archived_journal_bytes", "Closed journals that are kept for a rebuild.",
-          kept.journal_bytes);
+          "1 if this node's metadata can be rebuilt from its snapshots and journals.",
+          kept.covered);
+  out.add("covey_metadata_snapshots", "Number of retained metadata snapshots.", kept.kept.size());
+  out.add("covey_metadata_archived_journal_bytes",
+          "Size of the closed journals retained for a rebuild.", kept.journal_bytes);
   add_time("covey_metadata_snapshot_timestamp_seconds",
-           "When the last snapshot was made, or found to be still current.", kept.current_ms,
+           "Time when the last snapshot was created or confirmed to be current.", kept.current_ms,
            "covey_metadata_snapshot_age_seconds");
 }
 

@@ -44,13 +44,14 @@ bool may_have_only_copy(const NodeView& box, const std::vector<BucketRef>* bucke
 void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, Departure& out) {
   const Outage& outage = out.outage;
   if (!outage.no_quorum.empty())
-    out.reasons.push_back(fmt::format(
-        "{} of its partitions would have no quorum: no reads or writes", outage.no_quorum.size()));
+    out.reasons.push_back(
+        fmt::format("{} of its partitions would lose quorum and reject reads and writes",
+                    outage.no_quorum.size()));
   for (const NodeView& node : nodes) {
     if (!outage.any() || node.id == box || !node.member) continue;
-    if (stalls(node)) out.reasons.push_back("a disk of node " + node.name + " does not answer");
+    if (stalls(node)) out.reasons.push_back("a disk on node " + node.name + " is not responding");
     if (!node.sample_error.empty())
-      out.reasons.push_back("node " + node.name + " cannot be relied on: " + node.sample_error);
+      out.reasons.push_back("node " + node.name + " is unreliable: " + node.sample_error);
     if (const Problem* shortage = node.own_problem(kTooManyOpenFiles))
       out.reasons.push_back(shortage->what);
   }
@@ -59,9 +60,9 @@ void add_outage_reasons(const std::vector<NodeView>& nodes, const NodeId& box, D
                                       outage.no_blocks.size(),
                                       who_has_gaps(nodes, outage.no_blocks, &box)));
   if (!outage.no_uploads.empty())
-    out.reasons.push_back(
-        fmt::format("{} of its partitions would refuse uploads: too few other nodes take new data",
-                    outage.no_uploads.size()));
+    out.reasons.push_back(fmt::format(
+        "{} of its partitions would reject uploads, because too few other nodes accept new data",
+        outage.no_uploads.size()));
 }
 
 // Each node needs a quorum among those that it still reaches.
@@ -81,7 +82,7 @@ void add_path_reasons(const LayoutState& layout, const std::vector<NodeView>& no
   }
   std::ranges::sort(cut_off);
   if (!cut_off.empty())
-    out.reasons.push_back(fmt::format("{} would have no path to a majority, and answer 503",
+    out.reasons.push_back(fmt::format("{} would be unable to reach a majority and would return 503",
                                       fmt::join(cut_off, ", ")));
 }
 
@@ -97,10 +98,12 @@ void add_waiting_reasons(const std::vector<NodeView>& nodes, const NodeId& box, 
       out.reasons.push_back("node " + node.name + " is still checking its metadata");
   }
   if (owed > 0)
-    out.reasons.push_back(fmt::format("other nodes still have to get {} copies of blocks", owed));
+    out.reasons.push_back(fmt::format("other nodes are still waiting for {}",
+                                      human_count(owed, "block copy", "block copies")));
   if (behind > 0)
-    out.reasons.push_back(fmt::format(
-        "the other nodes still compare {} partitions, because one of them was away", behind));
+    out.reasons.push_back(
+        fmt::format("the other nodes are still comparing {}, because one of them was offline",
+                    human_count(behind, "partition")));
 }
 
 }  // namespace
@@ -128,12 +131,12 @@ std::string who_has_gaps(const std::vector<NodeView>& nodes,
   for (const NodeView& node : nodes) {
     if (!votes(node) || (except != nullptr && node.id == *except)) continue;
     if (meets(node.gaps.lacking))
-      parts.push_back("node " + node.name + " lacks blocks");
+      parts.push_back("node " + node.name + " is missing blocks");
     else if (meets(node.gaps.unchecked))
       parts.push_back("node " + node.name + " has not checked its blocks yet");
   }
   // While the layout changes, the quorum may rest on a replica that has no blocks to check yet.
-  if (parts.empty()) return "too few nodes with their blocks answer";
+  if (parts.empty()) return "too few of the nodes that store the blocks are responding";
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
@@ -150,13 +153,13 @@ Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>
   if (view == nodes.end()) return out;
   out.has_only_copy = may_have_only_copy(*view, buckets);
   if (out.has_only_copy)
-    out.reasons.emplace_back("it may have the only copy of writes to available buckets");
+    out.reasons.emplace_back("it may have the only copy of some writes to available buckets");
   if (view->arbiter && view->block_bytes > 0 && !out.outage.any() &&
       block_copies(layout.current) < layout.current.copies)
-    out.reasons.push_back("it still hands " + human_size(view->block_bytes) +
-                          " of blocks over to the data nodes");
+    out.reasons.push_back("it is still transferring " + human_size(view->block_bytes) +
+                          " of blocks to the data nodes");
   if (view->leaving > 0)
-    out.reasons.push_back("it still hands over " + human_count(view->leaving, "partition"));
+    out.reasons.push_back("it is still handing over " + human_count(view->leaving, "partition"));
   return out;
 }
 

@@ -54,11 +54,14 @@ std::optional<Problem> zone_problem(const LayoutState& layout) {
   Problem problem;
   problem.kind = "zone-needed";
   problem.severity = needs_all ? Severity::kWarning : Severity::kNote;
-  problem.what =
-      fmt::format("without zone {}, the other nodes lack a quorum", fmt::join(needed, " or zone "));
-  problem.over = "the layout has changed: covey status shows which zones may fail";
-  problem.means = needs_all ? "if the link between the zones fails, requests get 503 on both sides"
-                            : "if it fails or is disconnected, requests to the other nodes get 503";
+  problem.what = fmt::format("losing zone {} would leave the other nodes without a quorum",
+                             fmt::join(needed, " or zone "));
+  problem.over =
+      "the layout has changed; `covey status` shows which zone failures the cluster can survive";
+  problem.means =
+      needs_all
+          ? "if the network link between the zones fails, requests fail with 503 on both sides"
+          : "if that zone fails or is disconnected, requests to the other nodes fail with 503";
   // For an arbiter in the wrong zone, `arbiter-zone` has the advice.
   if (zones.size() == 2 && std::ranges::none_of(members, &Member::arbiter))
     problem.next = {"add a small machine at a third site: covey join TOKEN --arbiter --zone SITE"};

@@ -39,12 +39,13 @@ Status open_admin_socket(const Config& config,
     const std::string path = folder + socket_name(config);
     ::mkdir(folder.c_str(), 0700);
     if (!is_private_socket_folder(folder) || !listen(path)) continue;
-    log_info("{}; the admin socket is {} instead", usual.error().message, path);
+    log_info("{}; using {} as the admin socket instead", usual.error().message, path);
     return replace_private(socket_note(config), path);
   }
-  return fail(ErrorCode::kInvalid,
-              usual.error().message +
-                  ". Put meta_dir on a file system with Unix sockets, or make /dev/shm writable");
+  return fail(
+      ErrorCode::kInvalid,
+      usual.error().message +
+          ". Move meta_dir to a file system that supports Unix sockets, or make /dev/shm writable");
 }
 
 std::string find_admin_socket(const Config& config) {

@@ -20,8 +20,8 @@ constexpr Duration kRebirthAskTimeout = std::chrono::seconds(1);
 constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 constexpr size_t kMembersMin = 3;  // of fewer, none can take the place of another
 constexpr std::string_view kAdvice =
-    "run `covey meta rebuild --cluster --replace` here, which makes the metadata again from the "
-    "data directories, or see docs/operate/recovery.md, When metadata is lost";
+    "run `covey meta rebuild --cluster --replace` on this node to rebuild the metadata from the "
+    "data directories, or see \"When metadata is lost\" in docs/operate/recovery.md";
 
 }  // namespace
 
@@ -33,18 +33,20 @@ DamagedStart::~DamagedStart() { CHECK(scope_.running() == 0); }
 Status may_give_up_damaged(const Config& config, WallTime now, const std::string& why) {
   TRY(size_t before, damages_of_today(config, now));
   if (before < kDamagesPerDayMax) return {};
-  return fail(ErrorCode::kIo,
-              fmt::format("this node's metadata is damaged, and was {} times before within a day: "
-                          "its disk or memory is failing. Replace it, then {}. ({})",
-                          before, kAdvice, why));
+  return fail(
+      ErrorCode::kIo,
+      fmt::format(
+          "this node's metadata is damaged, and was already damaged {} times in the last 24 hours, "
+          "which suggests a failing disk or memory. Replace the faulty hardware, then {} ({})",
+          before, kAdvice, why));
 }
 
 Status DamagedStart::may_give_up() const {
   TRY_STATUS(may_give_up_damaged(config_, runtime_.clock.wall_now(), why_));
   if (members_.size() >= kMembersMin) return {};
   return fail(ErrorCode::kUnavailable,
-              fmt::format("this node's metadata is damaged and no majority of other nodes could "
-                          "refill it, so it does not start: {}. ({})",
+              fmt::format("cannot start: this node's metadata is damaged, and there are too few "
+                          "other nodes to refill it; {} ({})",
                           kAdvice, why_));
 }
 
@@ -56,8 +58,8 @@ Task<Result<bool>> DamagedStart::run() {
   if (members) members_ = std::move(*members);
   CO_TRY_STATUS(may_give_up());
   log_error(
-      "this node's metadata is damaged, so it does not vote: {}. It asks the other nodes "
-      "whether they can refill it",
+      "this node is not voting because its metadata is damaged: {}. Checking whether the other "
+      "nodes can refill it",
       why_);
   auto rpc = parse_listen(config_.listen_rpc);
   PeersOptions options{*UvLoop::current(), identity, secrets, *rpc};
@@ -79,9 +81,9 @@ Task<Result<bool>> DamagedStart::run() {
   }
   if (scope_.stop_requested()) co_return false;
   co_return fail(ErrorCode::kUnavailable,
-                 fmt::format("this node's metadata is damaged, and {} of the {} other nodes answer "
-                             "and vote, too few to refill it. Start the others, then this one. If "
-                             "most nodes lost theirs, {}. ({})",
+                 fmt::format("this node's metadata is damaged, and too few other nodes are online "
+                             "and voting to refill it ({} of {}). Start the other nodes first, "
+                             "then this node. If most nodes have lost their metadata, {} ({})",
                              vote_.size(), members_.size() - 1, kAdvice, why_));
 }
 

@@ -38,8 +38,8 @@ Result<std::optional<NodeId>> read_owner(const std::string& dir) {
   if (line.starts_with(kOwnerLine)) owner = NodeId::from_hex(line.substr(kOwnerLine.size()));
   if (!owner)
     return fail(ErrorCode::kCorrupt,
-                path + " does not name a node: if " + dir +
-                    " holds this node's data, remove that file, then start again");
+                path + " does not contain a node ID; if " + dir +
+                    " contains this node's data, remove that file and restart the node");
   return owner;
 }
 
@@ -61,9 +61,9 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
     if (owner && *owner != self && !fresh)
       co_return fail(
           ErrorCode::kDenied,
-          fmt::format("{} belongs to node {}, but the metadata in {} to node {}: were disks "
-                      "swapped? Put them back. If this node is to keep that folder, remove {}, "
-                      "then start again",
+          fmt::format("{} belongs to node {}, but the metadata in {} belongs to node {}. If disks "
+                      "were swapped, swap them back. To use the directory for this node anyway, "
+                      "remove {} and restart the node",
                       dir, short_name(*owner), config.meta_dir, short_name(self), owner_file(dir)));
     // An earlier release noted only that the folder had a disk of its own, not where it was
     // mounted. So an empty folder passes only if it is a mount point itself.
@@ -71,11 +71,11 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
         !is_data_dir_in_use(dir) && point != standing(dir))
       co_return not_mounted(dir, "");
     if (!owner && known)
-      log_error("{} has lost what this node kept there; it is fetched again from the other nodes",
+      log_error("this node's data is missing from {}; it will be fetched from the other nodes",
                 dir);
     if (owner && *owner != self)
-      log_info("{} was node {}'s: its blocks are used where they are still needed", dir,
-               short_name(*owner));
+      log_info("{} previously belonged to node {}; blocks that are still needed will be reused",
+               dir, short_name(*owner));
     if (!owner || *owner != self) {
       CO_TRY_STATUS(write_owner(dir, self));
     }
@@ -88,7 +88,7 @@ Task<Status> own_data_dirs(const Config& config, const NodeId& self, bool fresh,
   }
   // A node has to start on a full disk, too.
   if (Status kept = keep_mount_points(config); !kept)
-    log_warn("the mount points of the data folders are not noted: {}", kept.error().message);
+    log_warn("cannot record the mount points of the data directories: {}", kept.error().message);
   co_return Status();
 }
 

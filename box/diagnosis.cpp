@@ -45,10 +45,10 @@ std::string diagnose_mapping(const std::string& meta_dir) {
   if (mapping != MAP_FAILED || errno != ENODEV) return "";
   const bool is_mergerfs = mount_of(standing(meta_dir)).type == "fuse.mergerfs";
   return fmt::format(
-      "{} cannot map files into memory, which the metadata requires. Put meta_dir on ext4 or XFS; "
-      "data_dirs may stay{}",
+      "{} does not support memory-mapped files, which the metadata requires. Move meta_dir to ext4 "
+      "or XFS; data_dirs do not need to move{}",
       on_file_system(meta_dir),
-      is_mergerfs ? ". Or mount mergerfs with the option cache.files=auto-full" : "");
+      is_mergerfs ? ". Alternatively, mount mergerfs with the option cache.files=auto-full" : "");
 }
 
 bool is_closed_by_owner(const std::filesystem::path& path) {
@@ -82,7 +82,7 @@ std::string diagnose_owners(const Config& config) {
   struct stat info {};
   if (::stat(example.c_str(), &info) != 0) return "";
   return fmt::format(
-      "{} belongs to {}, but this node runs as user {}. To give it its files, run: sudo {}",
+      "{} is owned by {}, but this node is running as user {}. To fix the ownership, run: sudo {}",
       example, info.st_uid == 0 ? "root" : fmt::format("user {}", info.st_uid), ::geteuid(),
       is_service(config.file)
           ? "covey prepare"
@@ -107,9 +107,9 @@ std::string diagnose_private_files(const std::string& directory) {
   const bool has_modes = (info.st_mode & (S_IRWXG | S_IRWXO)) == 0;
   if (has_modes && has_links) return "";
   return fmt::format(
-      "{} has no {}, as is usual for exFAT and NTFS, so it cannot hold the node's keys. Format the "
-      "disk with ext4 or XFS, or keep only the objects on it: covey init --dir DIRECTORY_ON_EXT4 "
-      "--data-dir DIRECTORY_ON_THIS_DISK",
+      "{} does not support {}, as is typical of exFAT and NTFS, so it cannot store the node's "
+      "keys. Format the disk with ext4 or XFS, or use it for object data only: covey init --dir "
+      "DIRECTORY_ON_EXT4 --data-dir DIRECTORY_ON_THIS_DISK",
       on_file_system(directory), has_modes ? "hard links" : "file permissions");
 }
 

@@ -124,12 +124,14 @@ std::optional<Problem> DiskWatch::smaller_than_set() const {
   problem.kind = "capacity-not-there", problem.node = config_.name;
   const bool nearly = there >= wanted - wanted / kSoldAsMore;
   problem.severity = nearly ? Severity::kNote : Severity::kWarning;
-  problem.what =
-      fmt::format("node {}: `capacity` is {}, but the disks of data_dirs have {}: it uses those",
-                  config_.name, human_size(wanted), human_size(there));
-  if (!nearly) problem.next.emplace_back("see whether a disk is not mounted: findmnt");
-  problem.next.push_back(fmt::format(
-      "set `capacity` in {} to at most that, or remove the line to use all of it", config_.file));
+  problem.what = fmt::format(
+      "node {}: `capacity` is {}, but the disks in data_dirs provide only {}, so that size is used",
+      config_.name, human_size(wanted), human_size(there));
+  if (!nearly) problem.next.emplace_back("check that all disks are mounted: findmnt");
+  problem.next.push_back(
+      fmt::format("reduce `capacity` in {} to at most that size, or remove the setting to use all "
+                  "available space",
+                  config_.file));
   return problem;
 }
 
@@ -157,13 +159,16 @@ std::vector<Problem> DiskWatch::problems() const {
       continue;
     Problem problem = full(disk, false);
     problem.kind = "disk-nearly-full", problem.severity = Severity::kWarning;
-    problem.what = fmt::format("node {}: {} % of the disk of {} are used, {} are free",
+    problem.what = fmt::format("node {0}: the disk containing {2} is {1} % full ({3} free)",
                                config_.name, used / (total / 100), joined(disk.folders, " and "),
                                human_size(disk.space.free_bytes));
-    problem.means = "uploads are refused when it is full";
+    problem.means = "uploads will be rejected when the disk is full";
     if (!disk.slow && !config_.slow_dirs.empty())
-      problem.means = "large bodies go to the slow disks; metadata and small bodies need this one";
-    if (is_tight_for_rows(disk)) problem.means += "; the metadata cannot grow by another half";
+      problem.means =
+          "large objects are stored on the slow disks, but metadata and small objects need this "
+          "disk";
+    if (is_tight_for_rows(disk))
+      problem.means += "; there is not enough space for the metadata to grow by 50 %";
     problems.push_back(std::move(problem));
   }
   return problems;
@@ -173,26 +178,28 @@ Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
   Problem problem;
   problem.kind = "disk-full", problem.severity = Severity::kBroken;
   problem.node = config_.name, problem.disk = disk.folders.front();
-  problem.what = fmt::format("node {}: the disk of {} is full ({}, {} free)", config_.name,
-                             joined(disk.folders, " and "), human_size(disk.space.total_bytes),
-                             human_size(disk.space.free_bytes));
-  problem.over = fmt::format("node {}: the disk of {} has room again", config_.name,
+  problem.what = fmt::format("node {}: the disk containing {} is full ({} total, {} free)",
+                             config_.name, joined(disk.folders, " and "),
+                             human_size(disk.space.total_bytes), human_size(disk.space.free_bytes));
+  problem.over = fmt::format("node {}: the disk containing {} has free space again", config_.name,
                              joined(disk.folders, " and "));
-  problem.means = refuses_rows ? "the node refuses uploads; reads and deletes work"
-                               : "it takes no new data; reads and deletes work";
+  problem.means = refuses_rows ? "the node rejects uploads; reads and deletes still work"
+                               : "the disk accepts no new data; reads and deletes still work";
   problem.next = {
-      "delete objects (the space is back after about 20 minutes), free or add space on "
-      "that disk, or add a node: covey invite"};
+      "delete objects (space is reclaimed after about 20 minutes), free up or add space on the "
+      "disk, or add a node: covey invite"};
   problem.refuses_writes = refuses_rows;
   return problem;
 }
 
 Problem DiskWatch::full_arbiter(const One& disk) const {
   Problem problem = full(disk, false);
-  problem.what = fmt::format("node {}: the arbiter has no room for more blocks", config_.name);
-  problem.means = "it keeps the rest for metadata, and goes on voting; uploads need the data nodes";
+  problem.what = fmt::format("node {}: the arbiter has no space for more blocks", config_.name);
+  problem.means =
+      "the arbiter reserves its remaining space for metadata and continues to vote; uploads "
+      "require the data nodes";
   problem.next = {
-      "start the data node that is down, or replace it: the arbiter then empties itself"};
+      "start or replace the offline data node; the arbiter then frees its space automatically"};
   return problem;
 }
 

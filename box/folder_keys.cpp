@@ -33,14 +33,15 @@ Status check_plain(const Config& config) {
     TRY(FolderState state, folder_state(folder));
     if (state == FolderState::kEncrypted)
       return fail(ErrorCode::kInvalid,
-                  folder + " is encrypted, but its key is missing: put " + key_file(config) +
-                      " back. Without it, the folder cannot be read. " + kRefillAdvice);
+                  folder + " is encrypted, but its key is missing; restore " + key_file(config) +
+                      ". The directory cannot be read without this file. " + kRefillAdvice);
     if (state == FolderState::kPlain)
       return fail(ErrorCode::kInvalid,
                   folder +
-                      " holds files that are not encrypted, and only an empty folder can be. Move "
-                      "all folders of this node away, if the others are well (`covey node check`), "
-                      "and start it again: they refill it. Or set encrypt_folders = false");
+                      " contains unencrypted files, and only an empty directory can be encrypted. "
+                      "If `covey node check` confirms that the cluster can run without this node, "
+                      "move all of its directories aside and restart it; the other nodes will "
+                      "refill it. Alternatively, set encrypt_folders = false");
   }
   return {};
 }
@@ -50,12 +51,12 @@ Result<ClusterSealer::Opened> read_key(const Config& config, const SecretRing& s
   text = std::string(trim_blanks(decode_saved_text(text)));
   auto opened = sealer_of(secrets).open(hex_decode(text).value_or(""), kName);
   if (opened && opened->plain.size() == kFolderKeyBytes) return std::move(*opened);
-  return fail(ErrorCode::kInvalid, key_file(config) +
-                                       " was sealed by another cluster secret than " +
-                                       config.secret_file +
-                                       ": put one back that was kept since. Without one, the "
-                                       "folders cannot be read: move the key file aside. " +
-                                       kRefillAdvice);
+  return fail(ErrorCode::kInvalid,
+              key_file(config) + " cannot be decrypted with the cluster secret in " +
+                  config.secret_file +
+                  "; restore a backup that matches the current secret. Without one, the "
+                  "directories cannot be read, and you must move the key file aside. " +
+                  kRefillAdvice);
 }
 
 Status write_key(const Config& config, const SecretRing& secrets, std::string_view key) {

@@ -132,8 +132,8 @@ Status check_way(const passwd& user, const std::string& folder) {
   for (const fs::path& part : fs::path(folder).relative_path()) {
     if (!may(user, at, X_OK))
       return fail(ErrorCode::kInvalid,
-                  fmt::format("{} is closed to the user {}, so its service cannot reach {}: chmod "
-                              "o+x {}, or mount that disk elsewhere (/etc/fstab)",
+                  fmt::format("{} is not accessible to user {}, so the service cannot reach {}; "
+                              "run `chmod o+x {}`, or mount the disk elsewhere (see /etc/fstab)",
                               at.string(), user.pw_name, folder, at.string()));
     at /= part;
   }
@@ -143,8 +143,10 @@ Status check_way(const passwd& user, const std::string& folder) {
 Status give_folder(const passwd& user, const std::string& folder) {
   std::error_code error;
   if (is_in(folder, kEmptied))
-    return fail(ErrorCode::kInvalid,
-                folder + " is emptied when the service or the box starts: choose another folder");
+    return fail(
+        ErrorCode::kInvalid,
+        folder +
+            " is emptied when the service or the machine starts; choose a different directory");
   const bool there = fs::exists(folder, error);
   if (!there) {
     fs::create_directories(folder, error);
@@ -154,13 +156,15 @@ Status give_folder(const passwd& user, const std::string& folder) {
   }
   struct stat info {};
   if (::stat(folder.c_str(), &info) != 0 || !S_ISDIR(info.st_mode))
-    return fail(ErrorCode::kInvalid, folder + " is not a folder");
+    return fail(ErrorCode::kInvalid, folder + " is not a directory");
   const uid_t before = former_user(folder);
   const bool node = before != kNobody;
   if (info.st_uid != user.pw_uid && !node && !is_empty(folder))
-    return fail(ErrorCode::kInvalid,
-                fmt::format("{} holds other files, and Covey needs a folder of its own: {}/covey",
-                            folder, folder == "/" ? "" : folder));
+    return fail(
+        ErrorCode::kInvalid,
+        fmt::format(
+            "{} contains other files, but Covey requires a dedicated directory; use {}/covey",
+            folder, folder == "/" ? "" : folder));
   std::vector<std::string> others;
   if (info.st_uid != user.pw_uid) others.push_back(folder);
   // Other users cannot read a node's files. What they can read belongs to somebody else, and stays.
@@ -176,11 +180,9 @@ Status give_folder(const passwd& user, const std::string& folder) {
   Status given = give_to_service(others, user.pw_name);
   if (given) return check_way(user, folder);
   const std::string type = mount_of(standing(folder)).type;
-  return fail(
-      given.code(),
-      fmt::format(
-          "{}. Its file system is {}: Covey needs one that keeps the owners of files, such as ext4",
-          given.error().message, type));
+  return fail(given.code(), fmt::format("{}. The file system is {}, but Covey requires one that "
+                                        "supports file ownership, such as ext4",
+                                        given.error().message, type));
 }
 
 // Creates the folder of a rotated file. Hands it over if it holds only that file and its companions
@@ -192,9 +194,9 @@ Status give_folder_of(const passwd& user, const std::string& file) {
   if (!fs::exists(folder, error)) {
     const std::string missing = missing_mount(folder);
     if (missing.empty()) return give_folder(user, folder);
-    return fail(
-        ErrorCode::kDenied,
-        fmt::format("the disk of {} is not mounted: mount {} && covey prepare", folder, missing));
+    return fail(ErrorCode::kDenied,
+                fmt::format("the disk for {} is not mounted; run `mount {} && covey prepare`",
+                            folder, missing));
   }
   bool shared = folder_of(folder) == "/" || folder_of(folder) == "/home";
   std::vector<std::string> paths = {folder};
@@ -208,11 +210,9 @@ Status give_folder_of(const passwd& user, const std::string& file) {
   }
   if (is_in(folder, kHiddenFolders) ? !is_foreign(folder) : may(user, folder, W_OK | X_OK))
     return {};
-  return fail(
-      ErrorCode::kInvalid,
-      fmt::format(
-          "the service cannot create or rotate {}: give that file a folder of its own, such as {}",
-          file, (fs::path(folder) / "covey").string()));
+  return fail(ErrorCode::kInvalid, fmt::format("the service cannot create or rotate {}; put the "
+                                               "file in a dedicated directory, such as {}",
+                                               file, (fs::path(folder) / "covey").string()));
 }
 
 // Whether /etc/fstab or a mount unit of systemd mounts it.
@@ -258,7 +258,7 @@ std::string missing_at_start(const std::string& folder) {
   const fs::path link = link_by_uuid(mount.source);
   const std::string source = link.empty() ? mount.source : "UUID=" + link.filename().string();
   return fmt::format(
-      "{} is not mounted when the box starts again, unless /etc/fstab has a line for it: {} {} {} "
+      "{} will not be mounted after a reboot unless you add this line to /etc/fstab: {} {} {} "
       "defaults,noatime,lazytime,nofail 0 2",
       mount.point, source, mount.point, mount.type);
 }
@@ -296,7 +296,7 @@ std::string unit_drop_in(const Config& config) {
       setting("ReadWritePaths", written) + (home ? "ProtectHome=tmpfs\n" : "") +
       setting("BindPaths", bound, ":") + setting("BindReadOnlyPaths", shown, ":");
   if (unit.empty() && service.empty()) return "";
-  return fmt::format("# Written by `covey prepare`: what the service needs of the paths in {}.\n",
+  return fmt::format("# Written by `covey prepare`: gives the service access to the paths in {}.\n",
                      kServiceConfig) +
          (unit.empty() ? "" : "[Unit]\n" + unit) + (service.empty() ? "" : "[Service]\n" + service);
 }
@@ -343,8 +343,8 @@ std::string closed_folder(const Config& config) {
     const std::string closed = ::access(at.c_str(), W_OK) == 0 ? closed_file(folder) : folder;
     if (!closed.empty())
       return fmt::format(
-          "the service may not use {}. After a change of folders in {}, as root: covey prepare && "
-          "systemctl restart covey",
+          "the service does not have permission to use {}. After changing directories in {}, run "
+          "as root: covey prepare && systemctl restart covey",
           closed, kServiceConfig);
   }
   return "";
@@ -354,10 +354,9 @@ Status disks_mounted(const Config& config) {
   for (const std::string& folder : own_folders(config)) {
     const std::string missing = former_user(folder) == kNobody ? missing_mount(folder) : "";
     if (missing.empty()) continue;
-    return fail(
-        ErrorCode::kDenied,
-        fmt::format("the disk of {} is not mounted, though /etc/fstab has one for {}: mount {}",
-                    folder, missing, missing));
+    return fail(ErrorCode::kDenied, fmt::format("the disk for {} is not mounted, although "
+                                                "/etc/fstab has an entry for {}; run `mount {}`",
+                                                folder, missing, missing));
   }
   return {};
 }

@@ -87,13 +87,14 @@ Status refuse_renamed_clone(const Config& config, const NodeId& node, Kv& kv) {
     return {};
   const std::string& stored_name = layout->current.members.front().name;
   if (stored_name == config.name) return {};
-  return fail(ErrorCode::kConflict,
-              fmt::format("{0} belongs to {1}, the only node of its cluster, but this node is "
-                          "named {2} and has seeds. If it is a clone of {1}, run `covey invite` "
-                          "there and `covey join TOKEN` here. To rename {1} instead, run it "
-                          "without `seeds` until `covey layout show` has the new name",
-                          config.meta_dir, stored_name, config.name),
-              kRenamedClone);
+  return fail(
+      ErrorCode::kConflict,
+      fmt::format("{0} belongs to {1}, the only node in its cluster, but this node is named {2} "
+                  "and has `seeds` set. If this is a clone of {1}, run `covey invite` on {1} and "
+                  "`covey join TOKEN` on this node. To rename {1} instead, run it without `seeds` "
+                  "until `covey layout show` lists the new name",
+                  config.meta_dir, stored_name, config.name),
+      kRenamedClone);
 }
 
 // In this order: after a crash at any point the same command can be given again.
@@ -101,7 +102,8 @@ Task<Status> join_box(Runtime runtime, Config config, Joining joining) {
   CO_TRY(Box box, co_await stopped_box(runtime, config));
   CO_TRY(JoinWay way, way_to_join(box, joining.cluster));
   if (way == JoinWay::kDiscard && !joining.accepted)
-    co_return fail(ErrorCode::kDenied, "this box has a cluster of its own: --yes throws it away");
+    co_return fail(ErrorCode::kDenied,
+                   "this node already has its own cluster; use --yes to discard that cluster");
   CO_TRY_STATUS(take_settings(config, joining));
   // A command may not have the key of that file: then the node seals it when it starts.
   const SecretRing secrets(joining.secret);
@@ -110,7 +112,7 @@ Task<Status> join_box(Runtime runtime, Config config, Joining joining) {
   CO_TRY_STATUS(std::move(kept));
   if (way != JoinWay::kDiscard) co_return Status();
   Rebirth rebirth;
-  rebirth.why = "it has joined another cluster", rebirth.discard = true;
+  rebirth.why = "it joined a different cluster", rebirth.discard = true;
   for (const std::string& seed : joining.seeds)
     if (auto address = parse_listen(seed)) rebirth.seeds.push_back(*address);
   co_return plan_rebirth(config, rebirth);

@@ -39,25 +39,26 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
   if (!box.cluster) return JoinWay::kFresh;
   if (*box.cluster == cluster && !box.alone) return JoinWay::kBack;
   if (*box.cluster == cluster && !box.buckets.empty())
-    return fail(
-        ErrorCode::kConflict,
-        "this node is a clone: it has the id of that cluster, but is a separate store (buckets: " +
-            list(box.buckets) +
-            "). Nothing was changed. If objects were written only here, copy them to the cluster "
-            "with an S3 client. Then stop covey here, move meta_dir and data_dirs aside, and join "
-            "again");
+    return fail(ErrorCode::kConflict,
+                "this node is a clone that has the same cluster ID but stores its data separately "
+                "(buckets: " +
+                    list(box.buckets) +
+                    "). Nothing was changed. If any objects exist only on this node, copy them to "
+                    "the cluster with an S3 client. Then stop covey on this node, move meta_dir "
+                    "and data_dirs aside, and join again");
   if (!box.others.empty())
     return fail(ErrorCode::kConflict,
-                "this box is a member of another cluster, with " + list(box.others) +
-                    ": nothing was changed. Remove it there first (covey node remove) and wait "
-                    "until that cluster is healthy. Then stop covey here, move meta_dir and "
-                    "data_dirs aside, and join again");
+                "this node is a member of another cluster, together with " + list(box.others) +
+                    "; nothing was changed. Remove it from that cluster with `covey node remove` "
+                    "and wait until that cluster is healthy. Then stop covey on this node, move "
+                    "meta_dir and data_dirs aside, and join again");
   if (!box.buckets.empty())
     return fail(ErrorCode::kConflict,
-                "this box is a cluster of its own that holds data (buckets: " + list(box.buckets) +
-                    "): nothing was changed. To keep them, run covey invite here and covey join on "
-                    "the empty boxes. Or copy the buckets to the "
-                    "other cluster, delete them here, and join again");
+                "this node already has its own cluster, which contains data (buckets: " +
+                    list(box.buckets) +
+                    "); nothing was changed. To keep the data, run `covey invite` on this node and "
+                    "`covey join` on the empty nodes. Alternatively, copy the buckets to the other "
+                    "cluster, delete them from this node, and join again");
   return JoinWay::kDiscard;
 }
 
@@ -80,7 +81,9 @@ Result<Joining> joining_from(const api::JoinRequest& request) {
   auto secret = ClusterSecret::parse(request.secret);
   auto cluster = ClusterId::from_hex(request.cluster);
   if (!secret || !cluster)
-    return fail(ErrorCode::kInvalid, "a join needs a secret and a cluster: use covey join TOKEN");
+    return fail(
+        ErrorCode::kInvalid,
+        "a join request requires a cluster secret and a cluster ID; use `covey join TOKEN`");
   std::vector<std::string> advertise;
   std::istringstream hosts(request.advertise);
   for (std::string host; std::getline(hosts, host, ',');) advertise.push_back(host);

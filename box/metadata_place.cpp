@@ -69,13 +69,13 @@ Status metadata_not_lost(const Config& config) {
     if (!there) continue;
     return fail(
         ErrorCode::kCorrupt,
-        fmt::format("{} holds no metadata, but {} was kept by the node that stood here. If the "
-                    "other nodes are well, run `covey meta rebuild --node`: this one takes its "
-                    "place again under a new id. If most nodes lost their metadata, run `covey "
-                    "meta rebuild --cluster` on each of those. Do not delete that folder: it may "
-                    "hold the last copy of the metadata. To begin as an empty node instead, move "
-                    "all data_dirs aside",
-                    config.meta_dir, folders.top));
+        fmt::format(
+            "{} contains no metadata, but {} contains metadata backups from this node. If the "
+            "other nodes are healthy, run `covey meta rebuild --node` to rejoin with a new ID. If "
+            "most nodes have lost their metadata, run `covey meta rebuild --cluster` on each of "
+            "them. Do not delete the backup directory, because it may contain the last copy of the "
+            "metadata. To start as an empty node instead, move all data_dirs aside",
+            config.meta_dir, folders.top));
   }
   return {};
 }
@@ -88,7 +88,8 @@ Status check_level(const Config& config) {
   const char* end = kept->data() + kept->size();
   auto [rest, wrong] = std::from_chars(kept->data(), end, level);
   if (wrong != std::errc() || level == 0)
-    return fail(ErrorCode::kCorrupt, level_file(config) + " holds no number: remove it");
+    return fail(ErrorCode::kCorrupt,
+                level_file(config) + " does not contain a valid number; remove the file");
   if (level > kClusterLevel) return tl::unexpected<Error>(outdated_release(level, kClusterLevel));
   return {};
 }

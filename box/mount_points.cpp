@@ -54,9 +54,9 @@ bool is_data_dir_in_use(const std::string& dir) {
 
 tl::unexpected<Error> not_mounted(const std::string& dir, const std::string& point) {
   return fail(ErrorCode::kDenied,
-              fmt::format("{0} is empty, and its disk is not mounted{1}: mount it, then start "
-                          "again. If that disk is lost, mount a new one. To use the empty folder "
-                          "where it is now, create {0}/segments",
+              fmt::format("{0} is empty, and its disk is not mounted{1}; mount the disk and "
+                          "restart the node. If the disk is lost, mount a new one. To use the "
+                          "empty directory as it is, create {0}/segments",
                           dir, point.empty() ? "" : " at " + point));
 }
 

@@ -26,8 +26,10 @@ Task<Result<SecretRing>> NodeFolders::open() {
   CO_TRY(SecretRing secrets, load_secrets(config_.secrets()));
   CO_TRY(bool sealed, seal_if_plain(config_.secrets()));
   if (sealed)
-    log_warn("{} is sealed now. What it held can still be found on the disk: covey secret rotate",
-             config_.secret_file);
+    log_warn(
+        "{} is now encrypted, but its previous contents may still be recoverable from the disk; "
+        "run `covey secret rotate`",
+        config_.secret_file);
   CO_TRY_STATUS(unlock_folders(config_, secrets));
   CO_TRY_STATUS(check_mount_points(config_));  // an encrypted meta_dir could not be read before
   CO_TRY_STATUS(lock());
@@ -41,11 +43,11 @@ Status NodeFolders::lock() {
   std::string path = config_.meta_dir + "/lock";
   lock_fd_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock_fd_ < 0)
-    return fail(ErrorCode::kIo,
-                "cannot open " + path + ": does this user own the metadata folder?");
+    return fail(ErrorCode::kIo, "cannot open " + path +
+                                    "; check that the current user owns the metadata directory");
   if (::flock(lock_fd_, LOCK_EX | LOCK_NB) != 0)
     return fail(ErrorCode::kAlreadyExists,
-                "another covey runs on " + config_.meta_dir + "; stop it first");
+                "another covey process is using " + config_.meta_dir + "; stop it first");
   return {};
 }
 

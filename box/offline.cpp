@@ -64,9 +64,9 @@ Task<Status> with_lock(Runtime runtime, const Config& config,
   CO_TRY_STATUS(check_level(config));
   int lock = take_lock(config);
   if (lock < 0)
-    co_return fail(ErrorCode::kAlreadyExists, "a node runs on " + config.meta_dir +
-                                                  ", or its folder is not this user's: stop "
-                                                  "the node first");
+    co_return fail(ErrorCode::kAlreadyExists, "cannot lock " + config.meta_dir +
+                                                  ": either a node is running or the directory "
+                                                  "belongs to another user; stop the node first");
   Status done = co_await work(runtime);
   ::close(lock);
   co_return done;

@@ -60,7 +60,7 @@ Result<std::optional<Plan>> read_plan(const std::string& path) {
     if (auto seed = parse_listen(line.substr(5))) plan.seeds.push_back(*seed);
   }
   if (plan.aside.empty() || plan.aside.find('/') != std::string::npos)
-    return fail(ErrorCode::kCorrupt, path + " cannot be read: remove it, then start again");
+    return fail(ErrorCode::kCorrupt, path + " is malformed; remove the file and restart the node");
   return std::optional<Plan>(std::move(plan));
 }
 
@@ -99,15 +99,14 @@ Status finish_rebirth(const Config& config) {
   for (const std::string& name : names) {
     if (!belongs_to_identity(name)) continue;
     std::string from = config.meta_dir + "/" + name;
-    if (::rename(from.c_str(), (to + "/" + name).c_str()) != 0)
-      return file_error("move away", from);
+    if (::rename(from.c_str(), (to + "/" + name).c_str()) != 0) return file_error("move", from);
   }
   for (const std::string& dir : config.data_dirs) {
     TRY_STATUS(release_data_dir(dir));
     // The journal and what a rebuild would need are the old identity's, too.
     std::string top = MetaFolders(dir).top, away = dir + "/metadata.aside." + plan->aside;
     if (!fs::exists(top, error)) continue;
-    if (::rename(top.c_str(), away.c_str()) != 0) return file_error("move away", top);
+    if (::rename(top.c_str(), away.c_str()) != 0) return file_error("move", top);
     TRY_STATUS(sync_folder(dir));
     if (plan->discard) fs::remove_all(away, error);
   }
@@ -119,10 +118,10 @@ Status finish_rebirth(const Config& config) {
   TRY_STATUS(sync_folder(config.meta_dir));
   if (plan->discard) {
     fs::remove_all(to, error);
-    log_info("this node starts under a new id, since {}", plan->why);
+    log_info("this node is starting with a new ID because {}", plan->why);
   } else {
-    log_warn("this node starts under a new id, since {}; its old metadata is kept in {}", plan->why,
-             to);
+    log_warn("this node is starting with a new ID because {}; its old metadata is preserved in {}",
+             plan->why, to);
   }
   return {};
 }

@@ -128,9 +128,10 @@ Rebuild::Rebuild(Runtime runtime, const Config& config, RebuildOptions wish)
 
 Status Rebuild::check_place() const {
   if (wish_.replace || !fs::exists(config_.meta_dir + "/meta.mdb")) return {};
-  return fail(ErrorCode::kAlreadyExists,
-              fmt::format("{} holds metadata; if it is damaged, add --replace: it is moved aside",
-                          config_.meta_dir));
+  return fail(
+      ErrorCode::kAlreadyExists,
+      fmt::format("{} already holds metadata; if it is damaged, use --replace to move it aside",
+                  config_.meta_dir));
 }
 
 // Into a folder `where`.N that is not there yet; what is missing is passed over.
@@ -143,11 +144,13 @@ Status Rebuild::move_aside(const std::vector<std::string>& paths, const std::str
     if (!fs::exists(path)) continue;
     std::error_code error;
     fs::create_directories(to, error);
-    if (error) return fail(ErrorCode::kIo, "cannot make " + to + ": " + error.message());
+    if (error) return fail(ErrorCode::kIo, "cannot create " + to + ": " + error.message());
     TRY_STATUS(moved(path, to + "/" + fs::path(path).filename().string()));
     any = true;
   }
-  if (any) story_.push_back(fmt::format("what was there is in {}; remove it when all is well", to));
+  if (any)
+    story_.push_back(fmt::format(
+        "moved the previous files to {}; remove that directory once the cluster is healthy", to));
   return {};
 }
 
@@ -185,11 +188,11 @@ RestoreOptions restore_options(const Config& config, const std::string& into, bo
 }
 
 void tell_restored(std::vector<std::string>& story, const Restored& restored) {
-  for (const std::string& line : restored.tried) story.push_back("not used: " + line);
+  for (const std::string& line : restored.tried) story.push_back("skipped: " + line);
   story.push_back(restored.snapshot.empty()
-                      ? "restored from the journals, which reach back to the start"
-                      : "restored from " + restored.snapshot + " and the journals since");
-  story.push_back(fmt::format("up to batch {}", restored.kv->durable_sequence()));
+                      ? "restored from the journals, which contain the complete history"
+                      : "restored from " + restored.snapshot + " and the subsequent journals");
+  story.push_back(fmt::format("last restored batch: {}", restored.kv->durable_sequence()));
 }
 
 }  // namespace
@@ -203,14 +206,15 @@ Task<Status> Rebuild::as_it_was() {
   auto options = restore_options(config_, dir, wish_.accept_loss);
   auto found = co_await restore_kv(std::move(options), runtime_, std::move(fresh));
   if (found.is(ErrorCode::kCorrupt))
-    co_return fail(ErrorCode::kCorrupt,
-                   found.error().message +
-                       "\nIf most of the other nodes could be brought back, use --node here. If "
-                       "not, --cluster --accept-loss takes what there is.");
+    co_return fail(
+        ErrorCode::kCorrupt,
+        found.error().message +
+            "\nIf most of the other nodes have been restored, use --node on this node. Otherwise, "
+            "use --cluster --accept-loss to restore the metadata that remains.");
   if (!found) co_return tl::unexpected<Error>(found.error());
   tell_restored(story_, *found);
   if (!found->missing.empty()) {
-    story_.push_back("! some of what was acknowledged may be missing: " + found->missing);
+    story_.push_back("! some acknowledged writes may be missing: " + found->missing);
     co_await found->kv->close();
     found->kv.reset();
     co_return co_await anew(true);
@@ -230,7 +234,7 @@ Task<Status> Rebuild::as_it_was() {
     CO_TRY_STATUS(save_identity(config_.identity_file(), copy.identity));
   }
   CO_TRY_STATUS(install(dir));
-  story_.push_back(fmt::format("node {} is what it was ({}): {}", copy.name,
+  story_.push_back(fmt::format("node {} ({}) is restored; to start it, run: {}", copy.name,
                                copy.identity.id.hex().substr(0, 8), start_command(config_.file)));
   co_return Status();
 }
@@ -265,7 +269,7 @@ Task<Status> Rebuild::anew(bool all_rows) {
     CO_TRY(std::vector<Address> peers, load_known_peers(*store.kv));
     if (peers.empty())
       copied = fail(ErrorCode::kInvalid,
-                    "no address of another node is known: set `seeds` in " + config_.file);
+                    "no addresses of other nodes are known; set `seeds` in " + config_.file);
   }
   if (old.kv) co_await old.kv->close();
   old.kv.reset();
@@ -278,13 +282,16 @@ Task<Status> Rebuild::anew(bool all_rows) {
   CO_TRY_STATUS(std::move(copied));
   CO_TRY_STATUS(switch_to(all_rows));
   if (all_rows) {
-    story_.push_back("what was found stands under the old id, with a new journal: " +
-                     start_command(config_.file));
+    story_.push_back(
+        "restored the remaining metadata with the old node ID and a new journal; to start the "
+        "node, run: " +
+        start_command(config_.file));
   } else {
-    story_.push_back(found ? "blocks were found; everything else comes from the other nodes"
-                           : "nothing could be restored: blocks are found by reading the "
-                             "segments, the rest comes from the other nodes");
-    story_.push_back("the node takes its place under a new id when it starts: " +
+    story_.push_back(
+        found ? "restored the block index; all other metadata will be fetched from the other nodes"
+              : "no metadata could be restored; the node will scan its segment files for blocks "
+                "and fetch the rest from the other nodes");
+    story_.push_back("the node will rejoin with a new ID; to start it, run: " +
                      start_command(config_.file));
   }
   co_return Status();

@@ -93,7 +93,7 @@ Status give_to_service(const std::vector<std::string>& paths, const std::string&
   if (!owner) return {};
   for (const std::string& path : paths)
     if (::lchown(path.c_str(), owner->pw_uid, owner->pw_gid) != 0)
-      return fail(ErrorCode::kIo, fmt::format("cannot give {} to the user {}: {}", path, user,
+      return fail(ErrorCode::kIo, fmt::format("cannot change the owner of {} to {}: {}", path, user,
                                               std::strerror(errno)));
   return {};
 }
@@ -109,10 +109,10 @@ Status serve_as_service_user(const Config& config) {
   const gid_t gid = user->pw_gid;
   if (::initgroups(kServiceUser, gid) != 0 || ::setgid(gid) != 0 || ::setuid(uid) != 0)
     return fail(ErrorCode::kIo,
-                fmt::format("cannot go on as the user {}: {}", kServiceUser, std::strerror(errno)));
+                fmt::format("cannot switch to user {}: {}", kServiceUser, std::strerror(errno)));
   fmt::print(stderr,
-             "covey: this node belongs to the service of this box, so it runs as the user {}; to "
-             "start the service: {}\n",
+             "covey: this node belongs to the system service, so it will run as user {}; to start "
+             "the service, run: {}\n",
              kServiceUser, kStart);
   return {};
 }

@@ -78,9 +78,10 @@ UnitFiles units_for_returning(const RemovableDisks& disks) {
   }
   if (disks.empty()) return files;
   files[fmt::format("{}/{}", kUnitsDirectory, kDiskReturnUnit)] = fmt::format(
-      "{}[Unit]\nDescription=Restart Covey with a disk that has returned\n"
-      "# Covey starts only with all its disks, so each must be present, and one not mounted.\n"
-      "{}[Service]\nType=oneshot\nExecStart=systemctl --no-block try-restart covey.service\n",
+      "{}[Unit]\nDescription=Restart Covey when a disk is reconnected\n# Covey needs all its disks "
+      "to start, so all must be present and at least one "
+      "unmounted.\n{}[Service]\nType=oneshot\nExecStart=systemctl --no-block try-restart "
+      "covey.service\n",
       kHead, conditions);
   return files;
 }

@@ -31,15 +31,15 @@ Status identify_signer(Call& call) {
   const bool covers_body = call.who.payload == Payload::kSigned;
   if (who.anonymous || who.signature.place != VerifiedSignature::Place::kHeader || !covers_body)
     return s3_error(S3Code::kAccessDenied,
-                    "Sign this request as for S3, in the Authorization header, with the SHA-256 of "
-                    "its body in x-amz-content-sha256.");
+                    "Sign this request like an S3 request, using the Authorization header and the "
+                    "SHA-256 of the body in x-amz-content-sha256.");
   call.asker = asker_of(call);
   if (is_disabled(call.asker->policies.get()))
     return s3_error(S3Code::kInvalidAccessKeyId, "This user is disabled.");
   // So that the page offers a new sign-in.
   if (who.session &&
       decide_service(*call.asker, "s3:ListAllMyBuckets", "*").policy == kRevocationPolicy)
-    return s3_error(S3Code::kInvalidAccessKeyId, "This session was ended.");
+    return s3_error(S3Code::kInvalidAccessKeyId, "This session has been revoked.");
   return {};
 }
 
@@ -53,8 +53,8 @@ Status check_action(const Call& call, std::string_view action) {
   const Decision decision = decide_service(*call.asker, action, "*");
   if (decision.allowed()) return {};
   return s3_error(S3Code::kAccessDenied,
-                  fmt::format("This needs the action {} ({}). An operator can allow it on any "
-                              "node: covey user policy put USER covey-admin",
+                  fmt::format("This request requires permission for {} ({}). An operator can grant "
+                              "it on any node: covey user policy put USER covey-admin",
                               action, full_reason(decision)));
 }
 
@@ -62,7 +62,7 @@ Result<Json> known_fields(const api::Route& route, const std::string& body) {
   TRY(Json given, request_fields(body));
   for (const auto& field : given.items())
     if (!has_word(route.console_fields, field.key()))
-      return fail(ErrorCode::kInvalid, fmt::format("{} takes only these fields: [{}]",
+      return fail(ErrorCode::kInvalid, fmt::format("{} accepts only these fields: [{}]",
                                                    route.console, route.console_fields));
   return given;
 }
@@ -72,7 +72,8 @@ Result<std::string> admin_target(const api::Route& route, const Json& fields) {
   if (name.empty()) return std::string(route.path);
   // A "/" or "?" would lead to another request of the admin API.
   if (value.empty() || aws_uri_encode(value, false) != value)
-    return fail(ErrorCode::kInvalid, fmt::format("the field \"{0}\" has to name a {0}", name));
+    return fail(ErrorCode::kInvalid,
+                fmt::format("the field \"{0}\" must be a valid {0} name", name));
   return path_with(route, value);
 }
 
@@ -137,7 +138,7 @@ Task<Result<HttpResponse>> ConsoleApi::answer_signed(Call& call, std::string nam
   for (const api::Route& route : api::routes())
     if (!name.empty() && route.console == name) co_return co_await administer(call, route);
   co_return fail(ErrorCode::kNotFound,
-                 "the console has no such request: docs/guide/console.md lists them");
+                 "unknown console request; see docs/guide/console.md for the list of requests");
 }
 
 // Questions go by what this node knows of keys and policies, so that a node which is cut off can

@@ -85,7 +85,7 @@ HttpResponse own_file(const HttpRequest& request, std::string_view name) {
   const auto files = embedded_files();
   const auto file = std::find_if(files.begin(), files.end(),
                                  [name](const EmbeddedFile& one) { return one.name == name; });
-  if (file == files.end()) return inert_error(ErrorCode::kNotFound, "the console has no such file");
+  if (file == files.end()) return inert_error(ErrorCode::kNotFound, "no such console file");
   HttpResponse response;
   set_policy(response, kOwnPolicy);
   const std::string etag = fmt::format("W/\"{}\"", file->digest);
@@ -112,7 +112,7 @@ HttpResponse preview_page(const HttpRequest& request, std::string_view query) {
   };
   const std::string kind = param("kind"), source = param("src"), name = param("name");
   if ((kind != "img" && kind != "video" && kind != "audio") || !source.starts_with('/'))
-    return inert_error(ErrorCode::kInvalid, "a preview needs kind=img|video|audio and src=PATH");
+    return inert_error(ErrorCode::kInvalid, "a preview requires kind=img|video|audio and src=PATH");
   const std::string element =
       kind == "img"
           ? fmt::format(R"(<img src="{}" alt="{}">)", source, name)

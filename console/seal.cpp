@@ -37,7 +37,8 @@ Json seal_answer(const Authenticated& signer, std::string_view plain) {
 }
 
 Result<Json> open_secrets(const Authenticated& signer, std::string_view sealed) {
-  const auto damaged = fail(ErrorCode::kInvalid, "the sealed secrets cannot be opened; try again");
+  const auto damaged =
+      fail(ErrorCode::kInvalid, "cannot decrypt the secrets in the request; try again");
   const std::optional<std::string> bytes = hex_decode(sealed);
   if (!bytes || bytes->size() <= kAesBlockBytes) return damaged;
   const std::string key = sigv4::hmac(

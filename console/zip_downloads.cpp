@@ -19,7 +19,7 @@ constexpr int kZipAttempts = 5;  // for each file, while the gateway answers 503
 constexpr Duration kZipRetryAfter = std::chrono::seconds(1);
 constexpr Duration kZipFetchWithin = std::chrono::seconds(30);
 constexpr char kZipAsked[] = "zip ";  // on PeerService::kAdmin, before the ticket
-constexpr char kZipEnded[] = "this download has ended: choose the files again";
+constexpr char kZipEnded[] = "this download has expired; select the files again";
 static_assert(kZipListBytesMax <= kBlockBytesMax);
 
 struct ZipLine {
@@ -33,7 +33,7 @@ Result<ZipLine> take_line(std::string_view& list) {
   auto name = percent_decode(line.substr(0, space));
   if (space == std::string_view::npos || !name || name->size() > kZipNameBytesMax ||
       line.size() > kZipTargetBytesMax || has_control(line))
-    return fail(ErrorCode::kInvalid, "each line needs a name, a space and the path of an object");
+    return fail(ErrorCode::kInvalid, "each line must contain a name, a space and an object path");
   return ZipLine{std::move(*name), line.substr(space + 1)};
 }
 
@@ -109,7 +109,7 @@ class ZipStream final : public HttpStream {
       co_await clock_.sleep(kZipRetryAfter);
       co_await get(line.target);
     }
-    if (object_.status >= 500) co_return fail(ErrorCode::kUnavailable, "an object cannot be read");
+    if (object_.status >= 500) co_return fail(ErrorCode::kUnavailable, "cannot read an object");
     const std::optional<WallTime> modified = modified_at(object_);
     if (object_.status != 200 || !modified) {
       missing_ += fmt::format("{} {}\n", object_.status, line.name);
@@ -138,7 +138,7 @@ class ZipStream final : public HttpStream {
 
   void end_archive() {
     if (!missing_.empty()) {
-      missing_.insert(0, "These files could not be read (403: not allowed, 404: deleted).\n\n");
+      missing_.insert(0, "These files could not be read (403: access denied, 404: deleted).\n\n");
       ready_.push_back(
           Blob::own(zip_.begin_file("MISSING.txt", missing_.size(), clock_.wall_now())));
       add(Blob::own(std::move(missing_)));
@@ -181,8 +181,9 @@ void ZipDownloads::drop_expired() {
 Result<ZipDownloads::Slot> ZipDownloads::admit() {
   drop_expired();
   if (static_cast<size_t>(slots_.use_count()) <= kZipsMax) return Slot(slots_);
-  return fail(ErrorCode::kOverloaded,
-              fmt::format("this node writes {} zip files already: wait for one to end", kZipsMax));
+  return fail(
+      ErrorCode::kOverloaded,
+      fmt::format("this node is already creating {} zip files; wait for one to finish", kZipsMax));
 }
 
 Result<std::string> ZipDownloads::prepare(Slot slot, std::string list) {
@@ -191,7 +192,8 @@ Result<std::string> ZipDownloads::prepare(Slot slot, std::string list) {
     TRY_STATUS(take_line(rest));
   }
   if (files == 0 || files > kZipFilesMax)
-    return fail(ErrorCode::kInvalid, fmt::format("a zip file takes 1 to {} files", kZipFilesMax));
+    return fail(ErrorCode::kInvalid,
+                fmt::format("a zip file must contain 1 to {} files", kZipFilesMax));
   std::string random(16, '\0');
   randombytes_buf(random.data(), random.size());
   std::string ticket = peers_.self().hex() + "-" + hex_encode(random);
@@ -217,8 +219,9 @@ Task<Result<ZipDownloads::Prepared>> ZipDownloads::fetch(std::string ticket) {
   const auto answer = co_await peers_.call(*issuer, PeerService::kAdmin, std::move(question),
                                            clock_.after(kZipFetchWithin));
   if (!answer)
-    co_return fail(ErrorCode::kUnavailable,
-                   "the node that prepared this download does not answer: choose the files again");
+    co_return fail(
+        ErrorCode::kUnavailable,
+        "the node that prepared this download is not responding; select the files again");
   if (answer->head != kZipAsked || answer->body.empty())
     co_return fail(ErrorCode::kNotFound, kZipEnded);
   co_return Prepared{std::move(slot), std::string(answer->body.view()), {}};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "s3gw/ops/bucket_log.h"
 #include "s3gw/ops/text.h"
@@ -49,8 +50,7 @@ void BucketLogs::add(const RequestRecord& record) {
   Key key{record.log.target, record.log.owner, record.bucket, day_of(record.began)};
   const std::string line = to_bucket_log_line(record) + "\n";
   if (bytes_ + line.size() > kLogBytesMax) {
-    if (dropped_++ == 0)
-      log_warn("the logs of buckets cannot be stored fast enough: lines are dropped");
+    if (dropped_++ == 0) log_warn("cannot store bucket logs fast enough; dropping lines");
     return;
   }
   Lines& lines = waiting_[std::move(key)];
@@ -76,7 +76,7 @@ Job BucketLogs::job() {
   job.pause = covey::every(kLookEvery);
   job.progress = [this] {
     JobProgress progress;
-    if (bytes_ > 0) progress.doing = fmt::format("{} bytes wait", bytes_);
+    if (bytes_ > 0) progress.doing = fmt::format("{} bytes pending", bytes_);
     return progress;
   };
   job.warns = true;
@@ -105,7 +105,7 @@ Task<Status> BucketLogs::deliver(TimePoint until) {
 
 void BucketLogs::drop(const Lines& lines, std::string_view why) {
   dropped_ += lines.count;
-  log_warn("{} lines of a bucket's log are dropped: {}", lines.count, why);
+  log_warn("dropped {} from a bucket log: {}", human_count(lines.count, "line"), why);
 }
 
 std::string BucketLogs::name_object(const Key& key) const {
@@ -124,10 +124,10 @@ std::string BucketLogs::name_object(const Key& key) const {
 
 Task<Status> BucketLogs::store_lines(const Key& key, std::string text, TimePoint until) {
   auto target = parse_log_target(key.target);
-  if (!target) co_return fail(ErrorCode::kDenied, "its setting cannot be read");
+  if (!target) co_return fail(ErrorCode::kDenied, "the logging configuration is malformed");
   CO_TRY(BucketRef bucket, co_await store_.buckets().find(target->bucket, until));
   if (bucket->owner != key.owner)
-    co_return fail(ErrorCode::kDenied, "bucket " + target->bucket + " belongs to somebody else");
+    co_return fail(ErrorCode::kDenied, "bucket " + target->bucket + " has a different owner");
   PutRequest put;
   put.attributes.owner = bucket->owner;
   put.attributes.headers["content-type"] = "text/plain";

@@ -94,7 +94,7 @@ void LineLog::run() {
 void LineLog::write(Batch batch) {
   Status written = append(batch.text);
   if (!written) {
-    if (!failing_) log_warn("the {} loses lines: {}", what_, written.error().message);
+    if (!failing_) log_warn("dropping lines from the {}: {}", what_, written.error().message);
     std::lock_guard lock(mutex_);
     dropped_ += batch.lines, untold_ += batch.lines + batch.dropped;
   }

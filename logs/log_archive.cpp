@@ -165,7 +165,7 @@ Status LogArchive::append(std::string_view lines, const ArchiveLimits& limits, W
   const std::string packed = gzip(lines);
   if (const int64_t hour = now.ms / kHourMs; hour != hour_) hour_ = hour, bytes_in_hour_ = 0;
   if (limits.bytes_per_hour_max > 0 && bytes_in_hour_ + packed.size() > limits.bytes_per_hour_max)
-    return fail(ErrorCode::kOverloaded, "more lines than are written in an hour");
+    return fail(ErrorCode::kOverloaded, "the hourly write limit has been reached");
   const bool full = size_ + packed.size() > limits.bytes_max / kFilesPerArchive;
   if (current_ == 0 || full || now.ms - current_ > kDayMs) {
     const std::vector<OldFile> all = files();
@@ -217,7 +217,7 @@ LogArchive::Found LogArchive::find(std::string_view text, size_t most) const {
     LineFinder finder(text, most);
     const std::string path = path_of(file->number);
     if (!gunzip(read_file(path), [&](std::string_view piece) { finder.see(piece); }))
-      log_warn("{} is damaged or incomplete: a search missed its last lines", path);
+      log_warn("{} is damaged or incomplete; the search skipped its last lines", path);
     finder.lines.insert(finder.lines.end(), found.lines.begin(), found.lines.end());
     found.lines = std::move(finder.lines);
     found.more = finder.dropped || found.lines.size() > most;

@@ -108,7 +108,7 @@ Job ObjectLog::job() {
   job.pause = every(kObjectLogLookEvery);
   job.progress = [this] {
     JobProgress progress;
-    if (waiting_.bytes > 0) progress.doing = fmt::format("{} bytes wait", waiting_.bytes);
+    if (waiting_.bytes > 0) progress.doing = fmt::format("{} bytes pending", waiting_.bytes);
     return progress;
   };
   job.warns = true;
@@ -164,7 +164,7 @@ Task<Status> ObjectLog::pass() {
 
 Task<void> ObjectLog::finish() {
   Status written = co_await write_out();
-  if (!written) log_warn("the object log loses lines: {}", written.error().message);
+  if (!written) log_warn("dropping lines from the object log: {}", written.error().message);
 }
 
 Task<std::string> ObjectLog::find(ObjectQuestion question) {

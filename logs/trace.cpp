@@ -48,7 +48,7 @@ Task<Result<std::string>> Trace::next(uint64_t number, TraceFilter filter) {
     if (watchers_.size() > kWatchersMax) {
       watchers_.erase(number);
       co_return fail(ErrorCode::kOverloaded,
-                     fmt::format("{} others watch this node already", kWatchersMax));
+                     fmt::format("{} other clients are already tracing this node", kWatchersMax));
     }
     kept = std::make_shared<Watcher>();
   }

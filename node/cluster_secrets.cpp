@@ -13,7 +13,9 @@ constexpr uint64_t kInvitationSecondsMax = 30 * 24 * 3600;
 
 Task<Result<api::Invitation>> invite(Invitations& invitations, api::InviteRequest request) {
   if (request.expires_s < 1 || request.expires_s > kInvitationSecondsMax)
-    co_return fail(ErrorCode::kInvalid, "an invitation is good for 1s to 30d: --expires 1h");
+    co_return fail(
+        ErrorCode::kInvalid,
+        "the lifetime of an invitation must be between 1s and 30d, for example --expires 1h");
   const std::chrono::seconds valid(request.expires_s);
   CO_TRY(std::string token, invitations.invite(valid));
   if (!request.to.empty()) {
@@ -39,8 +41,8 @@ Status check_secret(const Config& config, Kv& kv, Storage& storage) {
     return {};
   return fail(ErrorCode::kInvalid,
               config.secret_file +
-                  " holds another secret than the one that this node's keys are sealed with. Put "
-                  "that one back, from a backup, and start it again: nothing is lost");
+                  " does not contain the secret that this node's keys are encrypted with. Restore "
+                  "that secret from a backup and restart the node; no data has been lost");
 }
 
 ClusterSecrets::ClusterSecrets(Deps deps, SecretRing& ring)
@@ -65,9 +67,9 @@ void ClusterSecrets::start_jobs(Jobs& jobs) {
 }
 
 Task<void> ClusterSecrets::catch_up(ClusterSecret secret) {
-  log_info("this gateway has missed a rotation, and takes the cluster's new secret");
+  log_info("this gateway missed a secret rotation; switching to the new cluster secret");
   const Status taken = co_await rotation_.catch_up(secret);
-  if (!taken) log_warn("the new secret is not in use: {}", to_string(taken.error()));
+  if (!taken) log_warn("cannot switch to the new secret: {}", to_string(taken.error()));
 }
 
 Status ClusterSecrets::use(const SecretRing& secrets) {
@@ -84,7 +86,8 @@ Status ClusterSecrets::use(const SecretRing& secrets) {
 void ClusterSecrets::keep_identity() const {
   const Config& config = deps_.config;
   Status kept = save_identity_copy(identity_copy(config), deps_.identity, ring_, config.name);
-  if (!kept) log_warn("{}: a rebuild could not give this node its id back", kept.error().message);
+  if (!kept)
+    log_warn("{}; a rebuild would be unable to restore this node's ID", kept.error().message);
 }
 
 void ClusterSecrets::add_to(AdminRegistry& admin, Invitations& invitations) {
@@ -136,11 +139,10 @@ std::vector<Problem> ClusterSecrets::problems() const {
   const std::string names = joined(progress.waits);
   Problem problem;
   problem.kind = "secret-rotation", problem.severity = Severity::kNote;
-  problem.what = "secret rotation: " + (names.empty() ? "under way" : "waiting for " + names);
+  problem.what = "secret rotation: " + (names.empty() ? "in progress" : "waiting for " + names);
   if (progress.away)
     problem.next = {
-        "start the nodes that it waits for, or go on without them: covey secret "
-        "rotate --force"};
+        "start the offline nodes, or continue without them: covey secret rotate --force"};
   return {problem};
 }
 

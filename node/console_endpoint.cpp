@@ -35,11 +35,13 @@ ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint&
   problem.kind = "no-console", problem.node = config.name;
   // Without the setting nobody has asked for a console.
   problem.severity = config.listen_console.empty() ? Severity::kNote : Severity::kWarning;
-  problem.what = fmt::format("node {} has no console: {}", config.name, listens.error().message);
-  problem.means = "S3 works";
-  problem.next = {fmt::format(
-      "set console_listen in {} to a free port or to \"off\", then on {}: systemctl restart covey",
-      config.file, config.name)};
+  problem.what =
+      fmt::format("node {} cannot serve the console: {}", config.name, listens.error().message);
+  problem.means = "S3 requests are not affected";
+  problem.next = {
+      fmt::format("set console_listen in {} to a free port or to \"off\", then restart {}: "
+                  "systemctl restart covey",
+                  config.file, config.name)};
   problems_.push_back(std::move(problem));
 }
 

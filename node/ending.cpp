@@ -22,10 +22,10 @@ void Ending::fail() {
 
 void Ending::make_way(const std::string& why) {
   log_error(
-      "another process runs under this node's id, so this one stops: {}. Stop the process that "
-      "runs on the copy. To make the copy a separate node, move its meta_dir and data_dirs aside "
-      "and run `covey join` there. If there is no copy, but this machine was rolled back to a "
-      "snapshot, start the node again: it then takes a new ID",
+      "stopping because another process is running with this node's ID: {}. Stop the process that "
+      "is running on the copied disk. To turn the copy into a separate node, move its meta_dir and "
+      "data_dirs aside and run `covey join` on it. If there is no copy and this machine was rolled "
+      "back to a snapshot, restart the node, which will then get a new ID",
       why);
   why_ = Why::kClone;
   stop_this_process();
@@ -45,11 +45,11 @@ void Ending::give_up_identity(const std::string& why, std::vector<Address> other
   rebirth.seeds = std::move(others);
   Status planned = plan_rebirth(config_, rebirth);
   if (!planned) {
-    log_error("cannot take a new id: {}; start the node again when that is fixed",
+    log_error("cannot switch to a new ID: {}; fix the error and restart the node",
               planned.error().message);
     return;
   }
-  log_warn("this node starts again, under a new id, to be refilled by the others");
+  log_warn("restarting with a new ID; the other nodes will refill this node");
   reborn_ = true;
   stop_this_process();
 }
@@ -57,7 +57,7 @@ void Ending::give_up_identity(const std::string& why, std::vector<Address> other
 // Nothing is changed while anything runs: the process does it between this start and the next.
 Result<api::Empty> Ending::join(const api::JoinRequest& request) {
   TRY(joining_, joining_from(request));
-  log_info("this node starts again, to join the cluster {}", joining_->cluster.hex());
+  log_info("restarting to join cluster {}", joining_->cluster.hex());
   stop_this_process();
   return api::Empty();
 }

@@ -42,9 +42,10 @@ Task<Status> LocalMetadata::open(const SecretRing& secrets) {
       co_return fail(ErrorCode::kIo, "cannot move " + old + " aside");
     start_.fresh = true;
     CO_TRY(identity_, load_or_create_identity(old));
-    log_warn("there is no metadata: this node starts under a new id (the old one is in {})", kept);
+    log_warn("no metadata found; starting with a new ID (the old ID is saved in {})", kept);
   }
-  log_info("node {} ({}), zone {}, starting", config_.name, short_name(identity_.id), config_.zone);
+  log_info("starting node {} ({}) in zone {}", config_.name, short_name(identity_.id),
+           config_.zone);
   co_return co_await own_data_dirs(config_, identity_.id, start_.fresh, *kv_);
 }
 
@@ -55,9 +56,10 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   if (copy && copy->identity.id != identity_.id)
     co_return fail(
         ErrorCode::kDenied,
-        fmt::format("{} is of node {} ({}), not of this one: were disks swapped? Put "
-                    "them back, or see docs/operate/recovery.md, When metadata is lost",
-                    config_.data_dirs.front(), copy->name, short_name(copy->identity.id)));
+        fmt::format(
+            "{} belongs to node {} ({}), not to this node. If disks were swapped, swap them back; "
+            "otherwise see \"When metadata is lost\" in docs/operate/recovery.md",
+            config_.data_dirs.front(), copy->name, short_name(copy->identity.id)));
   KvOptions options = kv_options(config_);
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.journal_dir));
   auto in_place = [config = config_] { return keep_metadata_in_place(config); };
@@ -92,8 +94,8 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   verifier_ = std::make_unique<Verifier>(runtime_, *kv_, std::move(verified));
   if (unchecked) {
     log_info(
-        "the metadata is large: its pages are checked as they are read, and all of them in the "
-        "background");
+        "the metadata is large, so pages are verified when they are read and a full check runs in "
+        "the background");
     verifier_->ask();
   }
   snapshots_ =
@@ -130,7 +132,7 @@ Task<void> LocalMetadata::close() {
   co_await runtime_.loop.yield();  // damage is told a turn after it was met
   Status folded;
   if (!damaged_) folded = co_await kv_->fold();
-  if (!folded) log_warn("the journal was not folded: {}", folded.error().message);
+  if (!folded) log_warn("cannot checkpoint the journal: {}", folded.error().message);
   co_await kv_->close();  // cancels a snapshot
   co_await scope_.join();
   check_note_.end();
@@ -143,10 +145,11 @@ std::vector<Problem> LocalMetadata::problems() const {
   if (snapshots.trouble.empty()) return problems;
   Problem problem;
   problem.kind = "no-metadata-copy", problem.node = config_.name;
-  problem.what = fmt::format("node {}: its metadata is not kept for a rebuild: {}", config_.name,
-                             snapshots.trouble);
-  problem.means = "nothing is lost; if all nodes lost their metadata, some could not be rebuilt";
-  problem.next = {"covey meta snapshot"};
+  problem.what = fmt::format("node {}: metadata is not being backed up for a rebuild: {}",
+                             config_.name, snapshots.trouble);
+  problem.means =
+      "no data is lost, but some metadata could not be rebuilt if all nodes lost their metadata";
+  problem.next = {"create a snapshot: covey meta snapshot"};
   problems.push_back(std::move(problem));
   return problems;
 }

@@ -55,7 +55,7 @@ void MemoryGuard::sample() {
   }
   bool over = used > cap_bytes_ / 16 * 15;
   if (over && !over_)
-    log_warn("{} MiB of memory in use, memory_cap is {} MiB: new requests are told to slow down",
+    log_warn("{} MiB of memory in use (memory_cap is {} MiB); rejecting new requests with SlowDown",
              used >> 20, cap_bytes_ >> 20);
   over_ = over;
   short_ = used > cap_bytes_ / 8 * 7;
@@ -64,7 +64,7 @@ void MemoryGuard::sample() {
 HttpResponse MemoryGuard::slow_down(HttpRequest& request) {
   ++refused_;
   HttpResponse response =
-      inner_.refuse(request, 503, "This node is short of memory; please slow down.");
+      inner_.refuse(request, 503, "This node is low on memory. Please reduce your request rate.");
   response.set("Retry-After", "1");
   return response;
 }

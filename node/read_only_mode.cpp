@@ -14,11 +14,12 @@ bool lacks_quorum(const Remains& remains) { return remains.gone > 0 || remains.n
 Task<Result<api::Remains>> ReadOnlyMode::begin() {
   if (!allowed_)
     co_return fail(ErrorCode::kUnavailable,
-                   "this node does not serve S3 yet: try again in half a minute");
+                   "this node is not serving S3 yet; try again in 30 seconds");
   const Remains remains = co_await cluster_.recovery().remains();
   if (!lacks_quorum(remains))
-    co_return fail(ErrorCode::kConflict, "every partition has a quorum: reads and writes work");
-  if (!registers_.on()) log_warn("reads are answered from the remaining copies, without a quorum");
+    co_return fail(ErrorCode::kConflict,
+                   "every partition has a quorum, so reads and writes already work");
+  if (!registers_.on()) log_warn("serving reads from the remaining copies without a quorum");
   registers_.set(true);
   co_return api::Remains{cluster_.layout()->current.partitions(), remains.gone, remains.no_quorum,
                          remains.no_bodies};
@@ -29,24 +30,26 @@ Task<void> ReadOnlyMode::look() {
   const Remains remains = co_await cluster_.recovery().remains();
   if (lacks_quorum(remains)) co_return;
   registers_.set(false);
-  log_info("a quorum answers again: reads and writes work as usual");
+  log_info("quorum restored; resuming normal reads and writes");
 }
 
 std::string ReadOnlyMode::refusal(const HttpRequest& request) const {
   if (!cluster_.standing().retired().empty() || !registers_.on())
     return cluster_.standing().retired();
   const bool reads = request.method == "GET" || request.method == "HEAD";
-  return reads ? "" : "too few nodes answer, so this one only reads (covey recover --read-only)";
+  return reads ? ""
+               : "this node is read-only because too few nodes are responding (see `covey recover "
+                 "--read-only`)";
 }
 
 std::vector<Problem> ReadOnlyMode::problems() const {
   if (!registers_.on()) return {};
   Problem problem;
   problem.kind = "read-only", problem.node = node_;
-  problem.what = fmt::format("node {} answers reads from the remaining copies", node_);
-  problem.over = fmt::format("node {} reads from a quorum again", node_);
-  problem.means = "its answers may lack the last writes; it refuses writes";
-  problem.next = {"nothing: it ends when enough nodes answer"};
+  problem.what = fmt::format("node {} is serving reads from the remaining copies", node_);
+  problem.over = fmt::format("node {} is reading from a quorum again", node_);
+  problem.means = "reads may miss the most recent writes, and writes are rejected";
+  problem.next = {"no action is needed; read-only mode ends when enough nodes respond"};
   return {problem};
 }
 

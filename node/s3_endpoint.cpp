@@ -94,15 +94,15 @@ bool S3Endpoint::use_certificate(std::shared_ptr<TlsContext> tls) {
 
 void S3Endpoint::tell_metrics(MetricText& out) const {
   MemoryBudget& memory = deps_.storage.memory();
-  out.add("covey_s3_connections", "Open connections of S3 clients.", http_.connections());
-  out.add("covey_s3_bodies_bytes", "Memory in use for bodies that are being transferred.",
+  out.add("covey_s3_connections", "Open S3 client connections.", http_.connections());
+  out.add("covey_s3_bodies_bytes", "Memory used by request and response bodies in transit.",
           memory.bodies.used());
-  out.add("covey_s3_bodies_waiting", "Requests that wait for memory for their bodies.",
+  out.add("covey_s3_bodies_waiting", "Requests waiting for memory for their bodies.",
           memory.bodies.waiting());
-  out.add("covey_s3_slowed_down_total", "Requests that were refused because memory was short.",
+  out.add("covey_s3_slowed_down_total", "Requests rejected because memory was low.",
           guard_.refused());
   if (const TlsContext* tls = http_.tls())
-    out.add("covey_s3_certificate_expiry_timestamp_seconds", "When the TLS certificate ends.",
+    out.add("covey_s3_certificate_expiry_timestamp_seconds", "Expiry time of the TLS certificate.",
             static_cast<double>(tls->expires().ms) / 1000);
 }
 
@@ -115,13 +115,13 @@ std::vector<Problem> S3Endpoint::problems() const {
   Problem problem;
   problem.kind = "certificate-ends", problem.node = config.name;
   if (left_ms <= 0) problem.severity = Severity::kBroken;
-  problem.what = fmt::format(
-      "node {}: the certificate {} {}", config.name, config.tls_certificate,
-      left_ms > 0 ? "ends in " + human_span(left_ms) : "ended " + human_span(-left_ms) + " ago");
-  problem.over = "node " + config.name + ": its certificate is renewed";
-  problem.means = "clients that check it refuse this node";
-  if (left_ms > 0) problem.means += " then";
-  problem.next = {"renew it, then on " + config.name + ": systemctl reload covey"};
+  problem.what = fmt::format("node {}: certificate {} {}", config.name, config.tls_certificate,
+                             left_ms > 0 ? "expires in " + human_span(left_ms)
+                                         : "expired " + human_span(-left_ms) + " ago");
+  problem.over = "node " + config.name + ": the certificate was renewed";
+  problem.means = "clients that verify certificates reject this node";
+  if (left_ms > 0) problem.means += " once the certificate expires";
+  problem.next = {"renew the certificate, then reload " + config.name + ": systemctl reload covey"};
   return {problem};
 }
 

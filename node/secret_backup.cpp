@@ -25,9 +25,9 @@ Task<Result<api::Empty>> SecretBackup::confirm(api::Secret copy) {
   const std::optional<ClusterSecret> secret = ClusterSecret::parse(copy.secret);
   const std::string id = secret_id(secrets_.use);
   if (!secret || secret_id(*secret) != id)
-    co_return fail(ErrorCode::kInvalid,
-                   "this is not the secret that the cluster uses. Make a new copy with `covey "
-                   "secret show`");
+    co_return fail(
+        ErrorCode::kInvalid,
+        "this is not the current cluster secret; make a new copy with `covey secret show`");
   WriteBatch batch;
   batch.put(node_row_key(kSecretBackupRow), id);
   batch.use_reserve();
@@ -44,12 +44,12 @@ std::vector<Problem> SecretBackup::problems() const {
   problem.kind = "secret-not-backed-up", problem.severity = Severity::kNote;
   problem.node = config_.name;
   problem.what = "the cluster secret has no confirmed backup";
-  problem.means = fmt::format("if {} is lost, no object can be read, even from an intact data disk",
-                              config_.secret_file);
+  problem.means = fmt::format(
+      "if {} is lost, no objects can be read, even from an intact data disk", config_.secret_file);
   problem.next = {"store the secret on another machine or disk: covey secret show",
                   "verify that copy: covey secret confirm"};
   if (config_.encrypt_folders)
-    problem.next.push_back(fmt::format("also keep a copy of {}.folders", config_.secret_file));
+    problem.next.push_back(fmt::format("also back up {}.folders", config_.secret_file));
   return {problem};
 }
 

@@ -36,7 +36,9 @@ Task<void> wait_for(Event& event) { co_await event.wait(); }
 // are now.
 void join_other(UvLoop& loop, const Runtime& runtime, Config& config, const Joining& joining) {
   Status joined = run_task(loop, join_box(runtime, config, joining));
-  if (!joined) log_error("this node goes on as it was: {}", joined.error().message);
+  if (!joined)
+    log_error("cannot join the cluster; continuing with the previous configuration: {}",
+              joined.error().message);
   if (auto fresh = load_config(config.file)) config = std::move(*fresh);
 }
 
@@ -50,7 +52,7 @@ void tell_failed_start(const Config& config, const Error& error) {
     return;
   }
   if (std::string unit = unit_drop_in(config); !unit.empty())
-    log_info("the unit needs, in {}:\n{}", kUnitDropIn, unit);
+    log_info("the systemd unit requires these settings in {}:\n{}", kUnitDropIn, unit);
   log_error("{}", closed);
 }
 

@@ -40,7 +40,7 @@ constexpr Duration kPeersWithin = 5s;
 // Nobody knows what is on the disk now: nothing more may be acknowledged.
 [[noreturn]] void disk_failed(const Error& error) {
   log_error(
-      "the disk failed, this node stops: {}. Check the disk (dmesg), then start the node again",
+      "stopping because of a disk failure: {}. Check the disk with `dmesg`, then restart the node",
       to_string(error));
   std::_Exit(74);  // EX_IOERR
 }
@@ -178,8 +178,8 @@ Status Server::start_gossip() {
   auto started = gossip_.start(std::move(options), *parse_listen(config_.listen_gossip), loop_,
                                std::move(events));
   if (!started)
-    return fail(started.code(), "cannot gossip on " + config_.listen_gossip + ": " +
-                                    started.error().message + "; see gossip_listen in " +
+    return fail(started.code(), "cannot start gossip on " + config_.listen_gossip + ": " +
+                                    started.error().message + "; check gossip_listen in " +
                                     config_.file);
   gossip_.gossip().allow_calls(config_.broadcast);
   membership_ = std::make_unique<GossipMembership>(gossip_.gossip());
@@ -398,8 +398,8 @@ Task<void> Server::wait_for_peers() {
     (void)co_await scope_.sleep(loop_, 20ms);
   }
   log_warn(
-      "serving S3 without having heard from a majority of the nodes: keys made or deleted while "
-      "this node was away are not known yet");
+      "serving S3 before reaching a majority of the nodes; access keys created or deleted while "
+      "this node was offline are not reflected yet");
 }
 
 void Server::open_s3() {
@@ -525,7 +525,8 @@ std::vector<Problem> Server::problems() const {
 void Server::tell_metrics(MetricText& out) {
   tell_disks(out, *disks_, own_meta_.capacity_bytes(),
              disks_->space(storage_->blocks().service().usage()));
-  out.add("covey_gossip_refused_datagrams_total", "Datagrams that were not sealed by a member.",
+  out.add("covey_gossip_refused_datagrams_total",
+          "Gossip datagrams rejected because they were not authenticated by a member.",
           gossip_.gossip().refused_datagrams());
   tell_waits(out, loop_.longest_turn(), local_.disk_waits());
   tell_logs(out, *request_log_, bucket_logs_.get());

@@ -53,10 +53,11 @@ Task<Status> SharedSecret::follow(ClusterSecret wanted) {
   }
   if (wanted.bytes == current.bytes) co_return Status();
   if (!deps_.was_member && !deps_.topology.layout()) {
-    log_info("this node has not joined a cluster yet, and takes the new secret in {}", deps_.file);
+    log_info("this node has not joined a cluster yet; switching to the new secret in {}",
+             deps_.file);
     co_return co_await deps_.rotation.catch_up(wanted);
   }
-  if (has_seen(wanted)) co_return fail(ErrorCode::kStale, "it is out of date");
+  if (has_seen(wanted)) co_return fail(ErrorCode::kStale, "the secret is outdated");
   CO_TRY_STATUS(co_await deps_.rotation.rotate(false, wanted));
   log_info("rotating to the new secret in {}", deps_.file);
   co_return Status();
@@ -72,7 +73,7 @@ Task<Status> SharedSecret::check() {
   else if (const auto shared = parse_secrets(text))
     checked_ = co_await follow(shared->use);
   else
-    checked_ = fail(ErrorCode::kInvalid, "it is not 64 hexadecimal digits");
+    checked_ = fail(ErrorCode::kInvalid, "expected 64 hexadecimal digits");
   co_return Status();
 }
 
@@ -87,12 +88,12 @@ std::vector<Problem> SharedSecret::problems() const {
   Problem problem;
   problem.kind = "shared-secret", problem.severity = Severity::kWarning;
   problem.node = deps_.config.name;
-  problem.what = fmt::format("node {} does not follow the secret in {}: {}", problem.node,
-                             deps_.file, checked_.error().message);
-  problem.means = "a new node, or one that loses its volume, may be unable to join";
+  problem.what = fmt::format("node {} cannot use the secret in {}: {}", problem.node, deps_.file,
+                             checked_.error().message);
+  problem.means = "a new node, or a node that loses its volume, may be unable to join";
   problem.next = {
-      "put the output of `covey secret show` into that file; on Kubernetes, into its Secret",
-      "or put a new secret there, to rotate to it: openssl rand -hex 32"};
+      "write the output of `covey secret show` to that file, or to its Secret on Kubernetes",
+      "or write a new secret there to start a rotation: openssl rand -hex 32"};
   return {problem};
 }
 

@@ -221,7 +221,7 @@ Task<Status> Storage::record_stop() {
   const auto layout = topology_.layout();
   // The scan at the start is what reports lost blocks again, also to a layout change.
   if (!resync_ || layout->joint() || !blocks_->repair().checks().gaps().lacking.empty())
-    co_return fail(ErrorCode::kUnavailable, "the node is starting, moving data or lacks blocks");
+    co_return fail(ErrorCode::kUnavailable, "the node is starting, moving data, or missing blocks");
   StopRecord record;
   CO_TRY(record.index,
          co_await blocks_->service().segments().summarize(layout->current.partitions()));
@@ -236,7 +236,7 @@ Task<Status> Storage::record_stop() {
 
 void Storage::restore_logs(std::string_view saved) {
   log_info(
-      "the last stop was clean, and the segment files are unchanged: the index is not scanned");
+      "skipping the index scan: the last shutdown was clean and the segment files are unchanged");
   Reader logs(saved);
   rows_->registers().acceptor().changes().log().restore(logs);
   rows_->sync().cursors().restore(logs);

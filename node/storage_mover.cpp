@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "store/sync/purge.h"
 
 namespace covey {
@@ -13,14 +14,15 @@ Task<Status> StorageMover::catch_up_rows(PartitionId partition, TimePoint deadli
          co_await rows_.catch_up(partition, deadline, &comparisons_[partition]));
   if (done.caught_up()) co_return Status();
   co_return fail(ErrorCode::kUnavailable,
-                 fmt::format("compared with {} of {} replicas, {} rows left", done.peers_done,
-                             done.peers, done.left));
+                 fmt::format("compared with {} of {}, {} remaining", done.peers_done,
+                             human_count(done.peers, "replica"), human_count(done.left, "row")));
 }
 
 Task<Status> StorageMover::settle(PartitionId partition, TimePoint deadline) {
   CO_TRY(SettleReport done, co_await rows_.settle(partition, deadline));
   if (done.done) co_return Status();
-  co_return fail(ErrorCode::kUnavailable, fmt::format("{} rows are not settled yet", done.left));
+  co_return fail(ErrorCode::kUnavailable,
+                 fmt::format("waiting for {} to settle", human_count(done.left, "row")));
 }
 
 Task<Status> StorageMover::catch_up_blocks(PartitionId partition, TimePoint deadline) {

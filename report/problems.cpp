@@ -21,7 +21,8 @@ LogLevel level_of(Severity severity) {
 std::string line_of(const Problem& problem, WallTime now) {
   std::string line = problem.what;
   if (!problem.means.empty()) line += "; " + problem.means;
-  if (int64_t age = now.ms - problem.since.ms; age >= 1000) line += ", for " + human_span(age);
+  if (int64_t age = now.ms - problem.since.ms; age >= 1000)
+    line += " (started " + human_span(age) + " ago)";
   for (const std::string& next : problem.next) line += "; " + next;
   return line;
 }
@@ -87,7 +88,7 @@ void Problems::renew(std::vector<Problem> all, WallTime now) {
     if (!known.in_log || now_known.contains(id)) continue;
     const std::string span = human_span(now.ms - known.since.ms);
     log_at(std::min(known.logged, LogLevel::kInfo), "{}",
-           known.over.empty() ? fmt::format("over after {}: {}", span, known.what)
+           known.over.empty() ? fmt::format("resolved after {}: {}", span, known.what)
                               : fmt::format("{} after {}", known.over, span));
   }
   known_ = std::move(now_known);

@@ -131,7 +131,7 @@ Task<Result<MemoryLease>> MemoryShare::acquire(Waiter& waiter, TimePoint deadlin
   }
   if (!waiter.granted_)
     co_return fail(ErrorCode::kOverloaded,
-                   "too much data is under way on this node: try again, or raise memory_cap");
+                   "too much data is in transit on this node; try again, or increase memory_cap");
   co_return MemoryLease(state_, waiter.bytes_);
 }
 

@@ -12,7 +12,7 @@ struct Scope::Detached {
     std::suspend_never initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_void() noexcept {}
-    void unhandled_exception() noexcept { CHECK(!"an exception left a task"); }
+    void unhandled_exception() noexcept { CHECK(!"unhandled exception in a task"); }
   };
 };
 

@@ -35,7 +35,7 @@ struct PromiseBase {
     void await_resume() noexcept {}
   };
   Final final_suspend() noexcept { return {waiter}; }
-  void unhandled_exception() noexcept { CHECK(!"an exception left a coroutine"); }
+  void unhandled_exception() noexcept { CHECK(!"unhandled exception in a coroutine"); }
 };
 
 // A union, because std::optional would instantiate six classes for every T.

@@ -15,7 +15,7 @@ TimePoint WorkBudget::book(TimePoint from, uint64_t bytes) {
 
 Status WorkBudget::check_open() const {
   if (is_open() && !(scope_ && scope_->stop_requested())) return {};
-  return fail(ErrorCode::kCancelled, "the work is paused or stopped");
+  return fail(ErrorCode::kCancelled, "background work is paused or stopped");
 }
 
 Task<Status> WorkBudget::rest_after(Duration worked, uint64_t bytes) {

@@ -19,10 +19,9 @@ constexpr size_t kHostBytesMax = 253;  // of a DNS name
 constexpr size_t kResolvedMax = 16;
 
 tl::unexpected<Error> bad_address(std::string_view text) {
-  return fail(ErrorCode::kInvalid,
-              fmt::format("'{}' is not an address: write HOST:PORT, for example 192.168.1.7:3901 "
-                          "or [fd00::7]:3901",
-                          text.substr(0, 300)));
+  return fail(ErrorCode::kInvalid, fmt::format("invalid address '{}': expected HOST:PORT, for "
+                                               "example 192.168.1.7:3901 or [fd00::7]:3901",
+                                               text.substr(0, 300)));
 }
 
 Result<std::vector<Address>> resolve_blocking(const Address& address) {
@@ -32,8 +31,7 @@ Result<std::vector<Address>> resolve_blocking(const Address& address) {
   int rc = getaddrinfo(address.host.c_str(), nullptr, &hints, &found);
   if (rc != 0) {
     ErrorCode code = rc == EAI_NONAME ? ErrorCode::kNotFound : ErrorCode::kUnavailable;
-    return fail(code,
-                fmt::format("cannot look up the host '{}': {}", address.host, gai_strerror(rc)));
+    return fail(code, fmt::format("cannot resolve host '{}': {}", address.host, gai_strerror(rc)));
   }
   std::vector<Address> out;
   for (addrinfo* at = found; at && out.size() < kResolvedMax; at = at->ai_next) {

@@ -29,10 +29,10 @@ class Folder {
     const int error = errno;
     if (error == ENOTTY || error == EOPNOTSUPP)
       return fail(ErrorCode::kNotImplemented,
-                  "the file system of " + path_ +
-                      " does not encrypt folders. ext4 learns it, also while it is in use, by "
-                      "`tune2fs -O encrypt DEVICE` (findmnt -T " +
-                      path_ + " names the device)");
+                  "the file system containing " + path_ +
+                      " does not support directory encryption. On ext4, enable it with `tune2fs -O "
+                      "encrypt DEVICE`, which also works while mounted (`findmnt -T " +
+                      path_ + "` shows the device)");
     return fail(error == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
                 "cannot " + what + " " + path_ + ": " + std::strerror(error));
   }
@@ -51,7 +51,7 @@ Result<std::optional<Policy>> policy_of(const Folder& folder) {
   if (::ioctl(folder.fd(), FS_IOC_GET_ENCRYPTION_POLICY_EX, &asked) == 0)
     return std::optional<Policy>(asked.policy.v2);
   if (errno == ENODATA) return std::optional<Policy>();
-  return folder.failure("ask for the encryption of");
+  return folder.failure("read the encryption policy of");
 }
 
 // The name under which the kernel knows the key.
@@ -64,7 +64,7 @@ Result<fscrypt_key_specifier> add_key(const Folder& folder, std::string_view key
   asked->raw_size = kFolderKeyBytes;
   std::copy_n(key.data(), kFolderKeyBytes, bytes.data() + sizeof *asked);
   if (::ioctl(folder.fd(), FS_IOC_ADD_ENCRYPTION_KEY, asked) != 0)
-    return folder.failure("give the kernel the key of");
+    return folder.failure("load the encryption key for");
   return asked->key_spec;
 }
 
@@ -96,7 +96,7 @@ Status open_encrypted_folder(const std::string& path, std::string_view key) {
   CHECK(key.size() == kFolderKeyBytes);
   TRY(FolderState state, folder_state(path));
   if (state == FolderState::kPlain)
-    return fail(ErrorCode::kInvalid, path + " holds files that are not encrypted");
+    return fail(ErrorCode::kInvalid, path + " contains unencrypted files");
   Folder folder(path);
   TRY(fscrypt_key_specifier known, add_key(folder, key));
   if (state == FolderState::kEmpty) return encrypt(folder, known);
@@ -105,7 +105,7 @@ Status open_encrypted_folder(const std::string& path, std::string_view key) {
       policy && std::equal(std::begin(policy->master_key_identifier),
                            std::end(policy->master_key_identifier), known.u.identifier);
   if (same) return {};
-  return fail(ErrorCode::kDenied, path + " is encrypted with another key");
+  return fail(ErrorCode::kDenied, path + " is encrypted with a different key");
 }
 
 }  // namespace covey

@@ -115,8 +115,8 @@ Status keep_in_place(const std::string& folder, std::string_view prefix) {
     const uint64_t bytes = entry.file_size(error);
     if (!has_room(folder, bytes))
       return fail(ErrorCode::kNoSpace,
-                  fmt::format("{} has to be written anew once, and there is no room for that: "
-                              "until then a full disk ends this node",
+                  fmt::format("not enough free space to rewrite {} without copy-on-write; until "
+                              "the file is rewritten, a full disk will stop this node",
                               path));
     TRY_STATUS(write_anew(path));
     changed = true;

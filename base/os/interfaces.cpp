@@ -60,8 +60,9 @@ Result<std::vector<InterfaceAddress>> interface_addresses() {
   uv_interface_address_t* found = nullptr;
   int count = 0;
   if (int error = uv_interface_addresses(&found, &count); error != 0)
-    return fail(ErrorCode::kDenied, std::string("the addresses of this box cannot be listed (") +
-                                        uv_strerror(error) + ")");
+    return fail(ErrorCode::kDenied,
+                std::string("cannot list the network addresses of this machine (") +
+                    uv_strerror(error) + ")");
   std::vector<InterfaceAddress> all;
   for (int i = 0; i < count; ++i)
     all.push_back({found[i].name,

@@ -29,11 +29,11 @@ Status rename_blocking(const std::string& from, const std::string& to) {
 
 Status sync_dir_blocking(const std::string& path) {
   int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return tl::unexpected(disk_error("open folder", path, errno));
+  if (fd < 0) return tl::unexpected(disk_error("open directory", path, errno));
   int error_number = fsync(fd) == 0 ? 0 : errno;
   close(fd);
   if (error_number != 0) {
-    Error error = disk_error("sync folder", path, error_number);
+    Error error = disk_error("sync directory", path, error_number);
     error.code = ErrorCode::kIo;
     return tl::unexpected(std::move(error));
   }
@@ -47,7 +47,8 @@ Status make_dir_blocking(const std::string& path) {
     if (end < path.size() && path[end] != '/') continue;
     std::string folder = path.substr(0, end);
     bool made = mkdir(folder.c_str(), 0700) == 0;
-    if (!made && errno != EEXIST) return tl::unexpected(disk_error("create folder", folder, errno));
+    if (!made && errno != EEXIST)
+      return tl::unexpected(disk_error("create directory", folder, errno));
     if (!made && end < path.size()) continue;
     size_t slash = folder.rfind('/');
     std::string parent =
@@ -57,8 +58,8 @@ Status make_dir_blocking(const std::string& path) {
   }
   struct stat info;
   if (stat(path.c_str(), &info) != 0)
-    return tl::unexpected(disk_error("create folder", path, errno));
-  if (!S_ISDIR(info.st_mode)) return tl::unexpected(disk_error("create folder", path, ENOTDIR));
+    return tl::unexpected(disk_error("create directory", path, errno));
+  if (!S_ISDIR(info.st_mode)) return tl::unexpected(disk_error("create directory", path, ENOTDIR));
   return {};
 }
 
@@ -82,7 +83,7 @@ Result<std::vector<std::string>> list_blocking(const std::string& path) {
 Result<DiskSpace> space_blocking(const std::string& path) {
   struct statvfs info;
   if (statvfs(path.c_str(), &info) != 0)
-    return tl::unexpected(disk_error("look at the space of", path, errno));
+    return tl::unexpected(disk_error("determine the free space of", path, errno));
   return DiskSpace{.total_bytes = uint64_t{info.f_frsize} * info.f_blocks,
                    .free_bytes = uint64_t{info.f_frsize} * info.f_bavail};
 }

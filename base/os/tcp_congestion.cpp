@@ -32,8 +32,9 @@ TcpPath select_congestion_control(int fd) {
   static std::atomic_flag logged;
   if (!logged.test_and_set())
     log_info(
-        "cannot select BBR for connections to distant nodes ({}). It is faster on lossy links: run "
-        "`modprobe tcp_bbr` on the host, and check net.ipv4.tcp_allowed_congestion_control",
+        "cannot enable BBR for connections to distant nodes ({}). BBR is faster on lossy links; to "
+        "enable it, run `modprobe tcp_bbr` on the host and check "
+        "net.ipv4.tcp_allowed_congestion_control",
         std::strerror(error));
   return TcpPath::kDistantWithoutBbr;
 }

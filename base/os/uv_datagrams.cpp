@@ -53,13 +53,14 @@ Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address add
   auto where = to_sockaddr({widest_host(address.host), address.port});
   if (!where) {
     return fail(ErrorCode::kInvalid,
-                fmt::format("cannot listen on '{}': give a numeric address", address.str()));
+                fmt::format("cannot listen on '{}': the address must be numeric", address.str()));
   }
   std::unique_ptr<UvDatagrams> self(new UvDatagrams);
   auto* socket = new uv_udp_t;
   if (int rc = uv_udp_init_ex(loop.uv(), socket, where->ss_family); rc != 0) {
     delete socket;
-    return fail(ErrorCode::kUnavailable, fmt::format("cannot make a socket: {}", uv_strerror(rc)));
+    return fail(ErrorCode::kUnavailable,
+                fmt::format("cannot create a socket: {}", uv_strerror(rc)));
   }
   socket->data = self.get();
   self->socket_.reset(socket);
@@ -83,7 +84,7 @@ Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address add
   }
   if (rc != 0) {
     return fail(ErrorCode::kUnavailable,
-                fmt::format("cannot listen on udp {}: {}", address.str(), uv_strerror(rc)));
+                fmt::format("cannot listen on UDP address {}: {}", address.str(), uv_strerror(rc)));
   }
   sockaddr_storage bound{};
   int size = sizeof bound;

@@ -122,7 +122,7 @@ Task<Status> Socket::wait(uv_poll_event event, TimePoint deadline) {
     watch();
   }
   if (closed_) co_return fail(ErrorCode::kUnavailable, "the connection was closed");
-  if (!in_time) co_return fail(ErrorCode::kTimeout, "no answer");
+  if (!in_time) co_return fail(ErrorCode::kTimeout, "no response");
   co_return Status();
 }
 

@@ -29,7 +29,8 @@ std::string encode_receipts(const Receipts& receipts) {
 Result<Receipts> decode_receipts(std::string_view bytes) {
   Reader r(bytes);
   const Receipts receipts{r.varint(), r.u64(), r.varint(), r.varint()};
-  if (!r.done()) return fail(ErrorCode::kCorrupt, "the message counts of a node cannot be read");
+  if (!r.done())
+    return fail(ErrorCode::kCorrupt, "cannot decode the stored message counts of a node");
   return receipts;
 }
 
@@ -41,7 +42,7 @@ Status load_by_node(Kv& kv, const std::string& begin, Decode decode, Map& into) 
   auto rows = kv.scan(begin, std::move(end));
   for (; rows->valid(); rows->next()) {
     auto node = NodeId::from_bytes(rows->key().substr(begin.size()));
-    if (!node) return fail(ErrorCode::kCorrupt, "what is remembered of a node has no id");
+    if (!node) return fail(ErrorCode::kCorrupt, "a stored peer record has an invalid node ID");
     TRY(into[*node], decode(rows->value()));
   }
   return rows->status();
@@ -105,7 +106,8 @@ bool Marks::heard(const NodeId& node, const Trailer& trailer) {
 Task<Result<Verdict>> Marks::admit(NodeId node, SessionStart start, StartHistory history,
                                    std::optional<Counters> counters) {
   if (marks_.size() >= kMarksMax && !marks_.contains(node))
-    co_return fail(ErrorCode::kOverloaded, "more nodes came and went than can be remembered");
+    co_return fail(ErrorCode::kOverloaded,
+                   "the limit on the number of tracked nodes has been reached");
   Mark& mark = marks_[node];
   Receipts& receipts = receipts_[node];
   const uint64_t stored = counters ? counters->stored : receipts.reported_stored;
@@ -193,7 +195,7 @@ Task<void> Marks::run(Scope& scope) {
       continue;
     }
     if (!std::exchange(told, true))
-      log_warn("what was heard of other nodes cannot be written: {}", to_string(done.error()));
+      log_warn("cannot save the state of other nodes: {}", to_string(done.error()));
     something_.set();  // once more, after a pause
   }
 }

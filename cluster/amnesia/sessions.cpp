@@ -74,19 +74,19 @@ std::string describe(Verdict verdict, const Mark& mark, const SessionStart& star
   // No start was counted: the node could not read what it has (box/damaged_start.h).
   if (verdict != Verdict::kFine && start.boot == 0) return "its metadata is damaged";
   if (verdict == Verdict::kForgot && start.recovered >= mark.sequence)
-    return "its disk forgot writes it had acknowledged before an earlier start, as happens when a "
-           "backup or a snapshot is restored";
+    return "its disk lost writes that were acknowledged before an earlier restart, which can "
+           "happen when a backup or snapshot is restored";
   if (verdict == Verdict::kForgot)
     return fmt::format(
-        "its disk forgot writes it had acknowledged (it started with sequence {}, other nodes "
-        "remember {}): an old image, a snapshot or a disk that lost what it had synced",
+        "its disk lost acknowledged writes (it started at sequence {}, but other nodes recorded "
+        "{}); possible causes are an old image, a snapshot, or a disk that lost synced data",
         start.recovered, mark.sequence);
   if (verdict == Verdict::kCopied)
     return fmt::format(
-        "its disk is an old or a second copy (this is start {} with sequence {}, other nodes "
-        "remember another start {} with sequence {})",
+        "its disk is an outdated or duplicate copy (this is start {} at sequence {}, but other "
+        "nodes recorded a different start {} at sequence {})",
         start.boot, start.recovered, mark.boot, mark.sequence);
-  return "nothing is wrong with it";
+  return "no problem was found";
 }
 
 std::string encode(const WitnessRequest& request) {
@@ -111,7 +111,7 @@ Result<WitnessRequest> decode_witness_request(std::string_view bytes) {
   request.start = get_start(r);
   uint64_t count = r.varint();
   if (ask < 1 || ask > 3 || count > kHeardMax)
-    return fail(ErrorCode::kInvalid, "a malformed question to a witness");
+    return fail(ErrorCode::kInvalid, "malformed witness request");
   for (uint64_t i = 0; i < count && r.ok(); ++i) {
     WitnessRequest::Heard one;
     std::string_view id = r.raw(NodeId::kSize);
@@ -121,7 +121,7 @@ Result<WitnessRequest> decode_witness_request(std::string_view bytes) {
     request.heard.push_back(one);
   }
   if (request.ask == WitnessAsk::kCheck) request.history = get_history(r);
-  if (!r.done()) return fail(ErrorCode::kInvalid, "a malformed question to a witness");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed witness request");
   return request;
 }
 
@@ -149,7 +149,7 @@ Result<WitnessReply> decode_witness_reply(std::string_view bytes) {
   while (reply.rollbacks && !r.rest().empty())
     reply.rollbacks->rejected_by.push_back(
         NodeId::from_bytes(r.raw(NodeId::kSize)).value_or(NodeId{}));
-  if (!r.done() || verdict > 2) return fail(ErrorCode::kInvalid, "a malformed answer of a witness");
+  if (!r.done() || verdict > 2) return fail(ErrorCode::kInvalid, "malformed witness reply");
   return reply;
 }
 
@@ -163,7 +163,8 @@ std::string encode(const StartHistory& history) {
 Result<StartHistory> decode_start_history(std::string_view bytes) {
   Reader r(bytes);
   StartHistory history = get_history(r);
-  if (!r.done() || history.empty()) return fail(ErrorCode::kInvalid, "a malformed start of a node");
+  if (!r.done() || history.empty())
+    return fail(ErrorCode::kInvalid, "malformed node start history");
   return history;
 }
 
@@ -177,8 +178,7 @@ std::string encode(const Mark& mark) {
 Result<Mark> decode_mark(std::string_view bytes) {
   Reader r(bytes);
   Mark mark = get_mark(r);
-  if (!r.done())
-    return fail(ErrorCode::kCorrupt, "what is remembered of another node does not decode");
+  if (!r.done()) return fail(ErrorCode::kCorrupt, "cannot decode a stored peer record");
   return mark;
 }
 

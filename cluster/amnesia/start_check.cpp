@@ -37,7 +37,7 @@ void StartCheck::begin(const Topology& topology) {
   topology_ = &topology;
   began_ = runtime_.clock.now();
   follow_recoveries();
-  if (rejected()) log_error("this node does not vote: {}", why_);
+  if (rejected()) log_error("this node is not voting: {}", why_);
   if (fresh_ && state_ == State::kAsking) become(State::kCleared);
   scope_.spawn(run());
 }
@@ -124,7 +124,7 @@ void StartCheck::reject(const NodeId& peer, Rejection rejection, State state) {
   rejected_by_.insert(peer);
   if (state_ != State::kAsking && !cleared()) return;
   why_ = rejection.why;
-  log_error("this node does not vote: {}; node {} says so", why_, node_name(peer));
+  log_error("this node is not voting: {} (reported by node {})", why_, node_name(peer));
   rejection_ = std::move(rejection);
   if (!scope_.stop_requested()) scope_.spawn(keep_rejection());
   began_ = runtime_.clock.now();
@@ -138,7 +138,7 @@ Task<void> StartCheck::keep_rejection() {
   for (bool go_on = true; go_on && rejection_;) {
     const Status stored = co_await store_rejection(kv_, channel_.self(), *rejection_);
     if (stored) co_return;
-    log_warn("cannot store that this node must not vote: {}", to_string(stored.error()));
+    log_warn("cannot record that this node must not vote: {}", to_string(stored.error()));
     go_on = co_await scope_.sleep(runtime_.clock, kWitnessAgain);
   }
 }
@@ -147,7 +147,7 @@ void StartCheck::give_up(const std::string& why) {
   if (damaged_ || state_ == State::kSuperseded) return;
   why_ = why;
   damaged_ = true;
-  log_error("this node does not vote any more: {}", why_);
+  log_error("this node has stopped voting: {}", why_);
   become(State::kForgot);
   look_at_answers();
 }
@@ -246,19 +246,20 @@ std::string StartCheck::recover_on() const {
 std::string StartCheck::waits() const {
   if (cleared() || !topology_ || !topology_->layout()) return {};
   if (state_ == State::kSuperseded)
-    return "another process runs under this node's id, and the others accepted it: " + why_;
+    return "another process is running with this node's ID and was accepted by the other nodes: " +
+           why_;
   size_t answered = 0;
   for (const auto& [member, opinion] : opinions_) answered += opinion.answered;
   if (damaged_ && topology_->layout()->current.members.size() < 3)
     return why_ +
-           "; no majority of other nodes could refill it: stop this node and run `covey meta "
+           "; there are too few other nodes to refill it. Stop this node and run `covey meta "
            "rebuild --cluster --replace`";
-  if (!recover_on().empty()) return why_ + "; too few unaffected nodes are left to refill it";
+  if (!recover_on().empty()) return why_ + "; too few unaffected nodes remain to refill it";
   if (state_ == State::kForgot)
-    return why_ + "; it takes a new ID as soon as enough of the other nodes are online";
+    return why_ + "; it will get a new ID as soon as enough other nodes are online";
   return fmt::format(
-      "it waits until a majority of the members says that its disk forgot nothing ({} of the {} "
-      "others have answered)",
+      "waiting for a majority of the members to confirm that its disk has not lost writes ({} of "
+      "{} responded)",
       answered, opinions_.size());
 }
 

@@ -31,7 +31,7 @@ bool travels_in_order(const PeerMessage& request) {
 Trailer counts_of(const Trailer& trailer) { return {trailer.session, 0, trailer.counters}; }
 
 std::string unproven(const NodeId& node) {
-  return "node " + node_name(node) + " has not shown that its disk forgot nothing";
+  return "node " + node_name(node) + " has not yet passed the check for lost writes";
 }
 
 }  // namespace
@@ -131,7 +131,7 @@ Task<Result<PeerMessage>> Witness::Door::serve(NodeId from, PeerMessage request)
     CO_TRY(trailer, owner.counts_.receive(from, request.head));
     if (needs_clearance(service) && !owner.start_check_.cleared())
       co_return fail(ErrorCode::kUnavailable,
-                     "this node does not vote yet: " + owner.start_check_.waits());
+                     "this node is not voting yet: " + owner.start_check_.waits());
     const bool overtaken =
         (trailer.counters || relied_upon(service)) && owner.counts_.is_overtaken(from, trailer);
     const bool known =
@@ -140,7 +140,7 @@ Task<Result<PeerMessage>> Witness::Door::serve(NodeId from, PeerMessage request)
     if (!trust) trust = co_await owner.trusted(from, trailer);
     if (!trust) co_return fail(ErrorCode::kUnavailable, unproven(from));
   }
-  Result<PeerMessage> answer = fail(ErrorCode::kUnavailable, "not served");
+  Result<PeerMessage> answer = fail(ErrorCode::kUnavailable, "the request was not handled");
   if (inner)
     answer = co_await inner->serve(from, std::move(request));
   else
@@ -202,7 +202,7 @@ Task<void> Witness::vet(NodeId node) {
   if (history) {
     const auto verdict = co_await admit(node, history->back(), *history, answer->trailer);
     if (!verdict)
-      log_warn("messages of node {} are refused: {}", node_name(node), to_string(verdict.error()));
+      log_warn("rejecting messages from node {}: {}", node_name(node), to_string(verdict.error()));
   }
   auto it = vets_.find(node);
   std::shared_ptr<Vet> ended = std::move(it->second);
@@ -221,7 +221,7 @@ Task<Result<Verdict>> Witness::admit(NodeId node, SessionStart start, StartHisto
   CO_TRY(const Verdict verdict,
          co_await marks_.admit(node, start, std::move(history), trailer.counters));
   if (verdict != Verdict::kFine && std::exchange(refused_[node], start.session) != start.session)
-    log_warn("node {} is ignored: {}", node_name(node), describe(verdict, mark, start));
+    log_warn("ignoring node {}: {}", node_name(node), describe(verdict, mark, start));
   co_return verdict;
 }
 

@@ -131,7 +131,7 @@ Result<NodeReport> decode_node_report(std::string_view bytes) {
   report.control = r.u8() != 0;
   report.partitions = read_flags(r);
   report.error = r.bytes();
-  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed report on a layout change");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed layout change report");
   return report;
 }
 
@@ -178,7 +178,7 @@ Result<ChangeView> decode_change_view(std::string_view bytes) {
   view.elapsed_ms = r.varint();
   view.left_ms = r.varint();
   view.waits = r.bytes();
-  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed view of a layout change");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed layout change status");
   return view;
 }
 
@@ -249,7 +249,7 @@ bool restores_copies(const LayoutState& joint, const std::function<bool(const No
 
 std::string needed_blocks(const Layout& next) {
   const bool is_coded = next.has_columns() && block_copies(next) == next.copies;
-  return is_coded ? "a share of coded objects" : "copies of objects";
+  return is_coded ? "a share of the erasure-coded objects" : "object copies";
 }
 
 uint64_t estimate_left_ms(const ChangeVerdict& verdict, double done_before, uint64_t elapsed_ms) {

@@ -45,7 +45,7 @@ Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
   layouts_.on_adopt([this](const LayoutState& state) {
     Status taken = mover_.adopted(state);
     if (!taken)
-      log_error("the progress of the layout change is lost: {}", to_string(taken.error()));
+      log_error("cannot restore the progress of the layout change: {}", to_string(taken.error()));
   });
 }
 
@@ -62,7 +62,7 @@ Task<Status> Cluster::start() {
     CO_TRY(bool empty, registers_empty(kv_));
     if (!empty)
       co_return fail(ErrorCode::kCorrupt,
-                     std::string("the metadata holds rows but no layout. ") + kRefillAdvice);
+                     std::string("the metadata contains rows but no layout. ") + kRefillAdvice);
   }
   standing_.announce();
   mover_.start(scope_);
@@ -83,7 +83,7 @@ Task<Status> Cluster::found() {
   CO_TRY(first.current, assign_layout(nullptr, std::move(members), options_.partitions));
   CO_TRY_STATUS(co_await layouts_.bootstrap(std::move(first)));
   if (options_.on_founded) options_.on_founded();
-  log_info("founded cluster {}", layouts_.state()->cluster.hex());
+  log_info("created cluster {}", layouts_.state()->cluster.hex());
   co_return Status();
 }
 
@@ -149,7 +149,8 @@ Task<void> Cluster::join() {
       continue;
     if (found && *found != node.meta.cluster) {
       others_.found_two(node, *found);
-      standing_.wait_because("the seeds show two clusters; keep the seeds of one");
+      standing_.wait_because(
+          "the seeds belong to two different clusters; list only the seeds of one cluster");
       co_return;
     }
     found = node.meta.cluster;
@@ -161,7 +162,7 @@ Task<void> Cluster::join() {
     if (scope_.stop_requested()) co_return;
     if (!state || !*state) {
       standing_.wait_because("found the cluster, but node " + short_name(node) +
-                             " does not answer on rpc" +
+                             " is not responding to RPC requests" +
                              (state ? "" : ": " + state.error().message));
       continue;
     }
@@ -190,11 +191,12 @@ Task<void> Cluster::found_with_peers(Gossip::Members seen) {
   }
   if (!silent.empty()) {
     std::string why =
-        "waiting for " + joined(silent) + ": only they can tell whether there is a cluster already";
+        "waiting for " + joined(silent) + " to confirm whether a cluster already exists";
     if (!options_.founding_peers_file.empty())
       why +=
-          ". Start them, and check that they have this node's secret and can reach it. Only if "
-          "they are gone for good, and you want a new empty cluster, rename " +
+          ". Make sure that each listed node is running, has the same cluster secret, and can "
+          "reach this node. Only if all of them are permanently lost and you want a new, empty "
+          "cluster, rename " +
           options_.founding_peers_file + " and restart this node";
     co_return standing_.wait_because(std::move(why));
   }

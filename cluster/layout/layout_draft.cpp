@@ -14,7 +14,7 @@ namespace covey {
 namespace {
 
 constexpr const char* kClosedText =
-    "the cluster's secret is being rotated: no new node is taken in until that is done";
+    "the cluster secret is being rotated; new nodes cannot join until the rotation finishes";
 // Free-running capacities (the size of the file systems) may differ a little from start to start.
 constexpr uint64_t kCapacityNoise = 20;  // a 20th
 
@@ -62,27 +62,28 @@ std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string&
   auto state = layouts_.state();
   if (closed()) return kClosedText;
   if (node.meta.level < state->level)
-    return "it runs covey " + node.meta.version +
-           ", which is older than what this cluster needs: " +
-           "install there the release that the members run";
+    return "it is running covey " + node.meta.version +
+           ", which is too old for this cluster; install the same release as on the other nodes";
   if (std::string why = why_role_waits(unchanged(*state), node, false); !why.empty()) return why;
   const Member* same = named(state->current.members, node.meta.name);
   const bool taken = same && !gossip_.silent(same->id);
   if (state->has_departed(node.id) && !taken)
-    return "it was taken out or replaced; to take it in again: covey node add " + node.meta.name;
+    return "it was removed or replaced; to add it again, run: covey node add " + node.meta.name;
   if (taken)
-    return "another member is named " + same->name +
-           " already: set another `name` in its covey.toml and restart it";
-  if (state->joint()) return "a change of the layout is under way; it joins with the next one";
+    return "another member is already named " + same->name +
+           "; set a different `name` in the new node's covey.toml and restart it";
+  if (state->joint())
+    return "a layout change is in progress; the node will join in the next change";
   if (same && !gossip_.may_inherit(node, same->id))
-    return "it has the name of a member that is silent, and takes its place in " +
-           human_span(ms_of(kHeirWaits)) + " if that does not come back; at once: covey node add " +
-           short_name(node.id) + "; to be a node of its own it needs another `name`";
+    return "it has the same name as an unresponsive member, and will replace that member in " +
+           human_span(ms_of(kHeirWaits)) +
+           " unless the member returns; to replace it now, run `covey node add " +
+           short_name(node.id) + "`; to join as a separate node, set a different `name`";
   if (!settings_.auto_layout)
-    return "auto_layout is off: covey layout plan, then covey layout apply";
+    return "auto_layout is disabled; run `covey layout plan`, then `covey layout apply`";
   if (paused(node.id) && node.meta.role == NodeRole::kGateway)
-    return "it gossips, but does not answer on rpc";
-  if (paused(node.id)) return "its joining was reverted; the next try is in a minute";
+    return "it responds to gossip but not to RPC requests";
+  if (paused(node.id)) return "the layout change that added it was reverted; retrying in a minute";
   return otherwise;
 }
 
@@ -108,7 +109,7 @@ std::string LayoutDrafts::why_role_waits(const LayoutDraft& draft, const MemberV
   if (meta.role != NodeRole::kData && state->level < kRolesLevel) return kRolesTooNew;
   if (meta.role == NodeRole::kArbiter && !asked && state->current.copies == kCopiesMax &&
       std::ranges::none_of(state->current.members, &Member::arbiter))
-    return "with an arbiter, objects are kept in 2 copies, not in 3; to agree: " + add;
+    return "adding an arbiter reduces objects from 3 copies to 2; to confirm, run: " + add;
   const auto same = std::ranges::find_if(draft.gateways, [&](const GatewayNode& one) {
     return one.name == meta.name && one.id != node.id;
   });
@@ -116,15 +117,15 @@ std::string LayoutDrafts::why_role_waits(const LayoutDraft& draft, const MemberV
   const bool is_gateway = meta.role == NodeRole::kGateway;
   if ((is_gateway && named(draft.members, meta.name) != nullptr) ||
       (has_namesake && (!is_gateway || !gossip_.silent(same->id))))
-    return "another node is named " + meta.name +
-           " already: set another `name` in its covey.toml and restart it";
+    return "another node is already named " + meta.name +
+           "; set a different `name` in the new node's covey.toml and restart it";
   // A gateway may be off for weeks, so only its address tells that it was wiped.
   const MemberView* known = has_namesake ? gossip_.find(same->id) : nullptr;
   if (has_namesake && !asked && (known == nullptr || known->meta.gossip != meta.gossip))
-    return "it has the name of a gateway that is off; to take that one's place: " + add;
+    return "it has the same name as an offline gateway; to replace that gateway, run: " + add;
   if (is_gateway && !has_namesake && draft.gateways.size() >= kGatewaysMax)
-    return "a cluster has at most " + std::to_string(kGatewaysMax) +
-           " gateways: covey node remove one that is gone";
+    return "a cluster can have at most " + std::to_string(kGatewaysMax) +
+           " gateways; remove an unused gateway with `covey node remove`";
   return {};
 }
 
@@ -140,14 +141,14 @@ void LayoutDrafts::add_node(LayoutDraft& draft, const MemberView& node, bool ask
   if (const Member* same = named(draft.members, member.name)) {
     if (asked ? !gossip_.silent(same->id) : !gossip_.may_inherit(node, same->id)) return;
     depart(draft.departed, same->id);
-    draft.what.push_back(member.name + " takes the place of the node of that name that is gone");
+    draft.what.push_back(member.name + " replaces the offline node of the same name");
     ++draft.heirs;
     draft.members[static_cast<size_t>(same - draft.members.data())] = std::move(member);
     return;
   }
   if (draft.members.size() >= kNodesMax) return;
   draft.what.push_back(member.name + " joins in zone " + member.zone +
-                       (member.arbiter ? ", as an arbiter" : ""));
+                       (member.arbiter ? " as an arbiter" : ""));
   draft.members.push_back(std::move(member));
 }
 
@@ -160,7 +161,7 @@ LayoutDraft LayoutDrafts::news(bool asked) const {
     if (!node || node->state != MemberState::kAlive) continue;
     const MemberMeta& meta = node->meta;
     if (meta.name != member.name && !named(draft.members, meta.name)) {
-      draft.what.push_back(member.name + " is called " + meta.name + " now");
+      draft.what.push_back(member.name + " is renamed to " + meta.name);
       member.name = meta.name;
     }
     if (meta.zone != member.zone) {
@@ -175,15 +176,14 @@ LayoutDraft LayoutDrafts::news(bool asked) const {
                            (member.arbiter ? " becomes an arbiter" : " becomes a data node"));
     }
     if (meta.capacity_bytes != 0 && differs(meta.capacity_bytes, member.capacity_bytes)) {
-      draft.what.push_back(member.name + " has another capacity");
+      draft.what.push_back(member.name + " changes its capacity");
       member.capacity_bytes = meta.capacity_bytes;
     }
   }
   if (uint32_t n = state->current.short_of_copies(); n > 0)
-    draft.what.push_back(std::to_string(n) + (n == 1 ? " partition" : " partitions") +
-                         " get back the copies that were lost");
+    draft.what.push_back("lost copies are restored in " + human_count(n, "partition"));
   if (lacks_bucket_copies(*state))
-    draft.what.push_back("names and settings of buckets are kept on " +
+    draft.what.push_back("bucket names and settings are stored on " +
                          std::to_string(bucket_copies(state->current.members)) + " nodes");
   add_new_nodes(draft, asked, false);
   return draft;
@@ -233,7 +233,7 @@ Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name) c
   auto at = std::find_if(draft.members.begin(), draft.members.end(),
                          [&](const Member& m) { return m.id == meant.id; });
   if (at == draft.members.end())
-    return fail(ErrorCode::kInvalid, meant.name + " is no member: see covey node list");
+    return fail(ErrorCode::kInvalid, meant.name + " is not a member; see `covey node list`");
   draft.what.push_back(at->name + " leaves");
   depart(draft.departed, at->id);
   draft.members.erase(at);
@@ -246,9 +246,9 @@ Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) cons
   auto at = std::find_if(fresh.begin(), fresh.end(),
                          [&](const MemberView& node) { return node.id == meant.id; });
   if (at == fresh.end())
-    return fail(ErrorCode::kInvalid, meant.name + " is a member already: see covey node list");
+    return fail(ErrorCode::kInvalid, meant.name + " is already a member; see `covey node list`");
   if (is_listed(*layouts_.state(), *at))
-    return fail(ErrorCode::kInvalid, meant.name + " is a gateway already: see covey node list");
+    return fail(ErrorCode::kInvalid, meant.name + " is already a gateway; see `covey node list`");
   std::erase(draft.departed, at->id);
   size_t lines = draft.what.size();
   add_node(draft, *at, true);
@@ -256,7 +256,7 @@ Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) cons
   return fail(ErrorCode::kInvalid,
               at->meta.level < layouts_.state()->level || at->meta.role != NodeRole::kData
                   ? why_waiting(*at, {})
-                  : "another member is named " + meant.name + " and is up");
+                  : "another member named " + meant.name + " is online");
 }
 
 // Whether every node of the wish has the name of a lost member: that member, or its replacement.
@@ -276,7 +276,7 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
   if (!state) return fail(ErrorCode::kUnavailable, standing_.waits());
   const auto under_way =
       fail(ErrorCode::kConflict,
-           "a change of the layout is under way: see covey status, and try again after it");
+           "a layout change is in progress; try again when it has finished (see `covey status`)");
   const bool is_empty = wish.remove.empty() && wish.add.empty();
   if (state->joint() ? is_empty || !is_optional(*state) || !only_restores(wish) : busy)
     return under_way;
@@ -319,7 +319,7 @@ bool LayoutDrafts::balance(LayoutDraft& draft, std::vector<uint64_t> sizes,
     input.free_bytes.push_back(node != nullptr ? node->meta.free_bytes : 0);
   }
   if (!balance_layout(joint.current, input, next)) return false;
-  draft.what.push_back("the data is balanced by size, for a usable capacity of " +
+  draft.what.push_back("data is rebalanced by size, for a usable capacity of " +
                        human_size(weighted_room(next, input.sizes)->bytes));
   return true;
 }
@@ -341,7 +341,7 @@ Result<LayoutState> LayoutDrafts::joint_of(LayoutDraft& draft, std::vector<uint6
       lacks_bucket_copies(joint) || balanced)
     return joint;
   if (joint.gateways == layouts_.state()->gateways)
-    return fail(ErrorCode::kInvalid, "there is nothing to change: see covey node list");
+    return fail(ErrorCode::kInvalid, "there is nothing to change; see `covey node list`");
   joint.next = joint.current;  // nothing moves for a gateway
   ++joint.next->version;
   return joint;

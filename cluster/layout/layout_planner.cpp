@@ -80,14 +80,14 @@ std::vector<std::string> LayoutPlanner::problems(const LayoutState& joint) const
   }
   std::vector<std::string> list;
   if (no_source > 0)
-    list.push_back(human_count(no_source, "partition") +
-                   " have lost their quorum: start the nodes that are down first");
+    list.push_back("no quorum for " + human_count(no_source, "partition") +
+                   "; start the offline nodes first");
   if (no_target > 0)
-    list.push_back("too few of the nodes that stay are up: " + human_count(no_target, "partition") +
-                   " would have no quorum");
+    list.push_back("too few of the remaining nodes are online: " +
+                   human_count(no_target, "partition") + " would have no quorum");
   for (const std::string& name : needed)
-    list.push_back("node " + name + " would get " + needed_blocks(*joint.next) +
-                   ", and is down: start it, or remove it too");
+    list.push_back("node " + name + " would receive " + needed_blocks(*joint.next) +
+                   " but is offline; start it, or remove it as well");
   return list;
 }
 
@@ -121,7 +121,7 @@ Task<void> LayoutPlanner::begin_when_settled() {
     done = co_await begin_unasked(std::move(draft));
   }
   std::string waits = done ? std::string() : done.error().message;
-  if (!done && waits != waits_) log_info("the layout waits: {}", waits);
+  if (!done && waits != waits_) log_info("layout change postponed: {}", waits);
   waits_ = std::move(waits);
 }
 
@@ -132,8 +132,9 @@ Task<Status> LayoutPlanner::reach_joiners(LayoutDraft draft) {
     if (layouts_.state()->current.find(member.id)) continue;
     auto answer = co_await calls_.fetch(member.id);
     if (!answer)
-      co_return fail(ErrorCode::kUnavailable, "node " + member.name + " gossips, but does not " +
-                                                  "answer on rpc: " + answer.error().message);
+      co_return fail(ErrorCode::kUnavailable,
+                     "node " + member.name +
+                         " responds to gossip but not to RPC requests: " + answer.error().message);
   }
   const std::vector<Member> before = layouts_.state()->current.members;
   for (const Member& member : before) {
@@ -143,8 +144,8 @@ Task<Status> LayoutPlanner::reach_joiners(LayoutDraft draft) {
     auto answer = co_await calls_.fetch(member.id);
     if (answer || !(answer.is(ErrorCode::kUnavailable) || answer.is(ErrorCode::kTimeout)))
       co_return fail(ErrorCode::kConflict,
-                     "the place of node " + member.name + " (" + short_name(member.id) +
-                         ") is not given to another one: it does not gossip, but answers on rpc");
+                     "cannot replace node " + member.name + " (" + short_name(member.id) +
+                         "): it is not responding to gossip, but still responds to RPC requests");
   }
   co_return Status();
 }
@@ -165,7 +166,7 @@ Task<Status> LayoutPlanner::begin_unasked(LayoutDraft draft) {
   SizesByNode sizes;
   if (draft.heirs == 0) sizes = co_await ask_sizes(draft);
   if (layouts_.state()->epoch != epoch)
-    co_return fail(ErrorCode::kConflict, "another change of the layout came first");
+    co_return fail(ErrorCode::kConflict, "another layout change started first");
   CO_TRY(LayoutState joint,
          drafts_.joint_of(draft, partition_bytes(layouts_.state()->current, sizes)));
   const std::vector<std::string> why_not = problems(joint);
@@ -197,9 +198,9 @@ Task<Status> LayoutPlanner::begin(LayoutState joint, std::vector<std::string> wh
     const auto answer = co_await calls_.fetch(gateway.id);
     if (answer) continue;
     drafts_.pause(gateway.id, 2 * kGrowthRetry);
-    co_return fail(
-        ErrorCode::kUnavailable,
-        "gateway " + gateway.name + " does not answer on rpc: " + answer.error().message);
+    co_return fail(ErrorCode::kUnavailable,
+                   "gateway " + gateway.name +
+                       " is not responding to RPC requests: " + answer.error().message);
   }
   for (const std::string& line : what) log_info("layout: {}", line);
   co_return co_await changes_.propose(std::move(base), std::move(joint));
@@ -211,9 +212,9 @@ Task<Status> LayoutPlanner::apply(LayoutEdit wish) {
   CO_TRY(LayoutPlan planned, plan_with(wish, sizes, changes_.busy()));
   if (!planned.problems.empty()) co_return fail(ErrorCode::kUnavailable, planned.problems.front());
   if (!planned.dangers.empty() && !wish.accepted)
-    co_return fail(ErrorCode::kDenied, planned.dangers.front() + "; to do it all the same: --yes");
+    co_return fail(ErrorCode::kDenied, planned.dangers.front() + "; use --yes to proceed anyway");
   if (const LayoutState base = *layouts_.state(); base.joint()) {
-    log_warn("the change of the layout is reverted: {}", kRestoringGoesFirst);
+    log_warn("reverting the layout change: {}", kRestoringGoesFirst);
     LayoutState last = reverted(base);
     CO_TRY_STATUS(co_await changes_.propose(base, std::move(last)));
     // This node may still be busy with its last look at the reverted change, which does no harm.
@@ -233,8 +234,8 @@ std::string LayoutPlanner::lack_of_space(const NodeId& id, const LayoutPlan::Nod
   const uint64_t unusable =
       free < known->meta.capacity_bytes ? std::min(free, 2 * kSegmentBytes) : 0;
   if (missing_bytes(node) <= free - unusable) return {};
-  return node.name + " has no room: it would get " + human_size(missing_bytes(node)) +
-         " and can take " + human_size(free - unusable);
+  return node.name + " does not have enough free space: it would receive " +
+         human_size(missing_bytes(node)) + " but can store only " + human_size(free - unusable);
 }
 
 void LayoutPlanner::look_for_room(LayoutPlan& plan, const NodeId& id,
@@ -246,8 +247,8 @@ void LayoutPlanner::look_for_room(LayoutPlan& plan, const NodeId& id,
   const uint64_t left = known->meta.free_bytes - missing_bytes(node);
   const uint64_t capacity = known->meta.capacity_bytes;
   if (left * 100 < capacity * (100 - kFullPercent))
-    plan.dangers.push_back(node.name + " would be nearly full: " + gigabytes(left) + " of " +
-                           gigabytes(capacity) + " would be left");
+    plan.dangers.push_back(node.name + " would be nearly full, with " + gigabytes(left) + " of " +
+                           gigabytes(capacity) + " free");
 }
 
 Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
@@ -265,7 +266,7 @@ Result<LayoutPlan> LayoutPlanner::plan_with(const LayoutEdit& wish, const SizesB
   LayoutPlan plan;
   plan.what = std::move(wanted.what);
   if (layouts_.state()->joint())
-    plan.what.insert(plan.what.begin(), "the change that is under way is reverted");
+    plan.what.insert(plan.what.begin(), "the layout change in progress is reverted");
   plan.problems = problems(joint);
   for (auto& [id, node] : planned_moves(joint, sizes)) {
     plan.moves += node.in, plan.bytes += node.in_bytes;
@@ -273,17 +274,18 @@ Result<LayoutPlan> LayoutPlanner::plan_with(const LayoutEdit& wish, const SizesB
     plan.nodes.push_back(std::move(node));
   }
   if (joint.next->copies < joint.current.copies)
-    plan.dangers.push_back("everything is kept in " +
-                           human_count(joint.next->copies, "copy", "copies") + " then, not in " +
+    plan.dangers.push_back("all data would have " +
+                           human_count(joint.next->copies, "copy", "copies") + " instead of " +
                            std::to_string(joint.current.copies));
   else if (block_copies(*joint.next) < block_copies(joint.current))
-    plan.dangers.emplace_back("with an arbiter, objects are kept in 2 copies, not in 3");
+    plan.dangers.emplace_back("with an arbiter, objects would have 2 copies instead of 3");
   const bool lacks_data_nodes = data_members(joint.next->members).size() < kCopiesBesideArbiter &&
                                 data_members(joint.current.members).size() >= kCopiesBesideArbiter;
   for (const Member& member : joint.next->members)
     if (member.arbiter && lacks_data_nodes)
-      plan.dangers.push_back("arbiter " + member.name +
-                             " would keep all objects, since fewer than two data nodes stay");
+      plan.dangers.push_back(
+          "arbiter " + member.name +
+          " would store all objects, because fewer than two data nodes would remain");
   plan.joint = std::move(joint);
   return plan;
 }
@@ -293,7 +295,7 @@ void LayoutPlanner::pause(const std::vector<NodeId>& joiners) {
 }
 
 std::vector<Candidate> LayoutPlanner::candidates() const {
-  return drafts_.candidates(waits_.empty() ? "joins as soon as the members agree" : waits_);
+  return drafts_.candidates(waits_.empty() ? "it will join as soon as the members agree" : waits_);
 }
 
 }  // namespace covey

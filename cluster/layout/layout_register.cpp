@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 
@@ -12,7 +13,7 @@ namespace {
 
 std::string describe(const LayoutState& state, bool was_joint) {
   std::string text = "layout epoch " + std::to_string(state.epoch) + ": " +
-                     std::to_string(state.current.members.size()) + " nodes";
+                     human_count(state.current.members.size(), "node");
   if (state.joint()) text += ", changing to " + std::to_string(state.next->members.size());
   if (was_joint && !state.joint()) text += " (change complete)";
   return text;
@@ -56,7 +57,7 @@ Task<Status> LayoutRegister::adopt_in_turn(LayoutState chosen) {
   if (state_ && state_->cluster != chosen.cluster && !chosen.recovers(*state_, self_))
     co_return fail(ErrorCode::kDenied, "this node belongs to cluster " + state_->cluster.hex() +
                                            ", not " + chosen.cluster.hex() +
-                                           ": two clusters never merge");
+                                           "; clusters cannot be merged");
   if (state_ && chosen.epoch <= state_->epoch) co_return Status();
   if (chosen.level > knows_level_)
     co_return tl::unexpected<Error>(outdated_release(chosen.level, knows_level_));
@@ -68,7 +69,7 @@ Task<Status> LayoutRegister::adopt_in_turn(LayoutState chosen) {
   // 'empty' means empty of everything accepted under a lower epoch.
   bool was_joint = state_ && state_->joint();
   if (state_ && state_->cluster != chosen.cluster)
-    log_warn("this cluster was recovered: it is {} now, and was {}", chosen.cluster.hex(),
+    log_warn("this cluster was recovered; its ID is now {} (previously {})", chosen.cluster.hex(),
              state_->cluster.hex());
   bytes_ = encode_layout_state(chosen);
   digest_ = XXH3_64bits(bytes_.data(), bytes_.size());
@@ -145,17 +146,18 @@ Status LayoutRegister::may_follow(const LayoutState& value) const {
   if (value.cluster != state_->cluster) {
     // Nobody else is there who could say whether this disk forgot something.
     if (!value.recovers(*state_, self_))
-      return fail(ErrorCode::kInvalid, "this node is not one of those that are to go on");
+      return fail(ErrorCode::kInvalid, "this node is not part of the recovered cluster");
     return agrees_ ? agrees_(value) : Status();
   }
   if (value.epoch != state_->epoch + 1)
-    return fail(ErrorCode::kInvalid, "the proposed layout does not follow the current one");
+    return fail(ErrorCode::kInvalid,
+                "the proposed layout is not the successor of the current layout");
   if (value.level > knows_level_)
     return tl::unexpected<Error>(outdated_release(value.level, knows_level_));
   if (!state_->current.find(self_))
-    return fail(ErrorCode::kInvalid, "this node is not a member and has no vote");
+    return fail(ErrorCode::kInvalid, "this node is not a member and cannot vote");
   if (may_vote_ && !may_vote_())
-    return fail(ErrorCode::kUnavailable, "it is not known yet whether this node's disk forgot");
+    return fail(ErrorCode::kUnavailable, "this node has not yet passed the check for lost writes");
   return {};
 }
 
@@ -204,16 +206,17 @@ Task<Status> LayoutRegister::decide(LayoutState base, LayoutState value, Voters 
   std::string mine = encode_layout_state(value);
   for (int i = 0; i < kLayoutAttemptsMax; ++i) {
     if (!state_ || state_->epoch != base.epoch)
-      co_return fail(ErrorCode::kStale, "the layout has changed meanwhile");
+      co_return fail(ErrorCode::kStale, "the layout was changed concurrently");
     CO_TRY(bool chosen, co_await attempt(base, mine, voters));
     if (chosen)
-      co_return bytes_ == mine ? Status()
-                               : Status(fail(ErrorCode::kConflict, "another layout was chosen"));
+      co_return bytes_ == mine
+          ? Status()
+          : Status(fail(ErrorCode::kConflict, "a different layout was chosen"));
     // Somebody else proposes too: let one of us finish.
     co_await runtime_.clock.sleep(
         std::chrono::milliseconds(50 + runtime_.rng.below(200) * (i + 1)));
   }
-  co_return fail(ErrorCode::kUnavailable, "others propose layouts at the same time");
+  co_return fail(ErrorCode::kUnavailable, "other nodes are proposing layouts at the same time");
 }
 
 namespace {
@@ -251,7 +254,7 @@ Task<Result<bool>> LayoutRegister::attempt(LayoutState base, std::string mine, V
       if (reply.answer == LayoutAnswer::kState) {
         CO_TRY(LayoutState newer, decode_layout_state(reply.state));
         CO_TRY_STATUS(co_await adopt(std::move(newer)));
-        co_return fail(ErrorCode::kStale, "the layout has changed meanwhile");
+        co_return fail(ErrorCode::kStale, "the layout was changed concurrently");
       }
       if (reply.answer == LayoutAnswer::kNo) refused = true;
       if (reply.answer != LayoutAnswer::kYes) continue;
@@ -266,9 +269,8 @@ Task<Result<bool>> LayoutRegister::attempt(LayoutState base, std::string mine, V
     if (!enough && refused) co_return false;
     if (!enough && voters.all)
       co_return fail(ErrorCode::kUnavailable,
-                     "not all nodes of the recovered cluster agree: " + why);
-    if (!enough)
-      co_return fail(ErrorCode::kUnavailable, "no majority of the layout's members answers");
+                     "not all nodes of the recovered cluster have agreed: " + why);
+    if (!enough) co_return fail(ErrorCode::kUnavailable, "cannot reach a majority of the members");
   }
   CO_TRY(LayoutState chosen, decode_layout_state(request.value));
   CO_TRY_STATUS(co_await adopt(std::move(chosen)));

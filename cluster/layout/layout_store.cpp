@@ -75,7 +75,8 @@ Result<PartitionSet> load_leaving(Kv& kv) {
   if (!stored) return set;
   Reader r(stored->bytes);
   while (r.ok() && !r.rest().empty()) set.insert(r.u16());
-  if (!r.done()) return fail(ErrorCode::kCorrupt, "the list of left partitions is malformed");
+  if (!r.done())
+    return fail(ErrorCode::kCorrupt, "the stored list of partitions to hand over is malformed");
   return set;
 }
 
@@ -88,7 +89,8 @@ Result<std::string> load_progress(Kv& kv, uint32_t epoch) {
   if (!stored) return std::string();
   Reader r(stored->bytes);
   uint32_t of = r.u32();
-  if (!r.ok()) return fail(ErrorCode::kCorrupt, "the progress of a layout change is malformed");
+  if (!r.ok())
+    return fail(ErrorCode::kCorrupt, "the stored progress of the layout change is malformed");
   return of == epoch ? std::string(r.rest()) : std::string();
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "gossip/ring/recovery.h"
@@ -45,13 +46,13 @@ Task<void> ChangeLeader::look() {
   ChangeVerdict verdict = judge();
   std::string back = why_take_back(verdict);
   if (!back.empty()) {
-    log_warn("the change of the layout is reverted: {}", back);
-    uses_.planner.wait_because("the change was reverted: " + back);
+    log_warn("reverting the layout change: {}", back);
+    uses_.planner.wait_because("the layout change was reverted: " + back);
     Status done = co_await end_joint(false);
-    if (!done) log_debug("reverting the change waits: {}", to_string(done.error()));
+    if (!done) log_debug("cannot revert the layout change yet: {}", to_string(done.error()));
   } else if (may_complete(verdict)) {
     Status done = co_await end_joint(true);
-    if (!done) log_debug("completing the change waits: {}", to_string(done.error()));
+    if (!done) log_debug("cannot complete the layout change yet: {}", to_string(done.error()));
   } else if (!change_.empty && now >= change_.next_sizes) {
     std::vector<NodeId> nodes;
     for (const auto& [node, heard] : change_.heard)
@@ -148,12 +149,12 @@ ChangeVerdict ChangeLeader::judge() {
   for (const Member& member : input.state.next->members) {
     auto since = change_.away_since.find(member.id);
     if (since == change_.away_since.end()) continue;
-    verdict.view.waits = "node " + member.name + " has been away for " +
-                         seconds(now - since->second) + " since the change began";
+    verdict.view.waits = "node " + member.name + " has been offline for " +
+                         seconds(now - since->second) + " during the change";
   }
   if (verdict.cannot_serve > 0)
-    verdict.view.waits = std::to_string(verdict.cannot_serve) +
-                         " partitions have lost their quorum: start the nodes that are down";
+    verdict.view.waits = "no quorum for " + human_count(verdict.cannot_serve, "partition") +
+                         "; start the offline nodes";
   change_.view = verdict.view;
   return verdict;
 }
@@ -176,7 +177,7 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
   if (is_restoring(state)) return {};
   TimePoint now = uses_.clock.now();
   if (verdict.cannot_finish > 0 && now - change_.no_quorum_since >= kNoQuorumMax)
-    return "too few nodes of the new layout are up to take writes";
+    return "too few nodes in the new layout are online to accept writes";
   if (uses_.planner.is_optional(state)) {
     if (uses_.planner.has_heir()) return kRestoringGoesFirst;
     // Beside a member that is down, a full node leaves the new layout no quorum for uploads.
@@ -189,11 +190,11 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
     if (since == change_.away_since.end()) continue;
     const bool joins = !state.current.find(member.id);
     if (joins && now - since->second >= kJoinerAwayMax)
-      return "node " + member.name + ", which was to join, is away";
+      return "the joining node " + member.name + " is offline";
     // While the layout is joint, nobody could remove or replace it.
     if (!joins && verdict.needed.contains(member.id) && now - since->second >= kNeededAwayMax)
-      return "node " + member.name + ", which was to get " + needed_blocks(*state.next) +
-             ", is away";
+      return "node " + member.name + ", which should receive " + needed_blocks(*state.next) +
+             ", is offline";
   }
   return {};
 }
@@ -217,11 +218,11 @@ Task<Status> ChangeLeader::end_joint(bool complete) {
 
 Task<Status> ChangeLeader::revert() {
   if (!uses_.layouts.state() || !uses_.layouts.state()->joint())
-    co_return fail(ErrorCode::kInvalid, "no change of the layout is under way");
+    co_return fail(ErrorCode::kInvalid, "no layout change is in progress");
   if (is_restoring(*uses_.layouts.state()))
     co_return fail(ErrorCode::kConflict,
-                   "this change refills the restored nodes and cannot be reverted; start the nodes "
-                   "that are offline, or see covey recover");
+                   "this change refills the restored nodes and cannot be reverted; start the "
+                   "offline nodes, or see `covey recover`");
   co_return co_await end_joint(false);
 }
 

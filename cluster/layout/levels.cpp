@@ -36,10 +36,10 @@ Task<void> LevelRise::look() {
   if (now < *rises_) co_return;
   LayoutState next = state;
   next.epoch += 1, next.level = level;
-  log_info("every node runs the new release: the cluster goes on to level {}", level);
+  log_info("all nodes are running the new release; raising the cluster to feature level {}", level);
   LayoutChanges::Turn turn(changes_);
   Status done = co_await changes_.propose(state, std::move(next));
-  if (!done) log_debug("raising the level waits: {}", to_string(done.error()));
+  if (!done) log_debug("cannot raise the feature level yet: {}", to_string(done.error()));
 }
 
 Task<void> LevelRise::add_columns() {
@@ -50,7 +50,8 @@ Task<void> LevelRise::add_columns() {
   number_columns(state->current, next.current);
   LayoutChanges::Turn turn(changes_);
   Status done = co_await changes_.propose(*state, std::move(next));
-  if (!done) log_debug("the layout has no columns yet: {}", to_string(done.error()));
+  if (!done)
+    log_debug("cannot add erasure coding columns to the layout yet: {}", to_string(done.error()));
 }
 
 }  // namespace covey

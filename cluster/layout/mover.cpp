@@ -202,7 +202,7 @@ Task<Status> Mover::finish(Step step, uint32_t epoch) {
   }
   if (step.kind == Kind::kPurge) {
     leaving_.erase(step.partition);
-    if (leaving_.empty()) log_info("everything that this node no longer keeps is purged");
+    if (leaving_.empty()) log_info("finished deleting data that moved to other nodes");
     co_return co_await store_leaving(kv_, leaving_);
   }
   uint8_t what = step.kind == Kind::kRows     ? kRowsHere
@@ -228,7 +228,7 @@ void Mover::failed(const Step& step, const Error& error) {
   retry.at = runtime_.clock.after(pause);
   std::string what = name_of(static_cast<uint8_t>(step.kind));
   error_ = what + " of partition " + std::to_string(step.partition) + ": " + to_string(error);
-  log_debug("{}; again in {} ms", error_, ms_of(pause));
+  log_debug("{}; retrying in {} ms", error_, ms_of(pause));
 }
 
 }  // namespace covey

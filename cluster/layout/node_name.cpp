@@ -50,14 +50,15 @@ Result<NamedNode> find_node(const std::vector<NamedNode>& nodes, const std::stri
       names.push_back(node.name + " (" + node.id.hex().substr(0, 8) + ")");
     }
     if (names.size() > 1)
-      return fail(ErrorCode::kInvalid, wanted + " may be " + list(names) + ": give more of its id");
+      return fail(ErrorCode::kInvalid, wanted + " is ambiguous and matches " + list(names) +
+                                           "; specify more digits of the node ID");
     if (found) return *found;
   }
   for (const NamedNode& node : nodes) names.push_back(node.name);
   std::string meant = nearest_name(low, names);
   std::string hint = meant.empty() ? "." : "; did you mean " + meant + "?";
   return fail(ErrorCode::kNotFound,
-              "no node is called " + wanted + hint + " There are: " + list(names));
+              "unknown node " + wanted + hint + " Known nodes: " + list(names));
 }
 
 }  // namespace covey

@@ -13,7 +13,8 @@ namespace {
 // How a box that was given up is used again.
 std::string way_back(const std::string& name) {
   return fmt::format(
-      "to use {} again: stop covey there, run `covey meta rebuild --node --replace`, start it",
+      "to reuse {}, stop covey on it, run `covey meta rebuild --node --replace`, and start covey "
+      "again",
       name);
 }
 
@@ -22,16 +23,17 @@ std::string way_back(const std::string& name) {
 void OtherClusters::found_two(const MemberView& node, const ClusterId& other) {
   if (!known_.insert(node.id).second) return;
   log_error(
-      "the seeds show two clusters, {} and {}: this node joins neither; keep the seeds of one",
+      "cannot join: the seeds belong to two different clusters, {} and {}; list only the seeds of "
+      "one cluster",
       other.hex(), node.meta.cluster.hex());
 }
 
 void OtherClusters::refuse(const MemberView& node) {
   if (known_.size() >= kGossipMembersMax || !known_.insert(node.id).second) return;
   log_error(
-      "node {} ({}) belongs to cluster {}, this one to {}: two clusters never merge; both may hold "
-      "data that the other lacks. Compare `covey bucket list` on both, and see "
-      "docs/operate/replace-node.md",
+      "node {} ({}) belongs to cluster {}, but this node belongs to cluster {}. Clusters cannot be "
+      "merged, and each may contain data that is missing from the other. Compare the output of "
+      "`covey bucket list` on both, and see docs/operate/replace-node.md",
       node.meta.name, node.meta.gossip.str(), node.meta.cluster.hex(),
       layouts_.state()->cluster.hex());
 }
@@ -41,8 +43,9 @@ Task<void> OtherClusters::meet(MemberView node) {
   if (known_.contains(node.id) || known_.size() >= kGossipMembersMax) co_return;
   if (has_node(mine->lost, node.id)) {
     known_.insert(node.id);
-    log_warn("node {} is back; this cluster was recovered without it, so it is ignored; {}",
-             node.meta.name, way_back(node.meta.name));
+    log_warn(
+        "node {} is back online, but is ignored because the cluster was recovered without it; {}",
+        node.meta.name, way_back(node.meta.name));
     co_return;
   }
   if (clock_.now() < next_meeting_) co_return;
@@ -71,9 +74,9 @@ void OtherClusters::retire_if_split_from(const LayoutState& theirs, const Member
       members.size() < 2 || std::ranges::count(members, self->meta.name, &Member::name) == 0)
     return;
   std::string why = fmt::format(
-      "this node is alone in a second cluster, while the cluster of {} has the same secret and a "
-      "member named {}. If clients wrote to it, first save those objects "
-      "(docs/operate/replace-node.md). {}",
+      "this node is alone in a second cluster; the cluster of {} has the same secret and a member "
+      "named {}. If clients have written to this node, save those objects first (see "
+      "docs/operate/replace-node.md). {}",
       node.meta.name, self->meta.name, kRefillAdvice);
   log_error("{}", why);
   standing_.retire(std::move(why));
@@ -82,9 +85,9 @@ void OtherClusters::retire_if_split_from(const LayoutState& theirs, const Member
 void OtherClusters::left_behind(const LayoutState& theirs, const MemberView& node) {
   if (!standing_.retired().empty()) return;
   std::string why = fmt::format(
-      "the cluster was recovered without this node, which was taken to be lost, and goes on as {} "
-      "(node {}): nothing is served here, and what is stored here stays as it is; {}",
-      theirs.cluster.hex(), node.meta.name, way_back("this box"));
+      "this node was declared lost, and the cluster was recovered without it as {} (reported by "
+      "node {}). This node serves no requests and leaves its stored data unchanged; {}",
+      theirs.cluster.hex(), node.meta.name, way_back("this node"));
   log_error("{}", why);
   standing_.retire(std::move(why));
 }

@@ -25,14 +25,15 @@ std::vector<std::string> Recovery::problems(const RecoveryPlan& plan,
   for (const RecoveryPlan::Node& node : plan.nodes) {
     (node.lost || node.rolled_back ? not_voting : left).push_back(node.id);
     if (node.lost && node.answers) {
-      problems.push_back(node.name + " answers: it is not lost");
+      problems.push_back(node.name + " is responding, so it is not lost");
     } else if (node.lost && gossip_.alive(node.id)) {
-      problems.push_back(node.name +
-                         " was heard of a moment ago: wait a minute, until covey status shows it "
-                         "as dead");
+      problems.push_back(
+          node.name +
+          " was online a moment ago; wait a minute, until `covey status` shows it as dead");
     } else if (!node.lost && !node.answers) {
       problems.push_back(node.name +
-                         " does not answer: start it first, or name it too if it is lost for good");
+                         " is not responding; start it first, or add it to the list of lost nodes "
+                         "if it is permanently lost");
     }
   }
   const Remains voting = remains_without(state, not_voting);
@@ -41,11 +42,11 @@ std::vector<std::string> Recovery::problems(const RecoveryPlan& plan,
   const auto newest = std::ranges::find_if(plan.nodes, is_newest);
   if (voting.gone == 0 && voting.no_quorum == 0 && is_majority(members, left)) {
     const std::string lost = names_of(plan.nodes);
-    problems.push_back("enough nodes are left, so nothing has to be given up: " +
-                       (lost.empty() ? "see covey status" : "covey node remove " + lost));
+    problems.push_back("enough nodes remain, so recovery is not needed; " +
+                       (lost.empty() ? "see `covey status`" : "run: covey node remove " + lost));
   } else if (!plan.rejections.empty() && newest != plan.nodes.end() &&
              (self == plan.nodes.end() || !self->newest)) {
-    problems.push_back(newest->name + " has the newest state: run this command there");
+    problems.push_back(newest->name + " has the newest state; run this command on that node");
   }
   return problems;
 }
@@ -69,7 +70,7 @@ Task<Result<RecoveryPlan>> Recovery::plan(std::vector<std::string> lost) {
     auto at = std::find_if(plan.nodes.begin(), plan.nodes.end(),
                            [&](const RecoveryPlan::Node& node) { return node.id == meant.id; });
     if (at == plan.nodes.end())
-      co_return fail(ErrorCode::kInvalid, meant.name + " is no member: see covey node list");
+      co_return fail(ErrorCode::kInvalid, meant.name + " is not a member; see `covey node list`");
     if (!std::exchange(at->lost, true)) gone.push_back(at->id);
   }
   std::sort(
@@ -109,7 +110,7 @@ Status Recovery::agree(const LayoutState& value) const {
   if (!damage.empty()) return fail(ErrorCode::kConflict, std::move(damage));
   for (const MemberStatus& one : roster_.members())
     if (has_node(value.lost, one.member.id) && gossip_.alive(one.member.id))
-      return fail(ErrorCode::kConflict, "it hears of " + one.member.name);
+      return fail(ErrorCode::kConflict, "it still receives gossip from " + one.member.name);
   return {};
 }
 
@@ -124,9 +125,9 @@ Task<Status> Recovery::recover(std::vector<std::string> lost) {
   const bool restores = !planned.rejections.empty();
   CO_TRY(LayoutState next, restores ? restored_layout(base, gone, fresh, planned.rejections)
                                     : recovered_layout(base, gone, fresh));
-  if (!gone.empty()) log_warn("the cluster is to go on without {}", names_of(planned.nodes));
+  if (!gone.empty()) log_warn("recovering the cluster without {}", names_of(planned.nodes));
   if (restores)
-    log_warn("the cluster is to continue with the restored nodes {}",
+    log_warn("recovering the cluster from the restored state of {}",
              names_of(planned.nodes, &RecoveryPlan::Node::rolled_back));
   Status done;
   {

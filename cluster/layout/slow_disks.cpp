@@ -61,7 +61,7 @@ Task<Result<PeerMessage>> SlowDisks::serve(NodeId from, PeerMessage request) {
   DiskWait wait;
   wait.any = std::chrono::milliseconds(r.u32());
   wait.read = std::chrono::milliseconds(r.u32());
-  if (!r.ok()) co_return fail(ErrorCode::kInvalid, "news of a slow disk does not decode");
+  if (!r.ok()) co_return fail(ErrorCode::kInvalid, "malformed slow disk report");
   if (topology_.layout()) hear(from, wait);
   co_return PeerMessage();
 }

@@ -42,8 +42,8 @@ class Standing {
   std::string retired_, last_trouble_;
   bool outdated_ = false;
   std::string waits_ =
-      "looking for the cluster: none of the seeds has answered yet; check that one of them runs "
-      "and that secret_file holds the same cluster secret there";
+      "looking for the cluster, but no seed has responded yet; check that at least one seed is "
+      "running and has the same cluster secret in its secret_file";
 };
 
 }  // namespace covey

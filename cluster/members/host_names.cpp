@@ -46,7 +46,7 @@ Task<void> HostNames::renew(std::string host) {
   const Resolved found = co_await look_up(clock_, scope_, address);
   if (scope_.stop_requested()) co_return;
   name.looking = false, name.looked_up = clock_.now();
-  if (!found && !name.warned) log_warn("{}; trying again later", found.error().message);
+  if (!found && !name.warned) log_warn("{}; will retry later", found.error().message);
   name.warned = !found;
   if (found && std::exchange(name.found, *found) != *found) on_change_();
 }

@@ -26,7 +26,7 @@ Result<std::vector<Address>> load_known_peers(Kv& kv) {
     peers.push_back(std::move(address));
   }
   if (!reader.done())
-    return fail(ErrorCode::kCorrupt, "the remembered addresses of other nodes do not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode the stored addresses of other nodes");
   return peers;
 }
 

@@ -101,14 +101,15 @@ std::vector<Problem> OwnMeta::problems() const {
   if (!address_.outdated()) return {};
   Problem problem;
   problem.kind = "advertise-outdated", problem.node = config_.name;
-  problem.what = fmt::format("node {}: `advertise` is {}, and this box has another address now",
-                             config_.name, address_.advertise());
-  problem.over = "node " + config_.name + ": `advertise` is an address of its box";
-  problem.means = "the node no longer announces it: the others found the new address";
-  problem.next = {
-      fmt::format("on {}: correct or remove that line of {}, then systemctl restart "
-                  "covey",
-                  config_.name, config_.file)};
+  problem.what =
+      fmt::format("node {}: `advertise` is set to {}, but the machine's address has changed",
+                  config_.name, address_.advertise());
+  problem.over = "node " + config_.name + ": `advertise` matches the machine's address again";
+  problem.means =
+      "the node no longer announces the old address; the other nodes have found the new one";
+  problem.next = {fmt::format(
+      "on {}, correct or remove the setting in {}, then restart the node: systemctl restart covey",
+      config_.name, config_.file)};
   return {problem};
 }
 

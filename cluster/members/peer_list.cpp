@@ -37,8 +37,8 @@ Task<void> PeerList::update(Pool& pool, std::shared_ptr<const LayoutState> layou
   if (saved) names_ = std::move(names);
   if (!saved && !std::exchange(warned_, true))
     log_warn(
-        "{}. Without that file, this node creates a second cluster if it loses its folders. To "
-        "prevent that, set `seeds` on this node, or COVEY_PEERS on all nodes",
+        "{}. Without that file, this node will create a second cluster if it loses its "
+        "directories. To prevent this, set `seeds` on this node or COVEY_PEERS on all nodes",
         saved.error().message);
 }
 

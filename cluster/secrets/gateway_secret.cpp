@@ -50,7 +50,8 @@ void GatewaySecret::hear(const Address& from, const std::string& datagram) {
   // A member that is cut off may be the one with the old secret, or with an old list of gateways.
   if (!hears_majority()) return;
   ++opened_;
-  log_info("gateway {} has missed a rotation, and gets the cluster's secret", gateway->name);
+  log_info("gateway {} missed a secret rotation; sending it the current cluster secret",
+           gateway->name);
   deps_.gossip.gossip().send_unsealed(from,
                                       grant_secret(deps_.identity, *request, deps_.secrets.use));
 }

@@ -17,10 +17,12 @@ constexpr Duration kNameWithin = std::chrono::seconds(1);
 Result<std::string> Invitations::invite(std::chrono::seconds valid) const {
   if (deps_.secrets.phase == SecretRing::Phase::kStaged)
     return fail(ErrorCode::kUnavailable,
-                "the cluster's secret is being rotated: invite when that is done (covey status)");
+                "the cluster secret is being rotated; create the invitation when the rotation has "
+                "finished (see `covey status`)");
   if (!deps_.cluster.layout())
     return fail(ErrorCode::kUnavailable,
-                "this node has not joined a cluster yet: invite on one that has (covey status)");
+                "this node has not joined a cluster yet; create the invitation on a member (see "
+                "`covey status`)");
   const std::vector<std::string> seeds = deps_.known.seeds_for_others();
   if (seeds.size() < 2) {  // the name alone, which may mean nothing there
     TRY_STATUS(deps_.own_meta.places());
@@ -35,8 +37,9 @@ Task<Status> Invitations::visit(std::string box, std::chrono::seconds valid) {
   CO_TRY(std::vector<Address> found, co_await look_up(deps_.runtime.clock, deps_.scope, address));
   std::erase_if(found, [this](const Address& one) { return visited_.contains(one); });
   if (visited_.size() + found.size() > kVisitedMax)
-    co_return fail(ErrorCode::kOverloaded,
-                   "this node dials too many invited boxes: let them join first");
+    co_return fail(
+        ErrorCode::kOverloaded,
+        "this node is already connecting to too many invited machines; wait for them to join");
   visited_.insert(found.begin(), found.end());
   deps_.scope.spawn(keep_visiting(
       std::move(found), deps_.runtime.clock.after(std::min<Duration>(valid, kVisitsLastMax))));
@@ -57,7 +60,7 @@ void Invitations::answer(const Address& from, const std::string& datagram) {
   AskVerdict verdict = judge_ask(deps_.secrets, datagram, deps_.runtime.clock.wall_now());
   if (!verdict.refusal.empty()) {
     if (!read_secret_question(deps_.secrets, datagram))
-      log_info("an invitation was refused that came from {}", from.str());
+      log_info("rejected an invitation token from {}", from.str());
     deps_.gossip.gossip().send_unsealed(from, std::move(verdict.refusal));
   }
   if (verdict.guest && welcoming_ < kWelcomingMax)
@@ -72,7 +75,7 @@ Task<void> Invitations::welcome(Address from, Guest guest) {
   --welcoming_;
   auto layout = deps_.cluster.layout();
   if (!name || !layout || deps_.scope.stop_requested()) co_return;
-  log_info("an invitation was used from {}, by {}", from.str(), name->name);
+  log_info("accepted an invitation token from {} for node {}", from.str(), name->name);
   const MemberMeta own = deps_.own_meta.meta();
   const uint16_t rpc_port =
       own.rpc.host == own.gossip.host ? own.rpc.port : 0;  // 0: on another network
@@ -84,7 +87,7 @@ Task<void> Invitations::welcome(Address from, Guest guest) {
     if (guest.reads_settings && welcome.settings.size() + line.size() <= kWelcomeSettingsBytesMax)
       welcome.settings += line;
     else
-      log_warn("{} cannot inherit `{}`: copy that setting to its covey.toml", welcome.name.name,
+      log_warn("{} cannot inherit `{}`; copy that setting to its covey.toml", welcome.name.name,
                setting);
   }
   deps_.gossip.gossip().send_unsealed(from, welcome_guest(guest, welcome));
@@ -103,7 +106,7 @@ Task<Result<GivenName>> Invitations::find_name(NameRequest wish) {
                                             deps_.runtime.clock.after(kNameWithin));
     if (answer) co_return decode_given_name(answer->head);
   }
-  co_return fail(ErrorCode::kUnavailable, "no member gives names");
+  co_return fail(ErrorCode::kUnavailable, "no member is available to assign a node name");
 }
 
 GivenName Invitations::give_name(const NameRequest& wish) {

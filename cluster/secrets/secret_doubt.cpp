@@ -13,7 +13,7 @@ constexpr size_t kOutdatedMax = 64;
 Problem outdated(const std::string& node) {
   Problem problem;
   problem.kind = kOutdatedSecret, problem.severity = Severity::kBroken, problem.node = node;
-  problem.over = "node " + node + " has the cluster's secret";
+  problem.over = "node " + node + " has the current cluster secret";
   return problem;
 }
 
@@ -42,14 +42,15 @@ std::vector<Problem> SecretDoubt::problems(const std::string& self, bool was_mem
   std::vector<Problem> problems;
   if (!refused_by_.empty() && now - refused_at_ <= kBelievedFor) {
     Problem problem = outdated(self);
-    problem.what =
-        was_member ? "node " + self +
-                         " has an outdated cluster secret: it was replaced while this "
-                         "node was away"
-                   : "node " + self + " has another cluster secret than the node at " + refused_by_;
-    problem.means = "the other nodes ignore it; its data is kept";
-    problem.next = {"on one of the others: covey invite",
-                    "on " + self + ": covey join TOKEN (it keeps its data)"};
+    problem.what = was_member
+                       ? "node " + self +
+                             " has an outdated cluster secret, because the secret was rotated "
+                             "while the node was offline"
+                       : "node " + self + " does not have the same cluster secret as the node at " +
+                             refused_by_;
+    problem.means = "the other nodes ignore it; its data is preserved";
+    problem.next = {"create an invitation on another node: covey invite",
+                    "rejoin on " + self + ", which preserves its data: covey join TOKEN"};
     problem.refuses_reads = problem.refuses_writes = true;
     problems.push_back(std::move(problem));
   }
@@ -58,10 +59,11 @@ std::vector<Problem> SecretDoubt::problems(const std::string& self, bool was_mem
     const std::string name = node_name(node);
     Problem problem = outdated(name);
     problem.what = "node " + name +
-                   " runs, but has an outdated cluster secret: it was replaced while that node was "
-                   "away";
-    problem.means = "the other nodes ignore it; its data is kept";
-    problem.next = {"covey invite", "on " + name + ": covey join TOKEN (it keeps its data)"};
+                   " is running with an outdated cluster secret, because the secret was rotated "
+                   "while the node was offline";
+    problem.means = "the other nodes ignore it; its data is preserved";
+    problem.next = {"create an invitation: covey invite",
+                    "rejoin on " + name + ", which preserves its data: covey join TOKEN"};
     problems.push_back(std::move(problem));
   }
   return problems;

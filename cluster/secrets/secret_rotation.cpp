@@ -36,7 +36,7 @@ std::string state_request() {
 
 const char* phase_text(Phase phase) {
   switch (phase) {
-    case Phase::kStaged: return "the next secret is here and accepted";
+    case Phase::kStaged: return "the new secret is stored and accepted";
     case Phase::kActive: return "the new secret is in use";
     default: return "the old secret is no longer accepted";
   }
@@ -93,7 +93,8 @@ std::string SecretRotation::stage_request() const {
 // On disk first, then everywhere it is used. Errors: kConflict (another change came before).
 Task<Status> SecretRotation::change(SecretRing from, SecretRing to) {
   if (changing_ || !same(ring_, from))
-    co_return fail(ErrorCode::kConflict, "the secrets of this node are just changing");
+    co_return fail(ErrorCode::kConflict,
+                   "this node's secrets are being changed by another operation");
   changing_ = true;
   auto write = [place = deps_.place, to] { return replace_secrets(place, to); };
   Status written = co_await deps_.runtime.cpu.run(std::move(write));
@@ -104,7 +105,7 @@ Task<Status> SecretRotation::change(SecretRing from, SecretRing to) {
   waits_.clear(), away_ = false;  // were said of what was before
   reseal_at_.reset();
   Status used = deps_.use(ring_);
-  if (!used) log_error("the cluster's secrets cannot be used: {}", to_string(used.error()));
+  if (!used) log_error("cannot use the cluster secrets: {}", to_string(used.error()));
   log_info("secret rotation: {}", phase_text(ring_.phase));
   co_return used;
 }
@@ -113,11 +114,12 @@ Task<Status> SecretRotation::rotate(bool force, ClusterSecret next) {
   auto layout = deps_.topology.layout();
   if (!layout || !takes_part(deps_.peers.self()))
     co_return fail(ErrorCode::kUnavailable,
-                   "this node is no member of a cluster yet: rotate on one that is");
+                   "this node is not a member of a cluster yet; rotate the secret on a member");
   if (ring_.settled()) {
     if (layout->joint())
       co_return fail(ErrorCode::kUnavailable,
-                     "the layout is changing: rotate the secret when that is done (covey status)");
+                     "a layout change is in progress; rotate the secret when it has finished (see "
+                     "`covey status`)");
     SecretRing staged = ring_.staged(next);
     CO_TRY_STATUS(co_await change(ring_, staged));
   }
@@ -141,18 +143,20 @@ Task<Status> SecretRotation::catch_up(ClusterSecret current) {
 Task<Status> SecretRotation::take(std::string_view from_id, ClusterSecret next) {
   if (same(ring_.use, next) || (!ring_.settled() && same(ring_.other, next))) co_return Status();
   if (ring_.phase == Phase::kActive)
-    co_return fail(ErrorCode::kConflict, "another rotation of the secret is not finished");
+    co_return fail(ErrorCode::kConflict, "another secret rotation is still in progress");
   if (from_id != secret_id(ring_.use))
-    co_return fail(ErrorCode::kStale, "this node's secret is not the one that is to be replaced");
+    co_return fail(ErrorCode::kStale, "this node's secret differs from the secret being replaced");
   if (!ring_.settled() && secret_id(ring_.other) < secret_id(next))
-    co_return fail(ErrorCode::kConflict, "another rotation began at the same time and goes first");
+    co_return fail(ErrorCode::kConflict,
+                   "another rotation started at the same time and takes priority");
   SecretRing staged = ring_.staged(next);
   co_return co_await change(ring_, staged);
 }
 
 Task<Result<PeerMessage>> SecretRotation::serve(NodeId from, PeerMessage request) {
   if (!takes_part(from))
-    co_return fail(ErrorCode::kDenied, "only members of the layout speak of secrets");
+    co_return fail(ErrorCode::kDenied,
+                   "only nodes in the layout may take part in a secret rotation");
   Reader reader(request.head);
   auto verb = static_cast<RotationVerb>(reader.u8());
   if (verb == RotationVerb::kStage) {
@@ -160,11 +164,11 @@ Task<Result<PeerMessage>> SecretRotation::serve(NodeId from, PeerMessage request
     std::string_view raw = reader.bytes();
     ClusterSecret next;
     if (!reader.done() || raw.size() != next.bytes.size())
-      co_return fail(ErrorCode::kInvalid, "a message about secrets does not decode");
+      co_return fail(ErrorCode::kInvalid, "malformed secret rotation message");
     std::copy(raw.begin(), raw.end(), reinterpret_cast<char*>(next.bytes.data()));
     CO_TRY_STATUS(co_await take(from_id, next));
   } else if (verb != RotationVerb::kState) {
-    co_return fail(ErrorCode::kInvalid, "an unknown message about secrets: upgrade this node");
+    co_return fail(ErrorCode::kInvalid, "unknown secret rotation message; upgrade this node");
   }
   State state = own_state();
   PeerMessage reply;
@@ -200,7 +204,7 @@ Task<void> SecretRotation::ask(Member& member, std::string request) const {
     state.phase = static_cast<Phase>(phase);
     member.state = std::move(state);
   } else {
-    member.error = "its answer does not decode";
+    member.error = "malformed reply";
   }
 }
 
@@ -250,7 +254,7 @@ Task<void> SecretRotation::spread(std::vector<Member>& members) {
       waits_.push_back(member.name + (alive ? " (" + member.error + ")" : ""));
       away_ |= !alive;
     } else if (member.state->use != next && member.state->other != next) {
-      waits_.push_back(member.name + " (it is in another rotation)");
+      waits_.push_back(member.name + " (busy with another rotation)");
     }
   }
   if (!ahead && !waits_.empty()) co_return;
@@ -276,7 +280,9 @@ Task<void> SecretRotation::finish(std::vector<Member>& members) {
       sealed += member.state->to_reseal;
       continue;
     }
-    std::string why = member.state ? " (it changes over)" : alive ? " (" + member.error + ")" : "";
+    std::string why = member.state ? " (switching to the new secret)"
+                      : alive      ? " (" + member.error + ")"
+                                   : "";
     waits.push_back(member.name + why);
     away |= !alive;
   }
@@ -294,7 +300,7 @@ Task<void> SecretRotation::finish(std::vector<Member>& members) {
   if (now < *reseal_at_ || to_reseal() == 0) co_return;
   for (SealedTable* table : deps_.sealed) {
     Status resealed = co_await table->reseal(deps_.runtime.clock.after(kResealTimeout));
-    if (!resealed) waits_.push_back("keys to be sealed anew: " + resealed.error().message);
+    if (!resealed) waits_.push_back("keys to be re-encrypted: " + resealed.error().message);
   }
 }
 
@@ -342,7 +348,7 @@ Job SecretRotation::job() {
   };
   job.progress = [this] {
     JobProgress progress;
-    if (under_way()) progress.doing = "a new secret is being spread";
+    if (under_way()) progress.doing = "distributing a new cluster secret";
     return progress;
   };
   return job;

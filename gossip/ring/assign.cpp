@@ -24,18 +24,19 @@ namespace {
 using Sets = std::vector<std::vector<uint16_t>>;
 
 Status check_members(const std::vector<Member>& members) {
-  if (members.empty()) return fail(ErrorCode::kInvalid, "a layout needs at least one member");
+  if (members.empty()) return fail(ErrorCode::kInvalid, "a layout requires at least one member");
   if (members.size() > kNodesMax)
     return fail(ErrorCode::kInvalid,
-                "a layout has at most " + std::to_string(kNodesMax) + " members");
+                "a layout can have at most " + std::to_string(kNodesMax) + " members");
   std::set<std::string_view> names;
   for (size_t i = 0; i < members.size(); ++i) {
     const Member& member = members[i];
     if (member.capacity_bytes == 0)
-      return fail(ErrorCode::kInvalid, "node " + member.name + " has capacity 0: set `capacity`");
+      return fail(ErrorCode::kInvalid,
+                  "node " + member.name + " has a capacity of 0; set `capacity`");
     if (!names.insert(member.name).second)
       return fail(ErrorCode::kInvalid,
-                  "two nodes are named " + member.name + ": set another `name` on one of them");
+                  "two nodes are named " + member.name + "; set a different `name` on one of them");
     if (i > 0 && members[i - 1].id == member.id)
       return fail(ErrorCode::kInvalid, "node " + member.name + " is listed twice");
   }
@@ -254,9 +255,10 @@ Result<Layout> assign_layout(const Layout* previous, std::vector<Member> members
             [](const Member& a, const Member& b) { return a.id < b.id; });
   TRY_STATUS(check_members(members));
   if (partitions == 0 || partitions > 65536)
-    return fail(ErrorCode::kInvalid, "partitions must be between 1 and 65536");
+    return fail(ErrorCode::kInvalid, "the number of partitions must be between 1 and 65536");
   if (previous && previous->partitions() != partitions)
-    return fail(ErrorCode::kInvalid, "the number of partitions is fixed at bootstrap");
+    return fail(ErrorCode::kInvalid,
+                "the number of partitions cannot be changed after the cluster is created");
 
   Layout layout;
   layout.version = previous ? previous->version + 1 : 1;

@@ -171,7 +171,7 @@ Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
       if (since > UINT32_MAX) return tl::unexpected<Error>(malformed("tenure"));
       if (index >= layout.members.size()) return tl::unexpected<Error>(malformed("replica index"));
       for (uint16_t other : replicas)
-        if (other == index) return tl::unexpected<Error>(malformed("replica twice"));
+        if (other == index) return tl::unexpected<Error>(malformed("duplicate replica"));
       replicas.push_back(index);
       layout.since[p].push_back(static_cast<uint32_t>(since));
     }
@@ -206,9 +206,9 @@ uint8_t format_of(const LayoutState& state) {
 
 Error outdated_release(uint32_t level, uint32_t known) {
   return Error{ErrorCode::kNotImplemented,
-               "the cluster has gone on to level " + std::to_string(level) +
-                   ", and this release of covey knows level " + std::to_string(known) +
-                   ": install on this node the release that the others run",
+               "the cluster is at feature level " + std::to_string(level) +
+                   ", but this release of covey supports only level " + std::to_string(known) +
+                   "; install the same release as on the other nodes",
                {}};
 }
 

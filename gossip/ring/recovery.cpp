@@ -109,7 +109,7 @@ Remains remains_without(const LayoutState& state, const std::vector<NodeId>& los
 Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector<NodeId>& lost,
                                      ClusterId fresh) {
   if (state.epoch > UINT32_MAX - 2 * kRecoveryEpochs)
-    return fail(ErrorCode::kInvalid, "this cluster was recovered too many times");
+    return fail(ErrorCode::kInvalid, "this cluster has been recovered too many times");
   LayoutState next = state;
   next.cluster = fresh;
   next.epoch = (state.epoch / kRecoveryEpochs + 1) * kRecoveryEpochs;
@@ -123,7 +123,7 @@ Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector
   if (state.next) then = left_of(*state.next, lost, next.epoch);
   if (state.next) keep_new_replicas(state, lost, now);
   if (now.members.empty()) std::swap(now, then);
-  if (now.members.empty()) return fail(ErrorCode::kInvalid, "nobody would be left");
+  if (now.members.empty()) return fail(ErrorCode::kInvalid, "no nodes would remain");
   uint64_t version = state.next ? state.next->version : state.current.version;
   now.version = ++version;
   next.current = std::move(now);

@@ -1,5 +1,6 @@
 #include "gossip/swim/driver.h"
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 
 namespace covey {
@@ -181,7 +182,8 @@ void Gossip::apply(SwimEffects effects) {
 void Gossip::call(const SwimEffects::Call& call) {
   std::vector<std::string> networks = networks_();
   if (networks.size() > kCalledNetworksMax) networks.resize(kCalledNetworksMax);
-  log_debug("too few nodes are heard: this one calls for others on {} networks", networks.size());
+  log_debug("too few nodes are reachable; searching for others on {}",
+            human_count(networks.size(), "network"));
   for (const std::string& network : networks)
     for (uint16_t port : call.ports)
       net_.send({network, port}, sealer_.seal(call.plain, Sealer::To::kEverybody));
@@ -193,8 +195,8 @@ void Gossip::refuse(const Address& from, const Error& error) {
   if (error.code != ErrorCode::kDenied || now < next_refusal_log_) return;
   next_refusal_log_ = now + kRefusalLogInterval;
   log_warn(
-      "refused gossip from {}: {}; compare secret_file on both sides (one that was away while the "
-      "secret was rotated needs a copy of the new one)",
+      "rejected gossip from {}: {}; compare secret_file on both nodes (a node that was offline "
+      "during a secret rotation needs a copy of the new secret)",
       from.str(), error.message);
 }
 

@@ -70,7 +70,7 @@ std::string Sealer::seal(std::string_view plain, To to) {
 
 Result<Sealer::Opened> Sealer::open(std::string_view datagram) {
   if (datagram.size() < kSealOverheadBytes || static_cast<uint8_t>(datagram[0]) != kSealVersion)
-    return fail(ErrorCode::kInvalid, "not a gossip datagram of this version");
+    return fail(ErrorCode::kInvalid, "not a gossip datagram of a supported version");
   Reader r(datagram);
   r.u8();
   NodeId sender;
@@ -85,7 +85,8 @@ Result<Sealer::Opened> Sealer::open(std::string_view datagram) {
                raw(datagram) + kHeaderBytes, key.data()) == 0;
   };
   auto key = std::find_if(keys_.begin(), keys_.end(), opens);
-  if (key == keys_.end()) return fail(ErrorCode::kDenied, "sealed under another cluster secret");
+  if (key == keys_.end())
+    return fail(ErrorCode::kDenied, "encrypted with a different cluster secret");
   opened.secret = static_cast<size_t>(key - keys_.begin());
   // Clones of this node count independently, so one window would hide all but one of them.
   if (sender != self_ && !fresh(sender, boot, sequence))

@@ -14,7 +14,7 @@ std::string JsonCursor::write(const Convert& convert, int indent) {
 
 Status JsonCursor::read(std::string_view text, const Convert& convert) {
   Document json = Document::parse(text, nullptr, false);
-  if (json.is_discarded()) return fail(ErrorCode::kInvalid, "the body must hold JSON");
+  if (json.is_discarded()) return fail(ErrorCode::kInvalid, "the body is not valid JSON");
   Status outcome;
   convert({json, "", &outcome});
   return outcome;
@@ -23,7 +23,7 @@ Status JsonCursor::read(std::string_view text, const Convert& convert) {
 bool JsonCursor::expect(bool fits, const char* type) {
   if (fits || !*outcome_) return fits;
   const std::string place = name_.empty() ? "the body" : "the field \"" + std::string(name_) + '"';
-  *outcome_ = fail(ErrorCode::kInvalid, place + " must hold " + type, std::string(name_));
+  *outcome_ = fail(ErrorCode::kInvalid, place + " must be " + type, std::string(name_));
   return false;
 }
 
@@ -39,11 +39,11 @@ void JsonCursor::value(bool& flag) { scalar(flag, json_->is_boolean(), "true or 
 void JsonCursor::value(double& number) { scalar(number, json_->is_number(), "a number"); }
 void JsonCursor::value(std::string& text) { scalar(text, json_->is_string(), "a string"); }
 void JsonCursor::value(uint64_t& number) {
-  scalar(number, json_->is_number_unsigned(), "a whole number that is not negative");
+  scalar(number, json_->is_number_unsigned(), "a non-negative integer");
 }
 void JsonCursor::value(int64_t& number) {
   const bool too_large = json_->is_number_unsigned() && json_->get<uint64_t>() > INT64_MAX;
-  scalar(number, json_->is_number_integer() && !too_large, "a whole number");
+  scalar(number, json_->is_number_integer() && !too_large, "an integer");
 }
 void JsonCursor::value(RawJson& raw) {
   if (outcome_)
